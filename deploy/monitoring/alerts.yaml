@@ -33,6 +33,14 @@ groups:
           summary: The disk of {{ $labels.instance }} is full.
           runbook: 'docs/operations.md#disk-full'
 
+      - alert: LedgerMemoryFull
+        expr: ledger_memory_full == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: The {{ $labels.kind }} memory of {{ $labels.instance }} is nearly full, so new accounts and holds are refused.
+          runbook: 'docs/operations.md#memory-full'
+
       - alert: LedgerDiskIsStalled
         expr: ledger_disk_stalled == 1
         for: 15s

@@ -156,6 +156,8 @@ type RetryStrategy =
   | 'none';
 
 export function retryStrategyOf(error: LedgerError): RetryStrategy {
+  // This lasts until an operator acts, and retries would hold up the batches that follow.
+  if (error.reason === 'MEMORY_FULL') return 'none';
   // The server is healthy, and its projection is catching up.
   if (error.reason === 'PROJECTION_BEHIND') return 'later';
   if (error.reason === ClientReason.CONNECTION_LOST || error.code === 'UNAVAILABLE') return 'elsewhere';

@@ -7,7 +7,7 @@ import type { UnlistedName } from './unlisted-name';
 /** One of the given names. Only `ledger-node-client` refuses other strings. */
 type OneOf<Name extends string> = Name | UnlistedName;
 
-type KnownResult = Lowercase<keyof typeof ResultCode> | ValidationErrorName;
+type KnownResult = Lowercase<keyof typeof ResultCode> | ValidationErrorName | 'memory_full';
 type Sections = typeof REASON_SECTIONS;
 type CataloguedReason = { [Title in keyof Sections]: keyof Sections[Title] }[keyof Sections];
 

@@ -36,6 +36,7 @@ import { serveEntries } from './peers/peer-entries';
 import { PeerRecords } from './peers/peer-records';
 import { serveReplicaCall } from './peers/peer-replica';
 import { ReplicaCalls } from './queries/replica-calls';
+import type { FindShortage } from './memory-shortage';
 import { ProducerCheck } from './producer-check';
 import { ProjectionFeed } from './projection-feed';
 import type { Quarantine } from './integrity/quarantine';
@@ -73,6 +74,7 @@ export interface GroupOptions extends Omit<GroupStorageOptions, 'space'> {
   readonly disk?: WatchedDisk | undefined;
   /** The node's sync monitor, if there is one already. Otherwise the group creates one and runs its checks. */
   readonly syncs?: SyncMonitor | undefined;
+  readonly memoryShortage?: FindShortage | undefined;
   /** Wraps the leader's write function. A ledger partition uses this to complete its cross-partition transfers. */
   readonly wrapWrite?: ((write: LeaderWrite) => LeaderWrite) | undefined;
   readonly hasUrgentWork?: ReplicaOptions['hasUrgentWork'];
@@ -410,7 +412,7 @@ export class GroupRuntime {
       lossRecovered: () => storage.clearRecordedLoss(),
       beginWrite: () => this.syncs.begin(),
       diskFull: () => this.space.full,
-      appendCheck: new ProducerCheck(storage.machine, () => this.replica.logMicros()),
+      appendCheck: new ProducerCheck(storage.machine, () => this.replica.logMicros(), this.options.memoryShortage),
       send: (to, message) => transport.send(to, group, message),
       isLinked: (peer) => transport.isLinked(peer),
       snapshots: {

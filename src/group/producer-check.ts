@@ -5,6 +5,7 @@ import { iterateChunks, RecordType } from '../log/chunk';
 import { decodeProducedRecord, type ProducerSequence } from '../log/produced-record';
 import type { AppendCheck, AppendDecision, LogProgress } from '../raft/replica/append-check';
 import { WriteRefusedError } from '../raft/replica/errors';
+import { type FindShortage, memoryFullText } from './memory-shortage';
 
 /** Maximum number of producers that may write to a partition within a day. */
 export const MAX_PRODUCERS = 10_000;
@@ -21,6 +22,7 @@ const REFUSALS = {
   IDEMPOTENCY_KEY_REUSED: 'FAILED_PRECONDITION',
   TOO_MANY_PRODUCERS: 'RESOURCE_EXHAUSTED',
   TOO_MANY_IDEMPOTENCY_KEYS: 'RESOURCE_EXHAUSTED',
+  MEMORY_FULL: 'RESOURCE_EXHAUSTED',
 } as const;
 
 /** Returns the refusal with this reason, or undefined if the reason is not a producer refusal. */
@@ -58,6 +60,7 @@ export class ProducerCheck implements AppendCheck {
   constructor(
     private readonly machine: { readonly reader: Pick<LedgerReader, 'producers'>; readonly rulesVersion: number },
     private readonly logMicros: () => number,
+    private readonly memoryShortage?: FindShortage,
   ) {}
 
   appliesTo(chunk: Buffer): boolean {
@@ -105,7 +108,12 @@ export class ProducerCheck implements AppendCheck {
     if (offset !== undefined) return [0, digest].includes(keys.digestOf(key)) ? offset : keyReusedError(key, offset);
     if (keys.count >= MAX_IDEMPOTENCY_KEYS) return tooManyKeysError();
     batchChanges.keys.set(key, digest);
-    return 'new';
+    return this.unlessMemoryIsFull('new idempotency keys');
+  }
+
+  private unlessMemoryIsFull(what: string): RecordDecision {
+    const shortage = this.memoryShortage?.();
+    return shortage ? refusal('MEMORY_FULL', memoryFullText(shortage, what)) : 'new';
   }
 
   private checkSequence({ id, epoch, sequence }: ProducerSequence, batchChanges: UnappliedChanges): RecordDecision {
@@ -123,7 +131,7 @@ export class ProducerCheck implements AppendCheck {
       return producerState ? sequenceGapError(sequence, expectedSequence) : unknownProducerError(sequence);
     if (sequence === expectedSequence) {
       batchChanges.producers.set(id, { epoch, sequence });
-      return 'new';
+      return producerState ? 'new' : this.unlessMemoryIsFull('new producers');
     }
     if (appliedProducer?.epoch !== epoch || sequence >= appliedProducer.next)
       return batchChanges.producers.has(id) ? partlyRepeatedError() : 'wait';

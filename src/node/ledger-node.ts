@@ -36,6 +36,9 @@ import { Lifecycle } from './lifecycle';
 import { MembershipLoop } from './membership/membership-loop';
 import { loadNodeKey, type NodeKey, temporaryNodeKey } from './data/node-key';
 import { OutlineFiles } from './data/outline-files';
+import { MemoryMonitor } from './memory/memory-monitor';
+import { exchangeMemoryNotices } from './memory/memory-notices';
+import { ProcessMemory } from './memory/process-memory';
 import { NodeMetrics } from './metrics';
 import { metricsSource } from './metrics-source';
 import { NodeBackend } from './backend/node-backend';
@@ -93,6 +96,8 @@ export class LedgerNode {
   private readonly backend: NodeBackend;
   private readonly rules: Rules;
   private readonly metrics: NodeMetrics;
+  private readonly processMemory: ProcessMemory;
+  private readonly memory: MemoryMonitor;
   private data: DataDirectory | undefined;
   private key: NodeKey | undefined;
   private certificates: NodeCertificates | undefined;
@@ -133,6 +138,9 @@ export class LedgerNode {
   ) {
     this.rules = parts.rules ?? new Rules();
     this.lifecycle = new Lifecycle(events);
+    this.processMemory = new ProcessMemory(config.maxMemory);
+    const now = (): number => systemClock.monotonicMs();
+    this.memory = new MemoryMonitor({ node: config.nodeName, memory: this.processMemory, now, events });
     const group = (): GroupRuntime | undefined => this.group;
     const source = metricsSource({
       group,
@@ -143,6 +151,7 @@ export class LedgerNode {
       gossip: () => this.gossip,
       certificateExpiries: () => this.certificates?.ends() ?? [],
       problems: () => this.health?.ownProblems() ?? [],
+      memory: () => this.memory.uses,
       callsRefused: () => this.apiServers.refused(),
       writeTimes: () => this.backend.ledger.writeTimes,
       webhookPosts: () => this.webhooks?.attemptCounts ?? new Map(),
@@ -159,6 +168,7 @@ export class LedgerNode {
         ...(this.key && { publicKey: this.key.publicKey }),
       }),
       emptyReader: this.emptyReader,
+      memoryShortage: this.memory.shortage,
       dryRuns: parts.dryRuns,
       webhookTargets: config.webhookTargets,
       signingKey: () => this.key?.privateKey,
@@ -218,6 +228,7 @@ export class LedgerNode {
     const addresses = new PeerAddresses(data.nodeId, rpc.transport);
     const group = await this.unlessStopping(this.openGroup(data, rpc, gossip, addresses));
     this.openHealth(data, group, rpc, certificates);
+    this.watchMemory(rpc);
     await this.unlessStopping(this.makeFirstLedger(data, group, gossip, addresses));
     this.backend.state.startServing();
     this.backend.state.catchUpPartitions().catch(this.fatal);
@@ -473,6 +484,7 @@ export class LedgerNode {
       fatal: this.fatal,
       rules: this.rules,
       ids: this.parts.ids,
+      memoryShortage: this.memory.shortage,
       replayBudget: number < data.partitions ? this.replayBudget : undefined,
       signingKey: this.key?.privateKey,
       nameOf: (id) => cluster.nameOf(id),
@@ -641,9 +653,18 @@ export class LedgerNode {
       groups: () => [first, ...(this.groups?.all() ?? [])],
       certificateExpiries: () => certificates.ends(),
       stuckPartitions: () => this.stuckPartitions(),
+      memory: () => this.memory.uses,
       projectionStalledMs: () => this.projection?.stalledMs ?? 0,
     };
     this.health = new ClusterHealth(node, rpc.transport);
+  }
+
+  private watchMemory({ transport }: RpcPort): void {
+    const { memory: monitor, processMemory, events } = this;
+    processMemory.start(() => monitor.sample());
+    this.lifecycle.started('memory monitor', () => processMemory.stop());
+    const options = { monitor, cluster: this.backend.cluster, transport, isNonVoter: this.config.nonVoter, events };
+    this.lifecycle.started('memory notices', exchangeMemoryNotices(options));
   }
 
   private startProjection(data: DataDirectory): void {

@@ -8,7 +8,14 @@ import type { NodeProjection } from './projection';
 
 /** The metrics that the node provides directly, without any computation here. */
 type PassThroughMetric =
-  'archive' | 'cluster' | 'certificateExpiries' | 'callsRefused' | 'writeTimes' | 'webhookPosts' | 'problems';
+  | 'archive'
+  | 'cluster'
+  | 'certificateExpiries'
+  | 'callsRefused'
+  | 'writeTimes'
+  | 'webhookPosts'
+  | 'problems'
+  | 'memory';
 
 interface MetricsInputs extends Pick<MetricsSource, PassThroughMetric> {
   readonly group: () => GroupRuntime | undefined;

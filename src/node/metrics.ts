@@ -7,6 +7,7 @@ import type { WriteTimes } from '../group/write-times';
 import type { AttemptCounts } from '../webhooks/webhook-dispatcher';
 import type { CertificateExpiry } from '../security/live-certificates';
 import type { HealthProblem } from '../service/backend';
+import { isFull, type RatedUse } from './memory/memory-monitor';
 
 /** The source of the metrics. The values are read only during a scrape, so that counting stays cheap. */
 export interface MetricsSource {
@@ -30,11 +31,18 @@ export interface MetricsSource {
   certificateExpiries(): readonly CertificateExpiry[];
   /** Number of calls refused because of the caller's identity, permissions or quotas, keyed by reason. */
   callsRefused(): ReadonlyMap<string, number>;
+  memory?(): readonly RatedUse[];
   /** The problems that this node's health checks find. */
   problems?(): readonly HealthProblem[];
   /** Number of dropped datagrams and messages, keyed by reason. */
   gossipDropped(): ReadonlyMap<string, number>;
 }
+
+const MEMORY_METRICS: readonly (readonly [name: string, help: string, read: (use: RatedUse) => number])[] = [
+  ['ledger_memory_used_bytes', 'Memory in use by the heap, the process or its container.', ({ used }) => used],
+  ['ledger_memory_limit_bytes', 'The memory limit of the heap, the process or its container.', ({ limit }) => limit],
+  ['ledger_memory_full', '1 while requests that add to memory are refused.', (use) => Number(isFull(use))],
+];
 
 export interface GroupMetrics {
   readonly group: number;
@@ -153,6 +161,8 @@ export class NodeMetrics {
       '1 while a sync has been pending for more than 3 seconds.',
       () => source.syncs?.()?.stalled,
     );
+    for (const [name, help, read] of MEMORY_METRICS)
+      this.add(name, help, ['kind'], () => (source.memory?.() ?? []).map((use) => [{ kind: use.kind }, read(use)]));
     this.addValue('ledger_disk_full', '1 while the disk is full and writes are rejected.', () => source.disk()?.full);
     this.addValue(
       'ledger_disk_free_bytes',

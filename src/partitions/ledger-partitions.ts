@@ -6,8 +6,10 @@ import {
   type WatchPort,
   type ReadResult,
 } from '../group/node-port';
+import { type FindShortage, type MemoryShortage, memoryFullError } from '../group/memory-shortage';
 import { WriteTimes } from '../group/write-times';
 import { type Command } from '../ledger/commands/commands';
+import { PACKED_ROW_BYTES } from '../ledger/commands/packed-rows';
 import { type LedgerReader } from '../ledger/reader';
 import { type DryRunPartition } from './dry-run-partition';
 import { dryRunCommands } from './ledger-dry-run';
@@ -23,11 +25,14 @@ import {
 } from './ledger';
 import { checkRemoteDryRun } from './reads/remote-dry-run';
 import { LedgerWrite } from './ledger-write';
+import { checkLedgerCount, refusalsOfGrowth } from './growth-check';
+import { transferAt } from './packed-rows';
 import { IdClaims } from './id-claims';
 import { PartitionSet, type PartitionSource } from './partition-set';
 
 interface PartitionedLedgerOptions extends Pick<Ledger, 'history' | 'readRows' | 'beginDryRun'> {
   readonly source: PartitionSource;
+  readonly memoryShortage?: FindShortage | undefined;
   /** The clock and timers. Default: the system clock. */
   readonly time?: CrossTransferClock | undefined;
 }
@@ -35,6 +40,7 @@ interface PartitionedLedgerOptions extends Pick<Ledger, 'history' | 'readRows' |
 /** Presents one or more partitions as a single ledger. */
 export class PartitionedLedger implements Ledger {
   readonly writeTimes = new WriteTimes();
+  readonly memoryShortage: FindShortage;
   readonly history: Ledger['history'];
   readonly readRows: Ledger['readRows'];
   readonly beginDryRun: Ledger['beginDryRun'];
@@ -42,6 +48,7 @@ export class PartitionedLedger implements Ledger {
   private readonly claims: IdClaims;
 
   constructor(options: PartitionedLedgerOptions) {
+    this.memoryShortage = options.memoryShortage ?? (() => undefined);
     this.history = options.history;
     this.readRows = options.readRows;
     this.beginDryRun = options.beginDryRun;
@@ -118,7 +125,26 @@ export class PartitionedLedger implements Ledger {
   }
 
   submit(commands: readonly Command[], options: WriteOptions): Promise<CommandResults> {
+    const shortage = this.memoryShortage();
+    if (shortage || commands[0]?.kind === 'create_ledger') return this.submitWithinLimits(commands, options, shortage);
     return this.newWrite(options).submit(commands);
+  }
+
+  private async submitWithinLimits(
+    commands: readonly Command[],
+    options: WriteOptions,
+    shortage: MemoryShortage | undefined,
+  ): Promise<CommandResults> {
+    const write = this.newWrite(options);
+    checkLedgerCount(commands, this.partitions.reader(0));
+    const refusals = shortage ? await refusalsOfGrowth(commands, this.partitions, shortage, options.deadlineMs) : [];
+    const admitted = commands.filter((_, i) => !refusals[i]);
+    const results =
+      admitted.length > 0
+        ? await write.submit(admitted)
+        : { outcomes: [], token: this.position().token, offset: -1, baseOffset: -1, time: 0 };
+    let next = 0;
+    return { ...results, outcomes: commands.map((_, i) => refusals[i] ?? (results.outcomes[next++] as Outcome)) };
   }
 
   submitRecords(records: readonly Buffer[], count: number, options: WriteOptions): Promise<RecordResults> {
@@ -126,7 +152,13 @@ export class PartitionedLedger implements Ledger {
   }
 
   submitRows(rows: Buffer, options: WriteOptions): Promise<PackedResult> {
-    return this.newWrite(options).submitRows(rows);
+    const [write, shortage] = [this.newWrite(options), this.memoryShortage()];
+    if (!shortage) return write.submitRows(rows);
+    const commands = Array.from({ length: rows.length / PACKED_ROW_BYTES }, (_, i) => transferAt(rows, i));
+    // The outcome of a packed row cannot express this refusal.
+    return refusalsOfGrowth(commands, this.partitions, shortage, options.deadlineMs).then((refusals) =>
+      refusals.some(Boolean) ? Promise.reject(memoryFullError(shortage, 'these transfers')) : write.submitRows(rows),
+    );
   }
 
   private newWrite(options: WriteOptions): LedgerWrite {

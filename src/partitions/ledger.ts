@@ -4,6 +4,7 @@
  *
  * `deadlineMs` is the time that is left, in milliseconds. A method that takes longer rejects with a `NodeError`.
  */
+import { type FindShortage } from '../group/memory-shortage';
 import {
   type DryRun,
   type DryRunStart,
@@ -73,6 +74,8 @@ export interface Ledger extends ReadPort, Pick<GroupPort, 'reader' | 'barrier' |
   readonly partitionCount: number;
   /** Histogram of write latencies, which the service layer records. */
   readonly writeTimes: WriteTimes;
+  /** During a shortage, `submit` and `submitRows` refuse what would add to memory. `submitRecords` does not check. */
+  readonly memoryShortage: FindShortage;
 
   /**
    * Returns the number of the partition that an account is in, or would be in if it existed. Throws a NodeError while

@@ -13,7 +13,7 @@ const RESULTS: Readonly<Record<string, (result: Explanation) => boolean>> = {
   'Refusals that burn the id': ({ burnsId }) => burnsId === true,
   'Refusals that are not remembered': ({ grpc, burnsId }) =>
     burnsId === false && (grpc === 'FAILED_PRECONDITION' || grpc === 'NOT_FOUND'),
-  'Not final': ({ grpc, burnsId }) => burnsId === false && grpc === 'UNAVAILABLE',
+  'Not final': ({ grpc, burnsId }) => burnsId === false && (grpc === 'UNAVAILABLE' || grpc === 'RESOURCE_EXHAUSTED'),
   'Taken ids and names': ({ grpc }) => grpc === 'ALREADY_EXISTS',
   'Invalid requests': ({ grpc }) => grpc === 'INVALID_ARGUMENT',
 };

@@ -10,7 +10,7 @@ import { configurationOf, leaderStatus } from './membership/members';
 const DAY = 86_400_000;
 const NODES = ['a', 'b', 'c'];
 const causes = (found: Iterable<{ cause: string }>) => [...found].map(({ cause }) => cause).join(' ');
-const memory = (use: object) => checkMemory({ heap: 80, heapLimit: 100, resident: 80, limit: 100, ...use });
+const memory = (use: object) => checkMemory([{ kind: 'container', level: 'enough', used: 80, limit: 100, ...use }]);
 const certificate = (expiresAt: number) => checkCertificates([{ file: 'node.crt', expiresAt }], DAY);
 
 /** Checks a leader of two partitions, whose second one has these changes of its status and of one peer. */
@@ -44,8 +44,9 @@ test.each([
   ['a consumer beyond that limit', 'consumer_behind', consumerAt(9)],
   ['the same consumer on a follower', '', consumerAt(9, false)],
   ['enough memory', '', memory({})],
-  ['a full container', 'memory_low', memory({ resident: 90 })],
-  ['a full heap', 'heap_low', memory({ heap: 90 })],
+  ['a nearly full container', 'memory_low', memory({ level: 'low' })],
+  ['a nearly full heap', 'heap_low', memory({ kind: 'heap', level: 'low' })],
+  ['a full heap', 'memory_full', memory({ kind: 'heap', level: 'full' })],
   ['a certificate with a month left', '', certificate(30 * DAY)],
   ['a certificate with a week left', 'certificate_expires', certificate(8 * DAY)],
   ['an old certificate', 'certificate_expired', certificate(0)],

@@ -36,6 +36,12 @@ export const NODE_REASONS = {
     "The leader's disk is full, and no voter with free space could take over. Nothing was done; reads still work.",
     'Free some disk space (`ledger status` shows which nodes are full). Writes then resume automatically.',
   ],
+  MEMORY_FULL: [
+    'RESOURCE_EXHAUSTED',
+    "A node's memory is nearly full, and the request would add to it. Nothing was done.",
+    'Give the node more memory; `ledger health` says how.',
+  ],
+  TOO_MANY_LEDGERS: ['FAILED_PRECONDITION', 'A cluster can have at most 100,000 ledgers.', 'Use an existing ledger.'],
   TOO_MANY_CONNECTIONS: [
     'RESOURCE_EXHAUSTED',
     'The caller or the node has reached its limit of open connections. Nothing was done.',

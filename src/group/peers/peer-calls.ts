@@ -77,6 +77,8 @@ export const PEER_CALLS = {
   archiveId: 83,
   /** Gets a node's problems and the leaders that it knows, see ClusterHealth. */
   health: 61,
+  /** Tells a member that the sender's memory is full; see node/memory/memory-notices.ts. */
+  memoryFull: 90,
   /** Locks an account for a reconciliation, see ReconciliationLocks. */
   reconciliationLock: 87,
 } as const;

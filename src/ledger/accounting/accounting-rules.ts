@@ -95,6 +95,6 @@ export function decideClose(periods: readonly ClosedPeriod[], before: number, ti
   return ResultCode.OK;
 }
 
-function isSameChart(command: SetChartCommand, { strict, entries }: StoredChart): boolean {
+export function isSameChart(command: SetChartCommand, { strict, entries }: StoredChart): boolean {
   return SET_CHART_CODEC.encode(command).equals(SET_CHART_CODEC.encode({ ...command, strict, entries }));
 }

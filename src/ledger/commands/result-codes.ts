@@ -7,7 +7,13 @@
 
 /** The gRPC status codes that results are mapped to. */
 export type ResultGrpcCode =
-  'OK' | 'INVALID_ARGUMENT' | 'ALREADY_EXISTS' | 'NOT_FOUND' | 'FAILED_PRECONDITION' | 'UNAVAILABLE';
+  | 'OK'
+  | 'INVALID_ARGUMENT'
+  | 'ALREADY_EXISTS'
+  | 'NOT_FOUND'
+  | 'FAILED_PRECONDITION'
+  | 'RESOURCE_EXHAUSTED'
+  | 'UNAVAILABLE';
 
 export interface ResultInfo {
   /**
@@ -90,6 +96,15 @@ const VALIDATION_MESSAGES = {
 } as const;
 
 export type ValidationErrorName = keyof typeof VALIDATION_MESSAGES;
+
+/** A node gives this result before the transfer reaches the log. Other calls fail with the reason MEMORY_FULL. */
+export const MEMORY_FULL_RESULT: ResultInfo = {
+  name: 'memory_full',
+  message: "A node's memory is nearly full. Nothing was done.",
+  grpc: 'RESOURCE_EXHAUSTED',
+  http: 429,
+  burns: false,
+};
 
 /** Errors that can be detected without reading the state. The command is refused before it reaches the log. */
 export const VALIDATION_ERRORS = Object.fromEntries(
@@ -273,7 +288,10 @@ const INFO_BY_CODE = Object.fromEntries(
 ) as Record<ResultCode, ResultInfo>;
 
 const INFO_BY_NAME = new Map<string, ResultInfo>(
-  [...Object.values(VALIDATION_ERRORS), ...Object.values(INFO_BY_CODE)].map((info) => [info.name, info]),
+  [MEMORY_FULL_RESULT, ...Object.values(VALIDATION_ERRORS), ...Object.values(INFO_BY_CODE)].map((info) => [
+    info.name,
+    info,
+  ]),
 );
 const CODE_BY_NAME = new Map<string, ResultCode>(
   Object.entries(INFO_BY_CODE).map(([code, info]) => [info.name, Number(code) as ResultCode]),

@@ -17,6 +17,7 @@ interface NodeBackendOptions extends ServingStateOptions, NodeClusterOptions {
   /** Returns undefined if there is no projection. */
   readonly projection?: () => NodeProjection | undefined;
   readonly dryRuns?: Partial<DryRunOptions> | undefined;
+  readonly memoryShortage?: Ledger['memoryShortage'];
   readonly webhookTargets?: TargetRules;
   /** Defaults to the system's clock and timers. */
   readonly time?: CrossTransferClock;
@@ -47,6 +48,7 @@ export class NodeBackend implements Backend {
     this.ledger = new PartitionedLedger({
       source: state,
       time: options.time,
+      memoryShortage: options.memoryShortage,
       ...projectionReads(state, () => options.projection?.()),
       beginDryRun: (request) =>
         this.dryRuns.begin(request, {

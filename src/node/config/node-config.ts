@@ -166,6 +166,7 @@ const OPTIONS_SCHEMA = z.object({
   segmentBytes: boundedSchema(parseSize, 1 << 20, 1 << 30, 'bytes'),
   retentionBytes: sizeSchema.optional(),
   retentionAge: boundedSchema(parseDuration, 10_000, Number.MAX_SAFE_INTEGER / 1_000, 'milliseconds').optional(),
+  maxMemory: sizeSchema.optional(),
   snapshotBytes: sizeSchema,
   archiveUrl: schemaFromParser(parseArchive).optional(),
   archiveInterval: boundedSchema(parseDuration, 1_000, 3_600_000, 'milliseconds'),

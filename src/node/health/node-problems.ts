@@ -4,10 +4,11 @@ import type { Cluster, HealthProblem } from '../../service/backend';
 import { HEALTH_CHECKS, type HealthCheck } from '../../service/cluster/health';
 import type { NodeConfig } from '../config/node-config';
 import { STUCK_AFTER_MS } from '../groups/stuck-partitions';
+import type { RatedUse } from '../memory/memory-monitor';
 import { checkConsumers } from './consumer-checks';
 import { type Finding, groupsText } from './finding';
 import { checkReplicas } from './replica-checks';
-import { checkArchive, checkCertificates, checkDisk, checkMemory, checkProjection, memoryUse } from './resource-checks';
+import { checkArchive, checkCertificates, checkDisk, checkMemory, checkProjection } from './resource-checks';
 
 export interface CheckedNode {
   readonly config: NodeConfig;
@@ -16,6 +17,7 @@ export interface CheckedNode {
   /** The groups on this node, beginning with group 0. */
   readonly groups: () => readonly GroupRuntime[];
   readonly stuckPartitions: () => readonly number[];
+  readonly memory: () => readonly RatedUse[];
   readonly projectionStalledMs: () => number;
   readonly certificateExpiries: () => readonly CertificateExpiry[];
 }
@@ -32,7 +34,7 @@ export function nodeProblems(node: CheckedNode): HealthProblem[] {
     quorum: checkProgress(node.stuckPartitions(), ledgerPartitions),
     replicas: [...checkReadiness(cluster), ...checkReplicas(groups, ledgerPartitions)],
     disks: checkDisk(groups, config.segmentBytes),
-    memory: checkMemory(memoryUse()),
+    memory: checkMemory(node.memory()),
     projection: checkProjection(status.projection, status.projectionLagRecords, node.projectionStalledMs()),
     archive: checkArchive(status.archive, config.archiveInterval),
     consumers: checkConsumers(groups),

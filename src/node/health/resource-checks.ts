@@ -1,17 +1,15 @@
 /** Checks of what one node depends on. The thresholds match deploy/monitoring/alerts.yaml. */
-import { totalmem } from 'node:os';
-import { getHeapStatistics } from 'node:v8';
 import type { ArchiveStatus } from '../../archive/node-archiver';
 import type { GroupRuntime } from '../../group/group-runtime';
 import { STALLED_DISK_TEXT } from '../../group/storage/sync-monitor';
 import { reserveBytesFor } from '../../platform/disk-space';
 import { STANDBY_REASON } from '../../projection/source';
 import type { CertificateExpiry } from '../../security/live-certificates';
+import type { RatedUse } from '../memory/memory-monitor';
 import type { Finding } from './finding';
 
 /** Free space is low below this multiple of the reserve at which writes stop. */
 const LOW_DISK_FACTOR = 4;
-const MAX_MEMORY_SHARE = 0.85;
 const MAX_PROJECTION_LAG_RECORDS = 100_000;
 const MAX_PROJECTION_STALL_MS = 30_000;
 const MAX_ARCHIVE_LAG_MS = 120_000;
@@ -45,35 +43,28 @@ export function* checkDisk(groups: readonly GroupRuntime[], segmentBytes: number
   }
 }
 
-/** All values are in bytes. */
-export interface MemoryUse {
-  readonly heap: number;
-  readonly heapLimit: number;
-  readonly resident: number;
-  /** The memory of the container or, without a container limit, of the machine. */
-  readonly limit: number;
-}
+const MEMORY_KINDS = {
+  heap: { name: 'JavaScript heap', advice: 'Restart the node with a higher --max-old-space-size in NODE_OPTIONS.' },
+  process: {
+    name: 'node',
+    advice: 'Give the machine or the container more memory, and raise --max-memory if it is set.',
+  },
+  container: { name: 'container', advice: "Raise the container's memory limit, and restart the node." },
+};
+const MEMORY_EFFECTS = {
+  low: '',
+  full: ' New accounts, holds and other lasting state are refused.',
+  exhausted: ' This node refuses even new payments.',
+};
 
-export function memoryUse(): MemoryUse {
-  const { used_heap_size: heap, heap_size_limit: heapLimit } = getHeapStatistics();
-  // Without a container limit, Node.js reports 0, undefined or 2^64, depending on its version.
-  const limit = Math.min(process.constrainedMemory() || Infinity, totalmem());
-  return { heap, heapLimit, resident: process.memoryUsage.rss(), limit };
-}
-
-export function* checkMemory({ heap, heapLimit, resident, limit }: MemoryUse): Iterable<Finding> {
-  if (resident > MAX_MEMORY_SHARE * limit) {
+export function* checkMemory(uses: readonly RatedUse[]): Iterable<Finding> {
+  for (const { kind, level, used, limit } of uses) {
+    if (level === 'enough') continue;
+    const { name, advice } = MEMORY_KINDS[kind];
     yield {
-      cause: 'memory_low',
-      message: `The node uses ${mebibytes(resident)} of ${mebibytes(limit)} of memory.`,
-      advice: 'Give the machine or the container more memory.',
-    };
-  }
-  if (heap > MAX_MEMORY_SHARE * heapLimit) {
-    yield {
-      cause: 'heap_low',
-      message: `The JavaScript heap uses ${mebibytes(heap)} of ${mebibytes(heapLimit)}.`,
-      advice: 'Restart the node with a higher --max-old-space-size in NODE_OPTIONS.',
+      cause: level !== 'low' ? 'memory_full' : kind === 'heap' ? 'heap_low' : 'memory_low',
+      message: `The ${name} uses ${mebibytes(used)} of ${mebibytes(limit)} of memory.${MEMORY_EFFECTS[level]}`,
+      advice,
     };
   }
 }

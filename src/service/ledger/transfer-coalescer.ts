@@ -33,7 +33,7 @@ export class TransferCoalescer {
    * @param defer runs a task at the end of the event loop iteration
    */
   constructor(
-    private readonly ledger: Pick<Ledger, 'submit' | 'submitRecords' | 'partitionCount'>,
+    private readonly ledger: Pick<Ledger, 'submit' | 'submitRecords' | 'partitionCount' | 'memoryShortage'>,
     private readonly defer: (task: () => void) => void = setImmediate,
   ) {}
 
@@ -68,6 +68,9 @@ export class TransferCoalescer {
     const { calls, options } = chunk;
     if (this.chunks.get(options.subject) !== chunk) return;
     this.chunks.delete(options.subject);
+    // Some of the calls may then be refused without a record, which the offsets below do not allow for.
+    if (this.ledger.memoryShortage())
+      return calls.forEach((call) => call.resolve(this.ledger.submit(call.commands, call.options)));
     const onResults = ({ outcomes, token, baseOffset, time }: CommandResults): void => {
       let end = 0;
       for (const { commands, resolve } of calls) {

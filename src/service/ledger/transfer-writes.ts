@@ -105,7 +105,7 @@ export class TransferWrites {
 
   /**
    * Whether the transfers would pass the checks of ledger settings in every ledger, so that there is no need to know
-   * which ledger they are in.
+   * which ledger they are in. While memory is short, each transfer has to be looked at.
    */
   isValid({ places }: PlainTransfers): boolean {
     const { reader } = this.ledger;
@@ -117,7 +117,7 @@ export class TransferWrites {
       this.minScale = Math.min(this.minScale, nextLedger.scale);
       this.seenLedgerCount = nextLedger.number;
     }
-    return places <= this.minScale && reader.dedupAgeMs() === 0;
+    return places <= this.minScale && reader.dedupAgeMs() === 0 && !this.ledger.memoryShortage();
   }
 
   /**

@@ -1,4 +1,5 @@
 /** Creates, shows and deletes streams, for all APIs. */
+import { memoryFullError } from '../../group/memory-shortage';
 import { setTimeout as pause } from 'node:timers/promises';
 import { isStreamName } from '../../ledger/commands/identifiers';
 import { MAX_GROUPS, MAX_STREAM_PARTITIONS, MAX_STREAMS } from '../../ledger/metadata/catalog-rules';
@@ -92,6 +93,8 @@ export async function createStream(
   requireRulesVersion(node, STREAMS_VERSION, 'streams');
   const retention = checkedRetention(limits);
   if (hasOwnRetention(retention)) requireRulesVersion(node, STREAM_RETENTION_VERSION, 'the retention of streams');
+  const shortage = node.ledger.memoryShortage();
+  if (shortage && !node.ledger.reader.catalog.stream(name)) throw memoryFullError(shortage, 'new streams');
   const command: StreamCommand = { kind: 'create_stream', name, partitions: partitions || 1, ...retention };
   const { result } = await withPartitionCapacity(node, command, () => changeSystem(node, command, context));
   if (result === MetadataResult.NAME_TAKEN) {

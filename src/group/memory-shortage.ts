@@ -1,0 +1,21 @@
+import { NodeError } from '../errors/node-error';
+
+/** Why a node refuses the requests that would add to its memory; see docs/operations.md#memory. */
+export interface MemoryShortage {
+  /** The name of the node whose memory is full, which may be another one. */
+  readonly node: string;
+  /** Whether there is no room even for the few bytes that a payment leaves in memory. */
+  readonly isExhausted: boolean;
+}
+
+/** Returns undefined while there is enough memory. */
+export type FindShortage = () => MemoryShortage | undefined;
+
+/** @param what the refused things, such as `new accounts` */
+export function memoryFullText({ node }: MemoryShortage, what: string): string {
+  return `The memory of node "${node}" is nearly full, so ${what} are refused. Nothing was done. An operator must give the node more memory.`;
+}
+
+export function memoryFullError(shortage: MemoryShortage, what: string): NodeError {
+  return new NodeError('MEMORY_FULL', memoryFullText(shortage, what), { retryAfterMs: 1_000 });
+}

@@ -1,0 +1,94 @@
+import { type FindShortage } from '../../group/memory-shortage';
+import { type EventLog } from '../../platform/environment';
+import { type MemoryUse, type ProcessMemory } from './process-memory';
+
+export type MemoryLevel = 'enough' | 'low' | 'full' | 'exhausted';
+
+export interface RatedUse extends MemoryUse {
+  readonly level: MemoryLevel;
+}
+
+interface MemoryMonitorOptions {
+  readonly node: string;
+  readonly memory: Pick<ProcessMemory, 'measure' | 'collect'>;
+  readonly now: () => number;
+  readonly events: EventLog;
+}
+
+/** The share of a limit at which each level begins. V8 gives up well before the heap is full, and payments add nothing to it. */
+const HEAP_SHARES = { low: 0.6, full: 0.7, exhausted: Infinity };
+const RESIDENT_SHARES = { low: 0.75, full: 0.85, exhausted: 0.95 };
+/** Refusals end only this far below their threshold, so that they do not start and stop all the time. */
+const RESUME_MARGIN = 0.03;
+
+const MAX_SAMPLE_AGE_MS = 100;
+/** A forced collection blocks the node, so it gets at most a hundredth of the time. */
+const COLLECTION_PAUSE_FACTOR = 100;
+/** The notice of another node counts for this long. */
+const NOTICE_LIFE_MS = 5_000;
+
+export function isFull({ level }: RatedUse): boolean {
+  return level === 'full' || level === 'exhausted';
+}
+
+/** Decides whether this node refuses the requests that add to memory. */
+export class MemoryMonitor {
+  private rated: readonly RatedUse[] = [];
+  private sampledAt = -Infinity;
+  private nextCollectionAt = 0;
+  private notice = { node: '', until: -Infinity };
+
+  constructor(private readonly options: MemoryMonitorOptions) {}
+
+  get uses(): readonly RatedUse[] {
+    if (this.options.now() - this.sampledAt >= MAX_SAMPLE_AGE_MS) this.sample();
+    return this.rated;
+  }
+
+  /** Another node's memory never stops payments, because the cluster can go on without that node. */
+  readonly shortage: FindShortage = () => {
+    const { uses, notice, options } = this;
+    if (uses.some(isFull)) return { node: options.node, isExhausted: uses.some(({ level }) => level === 'exhausted') };
+    return options.now() < notice.until ? { node: notice.node, isExhausted: false } : undefined;
+  };
+
+  /** Records that the memory of another node is full. That node has to store what this one accepts. */
+  hearOf(node: string): void {
+    this.notice = { node, until: this.options.now() + NOTICE_LIFE_MS };
+  }
+
+  sample(): void {
+    const { memory, now, events } = this.options;
+    const wasFull = this.rated.some(isFull);
+    const startedAt = (this.sampledAt = now());
+    let uses = this.measure();
+    // Garbage, or requests that have ended since, must not cause refusals.
+    if (uses.some(isFull) && startedAt >= this.nextCollectionAt) {
+      memory.collect();
+      this.nextCollectionAt = now() + COLLECTION_PAUSE_FACTOR * (now() - startedAt);
+      uses = this.measure();
+    }
+    this.rated = uses;
+    if (uses.some(isFull) === wasFull) return;
+    if (wasFull) events.info({ uses }, 'there is enough memory again');
+    else events.error({ uses }, 'memory is nearly full: requests that add to it are refused; run "ledger health"');
+  }
+
+  private measure(): readonly RatedUse[] {
+    try {
+      return this.options.memory.measure().map((use) => ({ level: this.levelOf(use), ...use }));
+    } catch (error) {
+      // Measuring opens files, which fails while the process has no free descriptor.
+      this.options.events.warn({ err: error }, 'memory was not measured; the previous values stay in use');
+      return this.rated;
+    }
+  }
+
+  private levelOf({ kind, used, limit }: MemoryUse): MemoryLevel {
+    const { low, full, exhausted } = kind === 'heap' ? HEAP_SHARES : RESIDENT_SHARES;
+    const margin = this.rated.some((use) => use.kind === kind && isFull(use)) ? RESUME_MARGIN : 0;
+    if (used >= exhausted * limit) return 'exhausted';
+    if (used >= (full - margin) * limit) return 'full';
+    return used >= low * limit ? 'low' : 'enough';
+  }
+}

@@ -1,0 +1,60 @@
+/** The memory of a follower is full, and the calls go to the leader. */
+import { type LedgerClient } from '../../src/client';
+import { Rules } from '../../src/ledger/rules-versions';
+import { eventually, portOf } from './groups/streams';
+import { NodesInProcess } from './node-in-process';
+
+const nodes = new NodesInProcess();
+let client: LedgerClient;
+
+beforeAll(async () => {
+  for (const name of 'ab') await nodes.start(name, new Rules());
+  await nodes.untilVoters('a', 2);
+  await nodes.untilAll('the newest rules', ({ rulesVersion }) => rulesVersion === new Rules().newest);
+  client = await nodes.client('a');
+});
+
+afterAll(async () => {
+  await client?.close();
+  await nodes.close();
+});
+
+test('the cluster refuses only the calls that add to memory, says why, and resumes by itself', async () => {
+  const payment = { debitAccount: 'bank', creditAccount: 'shop', amount: '1', ledger: 'EUR' };
+  await client.createLedgers([{ code: 'EUR', scale: 2, autoOpen: true }]);
+  await client.openAccounts([{ name: 'bank', ledger: 'EUR', minBalance: null }]);
+  await client.hold({ ...payment, id: 'old' });
+  await client.produce('value', { idempotencyKey: 'old' });
+  const measure = jest.spyOn(nodes.node('b')['processMemory'], 'measure');
+  measure.mockReturnValue([{ kind: 'container', used: 90, limit: 100 }]);
+  await eventually('the notice', () => portOf(nodes.node('a')).ledger.memoryShortage());
+
+  // These calls share one message, but a refusal must not affect the others.
+  const calls = [
+    ['ok', client.transfer(payment)],
+    ['memory_full', client.transfer({ ...payment, creditAccount: 'newcomer' })],
+    ['ok', client.hold({ ...payment, id: 'old' })],
+    ['memory_full', client.hold(payment)],
+    ['memory_full', client.transaction({ transfers: [payment, { ...payment, kind: 'pending' }] })],
+    [
+      'memory_full',
+      client.send({ amount: '1', from: [{ account: 'bank' }], to: [{ account: 'shop' }], pending: true }),
+    ],
+    ['ok', client.post('old')],
+    ['MEMORY_FULL', client.createStream('orders')],
+    ['MEMORY_FULL', client.produce('value', { idempotencyKey: 'new' })],
+    ['ok', client.produce('value', { idempotencyKey: 'old' })],
+    ['ok', client.produce('value')],
+  ] as const;
+  const results = await Promise.allSettled(calls.map(([, call]) => call));
+  expect(results.map((one) => (one.status === 'rejected' ? one.reason.reason : (one.value['result'] ?? 'ok')))).toEqual(
+    calls.map(([result]) => result),
+  );
+  expect((await client.transfer({ ...payment, creditAccount: 'alone' })).result).toBe('memory_full');
+  expect(await client.balance('shop')).toMatchObject({ posted: '2.00' });
+  await eventually('the health problem', async () => JSON.stringify(await client.health()).includes('memory_full'));
+  expect(await portOf(nodes.node('b')).cluster.metricsText()).toContain('ledger_memory_full{kind="container"} 1');
+
+  measure.mockRestore();
+  await eventually('a new hold', async () => (await client.hold(payment)).result === 'ok');
+});

@@ -1,0 +1,118 @@
+import { type MemoryShortage } from '../../src/group/memory-shortage';
+import { type Command } from '../../src/ledger/commands/commands';
+import { normaliseId } from '../../src/ledger/commands/identifiers';
+import { MAX_LEDGERS } from '../../src/partitions/growth-check';
+import {
+  createLedger,
+  linked,
+  openAccount,
+  packed,
+  pending,
+  post,
+  reversal,
+  update,
+} from '../ledger/ledger-under-test';
+import { recordsOf, sendOf } from '../ledger/money-flows/flow-drawer';
+import { encodePackedRows } from '../support/record-bytes';
+import { pay } from './funded-partitions';
+import { InMemoryPartitions } from './in-memory-partitions';
+
+const FULL = { node: 'n2', isExhausted: false };
+const REFUSAL = { reason: 'MEMORY_FULL', message: expect.stringContaining('"n2"') };
+const ENTRY = {
+  pattern: 'user:*',
+  type: 'asset',
+  autoOpen: true,
+  defaultMinBalance: 0n,
+  defaultMaxBalance: undefined,
+} as const;
+
+const hold = (id: string, from = 'a') => pending({ id, from, to: 'c', amount: '1' });
+
+function send(id: string, to: string, isPending: boolean): Command[] {
+  const request = sendOf('a', to, '1');
+  return recordsOf({
+    ...request,
+    id: normaliseId(id)!,
+    ledger: 'USD',
+    order: { ...request.order, isPending } as typeof request.order,
+  });
+}
+
+describe.each([1, 4])('with %i partitions and full memory', (count) => {
+  let partitions: InMemoryPartitions;
+  let shortage: MemoryShortage | undefined;
+
+  beforeEach(async () => {
+    shortage = undefined;
+    partitions = new InMemoryPartitions(count);
+    Object.assign(partitions.ledger, { memoryShortage: () => shortage });
+    await partitions.submit(createLedger('USD'), createLedger('EUR', { autoOpen: true, min: undefined }));
+    await partitions.submit({ kind: 'set_chart', ledger: 'USD', strict: false, entries: [ENTRY], revision: 0 });
+    await partitions.submit(openAccount('a', { min: 'none' }), openAccount('c'), openAccount('d'));
+    await partitions.submit(hold('held'));
+    shortage = FULL;
+  });
+
+  afterEach(() => partitions.stop());
+
+  test.each<[string, Command[]]>([
+    ['a ledger', [createLedger('GBP')]],
+    ['an account', [openAccount('b')]],
+    ['a label of an account', [{ ...update('a', {}), labels: { tier: 'gold' } } as Command]],
+    ['a chart', [{ kind: 'set_chart', ledger: 'EUR', strict: false, entries: [ENTRY], revision: 0 }]],
+    ['a close', [{ kind: 'close_period', ledger: 'USD', before: 1_000, salt: Buffer.alloc(32) }]],
+    ['a hold', [hold('new')]],
+    ['a transaction of holds that fails', linked('order', hold('one'), hold('two', 'd'))],
+    ['a payment that opens an account', [pay('x', 'e', 'f', '1', 'EUR')]],
+    ['a send that opens an account of the chart', send('order', 'user:1', false)],
+    ['a held send', send('order', 'c', true)],
+  ])('%s is refused, unless it is a retry', async (_, commands) => {
+    if ('id' in commands[0]!)
+      expect(await partitions.results(...commands, pay('beside', 'a', 'c'))).toEqual([
+        ...commands.map(() => 'memory_full'),
+        'ok',
+      ]);
+    else await expect(partitions.submit(...commands)).rejects.toMatchObject(REFUSAL);
+    shortage = undefined;
+    const first = await partitions.results(...commands);
+    shortage = { ...FULL, isExhausted: true };
+    expect((await partitions.results(...commands)).map((result) => result.replace(' again', ''))).toEqual(first);
+  });
+
+  test('payments, captures, refunds and changes of limits go on', async () => {
+    const commands = [
+      pay('x', 'a', 'c', '1', 'USD'),
+      ...send('order', 'd', false),
+      post({ id: 'post', to: 'held' }),
+      reversal({ id: 'back', to: 'x' }),
+      update('c', { max: '9', closed: true }),
+    ];
+    expect(await partitions.results(...commands)).toEqual(commands.map(() => 'ok'));
+    expect(await partitions.results(pay('y', 'a', 'nobody', '1', 'USD'))).toEqual(['credit_account_not_found']);
+  });
+
+  test('new payments are refused as a last resort', async () => {
+    const [from, to] = ['a', 'c'].map((name) => partitions.ledger.reader.account(name)!.handle);
+    const submitRow = (id: number) =>
+      partitions.ledger.submitRows(encodePackedRows([packed(id, from!, to!, 1n)]), { subject: '', deadlineMs: 60_000 });
+    await submitRow(1);
+    shortage = { ...FULL, isExhausted: true };
+    await submitRow(1);
+    await expect(submitRow(2)).rejects.toMatchObject(REFUSAL);
+    expect(await partitions.results(pay('x', 'a', 'c'))).toEqual(['memory_full']);
+  });
+});
+
+test('the number of ledgers is limited, but existing ones can be created again', async () => {
+  const partitions = new InMemoryPartitions(1);
+  partitions.stop();
+  await partitions.submit(createLedger('USD'));
+  const { ledgers } = partitions.groups[0]!['state']['tables'];
+  while (ledgers.count < MAX_LEDGERS - 1) ledgers.add({ ...ledgers.byNumber(1)!, code: `L${ledgers.count}` });
+  await expect(partitions.submit(createLedger('A'), createLedger('B'))).rejects.toMatchObject({
+    reason: 'TOO_MANY_LEDGERS',
+  });
+  expect(await partitions.results(createLedger('A'))).toEqual(['ok']);
+  expect(await partitions.results(createLedger('A'))).toEqual(['ok again']);
+});
