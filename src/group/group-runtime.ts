@@ -16,6 +16,7 @@ import type { SnapshotTransfer } from '../raft/replica/snapshot-transfer';
 import type { UnreadLog } from '../raft/replica/unread-log';
 import type { CallHandler, IncomingCall, PeerTransport } from '../raft/transport';
 import { ChangeSignal } from '../platform/change-signal';
+import { RowMigration } from './row-migration';
 import { DiskHandover } from './storage/disk-handover';
 import { throwArchiveUnavailable, type GroupArchive } from './storage/group-archive';
 import { GroupBackup, type GroupBackupOptions, startOf } from './storage/group-backup';
@@ -358,11 +359,13 @@ export class GroupRuntime {
 
   private startMaintenance(): void {
     this.maintenance.start();
+    const migration = new RowMigration(this.replica, this.machine, this.options.events);
     this.stopMaintenance = this.maintenanceScheduler.every(MAINTENANCE_INTERVAL_MS, () => {
       if (!this.options.syncs) this.syncs.check(this.space.full);
       if (this.syncs.stalled && !this.replica.isLeader) this.replica.abandonWaitingCalls();
       void this.diskHandover.step();
       void this.stateMonitor.step();
+      void migration.run();
     });
   }
 

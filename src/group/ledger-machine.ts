@@ -1,4 +1,5 @@
 import { type PeriodMovements } from '../ledger/accounting/period-movements';
+import { runPrefetch } from '../ledger/prefetch';
 import { BatchKind, payloadOf, type BatchHeader } from '../log/batch';
 import type { OutcomeStore } from '../log/outcomes';
 import { OUTCOME_ROW_BYTES, writeOutcomeChecksums } from '../ledger/commands/outcome-row';
@@ -89,6 +90,11 @@ export class LedgerMachine implements StateMachine {
     return this.state.transfers.extras.table.bytes;
   }
 
+  /** See LedgerState.isMigrating. */
+  get isMigrating(): boolean {
+    return this.state.isMigrating;
+  }
+
   /** The active rules version. Version entries in the log raise it. */
   get rulesVersion(): number {
     return this.state.rulesVersion;
@@ -100,16 +106,9 @@ export class LedgerMachine implements StateMachine {
     const hasRecords = header.kind === BatchKind.Records || header.kind === BatchKind.System;
     if (!ids || state.transfers.rows.first === 0 || !hasRecords || this.preparedIndex === header.index)
       return undefined;
-    const lookupResult = ids.lookUp(state.collectIds(payloadOf(batch)));
-    if (!lookupResult) {
-      state.preload([]);
-      this.preparedIndex = header.index;
-      return undefined;
-    }
-    this.pendingLookup = lookupResult.then((rows) => {
-      state.preload(rows);
-      this.preparedIndex = header.index;
-    });
+    const reading = runPrefetch(state.prefetch(payloadOf(batch)), (keys) => ids.lookUp(keys));
+    if (!reading) this.preparedIndex = header.index;
+    this.pendingLookup = reading?.then(() => void (this.preparedIndex = header.index));
     return this.pendingLookup;
   }
 
@@ -246,6 +245,8 @@ export class LedgerMachine implements StateMachine {
 
   /** Closes the id store. The caller owns the outcome store and must close it. */
   async close(): Promise<void> {
+    // A prefetch may have further rounds. Its caller handles any error.
+    await this.pendingLookup?.catch(() => undefined);
     await this.ids?.stop();
   }
 

@@ -2,6 +2,9 @@ import type { IdHashes } from './id-hashes';
 
 /** Base-2 logarithm of the approximate number of ids in a bucket. */
 const BUCKET_SHIFT = 3;
+/** Large filters have nearly all ids, so they use larger buckets, which take 3.4 to 3.8 bytes per id instead of 4.5 to 6. */
+const LARGE_FILTER_ROWS = 1 << 22;
+const LARGE_BUCKET_SHIFT = 5;
 
 /**
  * Ids are probed in blocks of this size, so that the CPU can overlap their memory accesses. For the current block, the
@@ -34,7 +37,7 @@ export interface FilterParts {
 
 /**
  * Tells whether an index may contain an id, and at which entry. The filter is the sorted index without the row numbers.
- * The filter has no false negatives, and its false positive rate is 8 in 2^24.
+ * The filter has no false negatives, and its false positive rate is 8 to 32 in 2^24.
  */
 export class IdFilter implements FilterParts {
   readonly bits: number;
@@ -66,7 +69,7 @@ export class IdFilter implements FilterParts {
 
   /** Returns the number of hash bits that select a bucket in a filter for this many rows. */
   static bitsFor(rows: number): number {
-    return Math.max(0, Math.ceil(Math.log2(rows)) - BUCKET_SHIFT);
+    return Math.max(0, Math.ceil(Math.log2(rows)) - (rows > LARGE_FILTER_ROWS ? LARGE_BUCKET_SHIFT : BUCKET_SHIFT));
   }
 
   get bytes(): number {

@@ -25,7 +25,12 @@ export const RUN_ROWS = 1 << 20;
 /** The number of newest rows that are kept in memory. */
 const KEPT_ROWS = 1 << 21;
 /** A run ends early once the extras (variable-length fields) of its rows have this many bytes. */
-const RUN_EXTRAS_BYTES = 64 << 20;
+const RUN_EXTRAS_BYTES = 16 << 20;
+/**
+ * Small runs keep snapshots small, but each run is an open file and an entry in the header of a snapshot. From this row
+ * on, a run therefore takes more extras.
+ */
+const LONG_HISTORY = { rows: 1 << 27, extrasFactor: 4 };
 /** Approximate limit in bytes for extras that stay in memory after they have been written to runs. */
 const KEPT_EXTRAS_BYTES = 64 << 20;
 /** After a failed write, the write is retried once the table has grown by another 1/16 of the rows in a run. */
@@ -366,7 +371,8 @@ export class RunPlan {
   }
 
   private get isFull(): boolean {
-    return this.end - this.first >= this.size.rows || this.extras >= this.size.extras;
+    const factor = this.first < LONG_HISTORY.rows ? 1 : LONG_HISTORY.extrasFactor;
+    return this.end - this.first >= this.size.rows || this.extras >= factor * this.size.extras;
   }
 }
 

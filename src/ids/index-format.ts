@@ -78,12 +78,11 @@ export function filterLength({ rows, bits }: Pick<IndexHeader, 'rows' | 'bits'>)
 export function decodeFilter(header: IndexHeader, bytes: Buffer): IdFilter | undefined {
   if (bytes.length !== filterLength(header) || crc32(bytes) !== header.filterChecksum) return undefined;
   const { bits, rows, minPrefix, maxPrefix } = header;
-  const starts = new Uint32Array(2 ** bits + 1);
-  const remainders = new Uint16Array(rows);
-  const highRemainders = new Uint8Array(rows);
+  // The arrays are views, because a copy would double the memory that a starting node needs for its filters.
+  const starts = new Uint32Array(bytes.buffer, bytes.byteOffset, 2 ** bits + 1);
+  const remainders = new Uint16Array(bytes.buffer, starts.byteOffset + starts.byteLength, rows);
+  const highRemainders = new Uint8Array(bytes.buffer, remainders.byteOffset + remainders.byteLength, rows);
   const parts = { bits, starts, remainders, highRemainders, minPrefix, maxPrefix };
-  let at = 0;
-  for (const part of filterBytes(parts)) at += bytes.copy(part, 0, at, at + part.length);
   const isConsistent = starts[0] === 0 && starts[2 ** bits] === rows;
   return isConsistent ? new IdFilter(parts) : undefined;
 }

@@ -24,6 +24,8 @@ const CHUNK_EXTRAS_BYTES = 512 << 10;
  */
 const HEAP_LIMIT_MIB = 128;
 
+const MAX_GARBAGE_BYTES = 24 << 20;
+
 interface Job {
   /** The rows to write; undefined for a merge. */
   readonly source: RunSource | undefined;
@@ -57,8 +59,11 @@ export class RunThread implements RunMaker {
     return this.run(source, { type: 'write', first, count, chainBefore, lengthsFrom });
   }
 
-  merge(indexes: readonly FileIndex[]): Promise<WrittenIndex> {
-    return this.run(undefined, { type: 'merge', names: indexes.map(({ name }) => name) });
+  async merge(indexes: readonly FileIndex[]): Promise<WrittenIndex> {
+    const merged = await this.run(undefined, { type: 'merge', names: indexes.map(({ name }) => name) });
+    // An idle thread collects no garbage, so it would keep its copies of the old filters.
+    if (merged.filter.bytes > MAX_GARBAGE_BYTES) await this.close();
+    return merged;
   }
 
   async close(): Promise<void> {

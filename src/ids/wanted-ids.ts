@@ -1,4 +1,4 @@
-import { TRANSFER_WORDS } from '../ledger/tables/transfer-row';
+import { TRANSFER_WORDS, isNoteRow } from '../ledger/tables/transfer-row';
 import { FilterBuilder, type IdFilter } from './id-filter';
 import { IdHashes } from './id-hashes';
 import { type IdIndex, indexInMemory } from './id-index';
@@ -9,7 +9,7 @@ const ID_WORDS = 4;
 const IDS_PER_FILTER = 1 << 19;
 
 /**
- * The ids that an offline replay is going to look up. Only rows with these ids are indexed, so the replay's memory use
+ * The ids that an offline replay is going to look up. Only notes and rows with these ids are indexed, so the replay's memory use
  * does not grow with the number of older ids.
  */
 export class WantedIds {
@@ -45,10 +45,10 @@ export class WantedIds {
     const ids: number[] = [];
     let firstRow = 0;
     await run.verify((unit) => {
-      if (this.filters.length === 0) return;
       hashes.reset(BLOCK_ROWS);
-      for (let i = 0; i < BLOCK_ROWS; i++) hashes.add(unit, i * TRANSFER_WORDS);
-      isWanted.fill(0);
+      for (let i = 0; i < BLOCK_ROWS && this.filters.length > 0; i++) hashes.add(unit, i * TRANSFER_WORDS);
+      // The keys of notes cannot be told from the log, and the check of the invariants reads them too.
+      for (let i = 0; i < BLOCK_ROWS; i++) isWanted[i] = Number(isNoteRow(unit, i * TRANSFER_WORDS));
       for (const filter of this.filters) filter.probe(hashes, markWanted);
       for (let i = isWanted.indexOf(1); i >= 0; i = isWanted.indexOf(1, i + 1)) {
         rows.push(firstRow + i);

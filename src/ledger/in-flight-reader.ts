@@ -18,7 +18,7 @@ export interface HeldAmount {
 /** Whether a cross-partition transaction has used up the id in this partition. */
 export function isCrossTransactionId({ notes }: Tables, { words }: IdFields): boolean {
   return (
-    notes.count > 0 &&
+    !notes.isEmpty &&
     (notes.find(NoteKind.DECIDED_TRANSACTION, words) ??
       notes.find(NoteKind.TRANSACTION_MEMBER, words) ??
       notes.find(NoteKind.TRANSACTION_REFUSAL, words)) !== undefined

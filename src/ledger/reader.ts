@@ -490,7 +490,7 @@ export class StateReader implements LedgerReader {
     return {
       ledgers: ledgers.count,
       accounts: accounts.count,
-      transfers: transfers.count,
+      transfers: transfers.count - this.tables.noteRows.count,
       replayed,
       transfersByResult: Array.from(transfersByResult.subarray(0, RESULT_CODE_COUNT)),
     };
@@ -650,7 +650,8 @@ export class StateReader implements LedgerReader {
       ...this.reversalsOf(row, parts),
       timeoutMs: extras.timeout,
       ...attributesByKey(({ key }) => extras.attributes.at(ATTRIBUTE_INDEX[key]) || undefined),
-      group: extras.group === 0 ? crossTransactionIdOf(this.tables, row) : this.transactionId(extras.group - 1),
+      group:
+        extras.group === 0 ? crossTransactionIdOf(this.tables, row) : this.tables.transactions.idText(extras.group - 1),
       subject: this.tables.subjects.name(transfers.subject(row)),
     };
   }
@@ -662,9 +663,9 @@ export class StateReader implements LedgerReader {
 
   private reversalsOf(row: number, parts: PartsPage | undefined): Pick<TransferView, 'reversedBy' | 'reversed'> {
     const { reversals } = this.tables;
-    const entry = reversals.find(row);
-    if (entry < 0) return { reversedBy: [] };
-    return { reversedBy: this.idsOfParts(reversals.newest(entry), parts), reversed: reversals.sum(entry) };
+    const newest = reversals.newest(row);
+    if (newest < 0) return { reversedBy: [] };
+    return { reversedBy: this.idsOfParts(newest, parts), reversed: reversals.sum(row) };
   }
 
   /** The caller must have checked that `before` is one of the parts that end with the row `newest`. */
@@ -687,12 +688,6 @@ export class StateReader implements LedgerReader {
       const changedBy = hold && posts.get(hold.number)?.map((row) => this.idOf(row));
       return { index, transfer: { ...transfer, hold: hold && { ...hold, changedBy } } };
     });
-  }
-
-  private transactionId(group: number): string {
-    const { arena, transactions: groups } = this.tables;
-    const text = groups.textRef(group);
-    return text === 0 ? formatUuid(groups.uuid(group)) : arena.copyOf(text).toString('utf8');
   }
 
   private idOf(row: number): string {

@@ -1,6 +1,7 @@
+import { prefetch, type Prefetch, isMigrationStep } from './prefetch';
 import { periodMovements, type PeriodMovements } from './accounting/period-movements';
 import { type Chunk, chunksIfValid, RecordType } from '../log/chunk';
-import { IdCollector } from './commands/id-collector';
+import { IdCollector } from './id-collector';
 import { OUTCOME_ROW_BYTES } from './commands/outcome-row';
 import { invariant } from './invariant';
 import { type LedgerReader, StateReader } from './reader';
@@ -9,7 +10,7 @@ import { SnapshotReader } from './snapshot/snapshot-reader';
 import { writeSnapshot } from './snapshot/snapshot-writer';
 import { StateHasher, StateSlices } from './snapshot/state-hash';
 import { assertInvariants } from './snapshot/state-invariants';
-import { type ArchivedRow, type RowArchive } from './tables/row-archive';
+import { type RowArchive } from './tables/row-archive';
 import { ACCESS_CONTROL_VERSION, Tables } from './tables/tables';
 import { type TransferTable } from './tables/transfer-table';
 
@@ -28,7 +29,7 @@ export class LedgerState {
   private idCollector: IdCollector | undefined;
   private hasher: StateHasher | undefined;
   private slices: StateSlices | undefined;
-  /** Whether the archived rows that the next batch needs have been passed to `preload`. */
+  /** Whether the archived rows that the next batch needs have been prefetched. */
   private hasPreloaded = false;
 
   constructor(private readonly tables: Tables = new Tables(0)) {
@@ -71,6 +72,22 @@ export class LedgerState {
     return this.tables.transfersByResult;
   }
 
+  /** Whether finished rows of older rules are still in memory. Each batch without records migrates some of them. */
+  get isMigrating(): boolean {
+    return this.tables.cleanup.isMigrating;
+  }
+
+  /** Returns the ids that a batch uses or refers to, as four words each. The result is valid until the next prefetch. */
+  collectIds(payload: Buffer): Uint32Array {
+    return (this.idCollector ??= new IdCollector()).collect(this.chunksOf(payload));
+  }
+
+  /** Loads the archived rows that the next batch needs, because `apply` must not wait for the disk. */
+  *prefetch(payload: Buffer): Prefetch {
+    yield* prefetch(this.tables, (this.idCollector ??= new IdCollector()), this.chunksOf(payload));
+    this.hasPreloaded = true;
+  }
+
   /** Switches to newer rules from the next batch on; see Tables.switchRules. */
   switchRules(version: number): void {
     this.tables.switchRules(version);
@@ -87,7 +104,10 @@ export class LedgerState {
     invariant(batch.time > tables.lastTime, 'The time of a batch must be greater than that of the previous batch.');
     invariant(batch.baseOffset === tables.nextOffset, 'A batch must begin at the offset after the previous batch.');
     this.stopReadingArchive();
-    const rows = this.applier.apply(batch, this.chunksOf(payload));
+    const chunks = this.chunksOf(payload);
+    const rows = this.applier.apply(batch, chunks);
+    // The coordinator rolls its batches back, which a cleanup would prevent.
+    if (tables.noteRows.isActive() && !tables.journal.isRecording) tables.cleanup.afterBatch(isMigrationStep(chunks));
     tables.lastTime = batch.time;
     if (takesOffsets) tables.nextOffset = batch.baseOffset + rows.length / OUTCOME_ROW_BYTES;
     tables.transfers.isApplying = false;
@@ -128,22 +148,6 @@ export class LedgerState {
       return rows;
     };
     return tables.dryRun(() => work(apply));
-  }
-
-  /**
-   * Returns the ids that a batch uses or refers to, as four words each in one array. The archived rows with these ids
-   * must be passed to `preload` before the batch is applied.
-   */
-  collectIds(payload: Buffer): Uint32Array {
-    return (this.idCollector ??= new IdCollector()).collect(this.chunksOf(payload));
-  }
-
-  /** Preloads the archived rows that the next batch needs, because `apply` must not wait for the disk. */
-  preload(rows: Iterable<ArchivedRow>): void {
-    const { transfers } = this.tables;
-    transfers.archiveCache.clear();
-    for (const row of rows) transfers.archiveCache.add(transfers.hashOf(row.words, 0), row);
-    this.hasPreloaded = true;
   }
 
   /**

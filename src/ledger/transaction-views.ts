@@ -40,7 +40,7 @@ export function encodeMember(row: number, index: number, size: number): Buffer {
 
 /** Returns the id of the cross-partition transaction that the transfer in `row` belongs to, if there is one. */
 export function crossTransactionIdOf({ notes }: Tables, row: number): string | undefined {
-  return notes.count === 0 ? undefined : notes.find(NoteKind.TRANSACTION_OF_TRANSFER, noteKey(row))?.toString();
+  return notes.isEmpty ? undefined : notes.find(NoteKind.TRANSACTION_OF_TRANSFER, noteKey(row))?.toString();
 }
 
 /** Returns the labels that are common to all of the given sets. */

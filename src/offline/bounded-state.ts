@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { LedgerMachine } from '../group/ledger-machine';
 import { IdStore, type IdStoreOptions } from '../ids/id-store';
 import { WantedIds } from '../ids/wanted-ids';
-import { IdCollector } from '../ledger/commands/id-collector';
+import { IdCollector } from '../ledger/id-collector';
 import { chunksOf } from '../group/storage/plain-outcomes';
 import { BatchKind } from '../log/batch';
 import type { FileSystem } from '../platform/files';

@@ -1,3 +1,4 @@
+import { runPrefetchSync } from '../../ledger/prefetch';
 import type { LedgerReader } from '../../ledger/reader';
 import { Rules } from '../../ledger/rules-versions';
 import { LedgerState } from '../../ledger/state';
@@ -45,7 +46,7 @@ export class DryRunState {
   /** Applies a chunk of records, and returns their outcome rows. */
   apply(chunk: Buffer): Buffer {
     const { archive, state, rules } = this;
-    if (archive) state.preload(archive.lookUp(state.collectIds(chunk)));
+    if (archive) runPrefetchSync(state.prefetch(chunk), (keys) => archive.lookUp(keys));
     return rules.apply(state, { time: this.time(), baseOffset: state.nextOffset, kind: 'records' }, chunk);
   }
 

@@ -11,7 +11,7 @@ import { allLabels, areWithinLimits, encodeLabels, type LabelChange, type Labels
 const accountKey = noteKey(0);
 
 export function labelsOfAccount({ notes }: Tables, handle: number): Labels {
-  if (notes.count === 0) return allLabels(undefined);
+  if (notes.isEmpty) return allLabels(undefined);
   const key = accountKey;
   key[0] = handle;
   return allLabels(notes.find(NoteKind.ACCOUNT_LABELS, key) ?? notes.find(NoteKind.FIRST_ACCOUNT_LABELS, key));
@@ -22,7 +22,7 @@ export function labelsOfAccount({ notes }: Tables, handle: number): Labels {
  * @param extras the extras of the transfer in `row`
  */
 export function labelsOfTransfer({ notes }: Tables, row: number, extras: TransferExtras): Labels {
-  const updatedLabels = notes.count === 0 ? undefined : notes.find(NoteKind.TRANSFER_LABELS, noteKey(row));
+  const updatedLabels = notes.isEmpty ? undefined : notes.find(NoteKind.TRANSFER_LABELS, noteKey(row));
   return allLabels(updatedLabels ?? extras.labels);
 }
 

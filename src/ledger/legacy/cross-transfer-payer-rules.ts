@@ -568,8 +568,7 @@ export class CrossTransferPayerRules {
     this.posting.release(plan.debit, plan.credit, plan.moved, false);
     this.posting.post(plan.debit, plan.credit, plan.moved);
     if (reversed < 0) return;
-    const entry = reversals.find(reversed);
-    plan.previousReversal = entry < 0 ? 0 : reversals.newest(entry) + 1;
+    plan.previousReversal = reversals.newest(reversed) + 1;
     reversals.add(reversed, row, plan.moved);
   }
 

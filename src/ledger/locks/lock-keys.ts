@@ -1,9 +1,10 @@
 /** The names of the things that the coordinator can lock. They are stored in the log. */
-import { type TransferId, formatId } from '../commands/identifiers';
+import { type TransferId, formatId, normaliseId } from '../commands/identifiers';
 
 /** Locks a whole partition. */
 export const EVERYTHING_KEY = 'all';
 
+const ID_PREFIX = 'id:';
 const HOLD_PREFIX = 'hold:';
 
 export function accountLockKey(name: string): string {
@@ -12,7 +13,12 @@ export function accountLockKey(name: string): string {
 
 /** A transfer and a transaction with the same id share a lock. */
 export function idLockKey(id: TransferId): string {
-  return `id:${formatId(id)}`;
+  return `${ID_PREFIX}${formatId(id)}`;
+}
+
+/** Returns the id that a key locks, if it locks one. */
+export function idOfLockKey(key: string): TransferId | undefined {
+  return key.startsWith(ID_PREFIX) ? normaliseId(key.slice(ID_PREFIX.length)) : undefined;
 }
 
 /** Keeps a hold from expiring. Other changes of a hold lock the id of its transfer. */

@@ -94,7 +94,7 @@ export function copyTransfer(tables: Tables, row: number): TransferCopy {
   const { accounts, holds, notes, reversals, transfers } = tables;
   const extras = transfers.readExtras(row, new TransferExtras());
   const [debit, credit, result] = [transfers.debit(row), transfers.credit(row), transfers.result(row) as ResultCode];
-  const [number, reversal, amount] = [transfers.hold(row), reversals.find(row), transfers.amount(row)];
+  const [number, amount] = [transfers.hold(row), transfers.amount(row)];
   const storesMoved =
     result === ResultCode.OK && (transfers.transferFlags(row) & (TransferFlag.BALANCING | TransferFlag.ADJUST)) !== 0;
   return {
@@ -120,7 +120,7 @@ export function copyTransfer(tables: Tables, row: number): TransferCopy {
             expiresAt: holds.expiresAt(number),
             isResolver: holds.resolver(number) === row,
           },
-    reversed: reversal < 0 ? 0n : reversals.sum(reversal),
+    reversed: reversals.sum(row),
     remote: extras.remoteLocation,
   };
 }

@@ -46,16 +46,13 @@ export class ReversalRules {
 
   /** Makes the plan a reversal of the transfer in `row`. */
   link(row: number, plan: TransferPlan): void {
-    const { reversals } = this.tables;
-    const entry = reversals.find(row);
     plan.reversed = plan.referenced = row;
-    if (entry >= 0) plan.previousReversal = reversals.newest(entry) + 1;
+    plan.previousReversal = this.tables.reversals.newest(row) + 1;
   }
 
   /** Returns the minor units of a transfer that have not been reversed. */
   remainderOf(row: number): bigint {
     const { reversals, transfers } = this.tables;
-    const entry = reversals.find(row);
-    return transfers.moved(row) - (entry < 0 ? 0n : reversals.sum(entry));
+    return transfers.moved(row) - reversals.sum(row);
   }
 }

@@ -23,6 +23,8 @@
  * 30 to 37          cross-partition transfers, see cross-transfer-frames.ts
  * ROUNDS 38         since rules version 5: locks and deliveries, see round-frames.ts
  * NOTES 40          since rules version 4: one frame per page, see note-table.ts
+ * CLEANUP 41        since rules version 5: see cleanup-frame.ts
+ * HOLD_NUMBERS 42   since rules version 5: one frame per page, see hold-table.ts
  * BOOKS 60          since rules version 4: one frame per chart and closed period, see accounting-frames.ts
  * END 11            empty; a snapshot without this frame is incomplete
  * ```
@@ -63,6 +65,8 @@ export const FrameKind = {
   KEY_DIGESTS: 21,
   BOOKS: 60,
   NOTES: 40,
+  CLEANUP: 41,
+  HOLD_NUMBERS: 42,
 } as const;
 
 /** Returns the sort key that determines the order of frames in a snapshot. */

@@ -1,4 +1,5 @@
 import { restoreBooks } from '../accounting/accounting-frames';
+import { restoreCleanup } from './cleanup-frame';
 import { restoreCrossTransfer } from './cross-transfer-frames';
 import { HOLD_WORDS } from '../tables/hold-table';
 import { type PagedRows } from '../tables/paged-rows';
@@ -96,6 +97,7 @@ export class SnapshotReader {
       transfers.extras.isComplete &&
       arena.bytes === counts.arenaBytes &&
       holds.count === counts.holds &&
+      holds.numbers.rows === (tables.noteRows.isActive() ? holds.rows.rows : 0) &&
       reversals.count === counts.reversals &&
       transactions.count === counts.transactions &&
       counts.accounts > 0;
@@ -103,6 +105,7 @@ export class SnapshotReader {
       throw new SnapshotFormatError('The snapshot does not have as many rows as its header says.');
     accounts.indexAll();
     transfers.indexAll();
+    holds.indexAll();
     reversals.indexAll();
     transactions.indexAll();
     tables.notes.indexAll();
@@ -160,6 +163,10 @@ export class SnapshotReader {
         return restoreRows(tables.transactions.rows, body);
       case FrameKind.NOTES:
         return restoreRows(tables.notes.rows, body);
+      case FrameKind.CLEANUP:
+        return restoreCleanup(tables, body);
+      case FrameKind.HOLD_NUMBERS:
+        return restoreRows(tables.holds.numbers, body);
       case FrameKind.ACCESS_KEY:
         return tables.access.add(decodeAccessKey(body));
       case FrameKind.ACCESS_POLICY:

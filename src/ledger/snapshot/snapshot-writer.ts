@@ -1,6 +1,7 @@
 import { encodeBooks } from '../accounting/accounting-frames';
 import { WEBHOOK_CODEC } from '../metadata/webhook-frames';
 import { ARENA_PAGE_BYTES } from '../tables/byte-arena';
+import { encodeCleanup } from './cleanup-frame';
 import { crossTransferFrames } from './cross-transfer-frames';
 import { type CapturedRows, type PagedRows } from '../tables/paged-rows';
 import { encodeCatalog } from '../metadata/catalog-frames';
@@ -34,6 +35,8 @@ export function writeSnapshot(tables: Tables): Iterable<Buffer> {
   const extras = transfers.extras.table.capture(archived);
   const texts = arena.capture();
   const holdRows = holds.rows.freeze();
+  const holdNumbers = holds.numbers.freeze();
+  const cleanup = encodeCleanup(tables);
   const reversalRows = reversals.rows.freeze();
   const transactionRows = transactions.rows.capture();
   const noteRows = tables.notes.rows.capture();
@@ -73,6 +76,8 @@ export function writeSnapshot(tables: Tables): Iterable<Buffer> {
     for (const page of digests) yield frame(FrameKind.KEY_DIGESTS, page);
     yield* crossTransfers;
     yield* rowFrames(FrameKind.NOTES, noteRows, tables.notes.rows);
+    if (cleanup.length > 0) yield frame(FrameKind.CLEANUP, cleanup);
+    yield* rowFrames(FrameKind.HOLD_NUMBERS, holdNumbers, holds.numbers);
     for (const piece of books) yield frame(FrameKind.BOOKS, piece);
     yield frame(FrameKind.END, Buffer.alloc(0));
   }
@@ -80,6 +85,7 @@ export function writeSnapshot(tables: Tables): Iterable<Buffer> {
     accounts.hot.thaw(hotAccountRows);
     accounts.cold.thaw(coldAccountRows);
     holds.rows.thaw(holdRows);
+    holds.numbers.thaw(holdNumbers);
     reversals.rows.thaw(reversalRows);
   });
 }

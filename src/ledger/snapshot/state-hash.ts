@@ -2,6 +2,7 @@ import { bufferOf } from '../../platform/values';
 import { encodeBooks } from '../accounting/accounting-frames';
 import { createHash, type Hash } from 'node:crypto';
 import { WEBHOOK_CODEC } from '../metadata/webhook-frames';
+import { encodeCleanup } from './cleanup-frame';
 import { crossTransferFrames } from './cross-transfer-frames';
 import { type PagedRows } from '../tables/paged-rows';
 import { type Tables } from '../tables/tables';
@@ -15,9 +16,10 @@ import { encodeAccessKey, encodeHead, encodeLedger, encodeSubjects } from './sna
  * Full immutable pages are hashed only once, so a later call hashes only the new data plus all accounts and holds.
  */
 export class StateHasher {
-  private readonly arena = new RunningHash();
-  private readonly transactions = new RunningHash();
-  private readonly notes = new RunningHash();
+  private arena = new RunningHash();
+  private transactions = new RunningHash();
+  private notes = new RunningHash();
+  private compactions = 0;
   private readonly subjects = createHash('sha256');
   private subjectsHashed = 0;
   private readonly cachedPartHashes: readonly CachedHash[];
@@ -27,6 +29,10 @@ export class StateHasher {
   }
 
   hash(): string {
+    if (this.compactions !== this.tables.cleanup.compactions) {
+      this.compactions = this.tables.cleanup.compactions;
+      [this.arena, this.transactions, this.notes] = [new RunningHash(), new RunningHash(), new RunningHash()];
+    }
     const { accounts, arena, transactions, holds, ledgers, limits, reversals, transfers } = this.tables;
     const texts = arena.capture();
     const total = createHash('sha256').update(encodeHead(this.tables));
@@ -47,8 +53,9 @@ export class StateHasher {
     for (const page of this.tables.producers.keys.capture()) total.update(page);
     for (const [, body] of crossTransferFrames(this.tables)) total.update(body);
     const { notes } = this.tables;
-    if (notes.count > 0) total.update(this.notes.digest(notes.rows.pages, bytesInLastPage(notes.rows)));
-    return total.digest('hex');
+    if (notes.rows.rows > 0) total.update(this.notes.digest(notes.rows.pages, bytesInLastPage(notes.rows)));
+    updateRows(total, holds.numbers);
+    return total.update(encodeCleanup(this.tables)).digest('hex');
   }
 
   /**
@@ -164,6 +171,7 @@ export class StateSlices {
     const total = tables.reduce((sum, table) => sum + table.rows * bytesPerRow(table), 0);
     const slices = Math.max(1, Math.ceil(total / this.sliceBytes));
     const from = (number % slices) * this.sliceBytes;
+    hash.update(encodeCleanup(this.tables));
     updateAccess(hash, this.tables);
     for (const part of this.cachedPartHashes) part.addTo(hash);
     updatePositions(hash, this.tables);
@@ -187,7 +195,7 @@ export class StateSlices {
   /** Tables whose rows can change, beginning with the balances. */
   private mutableTables(): readonly PagedRows[] {
     const { accounts, limits, holds, reversals } = this.tables;
-    return [accounts.hot, accounts.cold, limits.rows, holds.rows, reversals.rows];
+    return [accounts.hot, accounts.cold, limits.rows, holds.rows, reversals.rows, holds.numbers];
   }
 }
 

@@ -147,18 +147,19 @@ function assertPostedTotals(tables: Tables): void {
 function assertReversedTotals(tables: Tables): void {
   const { reversals, transfers } = tables;
   const extras = new TransferExtras();
-  for (let entry = 0; entry < reversals.count; entry++) {
-    const row = reversals.transfer(entry);
+  const check = (row: number): void => {
     let sum = 0n;
-    for (let next = reversals.newest(entry) + 1; next > 0;) {
+    for (let next = reversals.newest(row) + 1; next > 0;) {
       sum += transfers.moved(next - 1);
       next = transfers.readExtras(next - 1, extras).previousReversal;
     }
     invariant(
-      sum === reversals.sum(entry) && sum <= transfers.moved(row),
+      sum === reversals.sum(row) && sum <= transfers.moved(row),
       `The reversals of the transfer in row ${row} don't add up to the stored total, or exceed what it moved.`,
     );
-  }
+  };
+  for (let entry = 0; entry < reversals.count; entry++) check(reversals.transfer(entry));
+  tables.noteRows.forEachTransfer(check);
 }
 
 function addTo(sums: bigint[], handle: number, amount: bigint): void {

@@ -92,6 +92,21 @@ export class ByteArena {
     this.pages.at(-1)?.fill(0, this.lastUsed);
   }
 
+  /** The position of an entry, on the scale of `bytes`. */
+  positionOf(ref: number): number {
+    return ref * UNIT_BYTES;
+  }
+
+  /** Like `truncate`, but leaves captured pages unchanged. Returns an arena that still has all entries. */
+  restartAt(bytes: number): ByteArena {
+    const old = new ByteArena();
+    for (const page of this.pages) old.pages.push(page);
+    const last = Math.ceil(bytes / ARENA_PAGE_BYTES) - 1;
+    if (last >= 0) this.pages[last] = (this.pages[last] as Uint8Array).slice();
+    this.truncate(bytes);
+    return old;
+  }
+
   /** Adds the next page of a snapshot. Returns false if the page is too long or the previous page was not full. */
   restorePage(bytes: Uint8Array): boolean {
     const fits = bytes.length > 0 && bytes.length <= ARENA_PAGE_BYTES && bytes.length % UNIT_BYTES === 0;

@@ -1,4 +1,4 @@
-import { HoldStatus, type HoldTable } from './hold-table';
+import { type HoldTable } from './hold-table';
 
 /** Minimum heap size for a cleanup. Removing outdated entries from a smaller heap is not worth the effort. */
 const MIN_CLEANUP_HEAP_SIZE = 1024;
@@ -67,16 +67,17 @@ export class ExpiryQueue {
   /** Rebuilds the heap after the hold table was restored. */
   rebuild(): void {
     this.heap = [];
-    for (let hold = 1; hold <= this.holds.count; hold++) {
+    for (let row = 0; row < this.holds.rows.rows; row++) {
+      const hold = this.holds.numberAt(row);
       const expiresAt = this.holds.expiresAt(hold);
-      if (expiresAt !== 0 && this.holds.status(hold) === HoldStatus.PENDING) this.heap.push({ hold, expiresAt });
+      if (expiresAt !== 0 && this.holds.isPending(hold)) this.heap.push({ hold, expiresAt });
     }
     this.sortHeap();
   }
 
   private isCurrent({ hold, expiresAt }: Entry): boolean {
     const { holds } = this;
-    return holds.status(hold) === HoldStatus.PENDING && holds.expiresAt(hold) === expiresAt && !this.isLocked(hold);
+    return holds.isPending(hold) && holds.expiresAt(hold) === expiresAt && !this.isLocked(hold);
   }
 
   private cleanUp(): void {

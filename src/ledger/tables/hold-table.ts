@@ -1,9 +1,16 @@
+import { bufferOf } from '../../platform/values';
+import { invariant } from '../invariant';
+import { HashIndex, hashWords } from './hash-index';
 import { type Journal } from './journal';
+import { NoteOwner, NoteRows, noteKey } from './note-rows';
 import { PagedRows } from './paged-rows';
 import { copy128, highWord, joinWords, lowWord, toBigInt128, word } from '../commands/words';
 
 export const HOLD_WORDS = 14;
 const HOLD_PAGE_SHIFT = 14;
+/** Holds leave the table in blocks, so that they share an entry in the archive's index. */
+const BLOCK_HOLDS = 8;
+const HOLD_BYTES = 4 * HOLD_WORDS;
 const Word = {
   /** Row of the pending transfer. */
   TRANSFER: 0,
@@ -37,14 +44,34 @@ export type HoldStatus = (typeof HoldStatus)[keyof typeof HoldStatus];
 /**
  * The holds of pending transfers, numbered 1, 2, 3 … in the order of creation. A row no longer changes once its hold
  * has ended.
+ * From rules version 5 on, a block of holds moves to NoteRows once all of them have ended, and the last rows fill the gaps.
  */
 export class HoldTable {
   readonly rows = new PagedRows(HOLD_WORDS, HOLD_PAGE_SHIFT);
 
-  constructor(private readonly journal: Journal) {}
+  /** From rules version 5 on: the number of the hold in each row. */
+  readonly numbers = new PagedRows(1, HOLD_PAGE_SHIFT);
+  /** The number of holds that have moved to NoteRows. */
+  storedCount = 0;
+  /** Finds the holds that are not in the row `hold - 1`. */
+  private readonly index = new HashIndex();
+  /** The blocks in which a hold may have ended during this batch. */
+  private readonly endedBlocks = new Set<number>();
+  private readonly storedRow = new Uint32Array(HOLD_WORDS);
+  /** Where the row that `pageOf` returned last begins. */
+  private start = 0;
+
+  constructor(
+    private readonly journal: Journal,
+    private readonly stored: NoteRows,
+  ) {}
 
   get count(): number {
-    return this.rows.rows;
+    return this.rows.rows + this.storedCount;
+  }
+
+  get fullBlocks(): number {
+    return Math.floor(this.count / BLOCK_HOLDS);
   }
 
   add(transfer: number, debit: number, credit: number, amount: Uint32Array, expiresAt: number): number {
@@ -57,14 +84,15 @@ export class HoldTable {
     copy128(page, at + Word.AMOUNT, amount, 0);
     page[at + Word.DEBIT] = debit;
     page[at + Word.CREDIT] = credit;
-    return row + 1;
+    if (this.stored.isActive()) this.assign(this.numbers.append(), this.count);
+    return this.count;
   }
 
   /** @param resolver row of the transfer that posts or voids the hold; -1 if it expires */
   resolve(hold: number, status: HoldStatus, resolver: number, offset: number): void {
-    this.journal.saveRow(this.rows, hold - 1);
-    const page = this.rows.writablePageOf(hold - 1);
-    const at = this.rows.startOf(hold - 1);
+    const page = this.writablePageOf(hold);
+    const at = this.start;
+    if (this.stored.isActive()) this.endedBlocks.add(blockOf(hold));
     page[at + Word.STATUS] = status;
     page[at + Word.RESOLVER] = resolver + 1;
     page[at + Word.RESOLVED_AT] = lowWord(offset);
@@ -73,9 +101,8 @@ export class HoldTable {
 
   /** Changes a hold that stays open, on behalf of the transfer in `row`. */
   change(hold: number, row: number, amount: Uint32Array, expiresAt = this.expiresAt(hold)): void {
-    this.journal.saveRow(this.rows, hold - 1);
-    const page = this.rows.writablePageOf(hold - 1);
-    const at = this.rows.startOf(hold - 1);
+    const page = this.writablePageOf(hold);
+    const at = this.start;
     copy128(page, at + Word.AMOUNT, amount, 0);
     page[at + Word.EXPIRES_AT] = lowWord(expiresAt);
     page[at + Word.EXPIRES_AT + 1] = highWord(expiresAt);
@@ -114,14 +141,130 @@ export class HoldTable {
   }
 
   amount(hold: number): bigint {
-    return toBigInt128(this.rows.pageOf(hold - 1), this.rows.startOf(hold - 1) + Word.AMOUNT);
+    return toBigInt128(this.pageOf(hold), this.start + Word.AMOUNT);
   }
 
   copyAmount(hold: number, target: Uint32Array): void {
-    copy128(target, 0, this.rows.pageOf(hold - 1), this.rows.startOf(hold - 1) + Word.AMOUNT);
+    copy128(target, 0, this.pageOf(hold), this.start + Word.AMOUNT);
+  }
+
+  /** Unlike `status`, this never needs the archive. */
+  isPending(hold: number): boolean {
+    const row = this.rowOf(hold);
+    return row >= 0 && this.rows.pageOf(row)[this.rows.startOf(row) + Word.STATUS] === HoldStatus.PENDING;
+  }
+
+  /** The number of the hold in a row. */
+  numberAt(row: number): number {
+    return row < this.numbers.rows ? word(this.numbers.pageOf(row), this.numbers.startOf(row)) : row + 1;
+  }
+
+  /** See NoteRows.touch. */
+  touch(hold: number): void {
+    if (hold !== 0 && this.rowOf(hold) < 0) this.stored.touch(NoteOwner.HOLD_BLOCK, noteKey(blockOf(hold)));
+  }
+
+  /** Call this when the rules begin to store notes. */
+  beginBlocks(): void {
+    for (let hold = 1; hold <= this.count; hold++) this.assign(this.numbers.append(), hold);
+  }
+
+  /** Moves the blocks whose last hold has ended during this batch. This cannot be rolled back. */
+  storeBlocks(): void {
+    if (this.endedBlocks.size === 0) return;
+    // A dry run also adds to the set, so its order can differ between nodes.
+    for (const block of [...this.endedBlocks].sort((a, b) => b - a)) this.storeIfEnded(block);
+    this.endedBlocks.clear();
+  }
+
+  storeIfEnded(block: number): void {
+    const first = block * BLOCK_HOLDS + 1;
+    for (let hold = first; hold < first + BLOCK_HOLDS; hold++) if (this.rowOf(hold) < 0 || this.isPending(hold)) return;
+    const bytes = Buffer.allocUnsafe(BLOCK_HOLDS * HOLD_BYTES);
+    for (let i = BLOCK_HOLDS - 1; i >= 0; i--) {
+      const row = this.rowOf(first + i);
+      bytes.set(bufferOf(this.wordsAt(row)), i * HOLD_BYTES);
+      this.remove(row);
+    }
+    this.storedCount += BLOCK_HOLDS;
+    this.stored.addBlock(NoteOwner.HOLD_BLOCK, block, bytes);
+  }
+
+  /** Removes the holds that were added since there were `count`. */
+  truncate(count: number): void {
+    this.truncateRows(count - this.storedCount);
+  }
+
+  /** Builds the index after the rows were restored. */
+  indexAll(): void {
+    for (let row = 0; row < this.numbers.rows; row++) this.assign(row, this.numberAt(row));
+  }
+
+  private remove(row: number): void {
+    const last = this.rows.rows - 1;
+    if (row !== last) {
+      this.unindex(row);
+      this.rows.writablePageOf(row).set(this.wordsAt(last), this.rows.startOf(row));
+      this.assign(row, this.numberAt(last));
+    }
+    this.truncateRows(last);
+  }
+
+  private truncateRows(rows: number): void {
+    this.rows.truncate(rows);
+    if (this.numbers.rows <= rows) return;
+    for (let row = rows; row < this.numbers.rows; row++) this.unindex(row);
+    this.numbers.truncate(rows);
+  }
+
+  private assign(row: number, hold: number): void {
+    this.numbers.writablePageOf(row)[this.numbers.startOf(row)] = hold;
+    if (hold !== row + 1) this.index.insert(hashOf(hold), row + 1);
+  }
+
+  private unindex(row: number): void {
+    const hold = this.numberAt(row);
+    if (hold !== row + 1) this.index.remove(hashOf(hold), row + 1);
+  }
+
+  /** Returns -1 if the hold is not in `rows`. */
+  private rowOf(hold: number): number {
+    if (hold >= 1 && hold <= this.rows.rows && this.numberAt(hold - 1) === hold) return hold - 1;
+    return this.index.find(hashOf(hold), (number) => this.numberAt(number - 1) === hold) - 1;
+  }
+
+  private wordsAt(row: number): Uint32Array {
+    return this.rows.pageOf(row).subarray(this.rows.startOf(row), this.rows.startOf(row) + HOLD_WORDS);
+  }
+
+  private pageOf(hold: number): Uint32Array {
+    const row = this.rowOf(hold);
+    this.start = row < 0 ? 0 : this.rows.startOf(row);
+    if (row >= 0) return this.rows.pageOf(row);
+    const from = ((hold - 1) % BLOCK_HOLDS) * HOLD_BYTES;
+    bufferOf(this.storedRow).set(
+      this.stored.block(NoteOwner.HOLD_BLOCK, blockOf(hold)).subarray(from, from + HOLD_BYTES),
+    );
+    return this.storedRow;
+  }
+
+  private writablePageOf(hold: number): Uint32Array {
+    const row = this.rowOf(hold);
+    invariant(row >= 0, 'A hold that has ended must not change.');
+    this.journal.saveRow(this.rows, row);
+    this.start = this.rows.startOf(row);
+    return this.rows.writablePageOf(row);
   }
 
   private wordOf(hold: number, at: number): number {
-    return word(this.rows.pageOf(hold - 1), this.rows.startOf(hold - 1) + at);
+    return word(this.pageOf(hold), this.start + at);
   }
+}
+
+function blockOf(hold: number): number {
+  return Math.floor((hold - 1) / BLOCK_HOLDS);
+}
+
+function hashOf(hold: number): number {
+  return hashWords(hold, 0, 0, 0, 0);
 }

@@ -1,3 +1,4 @@
+import { noteKey, NoteOwner, type NoteRows } from './note-rows';
 import { copy128, word } from '../commands/words';
 import { type ByteArena } from './byte-arena';
 import { HashIndex, hashWords } from './hash-index';
@@ -28,11 +29,37 @@ export const NoteKind = {
   TRANSACTION_OF_TRANSFER: 31,
   /** A transaction that the coordinator has decided; see participant/transaction-note.ts. The key is its id. */
   DECIDED_TRANSACTION: 32,
+  /** An entry of TransactionTable whose id is a UUID or a text. The key is that id. */
+  UUID_TRANSACTION: 40,
+  TEXT_TRANSACTION: 41,
+  /** An entry of ReversalTable. The key is the row of the reversed transfer. */
+  REVERSALS: 42,
   /** Present if accounts are placed by their placement keys. The key is 0, and the value is empty. */
   PLACEMENT_KEYS: 70,
 } as const;
 export type NoteKind = (typeof NoteKind)[keyof typeof NoteKind];
 
+export { noteKey };
+
+/** The owner of each kind of note that grows with the history. The other kinds stay in memory. */
+const OWNERS: Readonly<Record<NoteKind, NoteOwner | undefined>> = {
+  [NoteKind.FIRST_ACCOUNT_LABELS]: undefined,
+  [NoteKind.ACCOUNT_LABELS]: undefined,
+  [NoteKind.REPLICATION]: undefined,
+  [NoteKind.ONLY_CLAIMED_IDS]: undefined,
+  [NoteKind.PLACEMENT_KEYS]: undefined,
+  [NoteKind.TRANSFER_LABELS]: NoteOwner.TRANSFER,
+  [NoteKind.TRANSACTION_OF_TRANSFER]: NoteOwner.TRANSFER,
+  [NoteKind.REVERSALS]: NoteOwner.TRANSFER,
+  [NoteKind.SPLIT]: NoteOwner.TRANSACTION,
+  [NoteKind.TRANSACTION_MEMBER]: NoteOwner.TRANSACTION,
+  [NoteKind.TRANSACTION_REFUSAL]: NoteOwner.TRANSACTION,
+  [NoteKind.DECIDED_TRANSACTION]: NoteOwner.TRANSACTION,
+  [NoteKind.UUID_TRANSACTION]: NoteOwner.TRANSACTION,
+  [NoteKind.TEXT_TRANSACTION]: NoteOwner.TRANSACTION,
+};
+
+const KINDS = Object.values(NoteKind);
 const NOTE_WORDS = 7;
 const NOTE_PAGE_SHIFT = 12;
 
@@ -45,44 +72,48 @@ const Word = {
   PREVIOUS: 6,
 } as const;
 
-/** Returns the key for a handle or a row number. */
-export function noteKey(number: number): Uint32Array {
-  return Uint32Array.of(number, 0, 0, 0);
-}
-
 /**
  * Stores data that only a few accounts and transfers have. Each note is a byte string, looked up by its kind and a
  * 128-bit key. Rows never change: a new note supersedes the previous note with the same kind and key, so a rollback
  * only has to truncate the table.
+ * From rules version 5 on, the notes of transfers and transactions go to NoteRows instead.
  */
 export class NoteTable {
   readonly rows = new PagedRows(NOTE_WORDS, NOTE_PAGE_SHIFT);
   /** An index of the newest row for each kind and key. */
-  private readonly index = new HashIndex();
+  private index = new HashIndex();
   /**
    * The kinds of notes that have ever been indexed. A lookup of any other kind skips the index, because searching a
    * large index would cost a cache miss.
    */
   private readonly usedKinds: boolean[] = [];
 
+  /** The size of the notes in this table that a newer note has replaced. */
+  supersededBytes = 0;
+
   constructor(
     private readonly arena: ByteArena,
     private readonly seed: number,
+    private readonly stored: NoteRows,
   ) {}
 
-  get count(): number {
-    return this.rows.rows;
+  get isEmpty(): boolean {
+    return this.rows.rows + this.stored.count + this.stored.unwritten === 0;
   }
 
   /** Returns a copy of the newest value. */
   find(kind: NoteKind, key: Uint32Array): Buffer | undefined {
+    const owner = OWNERS[kind];
+    const value = owner === undefined ? undefined : this.stored.find(owner, key, kind);
+    if (value) return Buffer.from(value);
     const row = this.newestRow(kind, key);
     return row < 0 ? undefined : this.valueAt(row);
   }
 
-  /** Returns all values that were ever added under this kind and key, oldest first. */
-  findAll(kind: NoteKind, key: Uint32Array): Buffer[] {
-    const values: Buffer[] = [];
+  /** Returns all members of a transaction, oldest first. Only these notes do not replace each other. */
+  findAll(kind: typeof NoteKind.TRANSACTION_MEMBER, key: Uint32Array): Buffer[] {
+    const values = this.stored.findAll(NoteOwner.TRANSACTION, key, kind).map((value): Buffer => Buffer.from(value));
+    if (values.length > 0) return values;
     for (let row = this.newestRow(kind, key); row >= 0; row = this.wordOf(row, Word.PREVIOUS) - 1) {
       values.push(this.valueAt(row));
     }
@@ -90,6 +121,65 @@ export class NoteTable {
   }
 
   add(kind: NoteKind, key: Uint32Array, value: Uint8Array): void {
+    const owner = OWNERS[kind];
+    if (owner === undefined || !this.stored.isActive()) return this.append(kind, key, value);
+    const isMember = kind === NoteKind.TRANSACTION_MEMBER;
+    if (isMember) this.migrateKind(owner, kind, key);
+    this.stored.add(owner, key, kind, Buffer.from(value), !isMember);
+  }
+
+  /** Returns the owner and the key of a row, if the note is current and belongs in NoteRows. */
+  ownerAt(row: number): readonly [NoteOwner, Uint32Array] | undefined {
+    const owner = OWNERS[this.kindAt(row)];
+    return owner !== undefined && this.isNewest(row) ? [owner, this.keyAt(row)] : undefined;
+  }
+
+  /** Copies an owner's notes to NoteRows, unless they have been copied or replaced. */
+  migrate(owner: NoteOwner, key: Uint32Array): void {
+    for (const kind of KINDS) if (OWNERS[kind] === owner) this.migrateKind(owner, kind, key);
+  }
+
+  /** Whether the table has notes that belong in NoteRows. */
+  get hasHistory(): boolean {
+    for (let row = 0; row < this.rows.rows; row++) if (OWNERS[this.kindAt(row)] !== undefined) return true;
+    return false;
+  }
+
+  /** The reference of the first value in the arena, or Infinity. */
+  get firstRef(): number {
+    for (let row = 0; row < this.rows.rows; row++)
+      if (this.wordOf(row, Word.VALUE) !== 0) return this.wordOf(row, Word.VALUE);
+    return Infinity;
+  }
+
+  /**
+   * Keeps only the current notes of the kinds that stay in memory, and stores their values again.
+   * @param old has the values
+   */
+  compact(old: ByteArena): void {
+    const { rows } = this;
+    const kept: number[] = [];
+    for (let row = 0; row < rows.rows; row++)
+      if (OWNERS[this.kindAt(row)] === undefined && this.isNewest(row)) kept.push(row);
+    const captured = rows.capture();
+    rows.clear();
+    this.index = new HashIndex();
+    this.usedKinds.length = this.supersededBytes = 0;
+    for (const row of kept) {
+      const words = captured.page(row >>> NOTE_PAGE_SHIFT).subarray(rows.startOf(row));
+      const ref = word(words, Word.VALUE);
+      this.append(word(words, Word.KIND), words.subarray(0, Word.KIND), ref === 0 ? Buffer.alloc(0) : old.copyOf(ref));
+    }
+  }
+
+  private migrateKind(owner: NoteOwner, kind: NoteKind, key: Uint32Array): void {
+    const row = this.newestRow(kind, key);
+    if (row < 0 || this.stored.find(owner, key, kind)) return;
+    const values = kind === NoteKind.TRANSACTION_MEMBER ? this.findAll(kind, key) : [this.valueAt(row)];
+    for (const value of values) this.stored.add(owner, key, kind, value, false);
+  }
+
+  private append(kind: number, key: Uint32Array, value: Uint8Array): void {
     const previous = this.newestRow(kind, key);
     const row = this.rows.append();
     const page = this.rows.writablePageOf(row);
@@ -103,16 +193,17 @@ export class NoteTable {
 
   /** Builds the index after the rows were restored. */
   indexAll(): void {
-    for (let row = 0; row < this.count; row++) this.indexRow(row);
+    for (let row = 0; row < this.rows.rows; row++) this.indexRow(row);
   }
 
   /** Removes the rows from `count` on. */
   truncate(count: number): void {
-    for (let row = this.count - 1; row >= count; row--) {
+    for (let row = this.rows.rows - 1; row >= count; row--) {
       const hash = this.hashOfRow(row);
       const previous = this.wordOf(row, Word.PREVIOUS);
       this.index.remove(hash, row + 1);
       if (previous !== 0) this.index.insert(hash, previous);
+      this.supersededBytes -= this.bytesAt(previous - 1);
     }
     this.rows.truncate(count);
   }
@@ -121,6 +212,7 @@ export class NoteTable {
     const hash = this.hashOfRow(row);
     const previous = this.wordOf(row, Word.PREVIOUS);
     if (previous !== 0) this.index.remove(hash, previous);
+    this.supersededBytes += this.bytesAt(previous - 1);
     this.index.insert(hash, row + 1);
     this.usedKinds[this.wordOf(row, Word.KIND)] = true;
   }
@@ -130,6 +222,26 @@ export class NoteTable {
     const matches = (number: number): boolean =>
       this.wordOf(number - 1, Word.KIND) === kind && key.every((part, i) => this.wordOf(number - 1, i) === part);
     return this.index.find(this.hashOf(kind, key), matches) - 1;
+  }
+
+  private kindAt(row: number): NoteKind {
+    return this.wordOf(row, Word.KIND) as NoteKind;
+  }
+
+  private keyAt(row: number): Uint32Array {
+    const start = this.rows.startOf(row) + Word.KEY;
+    return this.rows.pageOf(row).subarray(start, start + 4);
+  }
+
+  private isNewest(row: number): boolean {
+    return this.index.find(this.hashOfRow(row), (number) => number === row + 1) !== 0;
+  }
+
+  /** The size of a row and its value; 0 for row -1. */
+  private bytesAt(row: number): number {
+    if (row < 0) return 0;
+    const ref = this.wordOf(row, Word.VALUE);
+    return 4 * NOTE_WORDS + (ref === 0 ? 0 : this.arena.lengthOf(ref));
   }
 
   private valueAt(row: number): Buffer {

@@ -1,5 +1,7 @@
 import { HashIndex, hashWords } from './hash-index';
 import { type Journal } from './journal';
+import { NoteOwner, NoteRows, noteKey } from './note-rows';
+import { NoteKind } from './note-table';
 import { PagedRows } from './paged-rows';
 import { add128, toBigInt128, word } from '../commands/words';
 
@@ -18,47 +20,86 @@ const Word = {
 /** The transfers that were reversed. Each entry has the total reversed amount and the transfer's latest reversal. */
 export class ReversalTable {
   readonly rows = new PagedRows(REVERSAL_WORDS, REVERSAL_PAGE_SHIFT);
-  private readonly index = new HashIndex();
+  private index = new HashIndex();
+  private readonly entry = new Uint32Array(REVERSAL_WORDS);
+  private readonly entryBytes = new Uint8Array(this.entry.buffer);
 
+  /** @param stored has the entries that were written under rules version 5 or later */
   constructor(
     private readonly journal: Journal,
     private readonly seed: number,
+    private readonly stored: NoteRows,
   ) {}
 
+  /** The number of entries in `rows`. */
   get count(): number {
     return this.rows.rows;
   }
 
-  /** The entry of a transfer, or -1 if it has not been reversed. */
-  find(transfer: number): number {
-    return this.index.find(this.hashOf(transfer), (number) => this.transfer(number - 1) === transfer) - 1;
+  /** The row of a transfer's latest reversal, or -1. */
+  newest(transfer: number): number {
+    const entry = this.read(transfer);
+    return entry[Word.COUNT] === 0 ? -1 : word(entry, Word.NEWEST);
+  }
+
+  /** The total of a transfer's reversals, in minor units. */
+  sum(transfer: number): bigint {
+    return toBigInt128(this.read(transfer), Word.SUM);
   }
 
   /** Records that `reversal` has moved `amount` back. */
   add(transfer: number, reversal: number, amount: Uint32Array): void {
-    let entry = this.find(transfer);
-    if (entry < 0) {
-      entry = this.rows.append();
-      this.rows.writablePageOf(entry)[this.rows.startOf(entry)] = transfer;
-      this.index.insert(this.hashOf(transfer), entry + 1);
-    } else this.journal.saveRow(this.rows, entry);
-    const page = this.rows.writablePageOf(entry);
-    const at = this.rows.startOf(entry);
-    page[at + Word.NEWEST] = reversal;
-    add128(page, at + Word.SUM, amount, 0);
-    page[at + Word.COUNT] = word(page, at + Word.COUNT) + 1;
+    const entry = this.read(transfer);
+    entry[Word.TRANSFER] = transfer;
+    entry[Word.NEWEST] = reversal;
+    add128(entry, Word.SUM, amount, 0);
+    entry[Word.COUNT] = word(entry, Word.COUNT) + 1;
+    if (this.stored.isActive()) return this.store(transfer);
+    let row = this.rowOf(transfer);
+    if (row < 0) {
+      row = this.rows.append();
+      this.index.insert(this.hashOf(transfer), row + 1);
+    } else this.journal.saveRow(this.rows, row);
+    this.rows.writablePageOf(row).set(entry, this.rows.startOf(row));
   }
 
-  transfer(entry: number): number {
-    return word(this.rows.pageOf(entry), this.rows.startOf(entry) + Word.TRANSFER);
+  /** The transfer that a row of this table belongs to. */
+  transfer(row: number): number {
+    return word(this.rows.pageOf(row), this.rows.startOf(row) + Word.TRANSFER);
   }
 
-  newest(entry: number): number {
-    return word(this.rows.pageOf(entry), this.rows.startOf(entry) + Word.NEWEST);
+  /** Copies a transfer's entry to NoteRows, unless it has been copied or replaced. */
+  migrate(transfer: number): void {
+    if (!this.findStored(transfer) && this.read(transfer)[Word.COUNT] !== 0) this.store(transfer);
   }
 
-  sum(entry: number): bigint {
-    return toBigInt128(this.rows.pageOf(entry), this.rows.startOf(entry) + Word.SUM);
+  /** Frees the rows once they have all been migrated. */
+  clear(): void {
+    this.rows.clear();
+    this.index = new HashIndex();
+  }
+
+  /** Returns zeros if the transfer has not been reversed. The result is valid until the next call. */
+  private read(transfer: number): Uint32Array {
+    const { entry, rows } = this;
+    const stored = this.findStored(transfer);
+    const row = stored ? -1 : this.rowOf(transfer);
+    if (stored) this.entryBytes.set(stored);
+    else if (row < 0) entry.fill(0);
+    else entry.set(rows.pageOf(row).subarray(rows.startOf(row), rows.startOf(row) + REVERSAL_WORDS));
+    return entry;
+  }
+
+  private findStored(transfer: number): Uint8Array | undefined {
+    return this.stored.find(NoteOwner.TRANSFER, noteKey(transfer), NoteKind.REVERSALS);
+  }
+
+  private store(transfer: number): void {
+    this.stored.add(NoteOwner.TRANSFER, noteKey(transfer), NoteKind.REVERSALS, Buffer.from(this.entryBytes));
+  }
+
+  private rowOf(transfer: number): number {
+    return this.index.find(this.hashOf(transfer), (number) => this.transfer(number - 1) === transfer) - 1;
   }
 
   /** Builds the index after the rows were restored. */

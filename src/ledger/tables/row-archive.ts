@@ -1,4 +1,5 @@
 import { invariant } from '../invariant';
+import { type KeyHash, KeySet } from './key-set';
 
 /**
  * The rows of old transfers, which are stored on disk instead of in memory (docs/internals/ids.md). They never change.
@@ -45,11 +46,43 @@ export class ArchivedRowCache {
   private byHash = new Map<number, number[]>();
   private cached = new Map<number, Uint32Array>();
 
-  constructor(private readonly archive: RowArchive | undefined) {}
+  /** The keys that were looked up for the batch, whether they were found or not. */
+  private readonly keys: KeySet;
+  private misses: number[] | undefined;
+  /** Rules before version 5 treat a key that was not prefetched as new, and their outcomes must not change. */
+  checksKeys = false;
 
-  /** @param hash hash of the row's id */
-  add(hash: number, archived: ArchivedRow): void {
-    const { row } = archived;
+  constructor(
+    private readonly archive: RowArchive | undefined,
+    private readonly hashOf: KeyHash,
+  ) {
+    this.keys = new KeySet(hashOf);
+  }
+
+  /** Adds the result of looking up these keys. */
+  addAll(keys: Uint32Array, found: readonly ArchivedRow[]): void {
+    this.keys.addAll(keys);
+    for (const archived of found) this.add(archived);
+  }
+
+  /**
+   * Runs `lookUp` without reading the archive. Keys that have not been prefetched are appended to `misses`.
+   * @returns whether there was such a key
+   */
+  recordMisses(misses: number[], lookUp: () => void): boolean {
+    const { length } = misses;
+    this.misses = misses;
+    try {
+      lookUp();
+    } finally {
+      this.misses = undefined;
+    }
+    return misses.length > length;
+  }
+
+  private add(archived: ArchivedRow): void {
+    const { row, words } = archived;
+    const hash = this.hashOf(words, 0);
     if (this.rows.has(row)) return;
     this.rows.set(row, archived);
     const rowsWithHash = this.byHash.get(hash);
@@ -59,13 +92,10 @@ export class ArchivedRowCache {
 
   /** Removes the rows that were added for a batch. */
   clear(): void {
+    this.keys.clear();
     if (this.rows.size === 0) return;
     this.rows.clear();
     this.byHash.clear();
-  }
-
-  withHash(hash: number): readonly number[] {
-    return this.byHash.get(hash) ?? NO_ROWS;
   }
 
   /**
@@ -94,9 +124,21 @@ export class ArchivedRowCache {
     return cached;
   }
 
-  /** Archived rows whose id has these four words. */
-  find(words: Uint32Array, at: number): readonly number[] {
-    return this.archive?.findRows(words, at) ?? NO_ROWS;
+  /**
+   * Returns the archived rows that may have the key at `words[at]`.
+   * @param mayRead false if a key that is in the archive must have been prefetched
+   */
+  find(hash: number, words: Uint32Array, at: number, mayRead: boolean): readonly number[] {
+    const { misses } = this;
+    if ((!mayRead || misses) && (!this.checksKeys || this.keys.has(hash, words, at)))
+      return this.byHash.get(hash) ?? NO_ROWS;
+    if (misses) {
+      misses.push(...words.subarray(at, at + 4));
+      return NO_ROWS;
+    }
+    const rows = this.archive?.findRows(words, at) ?? NO_ROWS;
+    invariant(mayRead || rows.length === 0, 'A batch needs an archived row that was not prefetched.');
+    return rows;
   }
 }
 

@@ -5,7 +5,9 @@ import { ByteArena } from './byte-arena';
 import { CatalogTable } from '../metadata/catalog-table';
 import { CrossTransferTable } from './cross-transfer-table';
 import { ExpiryQueue } from './expiry-queue';
+import { NoteRows } from './note-rows';
 import { RoundTable } from './round-table';
+import { TableCleanup } from './table-cleanup';
 import { TransactionTable } from './transaction-table';
 import { hashWords } from './hash-index';
 import { HoldTable } from './hold-table';
@@ -53,6 +55,8 @@ export const PARTITION_GUARANTEES_VERSION = 4;
 
 /** First rules version in which a coordinator decides the requests that span partitions. */
 export const COORDINATOR_VERSION = 5;
+/** First rules version in which everything that is finished moves to disk; see NoteRows. */
+const NOTE_ROWS_VERSION = 5;
 
 /** The sizes of the tables at one moment. A rollback restores these sizes. */
 interface Savepoint {
@@ -62,6 +66,7 @@ interface Savepoint {
   readonly reversals: number;
   readonly transactions: number;
   readonly notes: number;
+  readonly unwrittenNotes: number;
   readonly limits: number;
   readonly arenaBytes: number;
   /** Position in the journal. */
@@ -79,12 +84,11 @@ export class Tables {
   readonly accounts: AccountTable;
   readonly transfers: TransferTable;
   readonly journal = new Journal();
-  readonly holds = new HoldTable(this.journal);
+  readonly noteRows: NoteRows;
+  readonly cleanup: TableCleanup = new TableCleanup(this);
+  readonly holds: HoldTable;
   readonly rounds = new RoundTable();
-  readonly expiries = new ExpiryQueue(
-    this.holds,
-    (hold) => this.crossTransfers.isLocked(hold) || this.rounds.isHoldLocked(hold),
-  );
+  readonly expiries: ExpiryQueue;
   readonly reversals: ReversalTable;
   readonly transactions: TransactionTable;
   readonly notes: NoteTable;
@@ -129,10 +133,16 @@ export class Tables {
   ) {
     this.accounts = new AccountTable(this.arena, hashSeed);
     this.transfers = new TransferTable(this.arena, hashSeed, archive);
-    this.reversals = new ReversalTable(this.journal, hashSeed);
+    this.noteRows = new NoteRows(this.transfers, () => this.rulesVersion >= NOTE_ROWS_VERSION);
+    this.holds = new HoldTable(this.journal, this.noteRows);
+    this.expiries = new ExpiryQueue(
+      this.holds,
+      (hold) => this.crossTransfers.isLocked(hold) || this.rounds.isHoldLocked(hold),
+    );
+    this.reversals = new ReversalTable(this.journal, hashSeed, this.noteRows);
     this.crossTransfers = new CrossTransferTable((id) => hashWords(id[0], id[1], id[2], id[3], hashSeed));
-    this.transactions = new TransactionTable(this.arena, hashSeed);
-    this.notes = new NoteTable(this.arena, hashSeed);
+    this.transactions = new TransactionTable(this.arena, hashSeed, this.noteRows);
+    this.notes = new NoteTable(this.arena, hashSeed, this.noteRows);
   }
 
   count(result: ResultCode): void {
@@ -151,6 +161,7 @@ export class Tables {
     }
     if (this.rulesVersion < COORDINATOR_VERSION && version >= COORDINATOR_VERSION)
       this.rounds.firstOffset = this.nextOffset;
+    if (this.rulesVersion < NOTE_ROWS_VERSION && version >= NOTE_ROWS_VERSION) this.cleanup.begin();
     this.rulesVersion = Math.max(this.rulesVersion, version);
   }
 
@@ -165,7 +176,8 @@ export class Tables {
       holds: this.holds.count,
       reversals: this.reversals.count,
       transactions: this.transactions.count,
-      notes: this.notes.count,
+      notes: this.notes.rows.rows,
+      unwrittenNotes: this.noteRows.unwritten,
       limits: this.limits.rows.rows,
       arenaBytes: this.arena.bytes,
     };
@@ -176,10 +188,11 @@ export class Tables {
     this.journal.undo(savepoint.journalPosition);
     // The order matters. Removing an index entry reads the rows and texts that the entry refers to, so those rows and
     // texts are removed later.
+    this.noteRows.truncate(savepoint.unwrittenNotes);
     this.notes.truncate(savepoint.notes);
     this.transactions.truncate(savepoint.transactions);
     this.reversals.truncate(savepoint.reversals);
-    this.holds.rows.truncate(savepoint.holds);
+    this.holds.truncate(savepoint.holds);
     this.transfers.truncate(savepoint.transfers);
     this.accounts.truncate(savepoint.accounts);
     this.limits.rows.truncate(savepoint.limits);
@@ -194,7 +207,7 @@ export class Tables {
 
   /** Adds a hold to the expiry queue under its current expiry time. Does nothing if the hold has no expiry time. */
   queueExpiry(hold: number): void {
-    if (!this.isDryRun && this.holds.expiresAt(hold) !== 0) this.expiries.push(hold);
+    if (!this.isDryRun && this.holds.isPending(hold) && this.holds.expiresAt(hold) !== 0) this.expiries.push(hold);
   }
 
   /**

@@ -1,8 +1,13 @@
+import { formatUuid } from '../commands/identifiers';
+import { textOf } from '../commands/message-fields';
+import { invariant } from '../invariant';
 import { type ByteArena } from './byte-arena';
 import { HashIndex, hashWords } from './hash-index';
+import { NoteOwner, NoteRows } from './note-rows';
+import { NoteKind } from './note-table';
 import { PagedRows } from './paged-rows';
 import { IdKind, type IdFields } from '../commands/transfer-fields';
-import { highWord, joinSigned, joinWords, lowWord, word } from '../commands/words';
+import { highWord, joinSigned, joinWords, lowWord, word, compare128, copy128 } from '../commands/words';
 
 const TRANSACTION_WORDS = 22;
 const TRANSACTION_PAGE_SHIFT = 12;
@@ -20,7 +25,16 @@ const Word = {
   RESULT: 19,
   /** Reference to a text id in the arena; 0 if the id is a UUID. */
   TEXT: 20,
+  /** Only in a note: the transaction's number. */
+  NUMBER: 21,
 } as const;
+
+/** A note has the words from DIGEST on. Its key is the id. */
+const NOTE_START = 4 * Word.DIGEST;
+/** A transfer has only the number of its transaction, so the ids are also stored by number, in blocks of this size. */
+const BLOCK_IDS = 32;
+/** No id contains this character. */
+const ID_SEPARATOR = '\0';
 
 interface NewTransaction {
   readonly id: IdFields;
@@ -35,30 +49,49 @@ interface NewTransaction {
   readonly result: number;
 }
 
-/** Transactions by id: those that succeeded, and those whose refusal is permanent. Rows never change. */
+/**
+ * Transactions by id: those that succeeded, and those whose refusal is permanent. They are numbered from 0 and never
+ * change. Older rules keep them in `rows`. From version 5 on they are notes, and only the transaction that was last
+ * found or added can be read by its number.
+ */
 export class TransactionTable {
   readonly rows = new PagedRows(TRANSACTION_WORDS, TRANSACTION_PAGE_SHIFT);
-  private readonly ids = new HashIndex();
+  /** The number of transactions that are not in `rows`. */
+  storedCount = 0;
+  /** The canonical ids of the newest transactions, which do not fill a block yet. */
+  newestIds: string[] = [];
+  private ids = new HashIndex();
+  private readonly current = new Uint32Array(TRANSACTION_WORDS);
+  private readonly currentNote = new Uint8Array(this.current.buffer, NOTE_START);
 
   constructor(
     private readonly arena: ByteArena,
     private readonly seed: number,
+    private readonly stored: NoteRows,
   ) {}
 
   get count(): number {
-    return this.rows.rows;
+    return this.rows.rows + this.storedCount;
   }
 
-  /** Returns the row of the transaction with this id, or -1. Text ids are compared byte by byte, not just by hash. */
+  /** Returns the number of the transaction with this id, or -1. */
   find(source: Uint8Array, id: IdFields): number {
-    return this.ids.find(this.hashOf(id.words, 0), (number) => this.hasId(number - 1, source, id)) - 1;
+    const row =
+      this.rows.rows === 0
+        ? -1
+        : this.ids.find(this.hashOf(id.words, 0), (number) => this.hasId(number - 1, source, id)) - 1;
+    const note = row < 0 && this.stored.find(NoteOwner.TRANSACTION, id.words, noteKindOf(id.kind === IdKind.TEXT));
+    if (!note) return row;
+    this.currentNote.set(note);
+    return word(this.current, Word.NUMBER);
   }
 
   add(transaction: NewTransaction): number {
-    const row = this.rows.append();
-    const page = this.rows.writablePageOf(row);
-    const at = this.rows.startOf(row);
-    const { id } = transaction;
+    const isNote = this.stored.isActive();
+    const row = isNote ? this.count : this.rows.append();
+    const page = isNote ? this.current : this.rows.writablePageOf(row);
+    const at = this.startOf(row);
+    const { id, source } = transaction;
     page.set(id.words, at + Word.ID);
     page.set(transaction.digest, at + Word.DIGEST);
     page[at + Word.OFFSET] = lowWord(transaction.offset);
@@ -70,20 +103,84 @@ export class TransactionTable {
     page[at + Word.FAILED] = transaction.failed + 1;
     page[at + Word.RESULT] = transaction.result;
     const isText = id.kind === IdKind.TEXT;
-    page[at + Word.TEXT] = isText ? this.arena.store(transaction.source, id.textStart, id.textLength) : 0;
-    this.ids.insert(this.hashOf(id.words, 0), row + 1);
+    if (isNote) {
+      this.storeCurrent(row, isText);
+      this.storedCount++;
+      this.newestIds.push(isText ? textOf(source, id.textStart, id.textStart + id.textLength) : uuidText(id.words));
+    } else {
+      page[at + Word.TEXT] = isText ? this.arena.store(source, id.textStart, id.textLength) : 0;
+      this.ids.insert(this.hashOf(id.words, 0), row + 1);
+    }
     return row;
   }
 
+  /** Returns the canonical id of any transaction. This may read the archive, so it is not for the rules. */
+  idText(row: number): string {
+    if (row < this.rows.rows) {
+      const text = this.wordOf(row, Word.TEXT);
+      return text === 0 ? uuidText(this.keyAt(row)) : this.arena.copyOf(text).toString('utf8');
+    }
+    const firstNewest = this.count - this.newestIds.length;
+    if (row >= firstNewest) return this.newestIds[row - firstNewest] as string;
+    const block = this.stored.block(NoteOwner.ID_BLOCK, Math.floor(row / BLOCK_IDS));
+    return textOf(block, 0, block.length).split(ID_SEPARATOR)[row % BLOCK_IDS] as string;
+  }
+
+  /** Call this when the rules begin to store notes. */
+  beginBlocks(): void {
+    for (let row = this.count - (this.count % BLOCK_IDS); row < this.count; row++)
+      this.newestIds.push(this.idText(row));
+  }
+
+  /** Stores the blocks of ids that are full. This cannot be rolled back. */
+  storeBlocks(): void {
+    const { newestIds } = this;
+    while (newestIds.length >= BLOCK_IDS)
+      this.storeBlock(this.count - newestIds.length, newestIds.splice(0, BLOCK_IDS));
+  }
+
+  /** The words of the id in a row. */
+  keyAt(row: number): Uint32Array {
+    return this.rows.pageOf(row).subarray(this.rows.startOf(row), this.rows.startOf(row) + Word.DIGEST);
+  }
+
+  hasRowWithKey(key: Uint32Array): boolean {
+    return this.ids.find(this.hashOf(key, 0), (number) => compare128(this.keyAt(number - 1), 0, key, 0) === 0) !== 0;
+  }
+
+  /** The arena reference of the first text id whose transfers are not older than the row `transfer`, or Infinity. */
+  firstRefFrom(transfer: number): number {
+    for (let row = 0; row < this.rows.rows; row++)
+      if (this.firstRow(row) >= transfer && this.wordOf(row, Word.TEXT) !== 0) return this.wordOf(row, Word.TEXT);
+    return Infinity;
+  }
+
+  /** Copies a row to NoteRows. */
+  migrate(row: number): void {
+    const start = this.rows.startOf(row);
+    this.current.set(this.rows.pageOf(row).subarray(start, start + TRANSACTION_WORDS));
+    this.storeCurrent(row, this.wordOf(row, Word.TEXT) !== 0);
+    if (row % BLOCK_IDS === 0 && row + BLOCK_IDS <= this.rows.rows)
+      this.storeBlock(
+        row,
+        Array.from({ length: BLOCK_IDS }, (_, i) => this.idText(row + i)),
+      );
+  }
+
+  /** Frees the rows once they have all been migrated. */
+  clear(): void {
+    this.storedCount = this.count;
+    this.rows.clear();
+    this.ids = new HashIndex();
+  }
+
   hasDigest(row: number, digest: Uint32Array): boolean {
-    const page = this.rows.pageOf(row);
-    const at = this.rows.startOf(row) + Word.DIGEST;
-    return digest.every((part, i) => page[at + i] === part);
+    return digest.every((part, i) => this.wordOf(row, Word.DIGEST + i) === part);
   }
 
   digest(row: number): Buffer {
-    const start = this.rows.startOf(row) + Word.DIGEST;
-    return Buffer.from(this.rows.pageOf(row).slice(start, start + DIGEST_WORDS).buffer);
+    const start = this.startOf(row) + Word.DIGEST;
+    return Buffer.from(this.pageOf(row).slice(start, start + DIGEST_WORDS).buffer);
   }
 
   size(row: number): number {
@@ -112,25 +209,19 @@ export class TransactionTable {
     return joinWords(this.wordOf(row, Word.TIMESTAMP), this.wordOf(row, Word.TIMESTAMP + 1));
   }
 
-  /** Returns the arena reference of a text id. Returns 0 if the id is a UUID; use `uuid` to read such an id. */
-  textRef(row: number): number {
-    return this.wordOf(row, Word.TEXT);
-  }
-
-  uuid(row: number): Buffer {
-    const start = this.rows.startOf(row) + Word.ID;
-    return Buffer.from(this.rows.pageOf(row).slice(start, start + 4).buffer);
-  }
-
   /** Builds the index after the rows were restored. */
   indexAll(): void {
-    for (let row = 0; row < this.count; row++) {
+    for (let row = 0; row < this.rows.rows; row++) {
       this.ids.insert(this.hashOf(this.rows.pageOf(row), this.rows.startOf(row)), row + 1);
     }
   }
 
   /** Removes rows from `count` on. Their text ids must still be in the arena. */
   truncate(count: number): void {
+    if (this.stored.isActive()) {
+      for (; this.count > count; this.storedCount--) this.newestIds.pop();
+      return;
+    }
     for (let row = this.count - 1; row >= count; row--) {
       this.ids.remove(this.hashOf(this.rows.pageOf(row), this.rows.startOf(row)), row + 1);
     }
@@ -138,7 +229,7 @@ export class TransactionTable {
   }
 
   private hasId(row: number, source: Uint8Array, id: IdFields): boolean {
-    const text = this.textRef(row);
+    const text = this.wordOf(row, Word.TEXT);
     if (id.kind === IdKind.TEXT) return text !== 0 && this.arena.equals(text, source, id.textStart, id.textLength);
     const page = this.rows.pageOf(row);
     const at = this.rows.startOf(row);
@@ -150,6 +241,38 @@ export class TransactionTable {
   }
 
   private wordOf(row: number, at: number): number {
-    return word(this.rows.pageOf(row), this.rows.startOf(row) + at);
+    return word(this.pageOf(row), this.startOf(row) + at);
   }
+
+  private pageOf(row: number): Uint32Array {
+    if (row < this.rows.rows) return this.rows.pageOf(row);
+    invariant(this.current[Word.NUMBER] === row, 'Only the transaction that was found last can be read.');
+    return this.current;
+  }
+
+  private startOf(row: number): number {
+    return row < this.rows.rows ? this.rows.startOf(row) : 0;
+  }
+
+  private storeCurrent(number: number, isText: boolean): void {
+    this.current[Word.TEXT] = 0;
+    this.current[Word.NUMBER] = number;
+    this.stored.add(NoteOwner.TRANSACTION, this.current, noteKindOf(isText), Buffer.from(this.currentNote));
+  }
+
+  private storeBlock(first: number, ids: readonly string[]): void {
+    this.stored.addBlock(NoteOwner.ID_BLOCK, first / BLOCK_IDS, Buffer.from(ids.join(ID_SEPARATOR)));
+  }
+}
+
+function noteKindOf(isText: boolean): NoteKind {
+  return isText ? NoteKind.TEXT_TRANSACTION : NoteKind.UUID_TRANSACTION;
+}
+
+const uuidWords = new Uint32Array(4);
+const uuidBytes = Buffer.from(uuidWords.buffer);
+
+function uuidText(words: Uint32Array): string {
+  copy128(uuidWords, 0, words, 0);
+  return formatUuid(uuidBytes);
 }

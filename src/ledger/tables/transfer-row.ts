@@ -47,3 +47,10 @@ export function extrasBytes(words: Uint32Array, at: number, row: number, rows: n
   }
   return bytes;
 }
+
+/** The result that marks a row with notes instead of a transfer; see NoteRows. It is not a ResultCode. */
+export const NOTE_RESULT = 0xff;
+
+export function isNoteRow(words: Uint32Array, at: number): boolean {
+  return (((words[at + Row.OFFSET_HIGH_RESULT_FLAGS] as number) >>> 16) & 0xff) === NOTE_RESULT;
+}

@@ -22,6 +22,8 @@ import {
   SUBJECT_SHIFT,
   TRANSFER_PAGE_SHIFT,
   TRANSFER_WORDS,
+  NOTE_RESULT,
+  isNoteRow,
 } from './transfer-row';
 import { highWord, joinSigned, joinWords, lowWord, toBigInt128, word } from '../commands/words';
 
@@ -69,7 +71,7 @@ export class TransferTable {
     private readonly seed: number,
     private readonly archive?: RowArchive,
   ) {
-    this.archiveCache = new ArchivedRowCache(archive);
+    this.archiveCache = new ArchivedRowCache(archive, (words, at) => this.hashOf(words, at));
     this.extras = new RowExtras(arena, this.rows, this.archiveCache);
     this.chain = new RowChain(this.rows, (row, rows) => this.extras.entriesOf(row, rows));
   }
@@ -123,12 +125,15 @@ export class TransferTable {
     return candidates.length > 0 ? MAY_BE_CLAIMED : notFoundResult;
   }
 
-  /** Returns all rows that are stored under these four words, whether they are transfers or claims. */
-  rowsWithKey(words: Uint32Array): readonly number[] {
+  /**
+   * Returns the transfers, claims and notes that are stored under these four words.
+   * @param from older rows need not be found
+   */
+  rowsWithKey(words: Uint32Array, from = 0): readonly number[] {
     const hash = this.hashOf(words, 0);
     const slots = this.ids.slotsOf(hash);
     const mask = (slots.length >>> 1) - 1;
-    let rows = this.rows.first === 0 ? NO_ROWS : this.candidates(hash, words, 0);
+    let rows = this.rows.first <= from ? NO_ROWS : this.candidates(hash, words, 0);
     for (let slot = hash & mask; slots[slot * 2 + 1] !== 0; slot = (slot + 1) & mask) {
       const number = (slots[slot * 2 + 1] as number) >>> 0;
       if (slots[slot * 2] === hash && number > this.rows.first) rows = [...rows, number - 1];
@@ -143,7 +148,7 @@ export class TransferTable {
    * preloaded.
    */
   private candidates(hash: number, words: Uint32Array, from: number): readonly number[] {
-    return this.isApplying ? this.archiveCache.withHash(hash) : this.archiveCache.find(words, from);
+    return this.archiveCache.find(hash, words, from, !this.isApplying);
   }
 
   private hasUuid(row: number, words: Uint32Array, from: number): boolean {
@@ -181,7 +186,7 @@ export class TransferTable {
   }
 
   private hasText(row: number, source: Uint8Array, id: IdFields): boolean {
-    if ((this.flags(row) & RowFlag.TEXT_ID) === 0) return false;
+    if ((this.flags(row) & RowFlag.TEXT_ID) === 0 || this.result(row) === NOTE_RESULT) return false;
     // An incoming cross-partition transfer stores its id as text but is indexed by its origin (see `writeOriginKey`),
     // so the key must match too.
     if (this.wordOf(row, Row.ID) !== id.words[0] || this.wordOf(row, Row.ID + 1) !== id.words[1]) return false;
@@ -279,15 +284,25 @@ export class TransferTable {
 
   /** Calls `visit` with the two accounts and the moved amount of every row, including the archived rows. */
   forEachMovement(visit: (debit: number, credit: number, moved: bigint) => void): void {
+    this.forEachRow((words, at, row) => {
+      if (isNoteRow(words, at)) return;
+      const isPlain = (word(words, at + Row.OFFSET_HIGH_RESULT_FLAGS) & NON_PLAIN_TRANSFER_BITS) === 0;
+      const moved = isPlain ? toBigInt128(words, at + Row.AMOUNT) : this.moved(row);
+      visit(word(words, at + Row.DEBIT), word(words, at + Row.CREDIT), moved);
+    });
+  }
+
+  /** Calls `visit` for every row, including the archived rows. The row begins at `words[at]`. */
+  forEachRow(visit: (words: Uint32Array, at: number, row: number) => void): void {
     let row = 0;
-    for (const words of this.archive?.scan?.() ?? []) {
-      for (let at = 0; at < words.length; at += TRANSFER_WORDS, row++) {
-        const isPlain = (word(words, at + Row.OFFSET_HIGH_RESULT_FLAGS) & NON_PLAIN_TRANSFER_BITS) === 0;
-        const moved = isPlain ? toBigInt128(words, at + Row.AMOUNT) : this.moved(row);
-        visit(word(words, at + Row.DEBIT), word(words, at + Row.CREDIT), moved);
-      }
-    }
-    for (; row < this.count; row++) visit(this.debit(row), this.credit(row), this.moved(row));
+    for (const words of this.archive?.scan?.() ?? [])
+      for (let at = 0; at < words.length; at += TRANSFER_WORDS) visit(words, at, row++);
+    for (; row < this.count; row++) visit(this.pageOf(row), this.startOf(row), row);
+  }
+
+  /** The content of a note row, which takes the place of the extras. */
+  noteBytes(row: number): Uint8Array {
+    return row < this.rows.first ? this.archiveCache.extras(row, !this.isApplying) : this.extras.entriesOf(row, 1);
   }
 
   /** Number of the hold that the transfer created, posted or voided; 0 if there is none. */

@@ -10,6 +10,7 @@ import { expectEqual, expectFacts, outcomeAt } from '../long-history/agreement';
 import { keyOf, sortedLabels, textOf } from '../model/facts';
 import { Model } from '../model/model';
 import { FlowDrawer, type MadeLeg, recordsOf } from './flow-drawer';
+import { EvictingState } from '../evicting-state';
 
 const SEED = testSeed('LEDGER_SEED');
 const ACCOUNTS = ['bank', 'anna', 'ben', 'cleo', 'dora'];
@@ -87,6 +88,10 @@ class History {
     expect(accounts.map((_, i) => reader.balance(i + 1)?.version)).toEqual(accounts.map(({ version }) => version));
   }
 
+  lookUpAll({ reader }: LedgerState): unknown[] {
+    return [this.made.map((id) => reader.transferById(id)), this.transactions.map((id) => reader.transactionById(id))];
+  }
+
   private submit(commands: Command[]): void {
     this.sent.push(commands);
     this.do(commands);
@@ -138,6 +143,29 @@ describe(`random money flows (LEDGER_SEED=${SEED})`, () => {
     ];
     expect([...results]).toEqual(expect.arrayContaining(expected));
   });
+
+  test.each([4, 5])(
+    'have the same outcomes and lookups if rows are evicted, starting with rules version %i',
+    (rules) => {
+      for (let run = 0; run < 4; run++) {
+        const history = new History(new SeededRandom(SEED + run));
+        for (let step = 0; step < 200; step++) history.step();
+        let state = new EvictingState(true);
+        state.switchRules(rules);
+        state.ownTables.cleanup.stepRows = 3;
+        for (const [i, { payload, outcomes, ...batch }] of history.ledger.batches.entries()) {
+          if (i === 90) state.switchRules(5);
+          if (state.isMigrating) state.apply({ ...batch, time: batch.time - 1, kind: 'system' }, Buffer.alloc(0));
+          expect(state.apply(batch, payload).equals(outcomes)).toBe(true);
+          if (i % 25 === 0) state = state.restarted();
+        }
+        expect(state.isMigrating).toBe(false);
+        state.assertInvariants();
+        expectFacts(state.reader, history.model.facts);
+        expect(history.lookUpAll(state)).toEqual(history.lookUpAll(history.ledger.state));
+      }
+    },
+  );
 
   test('move exactly their amount, and any sequence of partial refunds ends with every leg at zero', () => {
     const random = new SeededRandom(SEED);

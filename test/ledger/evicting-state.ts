@@ -1,0 +1,107 @@
+import { runPrefetchSync } from '../../src/ledger/prefetch';
+import { SnapshotReader } from '../../src/ledger/snapshot/snapshot-reader';
+import { type LedgerBatch, LedgerState } from '../../src/ledger/state';
+import type { ArchivedRow, RowArchive } from '../../src/ledger/tables/row-archive';
+import { CHAIN_ROWS, chainStart, extendChain } from '../../src/ledger/tables/row-chain';
+import { Tables } from '../../src/ledger/tables/tables';
+import { NOTE_RESULT, Row, RowFlag, TRANSFER_WORDS } from '../../src/ledger/tables/transfer-row';
+import type { TransferTable } from '../../src/ledger/tables/transfer-table';
+
+/** An archive that answers at once, for tests that cannot await the disk between two steps. */
+class InstantArchive implements RowArchive {
+  chain = chainStart();
+  private readonly stored: ArchivedRow[] = [];
+  private readonly byKey = new Map<string, ArchivedRow[]>();
+
+  get rows(): number {
+    return this.stored.length;
+  }
+
+  /** Takes all whole units of rows. */
+  take({ count, extras, rows }: TransferTable): void {
+    for (let first = this.rows; first + CHAIN_ROWS <= count; first = this.rows) {
+      const unit = rows.pageOf(first).slice(rows.startOf(first), rows.startOf(first) + CHAIN_ROWS * TRANSFER_WORDS);
+      this.chain = extendChain(this.chain, new Uint8Array(unit.buffer), extras.entriesOf(first, CHAIN_ROWS));
+      for (let i = 0; i < CHAIN_ROWS; i++) {
+        const words = unit.subarray(i * TRANSFER_WORDS, (i + 1) * TRANSFER_WORDS);
+        const archived = { row: first + i, words, extras: Buffer.from(extras.entriesOf(first + i, 1)) };
+        const key = keyOf(words, 0);
+        this.stored.push(archived);
+        this.byKey.set(key, [...(this.byKey.get(key) ?? []), archived]);
+      }
+    }
+  }
+
+  lookUp(keys: Uint32Array): ArchivedRow[] {
+    const found: ArchivedRow[] = [];
+    for (let at = 0; at < keys.length; at += 4) found.push(...(this.byKey.get(keyOf(keys, at)) ?? []));
+    return found;
+  }
+
+  readRow(row: number): Uint32Array {
+    return this.stored[row]!.words;
+  }
+
+  readExtras(row: number): Uint8Array {
+    return this.stored[row]!.extras!;
+  }
+
+  findRows(words: Uint32Array, at: number): number[] {
+    return this.lookUp(words.subarray(at, at + 4)).map(({ row }) => row);
+  }
+}
+
+function keyOf(words: Uint32Array, at: number): string {
+  return `${words[at]} ${words[at + 1]} ${words[at + 2]} ${words[at + 3]}`;
+}
+
+/** A state that keeps as few rows in memory as possible, and prefetches for each batch as a node does. */
+export class EvictingState extends LedgerState {
+  /** The number of keys that the last batch has prefetched. */
+  prefetchedKeys = 0;
+
+  /**
+   * @param pads fills the last unit with unused rows after each batch of rules version 5, so that no row at all stays in
+   * memory. The hash can then only be compared with that of another padded state.
+   */
+  constructor(
+    private readonly pads = false,
+    readonly archive = new InstantArchive(),
+    readonly ownTables = new Tables(0, archive),
+  ) {
+    super(ownTables);
+  }
+
+  override apply(batch: LedgerBatch, payload: Buffer): Buffer {
+    const { archive, transfers } = this;
+    this.prefetchedKeys = 0;
+    runPrefetchSync(this.prefetch(payload), (keys) => {
+      this.prefetchedKeys += keys.length / 4;
+      return archive.lookUp(keys);
+    });
+    const outcomes = super.apply(batch, payload);
+    if (this.pads && this.ownTables.noteRows.isActive()) this.pad();
+    archive.take(transfers);
+    transfers.dropArchived(0, 0);
+    return outcomes;
+  }
+
+  /** Returns the state after a restart from a snapshot. It takes over the archive. */
+  restarted(): EvictingState {
+    const reader = new SnapshotReader(this.ownTables.hashSeed + 1, this.archive);
+    for (const chunk of this.snapshot()) reader.push(chunk);
+    const tables = reader.finish();
+    tables.cleanup.stepRows = this.ownTables.cleanup.stepRows;
+    return new EvictingState(this.pads, this.archive, tables);
+  }
+
+  private pad(): void {
+    const { noteRows, transfers } = this.ownTables;
+    for (; transfers.count % CHAIN_ROWS !== 0; noteRows.count++) {
+      const key = Uint32Array.of(1, 1, 1, transfers.count);
+      const row = transfers.appendEmpty(transfers.hashOf(key, 0));
+      transfers.rows.pageOf(row).set(key, transfers.rows.startOf(row) + Row.ID);
+      transfers.setOutcome(row, NOTE_RESULT, RowFlag.TEXT_ID, -1, 0);
+    }
+  }
+}
