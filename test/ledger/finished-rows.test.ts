@@ -215,9 +215,9 @@ test("an account's old labels are freed, also while a snapshot is being written"
 test('a retry without an amount is answered if the original tried to post a transfer that has no hold', () => {
   const ledger = new Pair();
   const results = ledger.results(
-    post({ id: 'p', to: 'paid', amount: '1' }),
+    post({ id: 'p', to: 'paid', from: 'nobody', amount: '1' }),
     transfer(payment('paid')),
-    post({ id: 'p', to: 'paid' }),
+    post({ id: 'p', to: 'paid', from: 'nobody' }),
   );
-  expect(results).toEqual(['pending_transfer_not_found', 'ok', 'exists_with_different_amount']);
+  expect(results).toEqual(['debit_account_not_found', 'ok', 'exists_with_different_amount']);
 });

@@ -227,10 +227,9 @@ export class RepeatRules {
     const { reference, source } = fields;
     const referencedRow = transfers.find(transfers.hashOf(reference.words, 0), source, reference);
     if (referencedRow < 0 || (transfers.result(referencedRow) as ResultCode) !== ResultCode.OK) return false;
-    return (
-      amount ===
-      (fields.reverses.isGiven ? transfers.moved(referencedRow) : holds.amount(transfers.hold(referencedRow)))
-    );
+    if (fields.reverses.isGiven) return amount === transfers.moved(referencedRow);
+    const hold = transfers.hold(referencedRow);
+    return hold !== 0 && amount === holds.amount(hold);
   }
 
   /**
