@@ -22,6 +22,8 @@ interface CapturedArena {
 export class ByteArena {
   private readonly pages: Uint8Array[] = [];
   private lastUsed = ARENA_PAGE_BYTES;
+  /** An empty page that a rollback has removed. Without it, repeated rollbacks would allocate a page each time. */
+  private sparePage: Uint8Array | undefined;
 
   get bytes(): number {
     return this.pages.length === 0 ? 0 : (this.pages.length - 1) * ARENA_PAGE_BYTES + this.lastUsed;
@@ -87,9 +89,11 @@ export class ByteArena {
   truncate(bytes: number): void {
     if (bytes === this.bytes) return;
     const pages = Math.ceil(bytes / ARENA_PAGE_BYTES);
+    const usedBefore = pages === this.pages.length ? this.lastUsed : ARENA_PAGE_BYTES;
+    if (pages < this.pages.length) this.sparePage = this.pages.at(-1)?.fill(0, 0, this.lastUsed);
     this.pages.length = pages;
     this.lastUsed = pages === 0 ? ARENA_PAGE_BYTES : bytes - (pages - 1) * ARENA_PAGE_BYTES;
-    this.pages.at(-1)?.fill(0, this.lastUsed);
+    this.pages.at(-1)?.fill(0, this.lastUsed, usedBefore);
   }
 
   /** The position of an entry, on the scale of `bytes`. */
@@ -102,8 +106,9 @@ export class ByteArena {
     const old = new ByteArena();
     for (const page of this.pages) old.pages.push(page);
     const last = Math.ceil(bytes / ARENA_PAGE_BYTES) - 1;
-    if (last >= 0) this.pages[last] = (this.pages[last] as Uint8Array).slice();
-    this.truncate(bytes);
+    this.pages.length = last + 1;
+    this.lastUsed = bytes - last * ARENA_PAGE_BYTES;
+    if (last >= 0) this.pages[last] = (this.pages[last] as Uint8Array).slice().fill(0, this.lastUsed);
     return old;
   }
 
@@ -120,7 +125,8 @@ export class ByteArena {
 
   private addPage(): void {
     invariant(this.pages.length < MAX_PAGES, 'The arena for names, ids and metadata is full: it holds 32 GiB.');
-    this.pages.push(new Uint8Array(ARENA_PAGE_BYTES));
+    this.pages.push(this.sparePage ?? new Uint8Array(ARENA_PAGE_BYTES));
+    this.sparePage = undefined;
     this.lastUsed = this.pages.length === 1 ? UNIT_BYTES : 0;
   }
 }
