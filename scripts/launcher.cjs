@@ -17,6 +17,7 @@ const ROOT = join(__dirname, '..');
 /** @type {Record<string, Program>} */
 const PROGRAMS = {
   bench: { entry: 'bench/main.ts', needsBuild: true, usesBuiltModules: true },
+  'bench growth': { entry: 'test/ids/growth-bench.ts', needsBuild: true, usesBuiltModules: true },
   'bench ids': { entry: 'test/ids/id-bench-main.ts' },
   'console-pictures': { entry: 'test/console/pictures-main.ts', needsBuild: true },
   'console-speed': { entry: 'test/console/speed-main.ts', needsBuild: true },
