@@ -1,10 +1,13 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { gunzipSync, gzipSync } from 'node:zlib';
 import { type Command, encodeCommand } from '../../src/ledger/commands/command-codec';
 import { derivedId } from '../../src/ledger/commands/derived-id';
 import type { TransferId } from '../../src/ledger/commands/identifiers';
 import { runPrefetchSync } from '../../src/ledger/prefetch';
 import { ResultCode } from '../../src/ledger/commands/result-codes';
 import type { Send } from '../../src/ledger/splits/split';
-import { LedgerState } from '../../src/ledger/state';
+import { type LedgerBatch, LedgerState } from '../../src/ledger/state';
 import { Tables } from '../../src/ledger/tables/tables';
 import { encodeValues } from '../../src/log/chunk';
 import { EvictingState } from './evicting-state';
@@ -220,4 +223,55 @@ test('a retry without an amount is answered if the original tried to post a tran
     post({ id: 'p', to: 'paid', from: 'nobody' }),
   );
   expect(results).toEqual(['debit_account_not_found', 'ok', 'exists_with_different_amount']);
+});
+
+/** Until rules version 5 is released, `RECORD_FORMATS=1` records the fixture again. */
+test('a stored snapshot with note rows and an unfinished migration is read', () => {
+  const path = join(__dirname, 'kept-formats', 'note-rows.json');
+  if (process.env['RECORD_FORMATS']) {
+    const ledger = new Pair(4);
+    ledger.trade(0, 9);
+    ledger.switchRules(5);
+    ledger.trade(9, 18);
+    ledger.expectRemembered(9);
+    const snapshot = gzipSync(Buffer.concat([...ledger.state.snapshot()])).toString('base64');
+    ledger.apply(Buffer.alloc(0), 'system');
+    writeFileSync(path, `${JSON.stringify({ snapshot, time: ledger.time, hash: ledger.state.hash() }, null, 2)}\n`);
+  }
+  const kept = JSON.parse(readFileSync(path, 'utf8')) as { snapshot: string; time: number; hash: string };
+  const state = LedgerState.restore([gunzipSync(Buffer.from(kept.snapshot, 'base64'))]);
+  state.apply({ time: kept.time, baseOffset: state.nextOffset, kind: 'system' }, Buffer.alloc(0));
+  expect(state.hash()).toBe(kept.hash);
+  state.assertInvariants();
+  expect([0, 9].map((n) => state.reader.transferById(idOf(`post-${n}`))?.reversed)).toEqual([200n, 500n]);
+  for (const n of [0, 9, 17]) {
+    const transfer = { group: `order-${n}`, labels: { shipped: 'yes' } };
+    expect(state.reader.transactionById(idOf(`order-${n}`))?.members).toMatchObject([{ transfer }]);
+  }
+});
+
+test.each([
+  'adjusting-transactions',
+  'crossing-holds-payees',
+  'crossing-holds-payers',
+  'deferred-conditions',
+  'mixed-transactions',
+  'ordered-transactions-decider',
+  'ordered-transactions-payers',
+  'spread-groups-decider',
+])('the steps in %s find their rows on disk after an upgrade at any point', (name) => {
+  const { rules = 3, batches } = JSON.parse(readFileSync(join(__dirname, 'kept-formats', `${name}.json`), 'utf8')) as {
+    rules?: number;
+    batches: (LedgerBatch & { payload: string })[];
+  };
+  const replay = (state: LedgerState, upgradeAt: number): string[] =>
+    batches.map(({ payload, ...batch }, i) => {
+      state.switchRules(i < upgradeAt ? rules : 5);
+      // Only the first state migrates, and the recorded times may be consecutive.
+      if (i === upgradeAt && state instanceof EvictingState)
+        state.apply({ ...batch, time: batch.time - 0.5, kind: 'system' }, Buffer.alloc(0));
+      return state.apply(batch, Buffer.from(payload, 'base64')).toString('hex');
+    });
+  for (let at = 1; at < batches.length; at++)
+    expect(replay(new EvictingState(true), at)).toEqual(replay(new LedgerState(), at));
 });

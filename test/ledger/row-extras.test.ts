@@ -100,8 +100,8 @@ describe('the extras of transfers', () => {
     const failing = transfer({ id: 'too much', from: 'shop', to: 'bank', amount: 10n ** 9n });
     const results = ledger.results(...linked('group', ...withTexts(2_000, 3), failing));
     expect(results.at(-1)).toBe('insufficient_funds');
-    // Only the transfer that failed is stored, so that a retry cannot succeed later.
-    expect(extras.table.bytes - bytes).toBeLessThan(60);
+    // Only the transaction and the transfer that failed are stored, so that a retry cannot succeed later.
+    expect(extras.table.bytes - bytes).toBeLessThan(140);
     expect(ledger.state.hash()).not.toBe(hash);
     ledger.do(...withTexts(2_500, 3));
     ledger.state.assertInvariants();

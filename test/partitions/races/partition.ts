@@ -2,6 +2,7 @@ import { type SubmitRequest } from '../../../src/group/node-port';
 import { decodeCommand } from '../../../src/ledger/commands/command-codec';
 import { iterateChunks } from '../../../src/log/chunk';
 import { type LedgerBatch, LedgerState } from '../../../src/ledger/state';
+import { EvictingState } from '../../ledger/evicting-state';
 
 export const CLUSTER_ID = '1'.padStart(32, '0');
 
@@ -13,11 +14,12 @@ export interface Entry {
 
 /** A state machine that has applied a prefix of a log. */
 export class Replica {
-  state = new LedgerState();
+  state: LedgerState;
   index = 0;
   private waiting: { isReady: () => boolean; resolve: () => void }[] = [];
 
-  constructor(rulesVersion: number) {
+  constructor(rulesVersion: number, evicts: boolean) {
+    this.state = evicts ? new EvictingState(true) : new LedgerState();
     this.state.switchRules(rulesVersion);
   }
 
@@ -35,7 +37,8 @@ export class Replica {
   /** Loses everything that a snapshot does not contain. */
   restart(): void {
     const hash = this.state.hash();
-    this.state = LedgerState.restore(this.state.snapshot());
+    this.state =
+      this.state instanceof EvictingState ? this.state.restarted() : LedgerState.restore(this.state.snapshot());
     if (this.state.hash() !== hash) throw new Error('A state has another hash after it was restored from a snapshot.');
   }
 }
@@ -47,9 +50,10 @@ export class Partition {
   readonly follower: Replica;
   private locked = { time: 0, applied: 0, epoch: 0, sequence: 0 };
 
-  constructor(rulesVersion: number) {
-    this.leader = new Replica(rulesVersion);
-    this.follower = new Replica(rulesVersion);
+  /** @param evicts whether every row leaves memory after its batch */
+  constructor(rulesVersion: number, evicts = false) {
+    this.leader = new Replica(rulesVersion, evicts);
+    this.follower = new Replica(rulesVersion, evicts);
   }
 
   /** @param now the leader's clock in microseconds since the Unix epoch */

@@ -32,8 +32,11 @@ const KEPT_REFERENCES = 40;
 /** The nodes are replaced after this many races, so that races meet both new and running coordinators. */
 const RACES_PER_START = 10;
 
-export function newPartitions({ partitions = 4, rulesVersion = RULES_VERSIONS.length }: RaceOptions): Partition[] {
-  return Array.from({ length: partitions }, () => new Partition(rulesVersion));
+export function newPartitions(
+  { partitions = 4, rulesVersion = RULES_VERSIONS.length }: RaceOptions,
+  evicts = false,
+): Partition[] {
+  return Array.from({ length: partitions }, () => new Partition(rulesVersion, evicts));
 }
 
 export function traceTo(world: World, { trace }: RaceOptions): void {
@@ -64,7 +67,8 @@ export async function* runRaces(first: number, count: number, options: RaceOptio
   let references: World[] = [];
   let cluster: World | undefined;
   for (let seed = first - (first % RACES_PER_BLOCK); seed < first + count; seed++) {
-    if (seed % RACES_PER_BLOCK === 0) [partitions, references] = [newPartitions(options), []];
+    const evicts = Math.floor(seed / RACES_PER_BLOCK) % 2 === 0;
+    if (seed % RACES_PER_BLOCK === 0) [partitions, references] = [newPartitions(options, evicts), []];
     const plan = planRace(seed, options.kinds);
     if (cluster?.partitions !== partitions || seed % RACES_PER_START === 0) cluster = new World(partitions, 0, seed);
     const world = cluster;
@@ -88,7 +92,7 @@ export async function* runRaces(first: number, count: number, options: RaceOptio
         for (const { leader } of partitions) leader.state.assertInvariants();
     } catch (error) {
       problems.push({ check: `error (${String(error).replace(/\d+/g, 'N').slice(0, 80)})`, text: inspect(error) });
-      [partitions, references] = [newPartitions(options), []];
+      [partitions, references] = [newPartitions(options, evicts), []];
     }
     if (seed < first) continue;
     const kinds = plan.racers.map(({ kind }) => kind).sort();

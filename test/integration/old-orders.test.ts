@@ -1,0 +1,86 @@
+import { join } from 'node:path';
+import type { LedgerClient } from '../../src/client';
+import { Rules, RULES_VERSIONS } from '../../src/ledger/rules-versions';
+import { verifyDirectory } from '../../src/offline/verify';
+import { NodeFiles } from '../../src/platform/node-files';
+import { eventually } from '../node/groups/streams';
+import { NodesInProcess } from '../node/node-in-process';
+
+const PARTS = { alone: true, ids: { runRows: 64, keptRows: 0 } };
+const ACCOUNTS = ['a', 'b', 'c', 'd'];
+const ORDERS = 40;
+
+/** Every second order is held first. */
+function send(client: LedgerClient, n: number) {
+  const to = ACCOUNTS.slice(1).map((account) => ({ account, share: '1/3' }));
+  return client.send({
+    id: `order-${n}`,
+    amount: '9',
+    from: [{ account: 'a' }],
+    to,
+    labels: { n: `${n}` },
+    pending: n % 2 === 1,
+  });
+}
+
+async function trade(client: LedgerClient, first: number): Promise<void> {
+  const orders = Array.from({ length: ORDERS }, async (_, i) => {
+    const n = first + i;
+    await send(client, n);
+    if (n % 2 === 1) await client.postTransaction(`order-${n}`, { id: `capture-${n}` });
+    expect(await client.reverseTransaction(`order-${n}`, { id: `refund-${n}`, amount: '3' })).toMatchObject({
+      result: 'ok',
+    });
+  });
+  await Promise.all(orders);
+}
+
+async function expectUsable(client: LedgerClient, n: number): Promise<void> {
+  const id = `order-${n}`;
+  expect(await send(client, n)).toMatchObject({ result: 'ok', replayed: true });
+  const leg = (await client.getTransaction(id))!.transfers[0]!;
+  expect((await client.labelTransfer(leg.id, { late: 'yes' })).labels).toEqual({ n: `${n}`, late: 'yes' });
+  const refund = async (amount: string) =>
+    (await client.reverseTransaction(id, { id: `${amount}-${n}`, amount })).result;
+  expect([await refund('6.01'), await refund('6')]).toEqual(['reversed_transfer_amount_exceeded', 'ok']);
+}
+
+test.each([1, 4])(
+  'orders from before and after an upgrade stay usable on disk, with %i partitions',
+  async (partitions) => {
+    const nodes = new NodesInProcess({ partitions: `${partitions}` });
+    const runNode = async (rules: number, work: (client: LedgerClient, log: () => string) => Promise<void>) => {
+      const events = await nodes.start('n', new Rules(RULES_VERSIONS.slice(0, rules)), PARTS);
+      const client = await nodes.client('n');
+      await work(client, () => JSON.stringify(events)).finally(() => client.close());
+      await nodes.stop('n');
+    };
+    try {
+      await runNode(4, async (client) => {
+        await client.openAccounts(ACCOUNTS.map((name) => ({ name, ledger: 'USD', minBalance: null })));
+        await trade(client, 0);
+        await client.takeSnapshot();
+      });
+      await runNode(5, async (client, log) => {
+        await eventually('the migration', async () => log().split('no longer stay in memory').length > partitions);
+        for (const first of [ORDERS, 2 * ORDERS]) await trade(client, first);
+        await client.takeSnapshot();
+      });
+      await runNode(5, async (client) => {
+        for (const n of [0, 1, ORDERS, ORDERS + 1]) await expectUsable(client, n);
+      });
+      const findings: unknown[] = [];
+      const dataDir = join(nodes.folder, 'n');
+      await verifyDirectory({
+        files: new NodeFiles(),
+        dataDir,
+        onFinding: (finding) => findings.push(finding),
+        onProgress: () => undefined,
+      });
+      expect(findings).toEqual([]);
+    } finally {
+      await nodes.close();
+    }
+  },
+  240_000,
+);
