@@ -34,7 +34,7 @@ import {
 const ACTIONS = ['send', 'post', 'void', 'reverse'] as const;
 
 /** Field numbers of `ledger.v1.SplitRequest`. */
-const Field = {
+export const Field = {
   ID: 1,
   ACTION: 2,
   AMOUNT: 3,
