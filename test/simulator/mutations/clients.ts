@@ -174,7 +174,7 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
       {
         file: 'src/ledger/rules/reversal-rules.ts',
         original: `return transfers.moved(row) -`,
-        replacement: `return (entry < 0 ? transfers.moved(row) : transfers.amount(row)) -`,
+        replacement: `return (reversals.newest(row) < 0 ? transfers.moved(row) : transfers.amount(row)) -`,
       },
     ],
   },
