@@ -111,7 +111,7 @@ export class IdCollector {
         continue;
       }
       for (request.reset(body, wire.start, wire.start + wire.length); request.next();) {
-        if (request.field === Field.TARGETS) return false;
+        if (request.field === Field.ACTION && request.low !== 0) return false;
         if (request.field === Field.ID && request.type === WireType.BYTES)
           this.addId(normaliseId(body.toString('utf8', request.start, request.start + request.length)));
       }
