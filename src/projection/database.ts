@@ -66,7 +66,7 @@ export interface Transaction extends Queries {
 
 /** A connection for the exclusive use of one caller. */
 export interface Database extends Queries {
-  /** `UNLOGGED` if the tables need no write-ahead log, because after a crash they are rebuilt from the ledger's log. */
+  /** `UNLOGGED` if the tables need no write-ahead log, because after a crash they return to a checkpoint. */
   readonly persistence: 'LOGGED' | 'UNLOGGED';
   /**
    * True behind a connection pooler. Each transaction may then run in a different session, so session state (settings,

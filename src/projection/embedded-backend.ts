@@ -1,4 +1,4 @@
-/** Everything that depends on the internals of PGlite: the variables and the memory of its Postgres backend. */
+/** Everything that depends on the internals of PGlite: the variables, memory and files of its Postgres backend. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Extension, PGlite } from '@electric-sql/pglite' with { 'resolution-mode': 'import' };
@@ -41,6 +41,60 @@ export class MemoryLimit {
   };
 }
 
+/** The part of Emscripten's NODEFS through which Postgres changes existing files. */
+interface HostFileSystem {
+  realPath(node: object): string;
+  /** Turns an error of the host into one that Postgres sees. */
+  tryFSOperation(operation: () => void): void;
+  readonly node_ops: {
+    setattr: (node: object, attributes: { readonly size?: number }) => void;
+    rename: (node: object, newParent: object, newName: string) => void;
+    unlink: (parent: object, name: string) => void;
+  };
+  readonly stream_ops: {
+    write: (stream: { readonly node: object }, buffer: object, offset: number, length: number, at: number) => number;
+  };
+}
+
+type PreRunHook = (module: { readonly FS: { readonly filesystems: { readonly NODEFS: HostFileSystem } } }) => void;
+
+/** Returns an extension that reports each range of a file before Postgres overwrites or removes it. */
+export function beforeFileChanges(report: (path: string, start: number, end: number) => void): Extension {
+  const install: PreRunHook = ({ FS }) => {
+    const host = FS.filesystems.NODEFS;
+    const [{ setattr, rename, unlink }, { write }] = [host.node_ops, host.stream_ops];
+    const before = (node: object, name: string, start = 0, end = Infinity): void =>
+      host.tryFSOperation(() => report(join(host.realPath(node), name), start, end));
+    host.node_ops.setattr = (node, attributes) => {
+      if (attributes.size !== undefined) before(node, '', attributes.size);
+      setattr(node, attributes);
+    };
+    host.node_ops.rename = (node, newParent, newName) => {
+      before(node, '');
+      before(newParent, newName);
+      rename(node, newParent, newName);
+    };
+    host.node_ops.unlink = (parent, name) => {
+      before(parent, name);
+      unlink(parent, name);
+    };
+    host.stream_ops.write = (stream, buffer, offset, length, at) => {
+      before(stream.node, '', at, at + length);
+      return write(stream, buffer, offset, length, at);
+    };
+  };
+  return {
+    name: 'file changes',
+    setup: (_database, options: { readonly preRun?: readonly PreRunHook[] }) =>
+      Promise.resolve({ emscriptenOpts: { ...options, preRun: [...(options.preRun ?? []), install] } }),
+  };
+}
+
+/** Whether Postgres has recorded a clean shutdown. Otherwise its next start would empty all unlogged tables. */
+export function isShutDown(dataDir: string): boolean {
+  return readFileSync(join(dataDir, 'global', 'pg_control')).readInt32LE(CONTROL_FILE_STATE_AT) === STATE_SHUT_DOWN;
+}
+
 /**
  * Emulates the signals that a Postgres process would receive. The methods of this class may be called while the backend
  * is running.
@@ -77,9 +131,7 @@ export class EmbeddedBackend {
     this.clearCancel();
     this.pglite.Module._pgl_setPGliteActive(0);
     this.pglite.Module._pgl_run_atexit_funcs();
-    return (
-      readFileSync(join(this.dataDir, 'global', 'pg_control')).readInt32LE(CONTROL_FILE_STATE_AT) === STATE_SHUT_DOWN
-    );
+    return isShutDown(this.dataDir);
   }
 
   private addressOf(variable: PostgresVariable): number {

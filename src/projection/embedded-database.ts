@@ -16,12 +16,12 @@ import {
   type TextRow,
   type Transaction,
 } from './database';
-import { EmbeddedBackend, MemoryLimit } from './embedded-backend';
+import { beforeFileChanges, EmbeddedBackend, isShutDown, MemoryLimit } from './embedded-backend';
 import { EmbeddedFolder } from './embedded-folder';
 import { EmbeddedStatement, type StatementSupervisor } from './embedded-statement';
 
 /**
- * Postgres settings. Only this process uses the database, which is rebuilt from the ledger's log after a crash. The
+ * Postgres settings. Only this process uses the database, which returns to a checkpoint after a crash. The
  * database therefore gets a small page cache and a minimal write-ahead log.
  */
 const SETTINGS = {
@@ -46,32 +46,52 @@ const EMPTY_DATABASE_ARCHIVE = join(__dirname, '..', '..', 'dist', 'projection',
 const TEXT_TYPE_OIDS = { bool: 16, bytea: 17, int8: 20, int2: 21, int4: 23, oid: 26, float8: 701, timestamptz: 1184 };
 const textParsers = Object.fromEntries(Object.values(TEXT_TYPE_OIDS).map((oid) => [oid, (value: string) => value]));
 
+/** When a checkpoint is due, in milliseconds. Work is the time that transactions have taken since the last one. */
+const CHECKPOINT_LIMITS = {
+  /** This limits the work that a crash repeats. */
+  workMs: 60_000,
+  /** This limits how much of the ledger's log that work needs. */
+  ageMs: 900_000,
+  /** A checkpoint delays nobody after a pause of this length, so then as little work as this is enough. */
+  idleMs: 5_000,
+};
+
 /** A {@link Database} that runs in this process (Postgres compiled to WebAssembly) and has its own directory. */
 export class EmbeddedDatabase implements Database {
   readonly persistence = 'UNLOGGED';
   readonly isPooled = false;
   private breakingError: Error | undefined;
   private allTypeParsers: typeof textParsers | undefined;
-  readonly query: Queries['query'] = (sql, parameters) => this.statementRunnerFor(this.pglite).query(sql, parameters);
-  readonly table: Queries['table'] = (sql, parameters) => this.statementRunnerFor(this.pglite).table(sql, parameters);
-  readonly script: Queries['script'] = (sql) => this.statementRunnerFor(this.pglite).script(sql);
+  /** Settles when all earlier work has ended. PGlite has such a queue too, but a checkpoint replaces PGlite. */
+  private queueTail: Promise<unknown> = Promise.resolve();
+  private sinceCheckpoint = { startedAt: performance.now(), workMs: 0 };
+  private hasFailedCheckpoint = false;
+  private idleTimer: NodeJS.Timeout | undefined;
+  readonly query: Queries['query'] = (sql, parameters) => this.inTurn((runner) => runner.query(sql, parameters));
+  readonly table: Queries['table'] = (sql, parameters) => this.inTurn((runner) => runner.table(sql, parameters));
+  readonly script: Queries['script'] = (sql) => this.inTurn((runner) => runner.script(sql));
 
   private constructor(
-    private readonly pglite: PGlite,
+    private pglite: PGlite,
     private readonly folder: EmbeddedFolder,
     private readonly memory: MemoryLimit,
     private readonly supervisor: StatementSupervisor | undefined,
+    private readonly limits: typeof CHECKPOINT_LIMITS,
   ) {}
 
   /**
-   * Opens the database. If the database was not closed cleanly, erases it first. Rejects if another process has the
+   * Opens the database, at its last checkpoint if it was not closed cleanly. Rejects if another process has the
    * directory open.
    */
-  static async open(dir: string, supervisor?: StatementSupervisor): Promise<EmbeddedDatabase> {
+  static async open(
+    dir: string,
+    supervisor?: StatementSupervisor,
+    limits = CHECKPOINT_LIMITS,
+  ): Promise<EmbeddedDatabase> {
     const folder = await EmbeddedFolder.open(dir);
     const memory = new MemoryLimit();
     try {
-      return new EmbeddedDatabase(await startPglite(folder.dataDir, memory), folder, memory, supervisor);
+      return new EmbeddedDatabase(await startPglite(folder, memory), folder, memory, supervisor, limits);
     } catch (error) {
       await folder.leaveDirty();
       throw new DatabaseBrokenError(`The embedded Postgres did not start: ${String(error)}`, { cause: error });
@@ -79,7 +99,53 @@ export class EmbeddedDatabase implements Database {
   }
 
   async transaction<T>(work: (transaction: Transaction) => Promise<T>): Promise<T> {
-    return this.pglite.transaction((inner) => work(this.statementRunnerFor(inner)));
+    return this.inTurn(async () => {
+      if (this.breakingError) throw this.breakingError;
+      const startedAt = performance.now();
+      const result = await this.pglite.transaction((inner) => work(this.statementRunnerFor(inner)));
+      this.sinceCheckpoint.workMs += performance.now() - startedAt;
+      await this.planCheckpoint();
+      return result;
+    });
+  }
+
+  private async planCheckpoint(): Promise<void> {
+    const [{ startedAt, workMs }, { limits }] = [this.sinceCheckpoint, this];
+    clearTimeout(this.idleTimer);
+    this.idleTimer = undefined;
+    if (workMs >= limits.workMs || performance.now() - startedAt >= limits.ageMs) return this.saveCheckpoint();
+    // Another transaction or the close may come first in the queue.
+    const saveIfIdle = async (): Promise<void> => (this.idleTimer === timer ? this.saveCheckpoint() : undefined);
+    const timer = setTimeout(
+      () => void this.inTurn(saveIfIdle),
+      workMs >= limits.idleMs ? limits.idleMs : limits.ageMs,
+    );
+    this.idleTimer = timer.unref();
+  }
+
+  /**
+   * Postgres writes unlogged tables completely only when it shuts down, so a checkpoint restarts it. The next statement
+   * reports a failure.
+   */
+  private async saveCheckpoint(): Promise<void> {
+    if (this.breakingError) return;
+    try {
+      await this.pglite.close();
+      if (!isShutDown(this.folder.dataDir)) throw new Error('Postgres did not shut down. The disk may be full.');
+      this.folder.saveCheckpoint();
+      this.pglite = await startPglite(this.folder, this.memory);
+    } catch (cause) {
+      this.hasFailedCheckpoint = true;
+      this.breakingError = new DatabaseBrokenError(`A checkpoint of the embedded Postgres failed: ${String(cause)}`, {
+        cause,
+      });
+    }
+    this.sinceCheckpoint = { startedAt: performance.now(), workMs: 0 };
+  }
+
+  private inTurn<T>(work: (runner: Queries) => Promise<T>): Promise<T> {
+    const run = (): Promise<T> => work(this.statementRunnerFor(this.pglite));
+    return (this.queueTail = this.queueTail.then(run, run));
   }
 
   /**
@@ -104,9 +170,15 @@ export class EmbeddedDatabase implements Database {
   }
 
   async close(): Promise<void> {
-    if (this.breakingError) return this.folder.leaveDirty();
-    await this.pglite.close();
-    this.folder.closeCleanly();
+    return this.inTurn(async () => {
+      clearTimeout(this.idleTimer);
+      this.idleTimer = undefined;
+      if (this.hasFailedCheckpoint) return this.folder.release();
+      if (this.breakingError) return this.folder.leaveDirty();
+      await this.pglite.close();
+      if (isShutDown(this.folder.dataDir)) this.folder.closeCleanly();
+      else this.folder.release();
+    });
   }
 
   private statementRunnerFor(inner: Pick<PGliteTransaction, 'query' | 'exec'>): Transaction {
@@ -157,7 +229,7 @@ function hasSqlState(error: unknown): boolean {
   return error instanceof Error && 'code' in error && typeof error.code === 'string' && error.code.length === 5;
 }
 
-async function startPglite(dataDir: string, memory: MemoryLimit): Promise<PGlite> {
+async function startPglite({ dataDir, preserve }: EmbeddedFolder, memory: MemoryLimit): Promise<PGlite> {
   // Imported lazily, so that a projection into a Postgres server does not load PGlite.
   const { PGlite } = await import('@electric-sql/pglite');
   const isNew = !existsSync(dataDir);
@@ -165,7 +237,7 @@ async function startPglite(dataDir: string, memory: MemoryLimit): Promise<PGlite
   return PGlite.create({
     dataDir,
     startParams: [...PGlite.defaultStartParams, ...settings],
-    extensions: { memory: memory.extension },
+    extensions: { memory: memory.extension, files: beforeFileChanges(preserve) },
     parsers: textParsers,
     serializers: textParsers,
     ...(isNew &&

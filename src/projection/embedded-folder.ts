@@ -9,10 +9,11 @@ import {
   unlinkSync,
   writeFileSync,
 } from 'node:fs';
-import { mkdir, readFile, realpath, rm, unlink, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, realpath, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { undefinedIfMissing } from '../platform/files';
+import { removeUndoFile, rollBack, UndoFile } from './undo-file';
 
 /**
  * Contents of the `clean` marker file. If the directory's layout changes, change this text too, so that old directories
@@ -28,30 +29,29 @@ const LOCK_POLL_MS = 50;
  * ```
  * lock     process id and start time of the process that has the directory open
  * clean    exists only while the directory is closed and every file in `data` is durable
- * data/    the Postgres data directory
+ * data/    the Postgres data directory, with an undo file while it is open
  * ```
  * Opening removes `clean` before anything in `data` is modified, and closing syncs `data` before it recreates `clean`.
- * A directory without `clean` was therefore left by a crash, kill or power loss and is rebuilt from the log, while a
- * directory with `clean` is consistent. The directory is synced after each of these steps.
+ * A directory without `clean` was therefore left by a crash, kill or power loss. It returns to its last checkpoint, or
+ * starts empty if it has none. The directory is synced after each of these steps.
  */
 export class EmbeddedFolder {
   /** Directories that are open in this process. The lock file only excludes other processes. */
   private static readonly openDirectories = new Set<string>();
 
-  /**
-   * @param syncedStates the result of {@link collectFileStates} for `data`, from the last time that all its files were
-   *   known to be durable
-   */
-  private constructor(
-    private readonly dir: string,
-    private readonly syncedStates: ReadonlyMap<string, string>,
-  ) {}
+  /** The result of {@link collectFileStates} for `data`, from the last time that all its files were durable. */
+  private syncedStates: ReadonlyMap<string, string> = new Map();
+  private undo: UndoFile | undefined;
+  /** Postgres may fail because the undo file could not grow, as on a full disk. The checkpoint is then intact. */
+  private hasRefusedWrite = false;
+
+  private constructor(private readonly dir: string) {}
 
   get dataDir(): string {
     return join(this.dir, 'data');
   }
 
-  /** @returns true if {@link open} would keep the existing data, false if it would start with an empty database */
+  /** @returns true if {@link open} would keep the data as it is */
   static async isClean(dir: string): Promise<boolean> {
     return (await readTextIfExists(join(dir, 'clean'))) === CLEAN_MARKER;
   }
@@ -70,7 +70,7 @@ export class EmbeddedFolder {
   }
 
   /**
-   * Opens the folder, and removes any data that was not closed cleanly. Rejects if another process has the folder open.
+   * Opens the folder, and undoes what a crash has left. Rejects if another process has the folder open.
    */
   static async open(path: string): Promise<EmbeddedFolder> {
     await mkdir(path, { recursive: true });
@@ -83,17 +83,50 @@ export class EmbeddedFolder {
       EmbeddedFolder.openDirectories.delete(dir);
       throw error;
     }
-    const dataPath = join(dir, 'data');
-    let syncedStates: ReadonlyMap<string, string> = new Map();
-    if (await EmbeddedFolder.isClean(dir)) {
-      syncedStates = collectFileStates(dataPath);
-      await unlink(join(dir, 'clean'));
-    } else {
-      await rm(join(dir, 'clean'), { force: true });
-      await rm(dataPath, { recursive: true, force: true });
+    const folder = new EmbeddedFolder(dir);
+    try {
+      await folder.recover();
+    } catch (error) {
+      folder.release();
+      throw error;
     }
+    return folder;
+  }
+
+  private async recover(): Promise<void> {
+    const { dataDir, dir } = this;
+    const isClean = await EmbeddedFolder.isClean(dir);
+    if (isClean) this.syncedStates = collectFileStates(dataDir);
+    if (isClean || rollBack(dataDir)) this.saveCheckpoint();
+    else {
+      removeUndoFile(dataDir);
+      await rm(dataDir, { recursive: true, force: true });
+    }
+    await rm(join(dir, 'clean'), { force: true });
     syncPath(dir);
-    return new EmbeddedFolder(dir, syncedStates);
+  }
+
+  /** Makes the data the state that a crash returns to. Call this only while Postgres is shut down. */
+  saveCheckpoint(): void {
+    this.syncData();
+    this.undo = new UndoFile(this.dataDir);
+    syncPath(this.dataDir);
+  }
+
+  /** See {@link UndoFile.preserve}. */
+  readonly preserve: UndoFile['preserve'] = (path, start, end) => {
+    try {
+      this.undo?.preserve(path, start, end);
+    } catch (error) {
+      this.hasRefusedWrite = true;
+      throw error;
+    }
+  };
+
+  private syncData(): void {
+    const states = collectFileStates(this.dataDir);
+    for (const [path, state] of states) if (this.syncedStates.get(path) !== state) syncPath(path);
+    this.syncedStates = states;
   }
 
   /**
@@ -101,20 +134,24 @@ export class EmbeddedFolder {
    * synchronous because it may be called during a statement.
    */
   closeCleanly(): void {
-    for (const [path, state] of collectFileStates(this.dataDir)) {
-      if (this.syncedStates.get(path) !== state) syncPath(path);
-    }
+    this.syncData();
     const markerPath = join(this.dir, 'clean');
     writeFileSync(`${markerPath}.new`, CLEAN_MARKER, { flush: true });
     renameSync(`${markerPath}.new`, markerPath);
     syncPath(this.dir);
-    unlinkSync(join(this.dir, 'lock'));
-    EmbeddedFolder.openDirectories.delete(this.dir);
+    removeUndoFile(this.dataDir);
+    this.release();
   }
 
-  /** Releases the directory without marking it clean, so that the database starts empty the next time it is opened. */
+  /** Releases a directory that may be damaged, so that the database starts empty the next time it is opened. */
   async leaveDirty(): Promise<void> {
-    await unlink(join(this.dir, 'lock'));
+    if (!this.hasRefusedWrite) removeUndoFile(this.dataDir);
+    this.release();
+  }
+
+  /** Releases the directory as a crash would. */
+  release(): void {
+    unlinkSync(join(this.dir, 'lock'));
     EmbeddedFolder.openDirectories.delete(this.dir);
   }
 }

@@ -224,7 +224,7 @@ export class ProjectionProcess {
     await this.exited;
   }
 
-  /** An embedded Postgres that was killed starts empty, and its rows cannot be rebuilt from a trimmed log. */
+  /** An embedded Postgres that was killed loses its newest rows, which a trimmed log may no longer have. */
   private hasRowsToLose(): boolean {
     if (this.options.config.target.kind !== 'embedded' || this.options.isTemporary) return false;
     return this.hadEmbeddedFolder || [...this.statuses.values()].some(({ checkpointIndex }) => checkpointIndex > 0);

@@ -30,7 +30,7 @@ describe('the folder of the embedded Postgres', () => {
     expect(readFileSync(kept(), 'utf8')).toBe('something');
   });
 
-  test('starts empty after an unclean close, even one during opening', async () => {
+  test('starts empty after the database has failed, even during opening', async () => {
     const folder = await EmbeddedFolder.open(dir);
     fill();
     await folder.leaveDirty();
@@ -72,7 +72,7 @@ describe('the folder of the embedded Postgres', () => {
     expect(existsSync(join(dir, 'lock'))).toBe(false);
   });
 
-  test('holds a database that survives only a clean close', async () => {
+  test('holds a database that starts empty without a clean close or a checkpoint', async () => {
     const first = await EmbeddedDatabase.open(dir);
     await first.script('CREATE SCHEMA ledger; CREATE UNLOGGED TABLE ledger.kept AS SELECT 42 AS n');
     await first.close();
