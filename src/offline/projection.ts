@@ -5,6 +5,7 @@ import { ArchivedLog } from '../archive/archived-log';
 import type { LogBoundary } from '../log/log-store';
 import { projectionTarget } from '../node/projection';
 import type { FileSystem } from '../platform/files';
+import { compareAmountBlocks } from '../projection/compare/amount-blocks';
 import { compareCheckpoint } from '../projection/compare/checkpoint';
 import { compareNameGroups } from '../projection/compare/name-groups';
 import { compareDatedTotals } from '../projection/compare/dated-totals';
@@ -215,6 +216,7 @@ async function compareWithLog(
   const reader = log.visibleState(replay.machine.reader);
   await compareCheckpoint(queries, group, await log.end(), differences);
   await compareState(queries, group, reader, differences, (handle) => log.lastChangeOf(handle), partitions);
+  await compareAmountBlocks(queries, group, differences);
   await compareDatedTotals(queries, reader, differences);
   const { accounts } = reader.counts();
   await compareNameGroups(queries, group, accounts, differences);
@@ -232,7 +234,7 @@ async function releasedTarget(options: ProjectionOptions): Promise<ProjectionTar
 
 async function openProjectionDatabase(target: ProjectionTarget): Promise<Database | undefined> {
   if (target.kind === 'postgres') return PostgresDatabase.connect(target.url, { name: 'ledger-node verify' });
-  // Opening an embedded database that was not closed cleanly would erase it.
+  // Opening an embedded database that was not closed cleanly would change it.
   return (await EmbeddedFolder.isClean(target.dir)) ? EmbeddedDatabase.open(target.dir) : undefined;
 }
 

@@ -23,6 +23,12 @@ const FETCH_BYTES = 1024 * 1024;
 /** How long to wait for further records that are known to be committed. */
 const BATCHING_WAIT_MS = 20;
 /**
+ * Under load, a change set with this many records collects more for a short time, because each transaction has a fixed
+ * cost and writes the balances of the busy accounts again.
+ */
+const BUSY_RECORDS = 32;
+const COLLECT_MS = 50;
+/**
  * How long to wait for further records during a backlog. This wait is longer because more records are certain to
  * arrive, and they should be written in the open transaction.
  */
@@ -124,14 +130,17 @@ export class Projector {
     signal: AbortSignal,
   ): Promise<void> {
     let backlogRecords = 0;
-    const buildChangeSet = async (from: FetchResult): Promise<ChangeSet> => {
+    const buildChangeSet = async (from: FetchResult, collectMs = 0): Promise<ChangeSet> => {
+      const collectUntil = this.options.monotonic() + collectMs;
       const changeSet = session.begin();
       for (let fetched: FetchResult | undefined = from; fetched;) {
         await session.add(changeSet, fetched.batches);
         backlogRecords = fetched.nextOffset - 1 - changeSet.lastOffset;
         // Request the next batches now, so that the node responds while the database is writing.
         feed.request(changeSet.lastIndex + 1);
-        const hasMore: boolean = changeSet.lastIndex < fetched.commitIndex && fetched.batches.length > 0;
+        const isCollecting = changeSet.records >= BUSY_RECORDS && this.options.monotonic() < collectUntil;
+        const hasMore: boolean =
+          (isCollecting || changeSet.lastIndex < fetched.commitIndex) && fetched.batches.length > 0;
         fetched = hasMore && !session.isFull(changeSet) ? await feed.take(signal, BATCHING_WAIT_MS) : undefined;
       }
       return changeSet;
@@ -141,7 +150,7 @@ export class Projector {
       next: async () => {
         if (signal.aborted) return undefined;
         const fetched = await feed.take(signal, backlogRecords > 0 ? BACKLOG_WAIT_MS : BATCHING_WAIT_MS);
-        return fetched && fetched.batches.length > 0 ? buildChangeSet(fetched) : undefined;
+        return fetched && fetched.batches.length > 0 ? buildChangeSet(fetched, COLLECT_MS) : undefined;
       },
       onCommitted: (records) => this.onCommitted(session, records),
     };

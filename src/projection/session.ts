@@ -12,6 +12,7 @@ import {
 import { BalanceUpdates } from './rows/balance-updates';
 import { type Database, type Queries, type Transaction } from './database';
 import { AccountCache } from './rows/account-cache';
+import { AmountBlocks } from './rows/amount-blocks';
 import { assertCount } from './rows/update-rows';
 import { spendIds, updateBalances, writeChangeSet } from './rows/write-change-set';
 import { loadCrossTransfers } from './rows/cross-transfer-cache';
@@ -37,6 +38,8 @@ const BALANCE_UPDATES_PER_MAINTENANCE = 1_000_000;
  * because that is faster.
  */
 const BULK_LOAD_BACKLOG_FRACTION = 1 / 32;
+/** A smaller backlog than this fraction of a part is normal under load. */
+const CAUGHT_UP_FRACTION = 1 / 1024;
 /**
  * Yield to the event loop after this many records (about 5 ms), so that a COPY in progress can continue. Otherwise the
  * database would sit idle, waiting for more bytes.
@@ -107,6 +110,7 @@ export class ProjectionSession {
    * its uncommitted rows.
    */
   private reader: Queries;
+  private readonly amountBlocks: AmountBlocks;
 
   private constructor(
     private readonly database: Database,
@@ -121,6 +125,7 @@ export class ProjectionSession {
     this.accumulatedCheckpoint = checkpoint;
     this.epoch = epoch;
     this.reader = database;
+    this.amountBlocks = new AmountBlocks(database, group);
   }
 
   /**
@@ -225,10 +230,11 @@ export class ProjectionSession {
   }
 
   /**
-   * Rejects if the database has lost rows, and renews the projector's lease. Call this every few seconds while there is
-   * nothing to write.
+   * Extends the index of amounts, rejects if the database has lost rows, and renews the projector's lease. Call this
+   * every few seconds while there is nothing to write.
    */
   async checkWhileIdle(): Promise<void> {
+    if (this.indexer?.isBusy !== true) await this.amountBlocks.extend(this.checkpoint.offset);
     // The embedded database can lose rows only when this process ends.
     if (this.database.persistence === 'UNLOGGED' || performance.now() - this.renewedAt < RENEW_INTERVAL_MS) return;
     if (this.database.isPooled) await renewLease(this.database, this.group, this.epoch);
@@ -261,13 +267,17 @@ export class ProjectionSession {
         if (changeSet.tentativeIdSpends.length > 0)
           await spendIds(transaction, changeSet.tentativeIdSpends, this.group);
       })
-      .then(() => this.onCommitted(changeSet.records, supplier));
+      .then(async () => {
+        await this.onCommitted(changeSet.records, supplier);
+        // This reads the transfers by their primary key, which a part that is being indexed still lacks.
+        if (this.hasCaughtUp(supplier) && this.indexer?.isBusy !== true) await this.amountBlocks.extend(to.offset);
+      });
     return runDuringWrite(this.writing, () => supplier.next());
   }
 
   /**
    * Bulk-loads a new table part in one transaction, and builds its indexes afterwards. Loading ends with the batch that
-   * reaches the end of the part, or when no more records are waiting. The indexes of a full part are built while the
+   * reaches the end of the part, or when the backlog is written. The indexes of a full part are built while the
    * next part is being loaded.
    */
   private async bulkLoadPart(first: ChangeSet, supplier: ChangeSetSupplier): Promise<ChangeSet | undefined> {
@@ -289,8 +299,10 @@ export class ProjectionSession {
         balances.add(changeSet.accounts.balances);
         end = Math.max(end, changeSet.lastOffset + 1);
         isFull = changeSet.lastOffset + 1 >= part.end;
+        // Under a steady load more records are always waiting, and no query would see a row until the part is full.
+        const hasCaughtUp = this.hasCaughtUp(supplier);
         changeSetAfterPart = await runDuringWrite(this.writing, () => supplier.next());
-        isLast = !changeSetAfterPart || isFull;
+        isLast = !changeSetAfterPart || isFull || hasCaughtUp;
         if (isLast || this.caches.accounts.needsEviction) await this.updateBalances(transaction, balances);
       }
       this.parts.extendTo(end);
@@ -310,6 +322,10 @@ export class ProjectionSession {
       this.indexer?.add(part.name);
     }
     return changeSetAfterPart;
+  }
+
+  private hasCaughtUp(supplier: ChangeSetSupplier): boolean {
+    return supplier.backlog() < this.parts.size * CAUGHT_UP_FRACTION;
   }
 
   /** Ends a change set, so that the next one can begin. */

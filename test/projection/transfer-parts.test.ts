@@ -118,6 +118,21 @@ describe.each(KINDS)('transfers in parts (%s)', (kind) => {
   );
 
   test(
+    'a bulk load commits once it has caught up, although records keep arriving',
+    async () => {
+      const { signal } = new AbortController();
+      const session = (await ProjectionSession.open(await place.open(), IDENTITY, signal, () => undefined))!;
+      const feed = new PartFeed(session, history, true);
+      let calls = 0;
+      feed.backlog = () => (session['reader'] !== session['database'] && ++calls > 2 ? 10 : 1_000_000);
+      await session.write((await feed.next())!, feed).finally(() => session.close());
+      expect((await writers())[0]).toBeGreaterThan(2);
+      expect(await withDatabase((database) => expectRowsToEqualState(database, history))).toBe(history.lastIndex);
+    },
+    MINUTES,
+  );
+
+  test(
     `one database handles catching up, keeping up and catching up again (${REPEAT})`,
     async () => {
       for (const isBehind of [true, false, true]) {

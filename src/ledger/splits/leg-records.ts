@@ -2,7 +2,7 @@ import { type Chunk } from '../../log/chunk';
 import { decodeCommand, encodeCommand } from '../commands/command-codec';
 import { isLegRow, readLegMark } from '../commands/outcome-row';
 import { invariant } from '../invariant';
-import { legCommand, type SplitRequest } from './split';
+import { legCommand, type LegCommand, type SplitRequest } from './split';
 
 /**
  * Caches the split that was last read in each chunk. Legs are usually read in order, and every leg needs the split's
@@ -16,9 +16,12 @@ const lastSplits = new WeakMap<Chunk, { readonly first: number; readonly request
  * @param outcomes contains the record's outcome row at `at`
  */
 export function decidedRecord(chunk: Chunk, ordinal: number, outcomes: Buffer, at: number): Buffer {
-  const bytes = chunk.record(ordinal);
-  if (!isLegRow(outcomes, at)) return bytes;
-  const record = decodeCommand(bytes);
+  return isLegRow(outcomes, at) ? encodeCommand(legAt(chunk, ordinal, outcomes, at)) : chunk.record(ordinal);
+}
+
+/** Returns the transfer of a record whose outcome is that of a leg. The legs of a split share their labels. */
+export function legAt(chunk: Chunk, ordinal: number, outcomes: Buffer, at: number): LegCommand {
+  const record = decodeCommand(chunk.record(ordinal));
   invariant(record?.kind === 'split', 'Only the records of a split have the outcome of a leg.');
   const first = ordinal - record.index;
   let split = lastSplits.get(chunk);
@@ -29,5 +32,5 @@ export function decidedRecord(chunk: Chunk, ordinal: number, outcomes: Buffer, a
   }
   invariant(split.request !== undefined, 'The first record of a split that has legs contains the request.');
   const mark = readLegMark(outcomes, at);
-  return encodeCommand(legCommand(split.request, mark, { id: record.id, index: record.index, size: mark.size }));
+  return legCommand(split.request, mark, { id: record.id, index: record.index, size: mark.size });
 }

@@ -9,6 +9,7 @@ import { OUTCOME_ROW_BYTES } from '../../ledger/commands/outcome-row';
 import { ResultCode, resultName } from '../../ledger/commands/result-codes';
 import { decidedRecord } from '../../ledger/splits/leg-records';
 import { FULL_SCAN_TIMEOUT_MS, type Transaction } from '../database';
+import { OFFSETS_PER_BLOCK } from '../schema/amount-blocks';
 import { batchTimeSql } from '../schema/shifted-records';
 import { type FetchedBatch } from '../source';
 import { type LogSearch } from './log-search';
@@ -165,6 +166,7 @@ function deleteSql(offset: number, time: string): string {
     DELETE FROM ledger.batches WHERE last_offset > ${offset};
     DELETE FROM ledger.shifted_records WHERE last_offset > ${offset};
     DELETE FROM ledger.rounds WHERE log_offset > ${offset};
+    DELETE FROM ledger.amount_blocks WHERE first_offset + ${OFFSETS_PER_BLOCK - 1} > ${offset};
     DELETE FROM ledger.callers WHERE last_offset > ${offset};
     DELETE FROM ledger.crossings WHERE began_at > ${time};
     DELETE FROM ledger.balances b USING ledger.accounts a WHERE a.handle = b.account AND a.opened_offset > ${offset};

@@ -205,9 +205,18 @@ function planScans(query: PastTransfersQuery, range: QueryRange, usesLabelIndex:
 }
 
 /** Returns the smallest index that is in offset order and contains every transfer that could pass the filters. */
-function narrowestIndex({ results, kinds }: PastTransfersQuery): IndexScan['index'] {
+function narrowestIndex({
+  results,
+  kinds,
+  ledger,
+  minAmount,
+  maxAmount,
+  scope,
+}: PastTransfersQuery): IndexScan['index'] {
   if (results && !results.includes('ok')) return 'refused';
-  return kinds && !kinds.includes('plain') ? 'notPlain' : 'all';
+  if (kinds && !kinds.includes('plain')) return 'notPlain';
+  // Where a window of blocks ends would reveal the amounts of transfers outside a caller's scope.
+  return !scope && (ledger ?? minAmount ?? maxAmount) !== undefined ? 'blocks' : 'all';
 }
 
 /**

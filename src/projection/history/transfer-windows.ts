@@ -6,6 +6,7 @@
 import { type ListCursor, type PastTransfersQuery } from '../../ledger/history';
 import { type TextRow } from '../database';
 import { IS_NOT_PLAIN_SQL, IS_REFUSED_SQL } from '../rows/transfer-parts';
+import { AMOUNT_SQL, approximateSql, BLOCKS_END_SQL, OFFSETS_PER_BLOCK } from '../schema/amount-blocks';
 import { batchTimeSql } from '../schema/shifted-records';
 import { parseSafeInteger } from './number-parsing';
 import { type HistoryDatabase, type HistoryStatement } from './history-database';
@@ -18,7 +19,7 @@ import { COLUMNS, JOINS, KIND_SQL } from './transfer-row';
  * time, ordered by effective time. Otherwise the scan is in offset order.
  */
 export interface IndexScan {
-  readonly index: 'all' | 'debit' | 'credit' | 'ids' | 'labels' | 'refused' | 'refusedPayee' | 'notPlain';
+  readonly index: 'all' | 'blocks' | 'debit' | 'credit' | 'ids' | 'labels' | 'refused' | 'refusedPayee' | 'notPlain';
   readonly hasEffectiveTime: boolean;
   /** True if a scan in offset order returns its rows in order of time; see {@link sortedWindowSql}. */
   readonly sortsShifted: boolean;
@@ -33,6 +34,7 @@ export interface ListedRow {
 
 const INDEX_CONDITIONS: Record<Exclude<IndexScan['index'], 'labels'>, string> = {
   all: '$2::text IS NULL',
+  blocks: '$2::text IS NULL',
   debit: 't.debit_account = $2::text::bigint',
   credit: 't.credit_account = $2::text::bigint',
   ids: 't.id = ANY (ARRAY(SELECT jsonb_array_elements_text($2::text::jsonb)))',
@@ -67,20 +69,12 @@ const FILTERS_SQL = `
    AND ($12::text IS NULL OR ${KIND_SQL} = ANY (ARRAY(SELECT jsonb_array_elements_text($12::text::jsonb))))
    AND ($13::text IS NULL OR t.result = ANY (ARRAY(SELECT jsonb_array_elements_text($13::text::jsonb))))
    AND ($14::text IS NULL OR t.code = ANY (ARRAY(SELECT jsonb_array_elements_text($14::text::jsonb)::bigint)))
-   AND ($15::text IS NULL OR ${amountSql()} >= $15::text::numeric)
-   AND ($16::text IS NULL OR ${amountSql()} <= $16::text::numeric)
+   AND ($15::text IS NULL OR ${AMOUNT_SQL} >= $15::text::numeric)
+   AND ($16::text IS NULL OR ${AMOUNT_SQL} <= $16::text::numeric)
    AND ($17::text = 'all' OR t.effective_time IS NULL) AND
   ($18::text IS NULL OR t.labels @> $18::text::jsonb)
    AND ($19::text IS NULL OR t.id = ANY (ARRAY(SELECT jsonb_array_elements_text($19::text::jsonb))))
    AND ($20::text IS NULL OR ${HAS_MATCH_SQL} = $21::text::boolean AND (t.amount_moved <> 0 OR ${IS_OPEN_HOLD_SQL}))`;
-
-/**
- * Returns SQL for a transfer's amount. This is the actual amount for a successful balancing transfer, and the requested
- * amount for any other transfer.
- */
-function amountSql(): string {
-  return `(CASE WHEN t.balancing AND t.result = 'ok' THEN t.amount_moved + coalesce(t.amount_held, 0) ELSE t.amount END)`;
-}
 
 /** Returns the condition for rows from the position ($3, $4) to the time $5, in the order of a column of times. */
 function timeRangeSql(time: string, newestFirst: boolean): string {
@@ -94,8 +88,14 @@ function timeRangeSql(time: string, newestFirst: boolean): string {
 }
 
 /** Returns the condition for the part of the index that lies between the position ($3, $4) and $5. */
-function rangeSql({ hasEffectiveTime, sortsShifted, newestFirst }: IndexScan): string {
-  if (hasEffectiveTime) return timeRangeSql('t.effective_time', newestFirst);
+function rangeSql(scan: IndexScan): string {
+  if (scan.hasEffectiveTime) return timeRangeSql('t.effective_time', scan.newestFirst);
+  const [low, high] = offsetBoundsSql(scan);
+  return `$3::text IS NOT NULL AND t.log_offset > ${low} AND t.log_offset <= ${high}`;
+}
+
+/** Returns the offset before that part, and its last offset. */
+function offsetBoundsSql({ sortsShifted, newestFirst }: IndexScan): readonly [string, string] {
   const group = '$1::text::integer';
   const offset = newestFirst ? '$4::text::bigint - 1' : '$4::text::bigint';
   const from = sortsShifted ? `(SELECT ${cutSql(timestampSql('$3'), offset, group)})` : offset;
@@ -103,7 +103,29 @@ function rangeSql({ hasEffectiveTime, sortsShifted, newestFirst }: IndexScan): s
     ? `(SELECT ${offsetBeforeSql(timestampSql('$5'), group)} WHERE $5::text IS NOT NULL)`
     : '$5::text::bigint';
   const [low, high] = newestFirst ? [`coalesce(${to}, -1)`, from] : [from, to];
-  return `$3::text IS NOT NULL AND t.log_offset > ${low} AND t.log_offset <= least(${high}, $6::text::bigint)`;
+  return [low, `least(${high}, $6::text::bigint)`];
+}
+
+/**
+ * Returns SQL for a window that skips the blocks without the ledger $11 or an amount from $15 to $16. The limits keep
+ * Postgres from reading the ranges in parallel, so they stay in order, and only as many are read as the window needs.
+ */
+function blockWindowSql(scan: IndexScan): string {
+  const [low, high] = offsetBoundsSql(scan);
+  const direction = scan.newestFirst ? 'DESC' : 'ASC';
+  const [min, max] = ['$15::text::numeric', 'coalesce($16::text::numeric, 1e38)'].map(approximateSql);
+  // Only the first block can lack rows within the bounds.
+  const blocks = `(SELECT DISTINCT ON (first_offset) first_offset, first_offset + ${OFFSETS_PER_BLOCK - 1} FROM ledger.amount_blocks
+     WHERE first_offset > ${low} - ${OFFSETS_PER_BLOCK} AND first_offset <= ${high} AND ($11::text IS NULL OR ledger = $11::text)
+       AND amounts[width_bucket((SELECT ${max}), amounts)] >= (SELECT ${min})
+     ORDER BY first_offset ${direction} LIMIT $7::text::bigint + 1)`;
+  const newest = `(SELECT ${BLOCKS_END_SQL}, $6::text::bigint LIMIT 1)`;
+  return `(${(scan.newestFirst ? [newest, blocks] : [blocks, newest]).join(' UNION ALL ')}) r (first_offset, last_offset),
+    LATERAL (SELECT t.* FROM ledger.transfers t
+              WHERE t.partition = $1::text::integer AND t.log_offset > greatest(r.first_offset - 1, ${low})
+                AND t.log_offset <= least(r.last_offset, ${high})
+              ORDER BY t.log_offset ${direction} LIMIT $7::text::bigint) t
+    WHERE $2::text IS NULL AND $3::text IS NOT NULL LIMIT $7::text::bigint`;
 }
 
 /**
@@ -179,8 +201,7 @@ function statementOf(scan: IndexScan, restriction: Restriction): HistoryStatemen
     name: `history transfers ${indexName}${hasEffectiveTime ? ' dated' : ''}${sortsShifted ? ' sorted' : ''}${newestFirst ? ' newest first' : ''}`,
     sql: `
 WITH w AS MATERIALIZED (
-  SELECT t.* FROM ledger.transfers t
-   WHERE t.partition = $1::text::integer AND ${condition})
+  SELECT t.* FROM ${index === 'blocks' ? blockWindowSql(scan) : `ledger.transfers t WHERE t.partition = $1::text::integer AND ${condition}`})
 SELECT e.seen::text, ${microsSql('z.time')} AS seen_time, z.log_offset::text AS seen_offset, f.*
   FROM (SELECT count(*) AS seen FROM w) e
   LEFT JOIN LATERAL (SELECT w.log_offset, ${endTimeSql} AS time
@@ -251,6 +272,7 @@ export async function readWindow(
   const keys = {
     refusedPayee: jsonParameter(payee && { name: payee.name, handle: payee.partition === group ? payee.handle : 0 }),
     all: null,
+    blocks: null,
     refused: null,
     notPlain: null,
     ids: jsonParameter(query.ids),

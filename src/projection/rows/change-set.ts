@@ -30,7 +30,7 @@ import { ShiftedRuns } from './shifted-runs';
 import { type FetchedBatch } from '../source';
 import { NewRows, type TableRows, type TransferTableRows } from './table-rows';
 import { TransferRows } from './transfer-rows';
-import { decidedRecord } from '../../ledger/splits/leg-records';
+import { decidedRecord, legAt } from '../../ledger/splits/leg-records';
 import { refusedSend } from '../../ledger/splits/refused-send';
 import { ChangedLabels } from './changed-labels';
 
@@ -239,16 +239,10 @@ export class ChangeSet {
           this.addPackedRow(header, ordinal, chunk, i, outcomes)
         )
           continue;
-        this.addRecord(
-          header,
-          ordinal,
-          outcomes,
-          decidedRecord(chunk, i, outcomes, ordinal * OUTCOME_ROW_BYTES),
-          chunk,
-        );
+        this.addRecord(header, ordinal, outcomes, chunk, i);
       }
     }
-    for (; ordinal < header.count; ordinal++) this.addRecord(header, ordinal, outcomes, EMPTY_BUFFER);
+    for (; ordinal < header.count; ordinal++) this.addRecord(header, ordinal, outcomes);
   }
 
   /** Adds one `callers` row for each run of consecutive chunks with the same subject. */
@@ -295,7 +289,7 @@ export class ChangeSet {
    * Adds the rows for one record.
    * @param chunk undefined if the record is missing from a malformed payload
    */
-  private addRecord(header: BatchHeader, ordinal: number, outcomes: Buffer, bytes: Buffer, chunk?: Chunk): void {
+  private addRecord(header: BatchHeader, ordinal: number, outcomes: Buffer, chunk?: Chunk, i = 0): void {
     const position = ordinal * OUTCOME_ROW_BYTES;
     const offset = header.baseOffset + ordinal;
     if (!isOutcomeRowSet(outcomes, position)) {
@@ -305,12 +299,14 @@ export class ChangeSet {
     if (outcome.replayed) return;
     const context = { group: this.group, offset, time: outcome.timestamp, batchTime: header.time };
     this.shiftedRuns.add(context);
-    if (outcome.result === ResultCode.MALFORMED_RECORD) return this.addMalformed(bytes, context);
-    const command = chunk?.width === PACKED_ROW_BYTES ? packedCommand(bytes) : decodeCommand(bytes);
+    if (!chunk || outcome.result === ResultCode.MALFORMED_RECORD)
+      return this.addMalformed(chunk ? decidedRecord(chunk, i, outcomes, position) : EMPTY_BUFFER, context);
+    const decode = chunk.width === PACKED_ROW_BYTES ? packedCommand : decodeCommand;
+    const command = outcome.leg ? legAt(chunk, i, outcomes, position) : decode(chunk.record(i));
     if (command === undefined) {
       throw new Error(`The record at offset ${context.offset} has an outcome, but cannot be decoded by this program.`);
     }
-    this.addCommand(command, outcome, context, chunk?.subject ?? '');
+    this.addCommand(command, outcome, context, chunk.subject);
   }
 
   private addCommand(command: Command, outcome: OutcomeRow, context: RecordContext, subject: string): void {

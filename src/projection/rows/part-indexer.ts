@@ -11,6 +11,7 @@ export class PartIndexer {
   private failure: Error | undefined;
   private database: Database | undefined;
   private isClosed = false;
+  private waitingParts = 0;
 
   constructor(private readonly open: () => Promise<Database>) {}
 
@@ -37,7 +38,12 @@ export class PartIndexer {
    * @param part the name of the part
    */
   add(part: string): void {
-    this.queue = this.queue.then(() => this.buildIndexes(part));
+    this.waitingParts++;
+    this.queue = this.queue.then(() => this.buildIndexes(part)).finally(() => this.waitingParts--);
+  }
+
+  get isBusy(): boolean {
+    return this.waitingParts > 0;
   }
 
   /** Throws if building an index has failed. No further indexes are built after a failure. */

@@ -5,7 +5,6 @@
  * by row.
  */
 import { type Database, FULL_SCAN_TIMEOUT_MS, type Queries, type Transaction } from '../database';
-import { LABEL_INDEX_SQL_TEMPLATE } from '../schema/labels';
 
 /** Number of offsets per table part. Smaller parts make queries slower, and larger parts make writes slower. */
 const OFFSETS_PER_PART = 2 ** 21;
@@ -16,8 +15,6 @@ CREATE INDEX %_debit_effective ON ledger.% (debit_account, effective_time, log_o
 CREATE INDEX %_credit_effective ON ledger.% (credit_account, effective_time, log_offset) WHERE effective_time IS NOT NULL;
 CREATE INDEX %_effective ON ledger.% (effective_time, log_offset) WHERE effective_time IS NOT NULL;
 CREATE INDEX %_refers_to ON ledger.% (refers_to, log_offset) WHERE refers_to IS NOT NULL;
-CREATE INDEX %_group ON ledger.% (group_id, log_offset) WHERE group_id IS NOT NULL;
-${LABEL_INDEX_SQL_TEMPLATE}
 `;
 /**
  * The conditions of the partial indexes. These indexes let a list query find rare transfers without reading all other
@@ -34,6 +31,10 @@ const LARGE_INDEXES = {
   id: '(id)',
   debit: '(debit_account, log_offset)',
   credit: '(credit_account, log_offset)',
+  // Without the offset in the key, Postgres stores the id of a transaction only once.
+  group: '(group_id) WHERE group_id IS NOT NULL',
+  // Every search reads the whole list of pending entries, so it is shorter than the default of 4 MB.
+  labels: 'USING gin (labels jsonb_path_ops) WITH (gin_pending_list_limit = 1024) WHERE labels IS NOT NULL',
   time: 'USING brin (time)',
   refused: `(partition, log_offset) WHERE ${IS_REFUSED_SQL}`,
   refused_payee: `(unknown_credit, log_offset) WHERE ${IS_REFUSED_BY_NAME_SQL}`,

@@ -37,7 +37,10 @@ export async function writeChangeSet(
   await changeSet.labels.write(transaction, group, loadingPart && `ledger.${loadingPart.name}`);
 }
 
-/** Updates the balances. Each row's version is checked, so that another writer's change is never overwritten. */
+/**
+ * Updates the balances. Each row's version is checked, so that another writer's change is never overwritten. The
+ * conditions rule out a hash join, for which Postgres would read all balances to change a few hundred.
+ */
 export async function updateBalances(transaction: Transaction, balances: BalanceUpdates): Promise<number> {
   const { affected } = await transaction.query(
     `UPDATE ledger.balances b
@@ -47,7 +50,7 @@ export async function updateBalances(transaction: Transaction, balances: Balance
        FROM unnest($1::text::bigint[], $2::text::bigint[], $3::text::numeric[], $4::text::numeric[],
                    $5::text::numeric[], $6::text::numeric[], $7::text::bigint[], $8::text::bigint[], $9::text::bigint[])
             AS d (account, before, debits, credits, debits_pending, credits_pending, version, last_offset, micros)
-      WHERE b.account = d.account AND b.version = d.before`,
+      WHERE b.account = ANY (ARRAY[d.account]) AND b.version - d.before = 0`,
     balances.arrays(),
   );
   return affected;

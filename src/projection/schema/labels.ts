@@ -6,7 +6,7 @@ import { ACCOUNT_BALANCES_SQL } from './views';
  * The label index of one part of `ledger.transfers`. Each `%` stands for the name of the part. Rows without labels are
  * not indexed, so they cost nothing.
  */
-export const LABEL_INDEX_SQL_TEMPLATE =
+const LABEL_INDEX_SQL_TEMPLATE =
   'CREATE INDEX %_labels ON ledger.% USING gin (labels jsonb_path_ops) WHERE labels IS NOT NULL;';
 
 const HISTORY_WITH_LABELS_SQL = HISTORY_VIEW_SQL.replace(' AS subject\n', ' AS subject, t.labels\n');
