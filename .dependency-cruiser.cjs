@@ -109,6 +109,19 @@ module.exports = {
       to: { path: '^src/', pathNot: '^src/raft/core/' },
     },
     {
+      name: 'rules-know-no-partitions',
+      comment: 'The rules of money decide what a request does. Partition code calls them, and decides only when.',
+      severity: 'error',
+      from: { path: '^src/ledger/(rules|splits|labels|accounting)/' },
+      to: {
+        path: [
+          '^src/placement/',
+          '^src/ledger/(locks|participant|legacy)/',
+          '^src/ledger/(.*/)?(cross-transfer|in-flight|round|claim)-',
+        ],
+      },
+    },
+    {
       name: 'client-reaches-no-server-code',
       comment: 'Whatever the client imports, even through other files, is shipped in clients/typescript.',
       severity: 'error',
