@@ -78,9 +78,6 @@ export interface GroupOptions extends Omit<GroupStorageOptions, 'space'> {
   readonly memoryShortage?: FindShortage | undefined;
   /** Wraps the leader's write function. A ledger partition uses this to complete its cross-partition transfers. */
   readonly wrapWrite?: ((write: LeaderWrite) => LeaderWrite) | undefined;
-  readonly hasUrgentWork?: ReplicaOptions['hasUrgentWork'];
-  /** Overrides MIN_BULK_ENTRY_BYTES in replica-settings.ts. */
-  readonly minBulkEntryBytes?: number;
   /**
    * Opens the group's part of the archive. `localStart` returns the start of the local log. This option is undefined if
    * no archive is configured.
@@ -427,7 +424,6 @@ export class GroupRuntime {
       scheduler: this.scheduler,
       random: this.environment.random,
       ...replicaSettingsOf(this.options),
-      hasUrgentWork: this.options.hasUrgentWork,
       events,
       listener: this.replicaListener(),
       recordCommitTime: this.options.resumeTraces !== undefined,

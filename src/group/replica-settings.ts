@@ -1,5 +1,4 @@
-/** Derives the timing and the limits of a group's replica from the node's configuration and the kind of group. */
-import { FIRST_STREAM_GROUP } from '../ledger/metadata/catalog-table';
+/** Derives the timing and the limits of a group's replica from the node's configuration. */
 import {
   DEFAULT_REPLICA_LIMITS,
   type ReplicaOptions,
@@ -9,15 +8,12 @@ import {
 
 /** The part of GroupOptions that the settings depend on. */
 interface GroupDescription {
-  readonly group: number;
-  readonly data: { readonly partitions: number };
   readonly config: {
     readonly catchUpBytes: number;
     readonly heartbeatInterval: number;
     readonly electionTimeout: readonly [number, number];
   };
   readonly sharedQueue?: SharedQueue | undefined;
-  readonly minBulkEntryBytes?: number;
 }
 
 const HEARTBEAT_TICKS = 5;
@@ -26,33 +22,14 @@ const HEARTBEAT_TICKS = 5;
  * the group quiescent.
  */
 const QUIESCE_AFTER_MS = 3_000;
-/**
- * The other partitions send a partition many small chunks of cross-partition steps. A batch for each of those chunks
- * would take more processor time than the steps themselves.
- */
-const PARTITION_LIMITS = { smallBatchBytes: 32 << 10 };
-/**
- * Partitions divide a heavy load into entries of these sizes. Smaller entries indicate a light load, and the fixed cost
- * of an append is a small part of the cost of a larger entry.
- */
-const MIN_BULK_ENTRY_BYTES = 8 << 10;
-const MAX_BULK_ENTRY_BYTES = 256 << 10;
-const MAX_BULK_DELAY_MS = 400;
 
-export function replicaSettingsOf(description: GroupDescription): Pick<ReplicaOptions, 'timing' | 'limits' | 'bulk'> {
-  const { group, data, config, sharedQueue, minBulkEntryBytes = MIN_BULK_ENTRY_BYTES } = description;
-  const isOneOfSeveralPartitions = data.partitions > 1 && group < FIRST_STREAM_GROUP;
-  const timing = timingOf(config);
+export function replicaSettingsOf({
+  config,
+  sharedQueue,
+}: GroupDescription): Pick<ReplicaOptions, 'timing' | 'limits'> {
   return {
-    timing,
-    limits: {
-      ...DEFAULT_REPLICA_LIMITS,
-      ...(isOneOfSeveralPartitions && PARTITION_LIMITS),
-      catchUpBytes: config.catchUpBytes,
-      sharedQueue,
-    },
-    // Partition 0 is never delayed, because it has the policy and the access keys.
-    bulk: isOneOfSeveralPartitions && group !== 0 ? bulkOptionsOf(timing, minBulkEntryBytes) : undefined,
+    timing: timingOf(config),
+    limits: { ...DEFAULT_REPLICA_LIMITS, catchUpBytes: config.catchUpBytes, sharedQueue },
   };
 }
 
@@ -67,9 +44,4 @@ function timingOf({ heartbeatInterval, electionTimeout }: GroupDescription['conf
     quiesceTicks: Math.ceil(QUIESCE_AFTER_MS / tickMs),
     electionTicks: [minTicks, Math.max(minTicks + 1, Math.round(high / tickMs))],
   };
-}
-
-function bulkOptionsOf({ tickMs }: ReplicaTiming, minEntryBytes: number): ReplicaOptions['bulk'] {
-  const delayTicks = Math.min(HEARTBEAT_TICKS - 1, Math.floor(MAX_BULK_DELAY_MS / tickMs));
-  return { minEntryBytes, maxEntryBytes: MAX_BULK_ENTRY_BYTES, delayTicks };
 }

@@ -1,11 +1,8 @@
 import { NodeError } from '../../src/errors/node-error';
-import { type GroupRuntime } from '../../src/group/group-runtime';
 import { type Committed } from '../../src/group/node-port';
 import { type Command, encodeCommand, type TransferCommand } from '../../src/ledger/commands/command-codec';
 import { resultName } from '../../src/ledger/commands/result-codes';
 import { encodeValues } from '../../src/log/chunk';
-import { LedgerGroups } from '../../src/node/groups/ledger-groups';
-import { systemScheduler } from '../../src/platform/environment';
 import { CrossTransferDriver, MAX_CROSS_TRANSFERS } from '../../src/partitions/cross/cross-transfer-driver';
 import { completingWrite, partitionOf } from '../../src/partitions/cross/cross-transfer-ports';
 import { systemCrossTransferClock } from '../../src/partitions/cross/cross-transfer-clock';
@@ -206,55 +203,4 @@ test('the number of in-flight transfers is limited', () => {
   expect(() => driver.assertCapacity(MAX_CROSS_TRANSFERS + 1)).toThrow(
     expect.objectContaining({ reason: 'OVERLOADED' }) as Error,
   );
-});
-
-test.each([
-  [31, []],
-  [32, [1, 2]],
-])('while %d transfers are awaited, they take priority over following the groups %j', async (count, expected) => {
-  let postponedDuringSteps: number[] | undefined;
-  const postponed = (): number[] => [0, 1, 2, 3].filter((group) => groups.optionsOf(group).hasUrgentWork!());
-  const groups: LedgerGroups = new LedgerGroups({
-    count: 3,
-    group: (partition) => ({ machine: { reader: at(partition).ledger }, replica: { isLeader: true } }) as GroupRuntime,
-    port: (partition) => {
-      postponedDuringSteps = postponed();
-      return at(partition);
-    },
-    emptyReader: at(0).ledger,
-    scheduler: systemScheduler,
-    events: QUIET,
-  });
-  driver.stop();
-  const starts = Array.from({ length: count }, (_, i) => start(1, { id: `x${i}`, from: 'bank' }));
-  const completing = groups.optionsOf(0).wrapWrite!((request, deadlineMs) => at(0).submit(request, deadlineMs));
-  await completing(requestOf(starts), 60_000);
-  expect([postponedDuringSteps, postponed(), at(1).posted('bob')]).toEqual([expected, [], `${count}.00`]);
-});
-
-test("a payees' partition holds back one partition's reservations until those of the other arrive", async () => {
-  let [now, writes, nextStart] = [0, 0, 1];
-  const completing = completingWrite(
-    (request, deadlineMs) => {
-      writes++;
-      return at(1).submit(request, deadlineMs);
-    },
-    driver,
-    { now: () => now++, after: () => () => undefined },
-  );
-  const reservationFrom = (from: number): Command => {
-    const payment = transfer({ id: `x${nextStart}`, from: 'alice', to: 'bob', amount: '1' });
-    const amount = { ledger: 'USD', scale: 2, amount: 100n };
-    const origin = { from, start: nextStart++, oldest: 0 };
-    return { kind: 'reserve_crossing', ...origin, to: 1, transfer: payment, ...amount, subject: '', settles: true };
-  };
-  const reserve = (from: number): Promise<Committed> =>
-    completing(requestOf(Array.from({ length: 16 }, () => reservationFrom(from))), 60_000);
-  await reserve(0);
-  // The pacer learns from a large chunk how long a commit takes.
-  await completing(requestOf(Array.from({ length: 64 }, (_, i) => openAccount(`a${i}`))), 60_000);
-  const held = reserve(2);
-  expect(writes).toBe(2);
-  await Promise.all([held, reserve(0)]);
-  expect(at(1).posted('bob')).toBe('48.00');
 });

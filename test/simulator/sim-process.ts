@@ -93,8 +93,6 @@ export class SimProcess {
     const optionsOf = (group: number): GroupOptions => ({
       ...this.groupOptions(group, data, addresses),
       ...ledgerGroups?.optionsOf(group),
-      // The entries of the few simulated clients would never reach the real threshold.
-      minBulkEntryBytes: 400,
       scheduler,
     });
     const first = await GroupRuntime.open(optionsOf(FIRST_GROUP));
@@ -247,8 +245,6 @@ export class SimProcess {
       events: this.eventsReporting((error) => machine.unforeseen(error)),
       time: life.timers,
       responseTimeoutMs: SILENCE_MS,
-      // The few simulated clients would never reach the real threshold.
-      minUrgentTransfers: 2,
     });
   }
 

@@ -94,11 +94,6 @@ export interface RouteDefinition<
   readonly idempotencyKey?: 'request_id' | 'id' | 'idempotency_key';
   /** The route's own responses. The errors that any route can return are added automatically. */
   readonly responses: R;
-  /**
-   * A faster handler for the most common request bodies. This handler validates the body itself. If it returns
-   * undefined, the request goes to `handle` instead.
-   */
-  readonly handlePlain?: (json: JsonObject, context: CallContext, services: Services) => Promise<Result> | undefined;
   readonly handle: (request: HttpRequest<Body, Params>, services: Services) => Result | Promise<Result>;
 }
 

@@ -364,8 +364,6 @@ class HttpApi {
   ): ReturnType<Route['handle']> {
     route.authorize?.(context.access, params);
     const json = jsonOf(route, file, idempotencyKey);
-    const fastPathReply = route.handlePlain?.(json, context, this.services);
-    if (fastPathReply) return fastPathReply;
     const body = route.body?.parse(json);
     const request = { params, query, lastEventId, idempotencyKey, json, file, body, lease };
     return route.handle(Object.assign(request, context), this.services);

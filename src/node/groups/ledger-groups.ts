@@ -30,14 +30,10 @@ interface LedgerGroupsOptions {
   readonly time?: CrossTransferClock;
   /** See CrossTransferDriver. */
   readonly responseTimeoutMs?: number;
-  /** Defaults to MIN_URGENT_TRANSFERS. */
-  readonly minUrgentTransfers?: number;
 }
 
 const COPY_INTERVAL_MS = 250;
 const TIMEOUT_MS = 5_000;
-/** With fewer awaited transfers in a partition, the load is light and followers have no reason to lag. */
-const MIN_URGENT_TRANSFERS = 32;
 
 /**
  * Background work for a partitioned ledger: drives the cross-partition transfers, and copies ledger definitions to all
@@ -77,8 +73,8 @@ export class LedgerGroups {
   }
 
   /** Returns the options that connect a group to this node's cross-partition transfers. */
-  optionsOf(group: number): Pick<GroupOptions, 'wrapWrite' | 'hasUrgentWork'> {
-    return { wrapWrite: (write) => this.wrapWrite(group, write), hasUrgentWork: () => this.takesPriorityOver(group) };
+  optionsOf(group: number): Pick<GroupOptions, 'wrapWrite'> {
+    return { wrapWrite: (write) => this.wrapWrite(group, write) };
   }
 
   /**
@@ -92,17 +88,6 @@ export class LedgerGroups {
     const complete = completingWrite(write, driver, time);
     return (request, deadlineMs) =>
       (request.kind === 'request' ? this.coordinator.decide : complete)(request, deadlineMs);
-  }
-
-  /**
-   * Whether the cross-partition transfers that this node drives are more urgent than applying this group's entries as a
-   * follower. Each of their three commits would otherwise queue behind that work. Partition 0 is never postponed,
-   * because it has the policy and the access keys.
-   */
-  private takesPriorityOver(group: number): boolean {
-    const { count, minUrgentTransfers = MIN_URGENT_TRANSFERS } = this.options;
-    if (group === 0 || group >= count) return false;
-    return this.drivers.some(({ awaitedTransfers }) => awaitedTransfers >= minUrgentTransfers);
   }
 
   start(): void {

@@ -27,11 +27,6 @@ const RESULT_CACHE_MS = 5_000;
  * Maximum number of standalone transfers that are processed together in one run. Their records must fit into one entry.
  */
 const MAX_STANDALONE_PER_RUN = 64;
-/**
- * Maximum time that a standalone transfer's decision is delayed, to wait for the responses to other transfers that
- * started at the same time.
- */
-const DECISION_DELAY_MS = 100;
 /** Maximum number of cross-partition transfers in flight. Each takes about a kilobyte in both partitions. */
 export const MAX_CROSS_TRANSFERS = 50_000;
 
@@ -44,7 +39,6 @@ export class CrossTransferDriver {
   private readonly sender: StepSender;
   private readonly legacy: LegacyRuns;
   private readonly inFlight = new IntegerMap<Promise<FinalResults>>();
-  private awaitedCount = 0;
   private stopPolling = (): void => undefined;
 
   constructor(private readonly options: CrossTransferDriverOptions) {
@@ -64,11 +58,6 @@ export class CrossTransferDriver {
   stop(): void {
     this.sender.stopped = true;
     this.stopPolling();
-  }
-
-  /** The number of cross-partition transfers in the chunks whose callers are waiting in `complete`. */
-  get awaitedTransfers(): number {
-    return this.awaitedCount;
   }
 
   /** Throws a NodeError if too many cross-partition transfers are in flight. Call this before submitting more. */
@@ -103,13 +92,7 @@ export class CrossTransferDriver {
       index = Math.max(index, results.index);
       for (const other of results.others) others.set(other.group, Math.max(other.index, others.get(other.group) ?? 0));
     });
-    const count = runs.reduce((sum, [, rows]) => sum + rows.length, 0);
-    this.awaitedCount += count;
-    try {
-      if (count > 0) await withTimeout(this.options.time, deadlineMs, Promise.all(runCompletions));
-    } finally {
-      this.awaitedCount -= count;
-    }
+    if (runs.length > 0) await withTimeout(this.options.time, deadlineMs, Promise.all(runCompletions));
     // Copy the rows, so that transfers that complete after the deadline don't modify the result.
     const finalOutcomes = Buffer.from(outcomes);
     for (const { first, size } of transactions) {
@@ -168,23 +151,14 @@ export class CrossTransferDriver {
         this.startRun(members, (reply) => this.legacy.runTogether(members, reply));
       } else if (standalone.get(first.to)?.push(first) === undefined) standalone.set(first.to, [first]);
     }
-    if (standalone.size === 0) return;
-    const runs = [...standalone].flatMap(([to, all]) =>
-      Array.from({ length: Math.ceil(all.length / MAX_STANDALONE_PER_RUN) }, (_, i) => {
-        const portion = all.slice(i * MAX_STANDALONE_PER_RUN, (i + 1) * MAX_STANDALONE_PER_RUN);
-        return { portion, reserved: this.reserveStandalone(to, portion) };
-      }),
-    );
-    // Transfers that start together usually have one caller, who waits for all of the transfers. So the decisions are
-    // delayed until all responses have arrived, and then share one commit.
-    const responses = Promise.allSettled(runs.map(({ reserved }) => reserved));
-    const otherReservationsWait = runs.length > 1 && withTimeout(this.options.time, DECISION_DELAY_MS, responses);
-    for (const { portion, reserved } of runs) {
-      this.startRun(portion, async (reply) => {
-        const response = await reserved;
-        await otherReservationsWait;
-        return response !== undefined && this.decideStandalone(portion, response, reply);
-      });
+    for (const [to, all] of standalone) {
+      for (let at = 0; at < all.length; at += MAX_STANDALONE_PER_RUN) {
+        const portion = all.slice(at, at + MAX_STANDALONE_PER_RUN);
+        this.startRun(portion, async (reply) => {
+          const response = await this.reserveStandalone(to, portion);
+          return response !== undefined && this.decideStandalone(portion, response, reply);
+        });
+      }
     }
   }
 

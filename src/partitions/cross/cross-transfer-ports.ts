@@ -8,7 +8,6 @@ import { WireReader, WireType } from '../../ledger/commands/wire';
 import { iterateChunks, RecordType } from '../../log/chunk';
 import { type CrossTransferPartition, type TransactionRange } from './cross-transfer';
 import { type CrossTransferClock } from './cross-transfer-clock';
-import { StepPacer } from './step-pacer';
 import { type CrossTransferDriver } from './cross-transfer-driver';
 import { type LeaderWrite } from '../../group/leader-write';
 import { isLegRow, OUTCOME_ROW_BYTES, readLegMark } from '../../ledger/commands/outcome-row';
@@ -36,16 +35,13 @@ export function completingWrite(
   driver: CrossTransferDriver,
   time: CrossTransferClock,
 ): LeaderWrite {
-  const pacer = new StepPacer(time);
   return async (request, deadlineMs) => {
     // The start records in a delivery are decided already.
     if (isFromCoordinator(request.chunk)) return write(request, deadlineMs);
-    const { count, steps, linked, sender } = findStartRecords(request.chunk);
+    const { count, linked } = findStartRecords(request.chunk);
     if (count > 0) driver.assertCapacity(count);
     const deadline = time.now() + deadlineMs;
-    const writeChunk = (): ReturnType<LeaderWrite> => write(request, Math.max(1, deadline - time.now()));
-    const content = steps === request.count ? 'steps' : count + steps === 0 ? 'local' : 'mixed';
-    const committed = await pacer.write(writeChunk, { records: request.count, content, sender });
+    const committed = await write(request, deadlineMs);
     if (count === 0) return committed;
     const locallyDrivenRecords = linked.filter(({ isDrivenHere }) => isDrivenHere);
     return locallyDrivenRecords.length === 0 && linked.length === count
@@ -88,30 +84,20 @@ interface LinkedRecord {
 interface StartRecords {
   /** The number of records that may start a cross-partition transfer. */
   readonly count: number;
-  /** The number of steps of cross-partition transfers, of any kind. */
-  readonly steps: number;
   readonly linked: readonly LinkedRecord[];
-  /** The payer's partition, if the chunk begins with a reservation. */
-  readonly sender: number | undefined;
 }
 
 /** Finds the records that may start a cross-partition transfer, without allocating anything for other records. */
 function findStartRecords(chunk: Buffer): StartRecords {
   const { range, reader, fields } = scratch;
   const linked: LinkedRecord[] = [];
-  let [count, steps, first] = [0, 0, 0];
-  let sender: number | undefined;
+  let [count, first] = [0, 0];
   for (const { type, width, body, count: records } of iterateChunks(chunk)) {
     for (let i = 0, end = 0; type === RecordType.Ledger && width === 0 && i < records; i++) {
       const start = end + LENGTH_BYTES;
       end = start + body.readUInt32LE(end);
       if (body[start] === TRANSFER_TAG) continue;
       range.find(body, start, end);
-      if (range.field >= LogRecordField.START_CROSSING && range.field <= LogRecordField.RESOLVE_CROSSING) steps++;
-      if (first + i === 0 && range.field === LogRecordField.RESERVE_CROSSING) {
-        const step = decodeEncodedStep(range.field, body, range.start, range.end);
-        if (step?.kind === 'reserve_crossing') sender = step.from;
-      }
       if (range.field !== LogRecordField.START_CROSSING && range.field !== LogRecordField.SPLIT) continue;
       count++;
       if (range.field === LogRecordField.SPLIT) {
@@ -128,7 +114,7 @@ function findStartRecords(chunk: Buffer): StartRecords {
     }
     first += records;
   }
-  return { count, steps, linked, sender };
+  return { count, linked };
 }
 
 function transactionRanges(records: readonly LinkedRecord[], outcomes: Buffer): readonly TransactionRange[] {

@@ -1,4 +1,3 @@
-import { requestDelayedEntries } from './bulk-replication';
 import { advanceCommit, recordAppliedIndex, clearLossIfRecovered } from './commit';
 import { isVoter } from './membership/configuration';
 import { campaign, onOwnVoteDurable, onPeerGone } from './election';
@@ -164,13 +163,13 @@ export class RaftCore {
 
   /**
    * Returns the commit index if this node is the leader and some follower in the `replicate` state has not been sent
-   * that index yet, unless the index is delayed after a large entry. Otherwise returns 0.
+   * that index yet. Otherwise returns 0.
    */
   unannouncedCommit(): number {
     const { progress, log, isLeader } = this.r;
     if (!isLeader) return 0;
     for (const peer of progress.values())
-      if (peer.state === 'replicate' && peer.sentCommit < log.commit && peer.delayTicks === 0) return log.commit;
+      if (peer.state === 'replicate' && peer.sentCommit < log.commit) return log.commit;
     return 0;
   }
 
@@ -180,11 +179,6 @@ export class RaftCore {
    */
   announceCommit(index: number): void {
     announce(this.r, Math.min(index, this.r.log.commit));
-  }
-
-  /** Asks the leader for the entries and the commit index that it has delayed. See CoreOptions.bulk. */
-  requestDelayedEntries(): void {
-    requestDelayedEntries(this.r);
   }
 
   applied(index: number): void {

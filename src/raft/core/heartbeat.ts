@@ -1,4 +1,3 @@
-import { endDelay } from './bulk-replication';
 import { isVoter } from './membership/configuration';
 import type { Progress } from './progress';
 import type { RaftState } from './raft-state';
@@ -49,7 +48,6 @@ export function postponeHeartbeat(r: RaftState, peer: Progress): void {
  */
 function sendHeartbeat(r: RaftState, to: NodeId, peer: Progress): void {
   peer.heartbeatElapsed = 0;
-  endDelay(r, peer);
   const asksToQuiesce = mayQuiesce(r, to);
   if (!asksToQuiesce) peer.quiescent = false;
   r.outbox.messages.push({

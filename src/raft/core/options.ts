@@ -34,15 +34,6 @@ export interface QuiescenceOptions {
   readonly isLinked: (peer: NodeId) => boolean;
 }
 
-/** Determines when the leader delays messages after a large entry; see bulk-replication.ts. */
-export interface BulkOptions {
-  /** The sizes of the entries after which messages are delayed. */
-  readonly minEntryBytes: number;
-  readonly maxEntryBytes: number;
-  /** The longest delay. If it is less than `heartbeatTicks`, the delayed append also replaces a heartbeat. */
-  readonly delayTicks: number;
-}
-
 export interface CoreOptions {
   readonly id: NodeId;
   readonly log: LogView;
@@ -80,8 +71,6 @@ export interface CoreOptions {
    * too.
    */
   readonly waitsToAnnounce?: boolean;
-  /** Takes effect only together with `waitsToAnnounce`. */
-  readonly bulk?: BulkOptions | undefined;
   /**
    * Builds an entry that this node creates as leader. Calls are made in index order, so the preceding entry is either
    * the last entry in the log or the result of the previous call. The payload of a configuration entry comes from

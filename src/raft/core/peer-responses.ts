@@ -1,4 +1,3 @@
-import { endDelay } from './bulk-replication';
 import { advanceCommit } from './commit';
 import type { AppendResp, HeartbeatResp } from './messages';
 import type { Progress } from './progress';
@@ -25,7 +24,6 @@ export function handleHeartbeatResp(r: RaftState, m: HeartbeatResp): void {
   // The peer is alive, so check now whether an append or its response was lost.
   peer.probeSent = false;
   if (peer.match < r.log.lastIndex) peer.mustSend = true;
-  endDelay(r, peer);
   peer.quiescent = m.rest === true;
   if (peer.quiescent) quiesceIfFollowersAreQuiescent(r);
   if (m.context > peer.readRound && m.context <= r.reads.newestRound) {

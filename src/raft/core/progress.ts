@@ -38,8 +38,6 @@ export class Progress {
   isSpare = false;
   /** While true, new entries for this spare peer accumulate until the next `announceCommit`; see `flushToPeer`. */
   isDeferred = false;
-  /** The remaining ticks of the delay after a large entry; see bulk-replication.ts. */
-  delayTicks = 0;
   /** The number of ticks since the last heartbeat, or since the last append that replaced a heartbeat. */
   heartbeatElapsed = 0;
   /** The newest read round that this peer has confirmed. */
@@ -153,7 +151,6 @@ export class Progress {
     this.state = state;
     this.probeSent = false;
     this.isDeferred = false;
-    this.delayTicks = 0;
     this.sentCommit = Math.min(this.sentCommit, this.next - 1);
     this.inflights.reset();
   }

@@ -1,4 +1,3 @@
-import { delayAfterAppend, delaysEntries, endDelay } from './bulk-replication';
 import { invariant } from './errors';
 import { postponeHeartbeat } from './heartbeat';
 import type { Progress } from './progress';
@@ -34,10 +33,7 @@ export function flushAppends(r: RaftState): void {
 /** Makes the next flush send the commit index, and the entries that were deferred for spare peers. */
 export function announce(r: RaftState, commit: number): void {
   r.announced = Math.max(r.announced, commit);
-  for (const peer of r.progress.values()) {
-    peer.isDeferred = false;
-    endDelay(r, peer);
-  }
+  for (const peer of r.progress.values()) peer.isDeferred = false;
 }
 
 /** Sends a peer the entries that were loaded for Ready.reads. Returns false if the peer no longer needs the entries. */
@@ -78,8 +74,6 @@ export function onPeerUnreachable(r: RaftState, id: NodeId): void {
   const peer = r.progress.get(id);
   if (peer?.state !== 'replicate') return;
   peer.becomeProbe();
-  // The majority may now need a spare peer.
-  for (const other of r.progress.values()) endDelay(r, other);
 }
 
 /**
@@ -120,7 +114,7 @@ function flushToPeer(r: RaftState, id: NodeId, peer: Progress): void {
     if (!peer.probeSent) sendNext(r, id, peer);
     return;
   }
-  if ((peer.isDeferred || delaysEntries(r, peer)) && !peer.mustSend) return;
+  if (peer.isDeferred && !peer.mustSend) return;
   const { log } = r;
   while (peer.next <= log.lastIndex && !peer.inflights.full) {
     if (!sendNext(r, id, peer)) return;
@@ -182,5 +176,4 @@ function sendAppend(r: RaftState, to: NodeId, peer: Progress, prevTerm: number, 
   const last = entries.at(-1);
   peer.isDeferred =
     peer.isSpare && last !== undefined && last.index > commit && last.data.length <= MAX_DEFERRED_ENTRY_BYTES;
-  delayAfterAppend(r, to, peer, last);
 }

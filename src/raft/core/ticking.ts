@@ -1,4 +1,3 @@
-import { tickDelays } from './bulk-replication';
 import { tickHeartbeats } from './heartbeat';
 import { campaign, mayCampaign } from './election';
 import { voteResult } from './membership/quorum';
@@ -38,7 +37,6 @@ export function tickLeader(r: RaftState): void {
     }
   }
   repeatRequests(r);
-  tickDelays(r);
   tickHeartbeats(r);
   // The leader may have no reachable followers, in which case no heartbeat response would trigger this check.
   quiesceIfFollowersAreQuiescent(r);

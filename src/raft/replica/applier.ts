@@ -17,8 +17,6 @@ const READ_BYTES = 1 << 20;
 
 /** If no caller is waiting for a committed batch, applying it is postponed for one tick, but at most for this time. */
 const MAX_COALESCE_MS = 15;
-/** The longest time for which applying is postponed while the node has more urgent work. */
-const MAX_POSTPONE_MS = 100;
 
 /** Applying resumes if no snapshot chunk has arrived for this long, since the transfer may have failed. */
 const SNAPSHOT_IDLE_TIMEOUT_MS = 2_000;
@@ -86,18 +84,11 @@ export class Applier {
    * because the state machine's code and tables stay in the CPU caches. Returns false and does nothing if a caller is
    * waiting for a batch to be applied.
    * @param tickMs the replica's tick interval. A delay of the same length shares the timer of the ticks.
-   * @param shouldKeepWaiting extends the delay, up to MAX_POSTPONE_MS, for as long as it returns true
    */
-  coalesce(index: number, tickMs: number, shouldKeepWaiting?: () => boolean): boolean {
+  coalesce(index: number, tickMs: number): boolean {
     if (this.hasWaiters || this.stopError) return false;
     this.commit = Math.max(this.commit, index);
-    if (this.stopCoalescing) return true;
-    const intervalMs = Math.min(tickMs, shouldKeepWaiting?.() === true ? MAX_POSTPONE_MS : MAX_COALESCE_MS);
-    // After this time, waiting for another interval would exceed MAX_POSTPONE_MS.
-    const lastWaitAt = this.clock.monotonicMs() + MAX_POSTPONE_MS - intervalMs;
-    this.stopCoalescing = this.scheduler.every(intervalMs, () => {
-      if (shouldKeepWaiting?.() !== true || this.clock.monotonicMs() > lastWaitAt) this.run();
-    });
+    this.stopCoalescing ??= this.scheduler.every(Math.min(tickMs, MAX_COALESCE_MS), () => this.run());
     return true;
   }
 

@@ -63,7 +63,6 @@ export class Proposer {
     while (this.queue.size > 0) {
       const { log, limits } = this.options;
       if (log.durableIndex < log.lastIndex && this.queue.queuedBytes < limits.eagerBytes) return;
-      if (this.appliedPosition.index < log.lastIndex && this.queue.queuedBytes < limits.smallBatchBytes) return;
       const proposals = this.queue.take();
       if (proposals.length === 0) continue;
       if (!this.clockAllows()) {
@@ -79,7 +78,6 @@ export class Proposer {
   entryApplied(index: number, term: number): void {
     this.appliedPosition = { index, term };
     this.checkedWrites.applied();
-    if (this.queue.size > 0 && this.options.limits.smallBatchBytes > 0) this.deferPump();
   }
 
   expire(now: number): void {

@@ -1,6 +1,6 @@
 import type { BatchHeader } from '../../log/batch';
 import type { LogStore } from '../../log/log-store';
-import type { Configuration, CoreOptions, HardState, LogPosition, Message, NodeId, SnapshotMeta } from '../core';
+import type { Configuration, HardState, LogPosition, Message, NodeId, SnapshotMeta } from '../core';
 import type { AppendCheck } from './append-check';
 import type { IndexedConfiguration } from './entries';
 import type { Clock, EventLog, Random, Scheduler } from '../../platform/environment';
@@ -36,11 +36,6 @@ export interface ReplicaLimits {
    * batch.
    */
   readonly eagerBytes: number;
-  /**
-   * While fewer bytes than this are queued, the next batch waits until the previous one has been applied. That makes
-   * fewer and larger batches, but a write may have to wait for a round trip to the followers.
-   */
-  readonly smallBatchBytes: number;
   readonly queueBytes: number;
   /** A combined limit for the queues of several groups. */
   readonly sharedQueue?: SharedQueue | undefined;
@@ -65,7 +60,6 @@ export const DEFAULT_REPLICA_LIMITS: ReplicaLimits = {
   batchBytes: 1 << 20,
   batchRecords: 65_536,
   eagerBytes: 256 << 10,
-  smallBatchBytes: 0,
   queueBytes: 64 << 20,
   queueProposals: 100_000,
   uncommittedBytes: 64 << 20,
@@ -104,11 +98,6 @@ export interface ReplicaOptions {
   diskFull?(): boolean;
   /** Called before entries or a vote are synced. Returns a function that is called when the sync has ended. */
   beginWrite?(): () => void;
-  /**
-   * Whether callers are waiting for other work on this node's thread. A follower then briefly postpones applying the
-   * entries that no read is waiting for. It still writes and acknowledges them at once.
-   */
-  readonly hasUrgentWork: (() => boolean) | undefined;
   /** Detects duplicate writes. If omitted, every write is appended. */
   readonly appendCheck?: AppendCheck;
   send(to: NodeId, message: Message): void;
@@ -122,7 +111,6 @@ export interface ReplicaOptions {
   readonly random: Random;
   readonly limits: ReplicaLimits;
   readonly timing: ReplicaTiming;
-  readonly bulk?: CoreOptions['bulk'];
   readonly events: EventLog;
   readonly listener: ReplicaListener;
   /** If true, the replica records when entries are committed, for tracing. */

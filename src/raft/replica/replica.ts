@@ -51,8 +51,6 @@ export class Replica {
   private leader: NodeId = NO_NODE;
   private configurationIndex = -1;
   private voters: readonly NodeId[] = [];
-  /** The index for which delayed entries were last requested. Reads that wait for the same index share the request. */
-  private requestedIndex = 0;
   private hasWarnedOfLogAhead = false;
   private lastKnownCurrentAt = Number.NEGATIVE_INFINITY;
 
@@ -160,10 +158,6 @@ export class Replica {
   /** Resolves when the entry at `index` is applied. */
   waitApplied(index: number, deadlineMs: number): Promise<void> {
     if (index > this.appliedIndex) this.wake();
-    if (index > this.applier.committedIndex && index !== this.requestedIndex && !this.stopped) {
-      this.requestedIndex = index;
-      this.loop.update(() => this.core.requestDelayedEntries());
-    }
     return this.applier.waitFor(index, this.options.clock.monotonicMs() + deadlineMs);
   }
 
@@ -330,15 +324,10 @@ export class Replica {
 
   private coalesce(to: number): boolean {
     const { tickMs } = this.options.timing;
-    return this.rounds.isIdle && this.applier.coalesce(to, tickMs, () => this.shouldPostponeApplying());
-  }
-
-  private shouldPostponeApplying(): boolean {
-    return !this.isLeader && this.options.hasUrgentWork?.() === true;
+    return this.rounds.isIdle && this.applier.coalesce(to, tickMs);
   }
 
   private onEntriesCommitted(to: number): void {
-    if (this.shouldPostponeApplying() && this.coalesce(to)) return;
     const { clock, recordCommitTime: timesCommits } = this.options;
     if (timesCommits === true) this.committedAt = clock.monotonicMs();
     this.applier.committed(to);
@@ -387,7 +376,6 @@ function createCore(options: ReplicaOptions, logTime: LogTime): RaftCore {
     maxUncommittedBytes: limits.uncommittedBytes,
     maxMessageBytes: limits.messageBytes,
     waitsToAnnounce: true,
-    bulk: options.bulk,
     seal: (kind, index, term, commit, payload, count) =>
       entryOf(sealer.seal(kind, index, term, commit, payload, count)),
     ...(options.mayHaveLost && { mayHaveLost: options.mayHaveLost }),

@@ -64,10 +64,10 @@ describe('a payment', () => {
     { amount: 1 },
     { amount: '9'.repeat(37) },
     { request_id: 'order-1' },
-  ])('between existing accounts gets the same response with and without the fast path: %j', async (fields) => {
+  ])('between existing accounts gets the same response with and without a null field: %j', async (fields) => {
     await post({ ...REQUEST, request_id: randomUUID() });
     const plain = await post({ ...REQUEST, ...fields });
-    // Null counts as absent, but the fast path declines a request that has another field.
+    // Null counts as absent.
     const general = await post({ ...REQUEST, ...fields, code: null });
     expect(asJson(plain)).toEqual(asJson(general));
     expect(general.headers.has('idempotency-replayed')).toBe(plain.status === 201);

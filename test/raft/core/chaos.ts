@@ -60,7 +60,6 @@ export class Chaos {
         maxInflightBytes: 64 + random.below(512),
         maxMessageBytes: 16 + random.below(128),
         waitsToAnnounce: random.chance(0.5),
-        bulk: seed % 2 === 0 ? { minEntryBytes: 10, maxEntryBytes: 1_000, delayTicks: 3 } : undefined,
       },
     };
   }

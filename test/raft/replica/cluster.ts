@@ -64,7 +64,6 @@ export class ReplicaCluster {
         return new Promise((resolve) => setImmediate(resolve));
       },
       lossRecovered: () => Promise.resolve(),
-      hasUrgentWork: undefined,
       send: (to, message) => this.deliver(id, to, message),
       snapshots: {
         send: () => Promise.resolve(undefined),

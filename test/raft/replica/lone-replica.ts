@@ -67,7 +67,6 @@ export class LoneReplica {
   snapshotReaches: number | undefined;
   install: (meta: SnapshotMeta) => Promise<void> = async () => undefined;
   diskFull = false;
-  hasUrgentWork = false;
   onApplied: () => void = () => undefined;
   readonly replica: Replica;
   private readonly timers = new Set<{ readonly millis: number; due: number; readonly task: () => void }>();
@@ -95,7 +94,6 @@ export class LoneReplica {
       },
       lossRecovered: async () => undefined,
       diskFull: () => this.diskFull,
-      hasUrgentWork: () => this.hasUrgentWork,
       send: (_to, message) => void this.sent.push(message),
       snapshots: {
         send: async (to) => {

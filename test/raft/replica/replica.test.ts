@@ -1,4 +1,3 @@
-import { setImmediate } from 'node:timers/promises';
 import { encodeValues } from '../../../src/log/chunk';
 import { ReplicaError } from '../../../src/raft/replica/errors';
 import { ReplicaCluster, type Member } from './cluster';
@@ -31,29 +30,6 @@ describe('Replica', () => {
       await cluster.until('all to apply', () => (member.machine.values.length === 100 ? true : undefined));
       expect(member.machine.values).toEqual(values);
     }
-  });
-
-  test('with a size for small batches, small writes wait for the previous batch, and a large one does not', async () => {
-    cluster = new ReplicaCluster(3, { smallBatchBytes: 1_000 });
-    const leader = await cluster.leader();
-    await write(leader, 'before');
-    const { lastIndex } = leader.log;
-    const followers = cluster.members.filter((member) => member !== leader);
-    for (const { id } of followers) cluster.cut.add(id);
-    const writes: ReturnType<typeof write>[] = [];
-    for (const value of ['first', 'second', 'third']) {
-      writes.push(write(leader, value));
-      await setImmediate();
-      await leader.log.sync();
-      await setImmediate();
-    }
-    expect(leader.log.lastIndex).toBe(lastIndex + 1);
-    writes.push(write(leader, 'x'.repeat(1_000)));
-    await setImmediate();
-    expect(leader.log.lastIndex).toBe(lastIndex + 2);
-    writes.push(write(leader, 'last'));
-    cluster.cut.clear();
-    expect((await Promise.all(writes)).map(({ index }) => index - lastIndex)).toEqual([1, 2, 2, 2, 3]);
   });
 
   test('a follower refuses a write and names the leader; its linearizable read sees the newest write', async () => {

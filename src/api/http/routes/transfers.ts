@@ -22,7 +22,7 @@ import { catchUp, readAt } from '../../../service/ledger/reads';
 import { refuseItem, type SubmittedItems } from '../../../service/ledger/submit-items';
 import { commandFromParts, transferCommand, type TransferItem } from '../../../service/ledger/transfer-item';
 import { DEFAULT_LEDGER, ledgerOfAccounts } from '../payment-ledger';
-import { type TransferByAccountNames, plainPayment } from '../plain-payment';
+import { type TransferCommand } from '../../../ledger/commands/commands';
 import { type JsonObject } from '../body';
 import { type Backend } from '../../../service/backend';
 import { CONSISTENCY_PARAMETERS, consistencyOf, PAGE_PARAMETERS, wholeNumber } from '../query';
@@ -90,7 +90,6 @@ export const TRANSFER_ROUTES = [
       201: [COMPLETED_DESCRIPTION, namedSchema('Transfer', z.union([PaymentSchema, CompletedTransferSchema]))],
       ...REFUSAL_RESPONSES,
     },
-    handlePlain: createPlainPayment,
     handle: createTransfer,
   }),
   route('GET /api/v1/transfers/{request_id}', {
@@ -151,19 +150,14 @@ function followUpRoute(
   });
 }
 
+interface TransferByAccountNames extends TransferCommand {
+  readonly debit: { readonly name: string };
+  readonly credit: { readonly name: string };
+}
+
 type DetailedReply = Reply<Json<typeof CompletedTransferSchema | typeof ErrorBodySchema>>;
 
 type PaymentReply = Reply<Json<typeof PaymentSchema>> | DetailedReply;
-
-function createPlainPayment(
-  json: JsonObject,
-  context: CallContext,
-  services: Services,
-): Promise<PaymentReply> | undefined {
-  const { node, transfers } = services;
-  const command = transfers.mayTransferAll(context.access) ? plainPayment(json, node.ledger.reader) : undefined;
-  return command && submitPayment(services, context, command, json);
-}
 
 async function createTransfer(request: HttpRequest<TransferBody>, services: Services): Promise<PaymentReply> {
   const { node } = services;
