@@ -117,7 +117,7 @@ module.exports = {
         path: [
           '^src/placement/',
           '^src/ledger/(locks|participant|legacy)/',
-          '^src/ledger/(.*/)?(cross-transfer|in-flight|round|claim)-',
+          '^src/ledger.*/(cross-transfer|in-flight|round|claim)-',
         ],
       },
     },
