@@ -201,9 +201,12 @@ test.each([
   expect(() => LedgerState.prototype.apply.call(evicting, batch, payloadOf(commands))).toThrow('not prefetched');
 });
 
-test("an account's old labels are freed, also while a snapshot is being written", () => {
+test("an account's old labels and limits are freed, also while a snapshot is being written", () => {
   const ledger = new Pair();
-  const relabel = (n: number) => ({ ...update('shop', {}), labels: { note: 'x'.repeat(2_000), n: `${n}` } });
+  const relabel = (n: number) => ({
+    ...update('shop', { max: `${n + 2}` }),
+    labels: { note: 'x'.repeat(2_000), n: `${n}` },
+  });
   ledger.do(relabel(-1));
   const [hash, snapshot] = [ledger.state.hash(), ledger.state.snapshot()];
   for (let round = 0; round < 5; round++) {
@@ -212,6 +215,11 @@ test("an account's old labels are freed, also while a snapshot is being written"
     expect(ledger.snapshotBytes).toBeLessThan(2 ** 20);
   }
   expect(ledger.evicting.reader.account('shop')).toMatchObject({ labels: { n: '399' }, metadata: Buffer.from('m') });
+  expect(['bank', 'shop'].map((name) => ledger.evicting.reader.account(name)?.maxBalance)).toEqual([
+    undefined,
+    40_100n,
+  ]);
+  expect(ledger.tables.limits.rows.rows).toBe(3);
   expect(LedgerState.restore(snapshot).hash()).toBe(hash);
 });
 

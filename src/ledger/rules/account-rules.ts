@@ -11,7 +11,7 @@ import { isLedgerCode, NAME_MAX_BYTES } from '../commands/identifiers';
 import { OutcomeFlag } from '../commands/outcome-row';
 import { ResultCode } from '../commands/result-codes';
 import { type LedgerEntry } from '../tables/ledger-table';
-import { type Tables } from '../tables/tables';
+import { CLEANUP_VERSION, type Tables } from '../tables/tables';
 import { type ApplyContext } from './apply-context';
 import { encodeLabels } from '../labels/labels';
 import { changedLabels, labelsOfAccount, storeLabels } from '../labels/stored-labels';
@@ -133,7 +133,9 @@ export class AccountRules {
     if (labelsAfter === undefined) return context.write(ResultCode.LABELS_TOO_LARGE, 0, 0, handle, ledger);
     storeLabels(this.tables, NoteKind.ACCOUNT_LABELS, handle, labelsBefore, labelsAfter);
     if (command.labels) accounts.labelIndex.noteChange(handle);
-    if (isChanged) accounts.setLimits(handle, this.limitRow(requestedLimits, ledger));
+    if (isChanged && this.tables.rulesVersion >= CLEANUP_VERSION)
+      accounts.setLimits(handle, limits.replace(currentLimits, requestedLimits.min, requestedLimits.max));
+    else if (isChanged) accounts.setLimits(handle, this.limitRow(requestedLimits, ledger));
     if (command.closed !== undefined) accounts.setClosed(handle, command.closed);
     this.tables.accountsChangedAt = Math.max(context.offset, this.tables.nextOffset) + 1;
     context.write(ResultCode.OK, 0, 0, handle, ledger);

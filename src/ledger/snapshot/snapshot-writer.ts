@@ -28,7 +28,7 @@ export function writeSnapshot(tables: Tables): Iterable<Buffer> {
   const { archived } = transfers;
   const head = [frame(FrameKind.HEAD, encodeHead(tables, archived))];
   for (const ledger of tables.ledgers.all()) head.push(frame(FrameKind.LEDGER, encodeLedger(ledger)));
-  const limitRows = limits.rows.capture();
+  const limitRows = limits.rows.freeze();
   const hotAccountRows = accounts.hot.freeze();
   const coldAccountRows = accounts.cold.freeze();
   const transferRows = transfers.rows.capture();
@@ -82,6 +82,7 @@ export function writeSnapshot(tables: Tables): Iterable<Buffer> {
     yield frame(FrameKind.END, Buffer.alloc(0));
   }
   return withCleanup(frames(), () => {
+    limits.rows.thaw(limitRows);
     accounts.hot.thaw(hotAccountRows);
     accounts.cold.thaw(coldAccountRows);
     holds.rows.thaw(holdRows);

@@ -9,13 +9,15 @@ export const LIMIT_WORDS = 9;
 export const LIMIT_PAGE_SHIFT = 12;
 export const HAS_MINIMUM = 1;
 export const HAS_MAXIMUM = 2;
+/** Marks a row that only one account refers to. */
+const IS_PRIVATE = 4;
 /** The positions of the limits in a row. A minimum is never positive, so its sign is not stored. */
 export const MINIMUM_WORD = 1;
 export const MAXIMUM_WORD = 5;
 
 /**
  * Pairs of a minimum and a maximum balance. Accounts refer to a pair by its row, so that all accounts with the default
- * limits share one row. Rows never change.
+ * limits share one row. Shared rows never change.
  */
 export class LimitTable {
   readonly rows = new PagedRows(LIMIT_WORDS, LIMIT_PAGE_SHIFT);
@@ -25,10 +27,19 @@ export class LimitTable {
    * positive and the maximum never negative.
    */
   add(minimum: bigint | undefined, maximum: bigint | undefined): number {
-    const row = this.rows.append();
+    return this.write(this.rows.append(), 0, minimum, maximum);
+  }
+
+  /** Changes the limits of the account that has `row`, and returns its new row. Only the first change adds a row. */
+  replace(row: number, minimum: bigint | undefined, maximum: bigint | undefined): number {
+    const isPrivate = (word(this.rows.pageOf(row), this.rows.startOf(row)) & IS_PRIVATE) !== 0;
+    return this.write(isPrivate ? row : this.rows.append(), IS_PRIVATE, minimum, maximum);
+  }
+
+  private write(row: number, flags: number, minimum: bigint | undefined, maximum: bigint | undefined): number {
     const page = this.rows.writablePageOf(row);
     const at = this.rows.startOf(row);
-    page[at] = (minimum === undefined ? 0 : HAS_MINIMUM) | (maximum === undefined ? 0 : HAS_MAXIMUM);
+    page[at] = flags | (minimum === undefined ? 0 : HAS_MINIMUM) | (maximum === undefined ? 0 : HAS_MAXIMUM);
     fromBigInt128(page, at + MINIMUM_WORD, -(minimum ?? 0n));
     fromBigInt128(page, at + MAXIMUM_WORD, maximum ?? 0n);
     return row;

@@ -55,8 +55,8 @@ export const PARTITION_GUARANTEES_VERSION = 4;
 
 /** First rules version in which a coordinator decides the requests that span partitions. */
 export const COORDINATOR_VERSION = 5;
-/** First rules version in which everything that is finished moves to disk; see NoteRows. */
-const NOTE_ROWS_VERSION = 5;
+/** First rules version in which the tables keep nothing that is finished or replaced; see TableCleanup. */
+export const CLEANUP_VERSION = 5;
 
 /** The sizes of the tables at one moment. A rollback restores these sizes. */
 interface Savepoint {
@@ -133,7 +133,7 @@ export class Tables {
   ) {
     this.accounts = new AccountTable(this.arena, hashSeed);
     this.transfers = new TransferTable(this.arena, hashSeed, archive);
-    this.noteRows = new NoteRows(this.transfers, () => this.rulesVersion >= NOTE_ROWS_VERSION);
+    this.noteRows = new NoteRows(this.transfers, () => this.rulesVersion >= CLEANUP_VERSION);
     this.holds = new HoldTable(this.journal, this.noteRows);
     this.expiries = new ExpiryQueue(
       this.holds,
@@ -161,7 +161,7 @@ export class Tables {
     }
     if (this.rulesVersion < COORDINATOR_VERSION && version >= COORDINATOR_VERSION)
       this.rounds.firstOffset = this.nextOffset;
-    if (this.rulesVersion < NOTE_ROWS_VERSION && version >= NOTE_ROWS_VERSION) this.cleanup.begin();
+    if (this.rulesVersion < CLEANUP_VERSION && version >= CLEANUP_VERSION) this.cleanup.begin();
     this.rulesVersion = Math.max(this.rulesVersion, version);
   }
 
