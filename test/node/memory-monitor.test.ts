@@ -27,11 +27,12 @@ test.each([
   expect(uses.map(monitorOf(kind).levelAt).join(' ')).toBe(levels);
 });
 
-test('garbage causes no refusal, and forced collections are rare', () => {
+test('garbage causes no refusal, and forced collections become rare', () => {
   const { world, levelAt } = monitorOf('process');
   world.garbage = 80;
   expect([10, 90, 90].map(levelAt)).toEqual(['enough', 'full', 'full']);
-  expect(world.collections).toBe(1);
+  for (let second = 0; second < 60; second++) levelAt(90);
+  expect(world.collections).toBeLessThan(15);
 });
 
 test('the notice of another node ends unless it is repeated', () => {

@@ -22,8 +22,11 @@ const RESIDENT_SHARES = { low: 0.75, full: 0.85, exhausted: 0.95 };
 const RESUME_MARGIN = 0.03;
 
 const MAX_SAMPLE_AGE_MS = 100;
-/** A forced collection blocks the node, so it gets at most a hundredth of the time. */
-const COLLECTION_PAUSE_FACTOR = 100;
+/**
+ * A forced collection blocks the node, so the next one waits for a multiple of its duration. The multiple starts small,
+ * because a burst of requests ends soon, and doubles while memory stays full.
+ */
+const PAUSE_FACTORS = { first: 8, last: 128 };
 /** The notice of another node counts for this long. */
 const NOTICE_LIFE_MS = 5_000;
 
@@ -36,6 +39,7 @@ export class MemoryMonitor {
   private rated: readonly RatedUse[] = [];
   private sampledAt = -Infinity;
   private nextCollectionAt = 0;
+  private pauseFactor = PAUSE_FACTORS.first;
   private notice = { node: '', until: -Infinity };
 
   constructor(private readonly options: MemoryMonitorOptions) {}
@@ -65,7 +69,8 @@ export class MemoryMonitor {
     // Garbage, or requests that have ended since, must not cause refusals.
     if (uses.some(isFull) && startedAt >= this.nextCollectionAt) {
       memory.collect();
-      this.nextCollectionAt = now() + COLLECTION_PAUSE_FACTOR * (now() - startedAt);
+      this.pauseFactor = wasFull ? Math.min(2 * this.pauseFactor, PAUSE_FACTORS.last) : PAUSE_FACTORS.first;
+      this.nextCollectionAt = now() + this.pauseFactor * (now() - startedAt);
       uses = this.measure();
     }
     this.rated = uses;
