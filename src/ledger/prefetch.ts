@@ -1,11 +1,11 @@
 import type { Chunk } from '../log/chunk';
 import { decodeTransferCommand, type Command } from './commands/command-codec';
 import { followsCurrentRules } from './cross-transfer-views';
-import { IdCollector } from './id-collector';
+import type { IdCollector } from './id-collector';
 import { type OpenCrossTransfer } from './tables/cross-transfer-table';
 import { NoteOwner, noteKey } from './tables/note-rows';
 import { type ArchivedRow } from './tables/row-archive';
-import { Tables } from './tables/tables';
+import type { Tables } from './tables/tables';
 import { isNoteRow } from './tables/transfer-row';
 
 /** Yields keys of four words each, and must be resumed with the archived rows that have those keys. */

@@ -38,7 +38,7 @@ async function trade(client: LedgerClient, first: number): Promise<void> {
 async function expectUsable(client: LedgerClient, n: number): Promise<void> {
   const id = `order-${n}`;
   expect(await send(client, n)).toMatchObject({ result: 'ok', replayed: true });
-  const leg = (await client.getTransaction(id))!.transfers[0]!;
+  const leg = (await client.getTransaction(id)).transfers[0]!;
   expect((await client.labelTransfer(leg.id, { late: 'yes' })).labels).toEqual({ n: `${n}`, late: 'yes' });
   const refund = async (amount: string) =>
     (await client.reverseTransaction(id, { id: `${amount}-${n}`, amount })).result;

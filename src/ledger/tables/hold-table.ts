@@ -2,7 +2,7 @@ import { bufferOf } from '../../platform/values';
 import { invariant } from '../invariant';
 import { HashIndex, hashWords } from './hash-index';
 import { type Journal } from './journal';
-import { NoteOwner, NoteRows, noteKey } from './note-rows';
+import { NoteOwner, type NoteRows, noteKey } from './note-rows';
 import { PagedRows } from './paged-rows';
 import { copy128, highWord, joinWords, lowWord, toBigInt128, word } from '../commands/words';
 

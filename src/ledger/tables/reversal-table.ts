@@ -1,6 +1,6 @@
 import { HashIndex, hashWords } from './hash-index';
 import { type Journal } from './journal';
-import { NoteOwner, NoteRows, noteKey } from './note-rows';
+import { NoteOwner, type NoteRows, noteKey } from './note-rows';
 import { NoteKind } from './note-table';
 import { PagedRows } from './paged-rows';
 import { add128, toBigInt128, word } from '../commands/words';

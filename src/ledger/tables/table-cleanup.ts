@@ -1,12 +1,12 @@
 import { word } from '../commands/words';
-import { AccountTable, ColdWord } from './account-table';
-import { ByteArena } from './byte-arena';
-import { HoldTable } from './hold-table';
-import { NoteOwner, NoteRows, noteKey } from './note-rows';
+import { type AccountTable, ColdWord } from './account-table';
+import type { ByteArena } from './byte-arena';
+import type { HoldTable } from './hold-table';
+import { NoteOwner, type NoteRows, noteKey } from './note-rows';
 import type { NoteTable } from './note-table';
-import { ReversalTable } from './reversal-table';
-import { TransactionTable } from './transaction-table';
-import { TransferTable } from './transfer-table';
+import type { ReversalTable } from './reversal-table';
+import type { TransactionTable } from './transaction-table';
+import type { TransferTable } from './transfer-table';
 
 interface CleanedTables {
   readonly accounts: AccountTable;

@@ -3,7 +3,7 @@ import { textOf } from '../commands/message-fields';
 import { invariant } from '../invariant';
 import { type ByteArena } from './byte-arena';
 import { HashIndex, hashWords } from './hash-index';
-import { NoteOwner, NoteRows } from './note-rows';
+import { NoteOwner, type NoteRows } from './note-rows';
 import { NoteKind } from './note-table';
 import { PagedRows } from './paged-rows';
 import { IdKind, type IdFields } from '../commands/transfer-fields';
