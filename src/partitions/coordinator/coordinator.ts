@@ -8,7 +8,7 @@ import { withTimeout } from '../cross/cross-transfer-clock';
 import { IdClaims } from '../id-claims';
 import { Epoch } from './epoch';
 import { type CoordinatorOptions, EpochEnded } from './epoch-writer';
-import { Call, RequestQueue } from './request-queue';
+import { type Call, RequestQueue } from './request-queue';
 import { ScratchLedger } from './scratch-ledger';
 
 const POLL_INTERVAL_MS = 250;
