@@ -84,7 +84,7 @@ export class SplitFields implements SplitRequest {
   }
 
   /** Returns a plain object that does not refer to the source. */
-  copy(): Required<SplitRequest> {
+  copy(): SplitRequest {
     return {
       id: this.id,
       order: copyOfOrder(this.order),
