@@ -115,7 +115,7 @@ export class FaultPlan extends FaultInjector {
   }
 
   /** @param client creates a client with the given name, for faults that need to make their own writes */
-  start(client: (name: string) => SimClient): void {
+  start(client: (name: string) => SimClient, durationMicros: number): void {
     this.active = true;
     this.overtaken = new Overtaken(this.targets, this.random, this.ambushes, client('patient'));
     this.lateWord = new LateReadConfirmation(this.targets, this.random, client('reader'));
@@ -123,7 +123,8 @@ export class FaultPlan extends FaultInjector {
     this.laggingReader = new LaggingReader(this.targets, this.random, client('payer'));
     if (!this.without.has('weather')) this.network.changeWeather();
     if (!this.without.has('late-steps')) this.lateSteps.start();
-    if (!this.without.has('upgrade') && this.targets.oldRules.newest < RULES_VERSIONS.length) this.orders.upgrade();
+    if (!this.without.has('upgrade') && this.targets.oldRules.newest < RULES_VERSIONS.length)
+      this.orders.upgrade(durationMicros / 2);
     this.next();
   }
 

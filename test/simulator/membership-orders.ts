@@ -106,14 +106,14 @@ export class MembershipOrders extends FaultInjector {
   }
 
   /** Rolls out a newer version one machine at a time. Later calls downgrade or upgrade individual machines. */
-  upgrade(): void {
+  upgrade(rollOutMicros = MAX_ROLL_OUT): void {
     const { nodes, time } = this.targets;
     if (this.rolledOut) {
       this.install(this.any(nodes)!, this.random.chance(0.5) ? NEW_RULES : this.targets.oldRules);
       return;
     }
     this.rolledOut = true;
-    for (const node of nodes) time.after(this.random.below(MAX_ROLL_OUT), () => this.install(node, NEW_RULES));
+    for (const node of nodes) time.after(this.random.below(rollOutMicros), () => this.install(node, NEW_RULES));
   }
 
   private install(node: SimNode, rules: Rules): void {

@@ -37,7 +37,7 @@ export abstract class Scenario {
     await sim.until('leader', SETUP_SECONDS, () => sim.nodes.some(({ running }) => running?.replica.isLeader));
     await this.prepare();
     sim.trace.add('world', 'is prepared');
-    sim.faults.start((name) => this.client(name));
+    sim.faults.start((name) => this.client(name), sim.options.seconds * SECOND);
     let stopping = false;
     const working = this.watch(Promise.all(this.work(() => stopping)));
     await this.pass(sim.options.seconds);

@@ -53,7 +53,7 @@ describe('the command', () => {
 });
 
 test('a partitioned cluster keeps its guarantees while it is upgraded from rules version 4', async () => {
-  const text = await simulateCleanly('--partitions', 2, '--rules', 4, '--seconds', 9, '--only', 'upgrade');
+  const text = await simulateCleanly('--partitions', 2, '--rules', 4, '--seconds', 1, '--only', 'upgrade');
   expect(totalOf(text, 'program upgraded')).toBeGreaterThanOrEqual(3);
   expect(totalOf(text, 'rules switched on')).toBeGreaterThan(2);
 });
