@@ -101,7 +101,7 @@ test('a full call of transactions keeps its order over several rounds', async ()
 test("the coordinator's queue refuses a call while it is full, and has room again when a call ends", () => {
   const queue = new RequestQueue();
   const open = (count: number) =>
-    queue.open({ type: 1, kind: 'request', chunk: chunkOf(times(count, () => EXPIRE)), count, subject: '' });
+    queue.open({ type: 1, kind: 'request', chunk: chunkOf(times(count, () => EXPIRE)), count, subject: '' }, Infinity);
   open(MAX_WAITING_COMMANDS - 2);
   const last = open(2);
   expect(() => open(1)).toThrow(expect.objectContaining({ reason: 'OVERLOADED' }));

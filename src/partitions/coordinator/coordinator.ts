@@ -53,7 +53,7 @@ export class Coordinator {
   /** Decides the commands of a write of the kind `request`. The outcomes are answers; see answers.ts. */
   readonly decide: LeaderWrite = async (write, deadlineMs) => {
     if (!this.isActive) throw new ReplicaError('NOT_LEADER', 'This node does not coordinate cross-partition requests.');
-    const call = this.queue.open(write);
+    const call = this.queue.open(write, this.options.partitions.time.now() + deadlineMs);
     this.currentEpoch().wake();
     await withTimeout(
       this.options.partitions.time,

@@ -23,6 +23,8 @@ interface Reading {
 
 const READ_TIMEOUT_MS = 2_000;
 const IDLE_MS = 500;
+/** A request is decided in one round and delivered in the next. The third allows for rounds of uneven length. */
+const ROUNDS_PER_ANSWER = 3;
 
 /** The rounds of one coordinator, from the record that begins its epoch until it is replaced. */
 export class Epoch {
@@ -33,6 +35,7 @@ export class Epoch {
   private isAwake = false;
   private onWake = (): void => undefined;
   private time = 0;
+  private lastRoundMs = 0;
   /** The in-transit accounts that an earlier round has used, and that therefore exist. */
   private readonly transitAccounts = new Set<string>();
 
@@ -107,7 +110,8 @@ export class Epoch {
 
   /** Locks, reads, decides and commits. The deliveries go out with the next locks. Resolves to whether it decided anything. */
   private async round(): Promise<boolean> {
-    await this.plan(this.queue.unplanned());
+    const startedAt = this.partitions.time.now();
+    await this.plan(this.queue.unplanned(startedAt + ROUNDS_PER_ANSWER * this.lastRoundMs));
     const { requests, locks } = this.queue.select((partition) => this.link(partition).isStalled);
     for (const link of this.links)
       link.update(locks.byPartition.get(link.partition))?.then(
@@ -119,8 +123,10 @@ export class Epoch {
     const reading =
       requests.length > 0 && this.writer.isActive ? await this.read(requests, locks.partitions) : undefined;
     const chosen = reading ? this.choose(requests, reading) : new Map<WaitingRequest, Resolution>();
-    if (reading && chosen.size > 0) await this.commit(chosen, reading.ready);
-    return chosen.size > 0;
+    if (!reading || chosen.size === 0) return false;
+    await this.commit(chosen, reading.ready);
+    this.lastRoundMs = this.partitions.time.now() - startedAt;
+    return true;
   }
 
   private fail(error: unknown): void {
@@ -211,11 +217,13 @@ export class Epoch {
     const statusOf = (partition: number): RoundStatus => ready.get(partition) as RoundStatus;
     const time = (this.time = Math.max(this.time + 1, ...Array.from(ready.values(), (status) => status.time)));
     const firstStart = (partition: number): number => FIRST_DECIDED_START + statusOf(partition).usedStarts;
+    const startedAt = this.partitions.time.now();
     const round = decideRound(this.scratch, [...chosen.values()], time, {
       placement: this.partitions.combinedReader.placement,
       firstStart,
     });
     const requests = [...chosen.keys()].slice(0, round.size);
+    this.queue.recordDecision(requests, this.partitions.time.now() - startedAt);
     const mayOpenAccounts =
       round.opensAccounts || round.transitAccounts.some((name) => !this.transitAccounts.has(name));
     for (const name of round.transitAccounts) this.transitAccounts.add(name);

@@ -14,6 +14,9 @@ export const MAX_WAITING_COMMANDS = 100_000;
 const MAX_WAITING_BYTES = 64 << 20;
 /** A round ends at this many commands, so that deciding it does not keep the node from its other work for long. */
 export const MAX_ROUND_COMMANDS = 1_024;
+/** On a slow node, rounds shrink until deciding one takes this long. Otherwise no round might end before its deadline. */
+const TARGET_DECISION_MS = 80;
+const MIN_ROUND_COMMANDS = 32;
 
 export interface WaitingRequest extends CallerRequest {
   readonly call: Call;
@@ -39,7 +42,10 @@ export class Call {
   readonly answered: Promise<void>;
   private resolve = (): void => undefined;
 
-  constructor(readonly write: SubmitRequest) {
+  constructor(
+    readonly write: SubmitRequest,
+    readonly deadline: number,
+  ) {
     this.outcomes = Buffer.alloc(write.count * OUTCOME_ROW_BYTES);
     this.answered = new Promise((resolve) => (this.resolve = resolve));
     for (const { first, commands } of unitsOf(iterateChunks(write.chunk).flatMap(({ body }) => decodeCommands(body))))
@@ -89,15 +95,16 @@ export class RequestQueue {
   readonly calls = new Set<Call>();
   private commands = 0;
   private bytes = 0;
+  private roundCommands = MAX_ROUND_COMMANDS;
 
   /** Throws a ReplicaError if the queue is full. */
-  open(write: SubmitRequest): Call {
+  open(write: SubmitRequest, deadline: number): Call {
     if (this.commands + write.count > MAX_WAITING_COMMANDS || this.bytes + write.chunk.length > MAX_WAITING_BYTES)
       throw new ReplicaError(
         'OVERLOADED',
         'Too many cross-partition requests are waiting. This one was not done; try again.',
       );
-    const call = new Call(write);
+    const call = new Call(write, deadline);
     this.commands += write.count;
     this.bytes += write.chunk.length;
     this.calls.add(call);
@@ -116,15 +123,33 @@ export class RequestQueue {
     }
   }
 
-  /** Returns the oldest requests whose locks are not known yet, up to the size of a round. */
-  unplanned(): WaitingRequest[] {
+  /**
+   * Returns the oldest requests whose locks are not known yet, up to the size of a round. In a long queue, the oldest
+   * requests are always about to time out, and work on them would be wasted. So they only get the room that is left.
+   * @param answeredAt when a request that starts now can expect its answer
+   */
+  unplanned(answeredAt: number): WaitingRequest[] {
     const found: WaitingRequest[] = [];
     let commands = 0;
-    for (const request of this.requests) {
-      if (request.locks === undefined) found.push(request);
-      if (request.locks === undefined && (commands += request.commands.length) >= MAX_ROUND_COMMANDS) break;
+    for (const isInTime of [true, false]) {
+      for (const request of this.requests) {
+        const isLate = request.call.deadline < answeredAt;
+        if (request.locks !== undefined || (isInTime ? isLate : !isLate)) continue;
+        found.push(request);
+        if ((commands += request.commands.length) >= this.roundCommands) return found;
+      }
     }
     return found;
+  }
+
+  /** Adapts the size of later rounds to the time that it took to decide these requests. */
+  recordDecision(requests: readonly WaitingRequest[], durationMs: number): void {
+    const commands = requests.reduce((sum, request) => sum + request.commands.length, 0);
+    if (commands < MIN_ROUND_COMMANDS) return;
+    this.roundCommands = Math.max(
+      MIN_ROUND_COMMANDS,
+      Math.min(MAX_ROUND_COMMANDS, (commands * TARGET_DECISION_MS) / durationMs),
+    );
   }
 
   /** Chooses the requests of the next round. A request that needs a stalled partition locks nothing meanwhile. */
@@ -132,7 +157,9 @@ export class RequestQueue {
     const [order, locks, requests] = [new CallOrder(), new LockSet(), new Array<WaitingRequest>()];
     let [commands, busyCommands] = [0, 0];
     for (const request of this.requests) {
-      if (request.locks === undefined || commands >= MAX_ROUND_COMMANDS || locks.isFull) break;
+      // The later requests of its call have no locks yet either, so none of them overtakes it.
+      if (request.locks === undefined) continue;
+      if (commands >= MAX_ROUND_COMMANDS || locks.isFull) break;
       // Requests that wait for a plain transfer keep their locks, but must leave room for the others.
       const takesRoom = request.isBusy && busyCommands >= MAX_ROUND_COMMANDS / 4;
       if (takesRoom || request.locks.partitions.some(isStalled) || order.isBlocked(request)) {

@@ -1,0 +1,46 @@
+import { LockSet } from '../../src/partitions/coordinator/lock-set';
+import { RequestQueue } from '../../src/partitions/coordinator/request-queue';
+import { chunkOf } from '../../src/partitions/requests';
+import { transfer } from '../ledger/ledger-under-test';
+
+const DEADLINE_MS = 2_000;
+const CALL_SIZE = 32;
+const WRITE = {
+  type: 1,
+  kind: 'request',
+  subject: '',
+  count: CALL_SIZE,
+  chunk: chunkOf(
+    Array.from({ length: CALL_SIZE }, (_, i) => transfer({ id: `t${i}`, from: 'a', to: 'b', amount: '1' })),
+  ),
+} as const;
+
+/** Offers twice what the coordinator can decide. Returns the share of its later decisions that arrive in time. */
+function usefulShare(msPerCommand: number): number {
+  const queue = new RequestQueue();
+  let [now, nextArrival, roundMs, useful, decided] = [DEADLINE_MS, 0, 0, 0, 0];
+  for (let round = 0; round < 30; round++) {
+    for (; nextArrival < now; nextArrival += (CALL_SIZE * msPerCommand) / 2)
+      queue.open(WRITE, nextArrival + DEADLINE_MS);
+    for (const call of queue.calls) if (call.deadline < now) queue.close(call);
+    for (const request of queue.unplanned(now + 3 * roundMs)) request.locks = new LockSet();
+    const { requests } = queue.select(() => false);
+    for (const request of requests) queue.requests.delete(request);
+    now += roundMs = requests.length * msPerCommand;
+    queue.recordDecision(requests, roundMs / 4);
+    if (round < 10) continue;
+    decided += requests.length;
+    useful += requests.filter(({ call }) => call.deadline >= now + roundMs).length;
+  }
+  return useful / decided;
+}
+
+test.each([0.2, 4])('an overloaded coordinator that needs %d ms per command still answers in time', (msPerCommand) => {
+  expect(usefulShare(msPerCommand)).toBe(1);
+});
+
+test('a request with little time left is started if the round has room', () => {
+  const queue = new RequestQueue();
+  queue.open(WRITE, 1);
+  expect(queue.unplanned(1_000)).toHaveLength(CALL_SIZE);
+});
