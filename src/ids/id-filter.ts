@@ -137,9 +137,34 @@ export class IdFilter implements FilterParts {
   }
 }
 
-function buildBloomBits({ bits, starts, remainders }: FilterParts): Uint32Array {
+/**
+ * glibc maps an allocation of this size separately, and returns it to the system when it is freed; see M_MMAP_THRESHOLD
+ * in mallopt(3). Smaller filters would leave holes in the heap after a merge. The unused part is never resident.
+ */
+const SEPARATELY_MAPPED_BYTES = 32 << 20;
+const MIN_SEPARATELY_MAPPED_ROWS = 1 << 21;
+
+type FilterArrays = Required<Pick<FilterParts, 'starts' | 'remainders' | 'highRemainders' | 'bloomBits'>>;
+
+/** Allocates the zeroed arrays of a filter in one buffer. Call `buildBloomBits` after filling the others. */
+export function allocateFilter(rows: number, bits: number): FilterArrays {
   const buckets = 2 ** bits;
-  const bloomBits = new Uint32Array(2 * buckets);
+  const remaindersAt = 12 * buckets + 4;
+  const buffer = new ArrayBuffer(
+    Math.max(remaindersAt + 3 * rows, rows < MIN_SEPARATELY_MAPPED_ROWS ? 0 : SEPARATELY_MAPPED_BYTES),
+  );
+  return {
+    bloomBits: new Uint32Array(buffer, 0, 2 * buckets),
+    starts: new Uint32Array(buffer, 8 * buckets, buckets + 1),
+    remainders: new Uint16Array(buffer, remaindersAt, rows),
+    highRemainders: new Uint8Array(buffer, remaindersAt + 2 * rows, rows),
+  };
+}
+
+/** Fills and returns `parts.bloomBits`, or a new array if there is none. */
+export function buildBloomBits(parts: FilterParts): Uint32Array {
+  const buckets = 2 ** parts.bits;
+  const { starts, remainders, bloomBits = new Uint32Array(2 * buckets) } = parts;
   for (let bucket = 0; bucket < buckets; bucket++) {
     const end = starts[bucket + 1] as number;
     for (let place = starts[bucket] as number; place < end; place++) {

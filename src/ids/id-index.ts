@@ -7,7 +7,6 @@ import {
   decodeFilter,
   decodeIndexHeader,
   entriesPosition,
-  filterLength,
   isValidEntryBlock,
   indexBytes,
   indexFile,
@@ -142,5 +141,5 @@ async function readFilter(file: RandomAccessFile, name: RunName, seed: number): 
   if (header?.rows !== name.count || header.seed !== seed >>> 0 || (await file.size()) !== indexBytes(header)) {
     return undefined;
   }
-  return decodeFilter(header, await readBytes(file, INDEX_HEADER_BYTES, filterLength(header)));
+  return decodeFilter(header, (into) => file.read(into, INDEX_HEADER_BYTES));
 }

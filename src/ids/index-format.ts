@@ -4,7 +4,7 @@
  */
 import { crc32 } from 'node:zlib';
 import { f64, FixedLayout, u32 } from '../platform/fixed-layout';
-import { type FilterParts, IdFilter } from './id-filter';
+import { type FilterParts, IdFilter, allocateFilter, buildBloomBits } from './id-filter';
 import { runFile, parseRunFileName, type RunName } from './run-format';
 
 export const INDEX_HEADER_BYTES = 64;
@@ -70,21 +70,26 @@ export function filterBytes({ starts, remainders, highRemainders }: FilterParts)
   return [starts, remainders, highRemainders].map((part) => Buffer.from(part.buffer, part.byteOffset, part.byteLength));
 }
 
-export function filterLength({ rows, bits }: Pick<IndexHeader, 'rows' | 'bits'>): number {
+function filterLength({ rows, bits }: Pick<IndexHeader, 'rows' | 'bits'>): number {
   return 4 * (2 ** bits + 1) + 3 * rows;
 }
 
-/** Decodes the filter of an index. Returns undefined if the bytes don't match the header. */
-export function decodeFilter(header: IndexHeader, bytes: Buffer): IdFilter | undefined {
-  if (bytes.length !== filterLength(header) || crc32(bytes) !== header.filterChecksum) return undefined;
+/**
+ * Reads the filter of an index. Returns undefined if the bytes don't match the header.
+ * @param read fills the buffer, which becomes the filter's memory
+ */
+export async function decodeFilter(
+  header: IndexHeader,
+  read: (into: Buffer) => Promise<number>,
+): Promise<IdFilter | undefined> {
   const { bits, rows, minPrefix, maxPrefix } = header;
-  // The arrays are views, because a copy would double the memory that a starting node needs for its filters.
-  const starts = new Uint32Array(bytes.buffer, bytes.byteOffset, 2 ** bits + 1);
-  const remainders = new Uint16Array(bytes.buffer, starts.byteOffset + starts.byteLength, rows);
-  const highRemainders = new Uint8Array(bytes.buffer, remainders.byteOffset + remainders.byteLength, rows);
-  const parts = { bits, starts, remainders, highRemainders, minPrefix, maxPrefix };
-  const isConsistent = starts[0] === 0 && starts[2 ** bits] === rows;
-  return isConsistent ? new IdFilter(parts) : undefined;
+  const parts = { bits, minPrefix, maxPrefix, ...allocateFilter(rows, bits) };
+  const { starts } = parts;
+  const bytes = Buffer.from(starts.buffer, starts.byteOffset, filterLength(header));
+  if ((await read(bytes)) !== bytes.length || crc32(bytes) !== header.filterChecksum) return undefined;
+  if (starts[0] !== 0 || starts[2 ** bits] !== rows) return undefined;
+  buildBloomBits(parts);
+  return new IdFilter(parts);
 }
 
 /** Position of the first block of entries. */

@@ -1,5 +1,5 @@
 import { invariant } from '../ledger/invariant';
-import { IdFilter } from './id-filter';
+import { allocateFilter, buildBloomBits, IdFilter } from './id-filter';
 import type { FileIndex } from './id-index';
 import { IndexWriter } from './index-writer';
 import type { RunName } from './run-format';
@@ -84,6 +84,7 @@ class IndexMerge {
   private readonly starts: Uint32Array;
   private readonly remainders: Uint16Array;
   private readonly highRemainders: Uint8Array;
+  private readonly bloomBits: Uint32Array;
   /**
    * For each output bucket within the current wide bucket, the position at which that output bucket's next entry goes.
    */
@@ -101,9 +102,11 @@ class IndexMerge {
     this.bits = IdFilter.bitsFor(count);
     this.wideBits = Math.min(...indexes.map(({ filter }) => filter.bits));
     this.streams = indexes.map((index) => new EntryStream(index));
-    this.starts = new Uint32Array(2 ** this.bits + 1);
-    this.remainders = new Uint16Array(count);
-    this.highRemainders = new Uint8Array(count);
+    const arrays = allocateFilter(count, this.bits);
+    this.starts = arrays.starts;
+    this.remainders = arrays.remainders;
+    this.highRemainders = arrays.highRemainders;
+    this.bloomBits = arrays.bloomBits;
     this.next = new Uint32Array(2 ** (this.bits - this.wideBits));
   }
 
@@ -131,8 +134,10 @@ class IndexMerge {
     const filters = this.indexes.map(({ filter }) => filter);
     const minPrefix = Math.min(...filters.map((source) => source.minPrefix));
     const maxPrefix = Math.max(...filters.map((source) => source.maxPrefix));
-    const { bits, starts, remainders, highRemainders } = this;
-    return new IdFilter({ bits, starts, remainders, highRemainders, minPrefix, maxPrefix });
+    const { bits, starts, remainders, highRemainders, bloomBits } = this;
+    const parts = { bits, starts, remainders, highRemainders, bloomBits, minPrefix, maxPrefix };
+    buildBloomBits(parts);
+    return new IdFilter(parts);
   }
 
   /** Writes the merged entries, and makes sure that the buffer has room for `capacity` more entries. */

@@ -151,10 +151,7 @@ class RunThreadMain implements RowRequester {
    * @param moved arrays whose memory is transferred instead of copied
    */
   private send(message: MessageFromThread, moved: readonly { readonly buffer: ArrayBufferLike }[] = []): void {
-    this.port.postMessage(
-      message,
-      moved.map(({ buffer }) => buffer as ArrayBuffer),
-    );
+    this.port.postMessage(message, [...new Set(moved.map(({ buffer }) => buffer as ArrayBuffer))]);
   }
 }
 
