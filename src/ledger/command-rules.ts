@@ -6,7 +6,7 @@ import { ResultCode } from './commands/result-codes';
 import { followsCurrentRules } from './cross-transfer-views';
 import { InFlightReader } from './in-flight-reader';
 import { labelTransfer } from './labels/label-rules';
-import { CrossTransferRules } from './legacy/cross-transfer-rules';
+import { type CrossTransferRules } from './legacy/cross-transfer-rules';
 import { LegacyRules } from './legacy/legacy-rules';
 import { Gate } from './locks/gate';
 import { type MetadataCommand, isMetadataCommand } from './metadata/metadata-rules';
@@ -16,10 +16,10 @@ import { ExpirySteps } from './participant/expiry-steps';
 import { PlainTransferSteps } from './participant/plain-transfer-steps';
 import { commitRound, lockRows } from './participant/round-rules';
 import { SideRules } from './participant/side-rules';
-import { ApplyContext } from './rules/apply-context';
+import { type ApplyContext } from './rules/apply-context';
 import { MoneyRules } from './rules/money-rules';
 import { NoteKind, noteKey } from './tables/note-table';
-import { COORDINATOR_VERSION, Tables } from './tables/tables';
+import { COORDINATOR_VERSION, type Tables } from './tables/tables';
 
 /** All rules of one state. */
 export class RuleSet {

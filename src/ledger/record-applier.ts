@@ -1,4 +1,4 @@
-import { Chunk, RecordType } from '../log/chunk';
+import { type Chunk, RecordType } from '../log/chunk';
 import { decodeProducedRecord } from '../log/produced-record';
 import { RuleSet } from './command-rules';
 import { CommandRange, decodeCommandAt } from './commands/command-codec';
@@ -26,7 +26,7 @@ import {
   MONEY_FLOWS_VERSION,
   PARTITION_GUARANTEES_VERSION,
   STREAMS_VERSION,
-  Tables,
+  type Tables,
 } from './tables/tables';
 import { SUBJECT_SHIFT } from './tables/transfer-row';
 

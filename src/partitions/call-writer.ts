@@ -11,7 +11,7 @@ import { type GroupPosition } from '../placement/consistency-token';
 import { pause } from './cross/cross-transfer-clock';
 import { type CommandResults, type Outcome, type WriteOptions } from './ledger';
 import { copyLedgers, missingSetup } from './ledger-setup';
-import { PartitionSet } from './partition-set';
+import { type PartitionSet } from './partition-set';
 import { type Unit } from './requests';
 
 /** Initial delay before postponed transfers are submitted again. It doubles with each attempt. */

@@ -8,12 +8,12 @@ import { OUTCOME_ROW_BYTES } from '../log/outcome-size';
 import { decodeAnswer } from './coordinator/answers';
 import { Deliveries } from './coordinator/deliveries';
 import { MAX_ROUND_COMMANDS } from './coordinator/request-queue';
-import { Resolution, Resolver } from './coordinator/resolver';
+import { type Resolution, Resolver } from './coordinator/resolver';
 import { decideRound, hasMisfit } from './coordinator/round';
 import { ScratchLedger } from './coordinator/scratch-ledger';
 import { type DryRunPartition } from './dry-run-partition';
 import { type Outcome } from './ledger';
-import { PartitionedReader } from './ledger-reader';
+import { type PartitionedReader } from './ledger-reader';
 import { legacyDryRun } from './legacy/ledger-dry-run';
 import { type Unit, chunkOf, unitsOf } from './requests';
 import { refusalsOfUnit } from './routing';
@@ -103,18 +103,22 @@ class RoundRunner {
       hasUnclaimedIds: true,
       reader: (partition) => this.at(partition).reader,
     });
-    const requests = units.map(({ commands, first }) => resolver.resolve({ commands, subject: options.subjects?.[first] ?? '' }));
+    const requests = units.map(({ commands, first }) =>
+      resolver.resolve({ commands, subject: options.subjects?.[first] ?? '' }),
+    );
     this.scratch.adoptSetup(this.at(0).reader);
     options.endIfIncomplete?.();
     if (!requests.every(isComplete)) throw changedError();
     const firstStart = (partition: number): number => (this.firstStarts[partition] ?? 0) + (units[0]?.first ?? 0);
     const round = decideRound(this.scratch, requests, this.time, { placement, firstStart });
-    const outcomes = options.commit?.(round.deliveries) ?? new Map(
-      round.deliveries.partitions.map((partition) => [
-        partition,
-        Buffer.from(this.at(partition).apply(round.deliveries.encode(partition, 0, options.time ?? 0))),
-      ]),
-    );
+    const outcomes =
+      options.commit?.(round.deliveries) ??
+      new Map(
+        round.deliveries.partitions.map((partition) => [
+          partition,
+          Buffer.from(this.at(partition).apply(round.deliveries.encode(partition, 0, options.time ?? 0))),
+        ]),
+      );
     options.endIfIncomplete?.();
     if ([...outcomes.values()].some(hasMisfit)) throw changedError();
     return Array.from(

@@ -1,5 +1,5 @@
 /** Routes a request by its access set. It predicts no results: a partition that cannot decide a request postpones it. */
-import { AccessSet, allIdsOf } from '../ledger/commands/access-set';
+import { type AccessSet, allIdsOf } from '../ledger/commands/access-set';
 import { type AccountRef, type Command } from '../ledger/commands/commands';
 import { accessOf } from '../ledger/commands/definitions';
 import { type TransferId, formatAccountRef, mapKeyOf } from '../ledger/commands/identifiers';
@@ -16,8 +16,8 @@ import {
   partitionOfHandle,
 } from '../placement/account-placement';
 import { type WantedId } from './id-claims';
-import { PartitionedReader } from './ledger-reader';
-import { PartitionSet } from './partition-set';
+import { type PartitionedReader } from './ledger-reader';
+import { type PartitionSet } from './partition-set';
 import { type Unit, idKey, withAccounts } from './requests';
 
 /** A request that one partition can take without the coordinator. */

@@ -1,7 +1,7 @@
 /** The log format of the commands that open and update accounts. */
 import { decodeLabelChange, decodeLabels, encodeLabelChange, encodeLabels, hasLabels } from '../labels/labels';
 import { type AccountRef, type LimitSpec, type OpenAccountCommand, type UpdateAccountCommand } from './commands';
-import { MessageFields } from './message-fields';
+import { type MessageFields } from './message-fields';
 import { FIELD_ADDED_IN_RULES_4 } from './record-fields';
 import { WireWriter } from './wire';
 

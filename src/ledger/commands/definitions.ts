@@ -25,7 +25,7 @@ import {
   writeCrossTransferCommand,
 } from './step-codec';
 import { decodeTransferCommand, writeTransfer } from './transfer-command-codec';
-import { WireWriter } from './wire';
+import { type WireWriter } from './wire';
 
 type Kind = Command['kind'];
 export type CommandOf<K extends Kind> = Extract<Command, { readonly kind: K }>;

@@ -1,6 +1,6 @@
 /** The records of the coordinator's rounds (docs/internals/cross-partition.md). They require rules version 5. */
 import { type TransferId } from './identifiers';
-import { ResultCode } from './result-codes';
+import { type ResultCode } from './result-codes';
 
 /** Replaces all locks of a partition. A record that is older than the current locks changes nothing. */
 export interface LockRowsCommand {

@@ -13,7 +13,7 @@ import { type TransferId } from './identifiers';
 import { copyOf } from './message-fields';
 import { TRANSFER_ATTRIBUTES, withAttributes } from './transfer-attributes';
 import { Field, decodeTransfer } from './transfer-codec';
-import { AccountFields, AmountForm, IdFields, IdKind, TransferFields, TransferFlag } from './transfer-fields';
+import { type AccountFields, AmountForm, type IdFields, IdKind, TransferFields, TransferFlag } from './transfer-fields';
 import { WireReader, WireWriter } from './wire';
 import { toBigInt128, toBigInt64, word } from './words';
 

@@ -22,7 +22,7 @@ import { type ApplyContext } from '../rules/apply-context';
 import { InTransitAccounts } from '../participant/in-transit-accounts';
 import { type Posting } from '../rules/posting';
 import { isValidStep } from './cross-transfer-validity';
-import { LegacyTransferRules } from './legacy-transfer-rules';
+import { type LegacyTransferRules } from './legacy-transfer-rules';
 import { hiddenStepFlag } from './provisional-accounts';
 
 type ReserveCommand = Encoded<ReserveCrossTransferCommand>;

@@ -31,7 +31,7 @@ import { SUBJECT_SHIFT } from '../tables/transfer-row';
 import { type ApplyContext } from '../rules/apply-context';
 import { InTransitAccounts } from '../participant/in-transit-accounts';
 import { type Posting } from '../rules/posting';
-import { LegacyTransferRules, type SenderKnowledge } from './legacy-transfer-rules';
+import { type LegacyTransferRules, type SenderKnowledge } from './legacy-transfer-rules';
 import { MultiPayerRules } from './multi-payer-rules';
 import { decodeLabels, type Labels, ownLabelBytes } from '../labels/labels';
 import { noteKey, NoteKind } from '../tables/note-table';

@@ -7,7 +7,7 @@ import { CrossTransferPayeeRules } from './cross-transfer-payee-rules';
 import { CrossTransferPayerRules } from './cross-transfer-payer-rules';
 import { checkDeferredCondition } from './deferred-conditions';
 import { type Posting } from '../rules/posting';
-import { LegacyTransferRules } from './legacy-transfer-rules';
+import { type LegacyTransferRules } from './legacy-transfer-rules';
 
 /**
  * Rules for cross-partition transfers (src/partitions/cross/cross-transfer.ts describes the protocol). Every step is

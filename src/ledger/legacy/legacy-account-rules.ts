@@ -1,7 +1,7 @@
 import { type OpenAccountCommand, type UpdateAccountCommand } from '../commands/commands';
 import { ResultCode } from '../commands/result-codes';
 import { AccountRules, isValidOpening, isValidUpdate } from '../rules/account-rules';
-import { ApplyContext } from '../rules/apply-context';
+import { type ApplyContext } from '../rules/apply-context';
 import { ProvisionalAccounts } from './provisional-accounts';
 
 /** The rules for accounts in versions 1 to 4, in which a command waits for a provisional account. */

@@ -1,8 +1,8 @@
 import { type Condition, type ConditionTest, immediateConditions } from '../commands/conditions';
-import { ResultCode } from '../commands/result-codes';
-import { TransferFields } from '../commands/transfer-fields';
+import { type ResultCode } from '../commands/result-codes';
+import { type TransferFields } from '../commands/transfer-fields';
 import { ConditionRules } from '../rules/condition-rules';
-import { TransferPlan } from '../rules/transfer-plan';
+import { type TransferPlan } from '../rules/transfer-plan';
 import { movesMoney } from '../tables/cross-transfer-table';
 
 /** The rules for conditions in version 4. */

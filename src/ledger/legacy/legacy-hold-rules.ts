@@ -1,5 +1,5 @@
 import { HoldRules } from '../rules/hold-rules';
-import { TransferPlan } from '../rules/transfer-plan';
+import { type TransferPlan } from '../rules/transfer-plan';
 import { TransferExtras } from '../tables/transfer-extras';
 
 /** The rules for holds in versions 1 to 4. */

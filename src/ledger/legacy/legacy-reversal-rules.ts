@@ -1,8 +1,8 @@
 import { formatUuid } from '../commands/identifiers';
 import { ResultCode } from '../commands/result-codes';
-import { IdKind, TransferFields } from '../commands/transfer-fields';
+import { IdKind, type TransferFields } from '../commands/transfer-fields';
 import { ReversalRules } from '../rules/reversal-rules';
-import { TransferPlan } from '../rules/transfer-plan';
+import { type TransferPlan } from '../rules/transfer-plan';
 import { findIncomingTransfer } from '../tables/incoming-transfer';
 
 /** The rules for reversals in versions 1 to 4. */

@@ -1,10 +1,10 @@
 import { AccountingRules } from '../accounting/accounting-rules';
 import { type Command } from '../commands/commands';
-import { AccountRules } from '../rules/account-rules';
-import { MoneyRules } from '../rules/money-rules';
+import { type AccountRules } from '../rules/account-rules';
+import { type MoneyRules } from '../rules/money-rules';
 import { Posting } from '../rules/posting';
-import { TransactionRules } from '../rules/transaction-rules';
-import { Tables } from '../tables/tables';
+import { type TransactionRules } from '../rules/transaction-rules';
+import { type Tables } from '../tables/tables';
 import { CrossTransferRules } from './cross-transfer-rules';
 import { LegacyAccountRules } from './legacy-account-rules';
 import { LegacySplitRules } from './legacy-split-rules';

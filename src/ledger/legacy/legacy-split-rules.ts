@@ -4,14 +4,14 @@ import { formatId } from '../commands/identifiers';
 import { ResultCode } from '../commands/result-codes';
 import { type SplitFields, type SplitRecord } from '../commands/split-fields';
 import { type IdSource, idFieldsOf } from '../commands/transfer-fields';
-import { ApplyContext } from '../rules/apply-context';
+import { type ApplyContext } from '../rules/apply-context';
 import { sendLegs } from '../splits/send-legs';
 import { type Leg, legCommand } from '../splits/split';
 import { type SplitNote, decodeSplitNote } from '../splits/split-note';
 import { type Split, SplitRules } from '../splits/split-rules';
 import { findClaim } from '../tables/claim-rows';
 import { NoteKind } from '../tables/note-table';
-import { LegacyTransferRules } from './legacy-transfer-rules';
+import { type LegacyTransferRules } from './legacy-transfer-rules';
 
 /** Applies ordinary records, each preceded by its length, and writes one outcome for each. */
 type ApplyRecords = (body: Buffer, count: number) => void;

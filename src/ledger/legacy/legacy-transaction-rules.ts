@@ -1,8 +1,8 @@
 import { ResultCode } from '../commands/result-codes';
 import { isCrossTransactionId } from '../in-flight-reader';
-import { ApplyContext } from '../rules/apply-context';
+import { type ApplyContext } from '../rules/apply-context';
 import { TransactionRules } from '../rules/transaction-rules';
-import { LegacyTransferRules } from './legacy-transfer-rules';
+import { type LegacyTransferRules } from './legacy-transfer-rules';
 import { transactionIdOf } from './waiting-rules';
 
 /** The rules for transactions in versions 1 to 4. */

@@ -1,10 +1,10 @@
 import { immediateConditions } from '../commands/conditions';
 import { OutcomeFlag } from '../commands/outcome-row';
 import { ResultCode, burnsId } from '../commands/result-codes';
-import { TransferFields, TransferFlag } from '../commands/transfer-fields';
+import { type TransferFields, TransferFlag } from '../commands/transfer-fields';
 import { compare128, fromBigInt128 } from '../commands/words';
-import { ApplyContext } from '../rules/apply-context';
-import { ConditionRules } from '../rules/condition-rules';
+import { type ApplyContext } from '../rules/apply-context';
+import { type ConditionRules } from '../rules/condition-rules';
 import { type Side, TransferRules } from '../rules/transfer-rules';
 import { type OpenCrossTransfer } from '../tables/cross-transfer-table';
 import { type LedgerEntry } from '../tables/ledger-table';

@@ -18,7 +18,7 @@ import {
 } from '../tables/cross-transfer-table';
 import { wordsOfDigest } from '../commands/transaction-digest';
 import { NoteKind } from '../tables/note-table';
-import { LegacyTransferRules } from './legacy-transfer-rules';
+import { type LegacyTransferRules } from './legacy-transfer-rules';
 import { packProposal, unpackProposal } from './proposal-table';
 import { encodeMember } from '../transaction-views';
 import { MONEY_FLOWS_VERSION, type Tables } from '../tables/tables';

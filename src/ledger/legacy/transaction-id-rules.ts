@@ -5,7 +5,7 @@ import { wordsOfDigest } from '../commands/transaction-digest';
 import { NoteKind } from '../tables/note-table';
 import { PARTITION_GUARANTEES_VERSION, type Tables } from '../tables/tables';
 import { type ApplyContext } from '../rules/apply-context';
-import { LegacyTransferRules } from './legacy-transfer-rules';
+import { type LegacyTransferRules } from './legacy-transfer-rules';
 
 /**
  * The layout of a TRANSACTION_REFUSAL note, which begins with the transaction's digest. Only a refusal that a

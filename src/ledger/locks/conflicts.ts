@@ -1,6 +1,6 @@
 /** What makes two requests on one account depend on their order. The gate and the coordinator share these tests. */
 import { LARGE_AMOUNT, Use } from '../commands/access-set';
-import { Tables } from '../tables/tables';
+import { type Tables } from '../tables/tables';
 
 /** The facts about an account that decide whether requests can share it. */
 export interface Sharing {

@@ -9,7 +9,7 @@ import { ResultCode } from '../commands/result-codes';
 import { type Delivery, type Effect } from '../commands/round-commands';
 import { invariant } from '../invariant';
 import { kindOf, movesMoney } from '../tables/cross-transfer-table';
-import { LedgerTable } from '../tables/ledger-table';
+import { type LedgerTable } from '../tables/ledger-table';
 import { inTransitAccountName } from './in-transit-accounts';
 
 /** What a delivery adds to the totals of an account. */

@@ -1,4 +1,4 @@
-import { CommandRange } from '../commands/command-codec';
+import { type CommandRange } from '../commands/command-codec';
 import {
   type Command,
   type Encoded,
@@ -12,18 +12,18 @@ import { ResultCode } from '../commands/result-codes';
 import { type ApplyRoundCommand, type Effect, FIRST_DECIDED_START } from '../commands/round-commands';
 import { decodeEncodedStep } from '../commands/step-codec';
 import { encodeTransfer } from '../commands/transfer-command-codec';
-import { IdFields, RESOLVING_FLAGS, TransferFlag, idFieldsOf } from '../commands/transfer-fields';
+import { type IdFields, RESOLVING_FLAGS, TransferFlag, idFieldsOf } from '../commands/transfer-fields';
 import { toBigInt128 } from '../commands/words';
-import { ApplyContext } from '../rules/apply-context';
+import { type ApplyContext } from '../rules/apply-context';
 import { writeOutcomeWithoutLegs } from '../splits/refused-send';
 import { placedSplitNote } from '../splits/split-note';
 import { USED_GENERATION, storeClaim } from '../tables/claim-rows';
 import { HoldStatus } from '../tables/hold-table';
 import { findIncomingTransfer } from '../tables/incoming-transfer';
 import { NoteKind, noteKey } from '../tables/note-table';
-import { Tables } from '../tables/tables';
+import { type Tables } from '../tables/tables';
 import { encodeMember } from '../transaction-views';
-import { SideRules } from './side-rules';
+import { type SideRules } from './side-rules';
 import { TRANSACTION_NOTE_CODEC } from './transaction-note';
 
 /** Applies the records of a delivery. They were decided under locks, so no rule is checked again. */

@@ -2,11 +2,11 @@ import { type FinishCrossTransfersCommand, type ResolveCrossTransferCommand } fr
 import { isValidOrigin } from '../commands/origin-key';
 import { OutcomeFlag } from '../commands/outcome-row';
 import { ResultCode } from '../commands/result-codes';
-import { Gate } from '../locks/gate';
-import { ApplyContext } from '../rules/apply-context';
-import { HoldRules } from '../rules/hold-rules';
+import { type Gate } from '../locks/gate';
+import { type ApplyContext } from '../rules/apply-context';
+import { type HoldRules } from '../rules/hold-rules';
 import { NO_ID, locksHold } from '../tables/cross-transfer-table';
-import { Tables } from '../tables/tables';
+import { type Tables } from '../tables/tables';
 
 /** Carries the expiry of a cross-partition hold from the payer's partition to the payee's, which cannot refuse it. */
 export class ExpirySteps {

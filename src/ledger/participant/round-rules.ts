@@ -3,8 +3,8 @@ import { OutcomeFlag } from '../commands/outcome-row';
 import { ResultCode } from '../commands/result-codes';
 import { type CommitRoundCommand, type LockRowsCommand } from '../commands/round-commands';
 import { EVERYTHING_KEY, holdOfLockKey } from '../locks/lock-keys';
-import { ApplyContext } from '../rules/apply-context';
-import { Tables } from '../tables/tables';
+import { type ApplyContext } from '../rules/apply-context';
+import { type Tables } from '../tables/tables';
 
 export function lockRows(tables: Tables, command: LockRowsCommand, context: ApplyContext): void {
   const { rounds, holds } = tables;

@@ -1,6 +1,6 @@
 /** What is stored under the id of a transaction that the coordinator has decided, so that a retry finds it again. */
 import { blob, convertedField, messageCodec, safeUint, validatedField } from '../commands/message-codec';
-import { Tables } from '../tables/tables';
+import { type Tables } from '../tables/tables';
 import { DIGEST_WORDS } from '../tables/transaction-table';
 
 export interface TransactionNote {

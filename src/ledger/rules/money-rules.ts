@@ -1,6 +1,6 @@
 import { AccountingRules } from '../accounting/accounting-rules';
 import { SplitRules } from '../splits/split-rules';
-import { Tables } from '../tables/tables';
+import { type Tables } from '../tables/tables';
 import { AccountRules } from './account-rules';
 import { Posting } from './posting';
 import { TransactionRules } from './transaction-rules';

@@ -2,7 +2,7 @@
 import { MALFORMED, blob, convertedField, messageCodec, messageListField, safeUint } from '../commands/message-codec';
 import { DELIVERY_CODEC, LOCK_ROWS_CODEC } from '../commands/round-codec';
 import { type Delivery } from '../commands/round-commands';
-import { RoundTable } from '../tables/round-table';
+import { type RoundTable } from '../tables/round-table';
 
 export const ROUNDS_FRAME = 38;
 const PIECE_BYTES = 1 << 20;

@@ -1,7 +1,7 @@
 /** Computes the legs that post, void or reverse a whole transaction (docs/rules-of-money.md, "Whole transactions"). */
 import { ResultCode } from '../commands/result-codes';
 import { TransferFlag } from '../commands/transfer-fields';
-import { TransferRules } from '../rules/transfer-rules';
+import { type TransferRules } from '../rules/transfer-rules';
 import { HoldStatus } from '../tables/hold-table';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type Tables } from '../tables/tables';

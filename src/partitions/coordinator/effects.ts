@@ -27,7 +27,7 @@ import { type Placement, partitionOfAccount } from '../../placement/account-plac
 import { idKey } from '../requests';
 import { OutcomeAt } from './answers';
 import { Deliveries, NO_EFFECT, type Place } from './deliveries';
-import { type FoundTransfer, Resolution } from './resolver';
+import { type FoundTransfer, type Resolution } from './resolver';
 import { type Evaluation } from './scratch-ledger';
 
 type Transfer = TransferCommand | ReferringCommand;

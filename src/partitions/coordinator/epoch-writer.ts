@@ -8,7 +8,7 @@ import { RecordType, countRecords, encodeValues } from '../../log/chunk';
 import { OUTCOME_ROW_BYTES } from '../../log/outcome-size';
 import { type EventLog } from '../../platform/environment';
 import { pause, stepBackoff } from '../cross/cross-transfer-clock';
-import { PartitionSet } from '../partition-set';
+import { type PartitionSet } from '../partition-set';
 
 export interface CoordinatorOptions {
   readonly partitions: PartitionSet;

@@ -4,15 +4,15 @@ import { type Delivery, FIRST_DECIDED_START } from '../../ledger/commands/round-
 import { type RoundStatus } from '../../ledger/participant/round-reader';
 import { type LedgerReader } from '../../ledger/reader';
 import { stepBackoff, withTimeout } from '../cross/cross-transfer-clock';
-import { IdClaims } from '../id-claims';
+import { type IdClaims } from '../id-claims';
 import { mergedTrace } from '../merged-trace';
-import { PartitionSet } from '../partition-set';
+import { type PartitionSet } from '../partition-set';
 import { type CoordinatorOptions, EpochEnded, EpochWriter, STEP_TIMEOUT_MS } from './epoch-writer';
 import { ParticipantLink } from './participant-link';
-import { CallOrder, RequestQueue, type WaitingRequest } from './request-queue';
-import { Resolution, Resolver } from './resolver';
+import { CallOrder, type RequestQueue, type WaitingRequest } from './request-queue';
+import { type Resolution, Resolver } from './resolver';
 import { type Round, decideRound } from './round';
-import { ScratchLedger } from './scratch-ledger';
+import { type ScratchLedger } from './scratch-ledger';
 
 /** The rows of a round's requests, as one read has found them. */
 interface Reading {

@@ -3,7 +3,7 @@ import { decodeOutcomeRow } from '../../ledger/commands/outcome-row';
 import { type Delivery } from '../../ledger/commands/round-commands';
 import { invariant } from '../../ledger/invariant';
 import { type RoundStatus } from '../../ledger/participant/round-reader';
-import { EpochEnded, EpochWriter, STEP_TIMEOUT_MS } from './epoch-writer';
+import { EpochEnded, type EpochWriter, STEP_TIMEOUT_MS } from './epoch-writer';
 import { type Keys, includesKeys } from './lock-set';
 import { hasMisfit } from './round';
 

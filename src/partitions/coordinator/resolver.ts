@@ -1,5 +1,5 @@
 /** Follows a request's access set through the partitions, to find its rows and the locks that protect them. */
-import { AccessSet, type ReferenceAccess, Use } from '../../ledger/commands/access-set';
+import { type AccessSet, type ReferenceAccess, Use } from '../../ledger/commands/access-set';
 import { type AccountRef, type Command } from '../../ledger/commands/commands';
 import { accessOf } from '../../ledger/commands/definitions';
 import { type TransferId, formatAccountRef, mapKeyOf } from '../../ledger/commands/identifiers';

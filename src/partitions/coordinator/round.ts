@@ -8,8 +8,8 @@ import { globalHandle } from '../../placement/account-placement';
 import { OutcomeAt, Verdict, uniformAnswer } from './answers';
 import { Deliveries, NO_EFFECT, type Place } from './deliveries';
 import { type EffectOptions, RoundEffects } from './effects';
-import { Resolution } from './resolver';
-import { type Evaluation, SCRATCH_OFFSET, ScratchLedger } from './scratch-ledger';
+import { type Resolution } from './resolver';
+import { type Evaluation, SCRATCH_OFFSET, type ScratchLedger } from './scratch-ledger';
 
 /** A log entry has at most 4 MiB, and a delivery shares its entry with the next locks. */
 const MAX_ROUND_BYTES = 2_800_000;

@@ -18,7 +18,7 @@ import { Tables } from '../../ledger/tables/tables';
 import { globalHandle, localHandle } from '../../placement/account-placement';
 import { creationOf, missingSetup } from '../ledger-setup';
 import { chunkOf } from '../requests';
-import { type FoundTransfer, Resolution } from './resolver';
+import { type FoundTransfer, type Resolution } from './resolver';
 
 /** The offset of a round's first command in the scratch ledger. Copied rows keep their own, lower offsets. */
 export const SCRATCH_OFFSET = 3 * 2 ** 45;

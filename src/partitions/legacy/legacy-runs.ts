@@ -13,7 +13,7 @@ import {
   type FinalResults,
   type Reply,
   type RunResults,
-  StepSender,
+  type StepSender,
 } from '../cross/step-sender';
 import {
   assertSettled,

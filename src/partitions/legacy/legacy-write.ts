@@ -4,7 +4,7 @@ import { ResultCode, resultInfo } from '../../ledger/commands/result-codes';
 import { NO_PARTS } from '../../ledger/transfer-parts';
 import { OUTCOME_ROW_BYTES } from '../../log/outcome-size';
 import {
-  CallWriter,
+  type CallWriter,
   MAX_RETRY_DELAY_MS,
   MIN_RETRY_DELAY_MS,
   NOT_WRITTEN_OUTCOME,
@@ -13,10 +13,10 @@ import {
   mustRepeat,
   outcomesOf,
 } from '../call-writer';
-import { IdClaims, type WantedId } from '../id-claims';
+import { type IdClaims, type WantedId } from '../id-claims';
 import { homeOfId } from '../id-placement';
 import { type Outcome } from '../ledger';
-import { PartitionSet } from '../partition-set';
+import { type PartitionSet } from '../partition-set';
 import { touchRoutingData } from '../reads/routed-data';
 import { type Unit, idKey } from '../requests';
 import { type RoutedUnit, nextRound } from './call-rounds';
