@@ -63,13 +63,15 @@ function wrap(file, name, method, wrapper) {
  * its entry module, which loads the separate files of dist/.
  */
 function avoidBundle() {
-  const { ModuleKind, ScriptTarget, transpileModule } = require('typescript');
+  const { transformSync } = require('@swc/core');
   const source = readFileSync(join(__dirname, '../../../src/node/run.ts'), 'utf8');
-  const compilerOptions = { module: ModuleKind.CommonJS, target: ScriptTarget.ES2022 };
+  const options = { jsc: { target: 'es2022', parser: { syntax: 'typescript' } }, module: { type: 'commonjs' } };
   const path = require.resolve('../../../dist/node/run.js');
   const entry = { exports: {} };
-  const { outputText } = transpileModule(source, { compilerOptions });
-  compileFunction(outputText, ['exports', 'require'], { filename: path })(entry.exports, createRequire(path));
+  compileFunction(transformSync(source, options).code, ['exports', 'require'], { filename: path })(
+    entry.exports,
+    createRequire(path),
+  );
   require.cache[path] = Object.assign(new Module(path), entry, { loaded: true });
 }
 

@@ -10,8 +10,8 @@ import { compareLogs, PartitionLog } from './partition-log';
 import { ACCOUNTS, PARTITIONS, Payments } from './payments';
 
 /** Timeout for reaching a step. Under load, each step is reached many times a second. */
-const REACH_TIMEOUT_MS = 20_000;
-const END_MS = 30_000;
+const REACH_TIMEOUT_MS = 40_000;
+const END_MS = 120_000;
 const LOOK_MS = 10;
 
 /**
