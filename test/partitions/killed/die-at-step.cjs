@@ -79,7 +79,9 @@ if (isMainThread && process.env.DEATH_ORDER) {
   avoidBundle();
   process.on('SIGUSR2', () => (order = JSON.parse(readFileSync(process.env.DEATH_ORDER, 'utf8'))));
   wrap('partitions/cross/cross-transfer-batcher.js', 'CrossTransferBatcher', 'send', async function (send, chunk) {
-    const records = () => chunk.flatMap((one) => one.records);
+    const { encodeRecords, RecordType } = built('log/chunk.js');
+    const records = () =>
+      chunk.flatMap(({ body, count }) => recordsIn(encodeRecords(RecordType.Ledger, [body], count)));
     reach('sent', records);
     await send();
     reach('heard', records);

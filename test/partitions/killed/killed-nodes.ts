@@ -46,6 +46,9 @@ export class KilledNodes {
     const cluster = await ClusterProcess.start({ nodes: this.isSpread ? 5 : 3, flags });
     try {
       return await this.underLoad(cluster, ms);
+    } catch (error) {
+      this.print(`${cluster.logs()}\n`);
+      throw error;
     } finally {
       await cluster.close();
       rmSync(this.folder, { recursive: true });
