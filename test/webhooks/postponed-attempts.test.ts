@@ -14,7 +14,7 @@ const pay = (id: string, from: string, to: string, amount = 100n) => transfer({ 
 let records: (LogRecordView & { partition: number })[] = [];
 
 async function readLogs(): Promise<void> {
-  const pages = await Promise.all(partitions.groups.map((group) => group.readRecords(0, 1 << 20)));
+  const pages = await Promise.all(partitions.groups.map((group) => group.readRecords(0, 1 << 20, 5_000)));
   records = pages.flatMap((page, partition) => page.records.map((record) => ({ partition, ...record })));
 }
 
