@@ -191,6 +191,7 @@ export class LedgerState {
     invariant(isReady, 'The ids of a batch must be looked up in the archive before it is applied.');
     this.hasPreloaded = false;
     transfers.isApplying = true;
+    this.tables.noteRows.forgetRecent();
   }
 
   /**

@@ -143,6 +143,11 @@ export class NoteRows {
     }
     this.changes = [];
     this.changed.clear();
+    this.forgetRecent();
+  }
+
+  /** Call this before a batch, so that what a query has read cannot hide a row that was not prefetched. */
+  forgetRecent(): void {
     this.recent.fill(undefined);
   }
 
