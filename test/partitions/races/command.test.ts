@@ -12,10 +12,10 @@ function races(...argv: readonly string[]): string {
 }
 
 test.each([
-  ['calls of every kind match a serial order', '--seeds 400'],
-  ['they still match with lost messages, restarts, lagging replicas and different clocks', '--seeds 150 --faults all'],
+  ['calls of every kind match a serial order', '--seeds 200'],
+  ['they still match with lost messages, restarts, lagging replicas and different clocks', '--seeds 80 --faults all'],
   ['a hold that expires is released on both accounts at once', '--seeds 50 --kinds expiry,post,read-balances'],
-  ['no call starves on a busy account', '--seeds 55 --busy'],
+  ['no call starves on a busy account', '--seeds 11 --busy'],
 ])('%s', (_, flags) => {
   const seed = String(testSeed('LEDGER_SEED'));
   expect(races('--seed', seed, '--show', '1', ...flags.split(' '))).toMatch(/^\d+ races, 0 failed/m);

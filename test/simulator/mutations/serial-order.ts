@@ -41,6 +41,7 @@ export const SERIAL_ORDER_MUTATIONS: readonly Mutation[] = [
         original: `this.noteIfUndelivered(transfer.id);`,
         replacement: `void transfer;`,
       },
+      { file: 'src/service/flows/follow-up.ts', original: `restarts < MAX_RESTARTS`, replacement: `false` },
     ],
   },
   {
