@@ -18,8 +18,16 @@ export interface Remainder {
   readonly refusal: ResultCode;
 }
 
-/** Whether a hold has changed since a node listed the posts to reverse. */
-export function mayLackTargets({ holds, transfers }: Tables, { openHolds = [] }: FollowUp): boolean {
+/**
+ * Whether a hold has changed since a node listed the posts to reverse.
+ * @param earlierLegs the legs of the first attempt, if this is a retry. A retry needs only their targets.
+ */
+export function mayLackTargets(
+  { holds, transfers }: Tables,
+  { targets, openHolds = [] }: FollowUp,
+  earlierLegs: readonly Leg[] | undefined,
+): boolean {
+  if (earlierLegs?.every(({ selector }) => selector < targetLegSelector(targets.length))) return false;
   return openHolds.some(({ id, amount }) => {
     const row = transfers.findId(id);
     const hold = row < 0 || (transfers.transferFlags(row) & TransferFlag.PENDING) === 0 ? 0 : transfers.hold(row);

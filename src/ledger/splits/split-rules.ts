@@ -51,7 +51,7 @@ export class SplitRules<Transfers extends TransferRules = TransferRules> {
     const ageResult = this.rules.checkAge(key.source, key.id, context.time);
     const note = ageResult === ResultCode.OK ? this.findEarlierSplit(split) : undefined;
     if (ageResult !== ResultCode.OK) this.writeResult(split, ageResult, context);
-    else if (request.order.action === 'reverse' && mayLackTargets(this.tables, request.order)) {
+    else if (request.order.action === 'reverse' && mayLackTargets(this.tables, request.order, note?.legs)) {
       // The node lists the targets again. The outcome is marked like a retry, so that readers of the log skip it.
       context.writeResult(ResultCode.PENDING_TRANSFER_ALREADY_POSTED, OutcomeFlag.REPLAYED);
       context.nextRecord();
