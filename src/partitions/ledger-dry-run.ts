@@ -25,6 +25,8 @@ export interface DryRunOptions {
   readonly endIfIncomplete?: (() => void) | undefined;
   /** The caller of each command. */
   readonly subjects?: readonly string[];
+  /** See RowSource. */
+  readonly reusedIds?: ReadonlySet<string> | undefined;
   /** Logs a round for good, and returns the outcomes of each partition. By default, the deliveries are only applied. */
   readonly commit?: (deliveries: Deliveries) => ReadonlyMap<number, Buffer>;
 }
@@ -101,6 +103,7 @@ class RoundRunner {
     const resolver = new Resolver({
       placement,
       hasUnclaimedIds: true,
+      reusedIds: options.reusedIds,
       reader: (partition) => this.at(partition).reader,
     });
     const requests = units.map(({ commands, first }) =>

@@ -231,8 +231,8 @@ export class PartitionedReader implements LedgerReader {
   }
 
   /** The partitions in which a payer has used the id. */
-  partitionsWith(id: TransferId): readonly number[] {
-    return this.partitions().filter((partition) => this.inFlightIn(partition).isUsed(id, false));
+  partitionsWith(id: TransferId, isTransaction = false): readonly number[] {
+    return this.partitions().filter((partition) => this.inFlightIn(partition).isUsed(id, isTransaction));
   }
 
   /** Returns a transfer from one partition, with partition-local handles and without its parts. */

@@ -1,16 +1,17 @@
 import fc from 'fast-check';
 import { type Command, encodeCommand, type TransferCommand } from '../../src/ledger/commands/command-codec';
 import { type AccountRef } from '../../src/ledger/commands/commands';
-import { formatId } from '../../src/ledger/commands/identifiers';
+import { formatId, normaliseId } from '../../src/ledger/commands/identifiers';
 import { decodeOutcomeRow } from '../../src/ledger/commands/outcome-row';
 import { ResultCode, resultName } from '../../src/ledger/commands/result-codes';
 import { encodeRulesVersion } from '../../src/ledger/rules-versions';
 import { type LedgerReader } from '../../src/ledger/reader';
 import { BatchKind } from '../../src/log/batch';
 import { encodeValues, RecordType } from '../../src/log/chunk';
+import { partitionOfKey } from '../../src/placement/key-partition';
 import { type NewLedger } from '../../src/offline/repartition/new-ledger';
 import { type OldPartition } from '../../src/offline/repartition/old-partition';
-import { createLedger, linked, post, transfer, uuid } from '../ledger/ledger-under-test';
+import { createLedger, linked, openAccount, pending, post, transfer, uuid } from '../ledger/ledger-under-test';
 import { histories } from '../ledger/random-histories';
 import { recordOverlappingRequests } from '../partitions/overlapping-requests';
 import { BatchChain } from '../support/batch-chain';
@@ -40,9 +41,7 @@ async function divide(history: readonly Command[][], counts: readonly number[]):
 }
 
 /** Checks that retrying a transfer returns its original result or a refusal, and never executes it twice. */
-function expectNothingNew(
-  commands: readonly Command[],
-old: OldPartition['machine'], ledger: NewLedger): void {
+function expectNothingNew(commands: readonly Command[], old: OldPartition['machine'], ledger: NewLedger): void {
   for (const command of commands) {
     if (command.kind !== 'transfer') continue;
     const [debit, credit] = [command.debit, command.credit].map((ref) => named(ref, old.reader));
@@ -93,6 +92,36 @@ test.each([1, 3])(
     expect(failure).toBeUndefined();
   },
 );
+
+test('ids that two partitions have used under rules version 3 keep both of their transfers', async () => {
+  const names = Array.from({ length: 40 }, (_, i) => `account-${i}`);
+  let logs = [0, 1].map((partition) => {
+    // These two accounts share one of two partitions, but not one of four.
+    const [from, to] = [0, 2].map((step) => names.find((name) => partitionOfKey(name, 4) === partition + step));
+    const payment = (id: string) => ({ id, from, to, amount: `${partition + 1}` });
+    const commands = [
+      createLedger('USD'),
+      openAccount(from, { min: 'none' }),
+      openAccount(to),
+      transfer(payment('plain')),
+      pending(payment('hold')),
+      ...linked('order', transfer(payment('first')), transfer(payment('second'))),
+    ];
+    const chain = new BatchChain();
+    return [
+      chain.next({ kind: BatchKind.Version, payload: encodeRulesVersion(3) }),
+      chain.next({ payload: encodeValues(RecordType.Ledger, commands.map(encodeCommand)), count: commands.length }),
+    ];
+  });
+  for (const count of [4, 2]) {
+    const { ledger } = await repartitioned(logs, count);
+    expect(['plain', 'hold', 'first', 'second'].map((id) => ledger.reader.partitionsWith(normaliseId(id)!))).toEqual(
+      Array(4).fill([0, 1]),
+    );
+    logs = await Promise.all(ledger.partitions.map(logOf));
+  }
+  await closeLedgers();
+});
 
 test('random histories stay the same when they are repartitioned twice, and no transfer can be repeated', async () => {
   const seed = testSeed('LEDGER_SEED');

@@ -8,7 +8,8 @@ import { BatchKind } from '../../log/batch';
 import { RecordType } from '../../log/chunk';
 import { type Outcome } from '../../partitions/ledger';
 import { PartitionedReader } from '../../partitions/ledger-reader';
-import { chunkOf } from '../../partitions/requests';
+import { type WantedId } from '../../partitions/id-claims';
+import { chunkOf, idKey } from '../../partitions/requests';
 import { type NewPartition } from './new-partition';
 import { type NewRequest, NewRounds } from './new-rounds';
 import { splitNoteRecords } from './split-note-records';
@@ -112,6 +113,15 @@ export class NewLedger {
     if (!home) return void this.queue.push(request);
     for (const [i, command] of commands.entries())
       home.add(RecordType.Ledger, encodeCommand(command), subject, (outcome) => check(outcome, i));
+  }
+
+  /** Writes a request although other partitions have used its ids. An id that its own partition has used stays taken. */
+  submitWithReusedIds(request: NewRequest, ids: readonly WantedId[]): void {
+    this.flush();
+    const free = ids.filter(
+      ({ id, isTransaction, partition }) => !this.at(partition).reader.inFlight.isUsed(id, isTransaction),
+    );
+    this.rounds.run([request], request.time, new Set(free.map(({ id, isTransaction }) => idKey(id, isTransaction))));
   }
 
   /** Returns the outcomes that a request would have, without writing it. */

@@ -30,7 +30,7 @@ export class NewRounds {
   ) {}
 
   /** Decides requests that have one time. No partition may have buffered records. */
-  run(requests: readonly NewRequest[], time: number): void {
+  run(requests: readonly NewRequest[], time: number, reusedIds?: ReadonlySet<string>): void {
     const commands = requests.flatMap((request) => request.commands);
     const subjects = requests.flatMap((request) => request.commands.map(() => request.subject));
     const partitions = this.partitions.map((partition) => ({
@@ -38,7 +38,7 @@ export class NewRounds {
       apply: (chunk: Buffer): Buffer => partition.writeChunk(chunk, time),
     }));
     const commit = (deliveries: Deliveries): Map<number, Buffer> => this.commit(deliveries, this.unusedTime(time));
-    const outcomes = dryRunCommands(commands, partitions, this.reader, { time, subjects, commit });
+    const outcomes = dryRunCommands(commands, partitions, this.reader, { time, subjects, commit, reusedIds });
     let next = 0;
     for (const request of requests) request.commands.forEach((_, i) => request.check(outcomes[next++] as Outcome, i));
   }
@@ -47,7 +47,9 @@ export class NewRounds {
   tryOut(commands: readonly Command[], time: number, begun: readonly DryRunPartition[] = []): readonly Outcome[] {
     const partition = this.partitions[begun.length];
     if (!partition) return dryRunCommands(commands, begun, this.reader, { time });
-    return partition.dryRun(time, (apply) => this.tryOut(commands, time, [...begun, { reader: partition.reader, apply }]));
+    return partition.dryRun(time, (apply) =>
+      this.tryOut(commands, time, [...begun, { reader: partition.reader, apply }]),
+    );
   }
 
   /** Lists order the requests of one time by their positions in one round, so a further round is a microsecond later. */
@@ -70,7 +72,10 @@ export class NewRounds {
     const committedAt = Math.max(...this.partitions.map((partition) => partition.nextTime(time)));
     at(0).writeChunk(encodeValues(RecordType.Ledger, [record]), committedAt);
     return new Map(
-      deliveries.map(({ partition, chunks }) => [partition, Buffer.from(at(partition).writeChunk(chunks, committedAt))]),
+      deliveries.map(({ partition, chunks }) => [
+        partition,
+        Buffer.from(at(partition).writeChunk(chunks, committedAt)),
+      ]),
     );
   }
 }

@@ -11,7 +11,8 @@ import { accessOf } from '../../ledger/commands/definitions';
 import { formatAccountRef, formatId, type TransferId } from '../../ledger/commands/identifiers';
 import { type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { burnsId, ResultCode, resultName } from '../../ledger/commands/result-codes';
-import { type LedgerReader } from '../../ledger/reader';
+import { type WantedId } from '../../partitions/id-claims';
+import { type PartitionedReader } from '../../partitions/ledger-reader';
 import { RecordType } from '../../log/chunk';
 import { isReservedName } from '../../placement/account-placement';
 import { type Outcome } from '../../partitions/ledger';
@@ -59,7 +60,7 @@ export class TransferPlacer {
 
   constructor(
     private readonly ledger: NewLedger,
-    private readonly oldReader: LedgerReader,
+    private readonly oldReader: PartitionedReader,
     /** Whether the transfers may be replayed in a different order than they were decided in. */
     private readonly isReordered: boolean,
   ) {}
@@ -110,6 +111,11 @@ export class TransferPlacer {
     const succeeds = first.outcome.result === ResultCode.OK;
     const isLarge = transfers.length > MAX_SMALL_TRANSACTION;
     const request = { commands, subject, time, check: checkOf(transfers) };
+    const reusedIds = succeeds && this.isReordered ? transfers.flatMap((transfer) => this.reusedIdsOf(transfer)) : [];
+    if (reusedIds.length > 0) {
+      ledger.submitWithReusedIds(request, reusedIds);
+      return true;
+    }
     // A refusal may depend on a transfer in any partition.
     const home = succeeds ? this.homeOf(transfers.flatMap((transfer) => this.namesOf(transfer))) : undefined;
     if (home && (isLarge || ledger.canBuffer(home, time))) {
@@ -123,6 +129,18 @@ export class TransferPlacer {
     if ((isLarge || mayDiffer) && ledger.tryOut(commands, time).some(differs)) return false;
     ledger.submit(request);
     return true;
+  }
+
+  /** Releases before 0.2.0 let several partitions use an id. Returns such ids, each with its new partition. */
+  private reusedIdsOf(transfer: DecidedTransfer): WantedId[] {
+    const { id, group } = transfer.command;
+    const ids = [{ id, isTransaction: false }];
+    // The id of a cross-partition transaction is in several partitions without being reused.
+    if (group?.index === 0 && this.ledger.reader.partitionsWith(group.id, true).length > 0)
+      ids.push({ id: group.id, isTransaction: true });
+    return ids
+      .filter((one) => this.oldReader.partitionsWith(one.id, one.isTransaction).length > 1)
+      .map((one) => ({ partition: this.ledger.partitionOf(this.namesOf(transfer)[0] ?? '').number, ...one }));
   }
 
   /** Whether a refusal is certain to recur if the order is the same. Handles, versions and expiry times may change. */

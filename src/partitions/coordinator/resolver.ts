@@ -49,6 +49,8 @@ export interface RowSource {
   readonly placement: Placement;
   /** Whether a partition may have used an id without claiming it, as old releases and `repartition` do. */
   readonly hasUnclaimedIds: boolean;
+  /** Ids that count as unused, by `idKey`. `repartition` needs this where an old release has used an id twice. */
+  readonly reusedIds?: ReadonlySet<string> | undefined;
   /** Returns undefined if the partition is not to be read now. The result is then only a guess at the locks. */
   reader(partition: number): LedgerReader | undefined;
 }
@@ -157,7 +159,8 @@ export class Resolution implements CallerRequest {
       const { stored, claim, isInFlight = false }: IdState<T> = reader ? read(reader.rounds) : {};
       this.locks.add(partition, key);
       this.isBusy ||= isInFlight;
-      if (stored !== undefined) found.push({ partition, copy: stored });
+      if (stored !== undefined && !source.reusedIds?.has(idKey(id, isTransaction)))
+        found.push({ partition, copy: stored });
       return claim;
     };
     let [owner, generation] = [homeOfId(id, source.placement.partitions), 0];
