@@ -12,6 +12,7 @@ import { type Call, RequestQueue } from './request-queue';
 import { ScratchLedger } from './scratch-ledger';
 
 const POLL_INTERVAL_MS = 250;
+const CHECK_TIMEOUT_MS = 1_000;
 /** A new leader looks this many times for what its predecessor has left, because that node's records may arrive late. */
 const CLEAN_POLLS = 120;
 /** A call is answered this long before its deadline, so that the answer still reaches the caller. */
@@ -124,10 +125,16 @@ export class Coordinator {
     if (!this.isActive) this.cleanPolls = 0;
     if (!this.isActive || this.cleanPolls++ >= CLEAN_POLLS) return;
     const { epoch, deliveries } = partitions.reader(0).rounds.decisions();
-    const check = async (partition: number): Promise<void> => {
-      const status = await partitions.lookUp(POLL_INTERVAL_MS * 4, () => partitions.reader(partition).rounds.status());
+    const needsCleanUp = async (partition: number): Promise<boolean> => {
+      const status = await partitions.lookUp(CHECK_TIMEOUT_MS, () => partitions.reader(partition).rounds.status());
       const isBehind = deliveries.some((one) => one.partition === partition && one.number > status.applied);
-      if (!this.isActive || (this.epoch && status.epoch === epoch) || !(status.hasLocks || isBehind)) return;
+      return this.isActive && !(this.epoch && status.epoch === epoch) && (status.hasLocks || isBehind);
+    };
+    const check = async (partition: number): Promise<void> => {
+      if (!(await needsCleanUp(partition))) return;
+      // After a restart, this node may only be replaying a round that has ended long ago.
+      await partitions.barrier([partition], { level: 'LINEARIZABLE' }, CHECK_TIMEOUT_MS);
+      if (!(await needsCleanUp(partition))) return;
       this.cleanPolls = 0;
       this.currentEpoch().cleanUp(partition);
     };
