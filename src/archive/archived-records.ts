@@ -14,7 +14,11 @@ export interface ArchivedRecord {
 }
 
 /** Yields the entries after the index `after`, up to `lastIndex`. Rejects with ArchiveError. */
-export async function* entriesAfter(log: ArchivedLog, after: number, lastIndex: number): AsyncGenerator<ArchivedEntry, void, undefined> {
+export async function* entriesAfter(
+  log: ArchivedLog,
+  after: number,
+  lastIndex: number,
+): AsyncGenerator<ArchivedEntry, void, undefined> {
   if (after >= lastIndex) return;
   const name = await log.objectWith(after + 1, lastIndex);
   const first = (await log.load(name)).entries[after + 1 - name.firstIndex] as ArchivedEntry;

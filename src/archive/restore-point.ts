@@ -38,7 +38,11 @@ export async function timeLimit(
 }
 
 /** Returns the timestamp of the request at an offset. That of a cross-partition request precedes its entry. */
-export async function requestTime(partitions: readonly ArchivedGroup[], partition: number, offset: number): Promise<number> {
+export async function requestTime(
+  partitions: readonly ArchivedGroup[],
+  partition: number,
+  offset: number,
+): Promise<number> {
   const { index, time } = await entryWith(partitions, partition, offset);
   for await (const entry of entriesAfter((partitions[partition] as ArchivedGroup).log, index - 1, index)) {
     const outcome = (await commandsOf(entry)).find((record) => record.offset === offset)?.outcome;
@@ -47,7 +51,11 @@ export async function requestTime(partitions: readonly ArchivedGroup[], partitio
   return time;
 }
 
-async function entryWith(partitions: readonly ArchivedGroup[], partition: number, offset: number): Promise<BatchHeader> {
+async function entryWith(
+  partitions: readonly ArchivedGroup[],
+  partition: number,
+  offset: number,
+): Promise<BatchHeader> {
   const group = partitions[partition];
   if (!group) throw new ArchiveError(`The ledger has no partition ${partition}.`);
   const { first, last } = group.head;

@@ -82,7 +82,8 @@ export async function planRestore(
   const partitions = [first];
   while (partitions.length < first.head.partitions) partitions.push(await openGroup(partitions.length));
   const requestedLimit = await timeLimit(partitions, until);
-  const time = until && 'offset' in until ? await requestTime(partitions, until.partition, until.offset) : requestedLimit;
+  const time =
+    until && 'offset' in until ? await requestTime(partitions, until.partition, until.offset) : requestedLimit;
   const { limit, ends } = await restoreEnds(partitions, time);
   const plan: [GroupPlan, ...GroupPlan[]] = [await planGroup(first, ends[0] as PartitionEnd)];
   for (const partition of partitions.slice(1)) plan.push(await planGroup(partition, ends[plan.length] as PartitionEnd));

@@ -43,7 +43,8 @@ class RecentSteps {
     if (command.kind === 'lock_rows') this.hasLocks = command.keys.length > 0;
     if ((committedRound(command, outcome)?.time ?? 0) >= this.limit) this.undecided.set(offset, { time });
     // No decision follows a start that was refused, and a plain transfer has the time of its start.
-    if (command.kind !== 'start_crossing' || command.isPlain || outcome.result !== ResultCode.TRANSFER_UNDER_WAY) return;
+    if (command.kind !== 'start_crossing' || command.isPlain || outcome.result !== ResultCode.TRANSFER_UNDER_WAY)
+      return;
     const { multiPayer } = command;
     this.undecided.set(offset, { time, proposal: multiPayer?.proposal });
     if (multiPayer && !multiPayer.proposal) this.proposalTimes.set(offset, time);
@@ -72,7 +73,8 @@ export async function restoreEnds(
   const earliest = earliestUndecided(recent, limit);
   if (earliest < limit) return cutAt(earliest);
   // Without locks no round is in flight, and the later part of the archive, which may be damaged, is not read.
-  const round = recent.some(({ hasLocks }) => hasLocks) && (await lateRound(partitions[0] as ArchivedGroup, requested, distance));
+  const round =
+    recent.some(({ hasLocks }) => hasLocks) && (await lateRound(partitions[0] as ArchivedGroup, requested, distance));
   if (!round) return requested;
   const extended: PartitionEnd[] = [];
   for (const group of partitions) extended.push(await extendedEnd(group, limit, round.committedAt));

@@ -81,31 +81,35 @@ async function withRestored(until: number, work: (client: LedgerClient, summary:
 function testRestores(version: number, names: readonly string[]): void {
   beforeAll(() => writeHistory(version), TIMEOUT_MS);
 
-  test.each([...names.map((name) => [name, 'timestamp'] as const), ['transfer', 'offset'] as const, ['send', 'offset'] as const])(
-  'a %s is left out at its %s, and can be sent again',
-  async (name, field) => {
-    const { before, after, [field]: until } = past.get(name)!;
-    await withRestored(until, async (client, summary) => {
-      expect(await balances(client)).toEqual(before);
-      expect(summary.includes('The restore point was moved back to 20')).toBe(version === 4 || field === 'offset');
-      expect((await REQUESTS[name as keyof typeof REQUESTS](client))[0]).toMatchObject({ replayed: false });
-      expect(await balances(client)).toEqual(after);
-    });
-  },
-  TIMEOUT_MS,
-);
+  test.each([
+    ...names.map((name) => [name, 'timestamp'] as const),
+    ['transfer', 'offset'] as const,
+    ['send', 'offset'] as const,
+  ])(
+    'a %s is left out at its %s, and can be sent again',
+    async (name, field) => {
+      const { before, after, [field]: until } = past.get(name)!;
+      await withRestored(until, async (client, summary) => {
+        expect(await balances(client)).toEqual(before);
+        expect(summary.includes('The restore point was moved back to 20')).toBe(version === 4 || field === 'offset');
+        expect((await REQUESTS[name as keyof typeof REQUESTS](client))[0]).toMatchObject({ replayed: false });
+        expect(await balances(client)).toEqual(after);
+      });
+    },
+    TIMEOUT_MS,
+  );
 
-test.each(['transaction', 'transfer'])(
-  'a %s with a timestamp just before the restore point is completed',
-  async (name) => {
-    const { after, timestamp } = past.get(name)!;
-    await withRestored(timestamp + 1, async (client, summary) => {
-      expect(await balances(client)).toEqual(after);
-      expect(summary).not.toContain('moved back');
-    });
-  },
-  TIMEOUT_MS,
-);
+  test.each(['transaction', 'transfer'])(
+    'a %s with a timestamp just before the restore point is completed',
+    async (name) => {
+      const { after, timestamp } = past.get(name)!;
+      await withRestored(timestamp + 1, async (client, summary) => {
+        expect(await balances(client)).toEqual(after);
+        expect(summary).not.toContain('moved back');
+      });
+    },
+    TIMEOUT_MS,
+  );
 }
 
 describe('under the newest rules', () => testRestores(RULES_VERSIONS.length, Object.keys(REQUESTS)));
@@ -113,18 +117,20 @@ describe('under the newest rules', () => testRestores(RULES_VERSIONS.length, Obj
 describe('under rules version 4', () => {
   testRestores(4, ['post', 'multi-payer transaction']);
 
-test.each(['transfer', 'multi-payer transaction'])(
-  'a %s that started before the lookback limit does not move the restore point',
-  (name) =>
-    withArchive('--from', archive, {}, async (opened) => {
-      const clusterId = await chooseCluster(opened, undefined);
-      const partitions = await Promise.all([0, 1, 2, 3].map((n) => requireHead(new ArchivedLog(opened, clusterId, n))));
-      const { timestamp } = past.get(name)!;
-      const { limit: startedAt } = await restoreEnds(partitions, timestamp);
-      const age = timestamp - startedAt;
-      expect(age).toBeGreaterThan(0);
-      expect((await restoreEnds(partitions, timestamp, age)).limit).toBe(startedAt);
-      expect((await restoreEnds(partitions, timestamp, age - 1)).limit).toBeGreaterThan(startedAt);
-    }),
-);
+  test.each(['transfer', 'multi-payer transaction'])(
+    'a %s that started before the lookback limit does not move the restore point',
+    (name) =>
+      withArchive('--from', archive, {}, async (opened) => {
+        const clusterId = await chooseCluster(opened, undefined);
+        const partitions = await Promise.all(
+          [0, 1, 2, 3].map((n) => requireHead(new ArchivedLog(opened, clusterId, n))),
+        );
+        const { timestamp } = past.get(name)!;
+        const { limit: startedAt } = await restoreEnds(partitions, timestamp);
+        const age = timestamp - startedAt;
+        expect(age).toBeGreaterThan(0);
+        expect((await restoreEnds(partitions, timestamp, age)).limit).toBe(startedAt);
+        expect((await restoreEnds(partitions, timestamp, age - 1)).limit).toBeGreaterThan(startedAt);
+      }),
+  );
 });

@@ -28,8 +28,13 @@ beforeAll(async () => {
   const attempts = [pay('to locked', 'c', 'b'), pay('from locked', 'b', 'd')].map((one) => partitions.results(one));
   await until('both attempts are postponed', async () => {
     await readLogs();
-    const postponed = records.map(({ value }) => decodeLedgerRecord(value)).filter(({ outcome }) => outcome?.result === 'partition_unavailable');
-    return postponed.some(({ command }) => command === 'decide_crossing') && postponed.some(({ fields }) => fields['text_id'] === 'from locked');
+    const postponed = records
+      .map(({ value }) => decodeLedgerRecord(value))
+      .filter(({ outcome }) => outcome?.result === 'partition_unavailable');
+    return (
+      postponed.some(({ command }) => command === 'decide_crossing') &&
+      postponed.some(({ fields }) => fields['text_id'] === 'from locked')
+    );
   });
   commit.release();
   expect((await Promise.all([round, ...attempts])).flat()).toEqual(['ok', 'ok', 'ok']);
@@ -39,12 +44,17 @@ beforeAll(async () => {
 afterAll(() => partitions.stop());
 
 test.each([
-  ['webhook', async (record: (typeof records)[number]) => (await eventOf(partitions.ledger, record.partition, record))?.body],
+  [
+    'webhook',
+    async (record: (typeof records)[number]) => (await eventOf(partitions.ledger, record.partition, record))?.body,
+  ],
   ['relay', async (record: (typeof records)[number]) => messageOf(record as ConsumedRecord, '')?.value.toString()],
 ])('a %s reports no postponed attempt as a refusal, and its amounts add up', async (_, bodyOf) => {
   const events = (await Promise.all(records.map(bodyOf))).flatMap((body) => (body ? JSON.parse(body) : []));
   const sum = (field: string): number => events.reduce((total, { outcome }) => total + Number(outcome[field] ?? 0), 0);
-  expect(new Set(events.map(({ outcome }) => outcome.result))).toEqual(new Set(['ok', 'transfer_under_way', 'insufficient_funds']));
+  expect(new Set(events.map(({ outcome }) => outcome.result))).toEqual(
+    new Set(['ok', 'transfer_under_way', 'insufficient_funds']),
+  );
   expect(events.filter(({ command }) => /_round|lock_rows/.test(command))).toEqual([]);
   expect([sum('amount_moved'), sum('amount_held'), sum('amount_released')]).toEqual([10, 1, 1]);
 });
@@ -52,7 +62,9 @@ test.each([
 function matching(criteria: Partial<FilterRequest>) {
   const request = { types: [], commands: [], ledgers: [], accounts: [], handles: [], results: [], ...criteria };
   return records
-    .filter((record) => new RecordFilter(request, DEFAULT_LIMITS).matches(record, partitions.groups[record.partition]!.reader))
+    .filter((record) =>
+      new RecordFilter(request, DEFAULT_LIMITS).matches(record, partitions.groups[record.partition]!.reader),
+    )
     .map(({ value }) => decodeLedgerRecord(value));
 }
 
@@ -64,7 +76,8 @@ test('a filter by account or ledger never passes the records of a round, which h
 });
 
 test('a filter by account passes each payment once, and a refused payment from another partition', () => {
-  const idsOf = (account: string, result: string) => matching({ accounts: [account], results: [result] }).map(({ fields }) => fields['text_id']);
+  const idsOf = (account: string, result: string) =>
+    matching({ accounts: [account], results: [result] }).map(({ fields }) => fields['text_id']);
   expect(idsOf('b', 'ok').sort()).toEqual(['first', 'from locked', 'leg', 'to locked']);
   expect(idsOf('c', 'insufficient_funds')).toEqual(['refused']);
 });

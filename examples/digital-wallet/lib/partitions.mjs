@@ -55,5 +55,7 @@ function stepsOf(id, records) {
   const isOwn = ({ partition, record: { fields } }) =>
     fields.start === `${first.offset}` && (fields.from ?? partition) === first.partition;
   const stepOf = ({ record }) => Object.keys(MEANINGS).indexOf(record.command);
-  return [first, ...records.filter((record) => record !== first && isOwn(record))].sort((a, b) => stepOf(a) - stepOf(b));
+  return [first, ...records.filter((record) => record !== first && isOwn(record))].sort(
+    (a, b) => stepOf(a) - stepOf(b),
+  );
 }

@@ -20,7 +20,10 @@ export interface RoundRecord {
 }
 
 /** Returns the round that a record has committed, if any. */
-export function committedRound(command: Command | undefined, { result, replayed }: OutcomeRow): CommittedRound | undefined {
+export function committedRound(
+  command: Command | undefined,
+  { result, replayed }: OutcomeRow,
+): CommittedRound | undefined {
   if (command?.kind !== 'commit_round' || result !== ResultCode.OK || replayed) return undefined;
   const { deliveries } = command;
   return deliveries[0] && { time: headerOf(deliveries[0]).time, deliveries };

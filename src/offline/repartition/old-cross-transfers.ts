@@ -94,7 +94,8 @@ export class OldCrossTransfers {
     if (outcome.replayed) return {};
     if (command.kind === 'start_crossing') return this.takeStart(partition, command, record);
     if (command.kind === 'reserve_crossing' && outcome.result === ResultCode.OK) {
-      const opened = outcome.openedCredit && command.time === undefined ? nameOf(command.transfer, 'credit') : undefined;
+      const opened =
+        outcome.openedCredit && command.time === undefined ? nameOf(command.transfer, 'credit') : undefined;
       const started = this.undecided.get(keyOf(command.from, command.start));
       if (!started) return { opened };
       started.isAccepted = true;

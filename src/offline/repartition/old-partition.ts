@@ -43,7 +43,8 @@ export class OldPartition {
   header: BatchHeader | undefined;
   private records: readonly OldRecord[] = [];
   private takenRecordCount = 0;
-  private readonly ahead: { readonly header: BatchHeader; readonly records: OldRecord[]; readonly bytes: number }[] = [];
+  private readonly ahead: { readonly header: BatchHeader; readonly records: OldRecord[]; readonly bytes: number }[] =
+    [];
   private bytesAhead = 0;
   /** The rounds that have been read and not replayed, in order. Only partition 0 has any. */
   readonly rounds: OldRound[] = [];
@@ -123,7 +124,15 @@ function recordsOf(chunks: readonly Chunk[], outcomes: Buffer): OldRecord[] {
       const outcome = decodeOutcomeRow(outcomes, at);
       const isCommand = type === RecordType.Ledger && outcome.result !== ResultCode.MALFORMED_RECORD;
       const command = !isCommand ? undefined : width === PACKED_ROW_BYTES ? transferAt(bytes, 0) : decodeCommand(bytes);
-      records.push({ type, bytes, subject, command, outcome, send: outcome.leg && readSendCommands(chunk, i), effect: effects.pop() });
+      records.push({
+        type,
+        bytes,
+        subject,
+        command,
+        outcome,
+        send: outcome.leg && readSendCommands(chunk, i),
+        effect: effects.pop(),
+      });
       if (command?.kind === 'apply_round') effects = command.effects.toReversed();
     }
   }

@@ -13,7 +13,12 @@ import { NO_EFFECT } from '../../partitions/coordinator/deliveries';
 export function splitNoteRecords(id: TransferId, splitNote: Buffer): readonly Command[] {
   const request: SplitRequest = {
     id,
-    order: { action: 'void', transaction: id, targets: [{ id, leg: 0, debit: 'unused', credit: 'unused' }], keepRest: false },
+    order: {
+      action: 'void',
+      transaction: id,
+      targets: [{ id, leg: 0, debit: 'unused', credit: 'unused' }],
+      keepRest: false,
+    },
     amount: undefined,
     ledger: '',
     code: 0,

@@ -33,6 +33,9 @@ export function roundRows(records: readonly DecidedRecord[]): ExpectedRow[] {
   return records.flatMap((record) => {
     const { command, offset, outcome } = record;
     if (command?.kind !== 'apply_round' || !command.positions || isMalformed(record)) return [];
-    return { offset, values: [timeText(command.time || outcome.timestamp), bytesText(encodePositions(command.positions))] };
+    return {
+      offset,
+      values: [timeText(command.time || outcome.timestamp), bytesText(encodePositions(command.positions))],
+    };
   });
 }

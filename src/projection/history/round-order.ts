@@ -45,7 +45,10 @@ async function roundsAt(
 }
 
 /** Replaces the cut of a merged list with a position or a time in this partition. */
-export async function withCutResolved(database: HistoryDatabase, query: PastTransfersQuery): Promise<PastTransfersQuery> {
+export async function withCutResolved(
+  database: HistoryDatabase,
+  query: PastTransfersQuery,
+): Promise<PastTransfersQuery> {
   const { after, fromTime = 0, merged, newestFirst, toTime = Infinity } = query;
   if (!merged?.cut || after) return query;
   const { time, rank } = merged.cut;
@@ -55,7 +58,9 @@ export async function withCutResolved(database: HistoryDatabase, query: PastTran
     return { ...query, after: { asOf: UNBOUNDED_POSITION, place: { time, offset: newestFirst ? first : first - 1 } } };
   }
   const limit = rank === 0 ? time : time + 1;
-  return newestFirst ? { ...query, toTime: Math.min(toTime, limit) } : { ...query, fromTime: Math.max(fromTime, limit) };
+  return newestFirst
+    ? { ...query, toTime: Math.min(toTime, limit) }
+    : { ...query, fromTime: Math.max(fromTime, limit) };
 }
 
 export async function withRanks(
@@ -67,7 +72,11 @@ export async function withRanks(
   const { next, transfers } = page;
   const places = transfers.map((past) => ({ time: timeOf(past, query), offset: past.offset }));
   if (next?.scannedTime !== undefined) places.push({ time: next.scannedTime, offset: next.offset });
-  const rounds = await roundsAt(database, query, places.map(({ time }) => time));
+  const rounds = await roundsAt(
+    database,
+    query,
+    places.map(({ time }) => time),
+  );
   const ranks = places.map(({ time, offset }) => {
     const round = rounds.get(time);
     return round && offset >= round.firstOffset ? (round.positions[offset - round.firstOffset] ?? LAST_RANK) : 0;

@@ -8,7 +8,8 @@ import {
   type HistoryPoint,
   type ListCursor,
   type PastBalanceResult,
-  timeOf, type PastTransfer,
+  timeOf,
+  type PastTransfer,
   type PastTransfersQuery,
   type PastTransfersResult,
 } from '../../ledger/history';

@@ -3,7 +3,13 @@
  * transfer of a page, and all partitions resume from it. Transfers with the same time are ordered by their rank in the
  * coordinator's round, and then by partition number.
  */
-import { timeOf, UNBOUNDED_POSITION, type PastTransfer, type PastTransfersResult, type PastTransfersQuery } from '../../ledger/history';
+import {
+  timeOf,
+  UNBOUNDED_POSITION,
+  type PastTransfer,
+  type PastTransfersResult,
+  type PastTransfersQuery,
+} from '../../ledger/history';
 import { invalid } from '../errors';
 import { type TransferWindow } from './readable-transfers';
 
@@ -87,9 +93,14 @@ async function readPartitionPage(
   let remainingQuery: PastTransfersQuery | undefined = resumedQuery(partition, query);
   while (remainingQuery && found.length < query.limit) {
     const { asOf, next, transfers, ranks = [] }: PastTransfersResult = await queryPartition(partition, remainingQuery);
-    for (const [i, past] of transfers.entries()) found.push({ partition, rank: ranks[i] ?? 0, time: timeOf(past, query), offset: past.offset, past });
+    for (const [i, past] of transfers.entries())
+      found.push({ partition, rank: ranks[i] ?? 0, time: timeOf(past, query), offset: past.offset, past });
     if (next?.scannedTime !== undefined)
-      return { found, isEnd: false, stop: { partition, rank: ranks.at(-1) ?? 0, time: next.scannedTime, offset: next.offset } };
+      return {
+        found,
+        isEnd: false,
+        stop: { partition, rank: ranks.at(-1) ?? 0, time: next.scannedTime, offset: next.offset },
+      };
     remainingQuery = next && { ...remainingQuery, after: { asOf, place: next } };
   }
   return { found, isEnd: remainingQuery === undefined };
