@@ -2,7 +2,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { LedgerClient, packTransfers, partitionOfKey, verifyConsistency, verifyProof } from '../../src/client';
-import { BatchRounds } from '../../src/client/batching/batch-rounds';
 import { ClusterProcess, STEADY } from '../support/cluster-process';
 import { pinnedClient } from '../support/pinned-client';
 import { start, type TestPostgres } from '../support/postgres';
@@ -87,10 +86,9 @@ test('the client puts local transfers into the same batches once most transfers 
   expect(local).toMatchObject({ result: 'ok', token: crossing!.token });
 });
 
-test('many callers whose batches go out in rounds are each paid once, also when they retry', async () => {
+test('many callers are each paid once, also when they retry', async () => {
   const routing = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
   const before = (await posted(near)) + (await posted(shop));
-  const spies = (['schedule', 'sent', 'settled'] as const).map((name) => jest.spyOn(BatchRounds.prototype, name));
   const payAndRetry = async (_: unknown, i: number): Promise<string> => {
     const crosses = i % 10 < 2;
     const transfer = i % 2 === 0 ? pay(bank, crosses ? shop : near) : pay(other, crosses ? near : shop);
@@ -102,26 +100,17 @@ test('many callers whose batches go out in rounds are each paid once, also when 
   await routing.close();
   expect(new Set(results)).toEqual(new Set(['ok,false,ok,true']));
   expect((await posted(near)) + (await posted(shop))).toBe(before + 400);
-  // Each of the two partitions took part in every phase of a round.
-  expect(spies.map(({ mock }) => new Set(mock.calls.map(([partition]) => partition)).size)).toEqual([2, 2, 2]);
-  for (const spy of spies) spy.mockRestore();
 });
 
-test('cross-partition batches form rounds only once most transfers cross partitions', async () => {
+test('transfers are paid once while the client begins to merge local and cross-partition batches', async () => {
   const routing = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
   const before = (await posted(near)) + (await posted(shop));
-  const spies = (['sent', 'settled'] as const).map((name) => jest.spyOn(BatchRounds.prototype, name));
-  const partitionsInRounds = () => spies.map(({ mock }) => new Set(mock.calls.map(([partition]) => partition)).size);
   const transferAt = (i: number) => (i % 2 === 0 ? pay(bank, shop) : pay(other, near));
   const payAll = (length: number) => Promise.all(Array.from({ length }, (_, i) => routing.transfer(transferAt(i))));
   await payAll(140);
-  const atFirst = partitionsInRounds();
   const paid = await payAll(300);
   const retried = await Promise.all(paid.map(({ id }, i) => routing.transfer({ ...transferAt(i), id })));
-  const atLast = partitionsInRounds();
   await routing.close();
-  for (const spy of spies) spy.mockRestore();
-  expect({ atFirst, atLast }).toEqual({ atFirst: [0, 0], atLast: [2, 2] });
   expect(new Set(retried.map(({ result, replayed }) => `${result} ${replayed}`))).toEqual(new Set(['ok true']));
   expect((await posted(near)) + (await posted(shop))).toBe(before + 440);
 });

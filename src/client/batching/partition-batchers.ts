@@ -3,10 +3,9 @@ import { type Directory } from '../directory';
 import { payeePartition, payerPartition } from '../transfer-ids';
 import { type TransferInput, type TransferOutcome } from '../types';
 import { BatchPipe, type BatchPipeOptions } from './batch-pipe';
-import { BatchRounds } from './batch-rounds';
 import { TransferBatcher, type TransferBatcherOptions } from './transfer-batcher';
 
-type PartitionBatchersOptions = Omit<TransferBatcherOptions, 'pipe' | 'placement' | 'schedule' | 'onSend'> &
+type PartitionBatchersOptions = Omit<TransferBatcherOptions, 'pipe' | 'placement'> &
   Pick<BatchPipeOptions, 'random'> & {
     readonly directory: Directory;
     /** The number of batches in flight for each batcher, if the program has chosen one. */
@@ -44,12 +43,10 @@ export class PartitionBatchers {
   /** The batchers by partition number, for transfers within the partition and for those that leave it. */
   private readonly localBatchers = new Map<number, PartitionBatcher>();
   private readonly crossBatchers = new Map<number, PartitionBatcher>();
-  private readonly rounds: BatchRounds;
   private crossShare = 0;
   private isClosing = false;
 
   constructor(private readonly options: PartitionBatchersOptions) {
-    this.rounds = new BatchRounds(options.timers, options.now);
     this.main = this.open(0, 'main');
   }
 
@@ -104,32 +101,18 @@ export class PartitionBatchers {
   }
 
   private open(partition: number, kind: 'main' | 'local' | 'cross'): PartitionBatcher {
-    const { options, rounds } = this;
+    const { options } = this;
     const { maxInFlight = kind === 'main' ? MAIN_BATCHES_IN_FLIGHT : PARTITION_BATCHES_IN_FLIGHT } = options;
-    // A program that asks for several batches in flight prefers pipelining to large batches.
-    const usesRounds = kind !== 'main' && maxInFlight === 1;
-    // Cross-partition batches take several commits, so a round of local batches does not wait for them. They are sent
-    // first, which lets the leader put them into one entry with the local batch. Without local batches, they form the
-    // rounds themselves, so that all partitions take the same step at the same time.
-    let isAwaited = false;
-    const onSend = (transfers: number): void => {
-      isAwaited = kind === 'local' || this.mergesBatches;
-      if (isAwaited) rounds.sent(partition, transfers);
-    };
     const pipe: BatchPipe = new BatchPipe({
       ...options,
       partition,
       maxInFlight,
-      onCapacity: () => {
-        if (isAwaited) rounds.settled(partition);
-        batcher.flushSoon();
-      },
+      onCapacity: () => batcher.flushSoon(),
     });
     const batcher = new TransferBatcher({
       ...options,
       pipe,
       placement: () => options.directory.placement,
-      ...(usesRounds && { onSend, schedule: (flush) => rounds.schedule(partition, flush, kind === 'cross') }),
     });
     return { pipe, batcher };
   }

@@ -51,10 +51,6 @@ export interface TransferBatcherOptions extends RowSenderOptions {
   readonly placement?: () => Placement;
   /** Maximum number of transfers that are encoded but not yet sent. Further transfers wait for capacity. */
   readonly maxQueued: number;
-  /** Schedules the sending of the open batch. Default: at the end of the current event loop iteration. */
-  readonly schedule?: (flush: () => void) => void;
-  /** Called with the size of each batch, just before it is sent. */
-  readonly onSend?: (transfers: number) => void;
 }
 
 interface PendingTransfer {
@@ -155,10 +151,8 @@ export class TransferBatcher {
     if (this.isFlushScheduled || this.queuedCount + this.waitQueue.size === 0) return;
     this.isFlushScheduled = true;
     // Flush at the end of the event loop iteration, so that callers who got their responses together share the next
-    // batch. A sealed batch cannot grow, so it has no reason to wait any longer than that.
-    const { schedule, timers } = this.options;
-    if (schedule && this.sealedBatches.length === 0) schedule(() => this.flush());
-    else timers.soon(() => this.flush());
+    // batch.
+    this.options.timers.soon(() => this.flush());
   }
 
   /** Rejects new transfers and those waiting for capacity. Resolves when all other transfers have settled. */
@@ -250,7 +244,6 @@ export class TransferBatcher {
       this.queuedCount -= batch.items.length;
       this.sentBatches.add(batch);
       batch.sentAt = this.options.now();
-      this.options.onSend?.(batch.items.length);
       pipe.send(batch);
     }
     this.waitQueue.admit(maxQueued - this.queuedCount);
