@@ -15,9 +15,6 @@ interface IndexWaiter {
 const SLICE_MS = 8;
 const READ_BYTES = 1 << 20;
 
-/** If no caller is waiting for a committed batch, applying it is postponed for one tick, but at most for this time. */
-const MAX_COALESCE_MS = 15;
-
 /** Applying resumes if no snapshot chunk has arrived for this long, since the transfer may have failed. */
 const SNAPSHOT_IDLE_TIMEOUT_MS = 2_000;
 
@@ -37,7 +34,6 @@ export class Applier {
   private stopError: ReplicaError | undefined;
   private paused = false;
   private waiters: IndexWaiter[] = [];
-  private stopCoalescing: (() => void) | undefined;
   /** Cancels the timer that resumes applying. Set only while applying is suspended for an incoming snapshot. */
   private cancelSnapshotWaitTimer: (() => void) | undefined;
   /**
@@ -80,19 +76,6 @@ export class Applier {
   }
 
   /**
-   * Like `committed`, but delays applying briefly to collect more batches. Small batches are applied faster together,
-   * because the state machine's code and tables stay in the CPU caches. Returns false and does nothing if a caller is
-   * waiting for a batch to be applied.
-   * @param tickMs the replica's tick interval. A delay of the same length shares the timer of the ticks.
-   */
-  coalesce(index: number, tickMs: number): boolean {
-    if (this.hasWaiters || this.stopError) return false;
-    this.commit = Math.max(this.commit, index);
-    this.stopCoalescing ??= this.scheduler.every(Math.min(tickMs, MAX_COALESCE_MS), () => this.run());
-    return true;
-  }
-
-  /**
    * Suspends applying because a chunk of the leader's snapshot has arrived. The snapshot will replace the state, so
    * applying older batches would only slow down the snapshot transfer. Applying resumes if a caller waits for those
    * batches, or if no further chunk arrives.
@@ -131,7 +114,6 @@ export class Applier {
         ),
       );
     }
-    if (this.stopCoalescing && !this.hasWaiters) this.scheduler.defer(() => this.run());
     if (this.cancelSnapshotWaitTimer && index <= this.commit) this.scheduler.defer(() => this.resume());
     return new Promise((resolve, reject) => this.waiters.push({ index, deadlineAt, resolve, reject }));
   }
@@ -153,14 +135,8 @@ export class Applier {
 
   stop(error: ReplicaError): void {
     this.stopError = error;
-    this.endCoalescing();
     this.endSnapshotWait();
     for (const waiter of this.waiters.splice(0)) waiter.reject(error);
-  }
-
-  private endCoalescing(): void {
-    this.stopCoalescing?.();
-    this.stopCoalescing = undefined;
   }
 
   private endSnapshotWait(): void {
@@ -174,7 +150,6 @@ export class Applier {
   }
 
   private run(): void {
-    this.endCoalescing();
     if (this.running || this.stopError || this.paused || this.cancelSnapshotWaitTimer) return;
     this.running = true;
     try {

@@ -8,11 +8,6 @@ import type { ReplicaOptions } from './replica-options';
 
 interface ReadyHandlers {
   committed(to: number): void;
-  /**
-   * Like `committed`, but may delay applying because more commits are expected. If `coalesce` returns false, call
-   * `committed` instead.
-   */
-  coalesce(to: number): boolean;
   readConfirmed(context: number, index: number): void;
   readRefused(context: number): void;
   softStateChanged(role: string, leader: NodeId): void;
@@ -30,12 +25,6 @@ interface ReadyHandlers {
  * disk hangs.
  */
 const MAX_WAITING_RESPONSES = 1_024;
-
-/**
- * Applying may be delayed only for entries up to this size. A follower that receives such small entries one by one then
- * applies several of them together.
- */
-const SMALL_ENTRY_BYTES = 16 * 1024;
 
 type ClockedMessage = Extract<Message, { type: 'heartbeat' | 'heartbeatResp' | 'appendResp' | 'voteResp' }>;
 
@@ -179,12 +168,11 @@ export class ReadyLoop {
    * Passes a new commit index to the applier. Applying is slow, so it is deferred if the leader is waiting for this
    * node to persist and acknowledge entries.
    */
-  private commit(to: number, { messagesAfterSync, entries }: Ready): void {
+  private commit(to: number, { messagesAfterSync }: Ready): void {
     if (messagesAfterSync.length === 0) {
       this.handlers.committed(to);
       return;
     }
-    if (entries.length === 1 && entries[0]!.data.length <= SMALL_ENTRY_BYTES && this.handlers.coalesce(to)) return;
     this.options.scheduler.defer(() => {
       if (!this.stopped) this.runOrStop(() => this.handlers.committed(to));
     });

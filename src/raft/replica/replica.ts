@@ -74,7 +74,6 @@ export class Replica {
     );
     this.loop = new ReadyLoop(this.core, options, {
       committed: (to) => this.onEntriesCommitted(to),
-      coalesce: (to) => this.coalesce(to),
       readConfirmed: (context, index) => this.rounds.confirmed(context, index),
       readRefused: (context) => this.rounds.refused(context),
       softStateChanged: (_role, leader) => this.onLeaderChanged(leader),
@@ -320,11 +319,6 @@ export class Replica {
       { aheadSeconds: Math.round(aheadMicros / 1e6) },
       "log time is ahead of this node's clock; it runs slower until the clock has caught up",
     );
-  }
-
-  private coalesce(to: number): boolean {
-    const { tickMs } = this.options.timing;
-    return this.rounds.isIdle && this.applier.coalesce(to, tickMs);
   }
 
   private onEntriesCommitted(to: number): void {

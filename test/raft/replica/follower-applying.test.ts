@@ -8,8 +8,8 @@ describe('a follower that gets one entry after the other', () => {
   let chain: BatchChain;
 
   /** Delivers the next entry, in a message that commits the previous one. */
-  const arrive = async (bytes = 1) => {
-    const entry = entryOf(chain.next({ term: 3, payload: encodeValues(0, [Buffer.alloc(bytes)]) }));
+  const arrive = async () => {
+    const entry = entryOf(chain.next({ term: 3, payload: encodeValues(0, [Buffer.alloc(1)]) }));
     const prevIndex = entry.index - 1;
     const previous = { prevIndex, prevTerm: prevIndex === 0 ? 0 : 3 };
     node.receive({ type: 'append', from: B, term: 3, ...previous, entries: [entry], commit: prevIndex });
@@ -23,15 +23,8 @@ describe('a follower that gets one entry after the other', () => {
   });
   afterEach(() => node.stop());
 
-  test('acknowledges each at once, and applies them together within 10 ms', () => {
+  test('acknowledges each at once, and applies those that are committed', () => {
     expect(node.sentOf('appendResp').map(({ index }) => index)).toEqual([1, 2, 3]);
-    expect(node.applied).toEqual([]);
-    node.ticks(1);
-    expect(node.applied).toEqual([1, 2]);
-  });
-
-  test('applies them at once for a reader', async () => {
-    await node.replica.waitApplied(2, 1_000);
     expect(node.applied).toEqual([1, 2]);
   });
 
@@ -47,16 +40,5 @@ describe('a follower that gets one entry after the other', () => {
     node.receive({ type: 'append', from: B, term: 3, prevIndex: 3, prevTerm: 3, entries: [], commit: 3 });
     await node.settle();
     expect(node.applied).toEqual([1, 2, 3]);
-  });
-
-  test('applies them at once when a large one follows', async () => {
-    await arrive(20_000);
-    expect(node.applied).toEqual([1, 2, 3]);
-  });
-
-  test('applies nothing after its stop', async () => {
-    await node.stop();
-    node.ticks(1);
-    expect(node.applied).toEqual([]);
   });
 });
