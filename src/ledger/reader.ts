@@ -5,8 +5,10 @@
 import { type AccountFilter, type SearchStep, searchAccounts } from './account-search';
 import { type Books } from './accounting/accounting-table';
 import { formatMinor, type Rounding, decimalText } from './commands/amounts';
+import { type Freeze } from './commands/freezes';
 import { formatUuid, normaliseId, type TransferId } from './commands/identifiers';
 import { RESULT_CODE_COUNT, ResultCode } from './commands/result-codes';
+import { type Writable } from './commands/transfer-command-codec';
 import {
   type IncomingTransferView,
   incomingTransferView,
@@ -63,6 +65,8 @@ export interface AccountView {
   readonly minBalance: bigint | undefined;
   readonly maxBalance: bigint | undefined;
   readonly closed: boolean;
+  /** Absent if nothing is frozen. */
+  readonly frozen?: Freeze | undefined;
   readonly userData: bigint;
   readonly metadata: Buffer;
   /** Microseconds since the Unix epoch. */
@@ -378,7 +382,7 @@ export class StateReader implements LedgerReader {
     const metadata = accounts.metadataRef(handle);
     const limit = accounts.limitsOf(handle);
     const labels = labelsOfAccount(this.tables, handle);
-    const view = {
+    const view: Writable<AccountView> = {
       handle,
       name,
       ledger: this.ledgerOf(handle),
@@ -391,6 +395,7 @@ export class StateReader implements LedgerReader {
       offset: accounts.offset(handle),
       importedTime: accounts.importedAt(handle) === 0 ? undefined : accounts.importedAt(handle),
     };
+    if (accounts.freezeOf(handle) !== 'none') view.frozen = accounts.freezeOf(handle);
     if (accounts.isProvisional(handle)) return { isProvisional: true, ...view };
     return hasLabels(labels) ? { labels, ...view } : view;
   }

@@ -3,6 +3,7 @@ import { decodeProducedRecord } from '../log/produced-record';
 import { RuleSet } from './command-rules';
 import { CommandRange, decodeCommandAt } from './commands/command-codec';
 import { type Command } from './commands/commands';
+import { CONTROLS_VERSION, usesControls } from './commands/controls';
 import { accessOf, meetsRequirements, unitSize } from './commands/definitions';
 import { usesMoneyFlows } from './commands/money-flows';
 import { PACKED_ROW_BYTES } from './commands/packed-rows';
@@ -205,6 +206,7 @@ export class RecordApplier {
       'A dry run supports only transfers and commands that open accounts.',
     );
     if (tables.rulesVersion < MONEY_FLOWS_VERSION && usesMoneyFlows(command)) return false;
+    if (tables.rulesVersion < CONTROLS_VERSION && usesControls(command)) return false;
     if (!meetsRequirements(kind, tables.rulesVersion, context.offset)) return false;
     if (isMetadataCommand(command)) applyMetadata(command, tables, context);
     else if (usesGate && GATED_COMMANDS.has(kind) && !this.rules.gate.admits(accessOf([command])))

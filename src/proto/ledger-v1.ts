@@ -107,6 +107,8 @@ export const ResultCode = {
   PERIOD_CLOSED: 71,
   CLOSE_TIME_IN_FUTURE: 72,
   TOO_MANY_CLOSED_PERIODS: 73,
+  DEBIT_ACCOUNT_FROZEN: 80,
+  CREDIT_ACCOUNT_FROZEN: 81,
 } as const;
 
 export const Rounding = {
@@ -2762,6 +2764,7 @@ export interface UpdateAccount<N = string> {
   min_balance: string;
   max_balance: string;
   closed: number;
+  frozen: number;
   labels: LabelChange | null;
 }
 
@@ -2773,6 +2776,7 @@ export interface UpdateAccountOut {
   min_balance?: string;
   max_balance?: string;
   closed?: number;
+  frozen?: number;
   labels?: LabelChangeOut | null;
 }
 

@@ -1242,6 +1242,8 @@ export const SCHEMA: object = {
                 PERIOD_CLOSED: 71,
                 CLOSE_TIME_IN_FUTURE: 72,
                 TOO_MANY_CLOSED_PERIODS: 73,
+                DEBIT_ACCOUNT_FROZEN: 80,
+                CREDIT_ACCOUNT_FROZEN: 81,
               },
             },
             LogRecord: {
@@ -1331,6 +1333,7 @@ export const SCHEMA: object = {
                 min_balance: {"type":"string","id":5},
                 max_balance: {"type":"string","id":6},
                 closed: {"type":"uint32","id":7},
+                frozen: {"type":"uint32","id":8},
                 labels: {"type":"LabelChange","id":40},
               },
             },

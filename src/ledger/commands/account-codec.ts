@@ -1,6 +1,7 @@
 /** The log format of the commands that open and update accounts. */
 import { decodeLabelChange, decodeLabels, encodeLabelChange, encodeLabels, hasLabels } from '../labels/labels';
 import { type AccountRef, type LimitSpec, type OpenAccountCommand, type UpdateAccountCommand } from './commands';
+import { FREEZES } from './freezes';
 import { type MessageFields } from './message-fields';
 import { FIELD_ADDED_IN_RULES_4 } from './record-fields';
 import { WireWriter } from './wire';
@@ -31,7 +32,7 @@ export function encodeOpenAccount(command: OpenAccountCommand): Buffer {
   return out.finish();
 }
 
-export function encodeUpdateAccount({ account, min, max, closed, labels }: UpdateAccountCommand): Buffer {
+export function encodeUpdateAccount({ account, min, max, closed, frozen, labels }: UpdateAccountCommand): Buffer {
   const out = new WireWriter();
   if ('name' in account) out.string(1, account.name);
   else out.uint(2, account.handle);
@@ -40,6 +41,7 @@ export function encodeUpdateAccount({ account, min, max, closed, labels }: Updat
   if (min?.kind === 'given') out.string(5, min.text);
   if (max?.kind === 'given') out.string(6, max.text);
   if (closed !== undefined) out.uint(7, closed ? CLOSE_ACCOUNT : REOPEN_ACCOUNT);
+  if (frozen !== undefined) out.uint(8, FREEZES.indexOf(frozen) + 1);
   if (labels !== undefined) out.bytes(FIELD_ADDED_IN_RULES_4, encodeLabelChange(labels));
   return out.finish();
 }
@@ -69,6 +71,8 @@ export function decodeUpdateAccount(message: MessageFields): UpdateAccountComman
   const min = limitSpec(CHANGE_KINDS[message.number(3)], message.text(5));
   const max = limitSpec(CHANGE_KINDS[message.number(4)], message.text(6));
   const closeAction = message.number(7);
+  const frozen = FREEZES[message.number(8) - 1];
+  if (message.has(8) && frozen === undefined) return undefined;
   const [name, handle] = [message.text(1), message.number(2)];
   if (!message.isText(1, 5, 6) || min === undefined || max === undefined || closeAction > REOPEN_ACCOUNT)
     return undefined;
@@ -81,6 +85,7 @@ export function decodeUpdateAccount(message: MessageFields): UpdateAccountComman
     min: min.kind === 'keep' ? undefined : min,
     max: max.kind === 'keep' ? undefined : max,
     closed: closeAction === 0 ? undefined : closeAction === CLOSE_ACCOUNT,
+    ...(frozen && { frozen }),
     ...(hasLabels(labels) && { labels }),
   };
 }

@@ -3,6 +3,7 @@
  * `ledger.v1.LogRecord`.
  */
 import { type AccountingCommand } from '../accounting/accounting-commands';
+import { type Freeze } from './freezes';
 import { type TransferId } from './identifiers';
 import { type LabelChange, type Labels } from '../labels/labels';
 import { type Condition } from './conditions';
@@ -55,6 +56,7 @@ export interface UpdateAccountCommand {
   readonly max: LimitSpec | undefined;
   /** True closes the account, and false reopens it. */
   readonly closed: boolean | undefined;
+  readonly frozen?: Freeze | undefined;
   readonly labels?: LabelChange | undefined;
 }
 

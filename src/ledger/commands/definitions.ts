@@ -117,7 +117,7 @@ const DEFINITIONS: { readonly [K in Kind]: Definition<CommandOf<K>> } = {
     encoded(
       LogRecordField.UPDATE_ACCOUNT,
       encodeUpdateAccount,
-      fromFields(withAddedField('bnnnbbn', 'b'), decodeUpdateAccount),
+      fromFields(withAddedField('bnnnbbnn', 'b'), decodeUpdateAccount),
     ),
     1,
     'any',

@@ -174,6 +174,8 @@ export enum ResultCode {
   PERIOD_CLOSED = 71,
   CLOSE_TIME_IN_FUTURE = 72,
   TOO_MANY_CLOSED_PERIODS = 73,
+  DEBIT_ACCOUNT_FROZEN = 80,
+  CREDIT_ACCOUNT_FROZEN = 81,
 }
 
 /**
@@ -278,6 +280,8 @@ const RESULT_DETAILS: Record<ResultCode, ResultDetails> = {
     "A period cannot be closed before it has ended by the ledger's clock.",
   ),
   [ResultCode.TOO_MANY_CLOSED_PERIODS]: refusalDetails('A ledger has at most 10,000 closed periods.'),
+  [ResultCode.DEBIT_ACCOUNT_FROZEN]: burningRefusal('The debit account is frozen for debits.'),
+  [ResultCode.CREDIT_ACCOUNT_FROZEN]: burningRefusal('The credit account is frozen for credits.'),
 };
 
 const INFO_BY_CODE = Object.fromEntries(

@@ -137,6 +137,7 @@ export class AccountRules {
       accounts.setLimits(handle, limits.replace(currentLimits, requestedLimits.min, requestedLimits.max));
     else if (isChanged) accounts.setLimits(handle, this.limitRow(requestedLimits, ledger));
     if (command.closed !== undefined) accounts.setClosed(handle, command.closed);
+    if (command.frozen !== undefined) accounts.setFreeze(handle, command.frozen);
     this.tables.accountsChangedAt = Math.max(context.offset, this.tables.nextOffset) + 1;
     context.write(ResultCode.OK, 0, 0, handle, ledger);
   }

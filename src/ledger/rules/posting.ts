@@ -1,12 +1,4 @@
-import {
-  ACCOUNT_CLOSED,
-  ACCOUNT_HAS_HOLDS,
-  ACCOUNT_PROVISIONAL,
-  ColdWord,
-  HOT_PAGE_SHIFT,
-  HOT_WORDS,
-  HotWord,
-} from '../tables/account-table';
+import { ACCOUNT_HAS_HOLDS, ColdWord, HOT_PAGE_SHIFT, HOT_WORDS, HotWord } from '../tables/account-table';
 import { MAX_MINOR } from '../commands/amounts';
 import { invariant } from '../invariant';
 import {
@@ -80,9 +72,8 @@ export class Posting {
     const c = (credit & HOT_MASK) * HOT_WORDS;
     if (
       debitPage[d + HotWord.LEDGER] !== creditPage[c + HotWord.LEDGER] ||
-      ((word(debitPage, d + HotWord.FLAGS) | word(creditPage, c + HotWord.FLAGS)) &
-        (ACCOUNT_CLOSED | ACCOUNT_HAS_HOLDS | ACCOUNT_PROVISIONAL)) !==
-        0
+      // Each flag stands for a rule that this path does not have.
+      (word(debitPage, d + HotWord.FLAGS) | word(creditPage, c + HotWord.FLAGS)) !== 0
     ) {
       return false;
     }

@@ -14,6 +14,7 @@ import {
   TransferFlag,
 } from '../commands/transfer-fields';
 import { compare128, copy128, fromBigInt128, isZero128, toBigInt128 } from '../commands/words';
+import { ACCOUNT_CREDITS_FROZEN, ACCOUNT_DEBITS_FROZEN } from '../tables/account-table';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type Tables } from '../tables/tables';
 import { HOLD_DECREASE_DETAIL, storeExtras, TransferExtras } from '../tables/transfer-extras';
@@ -162,6 +163,8 @@ export class TransferRules {
     if (amountResult !== ResultCode.OK || (refersToHold && !this.increasesHold(fields))) return amountResult;
     if (this.isClosed('debit')) return ResultCode.DEBIT_ACCOUNT_CLOSED;
     if (this.isClosed('credit')) return ResultCode.CREDIT_ACCOUNT_CLOSED;
+    if (this.tables.accounts.flags(plan.debit, ACCOUNT_DEBITS_FROZEN) !== 0) return ResultCode.DEBIT_ACCOUNT_FROZEN;
+    if (this.tables.accounts.flags(plan.credit, ACCOUNT_CREDITS_FROZEN) !== 0) return ResultCode.CREDIT_ACCOUNT_FROZEN;
     return this.checkLimits(fields, plan.ledger as LedgerEntry);
   }
 

@@ -1,3 +1,4 @@
+import { FREEZES, type Freeze } from '../commands/freezes';
 import { LabelIndex, NameIndex } from './account-index';
 import { type ByteArena } from './byte-arena';
 import { HashIndex, hashBytes } from './hash-index';
@@ -31,6 +32,10 @@ export const ACCOUNT_HAS_HOLDS = 2;
 export const ACCOUNT_IN_TRANSIT = 4;
 /** Marks an account that a cross-partition transfer has opened but not confirmed; see rules/provisional-accounts.ts. */
 export const ACCOUNT_PROVISIONAL = 8;
+/** Together, these two flags are the position in FREEZES. */
+export const ACCOUNT_DEBITS_FROZEN = 16;
+export const ACCOUNT_CREDITS_FROZEN = 32;
+const ACCOUNT_FROZEN = ACCOUNT_DEBITS_FROZEN | ACCOUNT_CREDITS_FROZEN;
 
 /** Words per row of the cold table, which has the fields that few transfers need. */
 const COLD_WORDS = 16;
@@ -209,9 +214,25 @@ export class AccountTable {
   }
 
   setClosed(handle: number, closed: boolean): void {
-    const page = this.hot.writablePageOf(handle);
-    const at = this.hot.startOf(handle) + HotWord.FLAGS;
-    page[at] = closed ? word(page, at) | ACCOUNT_CLOSED : word(page, at) & ~ACCOUNT_CLOSED;
+    this.setFlags(handle, ACCOUNT_CLOSED, closed ? ACCOUNT_CLOSED : 0);
+  }
+
+  freezeOf(handle: number): Freeze {
+    return FREEZES[this.flags(handle, ACCOUNT_FROZEN) / ACCOUNT_DEBITS_FROZEN] as Freeze;
+  }
+
+  setFreeze(handle: number, freeze: Freeze): void {
+    this.setFlags(handle, ACCOUNT_FROZEN, FREEZES.indexOf(freeze) * ACCOUNT_DEBITS_FROZEN);
+  }
+
+  /** Returns the flags in `mask` that are set. */
+  flags(handle: number, mask: number): number {
+    return word(this.hot.pageOf(handle), this.hot.startOf(handle) + HotWord.FLAGS) & mask;
+  }
+
+  /** Replaces the flags in `mask`. */
+  setFlags(handle: number, mask: number, flags = mask): void {
+    this.hot.writablePageOf(handle)[this.hot.startOf(handle) + HotWord.FLAGS] = this.flags(handle, ~mask) | flags;
   }
 
   setLimits(handle: number, limits: number): void {
