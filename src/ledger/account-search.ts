@@ -2,14 +2,18 @@
 import { invariant } from './invariant';
 import { type Labels } from './labels/labels';
 import { labelsOfAccount } from './labels/stored-labels';
+import { Posting } from './rules/posting';
 import { BLOCK_SIZE, blockOf, firstWhere } from './tables/account-index';
+import { ACCOUNT_WAS_FORCED } from './tables/account-table';
 import { type Tables } from './tables/tables';
 
-/** A filter must have a prefix or a label. */
+/** A filter must have a prefix, a label or `overdrawn`. */
 export interface AccountFilter {
   readonly ledger: string | undefined;
   readonly prefix: string;
   readonly labels: Labels;
+  /** Finds only the accounts whose available amount is negative. */
+  readonly overdrawn?: boolean | undefined;
 }
 
 export interface SearchStep<Account> {
@@ -44,6 +48,7 @@ export function searchAccounts(tables: Tables, from: number, limit: number, filt
     if (prefix.length > 0 && size === BLOCK_SIZE && sorts < SORTS_PER_STEP && nameIndex.sort(block)) sorts++;
     const lists: Positions[] = hashes.map((hash) => labelIndex.find(block, hash));
     if (prefix.length > 0) lists.push(nameIndex.find(block, size, prefix));
+    if (filter.overdrawn) lists.push(overdrawnIn(tables, first, size));
     for (const position of intersectionOf(lists)) {
       const handle = first + position;
       if (
@@ -61,9 +66,17 @@ export function searchAccounts(tables: Tables, from: number, limit: number, filt
 
 type Positions = Uint16Array | Uint32Array;
 
+function overdrawnIn(tables: Tables, first: number, size: number): Positions {
+  const [positions, posting] = [new Array<number>(), new Posting(tables)];
+  for (let handle = first; handle < first + size; handle++)
+    if (tables.accounts.flags(handle, ACCOUNT_WAS_FORCED) !== 0 && (posting.headroom(handle, 'debit') ?? 0n) < 0n)
+      positions.push(handle - first);
+  return Uint32Array.from(positions);
+}
+
 function* intersectionOf(lists: Positions[]): Iterable<number> {
   const [shortest, ...others] = lists.sort((a, b) => a.length - b.length);
-  invariant(shortest !== undefined, 'A search for accounts needs a prefix or a label.');
+  invariant(shortest !== undefined, 'A search for accounts needs a filter.');
   let previous = -1;
   for (const position of shortest) {
     if (position !== previous && others.every((list) => list[firstWhere(list, (one) => one >= position)] === position))

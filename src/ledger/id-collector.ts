@@ -123,6 +123,7 @@ export class IdCollector {
     for (const id of allIdsOf(accessOf([command]))) this.addId(id);
     if (command.kind === 'label_transfer' && command.origin)
       this.addOrigin(command.origin.partition, command.origin.start);
+    if (command.kind === 'resolve_crossing' && command.transfer?.force) this.addOrigin(command.from, command.hold);
     if (command.kind === 'lock_rows') for (const key of command.keys) this.addId(idOfLockKey(key));
   }
 

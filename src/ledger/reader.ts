@@ -19,6 +19,8 @@ import { IdKind, TransferFlag } from './commands/transfer-fields';
 import { toBigInt64, word } from './commands/words';
 import { invariant } from './invariant';
 import { RoundReader, type RoundView } from './participant/round-reader';
+import { type SpendingView, spendingViewOf } from './spending/allowances';
+import { resolverOfHold, statusOfHold } from './tables/hold-status';
 import { noteKey, NoteKind } from './tables/note-table';
 import { findIncomingTransfer } from './tables/incoming-transfer';
 import { type AccessKey } from './metadata/access-table';
@@ -67,6 +69,8 @@ export interface AccountView {
   readonly closed: boolean;
   /** Absent if nothing is frozen. */
   readonly frozen?: Freeze | undefined;
+  /** See `allowancesOf`. */
+  readonly spending?: SpendingView | undefined;
   readonly userData: bigint;
   readonly metadata: Buffer;
   /** Microseconds since the Unix epoch. */
@@ -132,6 +136,9 @@ export interface TransferView extends TransferAttributes {
    */
   readonly kind: 'plain' | 'pending' | 'post' | 'void' | 'reversal' | 'adjust' | 'expiry';
   readonly balancing: boolean;
+  readonly forced?: boolean | undefined;
+  /** Read this with `resultingBalances`. */
+  readonly balances?: string | undefined;
   /** Canonical id of the transfer that this one posts, voids or reverses. */
   readonly refersTo: string | undefined;
   /** The hold of a pending transfer that was not refused. */
@@ -179,6 +186,20 @@ export interface HoldView {
   readonly resolvedBy: string | undefined;
   /** Ids of the transfers that changed the hold and left it open, in log order. Set only in the view of a transfer. */
   readonly changedBy?: readonly string[] | undefined;
+}
+
+export interface OpenHoldsQuery {
+  /** The `next` of the previous page, or 0. */
+  readonly after: number;
+  readonly limit: number;
+  /** The account's side of the holds; both by default. */
+  readonly side?: 'debit' | 'credit' | undefined;
+}
+
+export interface OpenHoldsPage {
+  /** The pending transfers, oldest first and without their parts. A page can be short although more follow. */
+  readonly transfers: readonly TransferView[];
+  readonly next: number | undefined;
 }
 
 export interface LedgerCounts {
@@ -276,6 +297,8 @@ export interface LedgerReader {
   /** Finds an incoming transfer that was posted in this partition and started at offset `start` of partition `from`. */
   incomingTransfer(from: number, start: number, id: string, parts?: PartsPage): TransferView | undefined;
   hold(number: number): HoldView | undefined;
+  /** Lists the open holds of an account. The cost does not depend on the holds that have left the memory. */
+  openHolds(handle: number, query: OpenHoldsQuery): OpenHoldsPage;
   /** When the next hold expires, in microseconds since the Unix epoch; undefined if no hold is due to expire. */
   nextExpiry(): number | undefined;
   /** Number of holds that have expired at `time` (µs) but have not been released yet; at most `limit`. */
@@ -396,6 +419,8 @@ export class StateReader implements LedgerReader {
       importedTime: accounts.importedAt(handle) === 0 ? undefined : accounts.importedAt(handle),
     };
     if (accounts.freezeOf(handle) !== 'none') view.frozen = accounts.freezeOf(handle);
+    const spending = spendingViewOf(this.tables, handle);
+    if (spending) view.spending = spending;
     if (accounts.isProvisional(handle)) return { isProvisional: true, ...view };
     return hasLabels(labels) ? { labels, ...view } : view;
   }
@@ -463,6 +488,18 @@ export class StateReader implements LedgerReader {
 
   hold(number: number): HoldView | undefined {
     return number >= 1 && number <= this.tables.holds.count ? this.holdView(number) : undefined;
+  }
+
+  openHolds(handle: number, { after, limit, side }: OpenHoldsQuery): OpenHoldsPage {
+    const { accounts, holds } = this.tables;
+    if (!this.isHandle(handle) || !accounts.hasHolds(handle)) return { transfers: [], next: undefined };
+    const found = holds
+      .pendingOf(side === 'credit' ? 0 : handle, side === 'debit' ? 0 : handle)
+      .filter((hold) => hold > after);
+    return {
+      transfers: Array.from(found.subarray(0, limit), (hold) => this.transferView(holds.transfer(hold), NO_PARTS)),
+      next: found.length > limit ? found[limit - 1] : undefined,
+    };
   }
 
   nextExpiry(): number | undefined {
@@ -599,6 +636,8 @@ export class StateReader implements LedgerReader {
       timestamp: transfers.timestamp(row),
       result,
       ...this.detailsOf(row, extras, parts),
+      ...(extras.isForced && { forced: true }),
+      ...(extras.balances !== undefined && { balances: extras.balances }),
       ...(extras.remoteLocation && { crossTransfer: extras.remoteLocation }),
       ...(hasLabels(labels) && { labels }),
     };
@@ -616,11 +655,11 @@ export class StateReader implements LedgerReader {
   private holdView(number: number): HoldView {
     const { holds } = this.tables;
     const expiresAt = holds.expiresAt(number);
-    const resolvingRow = holds.resolver(number);
+    const resolvingRow = resolverOfHold(this.tables, number);
     return {
       number,
       amount: holds.amount(number),
-      status: STATUS_NAMES[holds.status(number)],
+      status: STATUS_NAMES[statusOfHold(this.tables, number)],
       expiresAt: expiresAt === 0 ? undefined : expiresAt,
       transferId: this.idOf(holds.transfer(number)),
       resolvedBy: resolvingRow < 0 ? undefined : this.idOf(resolvingRow),

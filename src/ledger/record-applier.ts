@@ -3,7 +3,7 @@ import { decodeProducedRecord } from '../log/produced-record';
 import { RuleSet } from './command-rules';
 import { CommandRange, decodeCommandAt } from './commands/command-codec';
 import { type Command } from './commands/commands';
-import { CONTROLS_VERSION, usesControls } from './commands/controls';
+import { CONTROLS_VERSION, usesControls, transferUsesControls } from './commands/controls';
 import { accessOf, meetsRequirements, unitSize } from './commands/definitions';
 import { usesMoneyFlows } from './commands/money-flows';
 import { PACKED_ROW_BYTES } from './commands/packed-rows';
@@ -16,6 +16,7 @@ import { TransferFields } from './commands/transfer-fields';
 import { WireReader } from './commands/wire';
 import { wordsOf } from './commands/words';
 import { invariant } from './invariant';
+import { labelTransaction } from './labels/label-rules';
 import { isLegacySplit } from './legacy/legacy-rules';
 import { recordDigest } from './metadata/idempotency-key-table';
 import { applyMetadata, isMetadataCommand } from './metadata/metadata-rules';
@@ -144,9 +145,17 @@ export class RecordApplier {
     if (this.ruleSet?.deliveries.isActive === true)
       return this.endRecord(this.rules.deliveries.apply(range, bytes, context));
     if (range.field === LogRecordField.SPLIT) return this.applySplit(bytes, at, remaining, usesGate);
+    if (range.field === LogRecordField.LABEL_TRANSFER && tables.rulesVersion >= CONTROLS_VERSION) {
+      const commands = requestAt(bytes, at, remaining);
+      if (commands.some(usesControls)) {
+        const postponed = usesGate ? this.postponeUnlessAdmitted(commands) : 0;
+        return postponed || (labelTransaction(tables, commands, context) ? commands.length : 0);
+      }
+    }
     if (range.field !== LogRecordField.TRANSFER) return this.endRecord(this.applyOther(bytes, usesGate));
     if (!decodeTransfer(this.wire, fields, bytes, range.start, range.end)) return 0;
     if (fields.hasLabelsOrConditions && tables.rulesVersion < MONEY_FLOWS_VERSION) return 0;
+    if (tables.rulesVersion < CONTROLS_VERSION && transferUsesControls(fields)) return 0;
     if (fields.groupSize > 0) {
       const postponed = usesGate ? this.postponeUnlessAdmitted(requestAt(bytes, at, remaining)) : 0;
       return postponed || this.rules.money.transactions.apply(bytes, at, remaining, context);
@@ -181,7 +190,7 @@ export class RecordApplier {
     const { context, rules } = this;
     if (!meetsRequirements('split', this.tables.rulesVersion, context.offset)) return 0;
     const records = splitRecordsAt(bytes, at, remaining);
-    if (records === undefined) return 0;
+    if (records === undefined || (this.tables.rulesVersion < CONTROLS_VERSION && records.some(usesControls))) return 0;
     if (isLegacySplit(records[0]) && (usesGate || !rules.isCurrent))
       rules.legacy.splits.applyAcross(records, context, (body, count) => this.applyMessages(body, count, usesGate));
     else if (!usesGate || this.postponeUnlessAdmitted(records) === 0) rules.money.splits.apply(records, context);

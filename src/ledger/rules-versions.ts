@@ -35,7 +35,8 @@ export const RULES_VERSIONS: readonly RulesVersion[] = [
   },
   {
     version: 5,
-    description: 'one decision and one time for a cross-partition request, and retention limits of streams',
+    description:
+      'one decision and one time for a cross-partition request, retention limits of streams, forced transfers, freezes and spending limits',
     apply: (state, batch, payload) => state.apply(batch, payload),
   },
 ];

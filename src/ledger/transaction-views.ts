@@ -2,7 +2,8 @@
 import { formatId, type TransferId } from './commands/identifiers';
 import { ResultCode } from './commands/result-codes';
 import { idFieldsOf } from './commands/transfer-fields';
-import { allLabels, includesLabels, type Labels, ownLabelBytes } from './labels/labels';
+import { allLabels, includesLabels, type Labels } from './labels/labels';
+import { transactionLabelsOf } from './labels/stored-labels';
 import { decodeSplitNote } from './splits/split-note';
 import { noteKey, NoteKind } from './tables/note-table';
 import { type Tables } from './tables/tables';
@@ -13,7 +14,7 @@ export interface StoredTransaction<Transfer> {
   /** The id in canonical form. */
   readonly id: string;
   readonly result: ResultCode;
-  /** The labels that every transfer of the transaction was sent with. */
+  /** The labels that every transfer of the transaction was sent with, after the changes of the whole transaction. */
   readonly labels: Labels;
   /**
    * Number of transfers in the whole transaction. This includes transfers whose payers are in other partitions,
@@ -68,7 +69,7 @@ export function findTransaction(tables: Tables, id: TransferId): StoredTransacti
     id: formatId(id),
     result: failed === undefined ? ResultCode.OK : transfers.result(failed.transfer),
     labels: commonLabels(
-      members.map(({ transfer }) => allLabels(ownLabelBytes(transfers.readExtras(transfer, extras).labels))),
+      members.map(({ transfer }) => transactionLabelsOf(tables, transfer, transfers.readExtras(transfer, extras))),
     ),
     size,
     members,

@@ -1,7 +1,7 @@
 import { type AccountFilter, type SearchStep } from '../ledger/account-search';
 import { type Books } from '../ledger/accounting/accounting-table';
 import { NodeError } from '../errors/node-error';
-import { formatId, type TransferId } from '../ledger/commands/identifiers';
+import { formatId, type TransferId, normaliseId } from '../ledger/commands/identifiers';
 import { type RoundView } from '../ledger/participant/round-reader';
 import {
   type AccountView,
@@ -15,6 +15,8 @@ import {
   type ProducerReader,
   type TransactionView,
   type TransferView,
+  type OpenHoldsPage,
+  type OpenHoldsQuery,
 } from '../ledger/reader';
 import {
   localHandle,
@@ -243,6 +245,19 @@ export class PartitionedReader implements LedgerReader {
   /** Always undefined: hold numbers are local to a partition, and callers of the combined view don't have them. */
   hold(): HoldView | undefined {
     return undefined;
+  }
+
+  openHolds(handle: number, query: OpenHoldsQuery): OpenHoldsPage {
+    const partition = partitionOfHandle(handle);
+    if (!this.hasPartition(partition)) return { transfers: [], next: undefined };
+    const { transfers, next } = this.at(partition).openHolds(localHandle(handle), query);
+    const open = transfers.flatMap((side) => {
+      // Only the payer's side knows when the hold expires.
+      const [payer, id] = [this.partitionOf(side.debitAccount), normaliseId(side.id)];
+      const view = payer === partition ? side : id && this.transferIn(payer, id);
+      return view?.hold?.status === 'pending' ? this.toGlobalTransfer(payer, view, NO_PARTS) : [];
+    });
+    return { transfers: open, next };
   }
 
   nextExpiry(): number | undefined {

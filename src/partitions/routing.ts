@@ -1,6 +1,7 @@
 /** Routes a request by its access set. It predicts no results: a partition that cannot decide a request postpones it. */
 import { type AccessSet, allIdsOf } from '../ledger/commands/access-set';
 import { type AccountRef, type Command } from '../ledger/commands/commands';
+import { usesControls } from '../ledger/commands/controls';
 import { accessOf } from '../ledger/commands/definitions';
 import { type TransferId, formatAccountRef, mapKeyOf } from '../ledger/commands/identifiers';
 import { ResultCode, type ResultInfo, VALIDATION_ERRORS, resultInfo } from '../ledger/commands/result-codes';
@@ -161,6 +162,7 @@ class Router {
     if (
       command?.kind !== 'transfer' ||
       command.group ||
+      usesControls(command) ||
       command.conditions?.length ||
       (command.flags & ~TransferFlag.PENDING) !== 0
     )

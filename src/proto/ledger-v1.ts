@@ -109,6 +109,7 @@ export const ResultCode = {
   TOO_MANY_CLOSED_PERIODS: 73,
   DEBIT_ACCOUNT_FROZEN: 80,
   CREDIT_ACCOUNT_FROZEN: 81,
+  SPENDING_LIMIT_EXCEEDED: 82,
 } as const;
 
 export const Rounding = {
@@ -326,12 +327,13 @@ export interface BatchedResultOut {
   status?: Buffer;
 }
 
-export interface ChartEntry {
+export interface ChartEntry<N = string> {
   pattern: string;
   type: number;
   auto_open: boolean;
   default_min_balance: Buffer;
   default_max_balance: Buffer;
+  spending_limits: LoggedSpendingLimit<N>[];
 }
 
 export interface ChartEntryOut {
@@ -340,6 +342,7 @@ export interface ChartEntryOut {
   auto_open?: boolean;
   default_min_balance?: Buffer;
   default_max_balance?: Buffer;
+  spending_limits?: LoggedSpendingLimitOut[];
 }
 
 export interface ChartEntrySpec {
@@ -502,6 +505,7 @@ export interface Condition<N = string> {
   available_gte?: string;
   posted_gte?: string;
   posted_lte?: string;
+  posted_less_holds_gte?: string;
 }
 
 export interface ConditionOut {
@@ -510,6 +514,7 @@ export interface ConditionOut {
   available_gte?: string;
   posted_gte?: string;
   posted_lte?: string;
+  posted_less_holds_gte?: string;
 }
 
 export interface Conditions {
@@ -1201,6 +1206,9 @@ export interface LabelTransfer<N = string> {
   incoming: boolean;
   from: number;
   start: N;
+  transaction: string;
+  index: number;
+  size: number;
 }
 
 export interface LabelTransferOut {
@@ -1210,6 +1218,9 @@ export interface LabelTransferOut {
   incoming?: boolean;
   from?: number;
   start?: Int64;
+  transaction?: string;
+  index?: number;
+  size?: number;
 }
 
 export interface LabelTransferRequest {
@@ -1552,6 +1563,58 @@ export interface LoggedConditionOut {
   partition?: number;
 }
 
+export interface LoggedOffsetChange {
+  first_year: number;
+  last_year: number;
+  minute_of_year: number;
+  minute_of_week: number;
+  offset: number;
+}
+
+export interface LoggedOffsetChangeOut {
+  first_year?: number;
+  last_year?: number;
+  minute_of_year?: number;
+  minute_of_week?: number;
+  offset?: number;
+}
+
+export interface LoggedSpendingLimit<N = string> {
+  amount: string;
+  count_plus_one: N;
+  per: number;
+  zone: LoggedTimeZone | null;
+}
+
+export interface LoggedSpendingLimitOut {
+  amount?: string;
+  count_plus_one?: Int64;
+  per?: number;
+  zone?: LoggedTimeZoneOut | null;
+}
+
+export interface LoggedSpendingLimits<N = string> {
+  limits: LoggedSpendingLimit<N>[];
+  from_chart: boolean;
+}
+
+export interface LoggedSpendingLimitsOut {
+  limits?: LoggedSpendingLimitOut[];
+  from_chart?: boolean;
+}
+
+export interface LoggedTimeZone {
+  name: string;
+  first_offset: number;
+  changes: LoggedOffsetChange[];
+}
+
+export interface LoggedTimeZoneOut {
+  name?: string;
+  first_offset?: number;
+  changes?: LoggedOffsetChangeOut[];
+}
+
 export interface ManualMatch {
   line: string;
   transfer: string;
@@ -1604,6 +1667,7 @@ export interface OpenAccount<N = string> {
   user_data: N;
   metadata: Buffer;
   imported_time: N;
+  spending_limits: LoggedSpendingLimits<N> | null;
   labels: Labels | null;
 }
 
@@ -1617,6 +1681,7 @@ export interface OpenAccountOut {
   user_data?: Int64;
   metadata?: Buffer;
   imported_time?: Int64;
+  spending_limits?: LoggedSpendingLimitsOut | null;
   labels?: LabelsOut | null;
 }
 
@@ -1990,6 +2055,7 @@ export interface RoundEffect {
   pending_units: string;
   transaction_note: Buffer;
   split_note: Buffer;
+  balances: string;
 }
 
 export interface RoundEffectOut {
@@ -2004,6 +2070,7 @@ export interface RoundEffectOut {
   pending_units?: string;
   transaction_note?: Buffer;
   split_note?: Buffer;
+  balances?: string;
 }
 
 export interface RowAmount {
@@ -2157,7 +2224,7 @@ export interface SetAccessPolicyOut {
 export interface SetChart<N = string> {
   ledger: string;
   strict: boolean;
-  entries: ChartEntry[];
+  entries: ChartEntry<N>[];
   revision: N;
 }
 
@@ -2282,12 +2349,14 @@ export interface SplitDestination {
   account: string;
   amount: string;
   share: string;
+  max: string;
 }
 
 export interface SplitDestinationOut {
   account?: string;
   amount?: string;
   share?: string;
+  max?: string;
 }
 
 export interface SplitOpenHold {
@@ -2320,6 +2389,8 @@ export interface SplitRequest<N = string> {
   conditions: Conditions | null;
   partitions: number[];
   open_holds: SplitOpenHold[];
+  force: boolean;
+  return_balances: boolean;
   may_wait: boolean;
   lists_refusal: boolean;
   result_without_legs: number;
@@ -2345,6 +2416,8 @@ export interface SplitRequestOut {
   conditions?: ConditionsOut | null;
   partitions?: number[];
   open_holds?: SplitOpenHoldOut[];
+  force?: boolean;
+  return_balances?: boolean;
   may_wait?: boolean;
   lists_refusal?: boolean;
   result_without_legs?: number;
@@ -2353,11 +2426,13 @@ export interface SplitRequestOut {
 export interface SplitSource {
   account: string;
   max: string;
+  keep: string;
 }
 
 export interface SplitSourceOut {
   account?: string;
   max?: string;
+  keep?: string;
 }
 
 export interface SplitTarget {
@@ -2605,6 +2680,8 @@ export interface TransferCommand<N = string> {
   group_size: number;
   labels: Labels | null;
   conditions: Conditions | null;
+  force: boolean;
+  return_balances: boolean;
 }
 
 export interface TransferCommandOut {
@@ -2634,6 +2711,8 @@ export interface TransferCommandOut {
   group_size?: number;
   labels?: LabelsOut | null;
   conditions?: ConditionsOut | null;
+  force?: boolean;
+  return_balances?: boolean;
 }
 
 export interface TransferResult<N = string> {
@@ -2765,6 +2844,7 @@ export interface UpdateAccount<N = string> {
   max_balance: string;
   closed: number;
   frozen: number;
+  spending_limits: LoggedSpendingLimits<N> | null;
   labels: LabelChange | null;
 }
 
@@ -2777,6 +2857,7 @@ export interface UpdateAccountOut {
   max_balance?: string;
   closed?: number;
   frozen?: number;
+  spending_limits?: LoggedSpendingLimitsOut | null;
   labels?: LabelChangeOut | null;
 }
 
@@ -2960,6 +3041,10 @@ export interface Messages {
   'ledger.v1.LockRows': MessageTypeDefinition<LockRowsOut, LockRows>;
   'ledger.v1.LogRecord': MessageTypeDefinition<LogRecordOut, LogRecord>;
   'ledger.v1.LoggedCondition': MessageTypeDefinition<LoggedConditionOut, LoggedCondition>;
+  'ledger.v1.LoggedOffsetChange': MessageTypeDefinition<LoggedOffsetChangeOut, LoggedOffsetChange>;
+  'ledger.v1.LoggedSpendingLimit': MessageTypeDefinition<LoggedSpendingLimitOut, LoggedSpendingLimit>;
+  'ledger.v1.LoggedSpendingLimits': MessageTypeDefinition<LoggedSpendingLimitsOut, LoggedSpendingLimits>;
+  'ledger.v1.LoggedTimeZone': MessageTypeDefinition<LoggedTimeZoneOut, LoggedTimeZone>;
   'ledger.v1.ManualMatch': MessageTypeDefinition<ManualMatchOut, ManualMatch>;
   'ledger.v1.MatchedLine': MessageTypeDefinition<MatchedLineOut, MatchedLine>;
   'ledger.v1.MovedId': MessageTypeDefinition<MovedIdOut, MovedId>;

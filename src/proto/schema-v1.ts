@@ -1049,6 +1049,9 @@ export const SCHEMA: object = {
                 _posted_lte: {
                   oneof: ["posted_lte"],
                 },
+                _posted_less_holds_gte: {
+                  oneof: ["posted_less_holds_gte"],
+                },
               },
               fields: {
                 account: {"type":"string","id":1},
@@ -1056,6 +1059,7 @@ export const SCHEMA: object = {
                 available_gte: {"type":"string","id":3,"options":{"proto3_optional":true}},
                 posted_gte: {"type":"string","id":4,"options":{"proto3_optional":true}},
                 posted_lte: {"type":"string","id":5,"options":{"proto3_optional":true}},
+                posted_less_holds_gte: {"type":"string","id":6,"options":{"proto3_optional":true}},
               },
             },
             SendRequest: {
@@ -1244,6 +1248,7 @@ export const SCHEMA: object = {
                 TOO_MANY_CLOSED_PERIODS: 73,
                 DEBIT_ACCOUNT_FROZEN: 80,
                 CREDIT_ACCOUNT_FROZEN: 81,
+                SPENDING_LIMIT_EXCEEDED: 82,
               },
             },
             LogRecord: {
@@ -1321,6 +1326,7 @@ export const SCHEMA: object = {
                 user_data: {"type":"uint64","id":7},
                 metadata: {"type":"bytes","id":8},
                 imported_time: {"type":"uint64","id":9},
+                spending_limits: {"type":"LoggedSpendingLimits","id":10},
                 labels: {"type":"Labels","id":40},
               },
             },
@@ -1334,7 +1340,38 @@ export const SCHEMA: object = {
                 max_balance: {"type":"string","id":6},
                 closed: {"type":"uint32","id":7},
                 frozen: {"type":"uint32","id":8},
+                spending_limits: {"type":"LoggedSpendingLimits","id":9},
                 labels: {"type":"LabelChange","id":40},
+              },
+            },
+            LoggedSpendingLimits: {
+              fields: {
+                limits: {"rule":"repeated","type":"LoggedSpendingLimit","id":1},
+                from_chart: {"type":"bool","id":2},
+              },
+            },
+            LoggedSpendingLimit: {
+              fields: {
+                amount: {"type":"string","id":1},
+                count_plus_one: {"type":"uint64","id":2},
+                per: {"type":"uint32","id":3},
+                zone: {"type":"LoggedTimeZone","id":4},
+              },
+            },
+            LoggedTimeZone: {
+              fields: {
+                name: {"type":"string","id":1},
+                first_offset: {"type":"uint32","id":2},
+                changes: {"rule":"repeated","type":"LoggedOffsetChange","id":3},
+              },
+            },
+            LoggedOffsetChange: {
+              fields: {
+                first_year: {"type":"uint32","id":1},
+                last_year: {"type":"uint32","id":2},
+                minute_of_year: {"type":"uint32","id":3},
+                minute_of_week: {"type":"uint32","id":4},
+                offset: {"type":"uint32","id":5},
               },
             },
             ExpireHold: {
@@ -1580,6 +1617,8 @@ export const SCHEMA: object = {
                 group_size: {"type":"uint32","id":24},
                 labels: {"type":"Labels","id":40},
                 conditions: {"type":"Conditions","id":41},
+                force: {"type":"bool","id":42},
+                return_balances: {"type":"bool","id":43},
               },
             },
             Label: {
@@ -1608,6 +1647,9 @@ export const SCHEMA: object = {
                 incoming: {"type":"bool","id":4},
                 from: {"type":"uint32","id":5},
                 start: {"type":"uint64","id":6},
+                transaction: {"type":"string","id":7},
+                index: {"type":"uint32","id":8},
+                size: {"type":"uint32","id":9},
               },
             },
             Conditions: {
@@ -1653,6 +1695,8 @@ export const SCHEMA: object = {
                 conditions: {"type":"Conditions","id":17},
                 partitions: {"rule":"repeated","type":"fixed32","id":18},
                 open_holds: {"rule":"repeated","type":"SplitOpenHold","id":19},
+                force: {"type":"bool","id":20},
+                return_balances: {"type":"bool","id":21},
                 may_wait: {"type":"bool","id":100},
                 lists_refusal: {"type":"bool","id":105},
                 result_without_legs: {"type":"uint32","id":107},
@@ -1669,6 +1713,7 @@ export const SCHEMA: object = {
               fields: {
                 account: {"type":"string","id":1},
                 max: {"type":"string","id":2},
+                keep: {"type":"string","id":3},
               },
             },
             SplitDestination: {
@@ -1676,6 +1721,7 @@ export const SCHEMA: object = {
                 account: {"type":"string","id":1},
                 amount: {"type":"string","id":2},
                 share: {"type":"string","id":3},
+                max: {"type":"string","id":4},
               },
             },
             SplitTarget: {
@@ -1733,6 +1779,7 @@ export const SCHEMA: object = {
                 auto_open: {"type":"bool","id":3},
                 default_min_balance: {"type":"bytes","id":4},
                 default_max_balance: {"type":"bytes","id":5},
+                spending_limits: {"rule":"repeated","type":"LoggedSpendingLimit","id":6},
               },
             },
             ClosePeriod: {
@@ -1795,6 +1842,7 @@ export const SCHEMA: object = {
                 pending_units: {"type":"string","id":9},
                 transaction_note: {"type":"bytes","id":10},
                 split_note: {"type":"bytes","id":11},
+                balances: {"type":"string","id":12},
               },
             },
             MovedId: {

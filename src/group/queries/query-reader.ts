@@ -96,6 +96,7 @@ export class QueryReader implements LedgerReader {
   incomingTransfer: LedgerReader['incomingTransfer'] = (...args) =>
     this.source.answer('incomingTransfer', args, NOT_FOUND);
   hold: LedgerReader['hold'] = (number) => this.source.answer('hold', [number], NOT_FOUND);
+  openHolds: LedgerReader['openHolds'] = (...args) => this.source.answer('openHolds', args);
   nextExpiry: LedgerReader['nextExpiry'] = () => this.source.answer('nextExpiry', [], NOT_FOUND);
   countExpiredHolds: LedgerReader['countExpiredHolds'] = (...args) =>
     this.source.answer('countExpiredHolds', args, { value: 0 });

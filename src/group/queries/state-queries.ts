@@ -8,7 +8,7 @@ import { type StoredChart } from '../../ledger/accounting/accounting-table';
 import { type AccountRef } from '../../ledger/commands/commands';
 import { normaliseId, type TransferId } from '../../ledger/commands/identifiers';
 import { type InFlightCopy } from '../../ledger/in-flight-copy';
-import { type AccountView, type BalanceView, type LedgerReader } from '../../ledger/reader';
+import { type AccountView, type BalanceView, type LedgerReader, type OpenHoldsQuery } from '../../ledger/reader';
 import { type OldestPosts, type PartsPage } from '../../ledger/transfer-parts';
 
 const QUERIES = {
@@ -25,6 +25,7 @@ const QUERIES = {
   incomingTransfer: (reader, from: number, start: number, id: string, parts?: PartsPage | null) =>
     reader.incomingTransfer(from, start, id, parts ?? undefined),
   hold: (reader, number: number) => reader.hold(number),
+  openHolds: (reader, handle: number, query: OpenHoldsQuery) => reader.openHolds(handle, query),
   isUsed: (reader, id: string, isTransaction: boolean) => reader.inFlight.isUsed(idOf(id), isTransaction),
   hasRefused: (reader, id: string, digest: string) => reader.inFlight.hasRefused(idOf(id), Buffer.from(digest, 'hex')),
   isInFlight: (reader, id: string, isTransaction: boolean) => reader.inFlight.isInFlight(idOf(id), isTransaction),

@@ -13,6 +13,7 @@ import {
   texts,
   uint,
 } from '../commands/message-codec';
+import { spendingLimitsField } from '../spending/spending-codec';
 import { ACCOUNT_TYPES, type ChartEntry } from './chart';
 
 const TOTAL_PATTERN = /^-?\d{1,60}$/;
@@ -27,6 +28,11 @@ const CHART_ENTRY_CODEC = messageCodec<ChartEntry>({
   autoOpen: bool(3),
   defaultMinBalance: balanceLimit(4),
   defaultMaxBalance: balanceLimit(5),
+  spendingLimits: convertedField(
+    spendingLimitsField(6),
+    (limits) => limits ?? [],
+    (limits) => (limits.length > 0 ? limits : undefined),
+  ),
 });
 
 export const SET_CHART_CODEC = commandCodec('set_chart', 60, {

@@ -1,6 +1,7 @@
 import { OutcomeFlag } from '../commands/outcome-row';
 import { ResultCode } from '../commands/result-codes';
 import { type ApplyContext } from '../rules/apply-context';
+import { checkSpendingScale } from '../spending/spending-limits';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type Tables } from '../tables/tables';
 import { SET_CHART_CODEC } from './accounting-codec';
@@ -38,6 +39,11 @@ export class AccountingRules {
 
   private setChart(command: SetChartCommand, ledger: LedgerEntry, time: number): Decision {
     if (!isValidChart(command)) return ResultCode.MALFORMED_RECORD;
+    const scaleResult = checkSpendingScale(
+      command.entries.flatMap(({ spendingLimits = [] }) => spendingLimits),
+      ledger.scale,
+    );
+    if (scaleResult !== ResultCode.OK) return scaleResult;
     const { accounting, limits } = this.tables;
     const { chart } = accounting.of(ledger.code);
     const isCopy = command.revision !== 0;

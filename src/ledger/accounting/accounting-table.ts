@@ -51,6 +51,8 @@ const NO_BOOKS: Books = { chart: undefined, periods: [] };
 export class AccountingTable {
   /** Counts the changes, so that a hash of the table can be cached. It is not part of the state. */
   changes = 0;
+  /** False as long as no chart has had a spending limit, so that a debit need not match its account against a chart. */
+  mayLimitSpending = false;
   private readonly byLedger = new Map<string, Books>();
 
   of(ledger: string): Books {
@@ -65,6 +67,7 @@ export class AccountingTable {
   update(ledger: string, change: Partial<Books>): void {
     this.byLedger.set(ledger, { ...this.of(ledger), ...change });
     this.changes++;
+    this.mayLimitSpending ||= change.chart?.entries.some(({ spendingLimits }) => spendingLimits) === true;
   }
 
   /**

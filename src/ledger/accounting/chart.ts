@@ -3,6 +3,7 @@
  * opened.
  */
 import { MAX_MINOR } from '../commands/amounts';
+import { type SpendingLimit } from '../spending/spending-limits';
 import { isNamePattern, PatternList } from './name-pattern';
 
 /** The account types, in the order of `ledger.v1.AccountType`, whose numbers start at 1. */
@@ -19,6 +20,8 @@ export interface ChartEntry {
   /** The limits of matching accounts that are opened without limits of their own. Undefined means no limit. */
   readonly defaultMinBalance: bigint | undefined;
   readonly defaultMaxBalance: bigint | undefined;
+  /** These apply to all matching accounts without spending limits of their own, including those that are already open. */
+  readonly spendingLimits?: readonly SpendingLimit[] | undefined;
 }
 
 export interface ChartDefinition {

@@ -1,5 +1,11 @@
 /** The accounts and ids that a command reads or changes. Routing, locks and record filters are derived from them. */
-import { type AccountRef, type AmountSpec, type ReferringCommand, type TransferCommand } from './commands';
+import {
+  type AccountRef,
+  type AmountSpec,
+  type ReferringCommand,
+  type TransferCommand,
+  type TransferControls,
+} from './commands';
 import { type Condition } from './conditions';
 import { type TransferId } from './identifiers';
 import { type SplitCommand } from './split-command';
@@ -8,7 +14,7 @@ import { type SplitCommand } from './split-command';
 export const Use = {
   /** The request changes the balance without a check, as the post of a hold does. */
   UNCHECKED: 0,
-  /** The request checks the minimum balance, if there is one. */
+  /** The request checks the minimum balance and the spending limits, if there are any. */
   DEBIT: 1,
   /** The request checks the maximum balance, if there is one. */
   CREDIT: 2,
@@ -54,10 +60,10 @@ export class AccessSet {
     this.ids.push(command.id);
     this.transaction = command.group?.id;
     this.noteAmount(amount);
-    if (command.kind === 'refer') this.addReference(command.action, command.to, debit, credit);
+    if (command.kind === 'refer') this.addReference(accessOfAction(command.action, command), command.to, debit, credit);
     else {
-      this.addAccount(debit, Use.DEBIT, amount);
-      this.addAccount(credit, Use.CREDIT);
+      this.addAccount(debit, command.returnBalances ? Use.EXCLUSIVE : Use.DEBIT, amount);
+      this.addAccount(credit, command.returnBalances ? Use.EXCLUSIVE : Use.CREDIT);
     }
     this.addConditions(command.conditions ?? []);
   }
@@ -70,15 +76,16 @@ export class AccessSet {
     this.transaction = request.id;
     this.noteAmount(amount);
     if (order.action === 'send') {
-      for (const { account: name, max } of order.sources) {
+      for (const { account: name, max, keep } of order.sources) {
         const most = amount ?? (max === undefined ? undefined : { text: max });
         this.noteAmount(most);
-        this.addAccount({ name }, Use.DEBIT, most);
+        this.addAccount({ name }, request.returnBalances || keep !== undefined ? Use.EXCLUSIVE : Use.DEBIT, most);
       }
-      for (const { account: name } of order.destinations) this.addAccount({ name }, Use.CREDIT);
+      for (const { account: name } of order.destinations)
+        this.addAccount({ name }, request.returnBalances ? Use.EXCLUSIVE : Use.CREDIT);
     } else {
       for (const { id: target, debit, credit } of order.targets)
-        this.addReference(order.action, target, { name: debit }, { name: credit });
+        this.addReference(accessOfAction(order.action, request), target, { name: debit }, { name: credit });
       for (const hold of order.openHolds ?? []) this.addReference('post', hold.id);
     }
     this.addConditions(request.conditions);
@@ -108,7 +115,17 @@ const REFERENCE_USES = {
   label: [Use.UNCHECKED, Use.UNCHECKED],
   adjust: [Use.DEBIT, Use.CREDIT],
   reverse: [Use.CREDIT, Use.DEBIT],
+  read: [Use.EXCLUSIVE, Use.EXCLUSIVE],
 } as const;
+
+/** Like an adjustment, a forced post may take more than is on hold. */
+function accessOfAction(
+  action: ReferringCommand['action'],
+  { force, returnBalances }: TransferControls,
+): keyof typeof REFERENCE_USES {
+  if (returnBalances) return 'read';
+  return force && action === 'post' ? 'adjust' : action;
+}
 
 /** Returns the ids that a request uses or refers to. */
 export function allIdsOf({ ids, references, transaction }: AccessSet): TransferId[] {

@@ -1,5 +1,6 @@
 /** The log format of the commands that open and update accounts. */
 import { decodeLabelChange, decodeLabels, encodeLabelChange, encodeLabels, hasLabels } from '../labels/labels';
+import { decodeSpendingSetting, encodeSpendingSetting } from '../spending/spending-codec';
 import { type AccountRef, type LimitSpec, type OpenAccountCommand, type UpdateAccountCommand } from './commands';
 import { FREEZES } from './freezes';
 import { type MessageFields } from './message-fields';
@@ -28,11 +29,20 @@ export function encodeOpenAccount(command: OpenAccountCommand): Buffer {
   out.uint(7, command.userData);
   out.bytes(8, command.metadata);
   out.uint(9, command.importedTime ?? 0);
+  if (command.spendingLimits) out.message(10, encodeSpendingSetting(command.spendingLimits));
   if (command.labels !== undefined) out.bytes(FIELD_ADDED_IN_RULES_4, encodeLabels(command.labels));
   return out.finish();
 }
 
-export function encodeUpdateAccount({ account, min, max, closed, frozen, labels }: UpdateAccountCommand): Buffer {
+export function encodeUpdateAccount({
+  account,
+  min,
+  max,
+  closed,
+  frozen,
+  spendingLimits,
+  labels,
+}: UpdateAccountCommand): Buffer {
   const out = new WireWriter();
   if ('name' in account) out.string(1, account.name);
   else out.uint(2, account.handle);
@@ -42,6 +52,7 @@ export function encodeUpdateAccount({ account, min, max, closed, frozen, labels 
   if (max?.kind === 'given') out.string(6, max.text);
   if (closed !== undefined) out.uint(7, closed ? CLOSE_ACCOUNT : REOPEN_ACCOUNT);
   if (frozen !== undefined) out.uint(8, FREEZES.indexOf(frozen) + 1);
+  if (spendingLimits) out.message(9, encodeSpendingSetting(spendingLimits));
   if (labels !== undefined) out.bytes(FIELD_ADDED_IN_RULES_4, encodeLabelChange(labels));
   return out.finish();
 }
@@ -53,7 +64,8 @@ export function decodeOpenAccount(message: MessageFields): OpenAccountCommand | 
   if (!message.isText(1, 2, 5, 6) || min === undefined || max === undefined) return undefined;
   if (min.kind === 'keep' || max.kind === 'keep' || !Number.isSafeInteger(importedTime)) return undefined;
   const labels = decodeLabels(message.bytes(FIELD_ADDED_IN_RULES_4))?.own;
-  if (labels === undefined) return undefined;
+  const spendingLimits = message.has(10) && decodeSpendingSetting(message.bytes(10));
+  if (labels === undefined || spendingLimits === undefined || spendingLimits === 'chart') return undefined;
   return {
     kind: 'open_account',
     name: message.text(1),
@@ -62,6 +74,7 @@ export function decodeOpenAccount(message: MessageFields): OpenAccountCommand | 
     max,
     userData: message.long(7),
     metadata: message.bytes(8),
+    ...(spendingLimits && { spendingLimits }),
     ...(hasLabels(labels) && { labels }),
     ...(importedTime === 0 ? {} : { importedTime }),
   };
@@ -72,7 +85,8 @@ export function decodeUpdateAccount(message: MessageFields): UpdateAccountComman
   const max = limitSpec(CHANGE_KINDS[message.number(4)], message.text(6));
   const closeAction = message.number(7);
   const frozen = FREEZES[message.number(8) - 1];
-  if (message.has(8) && frozen === undefined) return undefined;
+  const spendingLimits = message.has(9) && decodeSpendingSetting(message.bytes(9));
+  if ((message.has(8) && frozen === undefined) || spendingLimits === undefined) return undefined;
   const [name, handle] = [message.text(1), message.number(2)];
   if (!message.isText(1, 5, 6) || min === undefined || max === undefined || closeAction > REOPEN_ACCOUNT)
     return undefined;
@@ -86,6 +100,7 @@ export function decodeUpdateAccount(message: MessageFields): UpdateAccountComman
     max: max.kind === 'keep' ? undefined : max,
     closed: closeAction === 0 ? undefined : closeAction === CLOSE_ACCOUNT,
     ...(frozen && { frozen }),
+    ...(spendingLimits && { spendingLimits }),
     ...(hasLabels(labels) && { labels }),
   };
 }

@@ -3,6 +3,7 @@
  * `ledger.v1.LogRecord`.
  */
 import { type AccountingCommand } from '../accounting/accounting-commands';
+import { type SpendingLimit, type SpendingSetting } from '../spending/spending-limits';
 import { type Freeze } from './freezes';
 import { type TransferId } from './identifiers';
 import { type LabelChange, type Labels } from '../labels/labels';
@@ -43,6 +44,8 @@ export interface OpenAccountCommand {
    * For an imported account: when the account was opened in the previous system, in microseconds since the Unix epoch.
    */
   readonly importedTime?: number | undefined;
+  /** If undefined, the account has the spending limits of its chart entry. */
+  readonly spendingLimits?: readonly SpendingLimit[] | undefined;
   readonly labels?: Labels | undefined;
 }
 
@@ -57,6 +60,7 @@ export interface UpdateAccountCommand {
   /** True closes the account, and false reopens it. */
   readonly closed: boolean | undefined;
   readonly frozen?: Freeze | undefined;
+  readonly spendingLimits?: SpendingSetting | undefined;
   readonly labels?: LabelChange | undefined;
 }
 
@@ -67,6 +71,8 @@ export interface LabelTransferCommand {
   /** Offset of the transfer's record in this partition. Readers of the log use this offset to find the transfer. */
   readonly offset: number;
   readonly change: LabelChange;
+  /** Set if all transfers of a transaction change at once, each by one of several consecutive records. */
+  readonly group?: TransactionPosition | undefined;
   /** Set for the payee's side of a cross-partition transfer: the payer's partition and the start offset there. */
   readonly origin?: { readonly partition: number; readonly start: number } | undefined;
 }
@@ -87,8 +93,16 @@ export interface TransactionPosition {
   readonly isComputed?: boolean | undefined;
 }
 
+/** The options that transfers and splits share. */
+export interface TransferControls {
+  /** Ignores balance limits, spending limits and freezes. A forced post may exceed its hold, or follow its expiry. */
+  readonly force?: boolean | undefined;
+  /** Stores the resulting balances with the transfer; see resulting-balances.ts. A retry need not repeat this. */
+  readonly returnBalances?: boolean | undefined;
+}
+
 /** Fields that every kind of transfer has. */
-interface CommonFields extends TransferAttributes {
+interface CommonFields extends TransferAttributes, TransferControls {
   readonly id: TransferId;
   /** Code of the ledger; empty for the ledger of the accounts. */
   readonly ledger: string;

@@ -10,7 +10,13 @@ export const MAX_CONDITIONS = 32;
  * The kinds of conditions, in the order of their protobuf numbers. `version` is checked before the transfer is applied,
  * and the others after it.
  */
-export const CONDITION_TESTS = ['version', 'available_gte', 'posted_gte', 'posted_lte'] as const;
+export const CONDITION_TESTS = [
+  'version',
+  'available_gte',
+  'posted_gte',
+  'posted_lte',
+  'posted_less_holds_gte',
+] as const;
 export type ConditionTest = (typeof CONDITION_TESTS)[number];
 
 export interface Condition {

@@ -107,7 +107,7 @@ const DEFINITIONS: { readonly [K in Kind]: Definition<CommandOf<K>> } = {
     encoded(
       LogRecordField.OPEN_ACCOUNT,
       encodeOpenAccount,
-      fromFields(withAddedField('bbnnbbnbn', 'b'), decodeOpenAccount),
+      fromFields(withAddedField('bbnnbbnbnb', 'b'), decodeOpenAccount),
     ),
     1,
     'any',
@@ -117,7 +117,7 @@ const DEFINITIONS: { readonly [K in Kind]: Definition<CommandOf<K>> } = {
     encoded(
       LogRecordField.UPDATE_ACCOUNT,
       encodeUpdateAccount,
-      fromFields(withAddedField('bnnnbbnn', 'b'), decodeUpdateAccount),
+      fromFields(withAddedField('bnnnbbnnb', 'b'), decodeUpdateAccount),
     ),
     1,
     'any',
@@ -222,7 +222,7 @@ export function accessOf(commands: readonly Command[]): AccessSet {
 /** Returns the size of the transaction or split that starts with this command, or 0 if the command starts neither. */
 export function unitSize(command: Command | undefined): number {
   if (command?.kind === 'split') return command.index === 0 ? command.size : 0;
-  if (command?.kind !== 'transfer' && command?.kind !== 'refer') return 0;
+  if (command?.kind !== 'transfer' && command?.kind !== 'refer' && command?.kind !== 'label_transfer') return 0;
   return command.group?.index === 0 ? command.group.size : 0;
 }
 

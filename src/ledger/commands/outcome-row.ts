@@ -17,7 +17,7 @@
  * The flags say what happened to the amount:
  * - None of HOLDS, POSTS and RELEASES: the amount was moved.
  * - HOLDS: the amount was put on hold.
- * - POSTS: the amount was moved and the whole hold was released. With POSTS_PART, the hold was larger.
+ * - POSTS: the amount was moved and the whole hold was released. With POSTS_PART, the hold had another amount.
  * - RELEASES: a void or an expiry released the whole hold, and nothing was moved.
  * - With KEEPS_HOLD, the hold stays open, and only the row's amount was added to it or taken from it.
  *
@@ -47,7 +47,7 @@ export const OutcomeFlag = {
   HOLDS: 0x10,
   /** The amount was posted from a hold, and the whole hold was released. */
   POSTS: 0x20,
-  /** Set together with POSTS if the hold was larger than the posted amount. */
+  /** Set together with POSTS if the hold was larger than the posted amount, or smaller than a forced post. */
   POSTS_PART: 0x40,
   /** A hold of this amount was released without moving any money. */
   RELEASES: 0x80,
@@ -87,7 +87,7 @@ export const OutcomeFlag = {
  */
 export const PLAIN_OK_WORD = ((OutcomeFlag.ROW_IS_SET << 16) | ResultCode.OK) >>> 0;
 
-/** The effect of a record on a hold. `posted_part`: less than the whole hold was posted. */
+/** The effect of a record on a hold. `posted_part`: the posted amount differs from the hold's. */
 export type HoldEffect = 'none' | 'held' | 'posted' | 'posted_part' | 'released';
 
 export interface OutcomeRow {

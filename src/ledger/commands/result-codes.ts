@@ -84,7 +84,7 @@ const VALIDATION_MESSAGES = {
   labels_invalid:
     'Labels are key-value pairs of strings without NUL characters. Each key has 1 to 64 bytes and appears only once.',
   condition_invalid:
-    'A condition names an account and at least one of version, available_gte, posted_gte and posted_lte.',
+    'A condition names an account and at least one of version, available_gte, posted_less_holds_gte, posted_gte and posted_lte.',
   send_invalid: 'A send needs 1 to 32 different sources and 1 to 250 destinations, whose shares sum to 100%.',
   keep_rest_invalid: 'Only a post or a void of a hold can keep the rest, and it needs an amount.',
   id_ambiguous: 'Payers in several partitions of the ledger have used this id. Specify the accounts of the transfer.',
@@ -176,6 +176,7 @@ export enum ResultCode {
   TOO_MANY_CLOSED_PERIODS = 73,
   DEBIT_ACCOUNT_FROZEN = 80,
   CREDIT_ACCOUNT_FROZEN = 81,
+  SPENDING_LIMIT_EXCEEDED = 82,
 }
 
 /**
@@ -282,6 +283,7 @@ const RESULT_DETAILS: Record<ResultCode, ResultDetails> = {
   [ResultCode.TOO_MANY_CLOSED_PERIODS]: refusalDetails('A ledger has at most 10,000 closed periods.'),
   [ResultCode.DEBIT_ACCOUNT_FROZEN]: burningRefusal('The debit account is frozen for debits.'),
   [ResultCode.CREDIT_ACCOUNT_FROZEN]: burningRefusal('The credit account is frozen for credits.'),
+  [ResultCode.SPENDING_LIMIT_EXCEEDED]: burningRefusal('The debit account would exceed one of its spending limits.'),
 };
 
 const INFO_BY_CODE = Object.fromEntries(

@@ -20,6 +20,7 @@ import { type Delivery, type Effect, type MovedId } from './round-commands';
 
 const INTEGER = /^(-?\d{1,38})?$/;
 
+const BALANCES = /^(-?\d{1,39},(-?\d{1,39})?,-?\d{1,39},(-?\d{1,39})?)?$/;
 const POSITION_BYTES = 4;
 
 export function encodePositions(positions: readonly number[] = []): Buffer {
@@ -57,6 +58,11 @@ const EFFECT_CODEC = messageCodec<Effect>({
   pending: signedAmount(9),
   transactionNote: blob(10),
   splitNote: blob(11),
+  balances: convertedField(
+    text(12),
+    (balances) => balances ?? '',
+    (stored) => (BALANCES.test(stored) ? stored || undefined : MALFORMED),
+  ),
 });
 
 const MOVED_ID_CODEC = messageCodec<MovedId>({

@@ -73,6 +73,8 @@ export interface Effect {
   /** On the first record of a transaction that uses up its id: the notes to store under that id. Otherwise empty. */
   readonly transactionNote: Buffer;
   readonly splitNote: Buffer;
+  /** See `TransferPlan.balances`. */
+  readonly balances?: string | undefined;
 }
 
 export type RoundCommand = LockRowsCommand | CommitRoundCommand | ApplyRoundCommand;

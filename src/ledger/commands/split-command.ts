@@ -14,15 +14,19 @@ export interface Source {
    * balance.
    */
   readonly max: string | undefined;
+  /** The posted balance less holds that the source keeps, as a normalised decimal, which may be negative. */
+  readonly keep?: string | undefined;
 }
 
-/** Exactly one of `amount` and `share` is set. */
+/** A destination has an amount, a share, or only a maximum. The last kind is served after amounts and before shares. */
 export interface Destination {
   readonly account: string;
   /** A normalised decimal. */
   readonly amount: string | undefined;
   /** A ratio such as `17/20`, or `remaining`. */
   readonly share: string | undefined;
+  /** A normalised decimal. The excess goes to the `remaining` destination. */
+  readonly max?: string | undefined;
 }
 
 export interface Send {
@@ -66,6 +70,9 @@ export interface FollowUp {
 }
 
 export interface SplitRequest {
+  /** These two apply to every leg; see TransferControls. */
+  readonly force?: boolean | undefined;
+  readonly returnBalances?: boolean | undefined;
   /** Id of the new transaction. */
   readonly id: TransferId;
   readonly order: Send | FollowUp;

@@ -23,6 +23,7 @@ const UUID_BYTES = 16;
 /** A source or a destination. */
 export class PartyFields implements Source, Destination {
   max: string | undefined = undefined;
+  keep: string | undefined = undefined;
   amount: string | undefined = undefined;
   share: string | undefined = undefined;
   /** The account's handle if it has been looked up, otherwise 0. This field is not part of the command. */
@@ -56,6 +57,8 @@ export class SplitFields implements SplitRequest {
   ledger = '';
   code = 0;
   userData = 0n;
+  force: boolean | undefined = undefined;
+  returnBalances: boolean | undefined = undefined;
   effectiveTime: number | undefined = undefined;
   partitions: SplitRequest['partitions'] = undefined;
   mayWait: boolean | undefined = undefined;
@@ -96,6 +99,8 @@ export class SplitFields implements SplitRequest {
       listsRefusal: this.listsRefusal,
       ledger: this.ledger,
       code: this.code,
+      force: this.force,
+      returnBalances: this.returnBalances,
       userData: this.userData,
       metadata: this.metadata,
       effectiveTime: this.effectiveTime,
@@ -109,8 +114,8 @@ function copyOfOrder(order: Send | FollowUp): Send | FollowUp {
     return { ...order, targets: order.targets.map(({ id, debit, credit, leg }) => ({ id, debit, credit, leg })) };
   return {
     ...order,
-    sources: order.sources.map(({ account, max }) => ({ account, max })),
-    destinations: order.destinations.map(({ account, amount, share }) => ({ account, amount, share })),
+    sources: order.sources.map(({ account, max, keep }) => ({ account, max, keep })),
+    destinations: order.destinations.map(({ account, amount, share, max }) => ({ account, amount, share, max })),
   };
 }
 

@@ -31,6 +31,8 @@ export const Field = {
   GROUP_SIZE: 24,
   LABELS: 40,
   CONDITIONS: 41,
+  FORCE: 42,
+  RETURN_BALANCES: 43,
 } as const;
 
 /** The highest field number that the bit masks below cover. */
@@ -86,6 +88,9 @@ export function decodeTransfer(
     if (attribute >= 0) {
       if (reader.type !== WireType.VARINT || reader.high >= SAFE_INTEGER_HIGH_WORD_LIMIT) return false;
       fields.attributes.set(attribute, joinWords(reader.low, reader.high));
+    } else if (field === Field.FORCE || field === Field.RETURN_BALANCES) {
+      if (reader.type !== WireType.VARINT || reader.value !== 1) return false;
+      fields[field === Field.FORCE ? 'isForced' : 'returnsBalances'] = true;
     } else if (field > LAST_FIELD) {
       if (!readNestedField(fields, reader)) return false;
     } else if (((VARINT_FIELDS >>> field) & 1) !== 0) {

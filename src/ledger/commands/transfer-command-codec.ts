@@ -60,6 +60,8 @@ export function writeTransfer(out: WireWriter, command: TransferCommand | Referr
   const { labels, inheritedLabels, conditions } = command;
   writeLabelsField(out, Field.LABELS, labels, inheritedLabels);
   if (conditions !== undefined && conditions.length > 0) out.bytes(Field.CONDITIONS, encodeConditions(conditions));
+  out.bool(Field.FORCE, command.force === true);
+  out.bool(Field.RETURN_BALANCES, command.returnBalances === true);
 }
 
 export function flagsOfAction(action: ReferringCommand['action'], keepRest = false): number {
@@ -163,6 +165,8 @@ function withOptionalFields<T extends Writable<TransferCommand> | Writable<Refer
   if (hasLabels(labels?.own)) command.labels = labels.own;
   if (hasLabels(labels?.inherited)) command.inheritedLabels = labels.inherited;
   if (fields.conditions.length > 0) command.conditions = decodeConditions(fields.conditions);
+  if (fields.isForced) command.force = true;
+  if (fields.returnsBalances) command.returnBalances = true;
   return command;
 }
 

@@ -154,6 +154,9 @@ export class TransferFields {
   /** An encoded `ledger.v1.Labels` and `ledger.v1.Conditions`; empty if the command has none. */
   labels: Uint8Array = EMPTY;
   conditions: Uint8Array = EMPTY;
+  /** See TransferControls. */
+  isForced = false;
+  returnsBalances = false;
 
   clear(source: Uint8Array): void {
     this.source = source;
@@ -172,6 +175,7 @@ export class TransferFields {
     this.groupIndex = this.groupSize = this.timeoutLow = this.timeoutHigh = 0;
     this.attributes.clear();
     this.labels = this.conditions = EMPTY;
+    this.isForced = this.returnsBalances = false;
   }
 
   /** Reads a packed row, given as words. */

@@ -5,7 +5,7 @@ import { MessageFields } from '../commands/message-fields';
 import { WireWriter } from '../commands/wire';
 import { decodeLabelChange, encodeLabelChange } from './labels';
 
-export function encodeLabelTransfer({ id, offset, change, origin }: LabelTransferCommand): Buffer {
+export function encodeLabelTransfer({ id, offset, change, origin, group }: LabelTransferCommand): Buffer {
   const out = new WireWriter();
   out.string(1, formatId(id));
   out.uint(2, offset);
@@ -13,17 +13,32 @@ export function encodeLabelTransfer({ id, offset, change, origin }: LabelTransfe
   out.bool(4, origin !== undefined);
   out.uint(5, origin?.partition ?? 0);
   out.uint(6, origin?.start ?? 0);
+  if (group) {
+    out.string(7, formatId(group.id));
+    out.uint(8, group.index);
+    out.uint(9, group.size);
+  }
   return out.finish();
 }
 
 export function decodeLabelTransfer(bytes: Uint8Array, start: number, end: number): LabelTransferCommand | undefined {
   const message = new MessageFields();
-  if (!message.read(bytes, start, end, 'bnbnnn') || !message.isText(1) || !message.areSafeIntegers(2, 5, 6)) {
+  if (!message.read(bytes, start, end, 'bnbnnnbnn') || !message.isText(1, 7) || !message.areSafeIntegers(2, 5, 6)) {
     return undefined;
   }
   const id = normaliseId(message.text(1));
   const change = decodeLabelChange(message.bytes(3));
   if (id === undefined || change === undefined) return undefined;
   const origin = { partition: message.number(5), start: message.number(6) };
-  return { kind: 'label_transfer', id, offset: message.number(2), change, ...(message.number(4) !== 0 && { origin }) };
+  const transaction = normaliseId(message.text(7));
+  const group = transaction && { id: transaction, index: message.number(8), size: message.number(9) };
+  if (group ? group.index >= group.size : message.hasFieldFrom(7)) return undefined;
+  return {
+    kind: 'label_transfer',
+    id,
+    offset: message.number(2),
+    change,
+    ...(message.number(4) !== 0 && { origin }),
+    ...(group && { group }),
+  };
 }

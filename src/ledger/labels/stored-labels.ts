@@ -5,7 +5,15 @@
 import { NoteKind, noteKey } from '../tables/note-table';
 import { type Tables } from '../tables/tables';
 import { type TransferExtras } from '../tables/transfer-extras';
-import { allLabels, areWithinLimits, encodeLabels, type LabelChange, type Labels, withChange } from './labels';
+import {
+  allLabels,
+  areWithinLimits,
+  encodeLabels,
+  type LabelChange,
+  type Labels,
+  withChange,
+  ownLabelBytes,
+} from './labels';
 
 /** A reusable lookup key. Every view of an account needs its labels, so this saves an allocation per view. */
 const accountKey = noteKey(0);
@@ -24,6 +32,11 @@ export function labelsOfAccount({ notes }: Tables, handle: number): Labels {
 export function labelsOfTransfer({ notes }: Tables, row: number, extras: TransferExtras): Labels {
   const updatedLabels = notes.isEmpty ? undefined : notes.find(NoteKind.TRANSFER_LABELS, noteKey(row));
   return allLabels(updatedLabels ?? extras.labels);
+}
+
+/** Returns the labels that a transfer was sent with, after the changes of its whole transaction. */
+export function transactionLabelsOf({ notes }: Tables, row: number, extras: TransferExtras): Labels {
+  return allLabels(notes.find(NoteKind.TRANSACTION_LABELS, noteKey(row)) ?? ownLabelBytes(extras.labels));
 }
 
 /** Returns the labels after a change, or undefined if they would break a limit. */

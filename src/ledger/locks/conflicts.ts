@@ -12,12 +12,15 @@ export interface Sharing {
   readonly isInFlight: boolean;
 }
 
-export function sharingOf({ accounts, crossTransfers, limits }: Tables, handle: number): Sharing {
+export function sharingOf({ accounts, crossTransfers, limits, spendingPolicies }: Tables, handle: number): Sharing {
   const [minimum, maximum] = [limits.minimum(accounts.limitsOf(handle)), limits.maximum(accounts.limitsOf(handle))];
   const hasHolds = accounts.hasHolds(handle);
   const held = hasHolds ? accounts.debitsPending(handle) + accounts.creditsPending(handle) : 0n;
   return {
-    balanceUses: Use.EXCLUSIVE | (minimum === undefined ? 0 : Use.DEBIT) | (maximum === undefined ? 0 : Use.CREDIT),
+    balanceUses:
+      Use.EXCLUSIVE |
+      (minimum === undefined && !spendingPolicies.isLimited(handle) ? 0 : Use.DEBIT) |
+      (maximum === undefined ? 0 : Use.CREDIT),
     isLarge: accounts.debitsPosted(handle) + accounts.creditsPosted(handle) + held - (minimum ?? 0n) >= LARGE_AMOUNT,
     isInFlight: hasHolds && crossTransfers.hasOpen && crossTransfers.outgoingHolds.of(handle).size > 0,
   };

@@ -175,7 +175,9 @@ export class Gate {
 
   /** The requests that share an account can only add to its available amount, so a debit that is covered now stays so. */
   private isCovered({ handle, debits }: AccountUse): boolean {
-    const { accounts, ledgers, limits } = this.tables;
+    const { accounts, ledgers, limits, spendingPolicies } = this.tables;
+    // A transfer in flight counts against spending limits only once it is decided.
+    if (spendingPolicies.isLimited(handle)) return false;
     const scale = ledgers.byNumber(accounts.ledgerOf(handle))?.scale ?? 0;
     let left = accounts.creditsPosted(handle) - accounts.debitsPosted(handle) - accounts.debitsPending(handle);
     for (const debit of debits) {

@@ -24,7 +24,7 @@ export interface BalanceChange {
 export interface DeliveredChanges extends Pick<Delivery, 'number' | 'mayOpenAccounts'> {
   /** The changes by account name. */
   readonly balances: Map<string, BalanceChange>;
-  /** The accounts that a command opens or updates. */
+  /** The accounts that a command opens, updates or may overdraw. */
   readonly updatedAccounts: Set<string>;
   /** The canonical ids of the transfers and transactions that the delivery stores or changes. */
   readonly ids: Set<string>;
@@ -59,6 +59,7 @@ export function changesOf(delivery: Delivery, ledgers: LedgerTable): DeliveredCh
       other === false
         ? formatAccountRef(account as AccountRef)
         : inTransitAccountName(partition, other, ledgers.byNumber(effect.ledger)?.code ?? '');
+    if (command.force && command.debit) changes.updatedAccounts.add(formatAccountRef(command.debit));
     const posted = movesMoney(kindOf(command)) ? effect.moved : 0n;
     const payer = countChange(changes, nameOf(command.debit, 'oldest' in record && record.from));
     const payee = countChange(changes, nameOf(command.credit, record.kind === 'start_crossing' && record.to));

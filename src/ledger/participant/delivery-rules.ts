@@ -22,6 +22,7 @@ import { HoldStatus } from '../tables/hold-table';
 import { findIncomingTransfer } from '../tables/incoming-transfer';
 import { NoteKind, noteKey } from '../tables/note-table';
 import { type Tables } from '../tables/tables';
+import { LATE_POST_DETAIL } from '../tables/transfer-extras';
 import { encodeMember } from '../transaction-views';
 import { type SideRules } from './side-rules';
 import { TRANSACTION_NOTE_CODEC } from './transaction-note';
@@ -32,6 +33,8 @@ export class DeliveryRules {
   private next = 0;
   private time = 0;
   private isRepeated = false;
+  /** The id of the transaction that the previous transfer belongs to. */
+  private transaction = '';
 
   /** @param applyCommand applies a command other than a transfer by its ordinary rule, without waiting for locks */
   constructor(
@@ -54,6 +57,7 @@ export class DeliveryRules {
     const { rounds, transfers } = this.tables;
     this.effects = effects;
     this.next = 0;
+    this.transaction = '';
     this.time = time || context.time;
     this.isRepeated = number !== 0 && number <= rounds.applied;
     context.writeResult(ResultCode.OK, this.isRepeated ? OutcomeFlag.REPLAYED : 0);
@@ -110,6 +114,9 @@ export class DeliveryRules {
       return false;
     if (step && !this.planPayee(step, context)) return false;
     const row = tables.transfers.count;
+    const { transactionId } = fields;
+    if (transactionId !== this.transaction) side.holds.spending.beginTransaction();
+    this.transaction = transactionId;
     if (succeeds) side.executeSide(context);
     else {
       if (effect.isStored) side.storeTransfer(effect.result, fields, context, 0);
@@ -123,7 +130,7 @@ export class DeliveryRules {
       fields.group.words,
       encodeMember(row, fields.groupIndex, fields.groupSize),
     );
-    tables.notes.add(NoteKind.TRANSACTION_OF_TRANSFER, noteKey(row), Buffer.from(fields.transactionId));
+    tables.notes.add(NoteKind.TRANSACTION_OF_TRANSFER, noteKey(row), Buffer.from(transactionId));
     return true;
   }
 
@@ -152,11 +159,13 @@ export class DeliveryRules {
   private planHold(hold: number): boolean {
     const { holds } = this.tables;
     const { fields, plan } = this.side;
-    if (hold === 0 || holds.status(hold) !== HoldStatus.PENDING) return false;
+    const expected = plan.detail === LATE_POST_DETAIL ? HoldStatus.EXPIRED : HoldStatus.PENDING;
+    if (hold === 0 || holds.status(hold) !== expected) return false;
     plan.hold = hold;
     plan.debit = holds.debit(hold);
     plan.credit = holds.credit(hold);
-    if ((fields.flags & TransferFlag.ADJUST) === 0) return toBigInt128(plan.moved, 0) <= holds.amount(hold);
+    if ((fields.flags & TransferFlag.ADJUST) === 0)
+      return fields.isForced || toBigInt128(plan.moved, 0) <= holds.amount(hold);
     this.side.holds.planAdjustment(plan);
     return true;
   }
@@ -183,11 +192,20 @@ export class DeliveryRules {
     const { side } = this;
     if (!transfer || !side.decodeIncoming(encodeTransfer(transfer), from, start)) return false;
     side.planDecided(effect);
-    if (!this.planHold(this.tables.crossTransfers.findIncomingHold(from, hold))) return false;
+    if (!this.planHold(this.incomingHold(from, hold))) return false;
     side.plan.remote = { isDebit: true, partition: from, start };
     side.plan.mayExpire = false;
     side.executeSide(context);
     return true;
+  }
+
+  private incomingHold(from: number, start: number): number {
+    const { crossTransfers, transfers } = this.tables;
+    const { fields } = this.side;
+    const open = crossTransfers.findIncomingHold(from, start);
+    if (open !== 0 || !fields.isForced) return open;
+    const row = findIncomingTransfer(transfers, from, start, Buffer.from(fields.canonical(fields.pending)));
+    return row < 0 ? 0 : transfers.hold(row);
   }
 
   private storeNotes(

@@ -29,6 +29,8 @@ export function isPlainTransfer(fields: TransferFields): boolean {
     groupSize === 0 &&
     conditions.length === 0 &&
     !fields.hasReference &&
+    !fields.isForced &&
+    !fields.returnsBalances &&
     debit.hasName &&
     credit.hasName
   );

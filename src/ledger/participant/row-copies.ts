@@ -10,9 +10,11 @@ import { joinWords, toBigInt64 } from '../commands/words';
 import { decodeLabels } from '../labels/labels';
 import { type Sharing, sharingOf } from '../locks/conflicts';
 import { ColdWord, HotWord } from '../tables/account-table';
+import { statusOfHold } from '../tables/hold-status';
 import { type HoldStatus } from '../tables/hold-table';
 import { NoteKind, noteKey } from '../tables/note-table';
 import { type PagedRows } from '../tables/paged-rows';
+import { type KeyedUsage } from '../tables/spending-table';
 import { type Tables } from '../tables/tables';
 import { REMOTE_LOCATION_BYTES, RefKind, TransferExtras } from '../tables/transfer-extras';
 import { Row, RowFlag } from '../tables/transfer-row';
@@ -30,6 +32,9 @@ export interface AccountCopy extends Sharing {
   /** The encoded notes FIRST_ACCOUNT_LABELS and ACCOUNT_LABELS. */
   readonly firstLabels: Buffer | undefined;
   readonly labels: Buffer | undefined;
+  /** The encoded note SPENDING_LIMITS, and the account's own rows of SpendingTable. */
+  readonly spendingLimits: Buffer | undefined;
+  readonly spending: readonly KeyedUsage[];
 }
 
 export interface TransferCopy extends Decision {
@@ -54,6 +59,9 @@ export interface HoldCopy {
   readonly expiresAt: number;
   /** Whether the copied transfer has ended the hold. */
   readonly isResolver: boolean;
+  /** The number of the payment in SpendingTable, or 0, and its rows. */
+  readonly payment: number;
+  readonly spending: readonly KeyedUsage[];
 }
 
 export function copyAccount(tables: Tables, handle: number, name = tables.accounts.name(handle)): AccountCopy {
@@ -75,11 +83,13 @@ export function copyAccount(tables: Tables, handle: number, name = tables.accoun
     metadata: metadata === 0 ? undefined : arena.copyOf(metadata),
     firstLabels: notes.find(NoteKind.FIRST_ACCOUNT_LABELS, key),
     labels: notes.find(NoteKind.ACCOUNT_LABELS, key),
+    spendingLimits: notes.find(NoteKind.SPENDING_LIMITS, key),
+    spending: tables.spending.all(handle, 0),
   };
 }
 
 /** The inverse of `copyAccount`. Returns the new handle. */
-export function restoreAccount({ accounts, arena, limits, notes }: Tables, copy: AccountCopy): number {
+export function restoreAccount({ accounts, arena, limits, notes, spending }: Tables, copy: AccountCopy): number {
   const [hot, cold] = [copy.hot.slice(), copy.cold.slice()];
   hot[HotWord.LIMITS] = limits.add(copy.minimum, copy.maximum);
   cold[ColdWord.NAME] = arena.store(Buffer.from(copy.name));
@@ -87,6 +97,8 @@ export function restoreAccount({ accounts, arena, limits, notes }: Tables, copy:
   const handle = accounts.addRows(hot, cold);
   if (copy.firstLabels) notes.add(NoteKind.FIRST_ACCOUNT_LABELS, noteKey(handle), copy.firstLabels);
   if (copy.labels) notes.add(NoteKind.ACCOUNT_LABELS, noteKey(handle), copy.labels);
+  if (copy.spendingLimits) notes.add(NoteKind.SPENDING_LIMITS, noteKey(handle), copy.spendingLimits);
+  for (const usage of copy.spending) spending.set(handle, 0, usage.key, usage);
   return handle;
 }
 
@@ -95,6 +107,7 @@ export function copyTransfer(tables: Tables, row: number): TransferCopy {
   const extras = transfers.readExtras(row, new TransferExtras());
   const [debit, credit, result] = [transfers.debit(row), transfers.credit(row), transfers.result(row) as ResultCode];
   const [number, amount] = [transfers.hold(row), transfers.amount(row)];
+  const payment = number !== 0 && holds.isPending(number) ? holds.payment(number) : 0;
   const storesMoved =
     result === ResultCode.OK && (transfers.transferFlags(row) & (TransferFlag.BALANCING | TransferFlag.ADJUST)) !== 0;
   return {
@@ -116,9 +129,11 @@ export function copyTransfer(tables: Tables, row: number): TransferCopy {
         : {
             number,
             amount: holds.amount(number),
-            status: holds.status(number),
+            status: statusOfHold(tables, number),
             expiresAt: holds.expiresAt(number),
             isResolver: holds.resolver(number) === row,
+            payment,
+            spending: payment === 0 ? [] : tables.spending.all(debit, payment),
           },
     reversed: reversals.sum(row),
     remote: extras.remoteLocation,
@@ -160,6 +175,7 @@ function storedCommand(
       userData: toBigInt64(transfers.wordOf(row, Row.USER_DATA), transfers.wordOf(row, Row.USER_DATA + 1)),
       metadata: extras.bytes(extras.metadataStart, extras.metadataLength),
       timeoutMs: extras.timeout,
+      force: extras.isForced || undefined,
       labels: labels?.own,
       inheritedLabels: labels?.inherited,
     },

@@ -57,7 +57,7 @@ export class SideRules extends TransferRules {
   }
 
   /** Begins the plan of the decoded transfer with what was decided about it. */
-  planDecided({ hasDebit, hasCredit, ledger, amount, moved, detail }: Decision): void {
+  planDecided({ hasDebit, hasCredit, ledger, amount, moved, detail, balances }: Decision): void {
     const { fields, plan } = this;
     plan.begin(
       hasDebit ? this.handleOf(fields.debit) : 0,
@@ -67,6 +67,7 @@ export class SideRules extends TransferRules {
     fromBigInt128(plan.amount, 0, amount);
     fromBigInt128(plan.moved, 0, moved);
     plan.detail = detail;
+    plan.balances = balances;
     plan.isBalancing = (fields.flags & (TransferFlag.BALANCING | TransferFlag.ADJUST)) !== 0;
     // The refusal of a missing account stores the decimal as it was given.
     if (fields.amountForm === AmountForm.TEXT)
@@ -100,4 +101,4 @@ export class SideRules extends TransferRules {
   }
 }
 
-export type Decision = Pick<Effect, 'hasDebit' | 'hasCredit' | 'ledger' | 'amount' | 'moved' | 'detail'>;
+export type Decision = Pick<Effect, 'hasDebit' | 'hasCredit' | 'ledger' | 'amount' | 'moved' | 'detail' | 'balances'>;

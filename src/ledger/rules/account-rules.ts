@@ -10,6 +10,8 @@ import {
 import { isLedgerCode, NAME_MAX_BYTES } from '../commands/identifiers';
 import { OutcomeFlag } from '../commands/outcome-row';
 import { ResultCode } from '../commands/result-codes';
+import { checkSpendingScale, isSameSpendingSetting } from '../spending/spending-limits';
+import { ACCOUNT_WAS_FORCED } from '../tables/account-table';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { CLEANUP_VERSION, type Tables } from '../tables/tables';
 import { type ApplyContext } from './apply-context';
@@ -90,7 +92,10 @@ export class AccountRules {
       context.write(limits, 0, 0, 0, ledger);
       return;
     }
+    const scaleResult = checkSpendingScale(command.spendingLimits, ledger.scale);
+    if (scaleResult !== ResultCode.OK) return context.write(scaleResult, 0, 0, 0, ledger);
     const opened = this.open(name, 0, name.length, ledger, this.limitRow(limits, defaults), context, command);
+    if (command.spendingLimits) this.tables.spendingPolicies.set(opened, command.spendingLimits);
     if (command.labels)
       this.tables.notes.add(NoteKind.FIRST_ACCOUNT_LABELS, noteKey(opened), encodeLabels(command.labels));
     context.write(ResultCode.OK, 0, 0, opened, ledger);
@@ -128,6 +133,8 @@ export class AccountRules {
       context.write(ResultCode.LIMIT_VIOLATED, 0, 0, handle, ledger);
       return;
     }
+    const scaleResult = checkSpendingScale(command.spendingLimits, ledger.scale);
+    if (scaleResult !== ResultCode.OK) return context.write(scaleResult, 0, 0, handle, ledger);
     const labelsBefore = labelsOfAccount(this.tables, handle);
     const labelsAfter = changedLabels(labelsBefore, command.labels ?? {});
     if (labelsAfter === undefined) return context.write(ResultCode.LABELS_TOO_LARGE, 0, 0, handle, ledger);
@@ -138,6 +145,7 @@ export class AccountRules {
     else if (isChanged) accounts.setLimits(handle, this.limitRow(requestedLimits, ledger));
     if (command.closed !== undefined) accounts.setClosed(handle, command.closed);
     if (command.frozen !== undefined) accounts.setFreeze(handle, command.frozen);
+    if (command.spendingLimits) this.tables.spendingPolicies.set(handle, command.spendingLimits);
     this.tables.accountsChangedAt = Math.max(context.offset, this.tables.nextOffset) + 1;
     context.write(ResultCode.OK, 0, 0, handle, ledger);
   }
@@ -151,12 +159,19 @@ export class AccountRules {
     return accounts.findHandle(account.handle, 0);
   }
 
-  /** Whether the balance is within the limits, and would still be if all holds were posted. */
+  /**
+   * Whether the balance is within the limits, and would still be if all holds were posted. A limit that a forced
+   * transfer has broken may stay or be loosened.
+   */
   private isWithinLimits(handle: number, { min, max }: Limits): boolean {
-    const { accounts } = this.tables;
+    const { accounts, limits } = this.tables;
     const posted = accounts.creditsPosted(handle) - accounts.debitsPosted(handle);
-    const meetsMinimum = min === undefined || posted - accounts.debitsPending(handle) >= min;
-    return meetsMinimum && (max === undefined || posted + accounts.creditsPending(handle) <= max);
+    const [lowest, highest] = [posted - accounts.debitsPending(handle), posted + accounts.creditsPending(handle)];
+    const [wasForced, row] = [accounts.flags(handle, ACCOUNT_WAS_FORCED) !== 0, accounts.limitsOf(handle)];
+    return (
+      (min === undefined || min <= lowest || (wasForced && min <= (limits.minimum(row) ?? lowest))) &&
+      (max === undefined || max >= highest || (wasForced && max >= (limits.maximum(row) ?? highest)))
+    );
   }
 
   /**
@@ -224,7 +239,11 @@ export class AccountRules {
         metadata === 0
           ? command.metadata.length === 0
           : arena.equals(metadata, command.metadata, 0, command.metadata.length);
-      if (!sameLimits) result = ResultCode.EXISTS_WITH_DIFFERENT_LIMITS;
+      const sameSpending = isSameSpendingSetting(
+        command.spendingLimits ?? 'chart',
+        this.tables.spendingPolicies.settingOf(handle),
+      );
+      if (!sameLimits || !sameSpending) result = ResultCode.EXISTS_WITH_DIFFERENT_LIMITS;
       else if (command.userData !== accounts.userData(handle)) result = ResultCode.EXISTS_WITH_DIFFERENT_USER_DATA;
       else if (!sameMetadata) result = ResultCode.EXISTS_WITH_DIFFERENT_METADATA;
       else if ((command.importedTime ?? 0) !== accounts.importedAt(handle)) {

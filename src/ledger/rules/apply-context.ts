@@ -44,6 +44,11 @@ export class ApplyContext {
     this.at += OUTCOME_ROW_WORDS * records;
   }
 
+  /** The result that was written for the current record. */
+  get result(): ResultCode {
+    return word(this.rows, this.at) & 0xff;
+  }
+
   get recordsLeft(): number {
     return (this.rows.length - this.at) / OUTCOME_ROW_WORDS;
   }

@@ -2,7 +2,9 @@ import { compareWithDecimal, type Condition, type ConditionTest, decodeCondition
 import { ResultCode } from '../commands/result-codes';
 import { type AccountFields, type TransferFields, TransferFlag } from '../commands/transfer-fields';
 import { toBigInt128 } from '../commands/words';
+import { smaller } from '../splits/shares';
 import { type Tables } from '../tables/tables';
+import { LATE_POST_DETAIL } from '../tables/transfer-extras';
 import { type TransferPlan } from './transfer-plan';
 
 /** The changes that a transfer would make to the account that a condition names, in minor units. */
@@ -71,7 +73,7 @@ export class ConditionRules {
     const posted = this.postedBalance(handle, test) + change.posted;
     if (test === 'posted_gte') return compareWithDecimal(posted, scale, value) >= 0n;
     if (test === 'posted_lte') return compareWithDecimal(posted, scale, value) <= 0n;
-    const minimum = limits.minimum(subject.limits);
+    const minimum = test === 'posted_less_holds_gte' ? 0n : limits.minimum(subject.limits);
     if (minimum === undefined) return true;
     const available = posted - accounts.debitsPending(handle) - change.debitsPending - minimum;
     return compareWithDecimal(available, scale, value) >= 0n;
@@ -102,10 +104,10 @@ export class ConditionRules {
   private changeOfPayer({ flags }: TransferFields, plan: TransferPlan): Change {
     const moved = toBigInt128(plan.moved, 0);
     if ((flags & TransferFlag.PENDING) !== 0) return { posted: 0n, debitsPending: moved };
-    if (plan.hold === 0) return { posted: -moved, debitsPending: 0n };
+    if (plan.hold === 0 || plan.detail === LATE_POST_DETAIL) return { posted: -moved, debitsPending: 0n };
     const held = this.tables.holds.amount(plan.hold);
     if ((flags & TransferFlag.ADJUST) !== 0) return { posted: 0n, debitsPending: toBigInt128(plan.amount, 0) - held };
-    const released = (flags & TransferFlag.KEEP_REST) === 0 ? held : moved;
+    const released = (flags & TransferFlag.KEEP_REST) === 0 ? held : smaller(held, moved);
     return { posted: (flags & TransferFlag.POST) === 0 ? 0n : -moved, debitsPending: -released };
   }
 }

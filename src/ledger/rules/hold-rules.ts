@@ -1,12 +1,14 @@
 import { OutcomeFlag } from '../commands/outcome-row';
 import { ResultCode } from '../commands/result-codes';
 import { type TransferFields, TransferFlag } from '../commands/transfer-fields';
-import { compare128, subtract128 } from '../commands/words';
+import { compare128, subtract128, toBigInt128 } from '../commands/words';
+import { statusOfHold } from '../tables/hold-status';
 import { HoldStatus } from '../tables/hold-table';
 import { type Tables } from '../tables/tables';
-import { HOLD_DECREASE_DETAIL } from '../tables/transfer-extras';
+import { HOLD_DECREASE_DETAIL, LATE_POST_DETAIL } from '../tables/transfer-extras';
 import { type ApplyContext } from './apply-context';
 import { type Posting } from './posting';
+import { SpendingRules } from './spending-rules';
 import { type TransferPlan } from './transfer-plan';
 
 const MICROS_PER_MS = 1000;
@@ -15,11 +17,14 @@ const MICROS_PER_MS = 1000;
 export class HoldRules {
   /** Amount of the hold that is being resolved. */
   private readonly heldAmount = new Uint32Array(4);
+  readonly spending: SpendingRules;
 
   constructor(
     protected readonly tables: Tables,
     private readonly posting: Posting,
-  ) {}
+  ) {
+    this.spending = new SpendingRules(tables);
+  }
 
   /**
    * Rule 4 for a transfer that posts, voids or adjusts a hold: finds the hold and puts its accounts and the amount into
@@ -47,12 +52,30 @@ export class HoldRules {
     const amountResult = plan.readAmount(fields, this.heldAmount);
     if (amountResult !== ResultCode.OK) return amountResult;
     const adjusts = (fields.flags & TransferFlag.ADJUST) !== 0;
-    if (!adjusts && compare128(plan.amount, 0, this.heldAmount, 0) > 0)
+    const isForcedPost = fields.isForced && (fields.flags & TransferFlag.POST) !== 0;
+    if (!adjusts && !isForcedPost && compare128(plan.amount, 0, this.heldAmount, 0) > 0)
       return ResultCode.PENDING_TRANSFER_AMOUNT_EXCEEDED;
     plan.hold = hold;
     plan.referenced = row;
     if (adjusts) this.planAdjustment(plan);
-    return this.checkStatus(hold, time);
+    const result = this.checkStatus(hold, time, isForcedPost && (fields.flags & TransferFlag.KEEP_REST) === 0);
+    if (isForcedPost && !holds.isPending(hold)) plan.detail = LATE_POST_DETAIL;
+    return result;
+  }
+
+  /** Returns the part of a forced post that its hold does not cover, or undefined if there is none. */
+  uncoveredPart(
+    { flags, isForced }: TransferFields,
+    { hold, moved }: TransferPlan,
+    time: number,
+  ): Uint32Array | undefined {
+    if (!isForced || (flags & TransferFlag.POST) === 0) return undefined;
+    if (this.checkStatus(hold, time) !== ResultCode.OK) return moved;
+    this.tables.holds.copyAmount(hold, this.heldAmount);
+    if (compare128(moved, 0, this.heldAmount, 0) <= 0) return undefined;
+    const excess = moved.slice();
+    subtract128(excess, 0, this.heldAmount, 0);
+    return excess;
   }
 
   /** Older rules do not let every transfer change the hold of the transfer in `row`. */
@@ -72,6 +95,7 @@ export class HoldRules {
    */
   apply(row: number, { flags, timeout }: TransferFields, plan: TransferPlan, { offset, time }: ApplyContext): number {
     const { heldAmount, posting } = this;
+    if (this.spending.tracks(plan.hold)) this.countSpending(flags, plan, time);
     if ((flags & TransferFlag.ADJUST) !== 0) {
       const decreases = plan.detail === HOLD_DECREASE_DETAIL;
       if (decreases) posting.release(plan.debit, plan.credit, plan.moved, true);
@@ -81,7 +105,7 @@ export class HoldRules {
     }
     const posts = (flags & TransferFlag.POST) !== 0;
     this.tables.holds.copyAmount(plan.hold, heldAmount);
-    if ((flags & TransferFlag.KEEP_REST) === 0 || compare128(plan.moved, 0, heldAmount, 0) === 0) {
+    if ((flags & TransferFlag.KEEP_REST) === 0 || compare128(plan.moved, 0, heldAmount, 0) >= 0) {
       if (posts) return OutcomeFlag.POSTS | (this.post(row, plan, offset) ? OutcomeFlag.POSTS_PART : 0);
       this.void(row, plan, offset);
       return OutcomeFlag.RELEASES;
@@ -102,6 +126,15 @@ export class HoldRules {
     this.change(row, plan, plan.amount, hasTimeout ? time + timeout * MICROS_PER_MS : undefined);
   }
 
+  private countSpending(flags: number, plan: TransferPlan, time: number): void {
+    const [held, amount] = [this.tables.holds.amount(plan.hold), toBigInt128(plan.amount, 0)];
+    const keepsRest = (flags & TransferFlag.KEEP_REST) !== 0 && amount < held;
+    const left = (flags & TransferFlag.ADJUST) !== 0 ? amount : keepsRest ? held - amount : 0n;
+    const change = left + ((flags & TransferFlag.POST) === 0 ? 0n : amount) - held;
+    if (change > 0n) this.spending.increase(plan.hold, change, time);
+    this.spending.release(plan.hold, change < 0n ? -change : 0n, left === 0n);
+  }
+
   private change(row: number, plan: TransferPlan, amount: Uint32Array, expiresAt?: number): void {
     const { holds } = this.tables;
     plan.previousReversal = holds.lastChange(plan.hold) + 1;
@@ -112,19 +145,19 @@ export class HoldRules {
    * Checks that a hold is still pending. A hold counts as expired once the batch time reaches the expiry time, even if
    * the record that releases the hold has not been applied yet.
    */
-  checkStatus(hold: number, time: number): ResultCode {
+  checkStatus(hold: number, time: number, ignoresExpiry = false): ResultCode {
     const { holds } = this.tables;
-    switch (holds.status(hold)) {
+    switch (statusOfHold(this.tables, hold)) {
       case HoldStatus.POSTED:
         return ResultCode.PENDING_TRANSFER_ALREADY_POSTED;
       case HoldStatus.VOIDED:
         return ResultCode.PENDING_TRANSFER_ALREADY_VOIDED;
       case HoldStatus.EXPIRED:
-        return ResultCode.PENDING_TRANSFER_EXPIRED;
+        return ignoresExpiry ? ResultCode.OK : ResultCode.PENDING_TRANSFER_EXPIRED;
       default: {
         const expiresAt = holds.expiresAt(hold);
         const hasExpired = expiresAt !== 0 && expiresAt <= time;
-        return hasExpired ? ResultCode.PENDING_TRANSFER_EXPIRED : ResultCode.OK;
+        return hasExpired && !ignoresExpiry ? ResultCode.PENDING_TRANSFER_EXPIRED : ResultCode.OK;
       }
     }
   }
@@ -142,7 +175,7 @@ export class HoldRules {
 
   /**
    * Posts the plan's amount for the transfer in `row` and releases the rest of the hold.
-   * @returns whether less than the whole hold was posted
+   * @returns whether the posted amount differs from the hold's
    */
   private post(row: number, plan: TransferPlan, offset: number): boolean {
     const { holds } = this.tables;
@@ -150,7 +183,7 @@ export class HoldRules {
     this.posting.release(plan.debit, plan.credit, this.heldAmount, false);
     this.posting.post(plan.debit, plan.credit, plan.moved);
     holds.resolve(plan.hold, HoldStatus.POSTED, row, offset);
-    return compare128(plan.moved, 0, this.heldAmount, 0) < 0;
+    return compare128(plan.moved, 0, this.heldAmount, 0) !== 0;
   }
 
   /** Releases the whole hold for the transfer in `row`. */
@@ -165,6 +198,7 @@ export class HoldRules {
     const { holds } = this.tables;
     holds.copyAmount(hold, this.heldAmount);
     this.posting.release(holds.debit(hold), holds.credit(hold), this.heldAmount, true);
+    this.spending.release(hold, holds.amount(hold), true);
     holds.resolve(hold, HoldStatus.EXPIRED, -1, offset);
   }
 

@@ -1,4 +1,11 @@
-import { ACCOUNT_HAS_HOLDS, ColdWord, HOT_PAGE_SHIFT, HOT_WORDS, HotWord } from '../tables/account-table';
+import {
+  ACCOUNT_HAS_HOLDS,
+  ColdWord,
+  HOT_PAGE_SHIFT,
+  HOT_WORDS,
+  HotWord,
+  ACCOUNT_WAS_FORCED,
+} from '../tables/account-table';
 import { MAX_MINOR } from '../commands/amounts';
 import { invariant } from '../invariant';
 import {
@@ -72,6 +79,7 @@ export class Posting {
     const c = (credit & HOT_MASK) * HOT_WORDS;
     if (
       debitPage[d + HotWord.LEDGER] !== creditPage[c + HotWord.LEDGER] ||
+      this.tables.spendingPolicies.isLimited(debit) ||
       // Each flag stands for a rule that this path does not have.
       (word(debitPage, d + HotWord.FLAGS) | word(creditPage, c + HotWord.FLAGS)) !== 0
     ) {
@@ -136,7 +144,7 @@ export class Posting {
 
   /**
    * Returns how much more an account can pay or receive before it reaches its limit, or undefined if it has no limit.
-   * The result can be negative while a cross-partition transaction both credits and debits the account.
+   * The result is negative if the account is outside its limit.
    */
   headroom(handle: number, side: 'debit' | 'credit'): bigint | undefined {
     const { accounts, limits } = this.tables;
@@ -178,6 +186,12 @@ export class Posting {
     add128(s, RIGHT_OPERAND, cold.pageOf(credit), cold.startOf(credit) + ColdWord.CREDITS_PENDING);
     add128(s, RIGHT_OPERAND, amount, 0);
     return compare128(s, LEFT_OPERAND, s, MAX_TOTAL) > 0 || compare128(s, RIGHT_OPERAND, s, MAX_TOTAL) > 0;
+  }
+
+  /** Marks an account if a forced transfer has just taken it outside its limit. */
+  markIfOutside(handle: number, side: 'debit' | 'credit'): void {
+    // The transfer has already saved the row in the journal.
+    if ((this.headroom(handle, side) ?? 0n) < 0n) this.tables.accounts.setFlags(handle, ACCOUNT_WAS_FORCED);
   }
 
   /** Moves an amount from one account to the other. The caller has checked the limits. */

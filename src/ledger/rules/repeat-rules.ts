@@ -12,7 +12,13 @@ import { compare128, fromBigInt128, toBigInt128 } from '../commands/words';
 import { sameBytes } from '../tables/byte-arena';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type Tables } from '../tables/tables';
-import { HOLD_DECREASE_DETAIL, RefKind, REMOTE_LOCATION_BYTES, TransferExtras } from '../tables/transfer-extras';
+import {
+  HOLD_DECREASE_DETAIL,
+  RefKind,
+  REMOTE_LOCATION_BYTES,
+  TransferExtras,
+  LATE_POST_DETAIL,
+} from '../tables/transfer-extras';
 import { Row, RowFlag } from '../tables/transfer-row';
 import { type ApplyContext } from './apply-context';
 import { haveSameOwnLabels } from '../labels/labels';
@@ -50,7 +56,8 @@ export class RepeatRules {
   ): ResultCode {
     const { transfers } = this.tables;
     const original = transfers.readExtras(row, this.original);
-    if (transfers.transferFlags(row) !== fields.flags) return ResultCode.EXISTS_WITH_DIFFERENT_FLAGS;
+    if (transfers.transferFlags(row) !== fields.flags || original.isForced !== fields.isForced)
+      return ResultCode.EXISTS_WITH_DIFFERENT_FLAGS;
     if (!original.refersTo(fields.source, fields.reference)) {
       const refersToHold = fields.pending.isGiven || (transfers.transferFlags(row) & RESOLVING_FLAGS) !== 0;
       return refersToHold ? ResultCode.EXISTS_WITH_DIFFERENT_PENDING_ID : ResultCode.EXISTS_WITH_DIFFERENT_REVERSES;
@@ -127,6 +134,7 @@ export class RepeatRules {
     const kind = transfers.transferFlags(row);
     if ((kind & RESOLVING_FLAGS) === 0) return (kind & TransferFlag.PENDING) === 0 ? 0 : OutcomeFlag.HOLDS;
     const { detail, hold } = transfers.readExtras(row, this.original);
+    if (detail === LATE_POST_DETAIL) return 0;
     const keepsHoldFlag = holds.resolver(hold) === row ? 0 : OutcomeFlag.KEEPS_HOLD;
     if ((kind & TransferFlag.POST) === 0) {
       return (
@@ -134,8 +142,8 @@ export class RepeatRules {
         ((kind & TransferFlag.VOID) !== 0 || detail === HOLD_DECREASE_DETAIL ? OutcomeFlag.RELEASES : OutcomeFlag.HOLDS)
       );
     }
-    const isPartial = keepsHoldFlag === 0 && transfers.amount(row) < holds.amount(hold);
-    return keepsHoldFlag | OutcomeFlag.POSTS | (isPartial ? OutcomeFlag.POSTS_PART : 0);
+    const differsFromHold = keepsHoldFlag === 0 && transfers.amount(row) !== holds.amount(hold);
+    return keepsHoldFlag | OutcomeFlag.POSTS | (differsFromHold ? OutcomeFlag.POSTS_PART : 0);
   }
 
   /** Returns the ledger of a stored transfer, or undefined if the transfer was refused before its ledger was known. */

@@ -7,6 +7,8 @@ import { WireWriter } from '../commands/wire';
 import { decimalOf128, toBigInt64, word } from '../commands/words';
 import { DIGEST_WORDS } from '../tables/transaction-table';
 
+import { Field } from '../commands/transfer-codec';
+
 const HASH_DOMAIN_PREFIX = Buffer.from('ledger-node/linked-group/v1\0');
 const MINOR_PREFIX = Buffer.from('minor ');
 const UUID_BYTES = 16;
@@ -48,6 +50,7 @@ export class TransactionContent {
     this.addId(13, source, fields.pending);
     this.addId(14, source, fields.reverses);
     for (let i = 0; i < TRANSFER_ATTRIBUTES.length; i++) out.uint(15 + i, fields.attributes.at(i));
+    out.bool(Field.FORCE, fields.isForced);
     out.endRecord(start);
   }
 

@@ -1,4 +1,5 @@
 import { CommandRange, LogRecordField } from '../commands/command-codec';
+import { CONTROLS_VERSION, transferUsesControls } from '../commands/controls';
 import { OutcomeFlag } from '../commands/outcome-row';
 import { burnsId, ResultCode } from '../commands/result-codes';
 import { decodeTransfer } from '../commands/transfer-codec';
@@ -123,6 +124,7 @@ export class TransactionRules<Transfers extends TransferRules = TransferRules> {
     const isTransfer = decodeTransfer(this.wire, fields, body, start, end);
     // This call computes the words of a text id, which are needed to look up the transaction.
     if (isTransfer) fields.isIdValid(fields.group);
+    if (this.tables.rulesVersion < CONTROLS_VERSION && transferUsesControls(fields)) return false;
     return isTransfer && (!fields.hasLabelsOrConditions || this.tables.rulesVersion >= MONEY_FLOWS_VERSION);
   }
 
@@ -151,6 +153,7 @@ export class TransactionRules<Transfers extends TransferRules = TransferRules> {
     const number = tables.transactions.count + 1;
     const { group: id, source } = this.member(0);
     const adjustedHolds: number[] = [];
+    rules.holds.spending.beginTransaction();
     for (let i = 0; i < size; i++) {
       const fields = this.member(i);
       const result = this.decideMember(fields, context);

@@ -39,6 +39,8 @@ export class TransferPlan {
   detail = 0;
   /** The encoded labels, if the transfer inherits any. */
   labels: Uint8Array | undefined;
+  /** If the command asks for them: the payer's and the payee's posted and available minor units, separated by commas. */
+  balances: string | undefined;
   /** Stored with the transfer; see transfer-extras.ts. No rule reads this field. */
   remote: RemoteSide | undefined;
   /**
@@ -59,6 +61,7 @@ export class TransferPlan {
     this.detail = 0;
     this.labels = undefined;
     this.remote = undefined;
+    this.balances = undefined;
     this.mayExpire = true;
     this.isInMinorUnits = false;
   }

@@ -15,9 +15,10 @@ import {
 } from '../commands/transfer-fields';
 import { compare128, copy128, fromBigInt128, isZero128, toBigInt128 } from '../commands/words';
 import { ACCOUNT_CREDITS_FROZEN, ACCOUNT_DEBITS_FROZEN } from '../tables/account-table';
+import { storeLatePost } from '../tables/hold-status';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type Tables } from '../tables/tables';
-import { HOLD_DECREASE_DETAIL, storeExtras, TransferExtras } from '../tables/transfer-extras';
+import { HOLD_DECREASE_DETAIL, storeExtras, TransferExtras, LATE_POST_DETAIL } from '../tables/transfer-extras';
 import { Row, ROW_TRANSFER_FLAGS_SHIFT, RowFlag } from '../tables/transfer-row';
 import { type AccountRules } from './account-rules';
 import { type ApplyContext } from './apply-context';
@@ -159,13 +160,18 @@ export class TransferRules {
     const amountResult = this.checkAmount(fields, time);
     // For a post, void or reversal, the ledger is known only now that the referenced transfer has been found.
     if (amountResult === ResultCode.OK && this.isInClosedPeriod(fields)) return ResultCode.PERIOD_CLOSED;
-    // The limits were checked when the hold was made, so only an increase has to be checked again.
-    if (amountResult !== ResultCode.OK || (refersToHold && !this.increasesHold(fields))) return amountResult;
+    if (amountResult !== ResultCode.OK) return amountResult;
+    // The limits were checked when the hold was made, so only what goes beyond it has to be checked again.
+    const added =
+      !refersToHold || this.increasesHold(fields) ? plan.moved : this.holds.uncoveredPart(fields, plan, time);
+    if (added === undefined) return ResultCode.OK;
     if (this.isClosed('debit')) return ResultCode.DEBIT_ACCOUNT_CLOSED;
     if (this.isClosed('credit')) return ResultCode.CREDIT_ACCOUNT_CLOSED;
-    if (this.tables.accounts.flags(plan.debit, ACCOUNT_DEBITS_FROZEN) !== 0) return ResultCode.DEBIT_ACCOUNT_FROZEN;
-    if (this.tables.accounts.flags(plan.credit, ACCOUNT_CREDITS_FROZEN) !== 0) return ResultCode.CREDIT_ACCOUNT_FROZEN;
-    return this.checkLimits(fields, plan.ledger as LedgerEntry);
+    if ((fields.flags & TransferFlag.BALANCING) !== 0) this.capAtAvailable(fields, plan.ledger as LedgerEntry);
+    const limitResult = fields.isForced ? ResultCode.OK : this.checkLimits(fields, plan.ledger as LedgerEntry, time);
+    if (limitResult !== ResultCode.OK) return limitResult;
+    if (isZero128(added, 0)) return ResultCode.INSUFFICIENT_FUNDS;
+    return this.posting.overflows(plan.debit, plan.credit, added) ? ResultCode.OVERFLOW : ResultCode.OK;
   }
 
   protected isClosed(side: Side): boolean {
@@ -228,25 +234,25 @@ export class TransferRules {
   }
 
   /**
-   * Checks the balance limits. An account that the transfer would open has a balance of zero and the default limits for
-   * its name.
+   * Checks all that a forced transfer ignores. An account that the transfer would open has a balance of zero and the
+   * default limits for its name.
    */
-  private checkLimits(fields: TransferFields, ledger: LedgerEntry): ResultCode {
-    const { limits } = this.tables;
-    const { plan, posting } = this;
-    const { debit, credit, moved } = plan;
-    if ((fields.flags & TransferFlag.BALANCING) !== 0) this.capAtAvailable(fields, ledger);
+  private checkLimits(fields: TransferFields, ledger: LedgerEntry, time: number): ResultCode {
+    const { accounts, limits } = this.tables;
+    const { debit, credit, moved } = this.plan;
+    if (accounts.flags(debit, ACCOUNT_DEBITS_FROZEN) !== 0) return ResultCode.DEBIT_ACCOUNT_FROZEN;
+    if (accounts.flags(credit, ACCOUNT_CREDITS_FROZEN) !== 0) return ResultCode.CREDIT_ACCOUNT_FROZEN;
     const mayDebit =
       debit === 0
         ? limits.allowsFirstDebit(this.openingPolicy(fields, fields.debit, ledger).limits, moved, 0)
         : this.isWithinLimit('debit');
     if (!mayDebit || isZero128(moved, 0)) return ResultCode.INSUFFICIENT_FUNDS;
+    if (!this.holds.spending.allows(fields, this.plan, time)) return ResultCode.SPENDING_LIMIT_EXCEEDED;
     const mayCredit =
       credit === 0
         ? limits.allowsFirstCredit(this.openingPolicy(fields, fields.credit, ledger).limits, moved, 0)
         : this.isWithinLimit('credit');
-    if (!mayCredit) return ResultCode.EXCEEDS_MAX_BALANCE;
-    return posting.overflows(debit, credit, moved) ? ResultCode.OVERFLOW : ResultCode.OK;
+    return mayCredit ? ResultCode.OK : ResultCode.EXCEEDS_MAX_BALANCE;
   }
 
   protected isWithinLimit(side: Side): boolean {
@@ -281,6 +287,8 @@ export class TransferRules {
     const row = this.tables.transfers.count;
     const flags =
       openedAccountFlags | this.move(row, fields, context) | (plan.labels ? OutcomeFlag.INHERITS_LABELS : 0);
+    if (fields.isForced) for (const side of ['debit', 'credit'] as const) this.posting.markIfOutside(plan[side], side);
+    if (fields.returnsBalances) plan.balances ??= `${this.balanceText(plan.debit)},${this.balanceText(plan.credit)}`;
     this.storeTransfer(ResultCode.OK, fields, context, group);
     context.write(ResultCode.OK, flags, plan.debit, plan.credit, plan.ledger);
     context.setAmount(plan.moved, 0);
@@ -313,17 +321,25 @@ export class TransferRules {
     const { debit, credit, moved } = plan;
     if ((fields.flags & TransferFlag.PENDING) !== 0) {
       holds.create(row, fields, plan, context.time);
+      holds.spending.spend(fields, plan, plan.hold, context.time);
       if (fields.groupSize === 0) tables.queueExpiry(plan.hold);
       return OutcomeFlag.HOLDS;
     }
-    if ((fields.flags & RESOLVING_FLAGS) !== 0) {
+    if (plan.detail === LATE_POST_DETAIL && plan.hold !== 0) storeLatePost(tables, plan.hold, row);
+    else if ((fields.flags & RESOLVING_FLAGS) !== 0) {
       const flags = holds.apply(row, fields, plan, context);
       if (fields.timeout !== 0 && fields.groupSize === 0) tables.queueExpiry(plan.hold);
       return flags;
     }
     this.posting.post(debit, credit, moved);
+    holds.spending.spend(fields, plan, 0, context.time);
     if (plan.reversed >= 0) tables.reversals.add(plan.reversed, row, moved);
     return 0;
+  }
+
+  private balanceText(handle: number): string {
+    const { accounts } = this.tables;
+    return `${accounts.creditsPosted(handle) - accounts.debitsPosted(handle)},${this.posting.headroom(handle, 'debit') ?? ''}`;
   }
 
   private open(fields: TransferFields, account: AccountFields, ledger: LedgerEntry, context: ApplyContext): number {

@@ -25,6 +25,7 @@
  * NOTES 40          since rules version 4: one frame per page, see note-table.ts
  * CLEANUP 41        since rules version 5: see cleanup-frame.ts
  * HOLD_NUMBERS 42   since rules version 5: one frame per page, see hold-table.ts
+ * SPENDING 43       since rules version 5: one frame per page, see spending-table.ts
  * BOOKS 60          since rules version 4: one frame per chart and closed period, see accounting-frames.ts
  * END 11            empty; a snapshot without this frame is incomplete
  * ```
@@ -67,6 +68,7 @@ export const FrameKind = {
   NOTES: 40,
   CLEANUP: 41,
   HOLD_NUMBERS: 42,
+  SPENDING: 43,
 } as const;
 
 /** Returns the sort key that determines the order of frames in a snapshot. */

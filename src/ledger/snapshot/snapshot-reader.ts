@@ -109,6 +109,7 @@ export class SnapshotReader {
     reversals.indexAll();
     transactions.indexAll();
     tables.notes.indexAll();
+    tables.spending.indexAll();
     tables.expiries.rebuild();
     return tables;
   }
@@ -167,6 +168,8 @@ export class SnapshotReader {
         return restoreCleanup(tables, body);
       case FrameKind.HOLD_NUMBERS:
         return restoreRows(tables.holds.numbers, body);
+      case FrameKind.SPENDING:
+        return restoreRows(tables.spending.rows, body);
       case FrameKind.ACCESS_KEY:
         return tables.access.add(decodeAccessKey(body));
       case FrameKind.ACCESS_POLICY:

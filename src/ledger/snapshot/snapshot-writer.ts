@@ -36,6 +36,7 @@ export function writeSnapshot(tables: Tables): Iterable<Buffer> {
   const texts = arena.capture();
   const holdRows = holds.rows.freeze();
   const holdNumbers = holds.numbers.freeze();
+  const spendingRows = tables.spending.rows.freeze();
   const cleanup = encodeCleanup(tables);
   const reversalRows = reversals.rows.freeze();
   const transactionRows = transactions.rows.capture();
@@ -78,6 +79,7 @@ export function writeSnapshot(tables: Tables): Iterable<Buffer> {
     yield* rowFrames(FrameKind.NOTES, noteRows, tables.notes.rows);
     if (cleanup.length > 0) yield frame(FrameKind.CLEANUP, cleanup);
     yield* rowFrames(FrameKind.HOLD_NUMBERS, holdNumbers, holds.numbers);
+    yield* rowFrames(FrameKind.SPENDING, spendingRows, tables.spending.rows);
     for (const piece of books) yield frame(FrameKind.BOOKS, piece);
     yield frame(FrameKind.END, Buffer.alloc(0));
   }
@@ -87,6 +89,7 @@ export function writeSnapshot(tables: Tables): Iterable<Buffer> {
     accounts.cold.thaw(coldAccountRows);
     holds.rows.thaw(holdRows);
     holds.numbers.thaw(holdNumbers);
+    tables.spending.rows.thaw(spendingRows);
     reversals.rows.thaw(reversalRows);
   });
 }

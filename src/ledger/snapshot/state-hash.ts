@@ -55,6 +55,7 @@ export class StateHasher {
     const { notes } = this.tables;
     if (notes.rows.rows > 0) total.update(this.notes.digest(notes.rows.pages, bytesInLastPage(notes.rows)));
     updateRows(total, holds.numbers);
+    updateRows(total, this.tables.spending.rows);
     return total.update(encodeCleanup(this.tables)).digest('hex');
   }
 
@@ -194,8 +195,8 @@ export class StateSlices {
 
   /** Tables whose rows can change, beginning with the balances. */
   private mutableTables(): readonly PagedRows[] {
-    const { accounts, limits, holds, reversals } = this.tables;
-    return [accounts.hot, accounts.cold, limits.rows, holds.rows, reversals.rows, holds.numbers];
+    const { accounts, limits, holds, reversals, spending } = this.tables;
+    return [accounts.hot, accounts.cold, limits.rows, holds.rows, reversals.rows, holds.numbers, spending.rows];
   }
 }
 

@@ -1,4 +1,5 @@
 import { MAX_MINOR } from '../commands/amounts';
+import { ACCOUNT_WAS_FORCED } from '../tables/account-table';
 import { HoldStatus } from '../tables/hold-table';
 import { invariant } from '../invariant';
 import { type Tables } from '../tables/tables';
@@ -44,12 +45,17 @@ function assertWithinLimits(tables: Tables, handle: number): void {
   const minimum = limits.minimum(accounts.limitsOf(handle));
   const maximum = limits.maximum(accounts.limitsOf(handle));
   const { received, paid } = amountsInFlight(tables, handle);
+  const wasForced = accounts.flags(handle, ACCOUNT_WAS_FORCED) !== 0;
   invariant(
-    minimum === undefined || (credits - debits >= minimum && credits - debits - debitsHeld + received >= minimum),
+    wasForced ||
+      minimum === undefined ||
+      (credits - debits >= minimum && credits - debits - debitsHeld + received >= minimum),
     `Account ${handle} is below its minimum balance.`,
   );
   invariant(
-    maximum === undefined || (credits - debits <= maximum && credits + creditsHeld - debits - paid <= maximum),
+    wasForced ||
+      maximum === undefined ||
+      (credits - debits <= maximum && credits + creditsHeld - debits - paid <= maximum),
     `Account ${handle} is above its maximum balance.`,
   );
   invariant(

@@ -16,6 +16,8 @@ export interface Remainder {
   readonly left: bigint;
   /** The result for the whole request if no target has anything left. */
   readonly refusal: ResultCode;
+  /** Set for a hold that a forced post can still take, but that cannot be voided. */
+  readonly hasExpired?: boolean;
 }
 
 /**
@@ -44,6 +46,7 @@ export function remaindersOf(
   rules: TransferRules,
   order: FollowUp,
   time: number,
+  isForcedPost = false,
 ): Remainder[] | ResultCode {
   const { accounts, holds, ledgers, transfers } = tables;
   const isReversal = order.action === 'reverse';
@@ -61,8 +64,17 @@ export function remaindersOf(
       remainders.push({ ledger, left, refusal });
     } else {
       const hold = (transfers.transferFlags(row) & TransferFlag.PENDING) === 0 ? 0 : transfers.hold(row);
-      const refusal = hold === 0 ? ResultCode.PENDING_TRANSFER_NOT_PENDING : rules.holds.checkStatus(hold, time);
-      remainders.push({ ledger, left: refusal === ResultCode.OK ? holds.amount(hold) : 0n, refusal });
+      const refusal =
+        hold === 0
+          ? ResultCode.PENDING_TRANSFER_NOT_PENDING
+          : rules.holds.checkStatus(hold, time, isForcedPost && !order.keepRest);
+      remainders.push({
+        ledger,
+        left: refusal === ResultCode.OK ? holds.amount(hold) : 0n,
+        refusal,
+        hasExpired:
+          isForcedPost && hold !== 0 && rules.holds.checkStatus(hold, time) === ResultCode.PENDING_TRANSFER_EXPIRED,
+      });
     }
   }
   return remainders;
@@ -77,18 +89,22 @@ export function followUpLegs(
   order: FollowUp,
   amount: string | undefined,
   remainders: readonly Remainder[],
+  isForcedPost = false,
 ): readonly Leg[] | ResultCode {
   const { action, keepRest, targets } = order;
   const left = remainders.map((remainder) => remainder.left);
   // Posting only the unexpired holds would apply just a part of the transaction.
   const hasExpired = remainders.some(({ refusal }) => refusal === ResultCode.PENDING_TRANSFER_EXPIRED);
   if (action === 'post' && hasExpired) return ResultCode.PENDING_TRANSFER_EXPIRED;
+  // A late post leaves the holds whose share is zero as they are, so it could otherwise be repeated on those.
+  const wasPosted = remainders.some(({ refusal }) => refusal === ResultCode.PENDING_TRANSFER_ALREADY_POSTED);
+  if (wasPosted && remainders.some((one) => one.hasExpired)) return ResultCode.PENDING_TRANSFER_ALREADY_POSTED;
   if (sumOf(left) === 0n) return remainders[0]?.refusal ?? ResultCode.MALFORMED_RECORD;
-  const parts = amount === undefined ? left : partsOf(order, amount, remainders);
+  const parts = amount === undefined ? left : partsOf(order, amount, remainders, isForcedPost);
   if (typeof parts === 'number') return parts;
   const legs = parts.flatMap((part, i): Leg[] => {
     if (part > 0n) return [{ selector: targetLegSelector(i), amount: part }];
-    const releasesHold = action === 'post' && !keepRest && left[i] !== 0n;
+    const releasesHold = action === 'post' && !keepRest && left[i] !== 0n && !remainders[i]?.hasExpired;
     return releasesHold ? [{ selector: targetLegSelector(i, true), amount: left[i] ?? 0n }] : [];
   });
   // If money passed through an account, the legs have to be reversed in the opposite order, so that the money can flow
@@ -101,7 +117,12 @@ export function followUpLegs(
  * Divides the amount among the legs of the original transaction. Each leg's part is then taken from that leg's targets,
  * in order.
  */
-function partsOf({ action, targets }: FollowUp, text: string, remainders: readonly Remainder[]): bigint[] | ResultCode {
+function partsOf(
+  { action, targets }: FollowUp,
+  text: string,
+  remainders: readonly Remainder[],
+  mayExceed: boolean,
+): bigint[] | ResultCode {
   const ledger = remainders[0]?.ledger;
   if (ledger === undefined || remainders.some((other) => other.ledger.number !== ledger.number)) {
     return ResultCode.ACCOUNTS_MUST_HAVE_THE_SAME_LEDGER;
@@ -120,6 +141,11 @@ function partsOf({ action, targets }: FollowUp, text: string, remainders: readon
   );
   const weights = [...remainderByLeg.values()];
   if (amount > sumOf(weights)) {
+    if (mayExceed)
+      return divide(
+        amount,
+        remainders.map(({ left }) => left),
+      );
     return action === 'reverse'
       ? ResultCode.REVERSED_TRANSFER_AMOUNT_EXCEEDED
       : ResultCode.PENDING_TRANSFER_AMOUNT_EXCEEDED;

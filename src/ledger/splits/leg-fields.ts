@@ -27,6 +27,8 @@ export function loadLeg(request: SplitFields, legs: readonly Leg[], record: Spli
   fields.metadataStart = ranges.metadata.start;
   fields.metadataLength = ranges.metadata.length;
   fields.code = request.code;
+  fields.isForced = request.force === true;
+  fields.returnsBalances = request.returnBalances === true;
   if (userData !== 0n) {
     fields.userDataLow = Number(userData & 0xffff_ffffn);
     fields.userDataHigh = Number(userData >> 32n);

@@ -1,10 +1,10 @@
 /** Computes the legs of a send from the current balances (docs/rules-of-money.md, "Send"). */
-import { MAX_MINOR, minorFromText } from '../commands/amounts';
+import { MAX_MINOR, minorFromText, formatMinor } from '../commands/amounts';
 import { ResultCode } from '../commands/result-codes';
 import { type SendFields } from '../commands/split-fields';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type Tables } from '../tables/tables';
-import { divide, smaller, sumOf, weightsOf } from './shares';
+import { divide, smaller, sumOf, weightsOf, REMAINING } from './shares';
 import { type Destination, type Leg, type Send, sendLegSelector, type Source, type SplitRequest } from './split';
 
 type Precision = Pick<LedgerEntry, 'scale' | 'halfUp'>;
@@ -27,10 +27,31 @@ export function sendLegs(
   const missing = handles.includes(0) ? send.sources.filter((_, i) => handles[i] === 0) : NO_SOURCES;
   const ledger = ledgerOf(tables, request.ledger, handles, missing);
   if (typeof ledger === 'number') return ledger;
-  return divideSend(ledger, request.amount, send, (source, i) => {
+  const bounded = send.sources.some(({ keep }) => keep !== undefined) ? withKeptBalances(tables, ledger, send) : send;
+  if (typeof bounded === 'number') return bounded;
+  const availableFrom = (source: Source, i: number): bigint | undefined => {
     const handle = handles[i] ?? 0;
     return availableFromSource(tables, handle, ledger, source, extraOf?.(handle) ?? 0n);
-  });
+  };
+  return divideSend(ledger, request.amount, bounded, availableFrom, request.force);
+}
+
+/** Turns each `keep` into a `max`: what the source has above that balance, after its holds. */
+function withKeptBalances({ accounts }: Tables, ledger: Precision, send: SendFields): Send | ResultCode {
+  const sources: Source[] = [];
+  for (const { account, handle, keep, max } of send.sources) {
+    const [kept, most] = [optionalMinorUnits(ledger, keep?.replace('-', '')), optionalMinorUnits(ledger, max)];
+    if (typeof kept === 'number') return kept;
+    if (typeof most === 'number') return most;
+    if (kept === undefined) {
+      sources.push({ account, max });
+      continue;
+    }
+    const balance = accounts.creditsPosted(handle) - accounts.debitsPosted(handle) - accounts.debitsPending(handle);
+    const above = keep?.startsWith('-') ? balance + kept : balance - kept;
+    sources.push({ account, max: formatMinor(above < 0n ? 0n : smaller(above, most ?? MAX_MINOR), ledger.scale) });
+  }
+  return { ...send, sources };
 }
 
 /**
@@ -43,6 +64,7 @@ export function divideSend(
   amount: string | undefined,
   send: Send,
   availableFrom: (source: Source, index: number) => bigint | undefined,
+  isForced = false,
 ): readonly Leg[] | ResultCode {
   const requestedAmount = optionalMinorUnits(ledger, amount);
   if (typeof requestedAmount === 'number') return requestedAmount;
@@ -63,6 +85,12 @@ export function divideSend(
   const destinationAmounts = amountsOf(send.destinations, total, ledger, requestedAmount === undefined);
   if (typeof destinationAmounts === 'number') return destinationAmounts;
   const sourceAmounts = capacities.map((capacity) => capacity ?? total);
+  // A forced send takes what is missing from the last sources, but never more than the request allows them to give.
+  for (let i = sourceAmounts.length - 1; isForced && i >= 0 && sumOf(sourceAmounts) < total; i--) {
+    const wanted = (sourceAmounts[i] ?? 0n) + total - sumOf(sourceAmounts);
+    const max = optionalMinorUnits(ledger, send.sources[i]?.max);
+    sourceAmounts[i] = typeof max === 'bigint' ? smaller(wanted, max) : wanted;
+  }
   return sumOf(sourceAmounts) < total ? ResultCode.INSUFFICIENT_FUNDS : matchInOrder(sourceAmounts, destinationAmounts);
 }
 
@@ -101,8 +129,7 @@ function availableFromSource(
   if (minimum === undefined) return undefined;
   const available =
     accounts.creditsPosted(handle) - accounts.debitsPosted(handle) - accounts.debitsPending(handle) - minimum + extra;
-  // The available amount can be negative. A cross-partition transaction that also pays into the account may put more on
-  // hold than the account has.
+  // An overdrawn account has a negative available amount.
   return available < 0n ? 0n : available;
 }
 
@@ -137,13 +164,44 @@ function amountsOf(
     shares[i] = destination.share ?? '0/1';
   }
   if (rest < 0n) return sendsAll ? ResultCode.INSUFFICIENT_FUNDS : ResultCode.SEND_AMOUNTS_MISMATCH;
-  if (!fixedAmounts.includes(undefined)) {
+  if (!fixedAmounts.includes(undefined) && destinations.every(({ max }) => max === undefined)) {
     return rest === 0n ? fixedAmounts.map((amount) => amount ?? 0n) : ResultCode.SEND_AMOUNTS_MISMATCH;
   }
   const weights = weightsOf(shares);
   if (weights === undefined) return ResultCode.SEND_AMOUNTS_MISMATCH;
+  if (destinations.some(({ max }) => max !== undefined))
+    return cappedAmounts(destinations, ledger, { fixedAmounts, weights, rest });
   const parts = divide(rest, weights);
   return rest === total ? parts : parts.map((part, i) => fixedAmounts[i] ?? part);
+}
+
+/** How a send is divided before any `max` of a destination applies. The shares have `weights`, and divide `rest`. */
+interface Division {
+  readonly fixedAmounts: readonly (bigint | undefined)[];
+  readonly weights: readonly bigint[];
+  readonly rest: bigint;
+}
+
+/** Serves the destinations that have only a `max` before the shares, and gives every excess to `remaining`. */
+function cappedAmounts(
+  destinations: readonly Destination[],
+  ledger: Precision,
+  { fixedAmounts, weights, rest }: Division,
+): bigint[] | ResultCode {
+  const remaining = destinations.findIndex(({ share, max }) => share === REMAINING && max === undefined);
+  if (remaining < 0) return ResultCode.SEND_AMOUNTS_MISMATCH;
+  const [fixed, caps] = [[...fixedAmounts], new Array<bigint>()];
+  let shared = rest;
+  for (const [i, { amount, share, max }] of destinations.entries()) {
+    const cap = optionalMinorUnits(ledger, max) ?? MAX_MINOR;
+    if (typeof cap === 'number') return cap;
+    caps.push(cap);
+    if (amount === undefined && share === undefined) shared -= fixed[i] = smaller(cap, shared);
+  }
+  const uncapped = divide(shared, weights).map((part, i) => fixed[i] ?? part);
+  const amounts = uncapped.map((amount, i) => smaller(amount, caps[i] ?? amount));
+  amounts[remaining] = (amounts[remaining] ?? 0n) + sumOf(uncapped) - sumOf(amounts);
+  return amounts;
 }
 
 /**

@@ -54,11 +54,13 @@ export const Field = {
   CONDITIONS: 17,
   PARTITIONS: 18,
   OPEN_HOLDS: 19,
+  FORCE: 20,
+  RETURN_BALANCES: 21,
   MAY_WAIT: 100,
   LISTS_REFUSAL: 105,
   RESULT_WITHOUT_LEGS: 107,
 } as const;
-const FIELD_TYPES = `${'bnbnnbnbbnnbnbbbbbb'.padEnd(Field.MAY_WAIT - 1, '-')}n----n-n`;
+const FIELD_TYPES = `${'bnbnnbnbbnnbnbbbbbbnn'.padEnd(Field.MAY_WAIT - 1, '-')}n----n-n`;
 const LIST_FIELDS = [Field.SOURCES, Field.DESTINATIONS, Field.TARGETS, Field.OPEN_HOLDS];
 
 const UUID_BYTES = 16;
@@ -102,6 +104,7 @@ export function requestDigestText(request: SplitRequest): string {
   const { writer } = scratch;
   writer.clear();
   writeComparedFields(writer, request);
+  writer.bool(Field.FORCE, request.force === true);
   return hash('sha256', writer.finish(), 'binary');
 }
 
@@ -135,20 +138,24 @@ function writeRequest(out: WireWriter, request: SplitRequest): void {
     out.bytes(Field.PARTITIONS, new Uint8Array(Uint32Array.of(partitions.from, ...partitions.to).buffer));
   if (order.action === 'reverse')
     for (const hold of order.openHolds ?? []) out.nested(Field.OPEN_HOLDS, writeOpenHold, hold);
+  out.bool(Field.FORCE, request.force === true);
+  out.bool(Field.RETURN_BALANCES, request.returnBalances === true);
   out.bool(Field.MAY_WAIT, request.mayWait === true);
   out.bool(Field.LISTS_REFUSAL, request.listsRefusal === true);
   if (request.resultWithoutLegs !== undefined) out.uint(Field.RESULT_WITHOUT_LEGS, request.resultWithoutLegs + 1);
 }
 
-function writeSource(out: WireWriter, { account, max = '' }: Source): void {
+function writeSource(out: WireWriter, { account, max = '', keep = '' }: Source): void {
   out.string(1, account);
   out.string(2, max);
+  out.string(3, keep);
 }
 
-function writeDestination(out: WireWriter, { account, amount = '', share = '' }: Destination): void {
+function writeDestination(out: WireWriter, { account, amount = '', share = '', max = '' }: Destination): void {
   out.string(1, account);
   out.string(2, amount);
   out.string(3, share);
+  out.string(4, max);
 }
 
 function writeOpenHold(out: WireWriter, { id, amount }: OpenHold): void {
@@ -224,6 +231,8 @@ function readRequest(bytes: Uint8Array, start: number, end: number): SplitFields
   request.resultWithoutLegs = result < 0 ? undefined : result;
   request.mayWait = message.number(Field.MAY_WAIT) !== 0 || undefined;
   request.listsRefusal = message.number(Field.LISTS_REFUSAL) !== 0 || undefined;
+  request.force = message.number(Field.FORCE) !== 0 || undefined;
+  request.returnBalances = message.number(Field.RETURN_BALANCES) !== 0 || undefined;
   request.ledger = message.text(Field.LEDGER);
   request.code = message.number(Field.CODE);
   request.userData = message.long(Field.USER_DATA);
@@ -231,14 +240,14 @@ function readRequest(bytes: Uint8Array, start: number, end: number): SplitFields
   const isCanonicalId = id.kind === 'text' || (idText.length === UUID_TEXT_LENGTH && idText === idText.toLowerCase());
   const isCanonical = isCanonicalId && message.isCanonical && scratch.hasCanonicalItems;
   // The compared fields of other actions are few, and cheap to encode again.
-  if (isCanonical && action === 'send' && message.number(Field.PENDING) <= 1)
+  if (isCanonical && action === 'send' && !request.force && message.number(Field.PENDING) <= 1)
     request.compared = { start, length: message.endOfFieldsUpTo(Field.TIMEOUT_MS) - start };
   return request;
 }
 
 function readSend(message: MessageFields): SendFields | undefined {
-  const sources = readList(message, Field.SOURCES, MAX_SOURCES, 'bb', readSource);
-  const destinations = readList(message, Field.DESTINATIONS, MAX_DESTINATIONS, 'bbb', readDestination);
+  const sources = readList(message, Field.SOURCES, MAX_SOURCES, 'bbb', readSource);
+  const destinations = readList(message, Field.DESTINATIONS, MAX_DESTINATIONS, 'bbbb', readDestination);
   if (sources === undefined || destinations === undefined) return undefined;
   const [isPending, timeoutMs] = [message.number(Field.PENDING) !== 0, message.number(Field.TIMEOUT_MS)];
   return { action: 'send', sources, destinations, isPending, timeoutMs };
@@ -281,7 +290,8 @@ function readSource(message: MessageFields, bytes: Buffer): PartyFields | undefi
   const source = readParty(message, bytes);
   if (source === undefined) return undefined;
   source.max = optionalText(message, 2);
-  return isAmount(source.max) ? source : undefined;
+  source.keep = optionalText(message, 3);
+  return isAmount(source.max) && isAmount(source.keep?.replace(/^-/, '')) ? source : undefined;
 }
 
 function readDestination(message: MessageFields, bytes: Buffer): PartyFields | undefined {
@@ -290,7 +300,9 @@ function readDestination(message: MessageFields, bytes: Buffer): PartyFields | u
   const amount = (destination.amount = optionalText(message, 2));
   const share = (destination.share = optionalText(message, 3));
   scratch.hasCanonicalItems &&= message.isText(3);
-  return isAmount(amount) && (amount === undefined) !== (share === undefined) ? destination : undefined;
+  const max = (destination.max = optionalText(message, 4));
+  const hasOneForm = amount === undefined ? (share ?? max) !== undefined : share === undefined;
+  return hasOneForm && isAmount(amount) && isAmount(max) ? destination : undefined;
 }
 
 function readTarget(message: MessageFields): TargetFields | undefined {

@@ -112,8 +112,9 @@ export class SplitRules<Transfers extends TransferRules = TransferRules> {
   protected legsOf(request: SplitFields, time: number): readonly Leg[] | ResultCode {
     const { order, amount } = request;
     if (order.action === 'send') return sendLegs(this.tables, request, order);
-    const remainders = remaindersOf(this.tables, this.rules, order, time);
-    return typeof remainders === 'number' ? remainders : followUpLegs(order, amount, remainders);
+    const isForcedPost = request.force === true && order.action === 'post';
+    const remainders = remaindersOf(this.tables, this.rules, order, time, isForcedPost);
+    return typeof remainders === 'number' ? remainders : followUpLegs(order, amount, remainders, isForcedPost);
   }
 
   private applyLegs(split: Split, legs: readonly Leg[], context: ApplyContext): void {

@@ -95,6 +95,17 @@ export function legCommand(
 }
 
 export function legTransfer(
+  request: SplitRequest,
+  leg: Leg,
+  position: LegPosition,
+  conditions?: readonly Condition[],
+): StartCrossTransferCommand['transfer'] {
+  const { force, returnBalances } = request;
+  const transfer = legWithoutControls(request, leg, position, conditions);
+  return force || returnBalances ? { ...transfer, force, returnBalances } : transfer;
+}
+
+function legWithoutControls(
   { id: transaction, order, amount: requested, ledger, code, userData, metadata, effectiveTime, labels }: SplitRequest,
   { selector, amount: minor }: Leg,
   { id, index, size }: LegPosition,

@@ -36,6 +36,10 @@ export const ACCOUNT_PROVISIONAL = 8;
 export const ACCOUNT_DEBITS_FROZEN = 16;
 export const ACCOUNT_CREDITS_FROZEN = 32;
 const ACCOUNT_FROZEN = ACCOUNT_DEBITS_FROZEN | ACCOUNT_CREDITS_FROZEN;
+/** Set if the account has its own list of spending limits, which takes the place of the chart's. */
+export const ACCOUNT_HAS_SPENDING_LIMITS = 64;
+/** Set once a forced transfer has taken the account outside its balance limits. */
+export const ACCOUNT_WAS_FORCED = 128;
 
 /** Words per row of the cold table, which has the fields that few transfers need. */
 const COLD_WORDS = 16;

@@ -25,6 +25,8 @@ const Word = {
   RESOLVER: 8,
   /** Offset of the record that resolved the hold. */
   RESOLVED_AT: 9,
+  /** Until then, that word has the number of the hold's payment in SpendingTable, or 0. */
+  PAYMENT: 9,
   /**
    * The row number, plus 1, of the last transfer that changed the hold and left it open. That transfer's extras refer
    * to the previous change.
@@ -107,6 +109,32 @@ export class HoldTable {
     page[at + Word.EXPIRES_AT] = lowWord(expiresAt);
     page[at + Word.EXPIRES_AT + 1] = highWord(expiresAt);
     page[at + Word.LAST_CHANGE] = row + 1;
+  }
+
+  /** Valid only while the hold is pending. */
+  payment(hold: number): number {
+    return this.wordOf(hold, Word.PAYMENT);
+  }
+
+  setPayment(hold: number, payment: number): void {
+    const page = this.writablePageOf(hold);
+    page[this.start + Word.PAYMENT] = payment;
+  }
+
+  /** Returns the numbers of the pending holds from `debit` or to `credit`, in order. Reads all rows in memory. */
+  pendingOf(debit: number, credit: number): Uint32Array {
+    const found: number[] = [];
+    for (const [number, page] of this.rows.pages.entries()) {
+      const first = number << HOLD_PAGE_SHIFT;
+      const end = Math.min(page.length, (this.rows.rows - first) * HOLD_WORDS);
+      for (let at = 0; at < end; at += HOLD_WORDS)
+        if (
+          (page[at + Word.DEBIT] === debit || page[at + Word.CREDIT] === credit) &&
+          page[at + Word.STATUS] === HoldStatus.PENDING
+        )
+          found.push(this.numberAt(first + at / HOLD_WORDS));
+    }
+    return Uint32Array.from(found).sort();
   }
 
   /** Row of the last transfer that changed the hold and left it open, or -1. */

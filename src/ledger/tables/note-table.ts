@@ -16,6 +16,12 @@ export const NoteKind = {
   SPLIT: 4,
   /** One decided transfer of a cross-partition transaction. The key is the transaction's id. */
   TRANSACTION_MEMBER: 5,
+  /** An account's own spending limits, see spending-codec.ts. The key is its handle. */
+  SPENDING_LIMITS: 6,
+  /** The row of the forced post that followed a hold's expiry, as digits. The key is the pending transfer's row. */
+  LATE_POST: 7,
+  /** A transfer's own labels after the changes of its whole transaction. The key is its row. */
+  TRANSACTION_LABELS: 8,
   /** How the ledger's partitions are replicated, see metadata/replication.ts. The key is 0. */
   REPLICATION: 20,
   /** See `hasOnlyClaimedIds` in metadata/replication.ts. The key is 0, and the value is a cluster id or empty. */
@@ -45,12 +51,15 @@ export { noteKey };
 const OWNERS: Readonly<Record<NoteKind, NoteOwner | undefined>> = {
   [NoteKind.FIRST_ACCOUNT_LABELS]: undefined,
   [NoteKind.ACCOUNT_LABELS]: undefined,
+  [NoteKind.SPENDING_LIMITS]: undefined,
   [NoteKind.REPLICATION]: undefined,
   [NoteKind.ONLY_CLAIMED_IDS]: undefined,
   [NoteKind.PLACEMENT_KEYS]: undefined,
   [NoteKind.TRANSFER_LABELS]: NoteOwner.TRANSFER,
   [NoteKind.TRANSACTION_OF_TRANSFER]: NoteOwner.TRANSFER,
   [NoteKind.REVERSALS]: NoteOwner.TRANSFER,
+  [NoteKind.LATE_POST]: NoteOwner.TRANSFER,
+  [NoteKind.TRANSACTION_LABELS]: NoteOwner.TRANSFER,
   [NoteKind.SPLIT]: NoteOwner.TRANSACTION,
   [NoteKind.TRANSACTION_MEMBER]: NoteOwner.TRANSACTION,
   [NoteKind.TRANSACTION_REFUSAL]: NoteOwner.TRANSACTION,

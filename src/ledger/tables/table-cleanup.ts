@@ -5,6 +5,7 @@ import type { HoldTable } from './hold-table';
 import { NoteOwner, type NoteRows, noteKey } from './note-rows';
 import type { NoteTable } from './note-table';
 import type { ReversalTable } from './reversal-table';
+import { SpendingTable } from './spending-table';
 import type { TransactionTable } from './transaction-table';
 import type { TransferTable } from './transfer-table';
 
@@ -15,6 +16,7 @@ interface CleanedTables {
   readonly noteRows: NoteRows;
   readonly notes: NoteTable;
   readonly reversals: ReversalTable;
+  readonly spending: SpendingTable;
   readonly transactions: TransactionTable;
   readonly transfers: TransferTable;
 }
@@ -61,6 +63,7 @@ export class TableCleanup {
   afterBatch(migrates: boolean): void {
     const { arena, holds, noteRows, notes, transactions } = this.tables;
     holds.storeBlocks();
+    this.tables.spending.removeEnded();
     transactions.storeBlocks();
     if (migrates) this.migrate();
     noteRows.flush();

@@ -1,5 +1,6 @@
 import { AccountingTable } from '../accounting/accounting-table';
 import { AccessTable } from '../metadata/access-table';
+import { SpendingPolicies } from '../spending/spending-policies';
 import { AccountTable } from './account-table';
 import { ByteArena } from './byte-arena';
 import { CatalogTable } from '../metadata/catalog-table';
@@ -7,6 +8,7 @@ import { CrossTransferTable } from './cross-transfer-table';
 import { ExpiryQueue } from './expiry-queue';
 import { NoteRows } from './note-rows';
 import { RoundTable } from './round-table';
+import { SpendingTable } from './spending-table';
 import { TableCleanup } from './table-cleanup';
 import { TransactionTable } from './transaction-table';
 import { hashWords } from './hash-index';
@@ -64,6 +66,7 @@ interface Savepoint {
   readonly transfers: number;
   readonly holds: number;
   readonly reversals: number;
+  readonly spending: number;
   readonly transactions: number;
   readonly notes: number;
   readonly unwrittenNotes: number;
@@ -92,6 +95,8 @@ export class Tables {
   readonly reversals: ReversalTable;
   readonly transactions: TransactionTable;
   readonly notes: NoteTable;
+  readonly spending: SpendingTable;
+  readonly spendingPolicies: SpendingPolicies = new SpendingPolicies(this);
   readonly access = new AccessTable();
   readonly accounting = new AccountingTable();
   readonly catalog = new CatalogTable();
@@ -135,6 +140,7 @@ export class Tables {
     this.transfers = new TransferTable(this.arena, hashSeed, archive);
     this.noteRows = new NoteRows(this.transfers, () => this.rulesVersion >= CLEANUP_VERSION);
     this.holds = new HoldTable(this.journal, this.noteRows);
+    this.spending = new SpendingTable(this.journal, hashSeed);
     this.expiries = new ExpiryQueue(
       this.holds,
       (hold) => this.crossTransfers.isLocked(hold) || this.rounds.isHoldLocked(hold),
@@ -175,6 +181,7 @@ export class Tables {
       transfers: this.transfers.count,
       holds: this.holds.count,
       reversals: this.reversals.count,
+      spending: this.spending.rows.rows,
       transactions: this.transactions.count,
       notes: this.notes.rows.rows,
       unwrittenNotes: this.noteRows.unwritten,
@@ -193,6 +200,8 @@ export class Tables {
     this.transactions.truncate(savepoint.transactions);
     this.reversals.truncate(savepoint.reversals);
     this.holds.truncate(savepoint.holds);
+    this.spending.truncate(savepoint.spending);
+    this.spendingPolicies.forgetAbove(savepoint.accounts);
     this.transfers.truncate(savepoint.transfers);
     this.accounts.truncate(savepoint.accounts);
     this.limits.rows.truncate(savepoint.limits);

@@ -21,11 +21,17 @@ import { AttributeValues } from '../commands/attribute-values';
  *  128 u32 row of the previous reversal of the same transfer, or of the previous change of the same hold, plus 1
  * ```
  * The detail is the number of decimal places of a decimal amount, the number of the condition that failed, or
- * HOLD_DECREASE_DETAIL for an adjustment that released money.
+ * one of the two constants below.
+ * The upper bits of byte 4 are the flags of `Control`. The resulting balances come last, as a u8 length and a text.
  */
 export const EXTRAS_HEADER_BYTES = 16;
 
+/** The detail of an adjustment that released money. */
 export const HOLD_DECREASE_DETAIL = 1;
+/** The detail of a forced post whose hold had already been released by its expiry. */
+export const LATE_POST_DETAIL = 2;
+const Control = { FORCED: 0x80, BALANCES: 0x40 } as const;
+const REF_KIND_MASK = 0x0f;
 /**
  * How the extras identify an account.
  * - NONE: the command inherits the account from the transfer that it posts, voids or reverses.
@@ -71,6 +77,8 @@ export class TransferExtras {
   ledgerLength = 0;
   private labelsLength = 0;
   private movedStart = 0;
+  private controls = 0;
+  private partsEnd = 0;
   /** Whether all fields are already empty, so that `clear` can return early. */
   private isEmpty = false;
   /** Number of the hold; 0 if there is none. */
@@ -104,7 +112,8 @@ export class TransferExtras {
     this.textIdLength = page[at] as number;
     this.detail = page[at + 1] as number;
     this.metadataLength = (page[at + 2] as number) | ((page[at + 3] as number) << 8);
-    this.debitKind = page[at + 4] as number;
+    this.controls = page[at + 4] as number;
+    this.debitKind = this.controls & REF_KIND_MASK;
     this.creditKind = page[at + 5] as number;
     this.debitLength = page[at + 6] as number;
     this.creditLength = page[at + 7] as number;
@@ -126,11 +135,23 @@ export class TransferExtras {
     return this.labelsLength === 0 ? NO_BYTES : this.page.subarray(start, start + this.labelsLength);
   }
 
+  get isForced(): boolean {
+    return (this.controls & Control.FORCED) !== 0;
+  }
+
+  /** See `TransferPlan.balances`. */
+  get balances(): string | undefined {
+    return (this.controls & Control.BALANCES) === 0
+      ? undefined
+      : this.text(this.partsEnd + 1, this.page[this.partsEnd] as number);
+  }
+
   private readParts(parts: number, start: number): void {
     this.hold = this.timeout = this.group = this.previousReversal = 0;
     this.attributes.clear();
     this.referenceKind = IdKind.NONE;
     this.referenceLength = 0;
+    this.partsEnd = start;
     if (parts === 0) return;
     const { page } = this;
     let at = start;
@@ -148,7 +169,8 @@ export class TransferExtras {
       if ((parts & (ATTRIBUTE_PARTS[i] as number)) !== 0) this.attributes.set(i, readInt64(page, (at += 8) - 8));
     }
     if ((parts & Part.GROUP) !== 0) this.group = readWord(page, (at += 4) - 4);
-    if ((parts & Part.REVERSAL) !== 0) this.previousReversal = readWord(page, at);
+    if ((parts & Part.REVERSAL) !== 0) this.previousReversal = readWord(page, (at += 4) - 4);
+    this.partsEnd = at;
   }
 
   /**
@@ -254,6 +276,7 @@ export interface DecidedTransfer {
   readonly detail: number;
   /** If the transfer inherits labels, these labels are stored instead of the command's labels. */
   readonly labels: Uint8Array | undefined;
+  readonly balances: string | undefined;
 }
 
 interface ExtrasContext {
@@ -280,7 +303,11 @@ export function storeExtras(
   const parts = partsOf(fields, plan, context.group);
   const labels = plan.labels ?? fields.labels;
   const hasText = fields.id.textLength + fields.metadataLength + labels.length > 0;
-  if (!hasText && !hasAccountRefs && parts === 0 && plan.detail === 0) return;
+  const balances = plan.balances
+    ? Buffer.from(String.fromCharCode(plan.balances.length) + plan.balances, 'latin1')
+    : NO_BYTES;
+  const controls = (fields.isForced ? Control.FORCED : 0) | (plan.balances ? Control.BALANCES : 0);
+  if (!hasText && !hasAccountRefs && parts === 0 && controls === 0 && plan.detail === 0) return;
   const debitLength = refLength(debitKind, fields.debit);
   const creditLength = refLength(creditKind, fields.credit);
   const ledger = hasAccountRefs && plan.ledger !== undefined ? plan.ledger.number : 0;
@@ -288,12 +315,12 @@ export function storeExtras(
   const { textLength } = fields.id;
   const textBytes = textLength + fields.metadataLength + debitLength + creditLength + ledgerLength + labels.length;
   const length = EXTRAS_HEADER_BYTES + textBytes + partsLength(parts, fields.reference);
-  const { page, start } = extras.reserve(row, length);
+  const { page, start } = extras.reserve(row, length + balances.length);
   page[start] = textLength;
   page[start + 1] = context.decimalDigits ?? plan.detail;
   page[start + 2] = fields.metadataLength;
   page[start + 3] = fields.metadataLength >>> 8;
-  page[start + 4] = debitKind;
+  page[start + 4] = debitKind | controls;
   page[start + 5] = creditKind;
   page[start + 6] = debitLength;
   page[start + 7] = creditLength;
@@ -312,6 +339,7 @@ export function storeExtras(
   at = copyRange(page, at, fields.source, fields.ledgerStart, ledgerLength);
   at = copyRange(page, at, labels, 0, labels.length);
   if (parts !== 0) writeParts(page, at, parts, fields, plan, context.group);
+  if (plan.balances) page.set(balances, start + length);
 }
 
 function partsOf(fields: TransferFields, plan: DecidedTransfer, group: number): number {

@@ -50,7 +50,13 @@ export class Deliveries {
     const bytes = encodeCommand(record);
     const amountBytes =
       effect.amount + effect.moved + (effect.pending < 0n ? -effect.pending : 0n) < 10n ** 10n ? 32 : 120;
-    this.bytes += bytes.length + EFFECT_BYTES + amountBytes + effect.transactionNote.length + effect.splitNote.length;
+    this.bytes +=
+      bytes.length +
+      EFFECT_BYTES +
+      amountBytes +
+      effect.transactionNote.length +
+      effect.splitNote.length +
+      (effect.balances ? effect.balances.length + 3 : 0);
     if (records.at(-1)?.subject !== subject) this.bytes += 2 * CHUNK_HEADER_BYTES + SUBJECT_MAX_BYTES;
     records.push({ bytes, subject });
     positions.push(++this.count);

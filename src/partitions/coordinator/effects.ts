@@ -82,7 +82,11 @@ export class RoundEffects {
     if (command.kind === 'split') return this.addEmptySplit(request, { command, outcome });
     // A refusal is not repeated in its partition, where a hold may have expired since the rows were read.
     if (outcome.result !== ResultCode.OK) return;
-    if (command.kind === 'label_transfer') return this.addLabels(request, { command, outcome });
+    if (command.kind === 'label_transfer') {
+      for (const [i, one] of outcomes.entries())
+        this.addLabels(request, { command: request.commands[i] as LabelTransferCommand, outcome: one });
+      return;
+    }
     const partition = this.partitionOf(this.nameOf(outcome.creditHandle)) as number;
     const place = this.deliveries.add(partition, command, NO_EFFECT, request.subject);
     this.records.set(outcome.offset, place);
@@ -166,6 +170,7 @@ export class RoundEffects {
       moved,
       detail: outcome.condition ?? extras?.detail ?? 0,
       pending: onHold === 'none' ? 0n : onHold === 'held' ? moved : -released,
+      balances: extras?.balances,
       transactionNote: NO_EFFECT.transactionNote,
       splitNote: NO_EFFECT.splitNote,
     };

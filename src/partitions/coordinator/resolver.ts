@@ -1,6 +1,7 @@
 /** Follows a request's access set through the partitions, to find its rows and the locks that protect them. */
 import { type AccessSet, type ReferenceAccess, Use } from '../../ledger/commands/access-set';
 import { type AccountRef, type Command } from '../../ledger/commands/commands';
+import { usesControls } from '../../ledger/commands/controls';
 import { accessOf } from '../../ledger/commands/definitions';
 import { type TransferId, formatAccountRef, mapKeyOf } from '../../ledger/commands/identifiers';
 import { ResultCode } from '../../ledger/commands/result-codes';
@@ -247,6 +248,9 @@ export class Resolution implements CallerRequest {
     const { command, hold, remote } = found.copy;
     this.use(command.debit, payerUse);
     this.use(command.credit, payeeUse);
+    // A forced post must not overtake the expiry on its way to the payee.
+    const isExpiring = hold?.status === HoldStatus.EXPIRED && found.incoming?.hold?.status === HoldStatus.PENDING;
+    this.isBusy ||= isExpiring && this.commands.some(usesControls);
     if (hold?.status !== HoldStatus.PENDING) return;
     this.locks.add(found.partition, holdLockKey(hold.number));
     if (remote && found.incoming?.hold) this.locks.add(remote.partition, holdLockKey(found.incoming.hold.number));

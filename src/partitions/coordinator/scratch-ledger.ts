@@ -121,7 +121,7 @@ export class ScratchLedger {
   /** @param scratchHolds the holds so far. Each key combines the partition and the real number, like a global handle. */
   private store({ partition, copy }: FoundTransfer, scratchHolds: Map<number, number>): void {
     const { context, side } = this;
-    const { holds, notes, transfers } = this.tables;
+    const { holds, notes, spending, transfers } = this.tables;
     const [{ fields, plan }, { hold }, row] = [side, copy, transfers.count];
     invariant(
       side.decode(encodeTransfer(copy.command)) && fields.isIdValid(fields.id),
@@ -135,6 +135,8 @@ export class ScratchLedger {
       plan.hold = known ?? holds.add(row, plan.debit, plan.credit, this.amount, hold.expiresAt);
       scratchHolds.set(key, plan.hold);
       if (known === undefined || hold.isResolver) holds.resolve(plan.hold, hold.status, hold.isResolver ? row : -1, 0);
+      holds.setPayment(plan.hold, hold.payment);
+      for (const usage of hold.spending) spending.set(plan.debit, hold.payment, usage.key, usage);
     }
     context.offset = copy.offset;
     context.setTime(copy.time);

@@ -84,7 +84,10 @@ export class CommittedView extends PartitionedReader {
       this.undelivered(partition, (changes) => changes.mayOpenAccounts || changes.updatedAccounts.size > 0),
     );
     const step = super.searchAccounts(handle, limit, filter);
-    return { ...step, candidates: step.candidates.filter((account) => this.unlessUndecided(account)) };
+    const isMatch = (account: AccountView): boolean =>
+      this.unlessUndecided(account) !== undefined &&
+      (!filter.overdrawn || (this.balance(account.handle)?.available ?? 0n) < 0n);
+    return { ...step, candidates: step.candidates.filter(isMatch) };
   }
 
   /** Hides a provisional account until one of its transfers has passed its commit point. */

@@ -1,0 +1,141 @@
+import { TransferFields } from '../commands/transfer-fields';
+import { toBigInt128 } from '../commands/words';
+import { invariant } from '../invariant';
+import { Meter } from '../spending/spending-policy';
+import { smaller } from '../splits/shares';
+import { type Usage, keyOfPeriod, usageIn } from '../tables/spending-table';
+import { Tables } from '../tables/tables';
+import { TransferPlan } from './transfer-plan';
+
+/** All that one request takes from one account. It counts once, however many transfers it has. */
+interface Payment {
+  /** Its number in SpendingTable, or 0 if it has no hold. */
+  number: number;
+  amount: bigint;
+}
+
+/** Checks spending limits, and counts debits against them (docs/rules-of-money.md, "Spending limits"). */
+export class SpendingRules {
+  /** The payments of the current transaction, by account. */
+  private readonly payments = new Map<number, Payment>();
+
+  constructor(private readonly tables: Tables) {}
+
+  beginTransaction(): void {
+    if (this.payments.size > 0) this.payments.clear();
+  }
+
+  /** Whether the payer's limits allow a new transfer or the increase of a hold. */
+  allows(fields: TransferFields, { debit, hold, ledger, moved }: TransferPlan, time: number): boolean {
+    const { spendingPolicies } = this.tables;
+    const { limits } =
+      debit === 0 && ledger
+        ? spendingPolicies.ofName(ledger, fields.text(fields.debit.nameStart, fields.debit.nameLength))
+        : spendingPolicies.of(debit);
+    if (limits.length === 0) return true;
+    const added = toBigInt128(moved, 0);
+    const earlier = hold === 0 ? this.paymentOf(fields, debit)?.amount : this.totalOf(hold);
+    for (const { limit, amount, meter } of limits) {
+      const used = meter && this.usage(debit, meter.key, meter.periodAt(time));
+      if (amount !== undefined && (used?.amount ?? earlier ?? 0n) + added > amount) return false;
+      if (used && earlier === undefined && used.count >= (limit.count ?? Infinity)) return false;
+    }
+    return true;
+  }
+
+  /** Counts a debit that no hold has covered. `hold` is the hold that it has created, or 0. */
+  spend(fields: TransferFields, { debit, moved }: TransferPlan, hold: number, time: number): void {
+    const { limits, meters } = this.tables.spendingPolicies.of(debit);
+    if (limits.length === 0) return;
+    const amount = toBigInt128(moved, 0);
+    const earlier = this.paymentOf(fields, debit);
+    const payment = earlier ?? { number: 0, amount: 0n };
+    if (!earlier && fields.groupSize > 1) this.payments.set(debit, payment);
+    if (hold !== 0) this.tables.holds.setPayment(hold, (payment.number ||= this.open(debit, 0, payment.amount)));
+    if (payment.number !== 0) this.add(debit, payment.number, 0, 0, Number(hold !== 0), amount);
+    payment.amount += amount;
+    this.charge(debit, payment.number, meters, earlier ? 0 : 1, amount, time);
+  }
+
+  /** Whether a change of the hold has to be counted. */
+  tracks(hold: number): boolean {
+    const { holds, spendingPolicies } = this.tables;
+    return holds.payment(hold) !== 0 || spendingPolicies.isLimited(holds.debit(hold));
+  }
+
+  /** Counts what an adjustment or a forced post adds to a hold. Call this before the hold changes. */
+  increase(hold: number, amount: bigint, time: number): void {
+    const { holds, spendingPolicies } = this.tables;
+    const account = holds.debit(hold);
+    // A hold that is older than the account's limits has no payment yet.
+    if (holds.payment(hold) === 0) holds.setPayment(hold, this.open(account, 1, holds.amount(hold)));
+    this.add(account, holds.payment(hold), 0, 0, 0, amount);
+    this.charge(account, holds.payment(hold), spendingPolicies.of(account).meters, 0, amount, time);
+  }
+
+  /** Gives back what a hold releases, and the count too if nothing is left of its payment. Call this before it ends. */
+  release(hold: number, amount: bigint, endsHold: boolean): void {
+    const { holds, spending } = this.tables;
+    const [account, payment] = [holds.debit(hold), holds.payment(hold)];
+    if (payment === 0) return;
+    const isCancelled = this.add(account, payment, 0, 0, -Number(endsHold), -amount).amount === 0n;
+    for (const { key, period, ...charged } of amount === 0n ? [] : spending.all(account, payment)) {
+      if (key === 0 || this.usage(account, key, period).period !== period) continue;
+      const [count, returned] = [isCancelled ? charged.count : 0, smaller(amount, charged.amount)];
+      this.add(account, payment, key, period, -count, -returned);
+      this.add(account, 0, keyOfPeriod(key, period), period, -count, -returned);
+    }
+  }
+
+  private paymentOf({ groupSize }: TransferFields, account: number): Payment | undefined {
+    return groupSize > 1 ? this.payments.get(account) : undefined;
+  }
+
+  private totalOf(hold: number): bigint {
+    const { holds, spending } = this.tables;
+    return holds.payment(hold) === 0
+      ? holds.amount(hold)
+      : spending.get(holds.debit(hold), holds.payment(hold), 0).amount;
+  }
+
+  /** Gives a payment its number. */
+  private open(account: number, openHolds: number, amount: bigint): number {
+    const { spending } = this.tables;
+    const payment = (spending.get(account, 0, 0).count % 0xffff_ffff) + 1;
+    spending.set(account, 0, 0, { period: 0, count: payment, amount: 0n });
+    spending.set(account, payment, 0, { period: 0, count: openHolds, amount });
+    return payment;
+  }
+
+  private charge(
+    account: number,
+    payment: number,
+    meters: readonly Meter[],
+    count: number,
+    amount: bigint,
+    time: number,
+  ): void {
+    for (const meter of meters) {
+      const current = meter.periodAt(time);
+      const { period } = this.add(account, 0, keyOfPeriod(meter.key, current), current, count, amount);
+      if (payment !== 0 && this.tables.spending.get(account, payment, meter.key).period <= period)
+        this.add(account, payment, meter.key, period, count, amount);
+    }
+  }
+
+  private usage(account: number, meter: number, period: number): Usage {
+    return usageIn(period, this.tables.spending.get(account, 0, keyOfPeriod(meter, period)));
+  }
+
+  private add(account: number, payment: number, key: number, period: number, count: number, amount: bigint): Usage {
+    const before = usageIn(period, this.tables.spending.get(account, payment, key));
+    const after = {
+      period: Math.max(period, before.period),
+      count: before.count + count,
+      amount: before.amount + amount,
+    };
+    invariant(after.count >= 0 && after.amount >= 0n, 'A hold cannot give back more than it has used of a limit.');
+    this.tables.spending.set(account, payment, key, after);
+    return after;
+  }
+}
