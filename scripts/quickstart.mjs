@@ -23,6 +23,7 @@ const CERTIFICATE_DAYS = 90;
 const POLICY = `p, root, *, admin
 p, root, *, open
 p, root, *, transfer
+p, root, *, force
 p, root, *, read
 p, root, *, consume
 p, root, *, produce

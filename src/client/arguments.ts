@@ -8,6 +8,7 @@ import { isPlausibleMicros } from '../ledger/commands/time-numbers';
 import { isFieldOfReturnedPosition, isFieldOfReturnedAccount, isFieldOfReturnedTransfer } from './returned-fields';
 import { type Fields, listOf, validationMessage, objectOf, type ObjectShape, oneOf, plain, type Shape } from './shape';
 import { isSqlParameter } from './sql-parameters';
+import { readTimeInput } from './times';
 import {
   type AccountChange,
   type AccountInput,
@@ -45,6 +46,9 @@ import {
   type TransferInput,
   type UInt64,
   type Value,
+  type ListHoldsOptions,
+  type SpendingLimit,
+  type Time,
 } from './types';
 import { type ListWebhooksOptions, type RotateSecretOptions, type WebhookOptions } from './streams/webhook-calls';
 import { attributesByKey } from '../ledger/commands/transfer-attributes';
@@ -114,10 +118,14 @@ const uint64 = plain<UInt64>('a whole number from 0 to 2^64 - 1 (beyond 2^53 as 
 /** Offsets and times are declared as numbers, but a bigint is accepted too because it is just as exact. */
 const wholeNumber = uint64 as unknown as Shape<number>;
 /**
- * A time in microseconds. Values that look like seconds or milliseconds, such as `Date.now()`, are rejected because
+ * A time. Numbers that look like seconds or milliseconds, such as `Date.now()`, are rejected because
  * they would fall in January 1970.
  */
-export const time: Shape<number> = (value) => {
+export const time: Shape<Time> = (value) => {
+  if (typeof value === 'string' || types.isDate(value)) {
+    const micros = readTimeInput(value);
+    return typeof micros === 'string' ? { path: '', message: `must be a time: ${micros}.` } : undefined;
+  }
   if (!isUInt64(value) || isPlausibleMicros(Number(value))) return wholeNumber(value);
   const advice = 'multiply seconds by 1,000,000, and milliseconds such as Date.now() by 1,000';
   const explanation = `${String(value)} looks like another unit: ${advice}.`;
@@ -149,7 +157,14 @@ export const labelChange = plain<LabelChange>('an object of at most 2 KiB whose 
 const conditionList = listOf(
   objectOf<Condition>(
     'a condition',
-    { account: shortName, version: wholeNumber, availableGte: amount, postedGte: amount, postedLte: amount },
+    {
+      account: shortName,
+      version: wholeNumber,
+      availableGte: amount,
+      postedLessHoldsGte: amount,
+      postedGte: amount,
+      postedLte: amount,
+    },
     { required: ['account'] },
   ),
 );
@@ -202,6 +217,8 @@ export const TRANSFER_FIELDS: Fields<TransferInput> = {
   labels,
   if: conditions,
   keepRest: flag,
+  force: flag,
+  returnBalances: flag,
   ...attributesByKey(() => time),
 };
 const TRANSFER_SHAPE_OPTIONS = {
@@ -214,7 +231,7 @@ export const transfers = listOf(transfer);
 
 export const transaction = objectOf<TransactionInput>(
   'a transaction',
-  { id: name, transfers, labels, if: conditions },
+  { id: name, transfers, labels, if: conditions, force: flag, returnBalances: flag },
   { required: ['transfers'], hints: TRANSFER_FIELD_HINTS, isReturned: isFieldOfReturnedTransfer },
 );
 
@@ -256,6 +273,14 @@ export const ledgers = listOf(
   ),
 );
 
+export const spendingLimits = listOf(
+  objectOf<SpendingLimit>(
+    'a spending limit',
+    { amount, count: uint32, per: oneOf('transaction', 'day', 'week', 'month'), timeZone: shortName },
+    { required: ['per'], isReturned: (field) => ['amountLeft', 'countLeft', 'resetsAt'].includes(field) },
+  ),
+);
+
 export const accounts = listOf(
   objectOf<AccountInput>(
     'an account',
@@ -267,6 +292,7 @@ export const accounts = listOf(
       userData: uint64,
       metadata: bytes,
       importedTime: time,
+      spendingLimits,
       labels,
     },
     {
@@ -280,7 +306,16 @@ export const accounts = listOf(
 export const accountChanges = listOf(
   objectOf<AccountChange>(
     'an account change',
-    { account: text, handle: uint64, minBalance: limit, maxBalance: limit, closed: flag, labels: labelChange },
+    {
+      account: text,
+      handle: uint64,
+      minBalance: limit,
+      maxBalance: limit,
+      closed: flag,
+      labels: labelChange,
+      frozen: oneOf('none', 'debits', 'credits', 'all'),
+      spendingLimits: (given) => (given === 'default' ? undefined : spendingLimits(given)),
+    },
     { hints: { name: 'account' }, isReturned: isFieldOfReturnedAccount },
   ),
 );
@@ -323,7 +358,7 @@ const consistencyObject = objectOf<{ readonly atLeast?: string; readonly maxStal
 const consistency: Shape<ReadConsistency> = (value) =>
   typeof value === 'object' ? consistencyObject(value) : consistencyName(value);
 
-export const pointInTime = objectOf<{ readonly offset?: number; readonly time?: number; readonly by?: TimeBasis }>(
+export const pointInTime = objectOf<{ readonly offset?: number; readonly time?: Time; readonly by?: TimeBasis }>(
   'a point in time',
   { offset: wholeNumber, time, by: oneOf('posting', 'effective') },
   { oneOf: ['offset', 'time'], isReturned: isFieldOfReturnedPosition },
@@ -383,7 +418,14 @@ export const listOptions = optionsOf<ListOptions>({
   ...COMMON_OPTION_FIELDS,
   ledger: text,
   prefix: text,
+  overdrawn: flag,
   labels,
+  pageSize: uint32,
+  pageToken: text,
+});
+export const listHoldsOptions = optionsOf<ListHoldsOptions>({
+  ...COMMON_OPTION_FIELDS,
+  side: oneOf('debit', 'credit'),
   pageSize: uint32,
   pageToken: text,
 });
@@ -447,7 +489,7 @@ export const createStreamOptions = optionsOf<ReadOptions & StreamRetention>({
   ...COMMON_OPTION_FIELDS,
   ...RETENTION_FIELDS,
 });
-const startTime = objectOf<{ readonly time: number }>('a time', { time }, { required: ['time'] });
+const startTime = objectOf<{ readonly time: Time }>('a time', { time }, { required: ['time'] });
 const startName = plain('"earliest", "latest" or { time }', (to) => to === 'earliest' || to === 'latest');
 const resetNameOrOffset = plain(
   '"earliest", "latest", { time } or an offset',

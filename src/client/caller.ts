@@ -2,7 +2,8 @@
 import { CallBatcher, MAX_BATCH_CALLS, type Method } from './batching/call-batcher';
 import { CallWindow } from './batching/call-window';
 import { type UnaryMethod } from './connection';
-import { type Directory } from './directory';
+import { RULES_WITH_CONTROLS, hasControlFields } from './control-fields';
+import { type Directory, GET_SERVERS_METHOD } from './directory';
 import { sleep, type ServerConnection, type Timers, unlessAborted } from './environment';
 import {
   abortedError,
@@ -105,6 +106,22 @@ export class Caller {
   /** Resolves to the first successful response, or rejects with a LedgerError. */
   call<T>(plan: CallPlan, attempt: Attempt<T>): Promise<T> {
     return this.callUntil(this.options.now() + plan.timeoutMs, plan, attempt);
+  }
+
+  /** Whether `input` has fields that some servers may ignore. If so, it may be sent only after `confirmControls`. */
+  mustConfirm(input: unknown): boolean {
+    return this.options.directory.rulesVersion < RULES_WITH_CONTROLS && hasControlFields(input);
+  }
+
+  /** Rejects with RULES_TOO_OLD unless all nodes know the controls. */
+  async confirmControls({ signal, timeoutMs }: CallLimits): Promise<void> {
+    const plan = { target: 'leader', kind: 'read', signal, timeoutMs } as const;
+    const { rules_version: version } = await this.unary(plan, GET_SERVERS_METHOD, { confirm_rules: true });
+    if (version < RULES_WITH_CONTROLS) {
+      const message = 'Older nodes would ignore the controls in this request, so it was not sent. Upgrade all nodes.';
+      throw new LedgerError('FAILED_PRECONDITION', 'RULES_TOO_OLD', message);
+    }
+    this.options.directory.rulesVersion = version;
   }
 
   /** Like `call`, for a unary method whose request is the same in every attempt. */

@@ -39,7 +39,7 @@ const FIRST_PROBE_WAIT_MS = 250;
 /** Upper limit on the length of a server list. Real clusters are far smaller. */
 const MAX_SERVERS = 64;
 
-const GET_SERVERS_METHOD = clientDefinition('log.v1.Log').GetServers;
+export const GET_SERVERS_METHOD = clientDefinition('log.v1.Log').GetServers;
 
 interface Entry {
   readonly connection: ServerConnection;
@@ -77,6 +77,8 @@ interface DirectoryOptions {
 export class Directory {
   /** The rule that maps accounts to partitions. If the servers do not report it, a single partition is assumed. */
   placement: Placement = SINGLE_PARTITION;
+  /** The highest rules version that a server has reported. */
+  rulesVersion = 0;
   private readonly entries = new Map<string, Entry>();
   private readonly stopRefreshing: () => void;
   private pendingRefresh: Promise<void> | undefined;
@@ -354,6 +356,7 @@ export class Directory {
         await this.options.environment.checkPort?.(address, DISCOVERY_TIMEOUT_MS, this.closeController.signal);
       const response: GetServersResponse = await entry.connection.unary(GET_SERVERS_METHOD, {}, DISCOVERY_TIMEOUT_MS);
       this.answered(entry.connection);
+      this.rulesVersion = Math.max(this.rulesVersion, response.rules_version);
       if (response.ledger_partitions > 1)
         this.placement = {
           partitions: response.ledger_partitions,

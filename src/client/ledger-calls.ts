@@ -31,6 +31,7 @@ import {
   transferPage,
   pageToWire,
   transferView,
+  sideToWire,
 } from './wire-views';
 import {
   type AccountChange,
@@ -61,6 +62,8 @@ import {
   type TransactionOutcome,
   type TransferPage,
   type TransferView,
+  type HoldPage,
+  type ListHoldsOptions,
 } from './types';
 import { flowOutcome, followUpToWire, sendToWire, transactionView } from './flows/flow-messages';
 import { type FlowOutcome, type FollowUpInput, type SendInput, type TransactionView } from './flows/flow-types';
@@ -120,7 +123,7 @@ export class LedgerCalls {
 
   send(id: string, input: SendInput, options: Timed<CallOptions>): Promise<FlowOutcome> {
     const request = LEDGER_SERVICE.Send.requestSerialize(sendToWire(id, input));
-    if (input.dryRun === true) return this.dryRunSend(request, options);
+    if (input.dryRun || input.returnBalances) return this.sendWithBalances(request, options);
     return this.caller.untilDecided(options, (limits) =>
       this.batchedWrite(limits, SEND_METHOD, request).then(({ outcome, offset }) => {
         this.seen.observe(outcome.token, offset);
@@ -129,7 +132,7 @@ export class LedgerCalls {
     );
   }
 
-  private dryRunSend(request: Buffer, options: Timed<CallOptions>): Promise<FlowOutcome> {
+  private sendWithBalances(request: Buffer, options: Timed<CallOptions>): Promise<FlowOutcome> {
     return this.caller.untilDecided(options, (limits) =>
       this.batchedWrite(limits, LEDGER_SERVICE.Send, request).then((response) => {
         this.recordPosition(response.position);
@@ -168,6 +171,27 @@ export class LedgerCalls {
     const request = { id, ...labelChangeToWire(change) };
     const response = await this.write(options, LEDGER_SERVICE.LabelTransfer, request);
     return { ...transferView(response.transfer), position: this.recordPosition(response.position) };
+  }
+
+  async labelTransaction(id: string, change: LabelChange, options: Timed<CallOptions>): Promise<TransactionView> {
+    const response = await this.write(options, LEDGER_SERVICE.LabelTransaction, { id, ...labelChangeToWire(change) });
+    this.recordPosition(response.position);
+    return transactionView(response);
+  }
+
+  async listHolds(account: string, options: Timed<ListHoldsOptions>): Promise<HoldPage> {
+    const request = {
+      account,
+      side: sideToWire(options.side),
+      consistency: this.consistency(options),
+      ...pageToWire(options),
+    };
+    const { transfers, next_page_token, position } = await this.read(options, LEDGER_SERVICE.ListHolds, request);
+    return {
+      transfers: transfers.map(transferView),
+      nextPageToken: next_page_token,
+      position: this.recordPosition(position),
+    };
   }
 
   async dryRun(items: DryRunInput, options: Timed<ReadOptions>): Promise<DryRunOutcome> {
@@ -232,6 +256,7 @@ export class LedgerCalls {
   }
 
   async listAccounts(options: Timed<ListOptions>): Promise<AccountPage> {
+    if (this.caller.mustConfirm(options)) await this.caller.confirmControls(options);
     const { ledger = '', pageSize = 0, pageToken = '', prefix = '' } = options;
     const consistency = this.consistency(options);
     const request = {
@@ -239,6 +264,7 @@ export class LedgerCalls {
       page_size: pageSize,
       page_token: pageToken,
       name_prefix: prefix,
+      overdrawn: options.overdrawn ?? false,
       labels: labelsToWire(options.labels),
       consistency,
     };

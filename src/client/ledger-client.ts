@@ -49,7 +49,7 @@ import { type NodeRoute } from './node-route';
 import { consume, logRange, produce, produceStream, type Values } from './streams/log-calls';
 import { LogStream, streamDescription, streamView } from './streams/log-stream';
 import { filterToWire, recordStream } from './streams/record-stream';
-import { isReturnedTransfer } from './returned-fields';
+import { isReturnedTransfer, requestedAmount } from './returned-fields';
 import { RowSender } from './batching/row-sender';
 import { pagesOf } from './pages';
 import { SeenPosition } from './seen-position';
@@ -117,6 +117,8 @@ import {
   type TransferView,
   type Value,
   type WatchOptions,
+  type HoldPage,
+  type ListHoldsOptions,
 } from './types';
 import { followUpInput, sendInput } from './flows/flow-arguments';
 import { type FlowOutcome, type FollowUpInput, type SendInput, type TransactionView } from './flows/flow-types';
@@ -249,6 +251,8 @@ export class LedgerClient {
     // This is the hot path, so it avoids the cost of an async function and of an options object per call.
     try {
       checked(args.transfer, transfer, 'transfer');
+      if (this.caller.mustConfirm(transfer))
+        return this.confirmControls(options).then(() => this.transfer(transfer, options));
       return this.partitionBatchers.submit(
         transfer,
         options ? this.timed(args.callOptions, options) : this.defaultLimits,
@@ -274,6 +278,7 @@ export class LedgerClient {
   async transfers(transfers: readonly TransferInput[], options: CallOptions = {}): Promise<TransferOutcome[]> {
     checked(args.transfers, transfers, 'transfers');
     const limits = this.timed(args.callOptions, options);
+    if (this.caller.mustConfirm(transfers)) await this.confirmControls(options);
     const pendingOutcomes = this.partitionBatchers.submitInOrder(transfers, limits);
     try {
       return await Promise.all(pendingOutcomes);
@@ -305,18 +310,15 @@ export class LedgerClient {
   }
 
   /**
-   * Releases a hold without moving any money.
+   * Releases a hold, or only `amount` of it, without moving any money.
    *
    * @example
    * await client.void('order-7');
    */
-  async void(
-    pendingId: string,
-    transfer: Omit<FollowingInput, 'amount'> = {},
-    options: CallOptions = {},
-  ): Promise<TransferOutcome> {
+  async void(pendingId: string, transfer: FollowingInput = {}, options: CallOptions = {}): Promise<TransferOutcome> {
     checked(args.name, pendingId, 'pendingId');
-    return this.transfer(withFixedFields('void', transfer, { kind: 'void', pendingId }), options);
+    const input = withFixedFields('void', transfer, { kind: 'void', pendingId });
+    return this.transfer(requestedAmount(input) === '' ? input : { keepRest: true, ...input }, options);
   }
 
   /**
@@ -356,6 +358,7 @@ export class LedgerClient {
   async transaction(transaction: TransactionInput, options?: CallOptions): Promise<TransactionOutcome> {
     // Generate the ids before the first attempt, so that retries use the same ids.
     const { id = uuidV7(), transfers } = checked(args.transaction, transaction, 'transaction');
+    if (this.caller.mustConfirm(transaction)) await this.confirmControls(options);
     const ids = transferIdsOf(id, transfers);
     const call = this.calls.transaction(id, membersOf(transaction), ids, this.timed(args.callOptions, options));
     return adviseOnFailure(call, () => ({ ids, ...retryWithId(id) }));
@@ -374,6 +377,7 @@ export class LedgerClient {
    */
   async send(send: SendInput, options?: CallOptions): Promise<FlowOutcome> {
     const { id = uuidV7() } = checked(sendInput, send, 'send');
+    if (this.caller.mustConfirm(send)) await this.confirmControls(options);
     const call = this.calls.send(id, send, this.timed(args.callOptions, options));
     return adviseOnFailure(call, () => ({ ids: [id], ...retryWithId(id) }));
   }
@@ -427,6 +431,7 @@ export class LedgerClient {
   ): Promise<FlowOutcome> {
     const { id = uuidV7() } = checked(followUpInput, input, 'input');
     checked(args.name, transaction, 'id');
+    if (this.caller.mustConfirm(input)) await this.confirmControls(options);
     const call = this.calls.followUp(method, id, transaction, input, this.timed(args.callOptions, options));
     return adviseOnFailure(call, { ids: [id], ...retryWithId(id) });
   }
@@ -448,6 +453,22 @@ export class LedgerClient {
   }
 
   /**
+   * Like `labelTransfer`, for all transfers of a transaction at once. Resolves to the transaction.
+   *
+   * @example
+   * await client.labelTransaction('order-1234', { status: 'shipped' });
+   */
+  async labelTransaction(id: string, labels: LabelChange, options: CallOptions = {}): Promise<TransactionView> {
+    checked(args.labelChange, labels, 'labels');
+    const call = this.calls.labelTransaction(
+      checked(args.name, id, 'id'),
+      labels,
+      this.timed(args.callOptions, options),
+    );
+    return adviseOnFailure(call, SAFE_RETRY_ADVICE);
+  }
+
+  /**
    * Evaluates writes without applying them. Resolves to their outcomes and the resulting balances.
    *
    * @example
@@ -457,6 +478,7 @@ export class LedgerClient {
    */
   async dryRun(items: DryRunInput, options: ReadOptions = {}): Promise<DryRunOutcome> {
     checked(args.dryRunInput, items, 'items');
+    if (this.caller.mustConfirm(items)) await this.confirmControls(options);
     try {
       return await this.calls.dryRun(items, this.timed(args.callOptions, options));
     } catch (error) {
@@ -530,12 +552,13 @@ export class LedgerClient {
    */
   async openAccounts(accounts: readonly AccountInput[], options: CallOptions = {}): Promise<OpenAccountOutcome[]> {
     const ids = checked(args.accounts, accounts, 'accounts').map(({ name }) => name);
+    if (this.caller.mustConfirm(accounts)) await this.confirmControls(options);
     const call = this.calls.openAccounts(accounts, this.timed(args.callOptions, options));
     return adviseOnFailure(call, { ids, ...SAFE_RETRY_ADVICE });
   }
 
   /**
-   * Closes or reopens accounts, or changes their balance limits or labels.
+   * Closes, reopens or freezes accounts, or changes their limits or labels.
    *
    * @example
    * await client.updateAccounts([{ account: 'Bob', maxBalance: '100' }]);
@@ -544,6 +567,7 @@ export class LedgerClient {
     const ids = checked(args.accountChanges, changes, 'changes').map(
       ({ account, handle }) => account ?? String(handle),
     );
+    if (this.caller.mustConfirm(changes)) await this.confirmControls(options);
     const call = this.calls.updateAccounts(changes, this.timed(args.callOptions, options));
     return adviseOnFailure(call, { ids, ...SAFE_RETRY_ADVICE });
   }
@@ -605,6 +629,16 @@ export class LedgerClient {
    */
   async listTransfers(options: ListTransfersOptions = {}): Promise<TransferPage> {
     return this.calls.listTransfers(this.timed(args.listTransfersOptions, options));
+  }
+
+  /**
+   * Returns one page of an account's open holds, oldest first.
+   *
+   * @example
+   * const { transfers, nextPageToken } = await client.listHolds('Alice', { side: 'debit' });
+   */
+  async listHolds(account: string, options: ListHoldsOptions = {}): Promise<HoldPage> {
+    return this.calls.listHolds(checked(args.name, account, 'account'), this.timed(args.listHoldsOptions, options));
   }
 
   /**
@@ -1215,6 +1249,10 @@ export class LedgerClient {
     this.partitionBatchers.close();
     this.rowPipe.close();
     this.directory.close();
+  }
+
+  private confirmControls(options: CallOptions | undefined): Promise<void> {
+    return this.caller.confirmControls(this.timed(args.callOptions, options));
   }
 
   /** Validates the options and adds the default timeout. */

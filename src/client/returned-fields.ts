@@ -15,6 +15,7 @@ type Fields = Readonly<Record<string, unknown>>;
 const RETURNED_TRANSFER_FIELDS: ReadonlySet<string> = new Set([
   'amountHeld',
   'amountMoved',
+  'balances',
   'changedHold',
   'entry',
   'failed',
@@ -35,16 +36,25 @@ const RETURNED_TRANSFER_FIELDS: ReadonlySet<string> = new Set([
  * Fields that, on their own, don't prove that an object was returned by the client. Such a field is more likely a
  * mistake in a request, such as `hold: true`, and a mistake must not be ignored.
  */
-const AMBIGUOUS_FIELDS: ReadonlySet<string> = new Set(['hold', 'message', 'subject', 'timestamp', 'transaction']);
+const AMBIGUOUS_FIELDS: ReadonlySet<string> = new Set([
+  'balances',
+  'hold',
+  'message',
+  'subject',
+  'timestamp',
+  'transaction',
+]);
 
 const RETURNED_ACCOUNT_FIELDS: ReadonlySet<string> = new Set([
   'closed',
+  'frozen',
   'handle',
   'importedTime',
   'ledger',
   'metadata',
   'name',
   'openedAt',
+  'spendingLimitsFromChart',
   'userData',
 ] satisfies (keyof AccountView)[]);
 

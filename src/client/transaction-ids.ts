@@ -19,12 +19,20 @@ export function transferIdsOf(transaction: string, transfers: readonly TransferI
   return transfers.map(({ id }, i) => id ?? formatId(derive(i)));
 }
 
-/** Returns the transfers of a transaction with the transaction's labels and conditions attached. */
-export function membersOf({ transfers, labels, if: conditions }: TransactionInput): readonly DryRunTransfer[] {
-  if (labels === undefined && conditions === undefined) return transfers;
+/** Returns the transfers of a transaction with the transaction's labels, conditions and controls attached. */
+export function membersOf({
+  transfers,
+  labels,
+  if: conditions,
+  force,
+  returnBalances,
+}: TransactionInput): readonly DryRunTransfer[] {
+  if (labels === undefined && conditions === undefined && !force && !returnBalances) return transfers;
   return transfers.map((transfer, i) => ({
     ...fieldsOf(args.transfer, transfer),
     labels: { ...labels, ...transfer.labels },
+    ...(force && { force }),
+    ...(returnBalances && { returnBalances }),
     ...(i === 0 && conditions && { transactionIf: conditions }),
   }));
 }

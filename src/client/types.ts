@@ -52,6 +52,9 @@ export interface ClientOptions extends CredentialOptions {
 /** An unsigned 64-bit integer. */
 export type UInt64 = number | bigint;
 
+/** A Date, ISO 8601 text (in UTC unless it has an offset), or microseconds since the Unix epoch. */
+export type Time = number | Date | string;
+
 export type Labels = Readonly<Record<string, string>>;
 
 /** Labels to set. `null` deletes a label, and other labels stay as they are. */
@@ -65,13 +68,31 @@ export interface Condition {
   readonly account: string;
   /** The version that the account's balance must have before the request. */
   readonly version?: number;
-  /** This and the next two fields are decimal bounds on the balance that the account would have after the request. */
+  /**
+   * This and the next fields are decimal bounds on the balance that the account would have after the request. This one
+   * always passes on an account without a minimum balance; use `postedLessHoldsGte` there.
+   */
   readonly availableGte?: string;
+  readonly postedLessHoldsGte?: string;
   readonly postedGte?: string;
   readonly postedLte?: string;
 }
 
-export interface TransferInput {
+/** The options of every request that moves money (docs/controls.md). */
+export interface Controls {
+  /**
+   * Ignores balance limits, spending limits and freezes. A post may exceed its hold or follow its expiry. It needs the
+   * permission `force`.
+   */
+  readonly force?: boolean;
+  /** Adds `balances` to a successful outcome. */
+  readonly returnBalances?: boolean;
+}
+
+/** A balance as of a write. A retry of the write returns the same values. */
+export type ResultingBalance = Pick<BalanceView, 'account' | 'posted' | 'available'>;
+
+export interface TransferInput extends Controls {
   /**
    * A UUID in any notation, or any other string of 1 to 64 bytes. Default: a new UUIDv7, generated before the first
    * attempt.
@@ -87,8 +108,8 @@ export interface TransferInput {
   readonly creditAccount?: string;
   readonly creditHandle?: UInt64;
   /**
-   * A plain decimal, such as `"0.50"`. When posting or reversing, it defaults to the whole amount. A void has no
-   * amount.
+   * A plain decimal, such as `"0.50"`. When posting or reversing, it defaults to the whole amount. A void has an
+   * amount only with `keepRest`.
    */
   readonly amount?: string;
   /** The ledger's code. Required if the transfer may open an account automatically. */
@@ -106,10 +127,10 @@ export interface TransferInput {
   readonly balancing?: boolean;
   /** Id of the transfer that this one reverses. */
   readonly reverses?: string;
-  /** The effective time, in microseconds since the Unix epoch. */
-  readonly effectiveTime?: number;
-  /** For imported history: when the transfer happened in the previous system, in microseconds since the Unix epoch. */
-  readonly importedTime?: number;
+  /** When the transfer takes effect. */
+  readonly effectiveTime?: Time;
+  /** For imported history: when the transfer happened in the previous system. */
+  readonly importedTime?: Time;
   /** Up to 32 key-value pairs of strings. A key has at most 64 bytes, and all pairs together have at most 2 KiB. */
   readonly labels?: Labels;
   /** Up to 32 conditions that must all be met. */
@@ -155,6 +176,8 @@ export interface TransferOutcome extends ItemOutcome {
   readonly amountMoved: string;
   /** The amount held, at the ledger's scale. Empty if nothing was held. */
   readonly amountHeld: string;
+  /** With `returnBalances`, those of the accounts that the caller may read. Omitted if there are none. */
+  readonly balances?: readonly ResultingBalance[];
   /** Consistency token. A later read that passes it reflects this transfer. */
   readonly token: string;
 }
@@ -166,6 +189,8 @@ export interface TransactionOutcome extends ItemOutcome {
   readonly failed: number | undefined;
   /** The outcome of each transfer, in request order. */
   readonly transfers: readonly TransferOutcome[];
+  /** As in `TransferOutcome`, after the whole transaction. */
+  readonly balances?: readonly ResultingBalance[];
   readonly token: string;
 }
 
@@ -218,6 +243,8 @@ export interface TransferView {
   /** `expiry` appears only in lists. It marks the expiry of a hold, and has no id. */
   readonly kind: TransferKindName | 'expiry';
   readonly balancing: boolean;
+  /** Present if the transfer was forced. */
+  readonly force?: true;
   /**
    * Id of the hold that this transfer posts, voids or expires. Both this field and `reverses` are empty if they do not
    * apply.
@@ -260,7 +287,7 @@ export interface HoldView {
 }
 
 /** Transfers that are applied atomically and in order. */
-export interface TransactionInput {
+export interface TransactionInput extends Controls {
   /** The id of the transaction, in the same format as a transfer id. Default: a new UUIDv7. */
   readonly id?: string;
   /** 1 to 8,190 transfers of any kind. */
@@ -340,8 +367,30 @@ export interface AccountInput {
   readonly metadata?: Uint8Array;
   /** Up to 32 key-value pairs of strings. A key has at most 64 bytes, and all pairs together have at most 2 KiB. */
   readonly labels?: Labels;
-  /** For imported history: when the account was opened in the previous system, in microseconds since the Unix epoch. */
-  readonly importedTime?: number;
+  /** For imported history: when the account was opened in the previous system. */
+  readonly importedTime?: Time;
+  /** At most 8. Default: those of the account's chart entry. */
+  readonly spendingLimits?: readonly SpendingLimit[];
+}
+
+/** Which new transfers an account refuses. */
+export type Freeze = 'none' | 'debits' | 'credits' | 'all';
+
+/** Limits the debits of an account. It needs an amount, a count or both. */
+export interface SpendingLimit {
+  readonly amount?: string;
+  readonly count?: number;
+  readonly per: 'transaction' | 'day' | 'week' | 'month';
+  /** An IANA name, such as `Europe/Berlin`. Default: UTC. */
+  readonly timeZone?: string;
+}
+
+/** A limit with what is left of it in the current period. */
+export interface SpendingLimitView extends SpendingLimit {
+  readonly amountLeft?: string;
+  readonly countLeft?: number;
+  /** The end of the period, in microseconds since the Unix epoch. */
+  readonly resetsAt?: number;
 }
 
 /** Changes to an account. Omitted fields stay unchanged. */
@@ -354,6 +403,9 @@ export interface AccountChange {
   readonly maxBalance?: string | null;
   /** `true` closes the account, `false` reopens it. */
   readonly closed?: boolean;
+  readonly frozen?: Freeze;
+  /** Replaces all spending limits. `[]` means none, and `'default'` means those of the chart. */
+  readonly spendingLimits?: readonly SpendingLimit[] | 'default';
   readonly labels?: LabelChange;
 }
 
@@ -418,6 +470,11 @@ export interface AccountView {
   readonly minBalance: string | undefined;
   readonly maxBalance: string | undefined;
   readonly closed: boolean;
+  /** Omitted if nothing is frozen. */
+  readonly frozen?: Freeze;
+  /** These two are omitted if neither the account nor its chart entry states any limits. */
+  readonly spendingLimits?: readonly SpendingLimitView[];
+  readonly spendingLimitsFromChart?: boolean;
   readonly userData: bigint;
   readonly metadata: Buffer;
   /** Microseconds since the Unix epoch. */
@@ -484,10 +541,22 @@ export interface ListOptions extends ReadOptions {
   readonly prefix?: string;
   /** Only accounts that currently have all of these labels. */
   readonly labels?: Labels;
+  /** Only accounts whose available amount is negative. */
+  readonly overdrawn?: boolean;
   /** Maximum number of accounts per page, from 1 to 1,000. Default: 100. */
   readonly pageSize?: number;
   /** The `nextPageToken` of the previous page. */
   readonly pageToken?: string;
+}
+
+export interface ListHoldsOptions extends ReadOptions, Pick<ListTransfersOptions, 'side' | 'pageSize' | 'pageToken'> {}
+
+export interface HoldPage {
+  /** The pending transfers, without `hold.changedBy`. */
+  readonly transfers: readonly TransferView[];
+  /** Empty on the last page. A page may be short although more follow. */
+  readonly nextPageToken: string;
+  readonly position: ReadPosition;
 }
 
 export interface HeadOptions extends CallOptions {
@@ -552,7 +621,7 @@ export type TimeBasis = 'posting' | 'effective';
  * A point in the ledger's history: either just after the record at `offset`, or after all records up to and including
  * `time`.
  */
-export type PointInTime = { readonly offset: number } | { readonly time: number; readonly by?: TimeBasis };
+export type PointInTime = { readonly offset: number } | { readonly time: Time; readonly by?: TimeBasis };
 
 export interface BalanceOptions extends ReadOptions {
   /**
@@ -585,8 +654,8 @@ export interface TransferFilter {
   /** The `from` limits are inclusive and the `to` limits exclusive. Offsets can only be used with posting order. */
   readonly fromOffset?: number;
   readonly toOffset?: number;
-  readonly fromTime?: number;
-  readonly toTime?: number;
+  readonly fromTime?: Time;
+  readonly toTime?: Time;
 }
 
 export interface ListTransfersOptions extends TransferFilter, ReadOptions {
@@ -789,8 +858,8 @@ export interface StreamConsumeOptions extends ConsumeOptions {
   readonly from?: number;
 }
 
-/** The first retained record, the next record, or the first at or after a time in microseconds since the Unix epoch. */
-export type ConsumerStart = 'earliest' | 'latest' | { readonly time: number };
+/** The first retained record, the next record, or the first at or after a time. */
+export type ConsumerStart = 'earliest' | 'latest' | { readonly time: Time };
 
 export interface JoinOptions extends CallOptions {
   /** Where the consumer starts if it does not exist yet. Default: `earliest`. */

@@ -5,6 +5,8 @@ import { type Int64 } from '../proto/log-v1';
 import { KIND_NUMBERS } from './batching/batch-codec';
 import { LedgerError } from './errors';
 import { isReturnedAccount, requestedAmount } from './returned-fields';
+import { spendingLimitView, spendingSettingToWire } from './spending-messages';
+import { microsOf } from './times';
 import {
   type AccountChange,
   type AccountHandle,
@@ -25,6 +27,8 @@ import {
   type TransferPage,
   type TransferView,
   type GetTransferOptions,
+  type Freeze,
+  type Time,
 } from './types';
 import { attributesByKey, attributesByName } from '../ledger/commands/transfer-attributes';
 import { conditionsToWire, labelChangeToWire, labelsFromWire, labelsToWire } from './flows/label-messages';
@@ -76,7 +80,8 @@ export function accountSpecToWire(account: AccountInput): wire.AccountSpecOut {
     ...(typeof minBalance === 'string' ? { min_balance: minBalance } : {}),
     ...(maxBalance === undefined ? {} : { max_balance: maxBalance }),
     ...(metadata === undefined ? {} : { metadata: Buffer.from(metadata) }),
-    imported_time: String(importedTime),
+    imported_time: String(microsOf(importedTime)),
+    spending_limits: spendingSettingToWire(account.spendingLimits),
     labels: labelsToWire(account.labels),
   };
 }
@@ -92,6 +97,8 @@ export function accountUpdateToWire(change: AccountChange): wire.AccountUpdateOu
     max_balance: limitTextOf(maxBalance),
     ...(closed === undefined ? {} : { closed }),
     ...labelChangeToWire(change.labels),
+    ...(change.frozen && { frozen: change.frozen }),
+    spending_limits: spendingSettingToWire(change.spendingLimits),
   };
 }
 
@@ -117,6 +124,8 @@ export function transferToWire(id: string, transfer: DryRunTransfer, group: stri
     conditions: conditionsToWire(transfer.if),
     group_conditions: conditionsToWire(transfer.transactionIf),
     keep_rest: transfer.keepRest ?? false,
+    force: transfer.force ?? false,
+    return_balances: transfer.returnBalances ?? false,
     debit_account: transfer.debitAccount ?? '',
     credit_account: transfer.creditAccount ?? '',
     debit_handle: String(transfer.debitHandle ?? 0),
@@ -131,7 +140,7 @@ export function transferToWire(id: string, transfer: DryRunTransfer, group: stri
     timeout_ms: String(transfer.timeoutMs ?? 0),
     balancing: transfer.balancing ?? false,
     reverses: transfer.reverses ?? '',
-    ...attributesByName(({ key }) => String(transfer[key] ?? 0)),
+    ...attributesByName(({ key }) => String(microsOf(transfer[key] ?? 0))),
   };
 }
 
@@ -164,6 +173,11 @@ export function accountView(account: wire.Account | null): AccountView {
     openedAt: Number(opened_at),
     importedTime: Number(imported_time),
     ...(account?.labels.length && { labels: labelsFromWire(account.labels) }),
+    ...(account?.frozen && { frozen: account.frozen as Freeze }),
+    ...(account?.spending_limits && {
+      spendingLimits: account.spending_limits.limits.map(spendingLimitView),
+      spendingLimitsFromChart: account.spending_limits.from_chart,
+    }),
   };
 }
 
@@ -219,6 +233,7 @@ export function transferView(transfer: wire.TransferView | null): TransferView {
     result: t.result,
     kind: KIND_NAMES[t.kind] ?? 'plain',
     balancing: t.balancing,
+    ...(t.force && { force: true }),
     pendingId: t.pending_id,
     reverses: t.reverses,
     reversedBy: t.reversed_by,
@@ -252,8 +267,8 @@ function requireField<T>(value: T | null, fieldName: string): T {
 
 export function pointToWire(at: PointInTime): Partial<wire.PointInTime<Int64>> {
   if ('offset' in at && at.offset !== undefined) return { offset: String(at.offset) };
-  const { by, time } = at as { readonly time: number; readonly by?: TimeBasis };
-  return { time: String(time), by: basisToWire(by) };
+  const { by, time } = at as { readonly time: Time; readonly by?: TimeBasis };
+  return { time: String(microsOf(time)), by: basisToWire(by) };
 }
 
 export function listRequest(
@@ -269,7 +284,7 @@ export function listRequest(
     ledger,
     kinds: [...kinds],
     results: [...results],
-    side: side === undefined ? wire.Side.ANY : side === 'debit' ? wire.Side.DEBIT : wire.Side.CREDIT,
+    side: sideToWire(side),
     codes: codes.map((code) => code),
     min_amount: minAmount,
     max_amount: maxAmount,
@@ -280,8 +295,8 @@ export function listRequest(
     newest_first: options.newestFirst ?? false,
     ...optionalNumberField('from_offset', options.fromOffset),
     ...optionalNumberField('to_offset', options.toOffset),
-    ...optionalNumberField('from_time', options.fromTime),
-    ...optionalNumberField('to_time', options.toTime),
+    ...optionalNumberField('from_time', microsOf(options.fromTime)),
+    ...optionalNumberField('to_time', microsOf(options.toTime)),
   };
 }
 
@@ -318,6 +333,10 @@ function listedTransfer({
             balance: entry.balance,
           },
   };
+}
+
+export function sideToWire(side: 'debit' | 'credit' | undefined): number {
+  return side === undefined ? wire.Side.ANY : side === 'debit' ? wire.Side.DEBIT : wire.Side.CREDIT;
 }
 
 function basisToWire(by: 'posting' | 'effective' | undefined): number {

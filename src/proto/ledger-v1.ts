@@ -149,6 +149,8 @@ export interface Account<N = string> {
   opened_at: N;
   imported_time: N;
   labels: Label[];
+  frozen?: string;
+  spending_limits: SpendingLimits<N> | null;
 }
 
 export interface AccountOut {
@@ -163,6 +165,8 @@ export interface AccountOut {
   opened_at?: Int64;
   imported_time?: Int64;
   labels?: LabelOut[];
+  frozen?: string;
+  spending_limits?: SpendingLimitsOut | null;
 }
 
 export interface AccountSpec<N = string> {
@@ -175,6 +179,7 @@ export interface AccountSpec<N = string> {
   metadata: Buffer;
   imported_time: N;
   labels: Label[];
+  spending_limits: SpendingLimits<N> | null;
 }
 
 export interface AccountSpecOut {
@@ -187,6 +192,7 @@ export interface AccountSpecOut {
   metadata?: Buffer;
   imported_time?: Int64;
   labels?: LabelOut[];
+  spending_limits?: SpendingLimitsOut | null;
 }
 
 export interface AccountUpdate<N = string> {
@@ -199,6 +205,8 @@ export interface AccountUpdate<N = string> {
   closed?: boolean;
   labels: Label[];
   delete_labels: string[];
+  frozen?: string;
+  spending_limits: SpendingLimits<N> | null;
 }
 
 export interface AccountUpdateOut {
@@ -211,6 +219,8 @@ export interface AccountUpdateOut {
   closed?: boolean;
   labels?: LabelOut[];
   delete_labels?: string[];
+  frozen?: string;
+  spending_limits?: SpendingLimitsOut | null;
 }
 
 export interface AppliedCounts {
@@ -345,12 +355,13 @@ export interface ChartEntryOut {
   spending_limits?: LoggedSpendingLimitOut[];
 }
 
-export interface ChartEntrySpec {
+export interface ChartEntrySpec<N = string> {
   pattern: string;
   type: number;
   auto_open?: boolean;
   min_balance?: string;
   max_balance?: string;
+  spending_limits: SpendingLimit<N>[];
 }
 
 export interface ChartEntrySpecOut {
@@ -359,11 +370,12 @@ export interface ChartEntrySpecOut {
   auto_open?: boolean;
   min_balance?: string;
   max_balance?: string;
+  spending_limits?: SpendingLimitOut[];
 }
 
 export interface ChartResponse<N = string> {
   strict: boolean;
-  accounts: ChartEntrySpec[];
+  accounts: ChartEntrySpec<N>[];
   position: ReadPosition<N> | null;
 }
 
@@ -783,6 +795,8 @@ export interface FollowUpRequest<N = string> {
   labels: Label[];
   conditions: Condition<N>[];
   dry_run: boolean;
+  force: boolean;
+  return_balances: boolean;
 }
 
 export interface FollowUpRequestOut {
@@ -797,6 +811,8 @@ export interface FollowUpRequestOut {
   labels?: LabelOut[];
   conditions?: ConditionOut[];
   dry_run?: boolean;
+  force?: boolean;
+  return_balances?: boolean;
 }
 
 export interface GetAccountRequest<N = string> {
@@ -1292,6 +1308,7 @@ export interface ListAccountsRequest<N = string> {
   consistency: Consistency<N> | null;
   name_prefix: string;
   labels: Label[];
+  overdrawn: boolean;
 }
 
 export interface ListAccountsRequestOut {
@@ -1301,6 +1318,7 @@ export interface ListAccountsRequestOut {
   consistency?: ConsistencyOut | null;
   name_prefix?: string;
   labels?: LabelOut[];
+  overdrawn?: boolean;
 }
 
 export interface ListAccountsResponse<N = string> {
@@ -1332,6 +1350,34 @@ export interface ListClosedPeriodsResponse<N = string> {
 
 export interface ListClosedPeriodsResponseOut {
   periods?: ClosedPeriodInfoOut[];
+  position?: ReadPositionOut | null;
+}
+
+export interface ListHoldsRequest<N = string> {
+  account: string;
+  side: number;
+  page_size: number;
+  page_token: string;
+  consistency: Consistency<N> | null;
+}
+
+export interface ListHoldsRequestOut {
+  account?: string;
+  side?: number;
+  page_size?: number;
+  page_token?: string;
+  consistency?: ConsistencyOut | null;
+}
+
+export interface ListHoldsResponse<N = string> {
+  transfers: TransferView<N>[];
+  next_page_token: string;
+  position: ReadPosition<N> | null;
+}
+
+export interface ListHoldsResponseOut {
+  transfers?: TransferViewOut[];
+  next_page_token?: string;
   position?: ReadPositionOut | null;
 }
 
@@ -2161,12 +2207,14 @@ export interface SendDestination {
   account: string;
   amount?: string;
   share?: string;
+  max?: string;
 }
 
 export interface SendDestinationOut {
   account?: string;
   amount?: string;
   share?: string;
+  max?: string;
 }
 
 export interface SendRequest<N = string> {
@@ -2184,6 +2232,8 @@ export interface SendRequest<N = string> {
   labels: Label[];
   conditions: Condition<N>[];
   dry_run: boolean;
+  force: boolean;
+  return_balances: boolean;
 }
 
 export interface SendRequestOut {
@@ -2201,16 +2251,20 @@ export interface SendRequestOut {
   labels?: LabelOut[];
   conditions?: ConditionOut[];
   dry_run?: boolean;
+  force?: boolean;
+  return_balances?: boolean;
 }
 
 export interface SendSource {
   account: string;
   max?: string;
+  keep?: string;
 }
 
 export interface SendSourceOut {
   account?: string;
   max?: string;
+  keep?: string;
 }
 
 export interface SetAccessPolicy {
@@ -2235,10 +2289,10 @@ export interface SetChartOut {
   revision?: Int64;
 }
 
-export interface SetChartRequest {
+export interface SetChartRequest<N = string> {
   ledger: string;
   strict: boolean;
-  accounts: ChartEntrySpec[];
+  accounts: ChartEntrySpec<N>[];
 }
 
 export interface SetChartRequestOut {
@@ -2329,6 +2383,36 @@ export interface SignedSealOut {
   root?: Buffer;
   totals_hash?: Buffer;
   signature?: Buffer;
+}
+
+export interface SpendingLimit<N = string> {
+  amount?: string;
+  count?: number;
+  per: string;
+  time_zone: string;
+  amount_left?: string;
+  count_left?: number;
+  resets_at?: N;
+}
+
+export interface SpendingLimitOut {
+  amount?: string;
+  count?: number;
+  per?: string;
+  time_zone?: string;
+  amount_left?: string;
+  count_left?: number;
+  resets_at?: Int64;
+}
+
+export interface SpendingLimits<N = string> {
+  limits: SpendingLimit<N>[];
+  from_chart: boolean;
+}
+
+export interface SpendingLimitsOut {
+  limits?: SpendingLimitOut[];
+  from_chart?: boolean;
 }
 
 export interface Split<N = string> {
@@ -2626,6 +2710,8 @@ export interface Transfer<N = string> {
   conditions: Condition<N>[];
   keep_rest: boolean;
   group_conditions: Condition<N>[];
+  force: boolean;
+  return_balances: boolean;
 }
 
 export interface TransferOut {
@@ -2651,6 +2737,8 @@ export interface TransferOut {
   conditions?: ConditionOut[];
   keep_rest?: boolean;
   group_conditions?: ConditionOut[];
+  force?: boolean;
+  return_balances?: boolean;
 }
 
 export interface TransferCommand<N = string> {
@@ -2719,12 +2807,14 @@ export interface TransferResult<N = string> {
   result: ItemResult<N> | null;
   amount_moved: string;
   amount_held: string;
+  balances: Balance<N>[];
 }
 
 export interface TransferResultOut {
   result?: ItemResultOut | null;
   amount_moved?: string;
   amount_held?: string;
+  balances?: BalanceOut[];
 }
 
 export interface TransferView<N = string> {
@@ -2753,6 +2843,7 @@ export interface TransferView<N = string> {
   subject: string;
   labels: Label[];
   next_page_token: string;
+  force: boolean;
 }
 
 export interface TransferViewOut {
@@ -2781,6 +2872,7 @@ export interface TransferViewOut {
   subject?: string;
   labels?: LabelOut[];
   next_page_token?: string;
+  force?: boolean;
 }
 
 export interface TypeTotal {
@@ -2931,8 +3023,10 @@ export interface LedgerDefinition extends ServiceDefinition {
   GetProof: MethodDefinition<GetProofRequestOut, GetProofResponse>;
   GetTransaction: MethodDefinition<GetTransactionRequestOut, GetTransactionResponse>;
   GetTransfer: MethodDefinition<GetTransferRequestOut, GetTransferResponse>;
+  LabelTransaction: MethodDefinition<LabelTransferRequestOut, GetTransactionResponse>;
   LabelTransfer: MethodDefinition<LabelTransferRequestOut, GetTransferResponse>;
   ListAccounts: MethodDefinition<ListAccountsRequestOut, ListAccountsResponse>;
+  ListHolds: MethodDefinition<ListHoldsRequestOut, ListHoldsResponse>;
   ListSagas: MethodDefinition<ListSagasRequestOut, ListSagasResponse>;
   ListTransfers: MethodDefinition<ListTransfersRequestOut, ListTransfersResponse>;
   OpenAccounts: MethodDefinition<OpenAccountsRequestOut, OpenAccountsResponse>;
@@ -3031,6 +3125,8 @@ export interface Messages {
   'ledger.v1.ListAccountsResponse': MessageTypeDefinition<ListAccountsResponseOut, ListAccountsResponse>;
   'ledger.v1.ListClosedPeriodsRequest': MessageTypeDefinition<ListClosedPeriodsRequestOut, ListClosedPeriodsRequest>;
   'ledger.v1.ListClosedPeriodsResponse': MessageTypeDefinition<ListClosedPeriodsResponseOut, ListClosedPeriodsResponse>;
+  'ledger.v1.ListHoldsRequest': MessageTypeDefinition<ListHoldsRequestOut, ListHoldsRequest>;
+  'ledger.v1.ListHoldsResponse': MessageTypeDefinition<ListHoldsResponseOut, ListHoldsResponse>;
   'ledger.v1.ListLedgersRequest': MessageTypeDefinition<ListLedgersRequestOut, ListLedgersRequest>;
   'ledger.v1.ListLedgersResponse': MessageTypeDefinition<ListLedgersResponseOut, ListLedgersResponse>;
   'ledger.v1.ListSagasRequest': MessageTypeDefinition<ListSagasRequestOut, ListSagasRequest>;
@@ -3087,6 +3183,8 @@ export interface Messages {
   'ledger.v1.SettleCrossing': MessageTypeDefinition<SettleCrossingOut, SettleCrossing>;
   'ledger.v1.SignedHead': MessageTypeDefinition<SignedHeadOut, SignedHead>;
   'ledger.v1.SignedSeal': MessageTypeDefinition<SignedSealOut, SignedSeal>;
+  'ledger.v1.SpendingLimit': MessageTypeDefinition<SpendingLimitOut, SpendingLimit>;
+  'ledger.v1.SpendingLimits': MessageTypeDefinition<SpendingLimitsOut, SpendingLimits>;
   'ledger.v1.Split': MessageTypeDefinition<SplitOut, Split>;
   'ledger.v1.SplitDestination': MessageTypeDefinition<SplitDestinationOut, SplitDestination>;
   'ledger.v1.SplitOpenHold': MessageTypeDefinition<SplitOpenHoldOut, SplitOpenHold>;

@@ -153,9 +153,13 @@ export interface DescribeStreamResponseOut {
   positions?: ConsumerPositionOut[];
 }
 
-export type GetServersRequest = object;
+export interface GetServersRequest {
+  confirm_rules: boolean;
+}
 
-export type GetServersRequestOut = object;
+export interface GetServersRequestOut {
+  confirm_rules?: boolean;
+}
 
 export interface GetServersResponse {
   servers: Server[];
@@ -163,6 +167,7 @@ export interface GetServersResponse {
   placement_keys: boolean;
   partition_leaders: string[];
   first_partition_empty: boolean;
+  rules_version: number;
 }
 
 export interface GetServersResponseOut {
@@ -171,6 +176,7 @@ export interface GetServersResponseOut {
   placement_keys?: boolean;
   partition_leaders?: string[];
   first_partition_empty?: boolean;
+  rules_version?: number;
 }
 
 export interface JoinConsumerRequest<N = string> {

@@ -40,8 +40,10 @@ export interface UnaryMethods {
   GetProof: { request: ledger.GetProofRequest; complete: ledger.GetProofResponse<log.Int64>; partial: ledger.GetProofResponseOut };
   GetTransaction: { request: ledger.GetTransactionRequest; complete: ledger.GetTransactionResponse<log.Int64>; partial: ledger.GetTransactionResponseOut };
   GetTransfer: { request: ledger.GetTransferRequest; complete: ledger.GetTransferResponse<log.Int64>; partial: ledger.GetTransferResponseOut };
+  LabelTransaction: { request: ledger.LabelTransferRequest; complete: ledger.GetTransactionResponse<log.Int64>; partial: ledger.GetTransactionResponseOut };
   LabelTransfer: { request: ledger.LabelTransferRequest; complete: ledger.GetTransferResponse<log.Int64>; partial: ledger.GetTransferResponseOut };
   ListAccounts: { request: ledger.ListAccountsRequest; complete: ledger.ListAccountsResponse<log.Int64>; partial: ledger.ListAccountsResponseOut };
+  ListHolds: { request: ledger.ListHoldsRequest; complete: ledger.ListHoldsResponse<log.Int64>; partial: ledger.ListHoldsResponseOut };
   ListSagas: { request: ledger.ListSagasRequest; complete: ledger.ListSagasResponse<log.Int64>; partial: ledger.ListSagasResponseOut };
   ListTransfers: { request: ledger.ListTransfersRequest; complete: ledger.ListTransfersResponse<log.Int64>; partial: ledger.ListTransfersResponseOut };
   OpenAccounts: { request: ledger.OpenAccountsRequest; complete: ledger.OpenAccountsResponse<log.Int64>; partial: ledger.OpenAccountsResponseOut };

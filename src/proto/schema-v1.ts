@@ -93,6 +93,7 @@ export const SCHEMA: object = {
             },
             GetServersRequest: {
               fields: {
+                confirm_rules: {"type":"bool","id":120},
               },
             },
             GetServersResponse: {
@@ -102,6 +103,7 @@ export const SCHEMA: object = {
                 placement_keys: {"type":"bool","id":70},
                 partition_leaders: {"rule":"repeated","type":"string","id":110},
                 first_partition_empty: {"type":"bool","id":111},
+                rules_version: {"type":"uint32","id":120},
               },
             },
             Server: {
@@ -384,6 +386,8 @@ export const SCHEMA: object = {
                 ReverseTransaction: {"requestType":"FollowUpRequest","responseType":"TransactionResponse"},
                 GetTransaction: {"requestType":"GetTransactionRequest","responseType":"GetTransactionResponse"},
                 LabelTransfer: {"requestType":"LabelTransferRequest","responseType":"GetTransferResponse"},
+                LabelTransaction: {"requestType":"LabelTransferRequest","responseType":"GetTransactionResponse"},
+                ListHolds: {"requestType":"ListHoldsRequest","responseType":"ListHoldsResponse"},
               },
             },
             Rounding: {
@@ -461,6 +465,41 @@ export const SCHEMA: object = {
                 metadata: {"type":"bytes","id":7},
                 imported_time: {"type":"uint64","id":8},
                 labels: {"rule":"repeated","type":"Label","id":40},
+                spending_limits: {"type":"SpendingLimits","id":41},
+              },
+            },
+            SpendingLimits: {
+              fields: {
+                limits: {"rule":"repeated","type":"SpendingLimit","id":1},
+                from_chart: {"type":"bool","id":2},
+              },
+            },
+            SpendingLimit: {
+              oneofs: {
+                _amount: {
+                  oneof: ["amount"],
+                },
+                _count: {
+                  oneof: ["count"],
+                },
+                _amount_left: {
+                  oneof: ["amount_left"],
+                },
+                _count_left: {
+                  oneof: ["count_left"],
+                },
+                _resets_at: {
+                  oneof: ["resets_at"],
+                },
+              },
+              fields: {
+                amount: {"type":"string","id":1,"options":{"proto3_optional":true}},
+                count: {"type":"uint32","id":2,"options":{"proto3_optional":true}},
+                per: {"type":"string","id":3},
+                time_zone: {"type":"string","id":4},
+                amount_left: {"type":"string","id":5,"options":{"proto3_optional":true}},
+                count_left: {"type":"uint32","id":6,"options":{"proto3_optional":true}},
+                resets_at: {"type":"uint64","id":7,"options":{"proto3_optional":true}},
               },
             },
             OpenAccountsRequest: {
@@ -493,6 +532,9 @@ export const SCHEMA: object = {
                 _closed: {
                   oneof: ["closed"],
                 },
+                _frozen: {
+                  oneof: ["frozen"],
+                },
               },
               fields: {
                 account: {"type":"string","id":1},
@@ -504,6 +546,8 @@ export const SCHEMA: object = {
                 closed: {"type":"bool","id":7,"options":{"proto3_optional":true}},
                 labels: {"rule":"repeated","type":"Label","id":40},
                 delete_labels: {"rule":"repeated","type":"string","id":41},
+                frozen: {"type":"string","id":42,"options":{"proto3_optional":true}},
+                spending_limits: {"type":"SpendingLimits","id":43},
               },
             },
             UpdateAccountsRequest: {
@@ -560,6 +604,8 @@ export const SCHEMA: object = {
                 conditions: {"rule":"repeated","type":"Condition","id":41},
                 keep_rest: {"type":"bool","id":42},
                 group_conditions: {"rule":"repeated","type":"Condition","id":43},
+                force: {"type":"bool","id":44},
+                return_balances: {"type":"bool","id":45},
               },
             },
             CreateTransfersRequest: {
@@ -572,6 +618,7 @@ export const SCHEMA: object = {
                 result: {"type":"ItemResult","id":1},
                 amount_moved: {"type":"string","id":2},
                 amount_held: {"type":"string","id":3},
+                balances: {"rule":"repeated","type":"Balance","id":4},
               },
             },
             GroupResult: {
@@ -615,6 +662,9 @@ export const SCHEMA: object = {
                 _max_balance: {
                   oneof: ["max_balance"],
                 },
+                _frozen: {
+                  oneof: ["frozen"],
+                },
               },
               fields: {
                 name: {"type":"string","id":1},
@@ -628,6 +678,8 @@ export const SCHEMA: object = {
                 opened_at: {"type":"uint64","id":9},
                 imported_time: {"type":"uint64","id":10},
                 labels: {"rule":"repeated","type":"Label","id":40},
+                frozen: {"type":"string","id":41,"options":{"proto3_optional":true}},
+                spending_limits: {"type":"SpendingLimits","id":42},
               },
             },
             Balance: {
@@ -819,6 +871,7 @@ export const SCHEMA: object = {
                 consistency: {"type":"Consistency","id":4},
                 name_prefix: {"type":"string","id":5},
                 labels: {"rule":"repeated","type":"Label","id":40},
+                overdrawn: {"type":"bool","id":41},
               },
             },
             ListAccountsResponse: {
@@ -937,6 +990,7 @@ export const SCHEMA: object = {
                 subject: {"type":"string","id":23},
                 labels: {"rule":"repeated","type":"Label","id":40},
                 next_page_token: {"type":"string","id":41},
+                force: {"type":"bool","id":42},
               },
             },
             HoldStatus: {
@@ -1078,6 +1132,8 @@ export const SCHEMA: object = {
                 labels: {"rule":"repeated","type":"Label","id":14},
                 conditions: {"rule":"repeated","type":"Condition","id":15},
                 dry_run: {"type":"bool","id":16},
+                force: {"type":"bool","id":17},
+                return_balances: {"type":"bool","id":18},
               },
             },
             SendSource: {
@@ -1085,10 +1141,14 @@ export const SCHEMA: object = {
                 _max: {
                   oneof: ["max"],
                 },
+                _keep: {
+                  oneof: ["keep"],
+                },
               },
               fields: {
                 account: {"type":"string","id":1},
                 max: {"type":"string","id":2,"options":{"proto3_optional":true}},
+                keep: {"type":"string","id":3,"options":{"proto3_optional":true}},
               },
             },
             SendDestination: {
@@ -1099,11 +1159,15 @@ export const SCHEMA: object = {
                 _share: {
                   oneof: ["share"],
                 },
+                _max: {
+                  oneof: ["max"],
+                },
               },
               fields: {
                 account: {"type":"string","id":1},
                 amount: {"type":"string","id":2,"options":{"proto3_optional":true}},
                 share: {"type":"string","id":3,"options":{"proto3_optional":true}},
+                max: {"type":"string","id":4,"options":{"proto3_optional":true}},
               },
             },
             FollowUpRequest: {
@@ -1124,6 +1188,8 @@ export const SCHEMA: object = {
                 labels: {"rule":"repeated","type":"Label","id":14},
                 conditions: {"rule":"repeated","type":"Condition","id":15},
                 dry_run: {"type":"bool","id":16},
+                force: {"type":"bool","id":17},
+                return_balances: {"type":"bool","id":18},
               },
             },
             TransactionResponse: {
@@ -1173,6 +1239,22 @@ export const SCHEMA: object = {
                 held: {"type":"string","id":1},
                 posted: {"type":"string","id":2},
                 reversed: {"type":"string","id":3},
+              },
+            },
+            ListHoldsRequest: {
+              fields: {
+                account: {"type":"string","id":1},
+                side: {"type":"Side","id":2},
+                page_size: {"type":"uint32","id":3},
+                page_token: {"type":"string","id":4},
+                consistency: {"type":"Consistency","id":5},
+              },
+            },
+            ListHoldsResponse: {
+              fields: {
+                transfers: {"rule":"repeated","type":"TransferView","id":1},
+                next_page_token: {"type":"string","id":2},
+                position: {"type":"ReadPosition","id":3},
               },
             },
             LabelTransferRequest: {
@@ -1917,6 +1999,7 @@ export const SCHEMA: object = {
                 auto_open: {"type":"bool","id":3,"options":{"proto3_optional":true}},
                 min_balance: {"type":"string","id":4,"options":{"proto3_optional":true}},
                 max_balance: {"type":"string","id":5,"options":{"proto3_optional":true}},
+                spending_limits: {"rule":"repeated","type":"SpendingLimit","id":6},
               },
             },
             SetChartRequest: {

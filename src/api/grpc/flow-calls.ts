@@ -1,16 +1,24 @@
 /** Handlers for sends, whole transactions and the labels of transfers. */
 import { formatId } from '../../ledger/commands/identifiers';
 import { resultName } from '../../ledger/commands/result-codes';
-import { type TransactionResponseOut } from '../../proto/ledger-v1';
+
+import { type TransactionResponseOut, type GetTransactionResponseOut } from '../../proto/ledger-v1';
 import { followUp } from '../../service/flows/follow-up';
-import { labelTransfer } from '../../service/flows/label-transfer';
+import { labelTransaction, labelTransfer } from '../../service/flows/label-transfer';
 import { type FlowResult, type FlowServices, partiesOf } from '../../service/flows/run-flow';
 import { send } from '../../service/flows/send';
-import { readableTransaction } from '../../service/flows/transaction-state';
+import { readableTransaction, type TransactionState } from '../../service/flows/transaction-state';
 import { labelList } from '../../service/ledger/label-items';
-import { readAt } from '../../service/ledger/reads';
+import { readAt, type Read } from '../../service/ledger/reads';
 import { type GrpcApi, type UnaryHandlers } from './grpc-api';
-import { balanceToWire, decodeConsistency, itemResult, transferToWire, transferResult } from './ledger-codec';
+import {
+  balanceToWire,
+  decodeConsistency,
+  itemResult,
+  transferToWire,
+  transferResult,
+  returnedBalancesToWire,
+} from './ledger-codec';
 import { requestedPage } from '../../service/ledger/part-pages';
 
 export function flowCalls(api: GrpcApi): UnaryHandlers<'partial'> {
@@ -22,17 +30,12 @@ export function flowCalls(api: GrpcApi): UnaryHandlers<'partial'> {
     VoidTransaction: async (request, context) => flowToWire(await followUp(services, 'void', request, context)),
     ReverseTransaction: async (request, context) => flowToWire(await followUp(services, 'reverse', request, context)),
     async GetTransaction(request, { access, budget }) {
-      const { value, position } = await readAt(ledger, decodeConsistency(request.consistency), budget, (reader) =>
+      const read = await readAt(ledger, decodeConsistency(request.consistency), budget, (reader) =>
         readableTransaction(reader, access, request.id, requestedPage(request.page_size, '', api.limits)),
       );
-      const { id, offset, timestamp, totals = null } = value;
-      const transfers = value.transfers.map((leg) => ({
-        transfer: transferToWire(leg.transfer),
-        totals: leg.totals ?? null,
-      }));
-      const labels = labelList(value.labels);
-      return { id, result: resultName(value.result), labels, offset, timestamp, transfers, totals, position };
+      return transactionToWire(read);
     },
+    LabelTransaction: async (request, context) => transactionToWire(await labelTransaction(services, request, context)),
     async LabelTransfer(request, context) {
       const { value, position } = await labelTransfer(services, request, context);
       return { transfer: transferToWire(value), position };
@@ -40,10 +43,26 @@ export function flowCalls(api: GrpcApi): UnaryHandlers<'partial'> {
   };
 }
 
+function transactionToWire({ value, position }: Read<TransactionState>): GetTransactionResponseOut {
+  const { id, offset, timestamp, totals = null } = value;
+  const transfers = value.transfers.map((leg) => ({
+    transfer: transferToWire(leg.transfer),
+    totals: leg.totals ?? null,
+  }));
+  const labels = labelList(value.labels);
+  return { id, result: resultName(value.result), labels, offset, timestamp, transfers, totals, position };
+}
+
 export function flowToWire({ id, outcome, legs, balances, position }: FlowResult): TransactionResponseOut {
   const transfers = legs.map((leg) => {
     const [debit_account, credit_account] = partiesOf(leg);
     return { id: formatId(leg.command.id), debit_account, credit_account, result: transferResult(leg.outcome) };
   });
-  return { id, result: itemResult(outcome), transfers, balances: balances.map(balanceToWire), position };
+  return {
+    id,
+    result: itemResult(outcome),
+    transfers,
+    balances: returnedBalancesToWire(outcome) ?? balances.map(balanceToWire),
+    position,
+  };
 }

@@ -106,12 +106,16 @@ function entryToWire(entry: NonNullable<Parameters<typeof transferViewOf>[0]['en
   };
 }
 
-const SIDES = ['', 'debit', 'credit'];
+export function parseSide(side: number): 'debit' | 'credit' | undefined {
+  if (side === Side.DEBIT) return 'debit';
+  if (side === Side.CREDIT) return 'credit';
+  if (side === Side.ANY) return undefined;
+  throw invalid('side', 'FILTER_INVALID', `There is no side ${side}.`);
+}
 
 function parseListRequest(request: ListTransfersRequest): TransferListRequest {
   const { account, ids, ledger, kinds, results, codes } = request;
-  const side = SIDES[request.side];
-  if (side === undefined) throw invalid('side', 'FILTER_INVALID', `There is no side ${request.side}.`);
+  const side = parseSide(request.side) ?? '';
   return {
     account,
     side,

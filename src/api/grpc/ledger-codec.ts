@@ -21,6 +21,8 @@ import { invalid } from '../../service/errors';
 import { infoOf, ItemError } from '../../service/ledger/item-error';
 import { type Consistency } from '../../group/node-port';
 import { atLeast, type AccountState } from '../../service/ledger/reads';
+import { returnedBalancesOf } from '../../service/ledger/returned-balances';
+import { currentSpendingLimits } from '../../service/ledger/spending-items';
 import { decidingMember, type TransactionSpan } from '../../service/ledger/transfer-batch';
 import { attributesByName } from '../../ledger/commands/transfer-attributes';
 import { labelList } from '../../service/ledger/label-items';
@@ -60,7 +62,14 @@ export function transferResult(outcome: OutcomeRow | ItemError): TransferResult<
     result: itemResult(outcome),
     amount_moved: amountMoved(outcome),
     amount_held: isHeld ? formatMinor(outcome.amount, outcome.scale) : '',
+    balances: returnedBalancesToWire(outcome) ?? NO_BALANCES,
   };
+}
+
+const NO_BALANCES: Balance<Int64>[] = [];
+
+export function returnedBalancesToWire(outcome: OutcomeRow | ItemError): Balance<Int64>[] | undefined {
+  return returnedBalancesOf(outcome)?.map((balance) => ({ ...emptyBalance(balance.account), ...balance }));
 }
 
 export function transactionResult(
@@ -94,6 +103,10 @@ export function accountToWire({ account }: AccountState): Account<Int64> {
     opened_at: account.openedAt,
     imported_time: account.importedTime ?? 0,
     labels: labelList(account.labels),
+    ...(account.frozen && { frozen: account.frozen }),
+    spending_limits: account.spending
+      ? { limits: currentSpendingLimits(account), from_chart: account.spending.isFromChart }
+      : null,
   };
 }
 
@@ -153,6 +166,7 @@ export function transferToWire(view: PagedTransfer): TransferMessage<Int64> {
     result: resultName(view.result),
     kind: WIRE_TRANSFER_KINDS[kind],
     balancing: view.balancing,
+    force: view.forced === true,
     pending_id: kind === 'reversal' ? '' : refersTo,
     reverses: kind === 'reversal' ? refersTo : '',
     timeout_ms: view.timeoutMs,

@@ -8,6 +8,7 @@ import { readAccountPage } from '../../service/ledger/account-pages';
 import { type CallContext } from '../../service/call-context';
 import { dryRun } from '../../service/ledger/dry-run';
 import { invalid } from '../../service/errors';
+import { readHoldPage } from '../../service/ledger/hold-pages';
 import { checkedId, findReadableAccount, readableAccount } from '../../service/ledger/readable';
 import { portOfAccount, readAt } from '../../service/ledger/reads';
 import { sagasOf } from '../../service/ledger/sagas';
@@ -31,7 +32,7 @@ import {
   transferToWire,
   transferResult,
 } from './ledger-codec';
-import { getPastBalance, listTransfers } from './history-calls';
+import { getPastBalance, listTransfers, parseSide } from './history-calls';
 import { proofCalls } from './proofs';
 import { submitBatches } from './submit-batches';
 import { watchBalancesStream } from './watch-balances';
@@ -165,6 +166,7 @@ function accountReadHandlers(api: GrpcApi): UnaryHandlers {
         ledger: request.ledger,
         prefix: request.name_prefix,
         labels: labelFilterOf(request.labels),
+        overdrawn: request.overdrawn,
       };
       const consistency = decodeConsistency(request.consistency);
       const { value, position } = await readAccountPage(ledger, limits, page, consistency, context);
@@ -195,6 +197,22 @@ function transferReadHandlers(api: GrpcApi): UnaryHandlers {
 
     ListTransfers: (request, context) => listTransfers(api, request, context),
 
+    async ListHolds(request, context) {
+      const page = {
+        account: request.account,
+        side: parseSide(request.side),
+        size: request.page_size,
+        token: request.page_token,
+      };
+      const { value, position } = await readHoldPage(
+        ledger,
+        api.limits,
+        page,
+        decodeConsistency(request.consistency),
+        context,
+      );
+      return { transfers: value.transfers.map(transferToWire), next_page_token: value.nextToken, position };
+    },
     async ListSagas(request, { budget }) {
       const { value: sagas, position } = await sagasOf(ledger, request, decodeConsistency(request.consistency), budget);
       return { sagas, position };

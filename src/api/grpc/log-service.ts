@@ -5,6 +5,7 @@ import { streamObject } from '../../security/permissions/objects';
 import { type GroupPort, type RecordPage } from '../../group/node-port';
 import { type Budget, withTimeout } from '../../service/deadline';
 import { invalid } from '../../service/errors';
+import { catchUp } from '../../service/ledger/reads';
 import { offsetOutOfRange } from '../../service/streams/log-range';
 import { FailedCall } from './groups/call-group';
 import { consumeStream } from './consume-stream';
@@ -35,7 +36,10 @@ export function logService(api: GrpcApi): UntypedServiceImplementation {
         const log = await api.partitions.find(stream, partition, budget);
         return withTimeout(consumeOne(api, log, offsetOf(offset), budget), budget.timeoutMs, 'read');
       },
-      GetServers: () => getServers(api),
+      async GetServers({ confirm_rules }, { budget }) {
+        if (confirm_rules) await catchUp(api.node.ledger, budget);
+        return getServers(api);
+      },
     } satisfies UnaryHandlers<'partial'>),
     ProduceStream: produceStream(api),
     ConsumeStream: consumeStream(api),
@@ -76,6 +80,7 @@ function getServers(api: GrpcApi): GetServersResponse {
     servers: servers.map(({ id, rpcAddr, isLeader }) => ({ id, rpc_addr: rpcAddr, is_leader: isLeader })),
     ledger_partitions: partitionCount > 1 ? partitionCount : 0,
     placement_keys: reader.hasPlacementKeys(),
+    rules_version: api.node.ledger.readerOf(0).rulesVersion(),
     first_partition_empty: replication?.isFromStart === true,
     partition_leaders: replication ? partitionLeaders(api, servers.length) : [],
   };

@@ -1,8 +1,13 @@
 /** Accounts and balances as JSON. */
 import { z } from 'zod';
 import { formatMinor } from '../../ledger/commands/amounts';
+import { FREEZES } from '../../ledger/commands/freezes';
+import { type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { type LedgerView } from '../../ledger/reader';
+import { ItemError } from '../../service/ledger/item-error';
 import { type AccountState } from '../../service/ledger/reads';
+import { returnedBalancesOf } from '../../service/ledger/returned-balances';
+import { currentSpendingLimits } from '../../service/ledger/spending-items';
 import {
   Decimal,
   Integer,
@@ -16,6 +21,7 @@ import {
   view,
 } from './schemas';
 import { LabelsJson } from './label-json';
+import { SpendingLimitSchema } from './spending-json';
 
 export function formatLimit(minor: bigint | undefined, { scale }: LedgerView): string | null {
   return minor === undefined ? null : formatMinor(minor, scale);
@@ -47,6 +53,17 @@ export function namedBalanceJson(state: AccountState): Json<typeof NamedBalanceS
   return { account: state.account.name, ledger: state.account.ledger.code, ...BALANCE_VIEW.json(state) };
 }
 
+export const RETURNED_BALANCES_VIEW = view<OutcomeRow | ItemError>()({
+  balances: [
+    z
+      .array(namedSchema('ResultingBalance', z.object({ account: Text, posted: Decimal, available: Limit })))
+      .optional()
+      .describe('With `return_balances`: the balances as of this write, of the accounts that the caller may read.'),
+    (outcome) =>
+      returnedBalancesOf(outcome)?.map(({ account, posted, available = null }) => ({ account, posted, available })),
+  ],
+});
+
 const BalanceDetailsSchema = namedSchema('BalanceDetails', z.object(BALANCE_VIEW.shape));
 
 export const ACCOUNT_VIEW = view<AccountState>()({
@@ -57,6 +74,12 @@ export const ACCOUNT_VIEW = view<AccountState>()({
   min_balance: [Limit, ({ account }) => formatLimit(account.minBalance, account.ledger)],
   max_balance: [Limit, ({ account }) => formatLimit(account.maxBalance, account.ledger)],
   closed: [z.boolean(), ({ account }) => account.closed],
+  frozen: [z.enum(FREEZES), ({ account }) => account.frozen ?? 'none'],
+  spending_limits: [z.array(SpendingLimitSchema), ({ account }) => currentSpendingLimits(account)],
+  spending_limits_from_chart: [
+    z.boolean().optional().describe('Present if the spending limits are those of the chart.'),
+    ({ account }) => account.spending?.isFromChart || undefined,
+  ],
   user_data: [UserData, ({ account }) => account.userData.toString()],
   metadata: [Metadata, ({ account }) => account.metadata.toString('base64')],
   labels: [LabelsJson, ({ account }) => account.labels ?? {}],

@@ -4,6 +4,7 @@
  */
 import { z } from 'zod';
 import { MAX_TEXT_BYTES } from '../../proto/field-limits';
+import { readTime } from '../../text/time-text';
 import { fieldTooLarge } from './query';
 import { failWith, type RequestBody } from './request-body';
 import { NAMED_SCHEMAS } from './schemas';
@@ -35,6 +36,22 @@ export const wholeNumber = z.int(WHOLE_NUMBER_MESSAGE).min(0, WHOLE_NUMBER_MESSA
 
 /** An integer that is converted to text, because proto messages hold their 64-bit fields as text. */
 export const wholeNumberAsText = wholeNumber.transform(String).default('0');
+
+/**
+ * A time in microseconds or as text. The OpenAPI document states only the first type, because generated clients would
+ * otherwise change the type of the field.
+ */
+export const time = z
+  .preprocess((value, context) => {
+    if (typeof value !== 'string') return value;
+    const micros = value.length > MAX_TEXT_BYTES ? 'the text is too long' : readTime(value);
+    if (typeof micros === 'string') context.addIssue({ code: 'custom', message: `must be a time: ${micros}` });
+    return micros;
+  }, wholeNumber)
+  .transform(String)
+  .default('0');
+
+export const TIME_FORMS = 'Microseconds since the Unix epoch, or text such as `2026-05-31T12:00:00Z`';
 
 /** User data is sent as text, because JSON numbers are not exact beyond 2^53. */
 export const userData = text('42')

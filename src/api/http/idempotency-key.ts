@@ -46,6 +46,17 @@ export function withIdempotencyKey(
   );
 }
 
+/** Returns the name under which a body has its id, or `usual` if it has none. */
+export function idFieldOf(body: JsonObject, usual: 'id' | 'request_id'): 'id' | 'request_id' {
+  return ([usual, 'id', 'request_id'] as const).find((name) => (body[name] ?? '') !== '') ?? usual;
+}
+
+/** Returns the id of a write, which may be given under either name. It is empty if there is none. */
+export function idOfBody({ id, request_id }: { readonly id: string; readonly request_id: string }): string {
+  if (id === '' || request_id === '' || canonicalId(id) === canonicalId(request_id)) return id || request_id;
+  throw invalid('id', 'ID_INVALID', 'id and request_id differ. Give only one of them, or the same value in both.');
+}
+
 /** Normalises an id for comparison, because a UUID has several spellings. */
 function canonicalId(text: string): string {
   const id = normaliseId(text);

@@ -3,18 +3,26 @@
  * and reversals of whole transactions (docs/money-flows.md).
  */
 import { type z } from 'zod';
+import { definedFields } from '../../platform/values';
 import { type SendRequest } from '../../proto/ledger-v1';
 import * as field from './fields';
 import { type BodyOf, requestBody } from './request-body';
 import { type SharedFields } from '../../service/flows/split-request';
 import { conditionsField, labelPairs, parseConditions } from './label-json';
-import { STORED_FIELDS } from './transfer-json';
+import { STORED_FIELDS, CONTROL_FIELDS } from './transfer-json';
 
 const accountField = field.text().default('');
 
 const SourceBody = requestBody(
   'SendSource',
-  { account: accountField, max: field.text('20.00').optional().describe('The most that this source gives.') },
+  {
+    account: accountField,
+    max: field.text('20.00').optional().describe('The most that this source gives.'),
+    keep: field
+      .text('0')
+      .optional()
+      .describe('The source offers only what it has above this balance, after its holds.'),
+  },
   { required: ['account'] },
 );
 
@@ -24,6 +32,12 @@ const DestinationBody = requestBody(
     account: accountField,
     amount: field.text('4.90').optional().describe('A fixed amount, which is taken before the shares.'),
     share: field.text('85%').optional().describe('A share of the rest: `85%`, `1/3` or `remaining`.'),
+    max: field
+      .text('2.50')
+      .optional()
+      .describe(
+        'The most that it gets; the excess goes to `remaining`. Without an amount or a share, it is served before the shares.',
+      ),
   },
   { required: ['account'] },
 );
@@ -53,12 +67,10 @@ export function sendFieldsOf({
     ledger,
     from: field
       .parseList(SourceBody, from, 'send.from')
-      .map(({ account: name, max }) => ({ account: name, ...(max !== undefined && { max }) })),
-    to: field.parseList(DestinationBody, to, 'send.to').map(({ account: name, amount: fixed, share }) => ({
-      account: name,
-      ...(fixed !== undefined && { amount: fixed }),
-      ...(share !== undefined && { share }),
-    })),
+      .map(({ account, ...bounds }) => ({ account, ...definedFields(bounds) })),
+    to: field
+      .parseList(DestinationBody, to, 'send.to')
+      .map(({ account, ...part }) => ({ account, ...definedFields(part) })),
   };
 }
 
@@ -70,13 +82,16 @@ export const FLOW_FIELDS = {
   labels: STORED_FIELDS.labels,
   if: conditionsField,
   dry_run: field.flag.default(false).describe('Return the result without committing anything.'),
+  ...CONTROL_FIELDS,
 };
 
 export function flowFieldsOf(
   body: z.output<z.ZodObject<typeof FLOW_FIELDS>>,
 ): Omit<SharedFields, 'id'> & { dry_run: boolean } {
-  const { code, user_data, metadata, effective_time, dry_run } = body;
+  const { code, user_data, metadata, effective_time, dry_run, force, return_balances } = body;
   return {
+    force,
+    return_balances,
     code,
     user_data,
     metadata,

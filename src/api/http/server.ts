@@ -23,7 +23,7 @@ import { declaredBodyBytes, bodyTooLarge, type JsonObject, parseObject } from '.
 import { ClientSockets } from './client-sockets';
 import { EVENT_HEADERS, type EventReply, EventStream, type EventStreamTimings } from './event-stream';
 import { RequestGuard } from './guard';
-import { idempotencyKeyOf, withIdempotencyKey } from './idempotency-key';
+import { idempotencyKeyOf, withIdempotencyKey, idFieldOf } from './idempotency-key';
 import { LimitedRequest } from './limited-request';
 import { ConsoleCors } from './console-cors';
 import { refuseLongParameters, refuseUnknownParameters } from './query';
@@ -379,7 +379,9 @@ class HttpApi {
 function jsonOf({ body, idempotencyKey: field }: Route, bytes: Buffer, key: string | undefined): JsonObject {
   if (body === undefined || (bytes.length === 0 && body.options.mayBeEmpty)) return {};
   const json = parseObject(bytes);
-  return field === undefined || field === 'idempotency_key' ? json : withIdempotencyKey(json, field, key);
+  return field === undefined || field === 'idempotency_key'
+    ? json
+    : withIdempotencyKey(json, idFieldOf(json, field), key);
 }
 
 /** Describes a request for log messages. */

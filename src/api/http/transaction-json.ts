@@ -10,7 +10,7 @@ import { type Totals } from '../../service/flows/transaction-state';
 import { infoOf, ItemError } from '../../service/ledger/item-error';
 import { readAt } from '../../service/ledger/reads';
 import { truncateEcho } from '../../service/text/echoed-text';
-import { NamedBalanceSchema, namedBalanceJson } from './account-json';
+import { NamedBalanceSchema, namedBalanceJson, RETURNED_BALANCES_VIEW } from './account-json';
 import { errorReply, ok, replayHeaders, type Reply } from './reply';
 import { ErrorBodySchema, type Json, namedSchema, POSITION_FIELDS, Text, view } from './schemas';
 import { COMPLETED_TRANSFER_VIEW, TRANSFER_RESULT_VIEW } from './transfer-json';
@@ -21,6 +21,7 @@ const TransactionSchema = namedSchema(
     id: Text,
     result: z.enum(['ok']),
     transfers: z.array(z.object(COMPLETED_TRANSFER_VIEW.shape)),
+    ...RETURNED_BALANCES_VIEW.shape,
     ...POSITION_FIELDS,
   }),
 );
@@ -120,7 +121,11 @@ export async function committedReply(
       COMPLETED_TRANSFER_VIEW.json({ command: leg.command, outcome: leg.outcome as OutcomeRow, reader }),
     ),
   );
-  return ok({ id, result: 'ok', transfers: value, offset, token }, 201, headers);
+  return ok(
+    { id, result: 'ok', transfers: value, ...RETURNED_BALANCES_VIEW.json(outcome), offset, token },
+    201,
+    headers,
+  );
 }
 
 export function dryRunReply(

@@ -13,6 +13,7 @@ import { infoOf, ItemError } from '../../service/ledger/item-error';
 import { type TransferItem } from '../../service/ledger/transfer-item';
 import { type JsonObject } from './body';
 import * as field from './fields';
+import { idOfBody } from './idempotency-key';
 import { type BodyOptions, type RequestBody, requestBody } from './request-body';
 import { Decimal, Integer, Metadata, Microseconds, Text, UserData, view } from './schemas';
 import { conditionsField, labelPairs, labelsField, LabelsJson, parseConditions } from './label-json';
@@ -30,7 +31,7 @@ const textField = (description: string, example?: string): z.ZodDefault<z.ZodStr
   field.unboundedText(example).default('').describe(description);
 
 const BASIC_FIELDS = {
-  request_id: textField('Makes the request safe to repeat. A payment needs a UUID; other ids are any 1 to 64 bytes.'),
+  request_id: textField('Another name for `id`, except that `POST /transfers` takes only a UUID here.'),
   from: textField('Name of the account that pays.'),
   to: textField('Name of the account that is paid.'),
   amount: textField('Decimal text, never a JSON number. A post or reversal defaults to the full amount.', '0.50'),
@@ -46,7 +47,16 @@ export const STORED_FIELDS = {
   user_data: field.userData,
   metadata: field.metadata,
   labels: labelsField,
-  ...attributesByName(({ help }) => field.wholeNumberAsText.describe(`Microseconds since the Unix epoch; ${help}.`)),
+  ...attributesByName(({ help }) => field.time.describe(`${field.TIME_FORMS}; ${help}.`)),
+};
+
+export const CONTROL_FIELDS = {
+  force: field.flag
+    .default(false)
+    .describe(
+      'Ignores balance limits, spending limits and freezes. A post may exceed its hold or follow its expiry. Needs the permission `force`.',
+    ),
+  return_balances: field.flag.default(false).describe('Adds `balances` to the response.'),
 };
 
 /**
@@ -68,20 +78,30 @@ const FIELDS = {
   reverses: field.unboundedText().optional().describe('The id of the transfer that is reversed.'),
   keep_rest: field.flag.default(false).describe('For a post or a void with an amount: the rest stays on hold.'),
   if: conditionsField,
+  id: textField(
+    'Any 1 to 64 bytes that make the request safe to repeat. Give this or `request_id`. In a transaction, a missing id is derived.',
+  ),
+  ...CONTROL_FIELDS,
 };
 
 export type TransferBody = z.output<z.ZodObject<typeof FIELDS>>;
 
-export const FOLLOW_UP_FIELDS = [...Object.keys({ ...BASIC_FIELDS, ...STORED_FIELDS }), 'if'];
+export const FOLLOW_UP_FIELDS = [
+  ...Object.keys({ ...BASIC_FIELDS, ...STORED_FIELDS }),
+  'if',
+  'id',
+  ...Object.keys(CONTROL_FIELDS),
+];
 
 export function transferBody(name: string, options?: BodyOptions<never>): RequestBody<TransferBody> {
   const leadingFields = ['request_id', 'from', 'to', 'amount', 'ledger', 'code', 'user_data', 'metadata'] as const;
   const errorOrder = [...leadingFields, 'kind', 'pending_id', 'timeout_ms', 'balancing', 'reverses'] as const;
-  return requestBody(name, FIELDS, { ...options, required: ['request_id'], errorOrder });
+  return requestBody(name, FIELDS, { ...options, errorOrder });
 }
 
 export function transferOf(body: TransferBody): Transfer {
   const {
+    id,
     request_id,
     from,
     to,
@@ -97,7 +117,7 @@ export function transferOf(body: TransferBody): Transfer {
   if (reverses === '') throw errorForResult(refusalInfo('reverses_invalid'), 'reverses');
   if (pending_id === '') throw errorForResult(refusalInfo('pending_id_invalid'), 'pending_id');
   return {
-    id: request_id,
+    id: idOfBody({ id, request_id }),
     debit_account: from,
     credit_account: to,
     debit_handle: '0',
@@ -142,6 +162,7 @@ interface CompletedTransfer {
  * consistency token.
  */
 export const COMPLETED_TRANSFER_VIEW = view<CompletedTransfer>()({
+  id: [Text, ({ command }) => formatId(command.id)],
   request_id: [Text, ({ command }) => formatId(command.id)],
   kind: [KindSchema, ({ command }) => kindOf(command)],
   result: [z.enum(['ok']), () => 'ok' as const],
@@ -176,6 +197,7 @@ function kindOf(command: TransferItem): TransferView['kind'] {
  * ledger was known.
  */
 export const TRANSFER_RESULT_VIEW = view<{ readonly id: string; readonly outcome: OutcomeRow | ItemError }>()({
+  id: [Text, ({ id }) => id],
   request_id: [Text, ({ id }) => id],
   result: [Text, ({ outcome }) => infoOf(outcome).name],
   message: [Text, ({ outcome }) => infoOf(outcome).message],
@@ -210,6 +232,7 @@ export const PARTS_PAGE_SIZE = Integer.max(1000)
 
 /** A transfer as a lookup or a list returns it. */
 export const STORED_TRANSFER_VIEW = view<PagedTransfer>()({
+  id: [Text, (transfer) => transfer.id],
   request_id: [Text, (transfer) => transfer.id],
   from: [Text, (transfer) => transfer.debitAccount],
   amount: [Decimal, (transfer) => transfer.amount],
@@ -217,6 +240,7 @@ export const STORED_TRANSFER_VIEW = view<PagedTransfer>()({
   ledger: [TextOrNull, (transfer) => transfer.ledger?.code ?? null],
   kind: [KindSchema, (transfer) => transfer.kind],
   balancing: [z.boolean(), (transfer) => transfer.balancing],
+  force: [z.boolean(), (transfer) => transfer.forced === true],
   result: [Text, (transfer) => resultName(transfer.result)],
   amount_moved: [TextOrNull, ({ ledger, moved }) => (ledger ? formatMinor(moved, ledger.scale) : null)],
   code: [Integer, (transfer) => transfer.code],

@@ -5,6 +5,7 @@ import { type ChartInput, type ChartView } from '../../client';
 import { ACCOUNT_TYPES } from '../../ledger/accounting/chart';
 import { reasonOf } from '../../platform/error-text';
 import { definedFields } from '../../platform/values';
+import { SPENDING_LIMIT_SCHEMA } from './spending-options';
 import { UsageError } from './terminal';
 
 const NO_LIMIT = 'none';
@@ -22,6 +23,7 @@ const CHART_SCHEMA = z.strictObject({
       auto_open: booleanSchema.optional(),
       min_balance: limitSchema.optional(),
       max_balance: limitSchema.optional(),
+      spending_limits: z.array(SPENDING_LIMIT_SCHEMA).optional(),
     }),
   ),
 });
@@ -43,10 +45,15 @@ export function parseChart(
     throw new UsageError(`${file}: ${problems.slice(0, 5).join('; ')}`);
   }
   const { ledger, strict = false, accounts } = parsed.data;
-  const entries = accounts.map(({ pattern, type, auto_open, min_balance, max_balance }) => ({
+  const entries = accounts.map(({ pattern, type, auto_open, min_balance, max_balance, spending_limits }) => ({
     pattern,
     type,
-    ...definedFields({ autoOpen: auto_open, minBalance: min_balance, maxBalance: max_balance }),
+    ...definedFields({
+      autoOpen: auto_open,
+      minBalance: min_balance,
+      maxBalance: max_balance,
+      spendingLimits: spending_limits,
+    }),
   }));
   return { ledger, chart: { strict, accounts: entries } };
 }
@@ -73,12 +80,13 @@ function parseYaml(file: string, text: string): unknown {
 
 /** Formats a chart as YAML that can be edited and set again. */
 export function chartYaml(ledger: string, { strict, accounts }: ChartView): string {
-  const entries = accounts.map(({ pattern, type, autoOpen, minBalance, maxBalance }) => ({
+  const entries = accounts.map(({ pattern, type, autoOpen, minBalance, maxBalance, spendingLimits }) => ({
     pattern,
     type,
     auto_open: autoOpen,
     min_balance: minBalance ?? NO_LIMIT,
     max_balance: maxBalance ?? NO_LIMIT,
+    spending_limits: spendingLimits?.map(({ timeZone, ...limit }) => ({ ...limit, time_zone: timeZone })),
   }));
   return stringify({ ledger, strict, accounts: entries });
 }

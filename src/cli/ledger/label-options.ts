@@ -20,9 +20,11 @@ export function labelChangeOf(pairs: readonly string[], deleted: readonly string
   return { ...labels, ...Object.fromEntries(deleted.map((key) => [key, null])) };
 }
 
-const CONDITION_PATTERN = /^(.+?)\s+(version\s*=|available\s*>=|posted\s*>=|posted\s*<=)\s*(-?[\d.]+)$/;
+const CONDITION_PATTERN =
+  /^(.+?)\s+(version\s*=|available\s*>=|posted_less_holds\s*>=|posted\s*>=|posted\s*<=)\s*(-?[\d.]+)$/;
 const CONDITION_FIELDS: Readonly<Record<string, keyof Condition>> = {
   'available>=': 'availableGte',
+  'posted_less_holds>=': 'postedLessHoldsGte',
   'posted>=': 'postedGte',
   'posted<=': 'postedLte',
 };
@@ -32,7 +34,7 @@ export function addCondition(text: string, earlier: readonly Condition[] = []): 
   const [, account, test = '', value = ''] = CONDITION_PATTERN.exec(text) ?? [];
   if (account === undefined) {
     throw new UsageError(
-      `--if: "${text}" is not a condition: write an account, a space, and version=7, available>=10, posted>=0 or posted<=100`,
+      `--if: "${text}" is not a condition: write an account, a space, and version=7, available>=10, posted_less_holds>=0, posted>=0 or posted<=100`,
     );
   }
   const conditionField = CONDITION_FIELDS[test.replace(/\s/g, '')];

@@ -148,6 +148,7 @@ export class Session {
 
 /** Commands that support CSV output: read-only commands that print a table or a single record. */
 const CSV_COMMANDS = [
+  'holds',
   'account get',
   'account list',
   'balance',

@@ -5,8 +5,9 @@
 import { type Condition, type Labels, type TransactionInput, type TransferInput } from '../../client';
 import { isObject, tryParseJson } from '../../platform/values';
 import { parseJsonText } from '../../service/text/json-text';
+import { timeParser } from './arguments';
 import { UsageError } from './terminal';
-import { attributesByName } from '../../ledger/commands/transfer-attributes';
+import { attributesByName, TRANSFER_ATTRIBUTES } from '../../ledger/commands/transfer-attributes';
 
 type JsonObject = Readonly<Record<string, unknown>>;
 
@@ -25,7 +26,15 @@ const NUMBER_FIELDS = {
   timeout_ms: 'timeoutMs',
   ...attributesByName(({ key }) => key),
 } as const;
-const TRANSACTION_FIELDS: readonly string[] = ['id', 'transfers', 'labels', 'if', 'dry_run'];
+const TRANSACTION_FIELDS: readonly string[] = [
+  'id',
+  'transfers',
+  'labels',
+  'if',
+  'dry_run',
+  'force',
+  'return_balances',
+];
 const BASE64_PATTERN = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
 
 interface StructuredField {
@@ -36,6 +45,7 @@ interface StructuredField {
 const KINDS: readonly unknown[] = ['plain', 'pending', 'post', 'void', 'adjust'];
 const CONDITION_FIELDS = new Map([
   ['available_gte', 'availableGte'],
+  ['posted_less_holds_gte', 'postedLessHoldsGte'],
   ['posted_gte', 'postedGte'],
   ['posted_lte', 'postedLte'],
 ]);
@@ -45,19 +55,20 @@ function withRenamedKeys(object: object, names: ReadonlyMap<string, string>): ob
   return Object.fromEntries(Object.entries(object).map(([name, value]) => [names.get(name) ?? name, value]));
 }
 
+function flagField(key: keyof TransferInput): StructuredField {
+  return { expected: 'true or false', read: (value) => (typeof value === 'boolean' ? { [key]: value } : undefined) };
+}
+
 const STRUCTURED_FIELDS: Readonly<Record<string, StructuredField>> = {
   kind: {
     expected: KINDS.join(', '),
     read: (value) => (KINDS.includes(value) ? { kind: value as NonNullable<TransferInput['kind']> } : undefined),
   },
-  balancing: {
-    expected: 'true or false',
-    read: (value) => (typeof value === 'boolean' ? { balancing: value } : undefined),
-  },
-  keep_rest: {
-    expected: 'true or false',
-    read: (value) => (typeof value === 'boolean' ? { keepRest: value } : undefined),
-  },
+  balancing: flagField('balancing'),
+  keep_rest: flagField('keepRest'),
+  force: flagField('force'),
+  return_balances: flagField('returnBalances'),
+  id: { expected: 'text', read: (value) => (typeof value === 'string' ? { id: value } : undefined) },
   // The client validates the contents of `labels` and `if`.
   labels: {
     expected: 'an object, such as {"order": "1234"}',
@@ -111,6 +122,8 @@ export function transferJson(transfer: TransferInput): object {
     balancing,
     user_data: userData?.toString(),
     keep_rest: transfer.keepRest,
+    force: transfer.force,
+    return_balances: transfer.returnBalances,
     labels: transfer.labels,
     if: transfer.if?.map((condition) => withRenamedKeys(condition, CONDITION_JSON_FIELDS)),
     metadata: metadata && Buffer.from(metadata).toString('base64'),
@@ -137,6 +150,8 @@ function documentOf(root: JsonObject, transfers: readonly unknown[], id: string 
     transfers: transfers.map((transfer, i) => transferOf(transfer, `transfer ${i + 1}`)),
     ...fieldOf('labels', root['labels'] ?? null, 'the document'),
     ...fieldOf('if', root['if'] ?? null, 'the document'),
+    ...fieldOf('force', root['force'] ?? null, 'the document'),
+    ...fieldOf('return_balances', root['return_balances'] ?? null, 'the document'),
     dryRun,
   };
 }
@@ -171,6 +186,8 @@ function malformedDocumentError(text: string): UsageError {
  */
 function transferOf(value: unknown, location: string): TransferInput {
   if (!isObject(value)) throw new UsageError(`transaction: ${location} is not a JSON object`);
+  if (value['id'] && value['request_id'] && value['id'] !== value['request_id'])
+    throw new UsageError(`transaction: ${location}: id and request_id differ; give only one of them`);
   return Object.assign(
     {},
     ...Object.entries(value).map(([name, field]) => fieldOf(name, field, location)),
@@ -189,6 +206,8 @@ function fieldOf(name: string, value: unknown, location: string): Partial<Transf
     if (value === '' && name === 'amount') throw invalidFieldError('a decimal, such as "0.50"');
     return { [STRING_FIELDS[name as keyof typeof STRING_FIELDS]]: value };
   }
+  const time = TRANSFER_ATTRIBUTES.find((attribute) => attribute.name === name);
+  if (time && typeof value === 'string') return { [time.key]: timeParser(`transaction: ${location}: ${name}`)(value) };
   if (Object.hasOwn(NUMBER_FIELDS, name)) {
     if (typeof value !== 'number') throw invalidFieldError('a number');
     return { [NUMBER_FIELDS[name as keyof typeof NUMBER_FIELDS]]: value };

@@ -1,6 +1,17 @@
 /** Validators for the arguments of `client.accounting`. */
 import { ACCOUNT_TYPES } from '../../ledger/accounting/chart';
-import { COMMON_OPTION_FIELDS, flag, limit, name, optionsOf, pointInTime, text, time, uint32 } from '../arguments';
+import {
+  COMMON_OPTION_FIELDS,
+  flag,
+  limit,
+  name,
+  optionsOf,
+  pointInTime,
+  text,
+  time,
+  uint32,
+  spendingLimits,
+} from '../arguments';
 import { listOf, objectOf, oneOf, plain } from '../shape';
 import { type ReadOptions } from '../types';
 import {
@@ -19,7 +30,14 @@ import {
 
 const chartEntry = objectOf<ChartEntryInput>(
   'an entry of a chart',
-  { pattern: name, type: oneOf(...ACCOUNT_TYPES), autoOpen: flag, minBalance: limit, maxBalance: limit },
+  {
+    pattern: name,
+    type: oneOf(...ACCOUNT_TYPES),
+    autoOpen: flag,
+    minBalance: limit,
+    maxBalance: limit,
+    spendingLimits,
+  },
   { required: ['pattern', 'type'] },
 );
 

@@ -4,7 +4,14 @@
 import { type ErrorReason, type ResultName } from '../names';
 import { type AccountType } from '../../ledger/accounting/chart';
 import { type SignedSeal } from '../../proof/balance-proof';
-import { type CallOptions, type PointInTime, type ReadOptions, type TimeBasis } from '../types';
+import {
+  type CallOptions,
+  type PointInTime,
+  type ReadOptions,
+  type TimeBasis,
+  type SpendingLimit,
+  type Time,
+} from '../types';
 
 export type { AccountType };
 
@@ -36,6 +43,8 @@ export interface ChartEntryInput {
    */
   readonly minBalance?: string | null;
   readonly maxBalance?: string | null;
+  /** For all matching accounts without spending limits of their own, including those that are already open. */
+  readonly spendingLimits?: readonly SpendingLimit[];
 }
 
 export interface ChartInput {
@@ -47,7 +56,7 @@ export interface ChartInput {
 
 export interface ChartView {
   readonly strict: boolean;
-  readonly accounts: readonly Required<ChartEntryInput>[];
+  readonly accounts: readonly (ChartEntryInput & Required<Omit<ChartEntryInput, 'spendingLimits'>>)[];
 }
 
 export interface ChartOptions extends ReadOptions {
@@ -71,8 +80,8 @@ export interface Totals {
 
 export interface ReportOptions extends ReadOptions {
   /** The time range: `from` is inclusive and `to` exclusive. A balance sheet takes no `from`. */
-  readonly from?: number;
-  readonly to?: number;
+  readonly from?: Time;
+  readonly to?: Time;
   /** Which time of a transfer the range refers to. Default: `effective`. */
   readonly by?: TimeBasis;
   /**
@@ -153,7 +162,7 @@ export interface ClosedPeriod {
 
 export interface BalanceProofOptions extends CallOptions {
   /** The end of a closed period. Default: the newest one. */
-  readonly before?: number;
+  readonly before?: Time;
 }
 
 /** Options of `ledger import`, keyed by flag name, such as `{ dates: 'dmy', map: { amount: 'Betrag' } }`. */
@@ -258,9 +267,9 @@ export interface Reconciliation {
 
 export interface JournalOptions extends ReadOptions {
   /** The effective time at which the journal starts. Earlier transfers become opening balances. */
-  readonly from?: number;
+  readonly from?: Time;
   /** The effective time before which the journal ends. */
-  readonly to?: number;
+  readonly to?: Time;
   /** The zone in which entries are dated, such as `Europe/Paris` or `+02:00`. Default: UTC. */
   readonly timeZone?: string;
 }

@@ -11,7 +11,9 @@ import { type UnaryMethod } from '../connection';
 import { invalidArgument } from '../errors';
 import { type SeenPosition } from '../seen-position';
 import { checked, type ObjectShape } from '../shape';
-import { type CallOptions, type ReadOptions, type Timed } from '../types';
+import { spendingLimitToWire, spendingLimitView } from '../spending-messages';
+import { microsOf } from '../times';
+import { type CallOptions, type ReadOptions, type Timed, type Time } from '../types';
 import { consistencyToWire, type OutgoingConsistency, pointToWire, positionOf } from '../wire-views';
 import * as shapes from './accounting-arguments';
 import {
@@ -75,7 +77,7 @@ export class Accounting {
   }
 
   /**
-   * Replaces the chart of accounts of a ledger. Existing accounts and balances do not change.
+   * Replaces the chart of accounts of a ledger. Only its spending limits affect existing accounts.
    *
    * @example
    * await client.accounting.setChart('EUR', {
@@ -85,8 +87,9 @@ export class Accounting {
    */
   async setChart(ledger: string, chart: ChartInput, options: CallOptions = {}): Promise<ChartView> {
     const { strict = false, accounts } = checked(shapes.chart, chart, 'chart');
-    const entries = accounts.map(({ pattern, type, autoOpen, minBalance, maxBalance }) => ({
+    const entries = accounts.map(({ pattern, type, autoOpen, minBalance, maxBalance, spendingLimits = [] }) => ({
       pattern,
+      spending_limits: spendingLimits.map(spendingLimitToWire),
       type: ACCOUNT_TYPES.indexOf(type) + 1,
       ...(autoOpen !== undefined && { auto_open: autoOpen }),
       ...(minBalance !== undefined && { min_balance: minBalance ?? NO_LIMIT }),
@@ -94,6 +97,7 @@ export class Accounting {
     }));
     const request = { ledger: checked(args.name, ledger, 'ledger'), strict, accounts: entries };
     const timed = this.host.timed(args.callOptions, options);
+    if (this.host.caller.mustConfirm(chart)) await this.host.caller.confirmControls(timed);
     return chartView(await this.call('idempotent', timed, ACCOUNTING_SERVICE.SetChart, request));
   }
 
@@ -166,8 +170,11 @@ export class Accounting {
    * @example
    * const { seal } = await client.accounting.closePeriod('EUR', Date.UTC(2026, 11) * 1000);
    */
-  async closePeriod(ledger: string, before: number, options: CallOptions = {}): Promise<ClosedPeriod> {
-    const request = { ledger: checked(args.name, ledger, 'ledger'), before: checked(args.time, before, 'before') };
+  async closePeriod(ledger: string, before: Time, options: CallOptions = {}): Promise<ClosedPeriod> {
+    const request = {
+      ledger: checked(args.name, ledger, 'ledger'),
+      before: microsOf(checked(args.time, before, 'before')),
+    };
     const timed = this.host.timed(args.callOptions, options);
     const { period } = await this.call('idempotent', timed, ACCOUNTING_SERVICE.ClosePeriod, request);
     return closedPeriod(requirePresent(period));
@@ -179,10 +186,10 @@ export class Accounting {
    * @example
    * const { totals, uncoveredAccounts } = await client.accounting.previewClose('EUR', Date.UTC(2026, 11) * 1000);
    */
-  async previewClose(ledger: string, before: number, options: CallOptions = {}): Promise<ClosePreview> {
+  async previewClose(ledger: string, before: Time, options: CallOptions = {}): Promise<ClosePreview> {
     const request = {
       ledger: checked(args.name, ledger, 'ledger'),
-      dry_run_before: checked(args.time, before, 'before'),
+      dry_run_before: microsOf(checked(args.time, before, 'before')),
     };
     const timed = this.host.timed(args.callOptions, options);
     const response = await this.call('read', timed, ACCOUNTING_SERVICE.ClosePeriod, request);
@@ -217,7 +224,10 @@ export class Accounting {
    */
   async balanceProof(account: string, options: BalanceProofOptions = {}): Promise<BalanceProof> {
     const { before, ...timed } = this.host.timed(shapes.balanceProofOptions, options);
-    const request = { account: checked(args.name, account, 'account'), ...(before !== undefined && { before }) };
+    const request = {
+      account: checked(args.name, account, 'account'),
+      ...(before !== undefined && { before: microsOf(before) }),
+    };
     const proof = await this.call('read', timed, ACCOUNTING_SERVICE.GetBalanceProof, request);
     return { ...proof, index: Number(proof.index), seal: signedSeal(requirePresent(proof.seal)) };
   }
@@ -281,7 +291,7 @@ export class Accounting {
       ledger: checked(args.name, ledger, 'ledger'),
       format: checked(shapes.journalFormat, format, 'format'),
       consistency: this.consistency(timed),
-      ...definedFields({ from, to, time_zone: timed.timeZone }),
+      ...definedFields({ from: microsOf(from), to: microsOf(to), time_zone: timed.timeZone }),
     };
     const plan = { target: 'follower', kind: 'read', signal, timeoutMs } as const;
     const { chunks, first } = await this.host.caller.call(plan, async (server, connectMs) => {
@@ -307,7 +317,12 @@ export class Accounting {
       depth,
       prefix,
       consistency: this.consistency(timed),
-      ...definedFields({ from, to, time_zone: timed.timeZone, fiscal_year_start: timed.fiscalYearStart }),
+      ...definedFields({
+        from: microsOf(from),
+        to: microsOf(to),
+        time_zone: timed.timeZone,
+        fiscal_year_start: timed.fiscalYearStart,
+      }),
     };
     const report = await this.call('read', timed, ACCOUNTING_SERVICE.GetReport, request);
     const { rows, types, total, net_income: netIncome, closed, uncovered, earnings } = report;
@@ -378,6 +393,7 @@ function chartView({ strict, accounts }: wire.ChartResponse): ChartView {
     autoOpen: entry.auto_open === true,
     minBalance: limit(entry.min_balance),
     maxBalance: limit(entry.max_balance),
+    ...(entry.spending_limits.length > 0 && { spendingLimits: entry.spending_limits.map(spendingLimitView) }),
   }));
   return { strict, accounts: entries };
 }

@@ -8,6 +8,7 @@ import { ProtobufWriter } from '../../proto/codec/protobuf-writer';
 import { requestedAmount } from '../returned-fields';
 import { u128FromBytes } from '../../ledger/commands/amounts';
 import { TransferKind } from '../../proto/ledger-v1';
+import { microsOf } from '../times';
 import {
   type Condition,
   type DryRunTransfer,
@@ -16,6 +17,7 @@ import {
   type RowNote,
   type TransferInput,
   type TransferKindName,
+  type ResultingBalance,
 } from '../types';
 
 /** Maps each kind to its `TransferKind` value in the published proto. */
@@ -36,6 +38,7 @@ export interface BatchItem {
   replayed: boolean;
   amountMoved: string;
   amountHeld: string;
+  balances?: ResultingBalance[];
 }
 
 export interface BatchFailure {
@@ -121,11 +124,13 @@ function writeTransfer(writer: ProtobufWriter, id: string, transfer: TransferInp
   writer.uintField(13, transfer.timeoutMs ?? 0);
   writer.uintField(14, transfer.balancing === true ? 1 : 0);
   writer.textField(15, transfer.reverses ?? '');
-  writer.uintField(16, transfer.effectiveTime ?? 0);
-  writer.uintField(17, transfer.importedTime ?? 0);
+  writer.uintField(16, microsOf(transfer.effectiveTime ?? 0));
+  writer.uintField(17, microsOf(transfer.importedTime ?? 0));
   if (transfer.labels) appendLabels(writer, transfer.labels);
   if (transfer.if) for (const condition of transfer.if) appendCondition(writer, 41, condition);
   if (transfer.keepRest) writer.uintField(42, 1);
+  if (transfer.force) writer.uintField(44, 1);
+  if (transfer.returnBalances) writer.uintField(45, 1);
 }
 
 function appendLabels(writer: ProtobufWriter, labels: Labels): void {
@@ -148,6 +153,7 @@ function appendCondition(writer: ProtobufWriter, field: number, condition: Condi
   writer.textField(3, condition.availableGte ?? '');
   writer.textField(4, condition.postedGte ?? '');
   writer.textField(5, condition.postedLte ?? '');
+  writer.textField(6, condition.postedLessHoldsGte ?? '');
   writer.endMessage(start);
 }
 
@@ -231,10 +237,24 @@ export function readTransferResult(reader: ProtobufReader): BatchItem {
     if (reader.field === 1) readItemResult(reader, item);
     else if (reader.field === 2) item.amountMoved = reader.text();
     else if (reader.field === 3) item.amountHeld = reader.text();
+    else if (reader.field === 4) (item.balances ??= []).push(readBalance(reader));
     else reader.skip();
   }
   reader.leave(outerEnd);
   return item;
+}
+
+function readBalance(reader: ProtobufReader): ResultingBalance {
+  const balance = { account: '', posted: '', available: undefined as string | undefined };
+  const outerEnd = reader.enter();
+  while (reader.next()) {
+    if (reader.field === 1) balance.account = reader.text();
+    else if (reader.field === 7) balance.posted = reader.text();
+    else if (reader.field === 8) balance.available = reader.text();
+    else reader.skip();
+  }
+  reader.leave(outerEnd);
+  return balance;
 }
 
 export function readItemResult(reader: ProtobufReader, item: BatchItem): void {

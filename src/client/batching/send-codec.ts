@@ -1,4 +1,4 @@
-/** Decodes the response to a send without intermediate message objects. It does not read the balances of a dry run. */
+/** Decodes the response to a send without intermediate message objects. It does not read balances. */
 import { ProtobufFormatError, ProtobufReader } from '../../proto/codec/protobuf-reader';
 import { clientDefinition } from '../../proto/load';
 import { type FlowOutcome, type FlowTransfer } from '../flows/flow-types';

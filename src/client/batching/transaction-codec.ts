@@ -47,7 +47,9 @@ export function transactionOutcome(
   });
   const { result, message, offset, timestamp, replayed } = response.result;
   const failedIndex = response.failedIndex < 0 ? undefined : response.failedIndex;
-  return { id, result, message, offset, timestamp, replayed, failed: failedIndex, transfers, token };
+  const outcome = { id, result, message, offset, timestamp, replayed, failed: failedIndex, transfers, token };
+  const balances = response.items.at(-1)?.balances;
+  return balances ? { ...outcome, balances } : outcome;
 }
 
 function decodeResponse(bytes: Buffer): TransactionResponse {

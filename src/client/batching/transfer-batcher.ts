@@ -317,7 +317,7 @@ export class TransferBatcher {
     this.options.onPosition(token, response.baseOffset >= 0 ? response.baseOffset + items.length - 1 : -1);
     let encodedTransfers: readonly Buffer[] | undefined;
     for (let i = 0; i < items.length; i++) {
-      const { result, message, offset, timestamp, replayed, amountMoved, amountHeld } = response.items[i]!;
+      const { result, message, offset, timestamp, replayed, amountMoved, amountHeld, balances } = response.items[i]!;
       const item = items[i]!;
       const outcome = { id: item.id, result, message, offset, timestamp, replayed, amountMoved, amountHeld, token };
       if (
@@ -326,7 +326,7 @@ export class TransferBatcher {
         hasTimeForAnotherAttempt(batch.sentAt, this.options.now(), item.deadline)
       )
         this.repeat(item, (encodedTransfers ??= encodedTransfersOf(batch.bytes))[i]!, outcome);
-      else item.resolve(outcome);
+      else item.resolve(balances ? { ...outcome, balances } : outcome);
     }
   }
 

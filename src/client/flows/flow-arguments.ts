@@ -20,6 +20,8 @@ const FLOW_FIELDS: Fields<FlowInput> = {
   labels,
   if: TRANSFER_FIELDS.if,
   dryRun: flag,
+  force: flag,
+  returnBalances: flag,
 };
 
 const hints = { idempotencykey: 'id', requestid: 'id', conditions: 'if' };
@@ -29,9 +31,15 @@ export const sendInput = objectOf<SendInput>(
   {
     ...FLOW_FIELDS,
     amount,
-    from: listOf(objectOf<SendSource>('a source', { account: name, max: amount }, { required: ['account'] })),
+    from: listOf(
+      objectOf<SendSource>('a source', { account: name, max: amount, keep: amount }, { required: ['account'] }),
+    ),
     to: listOf(
-      objectOf<SendDestination>('a destination', { account: name, amount, share: name }, { required: ['account'] }),
+      objectOf<SendDestination>(
+        'a destination',
+        { account: name, amount, share: name, max: amount },
+        { required: ['account'] },
+      ),
     ),
     pending: flag,
     timeoutMs,

@@ -1,5 +1,6 @@
 /** Converts sends and whole transactions to and from the messages of ledger.proto. */
 import type * as wire from '../../proto/ledger-v1';
+import { microsOf } from '../times';
 import { balanceView, itemOutcome, positionOf, transferView } from '../wire-views';
 import {
   type FlowInput,
@@ -19,10 +20,12 @@ function flowToWire(id: string, input: FlowInput): wire.SendRequestOut & wire.Fo
     code: input.code ?? 0,
     user_data: String(input.userData ?? 0),
     metadata: input.metadata ? Buffer.from(input.metadata) : NO_METADATA,
-    effective_time: String(input.effectiveTime ?? 0),
+    effective_time: String(microsOf(input.effectiveTime ?? 0)),
     labels: labelsToWire(input.labels),
     conditions: conditionsToWire(input.if),
     dry_run: input.dryRun ?? false,
+    force: input.force ?? false,
+    return_balances: input.returnBalances ?? false,
   };
 }
 

@@ -16,7 +16,7 @@ import {
  */
 export interface FlowInput extends Pick<
   TransferInput,
-  'id' | 'code' | 'userData' | 'metadata' | 'effectiveTime' | 'labels' | 'if'
+  'id' | 'code' | 'userData' | 'metadata' | 'effectiveTime' | 'labels' | 'if' | 'force' | 'returnBalances'
 > {
   /** Reports the transfers and the resulting balances, and changes nothing. */
   readonly dryRun?: boolean;
@@ -41,6 +41,8 @@ export interface SendSource {
   readonly account: string;
   /** The maximum amount to take from this source. */
   readonly max?: string;
+  /** The source offers only what it has above this balance, after its holds. */
+  readonly keep?: string;
 }
 
 /** A recipient of a send, with either an amount or a share. If a send has only one destination, both can be omitted. */
@@ -50,6 +52,8 @@ export interface SendDestination {
   readonly amount?: string;
   /** A share of what is left after the fixed amounts: `85%`, `1/3` or `remaining`. */
   readonly share?: string;
+  /** The most that it gets; the excess goes to `remaining`. With only a `max`, it is served before the shares. */
+  readonly max?: string;
 }
 
 /** Posts, voids or reverses a transaction. This makes a new transaction, whose id is `id`. */
@@ -68,12 +72,15 @@ export interface FlowOutcome extends ItemOutcome {
   readonly id: string;
   /** The transfers that were made. Empty if the request was refused as a whole or had nothing to move. */
   readonly transfers: readonly FlowTransfer[];
-  /** For a dry run, the balances that would result. Empty if the request was not a dry run. */
+  /**
+   * For a dry run, the balances that would result. With `returnBalances`, the balances as of this write, in which the
+   * four totals are empty and `version` is 0.
+   */
   readonly balances: readonly BalanceView[];
   readonly token: string;
 }
 
-export interface FlowTransfer extends Omit<TransferOutcome, 'token'> {
+export interface FlowTransfer extends Omit<TransferOutcome, 'token' | 'balances'> {
   readonly from: string;
   readonly to: string;
 }
@@ -90,7 +97,7 @@ export interface TransactionTotals {
 export interface TransactionView extends TransactionTotals {
   readonly id: string;
   readonly result: ResultName;
-  /** The labels that were set on all of the transaction's transfers when the transaction was sent. */
+  /** The labels that all of its transfers were sent with, after the changes by `labelTransaction`. */
   readonly labels: Labels;
   readonly offset: number;
   readonly timestamp: number;

@@ -17,11 +17,12 @@ export function labelsFromWire(labels: readonly wire.Label[]): Labels {
 }
 
 export function conditionsToWire(conditions: readonly Condition[] | undefined): wire.Condition[] {
-  return (conditions ?? []).map(({ account, version, availableGte, postedGte, postedLte }) => ({
+  return (conditions ?? []).map(({ account, version, availableGte, postedGte, postedLte, postedLessHoldsGte }) => ({
     account,
     ...(version !== undefined && { version: String(version) }),
     ...(availableGte !== undefined && { available_gte: availableGte }),
     ...(postedGte !== undefined && { posted_gte: postedGte }),
     ...(postedLte !== undefined && { posted_lte: postedLte }),
+    ...(postedLessHoldsGte !== undefined && { posted_less_holds_gte: postedLessHoldsGte }),
   }));
 }

@@ -9,6 +9,7 @@ import { type Int64, type JoinConsumerRequest, type JoinConsumerResponse } from 
 import { DEFAULT_PROCESSING_TIMEOUT_MS, MAX_PROCESSING_TIMEOUT_MS } from '../../proto/processing-timeout';
 import { type Timers } from '../environment';
 import { LedgerError } from '../errors';
+import { microsOf } from '../times';
 import { resumableStream, type ResumeOptions, streamError } from './resumable-stream';
 import { ConsumerInbox } from './consumer-inbox';
 import { type ConsumedRecord, type JoinOptions } from '../types';
@@ -63,7 +64,7 @@ export function consumerBatches(
     call.once('metadata', markHealthy);
     call.write({
       ...name,
-      ...(typeof start === 'string' ? { start } : { start_time: start.time }),
+      ...(typeof start === 'string' ? { start } : { start_time: microsOf(start.time) }),
       confirms_assignments: true,
       processing_timeout_ms: processingTimeoutMs ?? defaultTimeoutMs,
     });

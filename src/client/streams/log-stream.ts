@@ -2,6 +2,7 @@ import { type ConsumerPosition as PositionMessage, type DescribeStreamResponse, 
 import { clientDefinition } from '../../proto/load';
 import * as args from '../arguments';
 import { type Caller } from '../caller';
+import { microsOf } from '../times';
 import { consumerBatches, consumerStream } from './consumer-stream';
 import { type ResumeOptions } from './resumable-stream';
 import { logRange, produce, produceStream, type Values } from './log-calls';
@@ -140,7 +141,7 @@ export class LogStream {
     const request = {
       consumer: checked(args.name, consumer, 'consumer'),
       stream: this.name,
-      ...(typeof to === 'number' ? { offset: to } : typeof to === 'string' ? { to } : { time: to.time }),
+      ...(typeof to === 'number' ? { offset: to } : typeof to === 'string' ? { to } : { time: microsOf(to.time) }),
       ...(partition !== undefined && { partition }),
     };
     const plan = { ...limits, target: 'leader', kind: 'idempotent' } as const;

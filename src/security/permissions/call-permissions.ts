@@ -82,6 +82,8 @@ export const CALL_PERMISSIONS: Readonly<Record<string, CallPermission>> = {
   'ledger.v1.Ledger/VoidTransaction': TRANSFER_ON_BOTH_ACCOUNTS,
   'ledger.v1.Ledger/ReverseTransaction': TRANSFER_ON_BOTH_ACCOUNTS,
   'ledger.v1.Ledger/LabelTransfer': TRANSFER_ON_BOTH_ACCOUNTS,
+  'ledger.v1.Ledger/LabelTransaction': TRANSFER_ON_BOTH_ACCOUNTS,
+  'ledger.v1.Ledger/ListHolds': READ_ACCOUNTS,
   'ledger.v1.Ledger/GetTransaction': READ_EITHER_ACCOUNT,
   'ledger.v1.Ledger/BatchCalls': needsOnListedObjects(
     'each call needs the permissions of its method',

@@ -3,7 +3,7 @@
  * matches every object with that prefix.
  */
 
-export const ACTIONS = ['produce', 'consume', 'open', 'transfer', 'read', 'admin'] as const;
+export const ACTIONS = ['produce', 'consume', 'open', 'transfer', 'read', 'admin', 'force'] as const;
 export type Action = (typeof ACTIONS)[number];
 
 /** The log, the cluster and all ledgers together. */

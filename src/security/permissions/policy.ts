@@ -28,6 +28,7 @@ export const ROLE_PREFIX = 'oidc-role:';
 const ACCOUNTS = 'account/';
 const ALLOW_LIST_EFFECT = 'some(where (p_eft == allow))';
 const FUNCTION_CALL_PATTERN = /\b\w+\([^()&|]*\)/g;
+const ACCOUNT_OBJECT_PATTERN = /^(\*|account\/([^*/]*\*|[^*/]+\/[^*]*\*?))$/;
 const STREAM_OBJECT_PATTERN = /^(\*|stream\/[\w.-]*\*?)$/;
 /** The objects that are valid for each action in the built-in model. */
 const OBJECT_PATTERNS: Readonly<Record<Action, RegExp>> = {
@@ -36,7 +37,8 @@ const OBJECT_PATTERNS: Readonly<Record<Action, RegExp>> = {
   admin: STREAM_OBJECT_PATTERN,
   open: /^(\*|ledger\/[^*/]*\*?|account\/([^*/]*\*|[^*/]+\/[^*]*\*?))$/,
   transfer: /^(\*|(debit|credit)\/([^*/]*\*|[^*/]+\/[^*]*\*?))$/,
-  read: /^(\*|account\/([^*/]*\*|[^*/]+\/[^*]*\*?))$/,
+  read: ACCOUNT_OBJECT_PATTERN,
+  force: ACCOUNT_OBJECT_PATTERN,
 };
 
 /** An invalid policy or model. The message says which line is wrong, and why. */
@@ -347,6 +349,7 @@ function checkPermissionLine([, object = '', action = '']: readonly string[], lo
     open: '*, ledger/EUR or account/USD/shop:*',
     transfer: '*, debit/USD/shop:* or credit/USD/*',
     read: '* or account/USD/shop:*',
+    force: '* or account/USD/shop:*',
     produce: '* or stream/orders',
     consume: '* or stream/orders',
     admin: '* or stream/orders',

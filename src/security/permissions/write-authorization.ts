@@ -14,6 +14,7 @@ import { joinWords, word, wordsOf } from '../../ledger/commands/words';
 import { type AccountView, type LedgerReader } from '../../ledger/reader';
 import { type Access } from '../access';
 import { RefusedError } from '../refused';
+import { dependsOnLimits, ignoresLimitsOf, repeatsForcedId } from './forced-limits';
 import { ledgerCoverage } from './ledger-coverage';
 import { matchChangesOf } from './match-changes';
 import { accountObject, actionOf, type AccountOperation, EVERYTHING, ledgerObject, objectInAnyLedger } from './objects';
@@ -30,6 +31,8 @@ export interface LedgerState {
   prefetch(touch: (reader: LedgerReader) => void): void;
   /** Resolves once the reader shows everything that is committed. */
   catchUp(): Promise<void>;
+  /** A linearizable read. Unlike `lookUp` after `catchUp`, it also shows the current limits of remote accounts. */
+  readCurrent<T>(read: (reader: LedgerReader) => T): Promise<T>;
 }
 
 /** An account that a request names, and what the request does with the account. */
@@ -56,10 +59,12 @@ const CREDIT_WORD_INDEX = 6;
  * @returns the commands to submit in place of the given ones; see `WriteAuthorizer.refer`
  */
 export function authorizeWrites(access: Access, writes: Writes, state: LedgerState): Promise<readonly Command[]> {
-  return authorizeWithCatchUp(access, state, (authorizer) => {
-    state.prefetch((reader) => touchWrites(writes, reader, access.grants.allowsAll('transfer')));
+  const needsLimits = dependsOnLimits(access.grants, writes.commands);
+  const run = (authorizer: WriteAuthorizer): readonly Command[] => {
+    state.prefetch((reader) => touchWrites(writes, reader, access.grants.allowsAll('transfer') && !needsLimits));
     return authorizer.writes(writes);
-  });
+  };
+  return authorizeWithCatchUp(access, state, run, needsLimits);
 }
 
 /** Like `authorizeWrites`, for several calls of one caller to a ledger with one partition. Each has its own result. */
@@ -129,9 +134,12 @@ async function authorizeWithCatchUp<T>(
   access: Access,
   state: LedgerState,
   run: (authorizer: WriteAuthorizer) => T,
+  needsLimits = false,
 ): Promise<T> {
   const attempt = (isUpToDate: boolean): Promise<T> =>
-    state.lookUp((reader) => run(new WriteAuthorizer(access, reader, { isUpToDate, requiresRead: false })));
+    state[isUpToDate && needsLimits ? 'readCurrent' : 'lookUp']((reader) =>
+      run(new WriteAuthorizer(access, reader, { isUpToDate, requiresRead: false })),
+    );
   try {
     return await attempt(false);
   } catch (error) {
@@ -161,6 +169,7 @@ interface AuthorizerOptions {
 const UNUSABLE_REFERENCE_MESSAGE =
   'The transfer that it refers to is unknown to this node, or the permissions do not cover its accounts. ' +
   'Name the accounts of that transfer if it was sent a moment ago.';
+const FORCE_MESSAGE = 'A forced request needs this permission on each account whose limits it ignores.';
 const RESERVED_NAME_MESSAGE = 'The payment would open this account, and the policy gives its name to another caller.';
 
 class WriteAuthorizer {
@@ -183,7 +192,10 @@ class WriteAuthorizer {
     if (this.partiesById.size > 0) this.partiesById.clear();
     for (const { operation, account } of lookedUp) this.account(operation, account, '');
     const { grants, options } = this;
-    const mayTransferAll = grants.allowsAll('transfer') && (!options.requiresRead || grants.allowsAll('read'));
+    const mayTransferAll =
+      grants.allowsAll('transfer') &&
+      (!options.requiresRead || grants.allowsAll('read')) &&
+      !dependsOnLimits(grants, commands);
     const hasReferringCommand = !mayTransferAll && commands.some((command) => command.kind === 'refer');
     const authorized = commands.map((command) => {
       if (command.kind !== 'transfer' && command.kind !== 'refer') return this.other(command, mayTransferAll);
@@ -191,6 +203,7 @@ class WriteAuthorizer {
       if (mayTransferAll) return command;
       if (command.kind === 'refer') return this.authorizeReferringCommand(command);
       this.authorizeTransfer(command);
+      if (command.force) this.authorizeForcedTransfer(command, command);
       if (hasReferringCommand) this.rememberParties(command, command);
       return command;
     });
@@ -246,13 +259,15 @@ class WriteAuthorizer {
    * Authorizes a split by checking every account that the state machine can choose. The state machine refuses a target
    * whose accounts differ from the accounts that were authorized.
    */
-  private authorizeSplit({ request }: SplitCommand, mayTransferAll: boolean): void {
+  private authorizeSplit(command: SplitCommand, mayTransferAll: boolean): void {
+    const { request } = command;
     if (request === undefined) return;
     const { order, ledger, conditions } = request;
     this.conditions(conditions);
     if (mayTransferAll) return;
     const use = (operation: 'debit' | 'credit', name: string): void => {
       if (!this.account(operation, { name }, ledger)) this.authorizeAutoOpen({ name }, ledger);
+      if (request.force) this.authorizeForce(command, operation, { name }, ledger);
     };
     if (order.action === 'send') {
       for (const { account } of order.sources) use('debit', account);
@@ -276,6 +291,26 @@ class WriteAuthorizer {
     const payee = view && this.reader.accountByHandle(view.creditHandle);
     if (payer && payee && this.allows('debit', payer) && this.allows('credit', payee)) return;
     throw this.access.refusal('transfer', EVERYTHING, 'The permissions do not cover the accounts of this transfer.');
+  }
+
+  private authorizeForcedTransfer(command: Command, parties: Parties): void {
+    for (const side of ['debit', 'credit'] as const) this.authorizeForce(command, side, parties[side], parties.ledger);
+  }
+
+  private authorizeForce(command: Command, side: 'debit' | 'credit', ref: AccountRef, ledger: string): void {
+    const { access, grants } = this;
+    if (grants.allowsAll('force')) return;
+    if (!grants.allowsAny('force')) throw access.refusal('force', EVERYTHING, FORCE_MESSAGE);
+    const account = this.account(side, ref, ledger);
+    const [code, name] = account ? [account.ledger.code, account.name] : [ledger, 'name' in ref ? ref.name : ''];
+    const object = accountObject('open', code, name);
+    if (code !== '' && name !== '' && grants.allows('force', object)) return;
+    // Unlike an account's name and ledger, its limits can change.
+    if (!this.options.isUpToDate) throw new StateMayBeStale();
+    if (account && !ignoresLimitsOf(account, side, command)) return;
+    // A retry must get its result even if the account has been frozen since.
+    if (repeatsForcedId(command, this.reader)) return;
+    throw access.refusal('force', account && access.mayRead(account) ? object : EVERYTHING, FORCE_MESSAGE);
   }
 
   private authorizeTransfer({ debit, credit, ledger }: TransferCommand): void {
@@ -303,6 +338,7 @@ class WriteAuthorizer {
     const parties = { debit: debit ?? from, credit: credit ?? into, ledger: ledger === '' ? other.ledger : ledger };
     if (claimedParties && !debit) this.account('debit', from, parties.ledger);
     if (claimedParties && !credit) this.account('credit', into, parties.ledger);
+    if (command.force) this.authorizeForcedTransfer(command, parties);
     this.rememberParties(command, parties);
     // A stored transfer never changes, so its accounts need not be added to the command. The exception is a command
     // that names an account, because that account could select a different transfer in another partition.

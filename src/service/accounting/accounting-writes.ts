@@ -7,7 +7,7 @@ import { type Backend } from '../backend';
 import { type CallContext } from '../call-context';
 import { withTimeout } from '../deadline';
 import { errorForResult } from '../errors';
-import { requireAccounting } from '../ledger/require-rules';
+import { requireAccounting, confirmControls, lacksControls } from '../ledger/require-rules';
 import { knownState } from '../ledger/submit-items';
 
 /**
@@ -22,6 +22,7 @@ export async function writeAccounting(
   // This node may not have applied the switch to the newer rules yet.
   if (node.ledger.reader.rulesVersion() < ACCOUNTING_VERSION) await knownState(node.ledger, budget).catchUp();
   requireAccounting(node.ledger);
+  if (lacksControls(node.ledger, [command])) await confirmControls(node.ledger, budget);
   const submitted = node.ledger.submit([command], { subject: caller.subject, deadlineMs: budget.workMs });
   const { outcomes, token } = await withTimeout(submitted, budget.timeoutMs, 'write');
   const [outcome] = outcomes;

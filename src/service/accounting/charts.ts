@@ -8,7 +8,9 @@ import { accountObject, ledgerObject } from '../../security/permissions/objects'
 import { type Backend } from '../backend';
 import { type CallContext } from '../call-context';
 import { errorForResult, invalid, refusalInfo } from '../errors';
+import { unwrapOrThrow } from '../ledger/item-error';
 import { type Read, readAt } from '../ledger/reads';
+import { type SpendingLimitSpec, spendingLimitSpec, spendingLimitsOf } from '../ledger/spending-items';
 import { writeAccounting } from './accounting-writes';
 import { checkLedgerCode, existingLedger } from './ledger-lookup';
 import { authorizeNames } from './readable-names';
@@ -24,6 +26,7 @@ export interface ChartEntrySpec {
   /** The minimum balance: a decimal, or `none`. */
   readonly min_balance?: string | undefined;
   readonly max_balance?: string | undefined;
+  readonly spending_limits?: SpendingLimitSpec[];
 }
 
 export interface ChartSpec<Entry = ChartEntrySpec> {
@@ -31,9 +34,9 @@ export interface ChartSpec<Entry = ChartEntrySpec> {
   readonly accounts: readonly Entry[];
 }
 
-export type StoredChartSpec = ChartSpec<{
-  readonly [Field in keyof ChartEntrySpec]-?: NonNullable<ChartEntrySpec[Field]>;
-}>;
+export type StoredChartSpec = ChartSpec<
+  ChartEntrySpec & { readonly auto_open: boolean; readonly min_balance: string; readonly max_balance: string }
+>;
 
 export async function setChart(
   node: Backend,
@@ -110,6 +113,9 @@ function chartEntry(spec: ChartEntrySpec, ledger: LedgerView, field: string): Ch
     autoOpen: spec.auto_open ?? ledger.autoOpen,
     defaultMinBalance: limit('min', ledger.defaultMinBalance),
     defaultMaxBalance: limit('max', ledger.defaultMaxBalance),
+    ...(spec.spending_limits?.length && {
+      spendingLimits: unwrapOrThrow(spendingLimitsOf(spec.spending_limits, ledger.scale, `${field}.spending_limits`)),
+    }),
   };
 }
 
@@ -137,5 +143,8 @@ function entrySpec(entry: ChartEntry, { scale }: LedgerView): StoredChartSpec['a
     auto_open: autoOpen,
     min_balance: text(defaultMinBalance),
     max_balance: text(defaultMaxBalance),
+    ...(entry.spendingLimits?.length && {
+      spending_limits: entry.spendingLimits.map((limit) => spendingLimitSpec(limit, scale)),
+    }),
   };
 }

@@ -55,7 +55,7 @@ async function attempt(
   const transaction = normaliseId(request.transaction);
   if (transaction === undefined) throw fieldError('id_invalid', 'transaction');
   if (request.amount !== undefined) positiveDecimalOf(request.amount, 'amount', undefined);
-  if (request.keep_rest && (action !== 'post' || request.amount === undefined))
+  if (request.keep_rest && (action === 'reverse' || request.amount === undefined))
     throw fieldError('keep_rest_invalid', 'keep_rest');
   // A reversal must see every post of the transaction's holds, in all partitions. A post or void needs only the list of
   // holds, and that list never changes once the transaction is known.
@@ -91,7 +91,8 @@ async function attempt(
   const order = {
     action,
     transaction,
-    keepRest: request.keep_rest,
+    // A void of an amount always keeps the rest.
+    keepRest: request.keep_rest && action === 'post',
     targets: found.map((one) => targetOf(action, one)),
     openHolds,
   };

@@ -1,4 +1,4 @@
-/** Sets and deletes labels of a stored transfer. */
+/** Sets and deletes labels of a stored transfer, or of all transfers of a transaction. */
 import { type LabelTransferCommand } from '../../ledger/commands/commands';
 import { normaliseId } from '../../ledger/commands/identifiers';
 import { type LedgerReader, type TransferView } from '../../ledger/reader';
@@ -7,13 +7,15 @@ import { type CallContext } from '../call-context';
 import { errorForResult } from '../errors';
 import { infoOf, unwrapOrThrow } from '../ledger/item-error';
 import { labelChangeOf } from '../ledger/label-items';
-import { readableTransfer } from '../ledger/readable';
+import { checkedId, readableTransfer } from '../ledger/readable';
 import { type Read, readAt } from '../ledger/reads';
+import { retained } from '../limits/call-memory';
 import { payeeLabelCommands } from './legacy/payee-labels';
-import { type FlowServices, isOk } from './run-flow';
+import { type FlowServices, isOk, decidingOutcome } from './run-flow';
 import { fieldError } from './split-request';
 import { NO_PARTS } from '../../ledger/transfer-parts';
 import { type PagedTransfer, transferWithParts } from '../ledger/part-pages';
+import { type TransactionState, readableTransaction } from './transaction-state';
 
 /** The response lists one page of parts, so that the cost of the change does not grow with their number. */
 const RESPONSE_PAGE = { limit: 1000 };
@@ -25,11 +27,7 @@ export async function labelTransfer(
   context: CallContext,
 ): Promise<Read<PagedTransfer>> {
   const { access, budget } = context;
-  const id = normaliseId(request.id);
-  if (id === undefined) throw fieldError('id_invalid', 'id');
-  const change = unwrapOrThrow(labelChangeOf(request.labels, request.delete_labels));
-  if (change === undefined)
-    throw fieldError('labels_invalid', 'labels', 'Give at least one label to set or to delete.');
+  const { id, change } = checkedChange(request);
   const findTransfer = (reader: LedgerReader): TransferView => {
     // The response is charged now, because the call cannot be refused after its write.
     budget.memory?.retain(() => transferWithParts(reader, access, id, RESPONSE_PAGE));
@@ -44,4 +42,43 @@ export async function labelTransfer(
   return readAt(ledger, { level: 'AT_LEAST', token: position.token }, budget, (reader) =>
     transferWithParts(reader, access, id, RESPONSE_PAGE),
   );
+}
+
+/** Changes the labels of all transfers of a transaction or of none, and resolves to the updated transaction. */
+export async function labelTransaction(
+  { ledger, transfers }: FlowServices,
+  request: LabelTransferRequest,
+  context: CallContext,
+): Promise<Read<TransactionState>> {
+  const { access, budget } = context;
+  const { id, change } = checkedChange(request);
+  const stateIn = (reader: LedgerReader): TransactionState =>
+    readableTransaction(reader, access, request.id, RESPONSE_PAGE);
+  const { value: commands } = await readAt(ledger, { level: 'LINEARIZABLE' }, budget, (reader) => {
+    // This refuses a caller that may not see the transaction, and charges the response before the write.
+    retained(budget.memory, () => stateIn(reader));
+    const members = reader.transactionById(id, NO_PARTS)?.members ?? [];
+    return members.map(({ transfer }, index): LabelTransferCommand => ({
+      kind: 'label_transfer',
+      id: checkedId(transfer.id, 'id'),
+      offset: transfer.offset,
+      change,
+      group: { id, index, size: members.length },
+    }));
+  });
+  if (commands.length === 0)
+    throw fieldError('labels_invalid', 'id', 'The transaction has no transfers that could carry labels.');
+  const { outcomes, position } = await transfers.submit(commands, 'labels', context);
+  const outcome = decidingOutcome(outcomes);
+  if (!isOk(outcome)) throw errorForResult(infoOf(outcome), 'labels');
+  return readAt(ledger, { level: 'AT_LEAST', token: position.token }, budget, stateIn);
+}
+
+function checkedChange(request: LabelTransferRequest): Pick<LabelTransferCommand, 'id' | 'change'> {
+  const id = normaliseId(request.id);
+  if (id === undefined) throw fieldError('id_invalid', 'id');
+  const change = unwrapOrThrow(labelChangeOf(request.labels, request.delete_labels));
+  if (change === undefined)
+    throw fieldError('labels_invalid', 'labels', 'Give at least one label to set or to delete.');
+  return { id, change };
 }

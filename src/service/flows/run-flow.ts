@@ -138,7 +138,7 @@ export function isOk(outcome: Outcome): boolean {
   return !(outcome instanceof ItemError) && outcome.result === ResultCode.OK;
 }
 
-function decidingOutcome(outcomes: readonly Outcome[]): Outcome {
+export function decidingOutcome(outcomes: readonly Outcome[]): Outcome {
   return outcomes[decidingMember({ id: '', first: 0, count: outcomes.length }, outcomes)] as Outcome;
 }
 

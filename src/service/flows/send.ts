@@ -1,4 +1,5 @@
 /** Turns a send request into a split, the command that moves money between several accounts (docs/money-flows.md). */
+import { minorFromLimit, normaliseLimit } from '../../ledger/commands/amounts';
 import { isLedgerCode, normaliseName } from '../../ledger/commands/identifiers';
 import { type LedgerReader, type LedgerView } from '../../ledger/reader';
 import { MAX_TIMEOUT_MS } from '../../ledger/rules/transfer-validator';
@@ -78,8 +79,22 @@ function checkedFieldsOf(request: SendRequest, reader: LedgerReader): CheckedFie
 }
 
 function splitOf(sharedFields: CheckedFields, { order, amount }: CheckedOrder, ledger: string): SplitRequest {
-  const { id, code, userData, metadata, effectiveTime, labels, conditions } = sharedFields;
-  return { id, order, amount, ledger, code, userData, metadata, effectiveTime, labels, conditions, listsRefusal: true };
+  const { id, code, userData, metadata, effectiveTime, labels, conditions, force, returnBalances } = sharedFields;
+  return {
+    id,
+    order,
+    amount,
+    ledger,
+    code,
+    userData,
+    metadata,
+    effectiveTime,
+    labels,
+    conditions,
+    force,
+    returnBalances,
+    listsRefusal: true,
+  };
 }
 
 /**
@@ -123,6 +138,7 @@ function orderOf(request: SendRequest, ledger: LedgerView | undefined): CheckedO
       `to[${repeatedAccountIndex}].account`,
       'This account is also a source.',
     );
+  checkMaximums(destinations);
   checkShares(destinations, amount);
   const timeoutMs = Number(request.timeout_ms);
   if (timeoutMs > (request.pending ? MAX_TIMEOUT_MS : 0)) throw fieldError('timeout_invalid', 'timeout_ms');
@@ -131,15 +147,30 @@ function orderOf(request: SendRequest, ledger: LedgerView | undefined): CheckedO
 
 function sourcesOf({ from }: SendRequest, ledger: LedgerView | undefined): Source[] {
   const sources: Source[] = [];
-  for (const [i, { account: name, max }] of from.entries()) {
+  for (const [i, { account: name, max, keep }] of from.entries()) {
     const account = normaliseName(name);
     if (account === undefined) throw fieldError('debit_account_invalid', `from[${i}].account`);
     if (sources.some((source) => source.account === account)) {
       throw fieldError('send_invalid', `from[${i}].account`, 'An account can be a source only once.');
     }
-    sources.push({ account, max: max === undefined ? undefined : decimalOf(max, `from[${i}].max`, ledger) });
+    sources.push({
+      account,
+      max: max === undefined ? undefined : decimalOf(max, `from[${i}].max`, ledger),
+      keep: keep === undefined ? undefined : keptBalanceOf(keep, `from[${i}].keep`, ledger),
+    });
   }
   return sources;
+}
+
+/** Like a balance limit, a kept balance is never rounded. */
+function keptBalanceOf(text: string, field: string, ledger: LedgerView | undefined): string {
+  const side = text.startsWith('-') ? 'min' : 'max';
+  const balance = normaliseLimit(text, side);
+  if (balance === undefined)
+    throw fieldError('amount_invalid', field, 'The balance must be a decimal, such as 0, 10.00 or -5.');
+  const minor = ledger && minorFromLimit(balance, side, ledger.scale);
+  if (typeof minor === 'string') throw fieldError(minor, field);
+  return balance;
 }
 
 /**
@@ -147,20 +178,26 @@ function sourcesOf({ from }: SendRequest, ledger: LedgerView | undefined): Sourc
  * @param isOnly whether this is the only destination. A sole destination needs neither an amount nor a share
  */
 function destinationOf(
-  { account: name, amount, share }: SendDestination,
+  { account: name, amount, share, max: maxText }: SendDestination,
   index: number,
   isOnly: boolean,
   ledger: LedgerView | undefined,
 ): Destination {
   const account = normaliseName(name);
   if (account === undefined) throw fieldError('credit_account_invalid', `to[${index}].account`);
-  if (amount !== undefined && share === undefined) {
-    return { account, amount: decimalOf(amount, `to[${index}].amount`, ledger), share };
+  const max = maxText === undefined ? undefined : decimalOf(maxText, `to[${index}].max`, ledger);
+  if (share === undefined && (amount ?? max) !== undefined) {
+    return {
+      account,
+      amount: amount === undefined ? undefined : decimalOf(amount, `to[${index}].amount`, ledger),
+      share,
+      max,
+    };
   }
   if (amount !== undefined || (share === undefined && !isOnly)) {
     throw fieldError('send_invalid', `to[${index}]`, 'A destination needs either an amount or a share.');
   }
-  if (share === undefined || share === REMAINING) return { account, amount, share: REMAINING };
+  if (share === undefined || share === REMAINING) return { account, amount, share: REMAINING, max };
   const fraction = parseShare(share);
   if (fraction === undefined) {
     throw fieldError(
@@ -169,7 +206,25 @@ function destinationOf(
       'A share is a percentage such as 2.9%, a ratio such as 1/3, or "remaining".',
     );
   }
-  return { account, amount, share: fraction.text };
+  return { account, amount, share: fraction.text, max };
+}
+
+function checkMaximums(destinations: readonly Destination[]): void {
+  const capped = destinations.findLastIndex(({ max }) => max !== undefined);
+  if (capped < 0) return;
+  const remaining = destinations.findIndex(({ share }) => share === REMAINING);
+  if (remaining < 0)
+    throw fieldError(
+      'send_invalid',
+      `to[${capped}].max`,
+      'Add a destination with the share "remaining", which gets the excess.',
+    );
+  if (destinations[remaining]?.max !== undefined)
+    throw fieldError(
+      'send_invalid',
+      `to[${remaining}].max`,
+      'The "remaining" destination gets every excess, so it cannot have a max.',
+    );
 }
 
 function checkShares(destinations: readonly Destination[], amount: string | undefined): void {

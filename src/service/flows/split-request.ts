@@ -17,7 +17,7 @@ import { transferId } from '../ledger/transfer-item';
 
 export type SharedFields = Pick<
   SendRequest,
-  'id' | 'code' | 'user_data' | 'metadata' | 'effective_time' | 'labels' | 'conditions'
+  'id' | 'code' | 'user_data' | 'metadata' | 'effective_time' | 'labels' | 'conditions' | 'force' | 'return_balances'
 >;
 
 export function fieldError(error: ValidationErrorName, field: string, message = refusalInfo(error).message): ApiError {
@@ -40,6 +40,8 @@ export function sharedFieldsOf(
     effectiveTime: effectiveTime === 0 ? undefined : effectiveTime,
     labels: unwrapOrThrow(labelsOf(request.labels)),
     conditions: unwrapOrThrow(conditionsOf(request.conditions)),
+    force: request.force || undefined,
+    returnBalances: request.return_balances || undefined,
   };
 }
 

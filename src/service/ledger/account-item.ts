@@ -1,4 +1,5 @@
 /** Turns the accounts and ledgers of a request into commands. */
+import { FREEZES } from '../../ledger/commands/freezes';
 import { METADATA_MAX_BYTES } from '../../ledger/rules/account-rules';
 import { MAX_SCALE, minorFromLimit, normaliseLimit } from '../../ledger/commands/amounts';
 import {
@@ -11,9 +12,11 @@ import {
 import { isLedgerCode, normaliseName } from '../../ledger/commands/identifiers';
 import { isPlausibleMicros } from '../../ledger/commands/time-numbers';
 import { type LedgerReader } from '../../ledger/reader';
+import { definedFields } from '../../platform/values';
 import { type AccountSpec, type AccountUpdate, type LedgerSpec, LimitChange } from '../../proto/ledger-v1';
-import { ItemError, itemError } from './item-error';
+import { ItemError, itemError, namedItemError } from './item-error';
 import { labelChangeOf, labelsOf } from './label-items';
+import { spendingSettingOf } from './spending-items';
 
 /** Valid values of `Rounding` in ledger.proto: reject and half up. */
 const ROUNDINGS = [0, 1];
@@ -33,6 +36,8 @@ export function openAccountCommand(spec: AccountSpec, reader: LedgerReader): Ope
   if (spec.metadata.length > METADATA_MAX_BYTES) return itemError('metadata_too_large', 'metadata');
   const labels = labelsOf(spec.labels);
   if (labels instanceof ItemError) return labels;
+  const spendingLimits = spendingSettingOf(spec.spending_limits, scale);
+  if (spendingLimits instanceof ItemError) return spendingLimits;
   const { ledger, metadata } = spec;
   const importedTimeField = importedTime === 0 ? {} : { importedTime };
   return {
@@ -44,6 +49,7 @@ export function openAccountCommand(spec: AccountSpec, reader: LedgerReader): Ope
     userData: BigInt(spec.user_data),
     metadata,
     ...importedTimeField,
+    ...(typeof spendingLimits === 'object' && { spendingLimits }),
     ...(labels && { labels }),
   };
 }
@@ -61,9 +67,15 @@ export function updateAccountCommand(update: AccountUpdate, reader: LedgerReader
   if (max instanceof ItemError) return withAccountLookup(max);
   const labels = labelChangeOf(update.labels, update.delete_labels);
   if (labels instanceof ItemError) return labels;
+  const spendingLimits = spendingSettingOf(update.spending_limits, scale);
+  if (spendingLimits instanceof ItemError) return withAccountLookup(spendingLimits);
+  const frozen = FREEZES.find((freeze) => freeze === update.frozen);
+  if (frozen !== update.frozen)
+    return namedItemError('limits_invalid', 'frozen', `The value must be one of ${FREEZES.join(', ')}.`);
   const { closed } = update;
-  if ((min ?? max ?? closed ?? labels) === undefined) return itemError('change_empty', 'closed');
-  return { kind: 'update_account', account, min, max, closed, ...(labels && { labels }) };
+  if ((min ?? max ?? closed ?? labels ?? frozen ?? spendingLimits) === undefined)
+    return itemError('change_empty', 'closed');
+  return { kind: 'update_account', account, min, max, closed, ...definedFields({ labels, frozen, spendingLimits }) };
 }
 
 function accountRefOfUpdate({ account: text, handle }: AccountUpdate): AccountRef | ItemError {

@@ -23,6 +23,8 @@ export interface PageRequest {
   readonly prefix: string;
   /** Only accounts that have all of these labels are listed. */
   readonly labels?: Labels | undefined;
+  /** Only accounts whose available amount is negative are listed. */
+  readonly overdrawn?: boolean;
 }
 
 export interface AccountPage {
@@ -70,12 +72,15 @@ export async function readAccountPage(
   const ledger = page.ledger === '' ? undefined : page.ledger;
   const prefix = prefixOf(page);
   const labels = Object.entries(page.labels ?? {});
-  const isWanted = (account: AccountView): boolean =>
+  const { overdrawn = false } = page;
+  const isWantedIn = (reader: LedgerReader, account: AccountView): boolean =>
     account.name.startsWith(prefix) &&
     access.mayRead(account) &&
-    labels.every(([key, value]) => account.labels?.[key] === value);
-  const isFiltered = prefix !== '' || labels.length > 0;
+    labels.every(([key, value]) => account.labels?.[key] === value) &&
+    (!overdrawn || (reader.balance(account.handle)?.available ?? 0n) < 0n);
+  const isFiltered = prefix !== '' || labels.length > 0 || overdrawn;
   const readSlice = (reader: LedgerReader, start: number, count: number): AccountSlice => {
+    const isWanted = (account: AccountView): boolean => isWantedIn(reader, account);
     // Always check the permission, because even an empty page must be authorized.
     if (access.grants.allowsAll('read') && !isFiltered) return readAccounts(reader, start, count, ledger);
     // Until all nodes are upgraded, the node that holds a partition may be unable to search it.
@@ -83,14 +88,17 @@ export async function readAccountPage(
       return scanAccounts(reader, start, count, ledger, isWanted);
     // Later steps are larger, because the caller may be unable to read most of the matches.
     const limit = count + (start === from ? 1 : SCAN_STEP);
-    return sliceOf(reader.searchAccounts(start, limit, { ledger, prefix, labels: page.labels ?? {} }), count, isWanted);
+    const filter = { ledger, prefix, labels: page.labels ?? {}, overdrawn };
+    return sliceOf(reader.searchAccounts(start, limit, filter), count, isWanted);
   };
   const extendPage = (reader: LedgerReader, earlier: readonly AccountState[], start: number): PartialPage => {
     if (ledger !== undefined && reader.ledger(ledger) === undefined) {
       throw notFound('LEDGER_NOT_FOUND', `There is no ledger ${JSON.stringify(ledger)}.`);
     }
     // The accounts of earlier turns are read again, so that all balances of the page belong to one state.
-    const kept = earlier.flatMap(({ account }) => reader.accountByHandle(account.handle) ?? []).filter(isWanted);
+    const kept = earlier
+      .flatMap(({ account }) => reader.accountByHandle(account.handle) ?? [])
+      .filter((account) => isWantedIn(reader, account));
     const { found, ...end } = readSlice(reader, start, size - kept.length);
     return { ...end, accounts: [...kept, ...found].map((account) => stateOf(reader, account)) };
   };
@@ -162,6 +170,6 @@ function scanAccounts(
   return { found, next, isInterrupted: true };
 }
 
-function filtersKey({ ledger, prefix, labels }: PageRequest): string {
-  return JSON.stringify([ledger, prefix, ...labelList(labels)]);
+function filtersKey({ ledger, prefix, labels, overdrawn }: PageRequest): string {
+  return JSON.stringify([ledger, prefix, ...labelList(labels), ...(overdrawn ? ['overdrawn'] : [])]);
 }

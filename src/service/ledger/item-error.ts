@@ -5,6 +5,7 @@ import {
   VALIDATION_ERRORS,
   type ValidationErrorName,
 } from '../../ledger/commands/result-codes';
+import { type ResultingBalance } from '../../ledger/resulting-balances';
 import { type AccountUse } from '../../security/permissions/write-authorization';
 import { errorForResult } from '../errors';
 
@@ -34,8 +35,21 @@ export function itemError(error: ValidationErrorName, field: string, lookedUp?: 
   return new ItemError(VALIDATION_ERRORS[error], field, lookedUp);
 }
 
-/** An outcome that may have a more specific message than the default one for its result code. */
-export type ExplainedOutcome = OutcomeRow & { readonly message?: string };
+/** Like `itemError`, with a message that begins with the field, because the result of an item has no other place for it. */
+export function namedItemError(
+  error: ValidationErrorName,
+  field: string,
+  message = VALIDATION_ERRORS[error].message,
+): ItemError {
+  return new ItemError({ ...VALIDATION_ERRORS[error], message: `${field}: ${message}` }, field);
+}
+
+export type ExplainedOutcome = OutcomeRow & {
+  /** A more specific message than the default one for the result code. */
+  readonly message?: string;
+  /** See `withReturnedBalances`. */
+  readonly balances?: readonly ResultingBalance[];
+};
 
 export function infoOf(outcome: ExplainedOutcome | ItemError): ResultInfo {
   if (outcome instanceof ItemError) return outcome.info;

@@ -3,9 +3,13 @@
  * partition.
  */
 import { NodeError } from '../../errors/node-error';
+import { type Command } from '../../ledger/commands/commands';
+import { CONTROLS_VERSION, usesControls } from '../../ledger/commands/controls';
 import { ACCOUNTING_VERSION, MONEY_FLOWS_VERSION } from '../../ledger/tables/tables';
 import { type Ledger } from '../../partitions/ledger';
+import { type Budget } from '../deadline';
 import { ApiError } from '../errors';
+import { catchUp } from './reads';
 
 const RETRY_AFTER_MS = 200;
 
@@ -15,6 +19,21 @@ export function requireMoneyFlows(ledger: Ledger): void {
 
 export function requireAccounting(ledger: Ledger): void {
   requireRules(ledger, ACCOUNTING_VERSION, 'Charts of accounts and closed periods');
+}
+
+export function requireControls(ledger: Ledger): void {
+  requireRules(ledger, CONTROLS_VERSION, 'Forced transfers, freezes, spending limits and the other controls');
+}
+
+/** Whether the commands use controls that, as far as this node knows, are not active yet. */
+export function lacksControls(ledger: Ledger, commands: readonly Command[]): boolean {
+  return ledger.reader.rulesVersion() < CONTROLS_VERSION && commands.some(usesControls);
+}
+
+/** Like `requireControls`, for a node that may not have applied the switch to the newer rules yet. */
+export async function confirmControls(ledger: Ledger, budget: Budget): Promise<void> {
+  if (ledger.reader.rulesVersion() < CONTROLS_VERSION) await catchUp(ledger, budget);
+  requireControls(ledger);
 }
 
 function requireRules(ledger: Ledger, version: number, features: string): void {

@@ -1,12 +1,12 @@
 /** Submits the valid items of a batch to the ledger and returns a result for every item. */
-import { catchUp, type ReadPosition } from './reads';
+import { catchUp, type ReadPosition, readAt } from './reads';
 import { type Command } from '../../ledger/commands/command-codec';
 import { type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { type CallContext } from '../call-context';
 import { type Budget, withTimeout } from '../deadline';
 import { errorForResult, invalid } from '../errors';
 import { ItemError } from './item-error';
-import { requireMoneyFlows } from './require-rules';
+import { requireMoneyFlows, confirmControls, lacksControls } from './require-rules';
 import { type Limits } from '../../group/limits';
 import { type Committed } from '../../group/node-port';
 import {
@@ -54,6 +54,7 @@ export async function submitItems(
     await catchUp(ledger, context.budget);
     requireMoneyFlows(ledger);
   }
+  if (lacksControls(ledger, commands)) await confirmControls(ledger, context.budget);
   const checkSize = (bytes: number): void => checkBytes(bytes, limits, field);
   const submitted = writer.submit(commands, writeOptions(context, checkSize));
   return submittedItems(items, field, await withTimeout(submitted, context.budget.timeoutMs, 'write'));
@@ -61,7 +62,7 @@ export async function submitItems(
 
 /**
  * Like `submitItems`, for several calls of one caller. They share the waits and the timer, but each succeeds or fails
- * on its own. The number of items in each call must have been checked, and rules version 4 or later must be active.
+ * on its own. The number of items in each call must have been checked, and rules version 5 or later must be active.
  */
 export async function submitCalls(
   ledger: Ledger,
@@ -150,6 +151,7 @@ export function knownState(ledger: Ledger, budget: Budget): LedgerState {
     lookUp: (read) => ledger.lookUp(budget.workMs, read),
     prefetch: (touch) => ledger.prefetch(touch),
     catchUp: () => catchUp(ledger, budget),
+    readCurrent: async (read) => (await readAt(ledger, { level: 'LINEARIZABLE' }, budget, read)).value,
   };
 }
 

@@ -2,6 +2,7 @@
  * Converts the transfers of one call into commands and links the commands that belong to the same transaction
  * (docs/rules-of-money.md).
  */
+import { idDeriver } from '../../ledger/commands/derived-id';
 import { formatId, normaliseId, type TransferId } from '../../ledger/commands/identifiers';
 import { type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { type LedgerReader } from '../../ledger/reader';
@@ -9,6 +10,7 @@ import { ResultCode, resultInfo } from '../../ledger/commands/result-codes';
 import { type Transfer } from '../../proto/ledger-v1';
 import { truncateEcho } from '../text/echoed-text';
 import { ItemError, itemError } from './item-error';
+import { asksForBalances } from './returned-balances';
 import { checkedId, transferCommand, type TransferItem } from './transfer-item';
 import { conditionsOfMember } from '../../ledger/commands/conditions';
 import { conditionsOf, joinConditions } from './condition-items';
@@ -38,7 +40,7 @@ export interface TransferBatch {
  * transaction failed.
  */
 export function transferBatch(items: readonly Transfer[], reader: LedgerReader): TransferBatch {
-  const commands = items.map((item) =>
+  const commands = withDerivedIds(items).map((item) =>
     item.group_conditions?.length && !item.group ? itemError('group_invalid', 'group') : transferCommand(item, reader),
   );
   const groups = transactionSpans(items);
@@ -53,6 +55,19 @@ export function transferBatch(items: readonly Transfer[], reader: LedgerReader):
     seenTransactionIds.add(group.id);
   }
   return { commands, groups };
+}
+
+/** Gives each transfer of a transaction that has no id the id that the clients would derive for it. */
+export function withDerivedIds(items: readonly Transfer[]): readonly Transfer[] {
+  if (items.every(({ id }) => id !== '')) return items;
+  const result = [...items];
+  for (const { parsedId, first, count } of transactionSpans(items)) {
+    if (parsedId === undefined) continue;
+    const derive = idDeriver(parsedId);
+    for (const [index, item] of items.slice(first, first + count).entries())
+      if (item.id === '') result[first + index] = { ...item, id: formatId(derive(index)) };
+  }
+  return result;
 }
 
 function transactionSpans(items: readonly Transfer[]): ParsedSpan[] {
@@ -107,6 +122,8 @@ function linkTransaction(
   const { first, count } = group;
   const members = commands.slice(first, first + count);
   const isAllValid = members.every((member) => !(member instanceof ItemError));
+  if (isAllValid && members.some(asksForBalances))
+    for (const member of members) Object.assign(member, { returnBalances: true });
   members.forEach((member, index) => {
     if (id instanceof ItemError) {
       commands[first + index] = id.info.name === 'id_invalid' ? itemError('group_invalid', 'group') : id;

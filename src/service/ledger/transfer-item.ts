@@ -68,6 +68,8 @@ export function commandFromParts(item: Transfer, parts: TransferParts): Transfer
     validateKind(item, kind) ?? validateParties(parts.debit, parts.credit) ?? validateRemainingFields(item, kind);
   if (validationError !== undefined) return validationError;
   const command = withAttributes(validCommand(item, parts, kind), ({ name }) => numberOf(item[name]));
+  if (item.force || item.return_balances)
+    Object.assign(command, { force: item.force, returnBalances: item.return_balances });
   return item.labels?.length || item.conditions?.length ? withLabelsAndConditions(command, item) : command;
 }
 

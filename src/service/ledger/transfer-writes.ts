@@ -1,16 +1,17 @@
+import { CONTROLS_VERSION } from '../../ledger/commands/controls';
 import { PLAIN_OK_WORD, OUTCOME_ROW_BYTES, OUTCOME_ROW_WORDS, OutcomeFlag } from '../../ledger/commands/outcome-row';
 import { burnsId, ResultCode } from '../../ledger/commands/result-codes';
 import { wordsOf } from '../../ledger/commands/words';
 import { type CallContext } from '../call-context';
 import { withTimeout } from '../deadline';
 import { concealOutcomes, concealRows } from './foreign-results';
-import { MONEY_FLOWS_VERSION } from '../../ledger/tables/tables';
 import { type Limits } from '../../group/limits';
 import { type Access } from '../../security/access';
 import { RefusedError } from '../../security/refused';
 import { type PlainTransfers } from './plain-transfers';
 import { authorizeRows, authorizeWrites } from '../../security/permissions/write-authorization';
 import { countIdConsumingRefusals, type RefusalQuota } from './refusal-quota';
+import { asksForBalances, withReturnedBalances } from './returned-balances';
 import {
   checkBytes,
   type Items,
@@ -49,7 +50,7 @@ export class TransferWrites {
    * would hold up the calls to other partitions.
    */
   get canSubmitTogether(): boolean {
-    return this.ledger.partitionCount === 1 && this.ledger.reader.rulesVersion() >= MONEY_FLOWS_VERSION;
+    return this.ledger.partitionCount === 1 && this.ledger.reader.rulesVersion() >= CONTROLS_VERSION;
   }
 
   /** Like `submit`, for several calls of one caller; see `submitCalls`. */
@@ -62,13 +63,14 @@ export class TransferWrites {
     await this.ledger.lookUp(context.budget.workMs, () => undefined);
     this.quota.admit(context.quotaOwner);
     const results = await submitCalls(this.ledger, this.limits, calls, field, context, this.writer);
-    const concealments: Promise<unknown>[] = [];
+    const completions: Promise<unknown>[] = [];
     results.forEach((result, i) => {
       if (result.status === 'rejected') return;
       const completed = this.complete(calls[i] as Items, result.value, context);
-      if (completed instanceof Promise) concealments.push(completed.then((value) => (result.value = value)));
+      if (!(completed instanceof Promise)) return;
+      completions.push(Promise.allSettled([completed]).then(([settled]) => (results[i] = settled)));
     });
-    if (concealments.length > 0) await Promise.all(concealments);
+    if (completions.length > 0) await Promise.all(completions);
     return results;
   }
 
@@ -87,7 +89,9 @@ export class TransferWrites {
       submitted.position.token,
       context,
     );
-    return pendingConcealment?.then((outcomes) => ({ ...submitted, outcomes })) ?? submitted;
+    const visible = pendingConcealment?.then((outcomes) => ({ ...submitted, outcomes })) ?? submitted;
+    if (!items.some(asksForBalances)) return visible;
+    return Promise.resolve(visible).then((result) => withReturnedBalances(this.ledger, items, result, context));
   }
 
   /** Whether the caller may use `submitPlain`, which does not check permissions for individual accounts. */

@@ -164,6 +164,8 @@ function transferOf(
     group: '',
     conditions: [],
     keep_rest: false,
+    force: false,
+    return_balances: false,
     group_conditions: [],
   };
 }

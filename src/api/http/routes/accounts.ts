@@ -1,6 +1,7 @@
 /** `/api/v1/accounts`: opens, updates, shows and lists accounts. */
 import { z } from 'zod';
 import { type OpenAccountCommand, type UpdateAccountCommand } from '../../../ledger/commands/command-codec';
+import { FREEZES } from '../../../ledger/commands/freezes';
 import { normaliseName } from '../../../ledger/commands/identifiers';
 import { ResultCode, resultInfo } from '../../../ledger/commands/result-codes';
 import { type Ledger } from '../../../partitions/ledger';
@@ -10,9 +11,11 @@ import { openAccountCommand, updateAccountCommand } from '../../../service/ledge
 import { readAccountPage } from '../../../service/ledger/account-pages';
 import { type CallContext } from '../../../service/call-context';
 import { errorForResult, invalid, notFound } from '../../../service/errors';
+import { readHoldPage } from '../../../service/ledger/hold-pages';
 import { ItemError, singleOutcome, unwrapOrThrow } from '../../../service/ledger/item-error';
 import { readableAccount } from '../../../service/ledger/readable';
 import { type AccountState, portOfAccount, type Read, readAt, stateOf } from '../../../service/ledger/reads';
+import { spendingLimitSpec } from '../../../service/ledger/spending-items';
 import { refuseItem, submitItems } from '../../../service/ledger/submit-items';
 import { ACCOUNT_VIEW } from '../account-json';
 import * as field from '../fields';
@@ -24,6 +27,7 @@ import {
   optionalText,
   PAGE_PARAMETERS,
   wholeNumber,
+  enumParameter,
 } from '../query';
 import { ok, replayHeaders, type Reply } from '../reply';
 import { failWith, requestBody } from '../request-body';
@@ -31,6 +35,8 @@ import { type HttpRequest, route, type Services } from '../route';
 import { type Json, limitMeta, namedSchema, NextPageToken, POSITION_FIELDS } from '../schemas';
 import { labelFilterOf } from '../../../service/ledger/label-items';
 import { labelChangeField, labelChangeFields, labelPairs, labelsField, labelsInQuery } from '../label-json';
+import { changedSpendingLimitsField, parseSpendingSetting, spendingLimitsField } from '../spending-json';
+import { STORED_TRANSFER_VIEW } from '../transfer-json';
 
 /** Combines a limit with the flag that removes it. Returns null for no limit. */
 function limitOf(name: string, limit: string | null | undefined, isRemoved: boolean): string | null | undefined {
@@ -57,7 +63,8 @@ const AccountRequest = requestBody(
     user_data: field.userData,
     metadata: field.metadata,
     labels: labelsField,
-    imported_time: field.wholeNumberAsText.describe('For imports: when it was opened in the source system.'),
+    imported_time: field.time.describe(`${field.TIME_FORMS}; for imports: when it was opened in the source system.`),
+    spending_limits: spendingLimitsField.optional().describe('At most 8. Those of the chart if omitted.'),
   },
   {
     required: ['name'],
@@ -90,6 +97,8 @@ const AccountUpdate = requestBody(
     labels: labelChangeField,
     no_min_balance: field.flag.default(false).describe('Removes the minimum.'),
     no_max_balance: field.flag.default(false).describe('Removes the maximum.'),
+    frozen: field.oneOf(FREEZES).optional().describe('Which new transfers the account refuses.'),
+    spending_limits: changedSpendingLimitsField,
   },
   { errorOrder: ['min_balance', 'max_balance'], example: { closed: true, no_max_balance: true } },
 );
@@ -110,6 +119,17 @@ export const AccountPageSchema = namedSchema(
   z.object({ accounts: z.array(z.object(ACCOUNT_VIEW.shape)), next_page_token: NextPageToken, ...POSITION_FIELDS }),
 );
 
+export const HoldPageSchema = namedSchema(
+  'HoldPage',
+  z.object({
+    transfers: z
+      .array(z.object(STORED_TRANSFER_VIEW.shape))
+      .describe('The pending transfers. `hold.changed_by` is empty here.'),
+    next_page_token: NextPageToken,
+    ...POSITION_FIELDS,
+  }),
+);
+
 export const ACCOUNT_ROUTES = [
   route('POST /api/v1/accounts', {
     id: 'openAccount',
@@ -127,6 +147,7 @@ export const ACCOUNT_ROUTES = [
       const spec = {
         ...rest,
         labels: labelPairs(rest.labels),
+        spending_limits: parseSpendingSetting(rest.spending_limits),
         no_min_balance: rest.no_min_balance || min === null,
         ...(typeof min === 'string' && { min_balance: min }),
         ...(typeof max === 'string' && { max_balance: max }),
@@ -138,7 +159,7 @@ export const ACCOUNT_ROUTES = [
   }),
   route('PATCH /api/v1/accounts/{name}', {
     id: 'updateAccount',
-    summary: 'Close or reopen an account, or change its limits or labels; omitted fields stay unchanged',
+    summary: 'Close, reopen or freeze an account, or change its limits or labels; omitted fields stay unchanged',
     permission: OPEN_ACCOUNTS,
     body: AccountUpdate,
     responses: {
@@ -160,6 +181,8 @@ export const ACCOUNT_ROUTES = [
         max_change,
         max_balance,
         ...labelChangeFields(body.labels),
+        ...(body.frozen && { frozen: body.frozen }),
+        spending_limits: parseSpendingSetting(body.spending_limits),
       };
       const command = await ledger.lookUp(request.budget.workMs, (reader) => updateAccountCommand(update, reader));
       if (command instanceof ItemError) return refuseItem(ledger, command, request);
@@ -174,6 +197,7 @@ export const ACCOUNT_ROUTES = [
       ...PAGE_PARAMETERS,
       ledger: optionalText('Only accounts of this ledger.'),
       prefix: optionalText('Only names with this prefix. Pages may then be short.'),
+      overdrawn: z.boolean().optional().describe('If true, only accounts whose available amount is negative.'),
       ...LABEL_FILTER,
       ...CONSISTENCY_PARAMETERS,
     },
@@ -186,6 +210,7 @@ export const ACCOUNT_ROUTES = [
         ledger: query.get('ledger') ?? '',
         prefix: query.get('prefix') ?? '',
         labels: labelFilterOf(labelsInQuery(query)),
+        overdrawn: enumParameter(query, 'overdrawn', ['true', 'false']) === 'true',
       };
       const { value, position } = await readAccountPage(node.ledger, limits, page, consistencyOf(query), request);
       return ok({ accounts: value.accounts.map(ACCOUNT_VIEW.json), next_page_token: value.nextToken, ...position });
@@ -200,6 +225,32 @@ export const ACCOUNT_ROUTES = [
     async handle(request, { node }) {
       const { value, position } = await readAccount(node.ledger, request);
       return ok({ ...ACCOUNT_VIEW.json(value), ...position });
+    },
+  }),
+  route('GET /api/v1/accounts/{name}/holds', {
+    id: 'listHolds',
+    summary: 'List the open holds of an account, oldest first',
+    permission: READ_ACCOUNTS,
+    query: {
+      side: z.enum(['debit', 'credit']).optional().describe('Only holds from the account, or only holds for it.'),
+      ...PAGE_PARAMETERS,
+      ...CONSISTENCY_PARAMETERS,
+    },
+    responses: { 200: ['One page.', HoldPageSchema], 404: 'There is no such account.' },
+    async handle(request, { node, limits }) {
+      const { params, query } = request;
+      const page = {
+        account: params.name,
+        side: enumParameter(query, 'side', ['debit', 'credit']),
+        size: wholeNumber(query, 'page_size'),
+        token: query.get('page_token') ?? '',
+      };
+      const { value, position } = await readHoldPage(node.ledger, limits, page, consistencyOf(query), request);
+      return ok({
+        transfers: value.transfers.map(STORED_TRANSFER_VIEW.json),
+        next_page_token: value.nextToken,
+        ...position,
+      });
     },
   }),
 ];
@@ -231,10 +282,19 @@ async function writeAccount(
   const showsBalance = (status === 201 && !outcome.replayed) || context.access.mayRead(accountRead.value.account);
   const json = {
     ...ACCOUNT_VIEW.json(accountRead.value),
-    ...(!showsBalance && { balance: undefined }),
+    ...(!showsBalance && withoutUsage(accountRead.value)),
     ...accountRead.position,
   };
   return ok(json, status, replayHeaders(outcome.replayed));
+}
+
+function withoutUsage({
+  account: { spending, ledger },
+}: AccountState): Pick<Json<typeof AccountSchema>, 'balance' | 'spending_limits'> {
+  return {
+    balance: undefined,
+    spending_limits: spending?.limits.map((limit) => spendingLimitSpec(limit, ledger.scale)) ?? [],
+  };
 }
 
 export function readAccount(

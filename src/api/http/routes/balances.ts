@@ -52,7 +52,16 @@ const BalanceSchema = namedSchema(
   z
     .object(PAST_BALANCE_VIEW.shape)
     .partial()
-    .extend({ account: Text, ledger: Text, posted: Decimal, available: Limit, ...POSITION_FIELDS }),
+    .extend({
+      account: Text,
+      ledger: Text,
+      posted: Decimal,
+      available: Limit,
+      version: BALANCE_VIEW.shape.version
+        .optional()
+        .describe('Counts the changes of this balance. A past balance has none.'),
+      ...POSITION_FIELDS,
+    }),
 );
 
 export const BALANCE_ROUTES = [
@@ -78,6 +87,7 @@ export const BALANCE_ROUTES = [
         ledger: ledger.code,
         posted,
         available,
+        version: value.balance.version,
         offset: position.offset,
         token: position.token,
       });

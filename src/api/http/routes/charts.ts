@@ -9,6 +9,7 @@ import { ok } from '../reply';
 import { requestBody } from '../request-body';
 import { route } from '../route';
 import { limitMeta, namedSchema, POSITION_FIELDS, Text } from '../schemas';
+import { SpendingLimitSchema, parseSpendingLimits, spendingLimitsField } from '../spending-json';
 
 export const AccountType = z.enum(ACCOUNT_TYPES);
 const LIMIT_DESCRIPTION =
@@ -20,6 +21,9 @@ const ChartEntryRequest = requestBody('ChartEntryRequest', {
   auto_open: field.flag.optional().describe('Accounts are opened on first use. If omitted, as in the ledger.'),
   min_balance: field.text('0').nullish().meta(limitMeta(LIMIT_DESCRIPTION)),
   max_balance: field.text('100').nullish().meta(limitMeta(LIMIT_DESCRIPTION)),
+  spending_limits: spendingLimitsField
+    .optional()
+    .describe('For all matching accounts without their own, including those that are already open.'),
 });
 
 const ChartRequest = requestBody(
@@ -37,6 +41,7 @@ const ChartEntrySchema = z.object({
   auto_open: z.boolean(),
   min_balance: Text,
   max_balance: Text,
+  spending_limits: z.array(SpendingLimitSchema).optional(),
 });
 export const ChartSchema = namedSchema(
   'Chart',
@@ -46,7 +51,7 @@ export const ChartSchema = namedSchema(
 export const CHART_ROUTES = [
   route('POST /api/v1/ledgers/{code}/chart', {
     id: 'setChart',
-    summary: 'Replace the chart of accounts; existing accounts and balances do not change',
+    summary: 'Replace the chart of accounts; only its spending limits affect existing accounts',
     permission: CREATE_LEDGERS,
     body: ChartRequest,
     responses: { 200: ['The chart, with the defaults filled in.', ChartSchema], 404: 'There is no such ledger.' },
@@ -80,5 +85,10 @@ export const CHART_ROUTES = [
 
 function entryOf(item: unknown, i: number): ChartEntrySpec {
   const { min_balance: min, max_balance: max, ...entry } = ChartEntryRequest.parse(item, `in accounts[${i}]`);
-  return { ...entry, min_balance: min === null ? 'none' : min, max_balance: max === null ? 'none' : max };
+  return {
+    ...entry,
+    spending_limits: parseSpendingLimits(entry.spending_limits ?? [], `accounts[${i}].spending_limits`),
+    min_balance: min === null ? 'none' : min,
+    max_balance: max === null ? 'none' : max,
+  };
 }

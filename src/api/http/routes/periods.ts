@@ -76,7 +76,10 @@ const BalanceProofSchema = namedSchema(
 const ClosePeriodBody = requestBody(
   'CloseRequest',
   {
-    before: field.text('2026-12-01').default('').describe('A date or a time that is not in the future.'),
+    before: z
+      .preprocess((value) => (typeof value === 'number' ? String(value) : value), field.text('2026-12-01'))
+      .default('')
+      .describe('A date or a time that is not in the future. A number is microseconds since the Unix epoch.'),
     time_zone: field
       .text('Europe/Paris')
       .default('')

@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { type OutcomeRow } from '../../../ledger/commands/outcome-row';
 import { resultName } from '../../../ledger/commands/result-codes';
+import { labelTransaction } from '../../../service/flows/label-transfer';
 import { type FollowUp } from '../../../ledger/splits/split';
 import { type Label, type Transfer } from '../../../proto/ledger-v1';
 import { TRANSFER_ON_BOTH_ACCOUNTS, READ_EITHER_ACCOUNT } from '../../../security/permissions/call-permissions';
@@ -10,23 +11,29 @@ import { errorForResult, invalid, refusalInfo } from '../../../service/errors';
 import { followUp } from '../../../service/flows/follow-up';
 import { type FlowResult } from '../../../service/flows/run-flow';
 import { send } from '../../../service/flows/send';
-import { readableTransaction } from '../../../service/flows/transaction-state';
+import { readableTransaction, type TransactionState } from '../../../service/flows/transaction-state';
 import { dryRun } from '../../../service/ledger/dry-run';
 import { type ItemError, unwrapOrThrow } from '../../../service/ledger/item-error';
 import { labelsOf } from '../../../service/ledger/label-items';
-import { readAt } from '../../../service/ledger/reads';
+import { readAt, type Read } from '../../../service/ledger/reads';
 import { checkCount } from '../../../service/ledger/submit-items';
-import { decidingMember, type TransactionSpan, transferBatch } from '../../../service/ledger/transfer-batch';
+import {
+  decidingMember,
+  type TransactionSpan,
+  transferBatch,
+  withDerivedIds,
+} from '../../../service/ledger/transfer-batch';
 import { type TransferItem } from '../../../service/ledger/transfer-item';
 import { NESTED_ITEM_BYTES } from '../../../service/limits/lease';
 import { asObject, invalidJson } from '../body';
 import * as field from '../fields';
-import { labelPairs, LabelsJson, parseConditions } from '../label-json';
+import { idFieldOf, idOfBody } from '../idempotency-key';
+import { labelPairs, LabelsJson, parseConditions, labelChangeFields } from '../label-json';
 import { CONSISTENCY_PARAMETERS, consistencyOf, wholeNumber } from '../query';
 import { ok } from '../reply';
 import { type BodyOf, requestBody } from '../request-body';
 import { type HttpRequest, type Route, route, type Services } from '../route';
-import { Integer, Microseconds, namedSchema, POSITION_FIELDS, Text } from '../schemas';
+import { Integer, Microseconds, namedSchema, POSITION_FIELDS, Text, type Json } from '../schemas';
 import { FLOW_FIELDS, flowFieldsOf, SendBody, sendFieldsOf } from '../send-json';
 import {
   committedReply,
@@ -46,6 +53,7 @@ import {
 import { normaliseId } from '../../../ledger/commands/identifiers';
 import { fieldError } from '../../../service/flows/split-request';
 import { requestedPage } from '../../../service/ledger/part-pages';
+import { TransferUpdate } from './transfers';
 
 /** A label takes at least this many bytes in the log, in addition to its key and value. */
 const MIN_LABEL_FRAMING_BYTES = 4;
@@ -57,6 +65,7 @@ const FIELDS = {
   kind: field.oneOf(['plain', 'pending']).default('plain').describe('With `send`: `pending` makes holds.'),
   timeout_ms: field.wholeNumberAsText.describe('With `send`: the holds expire this long after this request.'),
   ...FLOW_FIELDS,
+  request_id: field.unboundedText().default('').describe('Another name for `id`.'),
 };
 
 const AnyTransactionRequest = requestBody('TransactionRequest', FIELDS, {
@@ -102,8 +111,9 @@ const FollowUpRequest = requestBody(
       .describe('Divided in proportion to what each transfer has left. Defaults to everything.'),
     keep_rest: field.flag.default(false).describe('For a post with an amount: the rest stays on hold.'),
     ...FLOW_FIELDS,
+    id: field.unboundedText().default('').describe('Another name for `request_id`. One of the two is required.'),
   },
-  { required: ['request_id'], example: { request_id: 'sale-1-refund', amount: '5.00' } },
+  { example: { request_id: 'sale-1-refund', amount: '5.00' } },
 );
 
 const StoredTransactionSchema = namedSchema(
@@ -111,7 +121,9 @@ const StoredTransactionSchema = namedSchema(
   z.object({
     id: Text,
     result: Text,
-    labels: LabelsJson.describe('The labels that all of its transfers were sent with.'),
+    labels: LabelsJson.describe(
+      'The labels that all of its transfers were sent with, after the changes of the whole transaction.',
+    ),
     offset: Integer,
     timestamp: Microseconds,
     ...TOTALS_VIEW.shape,
@@ -134,13 +146,14 @@ export const TRANSACTION_ROUTES = [
     async handle(request, services) {
       const { body } = request;
       const { ledger } = services.node;
-      if (body.id === '') throw errorForResult(refusalInfo('group_invalid'), 'id');
+      const id = idOfBody(body);
+      if (id === '') throw errorForResult(refusalInfo('group_invalid'), 'id');
       if (body.send !== undefined) {
         if (body.transfers !== undefined) throw invalidJson('a transaction has either transfers or send, not both');
         const flowRequest = {
           ...flowFieldsOf(body),
           ...sendFieldsOf(body.send),
-          id: body.id,
+          id,
           pending: body.kind === 'pending',
           timeout_ms: body.timeout_ms,
         };
@@ -151,7 +164,7 @@ export const TRANSACTION_ROUTES = [
           request,
         );
       }
-      const items = membersOf(request, services.limits.batchBytes);
+      const items = withDerivedIds(membersOf(request, id, services.limits.batchBytes));
       checkCount(items.length, services.limits, 'transfers');
       return body.dry_run ? dryRunTransaction(services, items, request) : commitTransaction(services, items, request);
     },
@@ -164,30 +177,49 @@ export const TRANSACTION_ROUTES = [
     responses: { 200: ['The transaction.', StoredTransactionSchema], 404: 'There is no such transaction.' },
     async handle({ params, query, budget, access }, { node, limits }) {
       const page = requestedPage(wholeNumber(query, 'page_size'), '', limits);
-      const { value, position } = await readAt(node.ledger, consistencyOf(query), budget, (reader) =>
+      const read = await readAt(node.ledger, consistencyOf(query), budget, (reader) =>
         readableTransaction(reader, access, params.id, page),
       );
-      const { id, result, labels = {}, offset, timestamp } = value;
-      const transfers = value.transfers.map(({ transfer, totals }) => ({
-        ...STORED_TRANSFER_VIEW.json(transfer),
-        ...TOTALS_VIEW.json(totals),
-      }));
-      return ok({
-        id,
-        result: resultName(result),
-        labels,
-        offset,
-        timestamp,
-        ...TOTALS_VIEW.json(value.totals),
-        transfers,
-        as_of: position,
-      });
+      return ok(storedTransactionJson(read));
+    },
+  }),
+  route('PATCH /api/v1/transactions/{id}', {
+    id: 'labelTransaction',
+    summary: 'Set and delete labels of all transfers of a transaction at once',
+    permission: TRANSFER_ON_BOTH_ACCOUNTS,
+    body: TransferUpdate,
+    responses: {
+      200: ['The transaction.', StoredTransactionSchema],
+      404: 'There is no such transaction.',
+      422: 'A transfer would have too many labels, so none was changed.',
+    },
+    async handle(request, { node: { ledger }, transfers }) {
+      const change = { id: request.params.id, ...labelChangeFields(request.body.labels) };
+      return ok(storedTransactionJson(await labelTransaction({ ledger, transfers }, change, request)));
     },
   }),
   followUpRoute('post', 'Post the holds of a transaction, in full or in part'),
   followUpRoute('void', 'Release the holds of a transaction, in full or in part'),
   followUpRoute('reverse', 'Refund a transaction, in full or in part'),
 ];
+
+function storedTransactionJson({ value, position }: Read<TransactionState>): Json<typeof StoredTransactionSchema> {
+  const { id, result, labels = {}, offset, timestamp } = value;
+  const transfers = value.transfers.map(({ transfer, totals }) => ({
+    ...STORED_TRANSFER_VIEW.json(transfer),
+    ...TOTALS_VIEW.json(totals),
+  }));
+  return {
+    id,
+    result: resultName(result),
+    labels,
+    offset,
+    timestamp,
+    ...TOTALS_VIEW.json(value.totals),
+    transfers,
+    as_of: position,
+  };
+}
 
 function followUpRoute(action: FollowUp['action'], summary: string): Route {
   return route(`POST /api/v1/transactions/{id}/${action}`, {
@@ -198,10 +230,10 @@ function followUpRoute(action: FollowUp['action'], summary: string): Route {
     idempotencyKey: 'request_id',
     responses: { ...TRANSACTION_RESPONSES, 404: 'There is no such transaction.' },
     async handle(request, { node: { ledger }, transfers }) {
-      const { request_id: id, amount, keep_rest, dry_run } = request.body;
-      // Validate the id here. The service would report an invalid id as an error in the body field `id`, but in this
-      // route `id` is a path parameter.
-      if (normaliseId(id) === undefined) throw fieldError('id_invalid', 'request_id');
+      const { amount, keep_rest, dry_run } = request.body;
+      const id = idOfBody(request.body);
+      // The service would report an invalid id as `id`, whichever name the caller has used.
+      if (normaliseId(id) === undefined) throw fieldError('id_invalid', idFieldOf(request.json, 'request_id'));
       const flowRequest = {
         ...flowFieldsOf(request.body),
         id,
@@ -220,6 +252,7 @@ function followUpRoute(action: FollowUp['action'], summary: string): Route {
  */
 function membersOf(
   { body, json, lease }: HttpRequest<BodyOf<typeof TransactionRequest>>,
+  group: string,
   batchBytes: number,
 ): Transfer[] {
   const sendOnlyField = SEND_ONLY_FIELDS.find((name) => (json[name] ?? null) !== null);
@@ -235,7 +268,14 @@ function membersOf(
     if (inheritedBytes > batchBytes) refuseSharedLabels(sharedLabels, batchBytes);
     lease.claim(inherited.length * NESTED_ITEM_BYTES);
     const labels = [...inherited, ...transfer.labels];
-    return { ...transfer, group: body.id, labels, group_conditions: i === 0 ? conditions : [] };
+    return {
+      ...transfer,
+      group,
+      force: transfer.force || body.force,
+      return_balances: transfer.return_balances || body.return_balances,
+      labels,
+      group_conditions: i === 0 ? conditions : [],
+    };
   });
 }
 

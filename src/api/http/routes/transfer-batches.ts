@@ -6,6 +6,7 @@ import { infoOf, ItemError } from '../../../service/ledger/item-error';
 import { checkCount } from '../../../service/ledger/submit-items';
 import { transferBatch } from '../../../service/ledger/transfer-batch';
 import { truncateEcho } from '../../../service/text/echoed-text';
+import { RETURNED_BALANCES_VIEW } from '../account-json';
 import * as field from '../fields';
 import { ok } from '../reply';
 import { requestBody } from '../request-body';
@@ -15,12 +16,16 @@ import { TransactionMemberBody, parseTransfers, TRANSFER_RESULT_VIEW } from '../
 
 const BatchRequest = requestBody(
   'TransferBatchRequest',
-  { transfers: field.listOf(TransactionMemberBody) },
+  {
+    transfers: field.listOf(TransactionMemberBody),
+    return_balances: field.flag.default(false).describe('Sets `return_balances` for every transfer.'),
+  },
   { example: { transfers: [{ request_id: 'wage-1', from: 'Shop', to: 'Alice', amount: '10', ledger: 'USD' }] } },
 );
 
 const BatchResultSchema = z.object({
   ...TRANSFER_RESULT_VIEW.shape,
+  ...RETURNED_BALANCES_VIEW.shape,
   status: Integer.describe('The status that the transfer would get alone. After 503, send it again.'),
   replayed: z.boolean().describe('The result is that of an earlier request, so nothing changed this time.'),
 });
@@ -43,6 +48,7 @@ export const TRANSFER_BATCH_ROUTES = [
     async handle(request, { node, limits, transfers }) {
       checkCount(request.body.transfers.length, limits, 'transfers');
       const items = parseTransfers(request.body.transfers);
+      if (request.body.return_balances) for (const item of items) item.return_balances = true;
       const { commands } = await node.ledger.lookUp(request.budget.workMs, (reader) => transferBatch(items, reader));
       const { outcomes, position } = await transfers.submit(commands, 'transfers', request);
       const results = outcomes.map((outcome, i) => resultJson(truncateEcho(items[i]?.id ?? ''), outcome));
@@ -54,5 +60,8 @@ export const TRANSFER_BATCH_ROUTES = [
 function resultJson(id: string, outcome: OutcomeRow | ItemError): Json<typeof BatchResultSchema> {
   const { name, http } = infoOf(outcome);
   const replayed = !(outcome instanceof ItemError) && outcome.replayed;
-  return Object.assign(TRANSFER_RESULT_VIEW.json({ id, outcome }), { status: name === 'ok' ? 201 : http, replayed });
+  return Object.assign(TRANSFER_RESULT_VIEW.json({ id, outcome }), RETURNED_BALANCES_VIEW.json(outcome), {
+    status: name === 'ok' ? 201 : http,
+    replayed,
+  });
 }

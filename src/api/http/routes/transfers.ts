@@ -1,5 +1,6 @@
 /** `/api/v1/transfers`: single payments, and their posts, voids and reversals. */
 import { z } from 'zod';
+import { fieldError } from '../../../service/flows/split-request';
 import { checkedId } from '../../../service/ledger/readable';
 import { formatMinor, MAX_SCALE, minorFromHttpText, normaliseAmount } from '../../../ledger/commands/amounts';
 import {
@@ -21,6 +22,7 @@ import { infoOf, ItemError, singleOutcome, unwrapOrThrow } from '../../../servic
 import { catchUp, readAt } from '../../../service/ledger/reads';
 import { refuseItem, type SubmittedItems } from '../../../service/ledger/submit-items';
 import { commandFromParts, transferCommand, type TransferItem } from '../../../service/ledger/transfer-item';
+import { RETURNED_BALANCES_VIEW } from '../account-json';
 import { DEFAULT_LEDGER, ledgerOfAccounts } from '../payment-ledger';
 import { type TransferCommand } from '../../../ledger/commands/commands';
 import { type JsonObject } from '../body';
@@ -56,7 +58,7 @@ const followUpBody = (name: string, extraFields: readonly string[] = [], example
 const FollowUpRequest = followUpBody('FollowRequest', ['keep_rest']);
 const AdjustRequest = followUpBody('AdjustRequest', ['timeout_ms'], { amount: '80.00' });
 
-const TransferUpdate = requestBody(
+export const TransferUpdate = requestBody(
   'TransferUpdate',
   { labels: labelChangeField },
   { required: ['labels'], example: { labels: { order: '1234', note: null } } },
@@ -65,7 +67,7 @@ const TransferUpdate = requestBody(
 const PaymentSchema = namedSchema('Payment', z.object({ request_id: Text, from: Text, amount: Decimal, to: Text }));
 const CompletedTransferSchema = namedSchema(
   'DoneTransfer',
-  z.object({ ...COMPLETED_TRANSFER_VIEW.shape, token: POSITION_FIELDS.token }),
+  z.object({ ...COMPLETED_TRANSFER_VIEW.shape, ...RETURNED_BALANCES_VIEW.shape, token: POSITION_FIELDS.token }),
 );
 export const TransferViewSchema = namedSchema(
   'TransferView',
@@ -82,7 +84,7 @@ const REFUSAL_RESPONSES = {
 export const TRANSFER_ROUTES = [
   route('POST /api/v1/transfers', {
     id: 'createTransfer',
-    summary: 'Move money from one account to another, once per request_id',
+    summary: 'Move money from one account to another, once per id',
     permission: TRANSFER_ON_BOTH_ACCOUNTS,
     body: TransferRequest,
     idempotencyKey: 'request_id',
@@ -124,7 +126,7 @@ export const TRANSFER_ROUTES = [
     },
   }),
   followUpRoute('post', 'Post a hold in full or in part', FollowUpRequest),
-  followUpRoute('void', 'Void a hold', FollowUpRequest),
+  followUpRoute('void', 'Void a hold, or with `keep_rest` a part of it', FollowUpRequest),
   followUpRoute('adjust', 'Change the amount or the timeout of a hold', AdjustRequest),
   followUpRoute('reverse', 'Reverse a transfer in full or in part', FollowUpRequest),
 ];
@@ -164,7 +166,10 @@ async function createTransfer(request: HttpRequest<TransferBody>, services: Serv
   const item = transferOf(request.body);
   // The id is checked first for all kinds of transfers.
   const id = normaliseId(item.id);
-  if (id?.kind !== 'uuid') throw errorForResult(refusalInfo('request_id_invalid'), 'request_id');
+  const takesAnyId = request.body.id !== '' || (request.json['id'] === '' && item.id === '');
+  if (takesAnyId && id === undefined) throw fieldError('id_invalid', 'id');
+  if (id === undefined || (!takesAnyId && id.kind !== 'uuid'))
+    throw errorForResult(refusalInfo('request_id_invalid'), 'request_id');
   const refersToEarlierTransfer =
     (item.kind !== TransferKind.PLAIN && item.kind !== TransferKind.PENDING) || item.reverses !== '';
   if (refersToEarlierTransfer) return submitFollowUp(services, request, item);
@@ -224,7 +229,7 @@ async function detailedReply(
   const { value } = await readAt(node.ledger, { level: 'AT_LEAST', token: position.token }, context.budget, (reader) =>
     COMPLETED_TRANSFER_VIEW.json({ command, outcome, reader }),
   );
-  return ok({ ...value, token: position.token }, 201, replayedHeaders);
+  return ok({ ...value, ...RETURNED_BALANCES_VIEW.json(outcome), token: position.token }, 201, replayedHeaders);
 }
 
 /** Validates a payment. Clients rely on which error is reported first, so the order of the checks is fixed. */

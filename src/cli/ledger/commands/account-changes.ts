@@ -1,9 +1,10 @@
-/** The `account close`, `account reopen`, `account label` and `account limits` commands. */
+/** The subcommands of `account` that change existing accounts. */
 import { type Command } from 'commander';
 import { type AccountChange } from '../../../client';
 import { definedFields } from '../../../platform/values';
-import { type LimitOptions, limitOrNone } from '../arguments';
-import { type Session } from '../session';
+import { type LimitOptions, limitOrNone, collectRepeated } from '../arguments';
+import { oneOf, type Session } from '../session';
+import { SPENDING_LIMIT_HELP, parseSpendingOptions } from '../spending-options';
 import { CommandRefusedError, UsageError } from '../terminal';
 import { labelChangeOf } from '../label-options';
 
@@ -23,6 +24,23 @@ export function addAccountChangeCommands(account: Command, session: () => Sessio
     .argument('<name...>')
     .action((names: string[]) => updateAccounts(session(), names, { closed: false }));
   account
+    .command('freeze')
+    .description('refuse new debits, credits or both; existing holds can still be posted and voided')
+    .argument('<name...>')
+    .option(
+      '--only <debits|credits>',
+      'freeze one side, and unfreeze the other',
+      oneOf('--only', ['debits', 'credits']),
+    )
+    .action((names: string[], { only }: { readonly only?: 'debits' | 'credits' }) =>
+      updateAccounts(session(), names, { frozen: only ?? 'all' }),
+    );
+  account
+    .command('unfreeze')
+    .description('accept debits and credits again')
+    .argument('<name...>')
+    .action((names: string[]) => updateAccounts(session(), names, { frozen: 'none' }));
+  account
     .command('label')
     .description('set and delete labels of an account')
     .argument('<name>')
@@ -33,19 +51,28 @@ export function addAccountChangeCommands(account: Command, session: () => Sessio
     );
   account
     .command('limits')
-    .description('change the balance limits of accounts')
+    .description('change the balance limits and spending limits of accounts')
     .argument('<name...>')
     .option('--min-balance <amount|none|default>', "minimum balance; 'default' uses the ledger's setting")
     .option('--max-balance <amount|none|default>', "maximum balance; 'default' uses the ledger's setting")
-    .action((names: string[], options: LimitOptions) => {
-      const { minBalance, maxBalance } = options;
-      if (minBalance === undefined && maxBalance === undefined) {
-        throw new UsageError('account limits: give --min-balance, --max-balance or both');
+    .option(
+      '--spending-limit <limit|none|default>',
+      `${SPENDING_LIMIT_HELP}; replaces all; 'default' uses the chart`,
+      collectRepeated,
+    )
+    .action((names: string[], options: LimitOptions & { readonly spendingLimit?: readonly string[] }) => {
+      const { minBalance, maxBalance, spendingLimit } = options;
+      if ((minBalance ?? maxBalance ?? spendingLimit) === undefined) {
+        throw new UsageError('account limits: give --min-balance, --max-balance or --spending-limit');
       }
+      const spendingLimits =
+        spendingLimit?.join() === 'default'
+          ? ('default' as const)
+          : spendingLimit && parseSpendingOptions(spendingLimit);
       return updateAccounts(
         session(),
         names,
-        definedFields({ minBalance: limitOrNone(minBalance), maxBalance: limitOrNone(maxBalance) }),
+        definedFields({ minBalance: limitOrNone(minBalance), maxBalance: limitOrNone(maxBalance), spendingLimits }),
       );
     });
 }

@@ -4,6 +4,7 @@ import {
   type AccountInput,
   type AccountView,
   type BalanceView,
+  type ResultingBalance,
   type Labels,
   type LedgerClient,
   type LedgerInput,
@@ -18,11 +19,13 @@ import {
   userDataInput,
   type UserDataOptions,
   wholeNumberParser,
+  collectRepeated,
 } from '../arguments';
 import { addConsistencyOptions, type ConsistencyOptions, consistencyOf } from '../consistency';
 import { accountExportRow, accountListRow, DETAILS_OPTION } from '../export-rows';
-import { type Cell, timeText } from '../output';
+import { type Cell, timeText, Output } from '../output';
 import { oneOf, type Session } from '../session';
+import { SPENDING_LIMIT_HELP, parseSpendingOptions, spendingRows } from '../spending-options';
 import { CommandRefusedError, throwIfInterrupted, UsageError } from '../terminal';
 import { addAccountChangeCommands } from './account-changes';
 import { addLabel, labelRows } from '../label-options';
@@ -39,6 +42,7 @@ interface LedgerOptions extends LimitOptions {
 interface OpenOptions extends LimitOptions, UserDataOptions {
   readonly ledger: string;
   readonly importedTime?: number;
+  readonly spendingLimit?: readonly string[];
 }
 
 interface ListOptions extends ConsistencyOptions {
@@ -47,6 +51,7 @@ interface ListOptions extends ConsistencyOptions {
   readonly limit?: number;
   readonly pageToken?: string;
   readonly prefix?: string;
+  readonly overdrawn: boolean;
   readonly label?: Labels;
 }
 
@@ -73,7 +78,8 @@ export function addAccountCommands(program: Command, session: () => Session): vo
     .argument('<name...>', 'account names, which must be unique in the cluster')
     .option('--ledger <code>', 'the ledger of the accounts', 'USD')
     .option('--min-balance <amount|none>', "minimum balance (default: the ledger's)")
-    .option('--max-balance <amount>', "maximum balance (default: the ledger's)");
+    .option('--max-balance <amount>', "maximum balance (default: the ledger's)")
+    .option('--spending-limit <limit|none>', `${SPENDING_LIMIT_HELP} (default: the chart's)`, collectRepeated);
   addUserDataOptions(openCommand)
     .option(
       '--imported-time <time>',
@@ -88,6 +94,7 @@ export function addAccountCommands(program: Command, session: () => Session): vo
     .option('--ledger <code>', 'only accounts of this ledger')
     .option('--prefix <text>', 'only accounts whose names start with this text')
     .option('--label <key=value>', 'only accounts with this label; may be repeated', addLabel)
+    .option('--overdrawn', 'only accounts whose available amount is negative', false)
     .option(...DETAILS_OPTION)
     .option(
       '--limit <count>',
@@ -115,7 +122,8 @@ async function createLedger(session: Session, code: string, options: LedgerOptio
 async function openAccounts(session: Session, names: readonly string[], options: OpenOptions): Promise<void> {
   if (names.length > 8190) throw new UsageError('account open: at most 8190 accounts at once');
   const { ledger, minBalance, maxBalance, importedTime } = options;
-  const settings = definedFields({ minBalance: limitOrNone(minBalance), maxBalance, importedTime });
+  const spendingLimits = options.spendingLimit && parseSpendingOptions(options.spendingLimit);
+  const settings = definedFields({ minBalance: limitOrNone(minBalance), maxBalance, importedTime, spendingLimits });
   const accounts = names.map((name): AccountInput => ({ name, ledger, ...settings, ...userDataInput(options) }));
   const outcomes = await session.withClient((client) => client.openAccounts(accounts));
   const results = outcomes.map((outcome, i) => ({ name: names[i]!, ...outcome }));
@@ -145,9 +153,16 @@ async function getAccount(session: Session, name: string, options: ConsistencyOp
 }
 
 async function listAccounts(session: Session, options: ListOptions): Promise<void> {
-  const { ledger = '', limit, pageToken = '', prefix = '', label: labels } = options;
+  const { ledger = '', limit, pageToken = '', prefix = '', label: labels, overdrawn } = options;
   const { output } = session;
-  const query = { consistency: consistencyOf(options), ledger, pageToken, prefix, ...(labels && { labels }) };
+  const query = {
+    consistency: consistencyOf(options),
+    ledger,
+    pageToken,
+    prefix,
+    overdrawn,
+    ...(labels && { labels }),
+  };
   const isCsv = output.format === 'csv';
   const columns = exportColumns(ACCOUNT_EXPORT_COLUMNS, options.details);
   if (isCsv && limit === undefined) {
@@ -191,8 +206,19 @@ function accountJson(account: AccountView): object {
 }
 
 /** Returns the JSON form of a balance, which is the same in all commands. */
-export function balanceJson(balance: BalanceView): object {
+export function balanceJson(balance: ResultingBalance): object {
   return { ...balance, available: balance.available ?? null };
+}
+
+/** Prints the balances that `--return-balances` has asked for. JSON output already contains them. */
+export function printResultingBalances(output: Output, balances: readonly ResultingBalance[] = []): void {
+  if (output.json || balances.length === 0) return;
+  output.line('');
+  output.list(
+    {},
+    ['account', 'posted', 'available'],
+    balances.map(({ account, posted, available }) => [account, posted, available ?? 'no limit']),
+  );
 }
 
 function accountRows(account: AccountView): [string, Cell][] {
@@ -203,6 +229,8 @@ function accountRows(account: AccountView): [string, Cell][] {
     ['minimum balance', account.minBalance ?? 'none'],
     ['maximum balance', account.maxBalance ?? 'none'],
     ['closed', account.closed ? 'yes' : 'no'],
+    ...(account.frozen ? [['frozen', account.frozen] as [string, Cell]] : []),
+    ...spendingRows(account.spendingLimits),
     ['user data', account.userData],
     ['metadata', account.metadata.toString('utf8')],
     ...labelRows(account.labels),

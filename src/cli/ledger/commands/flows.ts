@@ -6,23 +6,27 @@ import {
   type LedgerClient,
   type SendDestination,
   type SendSource,
+  type TransactionView,
   uuidV7,
 } from '../../../client';
+import { UsageError } from '../../../errors/command-errors';
 import { TRANSFER_ATTRIBUTES } from '../../../ledger/commands/transfer-attributes';
 import { definedFields } from '../../../platform/values';
 import { collectRepeated } from '../arguments';
 import { addLookupOptions, type LookupOptions, lookupOptionsOf } from '../lookup-options';
 import { printBalances } from '../dry-run';
-import { labelRows } from '../label-options';
+import { labelRows, labelChangeOf } from '../label-options';
 import { amountCell, timeText } from '../output';
 import { type Session } from '../session';
-import { balanceJson } from './accounts';
+import { balanceJson, printResultingBalances } from './accounts';
 import { optionalAmount, timeoutOf } from './kinds-of-transfers';
 import { addCommonOptions, commonInput, type CommonOptions, refusalOf } from './transfers';
 
 interface SendOptions extends CommonOptions {
   readonly from: readonly string[];
   readonly to: readonly string[];
+  readonly keep?: readonly string[];
+  readonly max?: readonly string[];
   readonly hold: boolean;
   readonly expiresIn?: string;
   readonly ledger?: string;
@@ -49,6 +53,16 @@ export function addFlowCommands(program: Command, session: () => Session): void 
       'a destination with 4.90, 85%, 1/3 or remaining; may be repeated',
       collectRepeated,
     )
+    .option(
+      '--keep <[account=]balance>',
+      'take only what a source, or every source, has above this balance',
+      collectRepeated,
+    )
+    .option(
+      '--max <account=amount>',
+      'the most that a destination gets; the excess goes to "remaining"',
+      collectRepeated,
+    )
     .option('--hold', 'make holds, to be posted or voided later', false)
     .option('--expires-in <duration>', 'with --hold: release the holds after this time, such as 30m or 7d')
     .option('--ledger <code>', 'ledger of the send (default: that of its accounts)');
@@ -56,20 +70,36 @@ export function addFlowCommands(program: Command, session: () => Session): void 
     const { from, to, hold: pending, ledger } = options;
     const sendFields = {
       amount,
-      from: from.map(sourceOf),
-      to: to.map(destinationOf),
+      from: withBounds(from.map(sourceOf), 'keep', options.keep),
+      to: withBounds(to.map(destinationOf), 'max', options.max),
       pending,
       ...definedFields({ ledger }),
     };
     const input = { ...flowInput(options), ...sendFields, ...timeoutOf(options) };
     return runFlow(session(), input, (client) => client.send(input));
   });
+  addTransactionCommands(program, session);
+}
+
+function addTransactionCommands(program: Command, session: () => Session): void {
   addLookupOptions(
     program
       .command('lookup-transaction')
       .description('show a transaction, and how much is on hold, posted and reversed')
       .argument('<id>'),
-  ).action((id: string, options: LookupOptions) => lookup(session(), id, options));
+  ).action((id: string, options: LookupOptions) =>
+    printTransaction(session(), (client) => client.getTransaction(id, lookupOptionsOf(options))),
+  );
+  program
+    .command('label-transaction')
+    .description('set and delete labels of all transfers of a transaction')
+    .argument('<id>')
+    .argument('[key=value...]', 'labels to set')
+    .option('--delete <key...>', 'labels to delete')
+    .action((id: string, pairs: string[], options: { readonly delete?: string[] }) => {
+      const change = labelChangeOf(pairs, options.delete);
+      return printTransaction(session(), (client) => client.labelTransaction(id, change));
+    });
   for (const action of ['post', 'void', 'reverse'] as const) {
     const command = program
       .command(`${action}-transaction`)
@@ -114,6 +144,26 @@ function destinationOf(text: string): SendDestination {
   return /^[\d.]+$/.test(part) ? { account, amount: part } : { account, share: part };
 }
 
+/** Adds the values of `--keep` or `--max` to the parties that they name. A value without a name is for all others. */
+function withBounds<Party extends { readonly account: string }>(
+  parties: readonly Party[],
+  field: 'keep' | 'max',
+  values: readonly string[] = [],
+): Party[] {
+  const bounds = new Map<string | undefined, string>();
+  for (const text of values) {
+    const [name, bound] = field === 'keep' && !text.includes('=') ? [undefined, text] : splitParty(text);
+    if (name !== undefined && !parties.some(({ account }) => account === name))
+      throw new UsageError(`--${field}: "${name}" is not an account in ${field === 'keep' ? '--from' : '--to'}`);
+    if (bounds.has(name)) throw new UsageError(`--${field}: "${text}" is a second value for the same account`);
+    bounds.set(name, bound);
+  }
+  return parties.map((party) => ({
+    ...party,
+    ...definedFields({ [field]: bounds.get(party.account) ?? bounds.get(undefined) }),
+  }));
+}
+
 async function runFlow(
   session: Session,
   { id, dryRun }: FlowRequest,
@@ -135,6 +185,7 @@ async function runFlow(
     ]),
   );
   if (dryRun && !output.json) printBalances(output, { balances });
+  else printResultingBalances(output, balances);
   if (result !== 'ok') throw refusalOf(outcome);
   if (dryRun || output.json) return;
   output.note(
@@ -142,11 +193,12 @@ async function runFlow(
   );
 }
 
-async function lookup(session: Session, id: string, options: LookupOptions): Promise<void> {
+async function printTransaction(
+  session: Session,
+  call: (client: LedgerClient) => Promise<TransactionView>,
+): Promise<void> {
   const { output } = session;
-  const { position, ...transactionView } = await session.withClient((client) =>
-    client.getTransaction(id, lookupOptionsOf(options)),
-  );
+  const { position, ...transactionView } = await session.withClient(call);
   const transfers = transactionView.transfers.map((leg) => ({
     ...leg,
     hold: leg.hold ?? null,

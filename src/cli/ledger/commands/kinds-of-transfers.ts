@@ -6,6 +6,7 @@ import { addLookupOptions, type LookupOptions, lookupOptionsOf } from '../lookup
 import { type Cell, timeText } from '../output';
 import { type Session } from '../session';
 import { UsageError } from '../terminal';
+import { addHoldsCommand } from './holds';
 import {
   addBalanceCommand,
   addCommonOptions,
@@ -47,6 +48,7 @@ export function addTransferCommands(program: Command, session: () => Session): v
       printTransfer(session(), await session().withClient((client) => client.labelTransfer(id, change)));
     });
   addBalanceCommand(program, session);
+  addHoldsCommand(program, session);
 }
 
 /**
@@ -78,10 +80,20 @@ export function addTransferKinds(program: Command, submit: TransferSubmitter): v
         options,
       ),
     );
-  const voidCommand = program.command('void').description('release a hold').argument('<hold>', 'id of the hold');
-  addCommonOptions(voidCommand).action((pendingId: string, options: CommonOptions) =>
-    submit({ ...commonInput(options), kind: 'void', pendingId: requireEarlierId(pendingId) }, options),
-  );
+  const voidCommand = program
+    .command('void')
+    .description('release a hold, fully or in part')
+    .argument('<hold>', 'id of the hold')
+    .argument('[amount]', 'amount to release (default: the whole hold)');
+  addCommonOptions(voidCommand)
+    .option('--keep-rest', 'leave the rest on hold, which an amount implies')
+    .action((pendingId: string, amount: string | undefined, options: CommonOptions) => {
+      const part = amount !== undefined && { ...optionalAmount(amount), keepRest: true };
+      return submit(
+        { ...commonInput(options), kind: 'void', pendingId: requireEarlierId(pendingId), ...part },
+        options,
+      );
+    });
   addAdjustCommand(program, submit);
   const reverseCommand = program
     .command('reverse')
@@ -151,6 +163,7 @@ function transferRows(transfer: TransferView): [string, Cell][] {
   const rows: [string, Cell, boolean?][] = [
     ['id', transfer.id],
     ['kind', transfer.balancing ? `${transfer.kind}, balancing` : transfer.kind],
+    ['forced', 'yes', transfer.force === true],
     ['from', transfer.debitAccount],
     ['to', transfer.creditAccount],
     ['ledger', transfer.ledger],

@@ -1,23 +1,24 @@
 /** The `transaction` command: applies several transfers atomically. */
 import { type Command } from 'commander';
-import { uuidV7 } from '../../../client';
+import { type Controls, uuidV7 } from '../../../client';
+import { definedFields } from '../../../platform/values';
 import { runDryRun } from '../dry-run';
 import { type Session } from '../session';
 import { readDocument } from '../read-document';
 import { UsageError } from '../terminal';
 import { readTransaction } from '../transaction-text';
-import { refusalOf } from './transfers';
+import { balanceJson, printResultingBalances } from './accounts';
+import { refusalOf, addControlOptions } from './transfers';
 import { membersOf } from '../../../client/transaction-ids';
 import { addFlowCommands } from './flows';
 
-interface TransactionOptions {
+interface TransactionOptions extends Controls {
   readonly id?: string;
   readonly dryRun: boolean;
 }
 
 export function addTransactionCommand(program: Command, session: () => Session): void {
-  program
-    .command('transaction')
+  addControlOptions(program.command('transaction'))
     .description('apply several transfers atomically: all of them succeed, or none does')
     .argument(
       '[file]',
@@ -34,15 +35,16 @@ async function runTransaction(session: Session, file: string | undefined, option
   const {
     dryRun,
     id = uuidV7(),
-    ...input
+    ...document
   } = readTransaction(await readDocument(session.terminal, 'transaction', file ?? '-'), options.id);
+  const input = { ...document, ...definedFields({ force: options.force, returnBalances: options.returnBalances }) };
   if (options.dryRun || dryRun) {
     return runDryRun(session, { transfers: membersOf(input).map((transfer) => ({ ...transfer, transaction: id })) });
   }
   const outcome = await session.write(id, (client) => client.transaction({ id, ...input }));
   const { transfers, result, replayed, failed } = outcome;
   session.output.list(
-    { ...outcome, failed: failed ?? null },
+    { ...outcome, failed: failed ?? null, balances: outcome.balances?.map(balanceJson) },
     ['id', 'result', 'moved', 'held', 'offset'],
     transfers.map(({ id: transferId, result: transferResult, amountMoved, amountHeld, offset }) => [
       transferId,
@@ -52,6 +54,7 @@ async function runTransaction(session: Session, file: string | undefined, option
       offset < 0 ? undefined : offset,
     ]),
   );
+  printResultingBalances(session.output, outcome.balances);
   if (result !== 'ok') throw refusalOf(outcome);
   if (!session.output.json) session.output.note(`transaction ${outcome.id}${replayed ? ', a repeat' : ''}: all done`);
 }

@@ -2,6 +2,7 @@
 import { type Command } from 'commander';
 import {
   type Condition,
+  type Controls,
   type FollowingInput,
   type ItemOutcome,
   type TransferInput,
@@ -24,7 +25,7 @@ import { runDryRun } from '../dry-run';
 import { type Cell, timeText } from '../output';
 import { oneOf, type Session } from '../session';
 import { CommandRefusedError, UsageError } from '../terminal';
-import { balanceJson, balanceRows } from './accounts';
+import { balanceJson, balanceRows, printResultingBalances } from './accounts';
 import {
   TRANSFER_ATTRIBUTES,
   type TransferAttributes,
@@ -35,7 +36,7 @@ import { addCondition } from '../label-options';
 export const TIME_BASES = ['posting', 'effective'] as const;
 
 /** Options shared by all kinds of transfers. */
-export interface CommonOptions extends TransferAttributes, UserDataOptions {
+export interface CommonOptions extends TransferAttributes, Controls, UserDataOptions {
   readonly id?: string;
   readonly code?: number;
   readonly if?: readonly Condition[];
@@ -92,7 +93,17 @@ export function addCommonOptions(command: Command, attributes = TRANSFER_ATTRIBU
     const option = `--${name.replaceAll('_', '-')}`;
     command.option(`${option} <time>`, help, timeParser(option));
   }
-  return command.option('--dry-run', 'show the result and the resulting balances without changing anything', false);
+  return addControlOptions(command).option(
+    '--dry-run',
+    'show the result and the resulting balances without changing anything',
+    false,
+  );
+}
+
+export function addControlOptions(command: Command): Command {
+  return command
+    .option('--force', 'ignore balance limits, spending limits and freezes; a post may exceed or outlast its hold')
+    .option('--return-balances', 'also show the balances as of this write');
 }
 
 /** Adds the arguments and options of `transfer` and `hold`. */
@@ -106,8 +117,11 @@ export function addTransferOptions(command: Command): Command {
 }
 
 export function commonInput(options: CommonOptions): FollowingInput {
-  const { id, code, keepRest } = options;
-  const input = { ...definedFields({ id, code, if: options.if, keepRest }), ...userDataInput(options) };
+  const { id, code, keepRest, force, returnBalances } = options;
+  const input = {
+    ...definedFields({ id, code, if: options.if, keepRest, force, returnBalances }),
+    ...userDataInput(options),
+  };
   return withAttributes(input, ({ key }) => options[key]);
 }
 
@@ -129,7 +143,7 @@ export async function send(session: Session, transfer: TransferInput, { dryRun }
   if (dryRun === true) return runDryRun(session, { transfers: [input] });
   const outcome = await session.write(input.id, (client) => client.transfer(input));
   const { result, offset, timestamp, replayed, amountMoved, amountHeld } = outcome;
-  session.output.record(outcome, [
+  session.output.record({ ...outcome, balances: outcome.balances?.map(balanceJson) }, [
     ['id', outcome.id],
     [
       'result',
@@ -142,6 +156,7 @@ export async function send(session: Session, transfer: TransferInput, { dryRun }
     ...expiryRow(input, outcome),
     ['token', outcome.token],
   ]);
+  printResultingBalances(session.output, outcome.balances);
   if (result !== 'ok') throw refusalOf(outcome);
 }
 

@@ -26,7 +26,7 @@ import { authorizeDryRun, authorizeWrites, touchWrites } from '../../../security
 import { type CallContext } from '../../call-context';
 import { infoOf } from '../../ledger/item-error';
 import { readAt } from '../../ledger/reads';
-import { requireMoneyFlows } from '../../ledger/require-rules';
+import { requireMoneyFlows, confirmControls, lacksControls } from '../../ledger/require-rules';
 import { knownState } from '../../ledger/submit-items';
 import { type TransferItem } from '../../ledger/transfer-item';
 import { currentLegs, firstUnmetCondition, legOfStoredTransfer } from './legs-from-reads';
@@ -61,6 +61,8 @@ export async function runSplitUnderAnyRules(
   reversesAcross = false,
 ): Promise<FlowResult> {
   const { ledger } = services;
+  if (lacksControls(ledger, [{ kind: 'split', id: request.id, index: 0, size: 1, request }]))
+    await confirmControls(ledger, context.budget);
   if (ledger.partitionCount === 1) return runSplit(services, request, isDryRun, context);
   if (!hasCoordinator(ledger) && (reversesAcross || needsSeveralPartitions(ledger, request)))
     return runAcrossPartitions(services, request, isDryRun, context);

@@ -1,0 +1,88 @@
+/** Validates the spending limits of a request, and shows stored ones. Both APIs use the field names of ledger.proto. */
+import { formatMinor, minorFromLimit, normaliseLimit } from '../../ledger/commands/amounts';
+import { type AccountView } from '../../ledger/reader';
+import { allowancesOf } from '../../ledger/spending/allowances';
+import { UTC } from '../../ledger/spending/calendar';
+import {
+  MAX_SPENDING_LIMITS,
+  SPENDING_PERIODS,
+  type SpendingLimit,
+  type SpendingSetting,
+} from '../../ledger/spending/spending-limits';
+import { definedFields } from '../../platform/values';
+import { type SpendingLimit as LimitMessage, type SpendingLimits } from '../../proto/ledger-v1';
+import { timeZoneOf } from '../../text/time-zones';
+import { ItemError, namedItemError } from './item-error';
+
+export type SpendingLimitSpec = Pick<LimitMessage, 'amount' | 'count' | 'per' | 'time_zone'>;
+
+/** Returns undefined if the request does not mention spending limits. */
+export function spendingSettingOf(
+  message: SpendingLimits | null | undefined,
+  scale: number | undefined,
+): SpendingSetting | undefined | ItemError {
+  if (!message) return undefined;
+  if (!message.from_chart) return spendingLimitsOf(message.limits, scale, 'spending_limits');
+  return message.limits.length === 0 ? 'chart' : limitError('spending_limits', 'Give limits or from_chart, not both.');
+}
+
+/** @param scale the ledger's scale, if this node knows it. The state machine checks the amounts in any case. */
+export function spendingLimitsOf(
+  specs: readonly SpendingLimitSpec[],
+  scale: number | undefined,
+  field: string,
+): SpendingLimit[] | ItemError {
+  if (specs.length > MAX_SPENDING_LIMITS)
+    return limitError(field, `At most ${MAX_SPENDING_LIMITS} limits are allowed, not ${specs.length}.`);
+  const limits: SpendingLimit[] = [];
+  for (const [i, spec] of specs.entries()) {
+    const limit = limitOf(spec, scale, `${field}[${i}]`);
+    if (limit instanceof ItemError) return limit;
+    limits.push(limit);
+  }
+  return limits;
+}
+
+function limitOf(spec: SpendingLimitSpec, scale: number | undefined, field: string): SpendingLimit | ItemError {
+  const { amount: text, count } = spec;
+  const per = SPENDING_PERIODS.find((period) => period === spec.per);
+  if (per === undefined) return limitError(`${field}.per`, `The period must be one of ${SPENDING_PERIODS.join(', ')}.`);
+  if (text === undefined && count === undefined) return limitError(field, 'A limit needs an amount or a count.');
+  if (per === 'transaction' && count !== undefined)
+    return limitError(`${field}.count`, 'A limit per transaction has only an amount.');
+  const amount = normaliseLimit(text ?? '0', 'max');
+  if (amount === undefined)
+    return limitError(`${field}.amount`, 'The amount must be a decimal of at least zero, such as 500.00.');
+  const minor = scale === undefined ? 0n : minorFromLimit(amount, 'max', scale);
+  if (typeof minor === 'string') return namedItemError(minor, `${field}.amount`);
+  const zone = timeZoneOf(spec.time_zone || UTC.name, Date.now());
+  if (zone === undefined)
+    return limitError(`${field}.time_zone`, 'The time zone is unknown. Use an IANA name, such as Europe/Berlin.');
+  return { amount: text === undefined ? undefined : amount, count, per, zone };
+}
+
+function limitError(field: string, message: string): ItemError {
+  return namedItemError('limits_invalid', field, message);
+}
+
+export function spendingLimitSpec({ amount, count, per, zone }: SpendingLimit, scale: number): SpendingLimitSpec {
+  const minor = amount === undefined ? undefined : minorFromLimit(amount, 'max', scale);
+  return {
+    ...definedFields({ amount: typeof minor === 'bigint' ? formatMinor(minor, scale) : amount, count }),
+    per,
+    time_zone: zone.name,
+  };
+}
+
+/** Returns the limits of an account, with what is left of them by this node's clock. */
+export function currentSpendingLimits(account: AccountView): LimitMessage<number>[] {
+  const { scale } = account.ledger;
+  return allowancesOf(account, Date.now() * 1000).map(({ limit, amountLeft, countLeft, resetsAt }) => ({
+    ...spendingLimitSpec(limit, scale),
+    ...definedFields({
+      amount_left: amountLeft === undefined ? undefined : formatMinor(amountLeft, scale),
+      count_left: countLeft,
+      resets_at: resetsAt,
+    }),
+  }));
+}
