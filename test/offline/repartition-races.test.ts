@@ -17,6 +17,11 @@ import { BatchChain } from '../support/batch-chain';
 import { testSeed } from '../support/test-seed';
 import { testSize } from '../support/test-size';
 import { closeLedgers, logOf, repartitioned } from './repartitioned-logs';
+import { type Command } from '../../src/ledger/commands/commands';
+import { allowancesOf } from '../../src/ledger/spending/allowances';
+import { UTC } from '../../src/ledger/spending/calendar';
+import { ControlHistory } from '../ledger/controls/control-history';
+import { createLedger, openAccount, transfer, uuid } from '../ledger/ledger-under-test';
 
 const SEED = testSeed('LEDGER_SEED') % 100_000;
 const NEWEST = RULES_VERSIONS.length;
@@ -41,7 +46,12 @@ async function record(block: number, faults: readonly Fault[], rulesVersion = NE
       await play(world, { ...plan, racers: plan.racers.slice(0, 1) }, []);
     else attempts.push(...(await play(world, plan, faults)).attempts);
   }
-  const logs = partitions.map(({ log }, number) => {
+  return { partitions, logs: logsOf(partitions, rulesVersion, upgrades), attempts };
+}
+
+/** @param upgrades for each partition, the number of entries before the switch to the newest rules */
+function logsOf(partitions: readonly Partition[], rulesVersion = NEWEST, upgrades: readonly number[] = []): Buffer[][] {
+  return partitions.map(({ log }, number) => {
     const chain = new BatchChain(undefined, number);
     const version = (rules: number): Buffer =>
       chain.next({ kind: BatchKind.Version, payload: encodeRulesVersion(rules), time: chain.end.time + 1 });
@@ -54,7 +64,6 @@ async function record(block: number, faults: readonly Fault[], rulesVersion = NE
       }),
     ]);
   });
-  return { partitions, logs, attempts };
 }
 
 function commandsIn(payload: Buffer) {
@@ -130,3 +139,33 @@ test('a backup that ends between the commit of a round and its delivery is refus
   const cut = logs.map((log) => log.filter((entry) => readHeader(entry).time <= readHeader(commit).time));
   await expect(repartitioned(cut, 2)).rejects.toThrow('were in flight when the backup was made');
 }, 240_000);
+
+test(`a history with controls keeps its limits, holds and resulting balances (LEDGER_SEED=${SEED})`, async () => {
+  const history = new ControlHistory(SEED);
+  await history.run(150);
+  let logs = logsOf(history.four.partitions);
+  for (const count of [1, 3]) {
+    const { ledger } = await repartitioned(logs, count);
+    expect(history.lookUpAll(ledger.reader)).toEqual(history.lookUpAll(history.one.state.reader));
+    logs = await Promise.all(ledger.partitions.map(logOf));
+  }
+}, 240_000);
+
+test("a payment that is in flight at midnight does not use up the next day's spending limit", async () => {
+  const midnight = Date.UTC(2026, 0) * 1000;
+  const world = new World(newPartitions({}), midnight - PHASE);
+  const submit = (...commands: Command[]) =>
+    world.run(world.ledger.submit(commands, { subject: '', deadlineMs: 8_000 }));
+  await submit(createLedger('USD'));
+  await submit(
+    { ...openAccount('a', { min: 'none' }), spendingLimits: [{ per: 'day', count: 1, zone: UTC }] } as Command,
+    openAccount('b'),
+  );
+  // Each commit takes 10 microseconds.
+  world.setClock(midnight - 15);
+  for (const id of [uuid(4), uuid(8)]) await submit(transfer({ id, from: 'a', to: 'b', amount: '1' }));
+  await world.settle();
+  const { reader } = (await repartitioned(logsOf(world.partitions), 1)).ledger;
+  expect(reader.balance(reader.account('b')!.handle)?.posted).toBe(200n);
+  expect(allowancesOf(reader.account('a')!, midnight)).toMatchObject([{ countLeft: 0 }]);
+});

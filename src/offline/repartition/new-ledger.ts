@@ -31,7 +31,11 @@ export class NewLedger {
   /** These wait until their transactions are written, because only then is their partition known. */
   private splitNotes: { readonly id: TransferId; readonly note: Buffer }[] = [];
   private kind: number = BatchKind.Records;
+  /** The records so far that label a whole transaction. */
+  private readonly labelled: LabelTransferCommand[] = [];
   /** The timestamp of the current batch of the old log. */
+  oldTime = 0;
+  /** The latest of those timestamps so far. */
   time = 0;
 
   constructor(readonly partitions: readonly NewPartition[]) {
@@ -64,6 +68,7 @@ export class NewLedger {
   beginBatch(kind: number, time: number): void {
     this.flush();
     this.kind = kind;
+    this.oldTime = time;
     this.time = Math.max(time, this.time);
   }
 
@@ -161,15 +166,17 @@ export class NewLedger {
   }
 
   /** Changes the labels of a transfer. A cross-partition transfer is changed in both partitions. */
-  label({ id, change }: LabelTransferCommand, subject: string): void {
+  label({ id, change, group }: LabelTransferCommand, subject: string): void {
     this.flush();
     const [number] = this.reader.partitionsWith(id);
     const transfer = number === undefined ? undefined : this.reader.transferIn(number, id);
     if (number === undefined || !transfer) throw new Error(`The new partitions do not have transfer ${formatId(id)}.`);
-    const commands = [{ kind: 'label_transfer', id, change, offset: transfer.offset } as const];
+    if (this.labelled.push({ kind: 'label_transfer', id, change, group, offset: transfer.offset }) < (group?.size ?? 1))
+      return;
+    const commands = this.labelled.splice(0);
     this.submit(
       { commands, subject, time: this.time, check: assertSucceeded },
-      transfer.crossTransfer ? undefined : this.at(number),
+      transfer.crossTransfer || group ? undefined : this.at(number),
     );
   }
 

@@ -7,6 +7,7 @@ import {
   type ReferringCommand,
   type TransferCommand,
 } from '../../ledger/commands/commands';
+import { usesControls } from '../../ledger/commands/controls';
 import { accessOf } from '../../ledger/commands/definitions';
 import { formatAccountRef, formatId, type TransferId } from '../../ledger/commands/identifiers';
 import { type OutcomeRow } from '../../ledger/commands/outcome-row';
@@ -17,6 +18,7 @@ import { RecordType } from '../../log/chunk';
 import { isReservedName } from '../../placement/account-placement';
 import { type Outcome } from '../../partitions/ledger';
 import { StartupError } from '../../platform/startup-error';
+import { placeInOwnPeriod } from './late-debits';
 import { type NewLedger } from './new-ledger';
 import { type NewPartition } from './new-partition';
 import { type SplitCommand } from '../../ledger/commands/split-command';
@@ -74,6 +76,13 @@ export class TransferPlacer {
     const [first] = transfers;
     if (transfers.some(({ outcome }) => outcome.replayed)) return;
     if (!transfers.some(({ outcome: { result } }) => result === ResultCode.OK || burnsId(result))) return;
+    const payers = (): (string | undefined)[] =>
+      first.outcome.result === ResultCode.OK ? transfers.map((one) => this.namesOf(one)[0]) : [];
+    placeInOwnPeriod(this.ledger, payers, first.time, () => this.placeDecided(transfers));
+  }
+
+  private placeDecided(transfers: Transfers): void {
+    const [first] = transfers;
     if (this.placeSend(transfers)) return;
     if (this.placeWhole(transfers, this.isReordered)) {
       if (first.splitNote && first.command.group) this.ledger.keepSplitNote(first.command.group.id, first.splitNote);
@@ -150,6 +159,7 @@ export class TransferPlacer {
       command.kind === 'transfer' &&
       command.conditions === undefined &&
       outcome.result !== ResultCode.CONDITION_FAILED &&
+      outcome.result !== ResultCode.SPENDING_LIMIT_EXCEEDED &&
       this.namesOf(transfer).every((name) => name !== undefined && !isReservedName(name))
     );
   }
@@ -188,7 +198,14 @@ export class TransferPlacer {
   /** Writes the three steps of a plain payment, which cost far less than a round. Returns false for other requests. */
   private placePlainTransfer(old: DecidedTransfer, transfer: AnyTransfer, time: number): boolean {
     const { outcome, subject } = old;
-    if (transfer.kind !== 'transfer' || transfer.flags !== 0 || transfer.group || old.isFromRound) return false;
+    if (
+      transfer.kind !== 'transfer' ||
+      transfer.flags !== 0 ||
+      transfer.group ||
+      old.isFromRound ||
+      usesControls(transfer)
+    )
+      return false;
     const [payer, payee] = this.namesOf(old).map((name) => this.homeOf([name]));
     const ledger = this.oldReader.ledgerByNumber(outcome.ledgerNumber);
     if (!payer || !payee || !ledger || !this.ledger.canBuffer(payer, time)) return false;

@@ -1,0 +1,33 @@
+import { allowancesOf } from '../../ledger/spending/allowances';
+import { MICROS_PER_MINUTE } from '../../ledger/spending/calendar';
+import { type SpendingSetting } from '../../ledger/spending/spending-limits';
+import { NewLedger, add } from './new-ledger';
+
+/**
+ * Merging logs can delay a request from just before midnight into the next day. It would then use up that day's
+ * spending limit, and a later payment would be refused although it has succeeded. The payers' limits are therefore
+ * lifted while such a request is placed.
+ * @param time the request's timestamp, if it is not that of the batch that is being replayed
+ */
+export function placeInOwnPeriod(
+  ledger: NewLedger,
+  payers: () => readonly (string | undefined)[],
+  time: number | undefined,
+  place: () => void,
+): void {
+  const oldTime = time ?? ledger.oldTime;
+  const newTime = ledger.partitions.length === 1 ? ledger.at(0).nextTime(ledger.time) : (time ?? ledger.time);
+  if (Math.floor(oldTime / MICROS_PER_MINUTE) === Math.floor(newTime / MICROS_PER_MINUTE)) return place();
+  ledger.flush();
+  const late = [...new Set(payers())]
+    .flatMap((name) => ledger.reader.account(name ?? '') ?? [])
+    .filter((account) => allowancesOf(account, oldTime).some(({ resetsAt = Infinity }) => resetsAt <= newTime));
+  const set = (name: string, spendingLimits: SpendingSetting): void => {
+    const unchanged = { min: undefined, max: undefined, closed: undefined };
+    ledger.flushQueue();
+    add(ledger.partitionOf(name), { kind: 'update_account', account: { name }, spendingLimits, ...unchanged }, '');
+  };
+  for (const { name } of late) set(name, []);
+  place();
+  for (const { name, spending } of late) set(name, spending?.isFromChart === false ? spending.limits : 'chart');
+}
