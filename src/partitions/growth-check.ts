@@ -89,9 +89,10 @@ class Growth {
     }
   }
 
-  private ofUpdate({ account: ref, labels = {}, min, max }: UpdateAccountCommand): string | false {
+  private ofUpdate({ account: ref, labels = {}, min, max, spendingLimits }: UpdateAccountCommand): string | false {
     const reader = this.partitions.wholeReader;
     if (this.isExhausted && (min ?? max)) return 'changes of balance limits';
+    if (this.isExhausted && spendingLimits) return 'changes of spending limits';
     const account = 'name' in ref ? reader.account(ref.name) : reader.accountByHandle(ref.handle);
     return addsLabels(labels, account?.labels) && 'new labels of accounts';
   }

@@ -14,25 +14,27 @@ import { isZoneName } from '../ledger/spending/spending-limits';
 
 /** Weekdays repeat after 28 years, so this shows a yearly change on every date that it can have. */
 const SCANNED_YEARS = 32;
+/** A fixed start gives the same offsets on every node, even if its clock is ahead of the leader's. */
+const FIRST_YEAR = 2023;
 const LAST_YEAR = 9_999;
 /** Some zones change their offset for only one week. */
 const PROBE_MINUTES = 6 * MINUTES_PER_DAY;
 const MS_PER_MINUTE = 60_000;
 
-/** By first year and lower-case name. Only known zones are added, and there are about 600. */
+/** By year and lower-case name. Only known zones are added, and there are about 600. */
 const scannedZones = new Map<string, Omit<TimeZone, 'name'>>();
 
-/** Returns the offsets of an IANA time zone from a year before `nowMs` on, or undefined if the name is unknown. */
+/** Returns the offsets of an IANA time zone from FIRST_YEAR on, or undefined if the name is unknown. */
 export function timeZoneOf(name: string, nowMs: number): TimeZone | undefined {
   if (name === UTC.name) return UTC;
   if (!isZoneName(name)) return undefined;
-  const firstYear = Math.max(1970, yearOf(nowMs / MS_PER_MINUTE) - 1);
-  const key = `${firstYear} ${name.toLowerCase()}`;
+  const endYear = Math.max(FIRST_YEAR, yearOf(nowMs / MS_PER_MINUTE)) + SCANNED_YEARS;
+  const key = `${endYear} ${name.toLowerCase()}`;
   let zone = scannedZones.get(key);
   if (zone === undefined) {
     const format = formatOf(name);
     if (format === undefined) return undefined;
-    scannedZones.set(key, (zone = scan(format, firstYear)));
+    scannedZones.set(key, (zone = scan(format, endYear)));
   }
   return { name, ...zone };
 }
@@ -54,11 +56,10 @@ function offsetIn(format: Intl.DateTimeFormat, time: number): number {
 /** The occurrences of a change so far. Their minutes of the year are between `minuteOfYear` and `latest`. */
 type Series = Writable<OffsetChange> & { latest: number };
 
-function scan(format: Intl.DateTimeFormat, firstYear: number): Omit<TimeZone, 'name'> {
-  const endYear = firstYear + SCANNED_YEARS;
-  const firstOffset = offsetIn(format, startOfYear(firstYear));
+function scan(format: Intl.DateTimeFormat, endYear: number): Omit<TimeZone, 'name'> {
+  const firstOffset = offsetIn(format, startOfYear(FIRST_YEAR));
   const series: Series[] = [];
-  for (let time = startOfYear(firstYear), offset = firstOffset; time < startOfYear(endYear); time += PROBE_MINUTES) {
+  for (let time = startOfYear(FIRST_YEAR), offset = firstOffset; time < startOfYear(endYear); time += PROBE_MINUTES) {
     const next = offsetIn(format, time + PROBE_MINUTES);
     if (next === offset) continue;
     addChange(

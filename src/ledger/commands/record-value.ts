@@ -113,7 +113,7 @@ function encodeOutcome(
   out.uint(Field.TIMESTAMP, row.timestamp);
   out.bool(Field.OPENED_DEBIT, row.openedDebit);
   out.bool(Field.OPENED_CREDIT, row.openedCredit);
-  if (row.effect !== 'none') encodeHold(out, row, holds);
+  if (row.effect !== 'none' || (row.hold !== 0 && row.amount > 0n)) encodeHold(out, row, holds);
   out.string(Field.DEBIT_ACCOUNT, names?.(row.debitHandle) ?? '');
   out.string(Field.CREDIT_ACCOUNT, names?.(row.creditHandle) ?? '');
   return out.finish();
@@ -128,7 +128,8 @@ function encodeHold(out: WireWriter, row: OutcomeRow, holds: HoldLookup | undefi
   );
   // The row's amount equals the amount of the hold, unless only part of the hold was posted.
   const amount = row.effect === 'posted_part' ? hold?.amount : row.amount;
-  if (!row.replayed && amount !== undefined) {
+  // A forced post after the expiry names its hold, but releases nothing.
+  if (!row.replayed && amount !== undefined && row.effect !== 'none') {
     out.bytes(row.effect === 'held' ? Field.AMOUNT_HELD : Field.AMOUNT_RELEASED, u128ToBytes(amount));
   }
   out.uint(Field.HOLD, row.hold);

@@ -1,5 +1,6 @@
 /** The model of charts of accounts and closed periods. It is based on docs/accounting.md and record.proto. */
 import { type AccountingCommand, type SetChartCommand } from '../../../src/ledger/accounting/accounting-commands';
+import { type ChartEntry } from '../../../src/ledger/accounting/chart';
 import { type Facts, type ModelLedger, textOf } from './facts';
 
 /** The totals of a seal are those of the five account types and of the accounts without a type. */
@@ -15,9 +16,13 @@ export interface Opening {
 
 /** Returns undefined if a strict chart refuses the name. */
 export function openingOf(ledger: ModelLedger, name: string): Opening | undefined {
-  const entry = ledger.chart?.entries.find(({ pattern }) => matches(pattern, name));
+  const entry = entryOf(ledger, name);
   if (entry) return { autoOpen: entry.autoOpen, min: entry.defaultMinBalance, max: entry.defaultMaxBalance };
   return ledger.chart?.strict ? undefined : { autoOpen: ledger.autoOpen, min: ledger.min, max: ledger.max };
+}
+
+export function entryOf({ chart }: ModelLedger, name: string): ChartEntry | undefined {
+  return chart?.entries.find(({ pattern }) => matches(pattern, name));
 }
 
 function matches(pattern: string, name: string): boolean {

@@ -24,7 +24,8 @@ function isMet(facts: Facts, { account: name, test, value }: Condition): boolean
   const account = find(facts, { name });
   if (account === undefined) return false;
   if (test === 'version') return account.version === Number(value);
-  const balance = test === 'available_gte' ? availableOf(account) : account.credits - account.debits;
+  const held = test === 'posted_less_holds_gte' ? account.debitsHeld : 0n;
+  const balance = test === 'available_gte' ? availableOf(account) : account.credits - account.debits - held;
   if (balance === undefined) return true;
   const { coefficient, digits } = readDecimal(value);
   const [has, bound] = [balance * 10n ** BigInt(digits), coefficient * 10n ** BigInt(account.ledger.scale)];

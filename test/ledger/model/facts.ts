@@ -10,6 +10,7 @@ import { formatId, type TransferId } from '../../../src/ledger/commands/identifi
 import { TransferFlag } from '../../../src/ledger/commands/transfer-fields';
 import { type Condition } from '../../../src/ledger/commands/conditions';
 import { type Labels } from '../../../src/ledger/labels/labels';
+import { type SpendingLimit } from '../../../src/ledger/spending/spending-limits';
 
 export type Effect = 'none' | 'held' | 'posted' | 'posted_part' | 'released';
 
@@ -48,6 +49,13 @@ export interface ModelClose {
   root: string | undefined;
 }
 
+/** A change of a payment, and the periods that it counts in. */
+export interface ModelDebit {
+  readonly payment: string;
+  readonly amount: bigint;
+  readonly periods: readonly string[];
+}
+
 export interface ModelAccount {
   name: string;
   ledger: ModelLedger;
@@ -60,6 +68,10 @@ export interface ModelAccount {
   /** Number of changes of the balance. */
   version: number;
   closed: boolean;
+  frozen?: string | undefined;
+  /** Undefined if the chart applies. */
+  spendingLimits?: readonly SpendingLimit[] | undefined;
+  spent?: readonly ModelDebit[];
   userData: bigint;
   metadata: string;
   imported: number;
@@ -73,6 +85,8 @@ export interface Content {
   kind: 'plain' | 'pending' | 'post' | 'void' | 'adjust' | 'reverse';
   balancing: boolean;
   keepRest: boolean;
+  force: boolean;
+  transaction: string | undefined;
   /** As first sent, in the order of their keys. */
   labels: [string, string][];
   conditions: readonly Condition[];
@@ -113,6 +127,7 @@ export interface ModelHold {
   /** Numbered from 1 in order of creation. */
   number: number;
   transfer: string;
+  payment: string;
   amount: bigint;
   debit: ModelAccount;
   credit: ModelAccount;
@@ -155,6 +170,9 @@ export const BURNS = new Set([
   'insufficient_funds',
   'exceeds_max_balance',
   'condition_failed',
+  'debit_account_frozen',
+  'credit_account_frozen',
+  'spending_limit_exceeded',
 ]);
 
 export function keyOf(id: TransferId): string {
@@ -180,6 +198,8 @@ export function contentOf(command: TransferCommand | ReferringCommand): Content 
     metadata: command.metadata.toString('hex'),
     timeoutMs: command.timeoutMs ?? 0,
     keepRest: !isTransfer && command.keepRest === true,
+    force: command.force === true,
+    transaction: command.group && keyOf(command.group.id),
     labels: sortedLabels(command.labels),
     conditions: command.conditions ?? [],
     effective: command.effectiveTime ?? 0,

@@ -6,6 +6,7 @@ import {
   type TransferCommand,
 } from '../../../src/ledger/commands/command-codec';
 import { readDecimal, toMinor } from './decimals';
+import { paymentOf, spend } from './spending';
 import {
   BURNS,
   contentOf,
@@ -55,7 +56,7 @@ export class Model {
       const command = commands[outcomes.length] as Command;
       this.offset = base + outcomes.length;
       this.time = time;
-      const group = 'group' in command ? command.group : undefined;
+      const group = 'group' in command && command.kind !== 'label_transfer' ? command.group : undefined;
       const first = outcomes.length - (group?.index ?? 0);
       const members = group ? commands.slice(first, first + group.size) : [command];
       // Older rules cannot decode labels, and a transaction is malformed as a whole if one of its transfers is.
@@ -167,7 +168,7 @@ export class Model {
         userData: command.userData,
         metadata,
         imported,
-      });
+      }).spendingLimits = command.spendingLimits;
       return this.answer('ok');
     }
     if (![limitsWith(opening), limitsWith(known)].some(([min, max]) => old.min === min && old.max === max))
@@ -182,7 +183,7 @@ export class Model {
     account: Pick<ModelAccount, 'name' | 'ledger' | 'min' | 'max' | 'userData' | 'metadata' | 'imported'>,
   ): ModelAccount {
     const nothing = { debits: 0n, credits: 0n, debitsHeld: 0n, creditsHeld: 0n, version: 0, closed: false };
-    const opened = { ...account, ...nothing, offset: this.offset, time: this.time };
+    const opened = { ...account, ...nothing, spent: [], offset: this.offset, time: this.time };
     this.facts.accounts.push(opened);
     return opened;
   }
@@ -195,9 +196,19 @@ export class Model {
     if (typeof min === 'string') return this.answer(min);
     if (typeof max === 'string') return this.answer(max);
     const posted = account.credits - account.debits;
-    const isBelow = min !== undefined && posted - account.debitsHeld < min;
-    if (isBelow || (max !== undefined && posted + account.creditsHeld > max)) return this.answer('limit_violated');
-    Object.assign(account, { min, max, closed: command.closed ?? account.closed });
+    const isBelow =
+      min !== undefined && posted - account.debitsHeld < min && (account.min === undefined || min > account.min);
+    const isAbove =
+      max !== undefined && posted + account.creditsHeld > max && (account.max === undefined || max < account.max);
+    if (isBelow || isAbove) return this.answer('limit_violated');
+    const { closed = account.closed, frozen = account.frozen, spendingLimits = account.spendingLimits } = command;
+    Object.assign(account, {
+      min,
+      max,
+      closed,
+      frozen,
+      spendingLimits: spendingLimits === 'chart' ? undefined : spendingLimits,
+    });
     return this.answer('ok');
   }
 
@@ -206,6 +217,7 @@ export class Model {
     const hold = due.sort((a, b) => a.expiresAt - b.expiresAt || a.number - b.number)[0];
     if (hold === undefined) return this.answer('pending_transfer_not_found');
     hold.status = 'expired';
+    spend(hold.debit, hold.payment, hold.amount, -hold.amount, this.time);
     hold.debit.debitsHeld -= hold.amount;
     hold.credit.creditsHeld -= hold.amount;
     hold.debit.version++;
@@ -268,14 +280,15 @@ export class Model {
   private changeHold({ kind, keepRest, timeoutMs }: Content, hold: ModelHold, outcome: ModelOutcome): bigint {
     const { amount } = outcome;
     const before = hold.amount;
-    const rest = kind === 'adjust' ? amount : keepRest ? before - amount : 0n;
+    const rest = kind === 'adjust' ? amount : keepRest && amount < before ? before - amount : 0n;
+    spend(hold.debit, hold.payment, before, rest + (kind === 'post' ? amount : 0n) - before, this.time);
     hold.debit.debitsHeld += rest - before;
     hold.credit.creditsHeld += rest - before;
     if (rest > 0n) hold.amount = rest;
     else hold.status = kind === 'post' ? 'posted' : 'voided';
     if (timeoutMs !== 0) hold.expiresAt = this.time + timeoutMs * 1000;
     outcome.hold = hold.number;
-    if (kind === 'post') outcome.effect = rest === 0n && amount < before ? 'posted_part' : 'posted';
+    if (kind === 'post') outcome.effect = rest === 0n && amount !== before ? 'posted_part' : 'posted';
     else outcome.effect = rest >= before ? 'held' : 'released';
     if (kind === 'adjust') outcome.amount = rest > before ? rest - before : before - rest;
     return kind === 'post' ? amount : 0n;
@@ -329,10 +342,21 @@ export class Model {
     const { amount, hold, reversed } = decision;
     const outcome = this.answer('ok', amount);
     let moved = amount;
+    const payment = paymentOf(debit, content.id, content.transaction);
+    if (hold?.status !== 'pending') spend(debit, payment, 0n, amount, this.time);
     if (content.kind === 'pending') {
       const expiresAt = content.timeoutMs === 0 ? Infinity : this.time + content.timeoutMs * 1000;
       const number = this.facts.holds.length + 1;
-      const made: ModelHold = { number, transfer: content.id, amount, debit, credit, expiresAt, status: 'pending' };
+      const made: ModelHold = {
+        number,
+        transfer: content.id,
+        payment,
+        amount,
+        debit,
+        credit,
+        expiresAt,
+        status: 'pending',
+      };
       this.facts.holds.push(made);
       this.facts.holdOf.set(content.id, made);
       outcome.hold = number;
@@ -340,6 +364,9 @@ export class Model {
       debit.debitsHeld += amount;
       credit.creditsHeld += amount;
       moved = 0n;
+    } else if (hold?.status === 'expired') {
+      hold.status = 'posted';
+      outcome.hold = hold.number;
     } else if (hold !== undefined) {
       moved = this.changeHold(content, hold, outcome);
     }

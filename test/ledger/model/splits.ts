@@ -37,6 +37,7 @@ export function transfersOf(
     return {
       ...leg,
       id: records[index]!.id,
+      force: request.force,
       group,
       ledger,
       code,
@@ -51,6 +52,10 @@ export function transfersOf(
 
 const sum = (amounts: readonly bigint[]): bigint => amounts.reduce((a, b) => a + b, 0n);
 const least = (a: bigint, b: bigint): bigint => (a < b ? a : b);
+function lowest(...bounds: (bigint | undefined)[]): bigint | undefined {
+  const given = bounds.filter((one) => one !== undefined).map((one) => (one < 0n ? 0n : one));
+  return given.length === 0 ? undefined : given.reduce(least);
+}
 const minorIn = ({ scale, halfUp }: ModelLedger, text: string): bigint =>
   toMinor(readDecimal(text), scale, halfUp) as bigint;
 
@@ -61,7 +66,7 @@ function divided(amount: bigint, weights: readonly bigint[]): bigint[] {
   return parts;
 }
 
-function legsOfSend(facts: Facts, { amount, ledger: code }: SplitRequest, send: Send): Leg[] | string {
+function legsOfSend(facts: Facts, { amount, force, ledger: code }: SplitRequest, send: Send): Leg[] | string {
   const named = facts.ledgers.get(code);
   const refs = send.sources.map(({ account }) => ({ name: account }));
   const [missing] = refs.flatMap((ref) =>
@@ -72,12 +77,11 @@ function legsOfSend(facts: Facts, { amount, ledger: code }: SplitRequest, send: 
   const ledger = named ?? sources[0]!.ledger;
   if (sources.some((source) => source.ledger !== ledger)) return 'accounts_must_have_the_same_ledger';
   const asked = amount === undefined ? undefined : minorIn(ledger, amount);
-  const offers = send.sources.map(({ max }, i) => {
-    const limits = [availableOf(sources[i]!), max === undefined ? undefined : minorIn(ledger, max), asked].filter(
-      (one) => one !== undefined,
-    );
-    return limits.length === 0 ? undefined : limits.reduce(least);
+  const caps = send.sources.map(({ max, keep }, i) => {
+    const above = keep === undefined ? undefined : availableOf({ ...sources[i]!, min: minorIn(ledger, keep) });
+    return lowest(above, max === undefined ? undefined : minorIn(ledger, max), asked);
   });
+  const offers = caps.map((cap, i) => lowest(cap, availableOf(sources[i]!)));
   if (!offers.every((offer) => offer !== undefined)) return 'source_unlimited';
   const total = asked ?? sum(offers);
   if (total === 0n) return [];
@@ -86,8 +90,10 @@ function legsOfSend(facts: Facts, { amount, ledger: code }: SplitRequest, send: 
   const hasShares = send.destinations.some(({ share }) => share !== undefined);
   if (rest < 0n && asked === undefined) return 'insufficient_funds';
   if (rest < 0n || (rest > 0n && !hasShares)) return 'send_amounts_mismatch';
+  for (const i of [...offers.keys()].reverse())
+    if (force && sum(offers) < total) offers[i] = least(caps[i]!, offers[i]! + total - sum(offers));
   if (sum(offers) < total) return 'insufficient_funds';
-  const wanted = hasShares ? divided(rest, weightsOf(send)).map((part, i) => part + fixed[i]!) : fixed;
+  const wanted = hasShares ? sharedOut(ledger, send, total, fixed) : fixed;
   // Lay the sources and the destinations out on two lines. Each overlap is a transfer.
   const end = (amounts: readonly bigint[], i: number): bigint => sum(amounts.slice(0, i + 1));
   return send.sources.flatMap((source, s) =>
@@ -108,6 +114,15 @@ function legsOfSend(facts: Facts, { amount, ledger: code }: SplitRequest, send: 
         : [];
     }),
   );
+}
+
+/** A send with a `max` on a destination must have a `remaining` one. */
+function sharedOut(ledger: ModelLedger, send: Send, total: bigint, fixed: bigint[]): bigint[] {
+  const caps = send.destinations.map(({ max }) => (max === undefined ? total : minorIn(ledger, max)));
+  for (const [i, { amount, share }] of send.destinations.entries())
+    if (!amount && !share) fixed[i] = least(caps[i]!, total - sum(fixed));
+  const parts = divided(total - sum(fixed), weightsOf(send)).map((part, i) => least(caps[i]!, part + fixed[i]!));
+  return parts.map((part, i) => (send.destinations[i]!.share === 'remaining' ? part + total - sum(parts) : part));
 }
 
 function weightsOf({ destinations }: Send): bigint[] {
@@ -139,25 +154,30 @@ function legsOfFollowUp(
   const stored = targets.map(({ id }) => facts.transfers.get(keyOf(id)));
   if (stored.some((one) => one?.outcome.result !== 'ok'))
     return `${action === 'reverse' ? 'reversed' : 'pending'}_transfer_not_found`;
-  const states = targets.map((target) => leftOf(facts, action, target, time));
+  const isForcedPost = request.force === true && action === 'post';
+  const isLate = targets.map((target) => leftOf(facts, action, target, time)[1] === 'pending_transfer_expired');
+  const states = targets.map((target) => leftOf(facts, action, target, isForcedPost && !keepRest ? 0 : time));
   const left = states.map(([amount]) => amount);
   if (action === 'post' && states.some(([, why]) => why === 'pending_transfer_expired'))
     return 'pending_transfer_expired';
+  if (isForcedPost && isLate.includes(true) && states.some(([, why]) => why.endsWith('already_posted')))
+    return 'pending_transfer_already_posted';
   if (sum(left) === 0n) return states[0]![1];
   const amount = request.amount === undefined ? sum(left) : minorIn(stored[0]!.ledger!, request.amount);
-  if (amount > sum(left)) return `${action === 'reverse' ? 'reversed' : 'pending'}_transfer_amount_exceeded`;
+  if (amount > sum(left) && !isForcedPost)
+    return `${action === 'reverse' ? 'reversed' : 'pending'}_transfer_amount_exceeded`;
   const numbers = [...new Set(targets.map(({ leg }) => leg))].sort((a, b) => a - b);
   const shares = divided(
     amount,
     numbers.map((number) => sum(left.filter((_, i) => targets[i]!.leg === number))),
   );
   const legs = targets.flatMap(({ id: to, leg, debit, credit }, i): Leg[] => {
-    const minor = least(left[i]!, shares[numbers.indexOf(leg)]!);
+    const minor = least(amount > sum(left) ? amount : left[i]!, shares[numbers.indexOf(leg)]!);
     shares[numbers.indexOf(leg)]! -= minor;
     const refer = { kind: 'refer', to, debit: { name: debit }, credit: { name: credit } } as const;
     const releasesAll =
       action === 'post' ? minor === 0n && !keepRest : action === 'void' && request.amount === undefined;
-    if (releasesAll && left[i]! > 0n) return [{ ...refer, action: 'void', amount: undefined }];
+    if (releasesAll && left[i]! > 0n && !isLate[i]) return [{ ...refer, action: 'void', amount: undefined }];
     return minor > 0n ? [{ ...refer, action, amount: { minor }, keepRest: keepRest || action === 'void' }] : [];
   });
   const passesThrough = targets.some(({ credit }) => targets.some(({ debit }) => debit === credit));

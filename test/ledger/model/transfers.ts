@@ -1,6 +1,7 @@
 import { type AccountRef } from '../../../src/ledger/commands/command-codec';
 import { isInClosedPeriod, openingOf } from './books';
 import { MAX_AMOUNT, minorOf, readDecimal, strip } from './decimals';
+import { maySpend, paymentOf } from './spending';
 import {
   type Content,
   type Facts,
@@ -86,7 +87,7 @@ function firstError(facts: Facts, content: Content, time: number, decision: Deci
   if (why !== 'ok') return why;
   return isInClosedPeriod(decision.ledger!, content.effective, time)
     ? 'period_closed'
-    : newAmountError(content, decision);
+    : newAmountError(content, decision, time);
 }
 
 /** Returns undefined if a transfer that names this ledger opens the account. */
@@ -103,14 +104,17 @@ export function missingAccountError(
 
 /** The limits and totals of an account that a transfer is about to open. */
 export function emptyAccount(ledger: ModelLedger, ref: AccountRef | undefined) {
-  const { min, max } = openingOf(ledger, (ref as { name: string }).name)!;
-  return { ledger, min, max, debits: 0n, credits: 0n, debitsHeld: 0n, creditsHeld: 0n };
+  const { name } = ref as { name: string };
+  const { min, max } = openingOf(ledger, name)!;
+  return { name, ledger, min, max, debits: 0n, credits: 0n, debitsHeld: 0n, creditsHeld: 0n };
 }
 
-function newAmountError(content: Content, decision: Decision): string {
+function newAmountError(content: Content, decision: Decision, time: number): string {
   if (decision.debit?.closed === true) return 'debit_account_closed';
   if (decision.credit?.closed === true) return 'credit_account_closed';
-  return limitError(content, decision);
+  if (!content.force && ['debits', 'all'].includes(decision.debit?.frozen ?? '')) return 'debit_account_frozen';
+  if (!content.force && ['credits', 'all'].includes(decision.credit?.frozen ?? '')) return 'credit_account_frozen';
+  return limitError(content, decision, time);
 }
 
 function amountError(content: Content, decision: Decision): string {
@@ -141,14 +145,18 @@ function holdError(facts: Facts, content: Content, time: number, decision: Decis
   decision.minor = decision.amount = hold.amount;
   const why = amountError(content, decision);
   if (why !== 'ok') return why;
-  if (decision.amount > hold.amount && content.kind !== 'adjust') return 'pending_transfer_amount_exceeded';
+  const isForcedPost = content.force && content.kind === 'post';
+  if (decision.amount > hold.amount && content.kind !== 'adjust' && !isForcedPost)
+    return 'pending_transfer_amount_exceeded';
   if (hold.status === 'posted' || hold.status === 'voided') return `pending_transfer_already_${hold.status}`;
-  if (hold.status === 'expired' || hold.expiresAt <= time) return 'pending_transfer_expired';
+  const isLate = hold.status === 'expired' || hold.expiresAt <= time;
+  if (isLate && (!isForcedPost || content.keepRest)) return 'pending_transfer_expired';
   if (isInClosedPeriod(hold.debit.ledger, content.effective, time)) return 'period_closed';
   decision.hold = hold;
+  if (isLate) return newAmountError(content, decision, time);
   if (decision.amount <= hold.amount) return 'ok';
   // An increase is checked like a new hold.
-  return newAmountError(content, { ...decision, amount: decision.amount - hold.amount });
+  return newAmountError(content, { ...decision, amount: decision.amount - hold.amount }, time);
 }
 
 function reversalError(facts: Facts, content: Content, decision: Decision): string {
@@ -166,17 +174,20 @@ function reversalError(facts: Facts, content: Content, decision: Decision): stri
   return 'ok';
 }
 
-function limitError(content: Content, decision: Decision): string {
+function limitError(content: Content, decision: Decision, time: number): string {
   const ledger = decision.ledger as ModelLedger;
   const payer = decision.debit ?? emptyAccount(ledger, content.debit);
   const payee = decision.credit ?? emptyAccount(ledger, content.credit);
   if (payer.min !== undefined) {
     const available = payer.credits - payer.debits - payer.debitsHeld - payer.min;
     if (content.balancing && available < decision.amount) decision.amount = available;
-    if (decision.amount === 0n || decision.amount > available) return 'insufficient_funds';
+    if (decision.amount <= 0n || (decision.amount > available && !content.force)) return 'insufficient_funds';
   }
+  const payment = decision.hold?.payment ?? paymentOf(payer, content.id, content.transaction);
+  if (!content.force && !maySpend(payer, payment, decision.hold?.amount ?? 0n, decision.amount, time))
+    return 'spending_limit_exceeded';
   const received = payee.credits + payee.creditsHeld - payee.debits + decision.amount;
-  if (payee.max !== undefined && received > payee.max) return 'exceeds_max_balance';
+  if (payee.max !== undefined && received > payee.max && !content.force) return 'exceeds_max_balance';
   const debits = payer.debits + payer.debitsHeld + decision.amount;
   const credits = payee.credits + payee.creditsHeld + decision.amount;
   return debits > MAX_AMOUNT || credits > MAX_AMOUNT ? 'overflow' : 'ok';
@@ -188,6 +199,7 @@ export function difference(facts: Facts, first: StoredTransfer, content: Content
   const kind = (one: Content): string => (one.kind === 'reverse' ? 'plain' : one.kind);
   if (kind(then) !== kind(content) || then.balancing !== content.balancing || then.keepRest !== content.keepRest)
     return 'flags';
+  if (then.force !== content.force) return 'flags';
   if (then.to !== content.to) return ['post', 'void', 'adjust'].includes(then.kind) ? 'pending_id' : 'reverses';
   if (!sameAccount(facts, first.debit, then.debit, content.debit)) return 'debit_account';
   if (!sameAccount(facts, first.credit, then.credit, content.credit)) return 'credit_account';

@@ -1,0 +1,137 @@
+import { FREEZES } from '../../../src/ledger/commands/freezes';
+import { type TransferId } from '../../../src/ledger/commands/identifiers';
+import { TransferFlag } from '../../../src/ledger/commands/transfer-fields';
+import { type TimeZone } from '../../../src/ledger/spending/calendar';
+import { type SpendingLimit } from '../../../src/ledger/spending/spending-limits';
+import { openAccount, createLedger, linked, update } from '../ledger-under-test';
+import { FlowDrawer, type MadeLeg, recordsOf } from '../money-flows/flow-drawer';
+import { type Command } from '../../../src/ledger/commands/commands';
+import { SeededRandom } from '../../support/seeded-random';
+
+export const ACCOUNTS = ['bank', 'card:a', 'card:b', 'card:c', 'shop'];
+/** Requests are whole steps apart and timeouts end between steps, so a few milliseconds never change a result. */
+export const STEP_MS = 600_000;
+
+/** Adds the controls to the requests of FlowDrawer. */
+export class ControlDrawer {
+  readonly flows: FlowDrawer;
+  private transactions = 0;
+
+  constructor(
+    private readonly random: SeededRandom,
+    private readonly zones: readonly TimeZone[],
+  ) {
+    this.flows = new FlowDrawer(random, ACCOUNTS);
+  }
+
+  setup(): Command[] {
+    return [
+      createLedger('USD'),
+      openAccount('bank', { min: 'none' }),
+      { ...openAccount('card:a', { min: 'none' }), spendingLimits: this.limits() } as Command,
+      openAccount('card:b', { min: '-60' }),
+      openAccount('card:c', { max: '20' }),
+      openAccount('shop'),
+      this.chart(),
+    ];
+  }
+
+  chart(): Command {
+    const entry = {
+      pattern: 'card:*',
+      type: 'liability',
+      autoOpen: false,
+      defaultMinBalance: 0n,
+      defaultMaxBalance: undefined,
+      spendingLimits: this.limits(),
+    } as const;
+    // The second pattern matches the in-transit accounts, which must not be limited.
+    return {
+      kind: 'set_chart',
+      ledger: 'USD',
+      strict: false,
+      revision: 0,
+      entries: [entry, { ...entry, pattern: '*:*:*:*' }],
+    };
+  }
+
+  update(): Command {
+    const { flows } = this;
+    const name = flows.pick(ACCOUNTS.slice(1));
+    const change = flows.pick<object>([
+      { frozen: flows.pick(FREEZES) },
+      { spendingLimits: flows.pick([this.limits(), this.limits(), [], 'chart']) },
+      update(name, { min: flows.pick(['0', '-2', '-60']), closed: this.random.chance(0.2) }),
+    ]);
+    return { ...update(name, { closed: false }), frozen: 'none', ...change } as Command;
+  }
+
+  transfer(): Command {
+    const transfer = this.flows.transfer();
+    const flags = transfer.flags | (this.random.chance(0.1) ? TransferFlag.BALANCING : 0);
+    return this.withControls({ ...transfer, flags, timeoutMs: transfer.flags === 0 ? 0 : this.timeout() });
+  }
+
+  change(to: TransferId): Command {
+    const change = this.flows.change(to);
+    const amount = change.amount && change.action === 'post' && this.random.chance(0.4) ? { text: '9' } : change.amount;
+    return this.withControls({ ...change, amount, timeoutMs: change.timeoutMs && STEP_MS / 2 }, 0.5);
+  }
+
+  transaction(to: TransferId): Command[] {
+    const returnBalances = this.random.chance(0.3);
+    const members = [this.transfer(), this.random.chance(0.3) ? this.change(to) : this.transfer(), this.transfer()];
+    return linked(`transaction-${this.transactions++}`, ...members.map((one) => ({ ...one, returnBalances })));
+  }
+
+  send(): Command[] {
+    const { order, ...request } = this.flows.send();
+    const sources = order.sources.map((source) => ({ ...source, keep: this.maybe(['0', '2.5', '-30']) }));
+    const destinations = [...order.destinations];
+    if (destinations.some(({ share }) => share === 'remaining')) {
+      for (const [i, one] of destinations.entries())
+        if (one.share !== 'remaining') destinations[i] = { ...one, max: this.maybe(['0', '0.25']) };
+      if (this.random.chance(0.3))
+        destinations.push({ account: destinations[0]!.account, amount: undefined, share: undefined, max: '3' });
+    }
+    return recordsOf(
+      this.withControls({
+        ...request,
+        order: { ...order, sources, destinations, timeoutMs: order.isPending ? this.timeout() : 0 },
+      }),
+    );
+  }
+
+  followUp(isHeld: boolean, transaction: TransferId, legs: readonly MadeLeg[]): Command[] {
+    const action = isHeld ? this.flows.pick(['post', 'post', 'void'] as const) : 'reverse';
+    return recordsOf(this.withControls(this.flows.followUp(action, transaction, legs), 0.5));
+  }
+
+  private limits(): SpendingLimit[] {
+    const { flows, random } = this;
+    const zone = flows.pick(this.zones);
+    const limits: SpendingLimit[] = [
+      { per: 'transaction', amount: '7.5', zone },
+      { per: 'day', amount: flows.pick(['9', '15']), zone },
+      { per: 'week', amount: '40', count: 12, zone: this.zones[0]! },
+      { per: 'month', amount: '70', zone },
+    ];
+    return [{ per: 'day', count: 2 + random.below(4), zone }, ...limits.filter(() => random.chance(0.6))];
+  }
+
+  private withControls<T extends object>(request: T, forced = 0.15): T {
+    const value = this.random.chance(0.1) && this.flows.pick(['0', '-10']);
+    const conditions = value
+      ? [{ account: this.flows.pick(ACCOUNTS), test: 'posted_less_holds_gte', number: 1, value }]
+      : [];
+    return { ...request, conditions, force: this.random.chance(forced), returnBalances: this.random.chance(0.3) };
+  }
+
+  private timeout(): number {
+    return this.flows.pick([0, 0.5, 0.5, 20.5]) * STEP_MS;
+  }
+
+  private maybe(choices: readonly string[]): string | undefined {
+    return this.random.chance(0.3) ? this.flows.pick(choices) : undefined;
+  }
+}

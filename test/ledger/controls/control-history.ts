@@ -1,0 +1,194 @@
+import { accessOf } from '../../../src/ledger/commands/definitions';
+import { type TransferId, formatId, normaliseId } from '../../../src/ledger/commands/identifiers';
+import { type OutcomeRow } from '../../../src/ledger/commands/outcome-row';
+import { ResultCode } from '../../../src/ledger/commands/result-codes';
+import { type LedgerReader } from '../../../src/ledger/reader';
+import { resultingBalances } from '../../../src/ledger/resulting-balances';
+import { allowancesOf } from '../../../src/ledger/spending/allowances';
+import { timeZoneOf } from '../../../src/text/time-zones';
+import { newPartitions } from '../../partitions/races/race';
+import { World } from '../../partitions/races/world';
+import { EXPIRE, LedgerUnderTest } from '../ledger-under-test';
+import { expectEqual, expectFacts, outcomeAt } from '../long-history/agreement';
+import { availableOf } from '../model/conditions';
+import { keyOf, textOf } from '../model/facts';
+import { Model } from '../model/model';
+import { leftOf } from '../model/spending';
+import { ACCOUNTS, ControlDrawer, STEP_MS } from './control-drawer';
+import { type Command } from '../../../src/ledger/commands/commands';
+import { SeededRandom } from '../../support/seeded-random';
+
+/** Each is shortly before a change of daylight saving time, the end of a week and the end of a month. */
+const STARTS = [
+  ['2024-03-29T20:00:01Z', 'Europe/Berlin'],
+  ['2026-10-31T01:00:01Z', 'America/Havana'],
+] as const;
+
+/** Gives random requests to the model, to one partition, and to four partitions whose rows are all on disk. */
+export class ControlHistory {
+  readonly one = new LedgerUnderTest();
+  readonly four = new World(newPartitions({}, true), 0);
+  /** The kinds of outcomes so far. */
+  readonly seen = new Set<string>();
+  private readonly model = new Model();
+  private readonly random: SeededRandom;
+  private readonly drawer: ControlDrawer;
+  private readonly sent: Command[][] = [];
+  private readonly made: TransferId[] = [];
+  private readonly transactions: TransferId[] = [];
+  private time: number;
+
+  constructor(seed: number) {
+    const [start, zone] = STARTS[seed % STARTS.length]!;
+    this.time = Date.parse(start) * 1000;
+    this.random = new SeededRandom(seed);
+    this.drawer = new ControlDrawer(
+      this.random,
+      [zone, zone, 'UTC'].map((name) => timeZoneOf(name, this.time / 1000)!),
+    );
+  }
+
+  async run(steps: number): Promise<void> {
+    for (const command of this.drawer.setup()) await this.do(() => [command]);
+    for (let i = 0; i < steps; i++) await this.step();
+  }
+
+  /** Everything that a lookup shows of the controls. */
+  lookUpAll(reader: LedgerReader): unknown[] {
+    const transfers = this.made.map((id) => {
+      const { forced, balances, hold, labels } = reader.transferById(id)!;
+      return [formatId(id), forced, balances, hold?.status, hold?.resolvedBy, labels];
+    });
+    return [this.accountsIn(reader), transfers, this.transactions.map((id) => reader.transactionById(id)?.labels)];
+  }
+
+  private async step(): Promise<void> {
+    const { drawer, made, random, transactions } = this;
+    const [dice, { flows }] = [random.next(), drawer];
+    if (dice < 0.15 || transactions.length === 0) return this.submit(drawer.send());
+    const holds = made.filter((id) => this.model.facts.holdOf.has(keyOf(id)));
+    const target = flows.pick([...holds.slice(-4), made.at(-1)!]);
+    if (dice < 0.35) return this.submit([drawer.transfer()]);
+    if (dice < 0.55) return this.submit([drawer.change(target)]);
+    if (dice < 0.62) return this.submit(drawer.transaction(target));
+    if (dice < 0.76) return this.followUp(flows.pick(transactions.slice(-3)));
+    if (dice < 0.87) return this.expire();
+    const commands = dice < 0.93 ? flows.pick(this.sent) : [dice < 0.99 ? drawer.update() : drawer.chart()];
+    return this.do(() => commands);
+  }
+
+  private followUp(id: TransferId): Promise<void> {
+    const transfersIn = (reader: LedgerReader) => reader.transactionById(id)!.members.map(({ transfer }) => transfer);
+    const transfers = transfersIn(this.one.state.reader);
+    const legs = transfers.map((one) => ({
+      id: normaliseId(one.id)!,
+      debit: one.debitAccount,
+      credit: one.creditAccount,
+    }));
+    if (this.random.chance(0.8))
+      return this.submit(
+        this.drawer.followUp(
+          transfers.some(({ hold }) => hold),
+          id,
+          legs,
+        ),
+      );
+    const change = { order: null, ...this.drawer.flows.labels() };
+    return this.do((reader) =>
+      transfersIn(reader).map(({ offset }, index) => ({
+        kind: 'label_transfer',
+        id: legs[index]!.id,
+        offset,
+        change,
+        group: { id, index, size: legs.length },
+      })),
+    );
+  }
+
+  private async submit(commands: Command[]): Promise<void> {
+    const { reader } = this.one.state;
+    await this.do(() => commands);
+    const { ids, transaction } = accessOf(commands);
+    const made = ids.filter((id) => reader.transferById(id)?.result === ResultCode.OK);
+    if (made.length === 0) return;
+    this.sent.push(commands);
+    this.made.push(...made);
+    if (transaction) this.transactions.push(transaction);
+    for (const { account: name, posted, available } of resultingBalances(made.map((id) => reader.transferById(id)!))) {
+      const account = this.model.facts.accounts.find((one) => one.name === name)!;
+      expectEqual(
+        [posted, available],
+        [account.credits - account.debits, availableOf(account)],
+        `the resulting balance of ${name}`,
+      );
+      this.seen.add('balances');
+    }
+  }
+
+  private async expire(): Promise<void> {
+    this.advance();
+    while (this.one.state.reader.countExpiredHolds(this.time, 1) > 0) this.applyToOne([EXPIRE]);
+    await this.four.run(this.four.answers([{ method: 'ExpireHolds', request: {} }]));
+  }
+
+  private advance(): void {
+    this.one.time = this.time += (1 + this.random.below(5)) * STEP_MS * 1000;
+    this.four.setClock(this.time);
+  }
+
+  private async do(commandsFor: (reader: LedgerReader) => Command[]): Promise<void> {
+    const { one, four } = this;
+    this.advance();
+    const expected = this.applyToOne(commandsFor(one.state.reader));
+    const commands = commandsFor(four.ledger.reader);
+    const { outcomes } = await four.run(four.ledger.submit(commands, { subject: '', deadlineMs: 8_000 }));
+    await four.settle();
+    const summary = (row: OutcomeRow) => [row.result, row.replayed, row.amount, row.effect];
+    expectEqual(
+      (outcomes as OutcomeRow[]).map(summary),
+      expected.map(summary),
+      `four partitions on ${textOf(commands)}`,
+    );
+    const accounts = this.accountsInModel();
+    for (const { reader } of [one.state, four.ledger])
+      expectEqual(this.accountsIn(reader), accounts, `after ${textOf(commands)}`);
+  }
+
+  private applyToOne(commands: Command[]): OutcomeRow[] {
+    const { one, model } = this;
+    const rows = one.do(...commands);
+    const { baseOffset, outcomes, time } = one.batches.at(-1)!;
+    model.applyAll(commands, baseOffset, time).forEach((expected, i) => {
+      expectEqual(outcomeAt(outcomes, i), expected, `outcome ${i} of ${textOf(commands)}`);
+      this.seen.add(expected.hold !== 0 && expected.effect === 'none' ? 'late post' : expected.result);
+    });
+    expectFacts(one.state.reader, model.facts);
+    return rows;
+  }
+
+  private accountsIn(reader: LedgerReader): unknown[] {
+    const { candidates } = reader.searchAccounts(1, 99, { ledger: undefined, prefix: '', labels: {}, overdrawn: true });
+    if (candidates.length > 0) this.seen.add('overdrawn');
+    return ACCOUNTS.flatMap((name) => reader.account(name) ?? []).map((account) => [
+      account.name,
+      candidates.some(({ name }) => name === account.name),
+      allowancesOf(account, this.time).map(({ amountLeft, countLeft }) => [amountLeft, countLeft]),
+      reader.openHolds(account.handle, { after: 0, limit: 999 }).transfers.map(({ id }) => keyOf(normaliseId(id)!)),
+    ]);
+  }
+
+  private accountsInModel(): unknown[] {
+    const { accounts, holds } = this.model.facts;
+    return accounts.map((account) => [
+      account.name,
+      (availableOf(account) ?? 0n) < 0n,
+      leftOf(account, this.time).map(({ amount, count }) => [
+        amount && amount < 0n ? 0n : amount,
+        count && Math.max(0, count),
+      ]),
+      holds
+        .filter(({ status, debit, credit }) => status === 'pending' && [debit, credit].includes(account))
+        .map(({ transfer }) => transfer),
+    ]);
+  }
+}

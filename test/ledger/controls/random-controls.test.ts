@@ -1,0 +1,36 @@
+import { testSeed } from '../../support/test-seed';
+import { ControlHistory } from './control-history';
+import { testSize } from '../../support/test-size';
+
+const SEED = testSeed('LEDGER_SEED');
+const seen = new Set<string>();
+
+describe('random requests with controls', () => {
+  test.each(Array.from({ length: testSize(4, 60) }, (_, i) => SEED + i))(
+    'match the model with one and four partitions (LEDGER_SEED=%i npm test -- test/ledger/controls/random)',
+    async (seed) => {
+      const history = new ControlHistory(seed);
+      const { one, four } = history;
+      await history.run(200);
+      for (const { leader } of four.partitions) {
+        leader.restart();
+        leader.state.assertInvariants();
+      }
+      expect(history.lookUpAll(four.ledger.reader)).toEqual(history.lookUpAll(one.state.reader));
+      expect(one.replayed(7).hash()).toBe(one.state.hash());
+      for (const kind of history.seen) seen.add(kind);
+    },
+  );
+
+  test('reach the outcomes of the controls', () => {
+    expect([...seen]).toEqual(
+      expect.arrayContaining([
+        'spending_limit_exceeded',
+        'late post',
+        'overdrawn',
+        'balances',
+        expect.stringMatching(/frozen/),
+      ]),
+    );
+  });
+});
