@@ -58,6 +58,8 @@ const transfer = fc.record({
     maxLength: 2,
   }),
   keepRest: fc.boolean(),
+  force: fc.boolean(),
+  returnBalances: fc.boolean(),
 });
 
 describe('the request of a batch of transfers', () => {
@@ -90,6 +92,8 @@ describe('the request of a batch of transfers', () => {
               expect.objectContaining({ account, version: String(version), posted_lte: postedLte }),
             ),
             keep_rest: one.keepRest,
+            force: one.force,
+            return_balances: one.returnBalances,
             // Transactions are sent in a separate call, so transfers in a batch never belong to one.
             group: '',
             group_conditions: [],

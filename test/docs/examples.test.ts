@@ -79,6 +79,7 @@ const PAGES: readonly (readonly [string, Example[]])[] = [
     (path) => [path, examples(path)] as const,
   ),
   ['docs/modelling.md', examples('docs/modelling.md')],
+  ['docs/controls.md', examples('docs/controls.md')],
   ['examples/README.md again, in reverse order', examples('examples/README.md').reverse()],
   ['docs/getting-started.md again', examples('docs/getting-started.md').filter(({ output }) => output !== undefined)],
 ];

@@ -27,7 +27,16 @@ const SEED = testSeed('LEDGER_SEED');
 const CALLS = 400 * Number(process.env['LEDGER_HISTORIES'] ?? 1);
 /** Of four partitions, a and e are in 0, d in 1, c in 2, and b in 3. */
 const NAMES = [...'abcde'];
-const FIELDS = { code: 0, user_data: '0', metadata: Buffer.alloc(0), effective_time: '0', labels: [], dry_run: false };
+const FIELDS = {
+  code: 0,
+  user_data: '0',
+  metadata: Buffer.alloc(0),
+  effective_time: '0',
+  force: false,
+  return_balances: false,
+  labels: [],
+  dry_run: false,
+};
 
 type SendFields = Partial<Parameters<typeof send>[1]>;
 

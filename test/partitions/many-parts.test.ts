@@ -36,7 +36,16 @@ import {
 import { InMemoryPartitions } from './in-memory-partitions';
 
 const POLICY = 'p, shop, debit/USD/*, transfer\np, shop, credit/USD/*, transfer\np, shop, account/USD/*, read';
-const FIELDS = { code: 0, user_data: '0', metadata: Buffer.alloc(0), effective_time: '0', labels: [], conditions: [] };
+const FIELDS = {
+  code: 0,
+  user_data: '0',
+  metadata: Buffer.alloc(0),
+  effective_time: '0',
+  force: false,
+  return_balances: false,
+  labels: [],
+  conditions: [],
+};
 const TIMEOUT_MS = 120_000;
 jest.setTimeout(TIMEOUT_MS);
 

@@ -25,6 +25,8 @@ const DEFAULTS = {
   user_data: '0',
   metadata: Buffer.alloc(0),
   effective_time: '0',
+  force: false,
+  return_balances: false,
   labels: [],
   conditions: [],
   dry_run: false,

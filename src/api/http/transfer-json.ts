@@ -31,7 +31,9 @@ const textField = (description: string, example?: string): z.ZodDefault<z.ZodStr
   field.unboundedText(example).default('').describe(description);
 
 const BASIC_FIELDS = {
-  request_id: textField('Another name for `id`, except that `POST /transfers` takes only a UUID here.'),
+  request_id: textField(
+    'Another name for `id`, except that `POST /transfers` takes only a UUID here. It may be empty or absent if `id` is given.',
+  ),
   from: textField('Name of the account that pays.'),
   to: textField('Name of the account that is paid.'),
   amount: textField('Decimal text, never a JSON number. A post or reversal defaults to the full amount.', '0.50'),
@@ -96,7 +98,8 @@ export const FOLLOW_UP_FIELDS = [
 export function transferBody(name: string, options?: BodyOptions<never>): RequestBody<TransferBody> {
   const leadingFields = ['request_id', 'from', 'to', 'amount', 'ledger', 'code', 'user_data', 'metadata'] as const;
   const errorOrder = [...leadingFields, 'kind', 'pending_id', 'timeout_ms', 'balancing', 'reverses'] as const;
-  return requestBody(name, FIELDS, { ...options, errorOrder });
+  // `id` can replace `request_id`, but generated clients would change the type of a field that became optional.
+  return requestBody(name, FIELDS, { ...options, required: ['request_id'], errorOrder });
 }
 
 export function transferOf(body: TransferBody): Transfer {

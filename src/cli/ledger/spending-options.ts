@@ -1,7 +1,7 @@
 /** Parses the option `--spending-limit`, and formats spending limits as text. */
 import { z } from 'zod';
 import { type SpendingLimit, type SpendingLimitView } from '../../client';
-import { UsageError } from '../../errors/command-errors';
+import { UsageError } from './terminal';
 import { SPENDING_PERIODS } from '../../ledger/spending/spending-limits';
 import { definedFields } from '../../platform/values';
 import { type Cell, timeText } from './output';

@@ -66,7 +66,7 @@ const VALIDATION_MESSAGES = {
   pending_id_invalid: 'A post or a void needs a valid pending id; no other transfer has one.',
   reverses_invalid: 'Only a plain transfer can reverse another one, which it names by a valid id.',
   timeout_invalid: 'Only a pending transfer that is not imported has a timeout, of at most 100 years.',
-  amount_not_allowed: 'A void releases the whole hold and takes no amount.',
+  amount_not_allowed: 'A void releases the whole hold and takes no amount, unless it has keep_rest.',
   balancing_not_allowed: 'Only plain and pending transfers can be balancing.',
   time_invalid:
     'A time is microseconds since the Unix epoch, below 2^53. Seconds, milliseconds and dates in digits are refused.',

@@ -77,6 +77,7 @@ describe('a read', () => {
         metadata: Buffer.from('vip'),
         opened_at: expect.stringMatching(/^17\d{14}$/) as string,
         imported_time: '0',
+        spending_limits: null,
         labels: [],
       },
       balance: BALANCE,

@@ -112,6 +112,7 @@ describe('CreateTransfers', () => {
         result: { result: 'ok', message: '', offset: '3', timestamp: expect.any(String) as string, replayed: false },
         amount_moved: '10.00',
         amount_held: '',
+        balances: [],
       },
     ]);
     const again = await transfer({ ...pay, id: `{${UUID.toUpperCase()}}`, amount: '010.000' });
@@ -185,6 +186,7 @@ describe('CreateTransfers', () => {
         result: { result, message: expect.any(String) as string, offset: '-1', timestamp: '0', replayed: false },
         amount_moved: '',
         amount_held: '',
+        balances: [],
       },
     ]);
     expect(position).toEqual({ token: port.position().token, offset: '2' });

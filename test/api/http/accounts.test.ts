@@ -59,6 +59,8 @@ describe('POST /api/v1/accounts', () => {
     min_balance: '0.00',
     max_balance: null,
     closed: false,
+    frozen: 'none',
+    spending_limits: [],
     imported_time: null,
     labels: {},
     user_data: '0',
@@ -173,7 +175,7 @@ describe('GET an account', () => {
   test('returns only its balance', async () => {
     const { token } = port.position();
     const balance = { account: 'users:Zoë/1 100%', ledger: 'USD', posted: '9.50', available: '9.50', offset: 2, token };
-    expect(await get(`/api/v1/accounts/${NAME}/balance`)).toEqual([200, balance]);
+    expect(await get(`/api/v1/accounts/${NAME}/balance`)).toEqual([200, { ...balance, version: 1 }]);
     expect(await get('/api/v1/accounts/funds/balance')).toMatchObject([200, { posted: '-9.50', available: null }]);
   });
 

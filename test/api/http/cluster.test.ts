@@ -30,7 +30,7 @@ describe('the cluster over HTTP', () => {
   });
 
   test('without a policy, every caller may do everything', async () => {
-    const everywhere = ['produce', 'consume', 'open', 'transfer', 'read', 'admin'];
+    const everywhere = ['produce', 'consume', 'open', 'transfer', 'read', 'admin', 'force'];
     expect(await ask('access')).toEqual([200, { subject: '', everywhere, somewhere: everywhere }]);
     const answer = { subject: '', everywhere, somewhere: everywhere, transfer: true };
     expect(await ask('access?ledger=USD&from=Alice&to=Bob')).toEqual([200, answer]);

@@ -59,8 +59,8 @@ test('returns the result of a transaction and the resulting balances, and change
       message: expect.any(String) as string,
       replayed: false,
       transfers: [
-        { request_id: 'a', ...done, amount_moved: '9.00' },
-        { request_id: 'b', ...done, amount_moved: '0.30' },
+        { id: 'a', request_id: 'a', ...done, amount_moved: '9.00' },
+        { id: 'b', request_id: 'b', ...done, amount_moved: '0.30' },
       ],
       balances: [
         {

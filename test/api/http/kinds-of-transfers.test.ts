@@ -48,6 +48,7 @@ describe('a pending payment', () => {
       status: 201,
       again: false,
       body: {
+        id: A,
         request_id: A,
         kind: 'pending',
         result: 'ok',

@@ -292,6 +292,8 @@ describe('a payment that was made', () => {
         to: 'Bob',
         ledger: 'USD',
         kind: 'plain',
+        id: UUID,
+        force: false,
         balancing: false,
         effective_time: null,
         imported_time: null,

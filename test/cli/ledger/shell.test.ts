@@ -74,7 +74,7 @@ test.each([
   [['acc'], ['account']],
   [
     ['account', ''],
-    ['close', 'get', 'label', 'limits', 'list', 'open', 'reopen'],
+    ['close', 'freeze', 'get', 'label', 'limits', 'list', 'open', 'reopen', 'unfreeze'],
   ],
   [
     ['--addr', 'account', 'mem'],

@@ -98,7 +98,10 @@ test.each([
   ['p, , *, produce', 'none of them empty'],
   ['\nq, root, *, produce', 'Line 2 of the policy, "q, root, *, produce", must begin with p or g.'],
   ['g, alice', 'must have 2 fields after "g"'],
-  ['p, root, *, prodcue', 'has the unknown action "prodcue"; there are produce, consume, open, transfer, read, admin.'],
+  [
+    'p, root, *, prodcue',
+    'has the unknown action "prodcue"; there are produce, consume, open, transfer, read, admin, force.',
+  ],
   ['p, shop, account/USD/a, transfer', 'write *, debit/USD/shop:* or credit/USD/*, with a * only at the end.'],
   ['p, shop, debit/*/shop, transfer', 'with a * only at the end'],
   ['p, shop, shop:*, read', 'write * or account/USD/shop:*'],

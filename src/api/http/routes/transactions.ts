@@ -111,9 +111,9 @@ const FollowUpRequest = requestBody(
       .describe('Divided in proportion to what each transfer has left. Defaults to everything.'),
     keep_rest: field.flag.default(false).describe('For a post with an amount: the rest stays on hold.'),
     ...FLOW_FIELDS,
-    id: field.unboundedText().default('').describe('Another name for `request_id`. One of the two is required.'),
+    id: field.unboundedText().default('').describe('Another name for `request_id`, which may then be empty or absent.'),
   },
-  { example: { request_id: 'sale-1-refund', amount: '5.00' } },
+  { required: ['request_id'], example: { request_id: 'sale-1-refund', amount: '5.00' } },
 );
 
 const StoredTransactionSchema = namedSchema(

@@ -4,7 +4,7 @@ import { wholeNumberParser } from '../arguments';
 import { type ConsistencyOptions, addConsistencyOptions } from '../consistency';
 import { lookupOptionsOf } from '../lookup-options';
 import { timeText } from '../output';
-import { Session, oneOf } from '../session';
+import { oneOf, type Session } from '../session';
 
 interface HoldsOptions extends ConsistencyOptions {
   readonly side?: 'debit' | 'credit';
