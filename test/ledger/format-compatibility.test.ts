@@ -52,13 +52,13 @@ const STATES: Readonly<Record<string, (state: LedgerState) => void>> = {
     const find = (text: string) => reader.transferById({ kind: 'text', text });
     expect(find('plain')).toMatchObject({ creditAccount: 'c', labels: { order: 'zoë' } });
     expect([find('poor')?.result, find('short')?.hold?.status]).toEqual([ResultCode.INSUFFICIENT_FUNDS, 'expired']);
-    expect(reader.balance(reader.account('a')!.handle)).toMatchObject({ posted: 9_400n, debitsPending: 700n });
+    expect(reader.balance(reader.account('a')!.handle)).toMatchObject({ posted: 9_000n, debitsPending: 800n });
     expect(reader.crossTransfers()).toMatchObject([{ amount: 100n, decision: undefined }]);
     expect(reader.rounds.lastChanges(2)?.ids).toContain('late');
   },
   'rounds-participant': ({ reader }) => {
     expect(['c', 'g'].map((name) => reader.rounds.isLocked(name))).toEqual([true, false]);
-    expect(reader.balance(reader.account('c')!.handle)).toMatchObject({ posted: 10_600n, creditsPending: 700n });
+    expect(reader.balance(reader.account('c')!.handle)).toMatchObject({ posted: 30_600n, creditsPending: 700n });
   },
   'money-flows': ({ reader }) => {
     const id = (text: string) => ({ kind: 'text', text }) as const;

@@ -32,9 +32,9 @@ export class History implements ProjectionSource {
   }
 
   /** Seals, applies and commits a batch. `count` is the record count in its header. */
-  append(kind: number, payload: Buffer[], count = 0): void {
+  append(kind: number, payload: Buffer[], count = 0, time = this.time + 1_000_003): void {
     const baseOffset = this.state.nextOffset;
-    this.time += 1_000_003;
+    this.time = time;
     const index = this.lastIndex + 1;
     const batch = sealBatch(
       {

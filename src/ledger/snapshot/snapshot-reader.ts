@@ -26,6 +26,19 @@ import { decodeWebhook } from '../metadata/webhook-frames';
 
 const INITIAL_BUFFER_BYTES = 64 << 10;
 
+/** The frames that are one page of a table. */
+const ROWS_OF_FRAME: Readonly<Partial<Record<number, (tables: Tables) => PagedRows>>> = {
+  [FrameKind.LIMITS]: (tables) => tables.limits.rows,
+  [FrameKind.HOT]: (tables) => tables.accounts.hot,
+  [FrameKind.COLD]: (tables) => tables.accounts.cold,
+  [FrameKind.TRANSFERS]: (tables) => tables.transfers.rows,
+  [FrameKind.REVERSALS]: (tables) => tables.reversals.rows,
+  [FrameKind.TRANSACTIONS]: (tables) => tables.transactions.rows,
+  [FrameKind.NOTES]: (tables) => tables.notes.rows,
+  [FrameKind.HOLD_NUMBERS]: (tables) => tables.holds.numbers,
+  [FrameKind.SPENDING]: (tables) => tables.spending.rows,
+};
+
 /**
  * Restores the tables from a snapshot that arrives in chunks of any size:
  * `for await (const chunk of chunks) reader.push(chunk)`, then `new LedgerState(reader.finish())`.
@@ -133,6 +146,8 @@ export class SnapshotReader {
   private restoreFrame(kind: number, body: Buffer): void {
     const { tables } = this;
     this.checkOrder(kind);
+    const rows = ROWS_OF_FRAME[kind]?.(tables);
+    if (rows) return restoreRows(rows, body);
     switch (kind) {
       case FrameKind.HEAD:
         this.counts = decodeHead(body, tables);
@@ -141,35 +156,17 @@ export class SnapshotReader {
       case FrameKind.LEDGER:
         tables.ledgers.add(decodeLedger(body));
         return;
-      case FrameKind.LIMITS:
-        return restoreRows(tables.limits.rows, body);
-      case FrameKind.HOT:
-        return restoreRows(tables.accounts.hot, body);
-      case FrameKind.COLD:
-        return restoreRows(tables.accounts.cold, body);
       case FrameKind.ARENA:
         if (!tables.arena.restorePage(body)) throw invalidPageError(body.length);
         return;
-      case FrameKind.TRANSFERS:
-        return restoreRows(tables.transfers.rows, body);
       case FrameKind.EXTRAS:
         if (!tables.transfers.extras.restore(body)) throw invalidPageError(body.length);
         return;
       case FrameKind.HOLDS:
         if (this.counts?.version !== 2) return restoreRows(tables.holds.rows, body);
         return restoreRows(tables.holds.rows, convertOldHolds(body, tables.transfers));
-      case FrameKind.REVERSALS:
-        return restoreRows(tables.reversals.rows, body);
-      case FrameKind.TRANSACTIONS:
-        return restoreRows(tables.transactions.rows, body);
-      case FrameKind.NOTES:
-        return restoreRows(tables.notes.rows, body);
       case FrameKind.CLEANUP:
         return restoreCleanup(tables, body);
-      case FrameKind.HOLD_NUMBERS:
-        return restoreRows(tables.holds.numbers, body);
-      case FrameKind.SPENDING:
-        return restoreRows(tables.spending.rows, body);
       case FrameKind.ACCESS_KEY:
         return tables.access.add(decodeAccessKey(body));
       case FrameKind.ACCESS_POLICY:

@@ -133,6 +133,7 @@ function holdsSql(offset: number): string {
              WHERE t.log_offset > ${offset} AND g.log_offset <= ${offset} AND t.log_offset IS DISTINCT FROM g.ended_offset
              GROUP BY g.number) u
      WHERE h.number = u.number;
+    UPDATE ledger.holds SET status = 'expired', late_post_offset = NULL WHERE late_post_offset > ${offset};
     UPDATE ledger.holds SET status = 'pending', ended_offset = NULL WHERE ended_offset > ${offset}`;
 }
 
@@ -160,6 +161,7 @@ function deleteSql(offset: number, time: string): string {
     DELETE FROM ledger.transfers WHERE log_offset > ${offset};
     DELETE FROM ledger.holds WHERE log_offset > ${offset};
     DELETE FROM ledger.account_changes WHERE log_offset > ${offset};
+    DELETE FROM ledger.account_controls WHERE log_offset > ${offset};
     DELETE FROM ledger.label_changes WHERE log_offset > ${offset};
     DELETE FROM ledger.charts WHERE log_offset > ${offset};
     DELETE FROM ledger.malformed_records WHERE log_offset > ${offset};

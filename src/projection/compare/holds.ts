@@ -26,7 +26,7 @@ async function comparePage(
   differences: Differences,
 ): Promise<void> {
   const { rows } = await queries.table(
-    `SELECT number, debit_account, amount, expires_at, status, ended_offset FROM ledger.holds
+    `SELECT number, debit_account, amount, expires_at, status, ended_offset, late_post_offset FROM ledger.holds
       WHERE number >= $1::text::bigint AND number < $2::text::bigint`,
     [String(from), String(from + PAGE_SIZE)],
   );
@@ -57,6 +57,7 @@ function compareHold(
     ['status', hold.status],
     // Any offset is accepted here. The offset is verified during the check of the transfer that ended the hold.
     ['ended_offset', hold.status === 'pending' ? null : (endedOffset ?? 'one')],
+    ['late_post_offset', hold.status === 'posted' ? undefined : null],
   ] as const;
   compareRow(`Hold ${hold.number}`, columns, row?.slice(2), differences);
 }

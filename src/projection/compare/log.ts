@@ -8,6 +8,7 @@ import { type LedgerReader } from '../../ledger/reader';
 import { COLUMNS } from '../rows/table-rows';
 import { AccountChanges, CHANGE_TABLE } from './account-changes';
 import { CHART_TABLE, chartRows } from './charts';
+import { CONTROL_TABLE, controlRows } from './controls';
 import { LABEL_CHANGE_TABLE, labelChangeRows } from './labels';
 import { CrossTransferSteps, ENDED_SIDE_TABLE, type Step } from './cross-transfers';
 import { decidedRecords, type DecidedRecord, isMalformed, type LogRecord, recordsOf, transferOf } from './records';
@@ -28,6 +29,7 @@ const CALLER_TABLE = comparedTable('callers', 'row of callers', COLUMNS.callers,
 
 const TABLES = [
   TRANSFER_TABLE,
+  CONTROL_TABLE,
   CHANGE_TABLE,
   BATCH_TABLE,
   SHIFTED_TABLE,
@@ -128,6 +130,7 @@ export class LogComparison {
       ENDED_SIDE_TABLE,
       steps.flatMap(({ ended }) => ended ?? []),
     );
+    await expectRows(CONTROL_TABLE, controlRows(events));
     await expectRows(CHART_TABLE, chartRows(events));
     await expectRows(LABEL_CHANGE_TABLE, labelChangeRows(events));
     const malformedRows = events.filter(isMalformed).map(({ bytes, offset, outcome }) => ({

@@ -25,7 +25,7 @@ const TRANSFER_COLUMNS = [
   ...STORED_COLUMNS.filter(isTotalColumn),
 ];
 /** Columns of the hold that the transfer created or ended. */
-const HOLD_COLUMNS = ['log_offset', 'debit_account', 'credit_account', 'ended_offset'];
+const HOLD_COLUMNS = ['log_offset', 'debit_account', 'credit_account', 'ended_offset', 'late_post_offset'];
 
 /** SQL for the labels that the row `t` had before any change to its labels. */
 const FIRST_LABELS_SQL = `nullif(coalesce((SELECT coalesce(c.labels_before, '{}') FROM ledger.label_changes c
@@ -87,6 +87,7 @@ export function transferColumns(
     ...totalsColumns(totals[0]),
     ...totalsColumns(totals[1]),
     ...holdRowColumns(visibleOutcome, String(offset), debit, credit),
+    latePostColumn(transfer, outcome, String(offset)),
     transfer === 'expiry' ? null : firstLabels(transfer, outcome),
   ];
 }
@@ -108,7 +109,7 @@ function shownOutcome({ role }: StepRow, outcome: OutcomeRow, reader: LedgerRead
   const { effect, hold, result } = outcome;
   if (role === 'crossing') return outcome;
   if (hold === 0) return { ...outcome, effect: 'none' };
-  if (result !== ResultCode.OK || effect !== 'none') return outcome;
+  if (result !== ResultCode.OK || effect !== 'none' || outcome.amountMoved > 0n) return outcome;
   return { ...outcome, effect: 'held', amount: reader.hold(hold)?.amount ?? 0n };
 }
 
@@ -210,9 +211,9 @@ function wasChanged({ transferId }: HoldView, reader: LedgerReader): boolean {
   return id !== undefined && reader.transferById(id, { limit: 1 })?.hold?.changedBy !== undefined;
 }
 
-const NO_OPTIONAL_COLUMNS: readonly ExpectedValue[] = [null, null, null, null, null, null, null];
+const NO_OPTIONAL_COLUMNS: readonly ExpectedValue[] = [null, null, null, null, null, null, null, null];
 
-/** Returns the columns metadata, effective_time, imported_time, refers_to, group_id, group_index and group_size. */
+/** Returns the columns metadata, effective_time, imported_time, refers_to, group_id, group_index, group_size and force. */
 function optionalColumns(transfer: AnyTransfer): ExpectedValue[] {
   const { effectiveTime, group, importedTime, metadata } = transfer;
   return [
@@ -221,6 +222,7 @@ function optionalColumns(transfer: AnyTransfer): ExpectedValue[] {
     timeOrNull(importedTime),
     transfer.kind === 'refer' ? formatId(transfer.to) : null,
     ...(group === undefined ? [null, null, null] : [formatId(group.id), String(group.index), String(group.size)]),
+    transfer.force ? 't' : null,
   ];
 }
 
@@ -247,4 +249,14 @@ function holdRowColumns(
   if (effect === 'none') return [undefined, undefined, undefined, undefined];
   if (keepsHold) return [undefined, debit, credit, undefined];
   return effect === 'held' ? [offset, debit, credit, undefined] : [undefined, debit, credit, offset];
+}
+
+/** Returns the column late_post_offset of the hold's row, if the transfer has posted that hold for good. */
+function latePostColumn(
+  transfer: AnyTransfer | 'expiry',
+  { effect, hold, keepsHold }: OutcomeRow,
+  offset: string,
+): ExpectedValue {
+  if (transfer === 'expiry' || kindOf(transfer) !== 'post' || hold === 0 || keepsHold) return undefined;
+  return transfer.force && effect === 'none' ? offset : null;
 }

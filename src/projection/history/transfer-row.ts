@@ -34,16 +34,17 @@ export const COLUMNS = `
        coalesce(t.amount, t.unscaled_amount)::text AS amount,
        t.amount_moved::text AS amount_moved, t.amount_held::text AS amount_held,
        t.amount_released::text AS amount_released, t.code::text AS code, t.user_data::text AS user_data,
-       encode(t.metadata, 'hex') AS metadata, t.balancing::text AS balancing, t.group_id, t.labels::text AS labels,
+       encode(t.metadata, 'hex') AS metadata, t.balancing::text AS balancing, t.force::text AS force, t.group_id, t.labels::text AS labels,
        (CASE WHEN ${KIND_SQL} <> 'expiry' THEN t.refers_to ELSE (
           SELECT p.id FROM ledger.holds e JOIN ledger.transfers p ON p.partition = e.partition AND p.log_offset = e.log_offset
            WHERE e.partition = t.partition AND e.number = t.hold) END) AS refers_to,
        t.payer_debits::text AS payer_debits, t.payer_credits::text AS payer_credits,
        t.payee_debits::text AS payee_debits, t.payee_credits::text AS payee_credits,
        h.number::text AS hold_number, h.amount::text AS hold_amount, ${microsSql('h.expires_at')} AS hold_expires_at,
-       (CASE WHEN h.ended_offset <= $6::text::bigint THEN h.status ELSE 'pending' END) AS hold_status,
-       (SELECT r.id FROM ledger.transfers r WHERE r.partition = t.partition AND r.log_offset = h.ended_offset
-           AND h.ended_offset <= $6::text::bigint) AS resolved_by,
+       (CASE WHEN h.ended_offset <= $6::text::bigint THEN CASE WHEN h.late_post_offset > $6::text::bigint THEN 'expired' ELSE h.status END
+             ELSE 'pending' END) AS hold_status,
+       (SELECT r.id FROM ledger.transfers r WHERE r.partition = t.partition AND r.log_offset = coalesce(h.late_post_offset, h.ended_offset)
+          AND coalesce(h.late_post_offset, h.ended_offset) <= $6::text::bigint) AS resolved_by,
        (SELECT json_agg(r.id ORDER BY r.log_offset)::text FROM ledger.transfers r
          WHERE r.refers_to = t.id AND t.result = 'ok' AND ${kindSql('r')} = 'reversal' AND r.result = 'ok'
            AND r.log_offset <= $6::text::bigint) AS reversed_by,
@@ -80,6 +81,7 @@ export function transferOf(row: TextRow): PastTransfer {
     userData: text('user_data'),
     metadata: text('metadata'),
     balancing: row['balancing'] === 'true',
+    ...(row['force'] === 'true' && { forced: true }),
     timeoutMs: expiresAt === undefined ? 0 : (expiresAt - timestamp) / MICROS_PER_MS,
     ...(row['refers_to'] !== null && { refersTo: text('refers_to') }),
     ...(row['group_id'] !== null && { group: text('group_id') }),

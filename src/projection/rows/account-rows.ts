@@ -1,6 +1,6 @@
 import { SET_CHART_CODEC } from '../../ledger/accounting/accounting-codec';
 import { type SetChartCommand } from '../../ledger/accounting/accounting-commands';
-import { MAX_MINOR, MAX_SCALE, minorFromLimit } from '../../ledger/commands/amounts';
+import { MAX_MINOR, MAX_SCALE, minorFromLimit, formatMinor } from '../../ledger/commands/amounts';
 import {
   type CreateLedgerCommand,
   type LimitSpec,
@@ -88,6 +88,7 @@ export class AccountRows {
     const min = limitOf(command.min, 'min', defaults);
     const max = limitOf(command.max, 'max', defaults);
     this.add(outcome.creditHandle, command.name, ledger, { min, max, closed: false }, command, context);
+    this.addControls(outcome.creditHandle, command, ledger, context);
   }
 
   /** Adds the row for an account that a transfer opened automatically, with the default limits for its name. */
@@ -124,6 +125,7 @@ export class AccountRows {
     if (account && outcome.result === ResultCode.OK) {
       account.settings = applyUpdate(account.settings, command, account.ledger);
       this.changed.markSettingsChanged(account);
+      this.addControls(account.handle, command, account.ledger, context);
     }
     const { changes } = this.rows;
     changes.row();
@@ -135,6 +137,30 @@ export class AccountRows {
     changes.textOrNull(account ? undefined : formatAccountRef(command.account));
     settings(changes, previousSettings, account?.ledger);
     settings(changes, account?.settings, account?.ledger);
+  }
+
+  private addControls(
+    handle: number,
+    { frozen, spendingLimits }: Pick<UpdateAccountCommand, 'frozen' | 'spendingLimits'>,
+    { scale }: CachedLedger,
+    { offset }: RecordContext,
+  ): void {
+    if (frozen === undefined && spendingLimits === undefined) return;
+    const { controls } = this.rows;
+    controls.row();
+    controls.int8(offset);
+    controls.int8(handle);
+    controls.textOrNull(frozen);
+    controls.jsonOrNull(
+      spendingLimits === 'chart'
+        ? null
+        : spendingLimits?.map(({ amount, count, per, zone }) => ({
+            amount: amount && formatMinor(minorFromLimit(amount, 'max', scale) as bigint, scale),
+            count,
+            per,
+            time_zone: zone.name,
+          })),
+    );
   }
 
   private addNameGroup({ number, ledger, pattern }: NameGroup): void {

@@ -31,6 +31,8 @@ interface HoldChange {
 
 /** The holds that are created, changed or ended in one change set. */
 export class ChangedHolds {
+  /** The hold and the offset of each forced post that followed an expiry. */
+  readonly latePosts: UpdateRow[] = [];
   private readonly createdHolds = new Map<number, NewHold>();
   private readonly ends = new Map<number, { readonly status: HoldEnd; readonly offset: number }>();
   private readonly changes = new Map<number, HoldChange>();

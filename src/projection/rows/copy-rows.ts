@@ -127,8 +127,8 @@ export class CopyRows {
   }
 
   /** Writes an object as `jsonb`, whose binary format is the version number 1 followed by the text. */
-  jsonOrNull(value: object | undefined): void {
-    this.textOrNull(value && `\u0001${JSON.stringify(value)}`);
+  jsonOrNull(value: object | null | undefined): void {
+    this.textOrNull(value === undefined ? undefined : `\u0001${JSON.stringify(value)}`);
   }
 
   /** A faster alternative to {@link text} for ASCII-only values, such as result names, ledger codes and UUIDs. */

@@ -110,6 +110,7 @@ export const COLUMNS = {
     'group_id',
     'group_index',
     'group_size',
+    'force',
     'labels',
   ],
   plain: [...PLAIN_TRANSFER_COLUMNS, ...PLAIN_TOTAL_COLUMNS],
@@ -139,6 +140,7 @@ export const COLUMNS = {
     'max_balance',
     'closed',
   ],
+  account_controls: ['log_offset', 'account', 'frozen', 'spending_limits'],
   batches: ['partition', 'last_offset', 'first_offset', 'time'],
   shifted_records: ['partition', 'last_offset', 'first_offset', 'time', 'batch_time'],
   rounds: ['log_offset', 'time', 'positions'],
@@ -208,6 +210,7 @@ export class NewRows {
   readonly transfersPastBoundary = new NewTransfers();
   readonly holds = rowsOf('holds');
   readonly changes = rowsOf('account_changes');
+  readonly controls = rowsOf('account_controls');
   readonly batches = rowsOf('batches');
   readonly shifted = rowsOf('shifted_records');
   readonly rounds = rowsOf('rounds');
@@ -237,6 +240,7 @@ export class NewRows {
       ...this.transfersPastBoundary.tables(true),
       tableOf('holds', this.holds),
       tableOf('account_changes', this.changes),
+      tableOf('account_controls', this.controls),
       tableOf('batches', this.batches),
       tableOf('shifted_records', this.shifted),
       tableOf('rounds', this.rounds),

@@ -98,6 +98,8 @@ export class TransferRows {
     const holds =
       amountKeptOnHold === undefined ? outcome : ({ ...outcome, effect: 'held', amount: amountKeptOnHold } as const);
     this.changeHold(holds, 'voided', context.offset, expiresAt);
+    if (command.force && outcome.effect === 'none' && outcome.hold !== 0)
+      this.dependencies.holds.latePosts.push([outcome.hold, context.offset]);
     if (outcome.inheritsLabels && command.kind === 'refer') {
       this.dependencies.labels.inherit(context.offset, formatId(command.id), formatId(command.to));
     }
@@ -159,7 +161,7 @@ export class TransferRows {
     transfers.nulls(4);
     transfers.numeric(effect.released, ledger.scale);
     transfers.int8(outcome.hold);
-    transfers.nulls(9);
+    transfers.nulls(10);
   }
 
   /**
@@ -430,7 +432,7 @@ interface OptionalColumns {
 }
 
 /** Number of optional columns after `balancing`. They are all NULL for a plain packed transfer. */
-const OPTIONAL_COLUMN_COUNT = 13 + TRANSFER_ATTRIBUTES.length;
+const OPTIONAL_COLUMN_COUNT = 14 + TRANSFER_ATTRIBUTES.length;
 
 /** Writes an account's totals after the record, or NULLs if the account does not exist. */
 function writeTotals(rows: CopyRows, account: CachedAccount | undefined): void {
@@ -475,6 +477,8 @@ function writeOptionalColumns(
     rows.int4(group.index);
     rows.int4(group.size);
   }
+  if (command.force) rows.bool(true);
+  else rows.null();
   const { labels, inheritedLabels } = command;
   rows.jsonOrNull(inheritedLabels ? { ...inheritedLabels, ...labels } : labels);
 }

@@ -31,6 +31,7 @@ export async function writeChangeSet(
   await updateRows(transaction, 'ledger.accounts', ACCOUNT_SETTINGS_SQL, accounts.settingsUpdates());
   await updateRows(transaction, 'ledger.holds', CHANGE_HOLDS_SQL, holds.changeUpdates(), String(group));
   await updateRows(transaction, 'ledger.holds', END_HOLDS_SQL, holds.endUpdates(), String(group));
+  await updateRows(transaction, 'ledger.holds', LATE_POSTS_SQL, holds.latePosts, String(group));
   await updateRows(transaction, 'ledger.crossings', END_CROSS_TRANSFERS_SQL, crossTransfers.endUpdates());
   await updateRows(transaction, 'ledger.dated_totals', DATED_TOTALS_SQL, datedTotals.updates());
   await changeSet.groups.write(transaction);
@@ -73,6 +74,11 @@ const END_HOLDS_SQL = `UPDATE ledger.holds h
         SET status = d.status, ended_offset = d.ended
        FROM unnest($1::text::bigint[], $2::text::text[], $3::text::bigint[]) AS d (number, status, ended)
       WHERE h.partition = $4::text::integer AND h.number = d.number AND h.status = 'pending'`;
+
+const LATE_POSTS_SQL = `UPDATE ledger.holds h
+   SET status = 'posted', late_post_offset = d.post
+  FROM unnest($1::text::bigint[], $2::text::bigint[]) AS d (number, post)
+ WHERE h.partition = $3::text::integer AND h.number = d.number AND h.status = 'expired'`;
 
 /**
  * Updates only cross-partition transfers that are still in flight, so that another writer's change is never

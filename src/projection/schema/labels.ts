@@ -9,14 +9,14 @@ import { ACCOUNT_BALANCES_SQL } from './views';
 const LABEL_INDEX_SQL_TEMPLATE =
   'CREATE INDEX %_labels ON ledger.% USING gin (labels jsonb_path_ops) WHERE labels IS NOT NULL;';
 
-const HISTORY_WITH_LABELS_SQL = HISTORY_VIEW_SQL.replace(' AS subject\n', ' AS subject, t.labels\n');
+export const HISTORY_WITH_LABELS_SQL = HISTORY_VIEW_SQL.replace(' AS subject\n', ' AS subject, t.labels\n');
 
-const STATEMENT_WITH_LABELS_SQL = STATEMENT_VIEW_SQL.replace(' AS subject\n', ' AS subject, e.labels\n').replaceAll(
-  'code, user_data, result',
-  'code, user_data, labels, result',
-);
+export const STATEMENT_WITH_LABELS_SQL = STATEMENT_VIEW_SQL.replace(
+  ' AS subject\n',
+  ' AS subject, e.labels\n',
+).replaceAll('code, user_data, result', 'code, user_data, labels, result');
 
-const BALANCES_WITH_LABELS_SQL = ACCOUNT_BALANCES_SQL.replace('CREATE VIEW', 'CREATE OR REPLACE VIEW').replace(
+export const BALANCES_WITH_LABELS_SQL = ACCOUNT_BALANCES_SQL.replace('CREATE VIEW', 'CREATE OR REPLACE VIEW').replace(
   'a.handle\n',
   'a.handle, a.labels\n',
 );

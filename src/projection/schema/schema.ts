@@ -5,6 +5,7 @@
 import { type Database } from '../database';
 import { AMOUNT_BLOCKS_MIGRATION } from './amount-blocks';
 import { CALLERS_MIGRATION } from './callers';
+import { CONTROLS_MIGRATION } from './controls';
 import { CROSS_TRANSFERS_MIGRATION, HIDDEN_CHANGES_MIGRATION, HIDDEN_SIDES_MIGRATION } from './cross-transfers';
 import { DATED_TOTALS_BY_SIDE_MIGRATION } from './dated-totals-by-side';
 import { EFFECTIVE_BALANCES_MIGRATION } from './effective-balances';
@@ -183,6 +184,7 @@ export function schemaSteps(persistence: Database['persistence']): readonly Sche
     { name: 'balances without temporary holds', sql: HIDDEN_SIDES_MIGRATION },
     { name: 'one time for a request in all partitions', sql: SHIFTED_RECORDS_MIGRATION },
     { name: 'an index of amounts and ledgers', sql: AMOUNT_BLOCKS_MIGRATION },
+    { name: 'forced transfers, freezes and spending limits', sql: CONTROLS_MIGRATION },
   ];
   if (persistence === 'LOGGED') return steps;
   return steps.map(({ name, sql }) => ({ name, sql: sql.replaceAll(CREATE_TABLE_PATTERN, 'CREATE UNLOGGED TABLE') }));

@@ -31,6 +31,7 @@ const UNION_RELATIONS: Readonly<Record<string, readonly string[]>> = {
   transfers: ['debit_account', 'credit_account'],
   holds: ['debit_account', 'credit_account'],
   account_changes: ['account'],
+  account_controls: ['account'],
   dated_totals: ['account'],
   batches: [],
   shifted_records: [],

@@ -9,6 +9,7 @@ import { FundedPartitions, pay } from '../../partitions/funded-partitions';
 import { letRequestsAdvance } from '../../partitions/in-memory-partitions';
 import { serviceOf } from '../../support/service-calls';
 import { type SingleNodePort } from '../../support/single-node-port';
+import { makeCardPayments } from '../controls/card-payments';
 import { adjust, linked, pending, post, reversal } from '../ledger-under-test';
 
 const RULES = 5;
@@ -17,6 +18,7 @@ export async function recordRounds(): Promise<void> {
   const partitions = await FundedPartitions.start(RULES);
   const call = (method: string, request: object) =>
     serviceOf(partitions.ledger, queueMicrotask)({ method, request }, 60_000);
+  await makeCardPayments(partitions);
   for (const commands of [
     [pay('plain', 'a', 'c')],
     [pay('poor', 'a', 'c', '999')],
@@ -39,8 +41,8 @@ export async function recordRounds(): Promise<void> {
   // The snapshots have an open plain transfer, locks, and a delivery that has not arrived.
   const [reservation, delivery] = [partitions.holdBack(3, 'reserve_crossing'), partitions.holdBack(2, 'apply_round')];
   const unfinished = [
-    partitions.submit(pay('open', 'e', 'b')),
-    partitions.submit(...linked('last', pay('late', 'a', 'c'))),
+    partitions.submit(pay('open', 'a', 'b')),
+    partitions.submit(...linked('last', pay('late', 'c', 'e'))),
   ];
   await Promise.all([reservation.arrived, delivery.arrived]);
   await letRequestsAdvance();
