@@ -12,6 +12,7 @@ const PROTO_FILES = [
   'log/v1/log.proto',
   'ledger/v1/ledger.proto',
   'ledger/v1/accounting.proto',
+  'ledger/v1/events.proto',
   'cluster/v1/cluster.proto',
 ];
 

@@ -25,7 +25,11 @@ const LOADER_OPTIONS = ['--keepCase', '--longs=String', '--defaults'];
 function generateProtoTypes() {
   const folder = mkdtempSync(join(tmpdir(), 'proto-types-'));
   try {
-    const files = [...PACKAGES.map((name) => `${name}/v1/${name}.proto`), 'ledger/v1/accounting.proto'];
+    const files = [
+      ...PACKAGES.map((name) => `${name}/v1/${name}.proto`),
+      'ledger/v1/accounting.proto',
+      'ledger/v1/events.proto',
+    ];
     const options = [...LOADER_OPTIONS, '--grpcLib=@grpc/grpc-js', '-I', 'proto', '-O', folder];
     execFileSync(process.execPath, [GENERATOR, ...files, ...options], { cwd: ROOT });
     const packages = PACKAGES.map((name) => ({ name, ...joinPackage(name, join(folder, name, 'v1')) }));

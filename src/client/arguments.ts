@@ -2,12 +2,14 @@
  * Validators for the client's arguments. They only ensure that nothing the caller passed is silently ignored or
  * altered. All other validation is left to the ledger.
  */
+import { DELIVERY_FORMATS, type EventTypePattern } from '../proto/event-types';
 import { isProcessingTimeout } from '../proto/processing-timeout';
 import { types } from 'node:util';
 import { isPlausibleMicros } from '../ledger/commands/time-numbers';
 import { isFieldOfReturnedPosition, isFieldOfReturnedAccount, isFieldOfReturnedTransfer } from './returned-fields';
 import { type Fields, listOf, validationMessage, objectOf, type ObjectShape, oneOf, plain, type Shape } from './shape';
 import { isSqlParameter } from './sql-parameters';
+import { type EventJoinOptions, type EventListOptions } from './streams/event-options';
 import { readTimeInput } from './times';
 import {
   type AccountChange,
@@ -50,7 +52,12 @@ import {
   type SpendingLimit,
   type Time,
 } from './types';
-import { type ListWebhooksOptions, type RotateSecretOptions, type WebhookOptions } from './streams/webhook-calls';
+import {
+  type ListWebhooksOptions,
+  type RotateSecretOptions,
+  type WebhookOptions,
+  type WebhookFilter,
+} from './streams/webhook-calls';
 import { attributesByKey } from '../ledger/commands/transfer-attributes';
 import { MAX_CONDITIONS } from '../ledger/commands/conditions';
 
@@ -451,14 +458,17 @@ export const listTransfersOptions = optionsOf<ListTransfersOptions>({
   pageToken: text,
 });
 
-const recordFilter = objectOf<RecordFilter>('a record filter', {
+const RECORD_FILTER_FIELDS: Fields<RecordFilter> = {
   types: listOf(uint32),
   commands: names,
   ledgers: names,
   accounts: names,
   handles: listOf(uint64),
   results: names,
-});
+};
+const recordFilter = objectOf<RecordFilter>('a record filter', RECORD_FILTER_FIELDS);
+/** The server checks the names, because it may know more types than this client. */
+const eventTypes = listOf(plain<EventTypePattern>('an event type', (given) => typeof given === 'string'));
 const CONSUME_OPTION_FIELDS: Fields<ReadOptions & ConsumeOptions> = {
   ...COMMON_OPTION_FIELDS,
   filter: recordFilter,
@@ -468,7 +478,8 @@ const CONSUME_OPTION_FIELDS: Fields<ReadOptions & ConsumeOptions> = {
 export const consumeOptions = optionsOf(CONSUME_OPTION_FIELDS);
 export const webhookOptions = optionsOf<ReadOptions & WebhookOptions>({
   ...COMMON_OPTION_FIELDS,
-  filter: recordFilter,
+  filter: objectOf<WebhookFilter>('a record filter', { ...RECORD_FILTER_FIELDS, eventTypes }),
+  format: oneOf(...DELIVERY_FORMATS),
   from: offset,
 });
 export const listWebhooksOptions = optionsOf<ReadOptions & ListWebhooksOptions>({
@@ -498,7 +509,7 @@ const resetNameOrOffset = plain(
 const consumerStart: Shape<ConsumerStart> = (to) => (typeof to === 'object' ? startTime : startName)(to);
 export const resetTarget: Shape<ConsumerStart | number> = (to) =>
   (typeof to === 'object' ? startTime : resetNameOrOffset)(to);
-export const joinOptions = optionsOf<ReadOptions & JoinOptions>({
+const JOIN_OPTION_FIELDS: Fields<ReadOptions & JoinOptions> = {
   ...COMMON_OPTION_FIELDS,
   start: consumerStart,
   processingTimeoutMs: plain<number>(
@@ -507,6 +518,19 @@ export const joinOptions = optionsOf<ReadOptions & JoinOptions>({
   ),
   onStalled: plain<() => void>('a function', (given) => typeof given === 'function'),
   onAssigned: plain<NonNullable<JoinOptions['onAssigned']>>('a function', (given) => typeof given === 'function'),
+};
+export const joinOptions = optionsOf(JOIN_OPTION_FIELDS);
+const EVENT_FILTER_FIELDS = { types: eventTypes, accounts: names, ledgers: names };
+export const eventJoinOptions = optionsOf<ReadOptions & EventJoinOptions>({
+  ...JOIN_OPTION_FIELDS,
+  ...EVENT_FILTER_FIELDS,
+});
+export const eventListOptions = optionsOf<ReadOptions & EventListOptions>({
+  ...COMMON_OPTION_FIELDS,
+  ...EVENT_FILTER_FIELDS,
+  after: plain<string>('a cursor or "latest"', (given) => typeof given === 'string'),
+  fromTime: time,
+  pageSize: uint32,
 });
 export const streamConsumeOptions = optionsOf<ReadOptions & StreamConsumeOptions>({
   ...CONSUME_OPTION_FIELDS,

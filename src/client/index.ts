@@ -45,7 +45,25 @@ export type {
   ServerStatus,
   SqlRows,
 } from './cluster-calls';
-export type { ListWebhooksOptions, RotateSecretOptions, WebhookOptions, WebhookView } from './streams/webhook-calls';
+export type {
+  ListWebhooksOptions,
+  RotateSecretOptions,
+  WebhookFilter,
+  WebhookOptions,
+  WebhookView,
+} from './streams/webhook-calls';
+export type { Events } from './streams/events';
+export type * from './streams/event-options';
+export type {
+  AccountEventData,
+  DeliveryFormat,
+  EventType,
+  EventTypePattern,
+  LedgerEvent,
+  PeriodEventData,
+  TransactionEventData,
+  TransferEventData,
+} from '../proto/event-types';
 export type { ResetConsumerOptions } from './streams/log-stream';
 export { type ClientSettings, clientSettings, type SettingsOptions } from './settings';
 export type * from './types';

@@ -43,12 +43,13 @@ import {
   retryWithId,
   unknownOutcome,
 } from './errors';
+import { Events } from './streams/events';
 import { type ResumeOptions } from './streams/resumable-stream';
 import { checkpoint, type FollowUpMethod, LedgerCalls, signedHead } from './ledger-calls';
 import { type NodeRoute } from './node-route';
 import { consume, logRange, produce, produceStream, type Values } from './streams/log-calls';
 import { LogStream, streamDescription, streamView } from './streams/log-stream';
-import { filterToWire, recordStream } from './streams/record-stream';
+import { recordStream } from './streams/record-stream';
 import { isReturnedTransfer, requestedAmount } from './returned-fields';
 import { RowSender } from './batching/row-sender';
 import { pagesOf } from './pages';
@@ -64,6 +65,7 @@ import {
   type WebhookOptions,
   webhookView,
   type WebhookView,
+  webhookFilterToWire,
 } from './streams/webhook-calls';
 import {
   type AccountChange,
@@ -139,6 +141,8 @@ const CONNECT_RETRY_DELAY_MS = 50;
 export class LedgerClient {
   /** Charts of accounts, totals, reports and closed periods. */
   readonly accounting: Accounting;
+  /** One typed event for each request. */
+  readonly events: Events;
   private readonly directory: Directory;
   private readonly caller: Caller;
   private readonly calls: LedgerCalls;
@@ -178,6 +182,11 @@ export class LedgerClient {
       caller: this.caller,
       seen: this.seen,
       timed: (shape, givenFields) => this.timed(shape, givenFields),
+    });
+    this.events = new Events({
+      caller: this.caller,
+      timed: (shape, givenFields) => this.timed(shape, givenFields),
+      resumeOptions: (timed) => this.resumeOptions(timed),
     });
     const sharedSenderOptions = {
       now,
@@ -887,9 +896,9 @@ export class LedgerClient {
    * });
    */
   async createWebhook(name: string, url: string, options: WebhookOptions & CallOptions = {}): Promise<string> {
-    const { filter, from, ...limits } = this.timed(args.webhookOptions, options);
+    const { filter, format, from, ...limits } = this.timed(args.webhookOptions, options);
     const target = { name: checked(args.name, name, 'name'), url: checked(args.name, url, 'url') };
-    const request = { ...target, ...definedFields({ filter: filter && filterToWire(filter), from }) };
+    const request = { ...target, ...definedFields({ filter: webhookFilterToWire(filter, format), from }) };
     return (await this.writeToLeader('once', LOG_SERVICE.CreateWebhook, request, limits, WEBHOOK_RETRY_ADVICE)).secret;
   }
 

@@ -41,6 +41,7 @@ import { ATTRIBUTE_INDEX } from './commands/attribute-values';
 import { InFlightReader } from './in-flight-reader';
 import { copyInFlight, type InFlightCopy } from './in-flight-copy';
 import { type Replication, replicationOf } from './metadata/replication';
+import { type TransferOrigin, originOf } from './transfer-origin';
 import { NO_PARTS, type OldestPosts, type PartsPage, PostFinder, previousPart, rowsOfParts } from './transfer-parts';
 
 export interface LedgerView {
@@ -155,6 +156,8 @@ export interface TransferView extends TransferAttributes {
   readonly subject: string;
   /** Set only if one of the accounts is in another partition. */
   readonly crossTransfer?: CrossTransferLocation;
+  /** Present only if the lookup has asked for it. */
+  readonly origin?: TransferOrigin;
   /** The current labels, including inherited ones. Absent if there are none. */
   readonly labels?: Labels | undefined;
 }
@@ -636,6 +639,7 @@ export class StateReader implements LedgerReader {
       timestamp: transfers.timestamp(row),
       result,
       ...this.detailsOf(row, extras, parts),
+      ...(parts?.withOrigin && { origin: originOf(this.tables, row, extras) }),
       ...(extras.isForced && { forced: true }),
       ...(extras.balances !== undefined && { balances: extras.balances }),
       ...(extras.remoteLocation && { crossTransfer: extras.remoteLocation }),

@@ -9,6 +9,8 @@ import { TransferExtras } from './tables/transfer-extras';
 export interface PartsPage {
   readonly limit: number;
   readonly before?: string | undefined;
+  /** Also asks for `TransferView.origin`. */
+  readonly withOrigin?: boolean;
 }
 
 /** Every lookup on the path of a write uses this, so that the write's cost does not grow with the number of parts. */

@@ -753,6 +753,190 @@ export interface EarningsOut {
   current_year?: string;
 }
 
+export interface Event<N = string> {
+  id: string;
+  type: string;
+  time: N;
+  cursor: string;
+  transfer: EventTransfer<N> | null;
+  transaction: EventTransaction<N> | null;
+  account: EventAccount<N> | null;
+  period: EventPeriod<N> | null;
+}
+
+export interface EventOut {
+  id?: string;
+  type?: string;
+  time?: Int64;
+  cursor?: string;
+  transfer?: EventTransferOut | null;
+  transaction?: EventTransactionOut | null;
+  account?: EventAccountOut | null;
+  period?: EventPeriodOut | null;
+}
+
+export interface EventAccount<N = string> {
+  name: string;
+  ledger: string;
+  min_balance?: string;
+  max_balance?: string;
+  closed?: boolean;
+  frozen?: string;
+  spending_limits: SpendingLimits<N> | null;
+  labels: Label[];
+  label_change: EventLabelChange | null;
+  user_data?: N;
+  metadata?: Buffer;
+  imported_time?: N;
+  subject: string;
+}
+
+export interface EventAccountOut {
+  name?: string;
+  ledger?: string;
+  min_balance?: string;
+  max_balance?: string;
+  closed?: boolean;
+  frozen?: string;
+  spending_limits?: SpendingLimitsOut | null;
+  labels?: LabelOut[];
+  label_change?: EventLabelChangeOut | null;
+  user_data?: Int64;
+  metadata?: Buffer;
+  imported_time?: Int64;
+  subject?: string;
+}
+
+export interface EventLabelChange {
+  set: Label[];
+  deleted: string[];
+}
+
+export interface EventLabelChangeOut {
+  set?: LabelOut[];
+  deleted?: string[];
+}
+
+export interface EventPeriod<N = string> {
+  ledger: string;
+  before: N;
+  subject: string;
+}
+
+export interface EventPeriodOut {
+  ledger?: string;
+  before?: Int64;
+  subject?: string;
+}
+
+export interface EventTransaction<N = string> {
+  id: string;
+  result: string;
+  labels: Label[];
+  label_change: EventLabelChange | null;
+  transfers: EventTransfer<N>[];
+  pending_id: string;
+  reverses: string;
+}
+
+export interface EventTransactionOut {
+  id?: string;
+  result?: string;
+  labels?: LabelOut[];
+  label_change?: EventLabelChangeOut | null;
+  transfers?: EventTransferOut[];
+  pending_id?: string;
+  reverses?: string;
+}
+
+export interface EventTransfer<N = string> {
+  id: string;
+  debit_account: string;
+  credit_account: string;
+  ledger: string;
+  amount: string;
+  amount_moved: string;
+  amount_held: string;
+  amount_released: string;
+  kind: string;
+  result: string;
+  balancing: boolean;
+  force: boolean;
+  code: number;
+  user_data: N;
+  metadata: Buffer;
+  labels: Label[];
+  label_change: EventLabelChange | null;
+  offset: N;
+  timestamp: N;
+  effective_time: N;
+  imported_time: N;
+  timeout_ms: N;
+  pending_id: string;
+  reverses: string;
+  transaction: string;
+  subject: string;
+}
+
+export interface EventTransferOut {
+  id?: string;
+  debit_account?: string;
+  credit_account?: string;
+  ledger?: string;
+  amount?: string;
+  amount_moved?: string;
+  amount_held?: string;
+  amount_released?: string;
+  kind?: string;
+  result?: string;
+  balancing?: boolean;
+  force?: boolean;
+  code?: number;
+  user_data?: Int64;
+  metadata?: Buffer;
+  labels?: LabelOut[];
+  label_change?: EventLabelChangeOut | null;
+  offset?: Int64;
+  timestamp?: Int64;
+  effective_time?: Int64;
+  imported_time?: Int64;
+  timeout_ms?: Int64;
+  pending_id?: string;
+  reverses?: string;
+  transaction?: string;
+  subject?: string;
+}
+
+export interface EventsRequest<N = string> {
+  after: string;
+  from_time?: N;
+  types: string[];
+  accounts: string[];
+  ledgers: string[];
+  page_size: number;
+}
+
+export interface EventsRequestOut {
+  after?: string;
+  from_time?: Int64;
+  types?: string[];
+  accounts?: string[];
+  ledgers?: string[];
+  page_size?: number;
+}
+
+export interface EventsResponse<N = string> {
+  events: Event<N>[];
+  next_cursor: string;
+  has_more: boolean;
+}
+
+export interface EventsResponseOut {
+  events?: EventOut[];
+  next_cursor?: string;
+  has_more?: boolean;
+}
+
 export type ExpireHold = object;
 
 export type ExpireHoldOut = object;
@@ -1778,6 +1962,7 @@ export interface Outcome<N = string> {
   hold_text_id: string;
   debit_account: string;
   credit_account: string;
+  unchanged?: boolean;
 }
 
 export interface OutcomeOut {
@@ -1799,6 +1984,7 @@ export interface OutcomeOut {
   hold_text_id?: string;
   debit_account?: string;
   credit_account?: string;
+  unchanged?: boolean;
 }
 
 export interface PlaceGroup {
@@ -3008,6 +3194,11 @@ export interface AccountingDefinition extends ServiceDefinition {
   SetChart: MethodDefinition<SetChartRequestOut, ChartResponse>;
 }
 
+export interface EventsDefinition extends ServiceDefinition {
+  ListEvents: MethodDefinition<EventsRequestOut, EventsResponse>;
+  WatchEvents: MethodDefinition<EventsRequestOut, EventsResponse>;
+}
+
 export interface LedgerDefinition extends ServiceDefinition {
   BatchCalls: MethodDefinition<BatchCallsRequestOut, BatchCallsResponse>;
   CreateLedgers: MethodDefinition<CreateLedgersRequestOut, CreateLedgersResponse>;
@@ -3082,6 +3273,14 @@ export interface Messages {
   'ledger.v1.DryRunRequest': MessageTypeDefinition<DryRunRequestOut, DryRunRequest>;
   'ledger.v1.DryRunResponse': MessageTypeDefinition<DryRunResponseOut, DryRunResponse>;
   'ledger.v1.Earnings': MessageTypeDefinition<EarningsOut, Earnings>;
+  'ledger.v1.Event': MessageTypeDefinition<EventOut, Event>;
+  'ledger.v1.EventAccount': MessageTypeDefinition<EventAccountOut, EventAccount>;
+  'ledger.v1.EventLabelChange': MessageTypeDefinition<EventLabelChangeOut, EventLabelChange>;
+  'ledger.v1.EventPeriod': MessageTypeDefinition<EventPeriodOut, EventPeriod>;
+  'ledger.v1.EventTransaction': MessageTypeDefinition<EventTransactionOut, EventTransaction>;
+  'ledger.v1.EventTransfer': MessageTypeDefinition<EventTransferOut, EventTransfer>;
+  'ledger.v1.EventsRequest': MessageTypeDefinition<EventsRequestOut, EventsRequest>;
+  'ledger.v1.EventsResponse': MessageTypeDefinition<EventsResponseOut, EventsResponse>;
   'ledger.v1.ExpireHold': MessageTypeDefinition<ExpireHoldOut, ExpireHold>;
   'ledger.v1.ExportJournalRequest': MessageTypeDefinition<ExportJournalRequestOut, ExportJournalRequest>;
   'ledger.v1.FinishCrossings': MessageTypeDefinition<FinishCrossingsOut, FinishCrossings>;

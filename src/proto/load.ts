@@ -6,7 +6,12 @@ import { fromJSON, type MessageTypeDefinition, type PackageDefinition } from '@g
 import { type MethodDefinition, type ServiceDefinition } from '@grpc/grpc-js';
 import { type ClusterDefinition, type Messages as ClusterMessages } from './cluster-v1';
 import { withCompiledCodecs } from './codec/service-codecs';
-import { type AccountingDefinition, type LedgerDefinition, type Messages as LedgerMessages } from './ledger-v1';
+import {
+  type AccountingDefinition,
+  type LedgerDefinition,
+  type Messages as LedgerMessages,
+  type EventsDefinition,
+} from './ledger-v1';
 import { type LogDefinition, type Messages as LogMessages } from './log-v1';
 import { MalformedRequest } from './malformed';
 import { OversizedRequest } from './oversized';
@@ -18,6 +23,7 @@ interface Services {
   'log.v1.Log': LogDefinition;
   'ledger.v1.Ledger': LedgerDefinition;
   'ledger.v1.Accounting': AccountingDefinition;
+  'ledger.v1.Events': EventsDefinition;
   'cluster.v1.Cluster': ClusterDefinition;
 }
 

@@ -188,6 +188,7 @@ export interface JoinConsumerRequest<N = string> {
   confirmed_assignment: number;
   start: string;
   start_time?: N;
+  filter: RecordFilter<N> | null;
 }
 
 export interface JoinConsumerRequestOut {
@@ -199,6 +200,7 @@ export interface JoinConsumerRequestOut {
   confirmed_assignment?: number;
   start?: string;
   start_time?: Int64;
+  filter?: RecordFilterOut | null;
 }
 
 export interface JoinConsumerResponse<N = string> {
@@ -326,6 +328,7 @@ export interface RecordFilter<N = string> {
   accounts: string[];
   handles: N[];
   results: string[];
+  event_types: string[];
 }
 
 export interface RecordFilterOut {
@@ -335,6 +338,7 @@ export interface RecordFilterOut {
   accounts?: string[];
   handles?: Int64[];
   results?: string[];
+  event_types?: string[];
 }
 
 export interface ResetConsumerRequest<N = string> {

@@ -28,6 +28,7 @@ export interface UnaryMethods {
   ListClosedPeriods: { request: ledger.ListClosedPeriodsRequest; complete: ledger.ListClosedPeriodsResponse<log.Int64>; partial: ledger.ListClosedPeriodsResponseOut };
   ListLedgers: { request: ledger.ListLedgersRequest; complete: ledger.ListLedgersResponse<log.Int64>; partial: ledger.ListLedgersResponseOut };
   SetChart: { request: ledger.SetChartRequest; complete: ledger.ChartResponse<log.Int64>; partial: ledger.ChartResponseOut };
+  ListEvents: { request: ledger.EventsRequest; complete: ledger.EventsResponse<log.Int64>; partial: ledger.EventsResponseOut };
   CreateLedgers: { request: ledger.CreateLedgersRequest; complete: ledger.CreateLedgersResponse<log.Int64>; partial: ledger.CreateLedgersResponseOut };
   CreateTransfers: { request: ledger.CreateTransfersRequest; complete: ledger.CreateTransfersResponse<log.Int64>; partial: ledger.CreateTransfersResponseOut };
   DryRun: { request: ledger.DryRunRequest; complete: ledger.DryRunResponse<log.Int64>; partial: ledger.DryRunResponseOut };

@@ -82,6 +82,7 @@ export const SCHEMA: object = {
                 accounts: {"rule":"repeated","type":"string","id":4},
                 handles: {"rule":"repeated","type":"uint64","id":5},
                 results: {"rule":"repeated","type":"string","id":6},
+                event_types: {"rule":"repeated","type":"string","id":7},
               },
             },
             ConsumeResponse: {
@@ -210,6 +211,7 @@ export const SCHEMA: object = {
                 confirmed_assignment: {"type":"uint32","id":6},
                 start: {"type":"string","id":7},
                 start_time: {"type":"uint64","id":8,"options":{"proto3_optional":true}},
+                filter: {"type":"RecordFilter","id":9},
               },
             },
             PartitionPosition: {
@@ -1815,6 +1817,11 @@ export const SCHEMA: object = {
               },
             },
             Outcome: {
+              oneofs: {
+                _unchanged: {
+                  oneof: ["unchanged"],
+                },
+              },
               fields: {
                 result: {"type":"ResultCode","id":1},
                 replayed: {"type":"bool","id":2},
@@ -1834,6 +1841,7 @@ export const SCHEMA: object = {
                 hold_text_id: {"type":"string","id":16},
                 debit_account: {"type":"string","id":17},
                 credit_account: {"type":"string","id":18},
+                unchanged: {"type":"bool","id":19,"options":{"proto3_optional":true}},
               },
             },
             AccountType: {
@@ -2363,6 +2371,140 @@ export const SCHEMA: object = {
               fields: {
                 data: {"type":"bytes","id":1},
                 time_zone: {"type":"string","id":2},
+              },
+            },
+            Events: {
+              methods: {
+                ListEvents: {"requestType":"EventsRequest","responseType":"EventsResponse"},
+                WatchEvents: {"requestType":"EventsRequest","responseType":"EventsResponse","responseStream":true},
+              },
+            },
+            EventsRequest: {
+              oneofs: {
+                _from_time: {
+                  oneof: ["from_time"],
+                },
+              },
+              fields: {
+                after: {"type":"string","id":1},
+                from_time: {"type":"uint64","id":2,"options":{"proto3_optional":true}},
+                types: {"rule":"repeated","type":"string","id":3},
+                accounts: {"rule":"repeated","type":"string","id":4},
+                ledgers: {"rule":"repeated","type":"string","id":5},
+                page_size: {"type":"uint32","id":6},
+              },
+            },
+            EventsResponse: {
+              fields: {
+                events: {"rule":"repeated","type":"Event","id":1},
+                next_cursor: {"type":"string","id":2},
+                has_more: {"type":"bool","id":3},
+              },
+            },
+            Event: {
+              fields: {
+                id: {"type":"string","id":1},
+                type: {"type":"string","id":2},
+                time: {"type":"uint64","id":3},
+                cursor: {"type":"string","id":4},
+                transfer: {"type":"EventTransfer","id":5},
+                transaction: {"type":"EventTransaction","id":6},
+                account: {"type":"EventAccount","id":7},
+                period: {"type":"EventPeriod","id":8},
+              },
+            },
+            EventTransfer: {
+              fields: {
+                id: {"type":"string","id":1},
+                debit_account: {"type":"string","id":2},
+                credit_account: {"type":"string","id":3},
+                ledger: {"type":"string","id":4},
+                amount: {"type":"string","id":5},
+                amount_moved: {"type":"string","id":6},
+                amount_held: {"type":"string","id":7},
+                amount_released: {"type":"string","id":8},
+                kind: {"type":"string","id":9},
+                result: {"type":"string","id":10},
+                balancing: {"type":"bool","id":11},
+                force: {"type":"bool","id":12},
+                code: {"type":"uint32","id":13},
+                user_data: {"type":"uint64","id":14},
+                metadata: {"type":"bytes","id":15},
+                labels: {"rule":"repeated","type":"Label","id":16},
+                label_change: {"type":"EventLabelChange","id":17},
+                offset: {"type":"int64","id":18},
+                timestamp: {"type":"uint64","id":19},
+                effective_time: {"type":"uint64","id":20},
+                imported_time: {"type":"uint64","id":21},
+                timeout_ms: {"type":"uint64","id":22},
+                pending_id: {"type":"string","id":23},
+                reverses: {"type":"string","id":24},
+                transaction: {"type":"string","id":25},
+                subject: {"type":"string","id":26},
+              },
+            },
+            EventTransaction: {
+              fields: {
+                id: {"type":"string","id":1},
+                result: {"type":"string","id":2},
+                labels: {"rule":"repeated","type":"Label","id":3},
+                label_change: {"type":"EventLabelChange","id":4},
+                transfers: {"rule":"repeated","type":"EventTransfer","id":5},
+                pending_id: {"type":"string","id":6},
+                reverses: {"type":"string","id":7},
+              },
+            },
+            EventLabelChange: {
+              fields: {
+                set: {"rule":"repeated","type":"Label","id":1},
+                deleted: {"rule":"repeated","type":"string","id":2},
+              },
+            },
+            EventAccount: {
+              oneofs: {
+                _min_balance: {
+                  oneof: ["min_balance"],
+                },
+                _max_balance: {
+                  oneof: ["max_balance"],
+                },
+                _closed: {
+                  oneof: ["closed"],
+                },
+                _frozen: {
+                  oneof: ["frozen"],
+                },
+                _user_data: {
+                  oneof: ["user_data"],
+                },
+                _metadata: {
+                  oneof: ["metadata"],
+                },
+                _imported_time: {
+                  oneof: ["imported_time"],
+                },
+              },
+              fields: {
+                name: {"type":"string","id":1},
+                ledger: {"type":"string","id":2},
+                min_balance: {"type":"string","id":3,"options":{"proto3_optional":true}},
+                max_balance: {"type":"string","id":4,"options":{"proto3_optional":true}},
+                closed: {"type":"bool","id":5,"options":{"proto3_optional":true}},
+                frozen: {"type":"string","id":6,"options":{"proto3_optional":true}},
+                spending_limits: {"type":"SpendingLimits","id":7},
+                labels: {"rule":"repeated","type":"Label","id":8},
+                label_change: {"type":"EventLabelChange","id":9},
+                user_data: {"type":"uint64","id":10,"options":{"proto3_optional":true}},
+                metadata: {"type":"bytes","id":11,"options":{"proto3_optional":true}},
+                imported_time: {"type":"uint64","id":12,"options":{"proto3_optional":true}},
+                subject: {"type":"string","id":13},
+              },
+            },
+            EventPeriod: {
+              fields: {
+                ledger: {"type":"string","id":1},
+                before: {"type":"uint64","id":2},
+                subject: {"type":"string","id":3},
               },
             },
           },

@@ -22,9 +22,10 @@ interface Revocation {
 }
 
 interface PartitionProgress {
-  /** Offset of the first record that has not been reported as processed. */
+  /** Offset after the last record that was sent. */
   nextOffset: number;
-  unprocessedCount: number;
+  /** Offsets of the records that were sent, but have not been reported as processed. */
+  readonly unprocessed: number[];
   revocation?: Revocation;
   readonly release: () => void;
 }
@@ -49,7 +50,7 @@ export class MemberProgress {
 
   /** Starts to track a partition. `release` is called once it is revoked and the member has stopped processing it. */
   assign(partition: number, nextOffset: number, release: () => void): void {
-    this.partitions.set(partition, { nextOffset, unprocessedCount: 0, release });
+    this.partitions.set(partition, { nextOffset, unprocessed: [], release });
   }
 
   /** Notes that the assignment with this number takes the partition from the member. */
@@ -62,10 +63,12 @@ export class MemberProgress {
     return this.window.hasRoom(this.options.now());
   }
 
-  /** Counts the next record of an assigned partition as sent. */
-  sent(partition: number, bytes: number): void {
+  /** Counts the next record of an assigned partition as sent. Give its offset if the offsets can have gaps. */
+  sent(partition: number, bytes: number, offset = this.partitions.get(partition)!.nextOffset): void {
     if (this.unprocessedCount === 0) this.progressAt = this.options.now();
-    this.partitions.get(partition)!.unprocessedCount += 1;
+    const progress = this.partitions.get(partition)!;
+    progress.unprocessed.push(offset);
+    progress.nextOffset = offset + 1;
     this.unprocessedCount += 1;
     this.window.add(partition, bytes);
   }
@@ -74,8 +77,9 @@ export class MemberProgress {
   done(partition: number, nextOffset: number): void {
     const progress = this.partitions.get(partition);
     if (!progress) return;
-    const count = Math.min(nextOffset - progress.nextOffset, progress.unprocessedCount);
-    if (count <= 0) return;
+    let count = 0;
+    while ((progress.unprocessed[count] ?? Infinity) < nextOffset) count++;
+    if (count === 0) return;
     this.remove(partition, progress, count);
     this.processedCount += count;
     this.progressAt = this.options.now();
@@ -89,7 +93,7 @@ export class MemberProgress {
   releaseStopped(): void {
     for (const [partition, progress] of this.partitions) {
       if (!this.hasStopped(progress)) continue;
-      this.remove(partition, progress, progress.unprocessedCount);
+      this.remove(partition, progress, progress.unprocessed.length);
       this.partitions.delete(partition);
       progress.release();
     }
@@ -105,16 +109,15 @@ export class MemberProgress {
     return now - since;
   }
 
-  private hasStopped({ revocation, unprocessedCount }: PartitionProgress): boolean {
+  private hasStopped({ revocation, unprocessed }: PartitionProgress): boolean {
     if (!revocation) return false;
     if (this.options.confirmsAssignments) return this.confirmedAssignment >= revocation.assignment;
     const hasPassedRevocation = this.processedCount >= revocation.processedCount;
-    return unprocessedCount === 0 || hasPassedRevocation || this.stalledMs() >= UNCONFIRMED_RELEASE_MS;
+    return unprocessed.length === 0 || hasPassedRevocation || this.stalledMs() >= UNCONFIRMED_RELEASE_MS;
   }
 
   private remove(partition: number, progress: PartitionProgress, count: number): void {
-    progress.nextOffset += count;
-    progress.unprocessedCount -= count;
+    progress.unprocessed.splice(0, count);
     this.unprocessedCount -= count;
     this.window.remove(partition, count);
   }

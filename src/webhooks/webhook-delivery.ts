@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Budget } from '../service/deadline';
-import { recordFeed } from '../service/follow/record-feed';
+import { EventFilter } from '../service/events/event-filter';
 import { type RecordFilter } from '../service/follow/record-filter';
 import { lostRecordsError } from '../service/streams/lost-records';
 import { type AssignedPartition, type ConsumerMembership } from '../group/node-port';
@@ -9,7 +9,8 @@ import { type Webhook, WebhookState } from '../ledger/metadata/webhook-table';
 import { asError, errorText } from '../platform/error-text';
 import { backoffMs, retryAfterMs } from './retry-delay';
 import { signedHeaders } from './signature';
-import { eventOf, type WebhookEvent } from './webhook-event';
+import { type WebhookEvent } from './webhook-event';
+import { webhookFeed } from './webhook-feed';
 import { type WebhookRequest, type WebhookResponse } from './webhook-post';
 import { type Backend } from '../service/backend';
 
@@ -28,8 +29,8 @@ const HTTP_GONE = 410;
 export interface DeliveryOptions {
   readonly node: Backend;
   readonly post: (post: WebhookRequest) => Promise<WebhookResponse>;
-  /** Creates a record filter. Each partition needs its own instance. */
-  readonly filter: () => RecordFilter | undefined;
+  /** Creates the filter, which also selects the format. Each partition needs its own instance. */
+  readonly filter: () => RecordFilter | EventFilter | undefined;
   /** How long a receiver may keep failing before its webhook is paused, in milliseconds. */
   readonly giveUpMs: number;
   /** Returns the log time, in microseconds since the Unix epoch. */
@@ -140,15 +141,14 @@ export class WebhookDelivery {
     { partition, nextOffset }: AssignedPartition,
     signal: AbortSignal,
   ): Promise<void> {
-    const log = this.options.node.streams.group(partition);
-    const filter = this.options.filter();
-    for await (const { record, nextOffset: next } of recordFeed(nextOffset, {
-      port: log,
-      filter,
-      budget: () => CALL_BUDGET,
-      signal,
-    })) {
-      const event = record && (await eventOf(this.options.node.ledger, partition, record));
+    const { ledger, streams } = this.options.node;
+    const options = { port: streams.group(partition), budget: () => CALL_BUDGET, signal };
+    for await (const { event, next } of webhookFeed(
+      ledger,
+      { partition, nextOffset },
+      this.options.filter(),
+      options,
+    )) {
       if (event && (await this.deliver(partition, event, signal)) === 'paused') return;
       member.done(partition, next);
     }

@@ -1,4 +1,5 @@
 import { sleep } from '../platform/waiting';
+import { EventFilter, deliveryFilterOf } from '../service/events/event-filter';
 import { RecordFilter } from '../service/follow/record-filter';
 import { changeSystem } from '../service/cluster/system-changes';
 import { DEFAULT_LIMITS } from '../group/limits';
@@ -125,9 +126,9 @@ export class WebhookDispatcher {
 }
 
 /** Decodes the webhook's filter, which was validated when the webhook was created. */
-function filterOf({ filter }: Webhook): RecordFilter | undefined {
+function filterOf({ filter }: Webhook): RecordFilter | EventFilter | undefined {
   if (filter.length === 0) return undefined;
-  return new RecordFilter(publishedPackage()['log.v1.RecordFilter'].deserialize(filter), DEFAULT_LIMITS);
+  return deliveryFilterOf(publishedPackage()['log.v1.RecordFilter'].deserialize(filter), DEFAULT_LIMITS);
 }
 
 function truncateReason(text: string): string {

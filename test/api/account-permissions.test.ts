@@ -515,6 +515,38 @@ test('a payment opens a new account unless the policy gives its name to another 
   expect(resultsOf(await shop(LEDGER.CreateTransfers, points('other:1')))).toEqual(['ok']);
 });
 
+describe('events', () => {
+  const idsOf = async (query: string): Promise<string[]> =>
+    (await get(`/events${query}`)).body.events.map(({ data }) => data.id ?? data.name);
+
+  test('show only readable accounts and transfers, and a filter does not reveal the others', async () => {
+    const group = { group: 'order' };
+    await root(LEDGER.CreateTransfers, {
+      transfers: [
+        pay('fee', 'bank', 'alice', group),
+        pay('price', 'bank', 'shop:1', group),
+        pay('lost', 'alice', 'nobody'),
+      ],
+    });
+    expect(await idsOf('')).toEqual(['shop:1', 'shop:2', 't1', 'order']);
+    expect(await idsOf('?account=alice')).toEqual([]);
+    expect(JSON.stringify(await get('/events'))).not.toMatch(/alice|fee/);
+  });
+
+  test('a stream follows the current policy', async () => {
+    const stream = follow(clients.shop!, clientDefinition('ledger.v1.Events').WatchEvents, { after: 'latest' });
+    await stream.first(1);
+    granted.change(await Policy.read('p, shop, account/USD/shop:2, read\np, root, *, transfer'));
+    await root(LEDGER.CreateTransfers, {
+      transfers: [pay('hidden', 'bank', 'shop:1'), pay('shown', 'bank', 'shop:2')],
+    });
+    await stream.first(2);
+    granted.change(await Policy.read('p, root, *, transfer'));
+    expect(await stream.ending()).toMatchObject({ reason: 'NOT_PERMITTED' });
+    expect(stream.received.flatMap(({ events }) => events.map(({ transfer }) => transfer!.id))).toEqual(['shown']);
+  });
+});
+
 describe('a changed policy', () => {
   test('ends a watch', async () => {
     const stream = follow(clients.shop!, LEDGER.WatchBalances, { accounts: ['shop:1'] });

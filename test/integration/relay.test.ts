@@ -55,10 +55,34 @@ afterAll(async () => {
 const THROUGH_KILLS = 'nothing is lost, and each key keeps its order, while relays and brokers are killed';
 
 describeUnless(whyNoNats(), 'NATS', () => {
+  let nats: Destination;
+
+  beforeAll(async () => {
+    nats = await openNats();
+  });
+
   test(THROUGH_KILLS, async () => {
-    const arrived = await relayThroughKills(await openNats());
+    const arrived = await relayThroughKills(nats);
     expect(arrived).toHaveLength(RECORDS);
     expectCompleteAndOrdered(arrived, RECORDS);
+  });
+
+  test('--format events sends the events that a poll returns', async () => {
+    await client.openAccounts(['a', 'b'].map((name) => ({ name, ledger: 'USD', minBalance: null })));
+    await client.transfer({ debitAccount: 'a', creditAccount: 'b', amount: '1' });
+    const relay = startRelay([
+      ...nats.options,
+      '--group',
+      'events',
+      '--format',
+      'events',
+      '--event-type',
+      'transfer.*',
+    ]);
+    await until('the event to be relayed', async () => (await client.describeStream()).positions[0]?.lag === 0);
+    await kill9(relay);
+    const arrived = (await nats.read()).filter(({ key }) => key === '').map(({ value }) => JSON.parse(value));
+    expect(arrived).toEqual([(await client.events.list()).events.at(-1)]);
   });
 });
 

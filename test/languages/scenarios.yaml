@@ -53,6 +53,17 @@ scenarios:
     - { call: reverseTransaction, of: $shipped, amount: '10' }
     - { call: balances, accounts: [$shop, $fees], gives: { posted: ['41.00', '4.00'] } }
 
+  gets one event for each order, also after a lost connection:
+    - { call: watchEvents, account: $shop, as: watcher }
+    - { call: joinEvents, account: $shop, consumer: $mailer, as: member }
+    - { call: send, id: $order, from: $bank, to: $shop, fee: $fees, amount: '100', times: 2 }
+    - { received: watcher, atLeast: 1 }
+    - event: connections are reset
+    - { call: reverseTransaction, id: $refund, of: $order, amount: '10' }
+    - { received: watcher, exactly: [$order 90.00, $refund 9.00] }
+    - { received: member, including: [$order 90.00, $refund 9.00] }
+    - { call: listEvents, account: $fees, gives: { types: [transaction.posted, transaction.reversed] } }
+
   recognizes a transaction that another client has made:
     - { call: open, ledger: EUR, accounts: [a, b, c], unlimited: true }
     - { call: transaction, from: a, to: b, fee: c, amount: '2', id: bestellung-für-jörg }

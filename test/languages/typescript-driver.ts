@@ -1,5 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { decodeLedgerRecord, LedgerClient, LedgerError, type RecordView } from '../../src/client';
+import { type LedgerEvent } from '../../src/proto/event-types';
 import { type Answer, type Driver, type Request } from './driver';
 
 type Call = (client: LedgerClient, request: Request, emit: (item: string) => void) => Promise<object | void>;
@@ -27,6 +28,10 @@ function allDecided(outcomes: readonly Outcome[]): Answer {
 function textOf({ type, value }: RecordView): string {
   return type === 0 ? value.toString() : String(decodeLedgerRecord(value).fields.name ?? '');
 }
+
+const transactionsOf = ({ account }: Request) => ({ accounts: [account], types: ['transaction.*'] as const });
+const eventText = ({ data }: LedgerEvent): string =>
+  'transfers' in data ? `${data.id} ${data.transfers[0]!.amount_moved}` : '';
 
 const CALLS: Record<string, Call> = {
   close: (c) => c.close(),
@@ -74,6 +79,13 @@ const CALLS: Record<string, Call> = {
   },
   async watch(c, r, emit) {
     for await (const { balances } of c.watchBalances([r.account])) emit(balances[0]!.posted);
+  },
+  listEvents: async (c, r) => ({ types: (await c.events.list(transactionsOf(r))).events.map(({ type }) => type) }),
+  async watchEvents(c, r, emit) {
+    for await (const event of c.events.watch(transactionsOf(r))) emit(eventText(event));
+  },
+  async joinEvents(c, r, emit) {
+    for await (const event of c.events.join(r.consumer, transactionsOf(r))) emit(eventText(event));
   },
   async consume(c, r, emit) {
     for await (const record of c.stream(r.stream).consume()) emit(textOf(record));

@@ -2,6 +2,7 @@
  * A single in-memory node: the real ledger behind the real port interface, without Raft or a disk. Submitted commands
  * are applied immediately. Tests can delay calls, make them fail, or discard the oldest records.
  */
+import { decidedRecord } from '../../src/ledger/splits/leg-records';
 import { type SignedSeal, signSeal } from '../../src/proof/balance-proof';
 import { generateKeyPairSync, randomUUID } from 'node:crypto';
 import { resolve } from 'node:path';
@@ -230,7 +231,17 @@ export class SingleNodePort implements GroupPort, Streams, Cluster {
         const at = 64 * (offset - baseOffset);
         const code = (number: number): string | undefined => this.ledger.ledgerByNumber(number)?.code;
         const holds = (number: number): HoldView | undefined => this.ledger.hold(number);
-        const value = recordValue(part.type, part.width, part.record(i), outcomes, at, code, holds);
+        const names = (handle: number): string | undefined => this.ledger.accountByHandle(handle)?.name;
+        const value = recordValue(
+          part.type,
+          part.width,
+          decidedRecord(part, i, outcomes, at),
+          outcomes,
+          at,
+          code,
+          holds,
+          names,
+        );
         this.records.push({ ...place, type: part.type, value });
       }
     }

@@ -275,10 +275,12 @@ type ChartEntrySpec struct {
 	// Whether a transfer that names the ledger opens a matching account at its first use.
 	AutoOpen *bool `protobuf:"varint,3,opt,name=auto_open,json=autoOpen,proto3,oneof" json:"auto_open,omitempty"`
 	// The limits of matching accounts that are opened without limits of their own. "none" means no limit.
-	MinBalance    *string `protobuf:"bytes,4,opt,name=min_balance,json=minBalance,proto3,oneof" json:"min_balance,omitempty"`
-	MaxBalance    *string `protobuf:"bytes,5,opt,name=max_balance,json=maxBalance,proto3,oneof" json:"max_balance,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	MinBalance *string `protobuf:"bytes,4,opt,name=min_balance,json=minBalance,proto3,oneof" json:"min_balance,omitempty"`
+	MaxBalance *string `protobuf:"bytes,5,opt,name=max_balance,json=maxBalance,proto3,oneof" json:"max_balance,omitempty"`
+	// These apply to all matching accounts without spending limits of their own, including those that are already open.
+	SpendingLimits []*SpendingLimit `protobuf:"bytes,6,rep,name=spending_limits,json=spendingLimits,proto3" json:"spending_limits,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ChartEntrySpec) Reset() {
@@ -344,6 +346,13 @@ func (x *ChartEntrySpec) GetMaxBalance() string {
 		return *x.MaxBalance
 	}
 	return ""
+}
+
+func (x *ChartEntrySpec) GetSpendingLimits() []*SpendingLimit {
+	if x != nil {
+		return x.SpendingLimits
+	}
+	return nil
 }
 
 type SetChartRequest struct {
@@ -2914,7 +2923,7 @@ const file_ledger_v1_accounting_proto_rawDesc = "" +
 	"\x0e_closed_before\"{\n" +
 	"\x13ListLedgersResponse\x12/\n" +
 	"\aledgers\x18\x01 \x03(\v2\x15.ledger.v1.LedgerInfoR\aledgers\x123\n" +
-	"\bposition\x18\x02 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"\xf2\x01\n" +
+	"\bposition\x18\x02 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"\xb5\x02\n" +
 	"\x0eChartEntrySpec\x12\x18\n" +
 	"\apattern\x18\x01 \x01(\tR\apattern\x12*\n" +
 	"\x04type\x18\x02 \x01(\x0e2\x16.ledger.v1.AccountTypeR\x04type\x12 \n" +
@@ -2922,7 +2931,8 @@ const file_ledger_v1_accounting_proto_rawDesc = "" +
 	"\vmin_balance\x18\x04 \x01(\tH\x01R\n" +
 	"minBalance\x88\x01\x01\x12$\n" +
 	"\vmax_balance\x18\x05 \x01(\tH\x02R\n" +
-	"maxBalance\x88\x01\x01B\f\n" +
+	"maxBalance\x88\x01\x01\x12A\n" +
+	"\x0fspending_limits\x18\x06 \x03(\v2\x18.ledger.v1.SpendingLimitR\x0espendingLimitsB\f\n" +
 	"\n" +
 	"_auto_openB\x0e\n" +
 	"\f_min_balanceB\x0e\n" +
@@ -3230,9 +3240,10 @@ var file_ledger_v1_accounting_proto_goTypes = []any{
 	(Rounding)(0),                     // 39: ledger.v1.Rounding
 	(*ReadPosition)(nil),              // 40: ledger.v1.ReadPosition
 	(AccountType)(0),                  // 41: ledger.v1.AccountType
-	(*PointInTime)(nil),               // 42: ledger.v1.PointInTime
-	(TimeBasis)(0),                    // 43: ledger.v1.TimeBasis
-	(Side)(0),                         // 44: ledger.v1.Side
+	(*SpendingLimit)(nil),             // 42: ledger.v1.SpendingLimit
+	(*PointInTime)(nil),               // 43: ledger.v1.PointInTime
+	(TimeBasis)(0),                    // 44: ledger.v1.TimeBasis
+	(Side)(0),                         // 45: ledger.v1.Side
 }
 var file_ledger_v1_accounting_proto_depIdxs = []int32{
 	38, // 0: ledger.v1.ListLedgersRequest.consistency:type_name -> ledger.v1.Consistency
@@ -3240,72 +3251,73 @@ var file_ledger_v1_accounting_proto_depIdxs = []int32{
 	2,  // 2: ledger.v1.ListLedgersResponse.ledgers:type_name -> ledger.v1.LedgerInfo
 	40, // 3: ledger.v1.ListLedgersResponse.position:type_name -> ledger.v1.ReadPosition
 	41, // 4: ledger.v1.ChartEntrySpec.type:type_name -> ledger.v1.AccountType
-	4,  // 5: ledger.v1.SetChartRequest.accounts:type_name -> ledger.v1.ChartEntrySpec
-	38, // 6: ledger.v1.GetChartRequest.consistency:type_name -> ledger.v1.Consistency
-	4,  // 7: ledger.v1.ChartResponse.accounts:type_name -> ledger.v1.ChartEntrySpec
-	40, // 8: ledger.v1.ChartResponse.position:type_name -> ledger.v1.ReadPosition
-	42, // 9: ledger.v1.GetTotalsRequest.at:type_name -> ledger.v1.PointInTime
-	38, // 10: ledger.v1.GetTotalsRequest.consistency:type_name -> ledger.v1.Consistency
-	40, // 11: ledger.v1.GetTotalsResponse.position:type_name -> ledger.v1.ReadPosition
-	0,  // 12: ledger.v1.GetReportRequest.kind:type_name -> ledger.v1.ReportKind
-	43, // 13: ledger.v1.GetReportRequest.by:type_name -> ledger.v1.TimeBasis
-	38, // 14: ledger.v1.GetReportRequest.consistency:type_name -> ledger.v1.Consistency
-	41, // 15: ledger.v1.ReportRow.type:type_name -> ledger.v1.AccountType
-	11, // 16: ledger.v1.GetReportResponse.rows:type_name -> ledger.v1.ReportRow
-	11, // 17: ledger.v1.GetReportResponse.types:type_name -> ledger.v1.ReportRow
-	11, // 18: ledger.v1.GetReportResponse.total:type_name -> ledger.v1.ReportRow
-	40, // 19: ledger.v1.GetReportResponse.position:type_name -> ledger.v1.ReadPosition
-	13, // 20: ledger.v1.GetReportResponse.uncovered:type_name -> ledger.v1.UncoveredAccounts
-	14, // 21: ledger.v1.GetReportResponse.earnings:type_name -> ledger.v1.Earnings
-	18, // 22: ledger.v1.ClosePreview.totals:type_name -> ledger.v1.TypeTotal
-	41, // 23: ledger.v1.TypeTotal.type:type_name -> ledger.v1.AccountType
-	17, // 24: ledger.v1.ClosedPeriodInfo.seal:type_name -> ledger.v1.SignedSeal
-	18, // 25: ledger.v1.ClosedPeriodInfo.totals:type_name -> ledger.v1.TypeTotal
-	19, // 26: ledger.v1.ClosePeriodResponse.period:type_name -> ledger.v1.ClosedPeriodInfo
-	40, // 27: ledger.v1.ClosePeriodResponse.position:type_name -> ledger.v1.ReadPosition
-	16, // 28: ledger.v1.ClosePeriodResponse.preview:type_name -> ledger.v1.ClosePreview
-	38, // 29: ledger.v1.ListClosedPeriodsRequest.consistency:type_name -> ledger.v1.Consistency
-	19, // 30: ledger.v1.ListClosedPeriodsResponse.periods:type_name -> ledger.v1.ClosedPeriodInfo
-	40, // 31: ledger.v1.ListClosedPeriodsResponse.position:type_name -> ledger.v1.ReadPosition
-	17, // 32: ledger.v1.GetBalanceProofResponse.seal:type_name -> ledger.v1.SignedSeal
-	44, // 33: ledger.v1.ReconcileRequest.money_in:type_name -> ledger.v1.Side
-	26, // 34: ledger.v1.ReconcileRequest.match:type_name -> ledger.v1.ManualMatch
-	28, // 35: ledger.v1.ReconcileResponse.summary:type_name -> ledger.v1.ReconciliationSummary
-	32, // 36: ledger.v1.ReconcileResponse.matched:type_name -> ledger.v1.MatchedLine
-	33, // 37: ledger.v1.ReconcileResponse.only_at_bank:type_name -> ledger.v1.UnmatchedLine
-	34, // 38: ledger.v1.ReconcileResponse.only_in_ledger:type_name -> ledger.v1.UnmatchedTransfer
-	35, // 39: ledger.v1.ReconcileResponse.refused:type_name -> ledger.v1.RefusedLine
-	40, // 40: ledger.v1.ReconcileResponse.position:type_name -> ledger.v1.ReadPosition
-	44, // 41: ledger.v1.ReconciliationSummary.money_in:type_name -> ledger.v1.Side
-	30, // 42: ledger.v1.ReconciliationSummary.balances:type_name -> ledger.v1.ReconciledBalances
-	31, // 43: ledger.v1.ReconciliationSummary.applied:type_name -> ledger.v1.AppliedCounts
-	29, // 44: ledger.v1.ReconciliationSummary.report:type_name -> ledger.v1.ReconciliationReport
-	38, // 45: ledger.v1.ExportJournalRequest.consistency:type_name -> ledger.v1.Consistency
-	1,  // 46: ledger.v1.Accounting.ListLedgers:input_type -> ledger.v1.ListLedgersRequest
-	5,  // 47: ledger.v1.Accounting.SetChart:input_type -> ledger.v1.SetChartRequest
-	6,  // 48: ledger.v1.Accounting.GetChart:input_type -> ledger.v1.GetChartRequest
-	8,  // 49: ledger.v1.Accounting.GetTotals:input_type -> ledger.v1.GetTotalsRequest
-	10, // 50: ledger.v1.Accounting.GetReport:input_type -> ledger.v1.GetReportRequest
-	15, // 51: ledger.v1.Accounting.ClosePeriod:input_type -> ledger.v1.ClosePeriodRequest
-	21, // 52: ledger.v1.Accounting.ListClosedPeriods:input_type -> ledger.v1.ListClosedPeriodsRequest
-	23, // 53: ledger.v1.Accounting.GetBalanceProof:input_type -> ledger.v1.GetBalanceProofRequest
-	25, // 54: ledger.v1.Accounting.Reconcile:input_type -> ledger.v1.ReconcileRequest
-	36, // 55: ledger.v1.Accounting.ExportJournal:input_type -> ledger.v1.ExportJournalRequest
-	3,  // 56: ledger.v1.Accounting.ListLedgers:output_type -> ledger.v1.ListLedgersResponse
-	7,  // 57: ledger.v1.Accounting.SetChart:output_type -> ledger.v1.ChartResponse
-	7,  // 58: ledger.v1.Accounting.GetChart:output_type -> ledger.v1.ChartResponse
-	9,  // 59: ledger.v1.Accounting.GetTotals:output_type -> ledger.v1.GetTotalsResponse
-	12, // 60: ledger.v1.Accounting.GetReport:output_type -> ledger.v1.GetReportResponse
-	20, // 61: ledger.v1.Accounting.ClosePeriod:output_type -> ledger.v1.ClosePeriodResponse
-	22, // 62: ledger.v1.Accounting.ListClosedPeriods:output_type -> ledger.v1.ListClosedPeriodsResponse
-	24, // 63: ledger.v1.Accounting.GetBalanceProof:output_type -> ledger.v1.GetBalanceProofResponse
-	27, // 64: ledger.v1.Accounting.Reconcile:output_type -> ledger.v1.ReconcileResponse
-	37, // 65: ledger.v1.Accounting.ExportJournal:output_type -> ledger.v1.JournalChunk
-	56, // [56:66] is the sub-list for method output_type
-	46, // [46:56] is the sub-list for method input_type
-	46, // [46:46] is the sub-list for extension type_name
-	46, // [46:46] is the sub-list for extension extendee
-	0,  // [0:46] is the sub-list for field type_name
+	42, // 5: ledger.v1.ChartEntrySpec.spending_limits:type_name -> ledger.v1.SpendingLimit
+	4,  // 6: ledger.v1.SetChartRequest.accounts:type_name -> ledger.v1.ChartEntrySpec
+	38, // 7: ledger.v1.GetChartRequest.consistency:type_name -> ledger.v1.Consistency
+	4,  // 8: ledger.v1.ChartResponse.accounts:type_name -> ledger.v1.ChartEntrySpec
+	40, // 9: ledger.v1.ChartResponse.position:type_name -> ledger.v1.ReadPosition
+	43, // 10: ledger.v1.GetTotalsRequest.at:type_name -> ledger.v1.PointInTime
+	38, // 11: ledger.v1.GetTotalsRequest.consistency:type_name -> ledger.v1.Consistency
+	40, // 12: ledger.v1.GetTotalsResponse.position:type_name -> ledger.v1.ReadPosition
+	0,  // 13: ledger.v1.GetReportRequest.kind:type_name -> ledger.v1.ReportKind
+	44, // 14: ledger.v1.GetReportRequest.by:type_name -> ledger.v1.TimeBasis
+	38, // 15: ledger.v1.GetReportRequest.consistency:type_name -> ledger.v1.Consistency
+	41, // 16: ledger.v1.ReportRow.type:type_name -> ledger.v1.AccountType
+	11, // 17: ledger.v1.GetReportResponse.rows:type_name -> ledger.v1.ReportRow
+	11, // 18: ledger.v1.GetReportResponse.types:type_name -> ledger.v1.ReportRow
+	11, // 19: ledger.v1.GetReportResponse.total:type_name -> ledger.v1.ReportRow
+	40, // 20: ledger.v1.GetReportResponse.position:type_name -> ledger.v1.ReadPosition
+	13, // 21: ledger.v1.GetReportResponse.uncovered:type_name -> ledger.v1.UncoveredAccounts
+	14, // 22: ledger.v1.GetReportResponse.earnings:type_name -> ledger.v1.Earnings
+	18, // 23: ledger.v1.ClosePreview.totals:type_name -> ledger.v1.TypeTotal
+	41, // 24: ledger.v1.TypeTotal.type:type_name -> ledger.v1.AccountType
+	17, // 25: ledger.v1.ClosedPeriodInfo.seal:type_name -> ledger.v1.SignedSeal
+	18, // 26: ledger.v1.ClosedPeriodInfo.totals:type_name -> ledger.v1.TypeTotal
+	19, // 27: ledger.v1.ClosePeriodResponse.period:type_name -> ledger.v1.ClosedPeriodInfo
+	40, // 28: ledger.v1.ClosePeriodResponse.position:type_name -> ledger.v1.ReadPosition
+	16, // 29: ledger.v1.ClosePeriodResponse.preview:type_name -> ledger.v1.ClosePreview
+	38, // 30: ledger.v1.ListClosedPeriodsRequest.consistency:type_name -> ledger.v1.Consistency
+	19, // 31: ledger.v1.ListClosedPeriodsResponse.periods:type_name -> ledger.v1.ClosedPeriodInfo
+	40, // 32: ledger.v1.ListClosedPeriodsResponse.position:type_name -> ledger.v1.ReadPosition
+	17, // 33: ledger.v1.GetBalanceProofResponse.seal:type_name -> ledger.v1.SignedSeal
+	45, // 34: ledger.v1.ReconcileRequest.money_in:type_name -> ledger.v1.Side
+	26, // 35: ledger.v1.ReconcileRequest.match:type_name -> ledger.v1.ManualMatch
+	28, // 36: ledger.v1.ReconcileResponse.summary:type_name -> ledger.v1.ReconciliationSummary
+	32, // 37: ledger.v1.ReconcileResponse.matched:type_name -> ledger.v1.MatchedLine
+	33, // 38: ledger.v1.ReconcileResponse.only_at_bank:type_name -> ledger.v1.UnmatchedLine
+	34, // 39: ledger.v1.ReconcileResponse.only_in_ledger:type_name -> ledger.v1.UnmatchedTransfer
+	35, // 40: ledger.v1.ReconcileResponse.refused:type_name -> ledger.v1.RefusedLine
+	40, // 41: ledger.v1.ReconcileResponse.position:type_name -> ledger.v1.ReadPosition
+	45, // 42: ledger.v1.ReconciliationSummary.money_in:type_name -> ledger.v1.Side
+	30, // 43: ledger.v1.ReconciliationSummary.balances:type_name -> ledger.v1.ReconciledBalances
+	31, // 44: ledger.v1.ReconciliationSummary.applied:type_name -> ledger.v1.AppliedCounts
+	29, // 45: ledger.v1.ReconciliationSummary.report:type_name -> ledger.v1.ReconciliationReport
+	38, // 46: ledger.v1.ExportJournalRequest.consistency:type_name -> ledger.v1.Consistency
+	1,  // 47: ledger.v1.Accounting.ListLedgers:input_type -> ledger.v1.ListLedgersRequest
+	5,  // 48: ledger.v1.Accounting.SetChart:input_type -> ledger.v1.SetChartRequest
+	6,  // 49: ledger.v1.Accounting.GetChart:input_type -> ledger.v1.GetChartRequest
+	8,  // 50: ledger.v1.Accounting.GetTotals:input_type -> ledger.v1.GetTotalsRequest
+	10, // 51: ledger.v1.Accounting.GetReport:input_type -> ledger.v1.GetReportRequest
+	15, // 52: ledger.v1.Accounting.ClosePeriod:input_type -> ledger.v1.ClosePeriodRequest
+	21, // 53: ledger.v1.Accounting.ListClosedPeriods:input_type -> ledger.v1.ListClosedPeriodsRequest
+	23, // 54: ledger.v1.Accounting.GetBalanceProof:input_type -> ledger.v1.GetBalanceProofRequest
+	25, // 55: ledger.v1.Accounting.Reconcile:input_type -> ledger.v1.ReconcileRequest
+	36, // 56: ledger.v1.Accounting.ExportJournal:input_type -> ledger.v1.ExportJournalRequest
+	3,  // 57: ledger.v1.Accounting.ListLedgers:output_type -> ledger.v1.ListLedgersResponse
+	7,  // 58: ledger.v1.Accounting.SetChart:output_type -> ledger.v1.ChartResponse
+	7,  // 59: ledger.v1.Accounting.GetChart:output_type -> ledger.v1.ChartResponse
+	9,  // 60: ledger.v1.Accounting.GetTotals:output_type -> ledger.v1.GetTotalsResponse
+	12, // 61: ledger.v1.Accounting.GetReport:output_type -> ledger.v1.GetReportResponse
+	20, // 62: ledger.v1.Accounting.ClosePeriod:output_type -> ledger.v1.ClosePeriodResponse
+	22, // 63: ledger.v1.Accounting.ListClosedPeriods:output_type -> ledger.v1.ListClosedPeriodsResponse
+	24, // 64: ledger.v1.Accounting.GetBalanceProof:output_type -> ledger.v1.GetBalanceProofResponse
+	27, // 65: ledger.v1.Accounting.Reconcile:output_type -> ledger.v1.ReconcileResponse
+	37, // 66: ledger.v1.Accounting.ExportJournal:output_type -> ledger.v1.JournalChunk
+	57, // [57:67] is the sub-list for method output_type
+	47, // [47:57] is the sub-list for method input_type
+	47, // [47:47] is the sub-list for extension type_name
+	47, // [47:47] is the sub-list for extension extendee
+	0,  // [0:47] is the sub-list for field type_name
 }
 
 func init() { file_ledger_v1_accounting_proto_init() }

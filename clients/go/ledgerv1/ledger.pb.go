@@ -725,9 +725,11 @@ type AccountSpec struct {
 	// the account is not imported.
 	ImportedTime uint64 `protobuf:"varint,8,opt,name=imported_time,json=importedTime,proto3" json:"imported_time,omitempty"`
 	// Up to 32 key-value pairs of strings, with keys of up to 64 bytes and 2 KiB in all.
-	Labels        []*Label `protobuf:"bytes,40,rep,name=labels,proto3" json:"labels,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Labels []*Label `protobuf:"bytes,40,rep,name=labels,proto3" json:"labels,omitempty"`
+	// If not set, the account has the spending limits of its chart entry.
+	SpendingLimits *SpendingLimits `protobuf:"bytes,41,opt,name=spending_limits,json=spendingLimits,proto3" json:"spending_limits,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *AccountSpec) Reset() {
@@ -823,6 +825,163 @@ func (x *AccountSpec) GetLabels() []*Label {
 	return nil
 }
 
+func (x *AccountSpec) GetSpendingLimits() *SpendingLimits {
+	if x != nil {
+		return x.SpendingLimits
+	}
+	return nil
+}
+
+type SpendingLimits struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// At most 8. An empty list means that the account has none, whatever the chart says.
+	Limits []*SpendingLimit `protobuf:"bytes,1,rep,name=limits,proto3" json:"limits,omitempty"`
+	// The limits are those of the account's chart entry. A request must then leave `limits` empty.
+	FromChart     bool `protobuf:"varint,2,opt,name=from_chart,json=fromChart,proto3" json:"from_chart,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SpendingLimits) Reset() {
+	*x = SpendingLimits{}
+	mi := &file_ledger_v1_ledger_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SpendingLimits) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SpendingLimits) ProtoMessage() {}
+
+func (x *SpendingLimits) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_ledger_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SpendingLimits.ProtoReflect.Descriptor instead.
+func (*SpendingLimits) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *SpendingLimits) GetLimits() []*SpendingLimit {
+	if x != nil {
+		return x.Limits
+	}
+	return nil
+}
+
+func (x *SpendingLimits) GetFromChart() bool {
+	if x != nil {
+		return x.FromChart
+	}
+	return false
+}
+
+// Limits the debits of an account (docs/controls.md). It needs an amount, a count or both.
+type SpendingLimit struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Amount *string                `protobuf:"bytes,1,opt,name=amount,proto3,oneof" json:"amount,omitempty"`
+	Count  *uint32                `protobuf:"varint,2,opt,name=count,proto3,oneof" json:"count,omitempty"`
+	// `transaction`, `day`, `week` or `month`.
+	Per string `protobuf:"bytes,3,opt,name=per,proto3" json:"per,omitempty"`
+	// An IANA name, such as Europe/Berlin. The default is UTC.
+	TimeZone string `protobuf:"bytes,4,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
+	// Only in an Account: what is left, and the end of the period in microseconds since the Unix epoch.
+	AmountLeft    *string `protobuf:"bytes,5,opt,name=amount_left,json=amountLeft,proto3,oneof" json:"amount_left,omitempty"`
+	CountLeft     *uint32 `protobuf:"varint,6,opt,name=count_left,json=countLeft,proto3,oneof" json:"count_left,omitempty"`
+	ResetsAt      *uint64 `protobuf:"varint,7,opt,name=resets_at,json=resetsAt,proto3,oneof" json:"resets_at,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SpendingLimit) Reset() {
+	*x = SpendingLimit{}
+	mi := &file_ledger_v1_ledger_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SpendingLimit) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SpendingLimit) ProtoMessage() {}
+
+func (x *SpendingLimit) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_ledger_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SpendingLimit.ProtoReflect.Descriptor instead.
+func (*SpendingLimit) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *SpendingLimit) GetAmount() string {
+	if x != nil && x.Amount != nil {
+		return *x.Amount
+	}
+	return ""
+}
+
+func (x *SpendingLimit) GetCount() uint32 {
+	if x != nil && x.Count != nil {
+		return *x.Count
+	}
+	return 0
+}
+
+func (x *SpendingLimit) GetPer() string {
+	if x != nil {
+		return x.Per
+	}
+	return ""
+}
+
+func (x *SpendingLimit) GetTimeZone() string {
+	if x != nil {
+		return x.TimeZone
+	}
+	return ""
+}
+
+func (x *SpendingLimit) GetAmountLeft() string {
+	if x != nil && x.AmountLeft != nil {
+		return *x.AmountLeft
+	}
+	return ""
+}
+
+func (x *SpendingLimit) GetCountLeft() uint32 {
+	if x != nil && x.CountLeft != nil {
+		return *x.CountLeft
+	}
+	return 0
+}
+
+func (x *SpendingLimit) GetResetsAt() uint64 {
+	if x != nil && x.ResetsAt != nil {
+		return *x.ResetsAt
+	}
+	return 0
+}
+
 type OpenAccountsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Accounts      []*AccountSpec         `protobuf:"bytes,1,rep,name=accounts,proto3" json:"accounts,omitempty"`
@@ -832,7 +991,7 @@ type OpenAccountsRequest struct {
 
 func (x *OpenAccountsRequest) Reset() {
 	*x = OpenAccountsRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[6]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -844,7 +1003,7 @@ func (x *OpenAccountsRequest) String() string {
 func (*OpenAccountsRequest) ProtoMessage() {}
 
 func (x *OpenAccountsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[6]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -857,7 +1016,7 @@ func (x *OpenAccountsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenAccountsRequest.ProtoReflect.Descriptor instead.
 func (*OpenAccountsRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{6}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *OpenAccountsRequest) GetAccounts() []*AccountSpec {
@@ -877,7 +1036,7 @@ type OpenAccountsResponse struct {
 
 func (x *OpenAccountsResponse) Reset() {
 	*x = OpenAccountsResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[7]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -889,7 +1048,7 @@ func (x *OpenAccountsResponse) String() string {
 func (*OpenAccountsResponse) ProtoMessage() {}
 
 func (x *OpenAccountsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[7]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -902,7 +1061,7 @@ func (x *OpenAccountsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenAccountsResponse.ProtoReflect.Descriptor instead.
 func (*OpenAccountsResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{7}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *OpenAccountsResponse) GetResults() []*OpenAccountResult {
@@ -930,7 +1089,7 @@ type OpenAccountResult struct {
 
 func (x *OpenAccountResult) Reset() {
 	*x = OpenAccountResult{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[8]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -942,7 +1101,7 @@ func (x *OpenAccountResult) String() string {
 func (*OpenAccountResult) ProtoMessage() {}
 
 func (x *OpenAccountResult) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[8]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -955,7 +1114,7 @@ func (x *OpenAccountResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenAccountResult.ProtoReflect.Descriptor instead.
 func (*OpenAccountResult) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{8}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *OpenAccountResult) GetResult() *ItemResult {
@@ -989,14 +1148,18 @@ type AccountUpdate struct {
 	// Labels to set. Other labels stay as they are.
 	Labels []*Label `protobuf:"bytes,40,rep,name=labels,proto3" json:"labels,omitempty"`
 	// Keys of labels to delete.
-	DeleteLabels  []string `protobuf:"bytes,41,rep,name=delete_labels,json=deleteLabels,proto3" json:"delete_labels,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	DeleteLabels []string `protobuf:"bytes,41,rep,name=delete_labels,json=deleteLabels,proto3" json:"delete_labels,omitempty"`
+	// Which new transfers the account refuses: `debits`, `credits`, `all` or `none`.
+	Frozen *string `protobuf:"bytes,42,opt,name=frozen,proto3,oneof" json:"frozen,omitempty"`
+	// Replaces all spending limits of the account.
+	SpendingLimits *SpendingLimits `protobuf:"bytes,43,opt,name=spending_limits,json=spendingLimits,proto3" json:"spending_limits,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *AccountUpdate) Reset() {
 	*x = AccountUpdate{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[9]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1008,7 +1171,7 @@ func (x *AccountUpdate) String() string {
 func (*AccountUpdate) ProtoMessage() {}
 
 func (x *AccountUpdate) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[9]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1021,7 +1184,7 @@ func (x *AccountUpdate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccountUpdate.ProtoReflect.Descriptor instead.
 func (*AccountUpdate) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{9}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *AccountUpdate) GetAccount() string {
@@ -1087,6 +1250,20 @@ func (x *AccountUpdate) GetDeleteLabels() []string {
 	return nil
 }
 
+func (x *AccountUpdate) GetFrozen() string {
+	if x != nil && x.Frozen != nil {
+		return *x.Frozen
+	}
+	return ""
+}
+
+func (x *AccountUpdate) GetSpendingLimits() *SpendingLimits {
+	if x != nil {
+		return x.SpendingLimits
+	}
+	return nil
+}
+
 type UpdateAccountsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Accounts      []*AccountUpdate       `protobuf:"bytes,1,rep,name=accounts,proto3" json:"accounts,omitempty"`
@@ -1096,7 +1273,7 @@ type UpdateAccountsRequest struct {
 
 func (x *UpdateAccountsRequest) Reset() {
 	*x = UpdateAccountsRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[10]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1108,7 +1285,7 @@ func (x *UpdateAccountsRequest) String() string {
 func (*UpdateAccountsRequest) ProtoMessage() {}
 
 func (x *UpdateAccountsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[10]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1121,7 +1298,7 @@ func (x *UpdateAccountsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateAccountsRequest.ProtoReflect.Descriptor instead.
 func (*UpdateAccountsRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{10}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *UpdateAccountsRequest) GetAccounts() []*AccountUpdate {
@@ -1141,7 +1318,7 @@ type UpdateAccountsResponse struct {
 
 func (x *UpdateAccountsResponse) Reset() {
 	*x = UpdateAccountsResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[11]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1153,7 +1330,7 @@ func (x *UpdateAccountsResponse) String() string {
 func (*UpdateAccountsResponse) ProtoMessage() {}
 
 func (x *UpdateAccountsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[11]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1166,7 +1343,7 @@ func (x *UpdateAccountsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateAccountsResponse.ProtoReflect.Descriptor instead.
 func (*UpdateAccountsResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{11}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *UpdateAccountsResponse) GetResults() []*ItemResult {
@@ -1204,7 +1381,7 @@ type ItemResult struct {
 
 func (x *ItemResult) Reset() {
 	*x = ItemResult{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[12]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1216,7 +1393,7 @@ func (x *ItemResult) String() string {
 func (*ItemResult) ProtoMessage() {}
 
 func (x *ItemResult) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[12]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1229,7 +1406,7 @@ func (x *ItemResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemResult.ProtoReflect.Descriptor instead.
 func (*ItemResult) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{12}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ItemResult) GetResult() string {
@@ -1270,13 +1447,14 @@ func (x *ItemResult) GetReplayed() bool {
 type Transfer struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Unique id, which makes retries idempotent: a UUID in any common notation, or any other string of 1 to 64 bytes.
+	// In a `group` it may be empty, and is then derived from the group's id and the position. GetTransaction shows it.
 	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	// Name of the payer's account. Set either this field or debit_handle, not both.
 	DebitAccount string `protobuf:"bytes,2,opt,name=debit_account,json=debitAccount,proto3" json:"debit_account,omitempty"`
 	// Name of the payee's account. Set either this field or credit_handle, not both.
 	CreditAccount string `protobuf:"bytes,3,opt,name=credit_account,json=creditAccount,proto3" json:"credit_account,omitempty"`
 	// A plain decimal in the form digits[.digits]. A post or a reversal may leave it empty to use the full amount of the
-	// original transfer. A VOID must leave it empty.
+	// original transfer. A VOID has an amount only with keep_rest.
 	Amount string `protobuf:"bytes,4,opt,name=amount,proto3" json:"amount,omitempty"`
 	// Code of the ledger. Required if this transfer is to open an account automatically, and optional otherwise.
 	Ledger   string `protobuf:"bytes,5,opt,name=ledger,proto3" json:"ledger,omitempty"`
@@ -1315,13 +1493,18 @@ type Transfer struct {
 	KeepRest bool `protobuf:"varint,42,opt,name=keep_rest,json=keepRest,proto3" json:"keep_rest,omitempty"`
 	// Conditions for the whole transaction `group`. Any of its transfers can carry them.
 	GroupConditions []*Condition `protobuf:"bytes,43,rep,name=group_conditions,json=groupConditions,proto3" json:"group_conditions,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Ignores balance limits, spending limits and freezes. A POST may exceed its hold or follow its expiry. It needs the
+	// permission `force`. Older servers ignore the controls of docs/controls.md; see GetServersResponse.rules_version.
+	Force bool `protobuf:"varint,44,opt,name=force,proto3" json:"force,omitempty"`
+	// Asks for TransferResult.balances. In a `group`, it applies to the whole transaction.
+	ReturnBalances bool `protobuf:"varint,45,opt,name=return_balances,json=returnBalances,proto3" json:"return_balances,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Transfer) Reset() {
 	*x = Transfer{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[13]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1333,7 +1516,7 @@ func (x *Transfer) String() string {
 func (*Transfer) ProtoMessage() {}
 
 func (x *Transfer) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[13]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1346,7 +1529,7 @@ func (x *Transfer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Transfer.ProtoReflect.Descriptor instead.
 func (*Transfer) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{13}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Transfer) GetId() string {
@@ -1503,6 +1686,20 @@ func (x *Transfer) GetGroupConditions() []*Condition {
 	return nil
 }
 
+func (x *Transfer) GetForce() bool {
+	if x != nil {
+		return x.Force
+	}
+	return false
+}
+
+func (x *Transfer) GetReturnBalances() bool {
+	if x != nil {
+		return x.ReturnBalances
+	}
+	return false
+}
+
 type CreateTransfersRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Transfers     []*Transfer            `protobuf:"bytes,1,rep,name=transfers,proto3" json:"transfers,omitempty"`
@@ -1512,7 +1709,7 @@ type CreateTransfersRequest struct {
 
 func (x *CreateTransfersRequest) Reset() {
 	*x = CreateTransfersRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[14]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1524,7 +1721,7 @@ func (x *CreateTransfersRequest) String() string {
 func (*CreateTransfersRequest) ProtoMessage() {}
 
 func (x *CreateTransfersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[14]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1537,7 +1734,7 @@ func (x *CreateTransfersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTransfersRequest.ProtoReflect.Descriptor instead.
 func (*CreateTransfersRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{14}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *CreateTransfersRequest) GetTransfers() []*Transfer {
@@ -1554,14 +1751,17 @@ type TransferResult struct {
 	// ledger is unknown.
 	AmountMoved string `protobuf:"bytes,2,opt,name=amount_moved,json=amountMoved,proto3" json:"amount_moved,omitempty"`
 	// Amount that was put on hold, at the ledger's scale. Empty if nothing was put on hold.
-	AmountHeld    string `protobuf:"bytes,3,opt,name=amount_held,json=amountHeld,proto3" json:"amount_held,omitempty"`
+	AmountHeld string `protobuf:"bytes,3,opt,name=amount_held,json=amountHeld,proto3" json:"amount_held,omitempty"`
+	// With return_balances: the balances as of this write, for the accounts that the caller may read. Only account,
+	// ledger, posted and available are set. In a `group`, the last transfer has the balances of the whole transaction.
+	Balances      []*Balance `protobuf:"bytes,4,rep,name=balances,proto3" json:"balances,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *TransferResult) Reset() {
 	*x = TransferResult{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[15]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1573,7 +1773,7 @@ func (x *TransferResult) String() string {
 func (*TransferResult) ProtoMessage() {}
 
 func (x *TransferResult) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[15]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1586,7 +1786,7 @@ func (x *TransferResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferResult.ProtoReflect.Descriptor instead.
 func (*TransferResult) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{15}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *TransferResult) GetResult() *ItemResult {
@@ -1610,6 +1810,13 @@ func (x *TransferResult) GetAmountHeld() string {
 	return ""
 }
 
+func (x *TransferResult) GetBalances() []*Balance {
+	if x != nil {
+		return x.Balances
+	}
+	return nil
+}
+
 // The overall result of a transaction (transfers that share a `group`).
 type GroupResult struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1629,7 +1836,7 @@ type GroupResult struct {
 
 func (x *GroupResult) Reset() {
 	*x = GroupResult{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[16]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1641,7 +1848,7 @@ func (x *GroupResult) String() string {
 func (*GroupResult) ProtoMessage() {}
 
 func (x *GroupResult) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[16]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1654,7 +1861,7 @@ func (x *GroupResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupResult.ProtoReflect.Descriptor instead.
 func (*GroupResult) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{16}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *GroupResult) GetGroup() string {
@@ -1704,7 +1911,7 @@ type CreateTransfersResponse struct {
 
 func (x *CreateTransfersResponse) Reset() {
 	*x = CreateTransfersResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[17]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1716,7 +1923,7 @@ func (x *CreateTransfersResponse) String() string {
 func (*CreateTransfersResponse) ProtoMessage() {}
 
 func (x *CreateTransfersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[17]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1729,7 +1936,7 @@ func (x *CreateTransfersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTransfersResponse.ProtoReflect.Descriptor instead.
 func (*CreateTransfersResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{17}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *CreateTransfersResponse) GetResults() []*TransferResult {
@@ -1768,7 +1975,7 @@ type DryRunRequest struct {
 
 func (x *DryRunRequest) Reset() {
 	*x = DryRunRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[18]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1780,7 +1987,7 @@ func (x *DryRunRequest) String() string {
 func (*DryRunRequest) ProtoMessage() {}
 
 func (x *DryRunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[18]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1793,7 +2000,7 @@ func (x *DryRunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DryRunRequest.ProtoReflect.Descriptor instead.
 func (*DryRunRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{18}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *DryRunRequest) GetAccounts() []*AccountSpec {
@@ -1839,7 +2046,7 @@ type DryRunResponse struct {
 
 func (x *DryRunResponse) Reset() {
 	*x = DryRunResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[19]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1851,7 +2058,7 @@ func (x *DryRunResponse) String() string {
 func (*DryRunResponse) ProtoMessage() {}
 
 func (x *DryRunResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[19]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1864,7 +2071,7 @@ func (x *DryRunResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DryRunResponse.ProtoReflect.Descriptor instead.
 func (*DryRunResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{19}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *DryRunResponse) GetAccounts() []*OpenAccountResult {
@@ -1925,14 +2132,18 @@ type Account struct {
 	// account was not imported.
 	ImportedTime uint64 `protobuf:"varint,10,opt,name=imported_time,json=importedTime,proto3" json:"imported_time,omitempty"`
 	// The current labels, in the order of their keys.
-	Labels        []*Label `protobuf:"bytes,40,rep,name=labels,proto3" json:"labels,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Labels []*Label `protobuf:"bytes,40,rep,name=labels,proto3" json:"labels,omitempty"`
+	// `debits`, `credits` or `all`. Not set if nothing is frozen.
+	Frozen *string `protobuf:"bytes,41,opt,name=frozen,proto3,oneof" json:"frozen,omitempty"`
+	// Not set if neither the account nor its chart entry states any.
+	SpendingLimits *SpendingLimits `protobuf:"bytes,42,opt,name=spending_limits,json=spendingLimits,proto3" json:"spending_limits,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Account) Reset() {
 	*x = Account{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[20]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1944,7 +2155,7 @@ func (x *Account) String() string {
 func (*Account) ProtoMessage() {}
 
 func (x *Account) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[20]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1957,7 +2168,7 @@ func (x *Account) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Account.ProtoReflect.Descriptor instead.
 func (*Account) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{20}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Account) GetName() string {
@@ -2037,6 +2248,20 @@ func (x *Account) GetLabels() []*Label {
 	return nil
 }
 
+func (x *Account) GetFrozen() string {
+	if x != nil && x.Frozen != nil {
+		return *x.Frozen
+	}
+	return ""
+}
+
+func (x *Account) GetSpendingLimits() *SpendingLimits {
+	if x != nil {
+		return x.SpendingLimits
+	}
+	return nil
+}
+
 type Balance struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	Account        string                 `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
@@ -2059,7 +2284,7 @@ type Balance struct {
 
 func (x *Balance) Reset() {
 	*x = Balance{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[21]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2071,7 +2296,7 @@ func (x *Balance) String() string {
 func (*Balance) ProtoMessage() {}
 
 func (x *Balance) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[21]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2084,7 +2309,7 @@ func (x *Balance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Balance.ProtoReflect.Descriptor instead.
 func (*Balance) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{21}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Balance) GetAccount() string {
@@ -2167,7 +2392,7 @@ type GetAccountRequest struct {
 
 func (x *GetAccountRequest) Reset() {
 	*x = GetAccountRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[22]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2179,7 +2404,7 @@ func (x *GetAccountRequest) String() string {
 func (*GetAccountRequest) ProtoMessage() {}
 
 func (x *GetAccountRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[22]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2192,7 +2417,7 @@ func (x *GetAccountRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAccountRequest.ProtoReflect.Descriptor instead.
 func (*GetAccountRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{22}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *GetAccountRequest) GetName() string {
@@ -2220,7 +2445,7 @@ type GetAccountResponse struct {
 
 func (x *GetAccountResponse) Reset() {
 	*x = GetAccountResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[23]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2232,7 +2457,7 @@ func (x *GetAccountResponse) String() string {
 func (*GetAccountResponse) ProtoMessage() {}
 
 func (x *GetAccountResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[23]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2245,7 +2470,7 @@ func (x *GetAccountResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAccountResponse.ProtoReflect.Descriptor instead.
 func (*GetAccountResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{23}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *GetAccountResponse) GetAccount() *Account {
@@ -2284,7 +2509,7 @@ type PointInTime struct {
 
 func (x *PointInTime) Reset() {
 	*x = PointInTime{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[24]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2296,7 +2521,7 @@ func (x *PointInTime) String() string {
 func (*PointInTime) ProtoMessage() {}
 
 func (x *PointInTime) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[24]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2309,7 +2534,7 @@ func (x *PointInTime) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PointInTime.ProtoReflect.Descriptor instead.
 func (*PointInTime) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{24}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *PointInTime) GetOffset() int64 {
@@ -2347,7 +2572,7 @@ type GetBalanceRequest struct {
 
 func (x *GetBalanceRequest) Reset() {
 	*x = GetBalanceRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[25]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2359,7 +2584,7 @@ func (x *GetBalanceRequest) String() string {
 func (*GetBalanceRequest) ProtoMessage() {}
 
 func (x *GetBalanceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[25]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2372,7 +2597,7 @@ func (x *GetBalanceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBalanceRequest.ProtoReflect.Descriptor instead.
 func (*GetBalanceRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{25}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *GetBalanceRequest) GetAccount() string {
@@ -2406,7 +2631,7 @@ type GetBalanceResponse struct {
 
 func (x *GetBalanceResponse) Reset() {
 	*x = GetBalanceResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[26]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2418,7 +2643,7 @@ func (x *GetBalanceResponse) String() string {
 func (*GetBalanceResponse) ProtoMessage() {}
 
 func (x *GetBalanceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[26]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2431,7 +2656,7 @@ func (x *GetBalanceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBalanceResponse.ProtoReflect.Descriptor instead.
 func (*GetBalanceResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{26}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *GetBalanceResponse) GetBalance() *Balance {
@@ -2458,7 +2683,7 @@ type GetBalancesRequest struct {
 
 func (x *GetBalancesRequest) Reset() {
 	*x = GetBalancesRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[27]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2470,7 +2695,7 @@ func (x *GetBalancesRequest) String() string {
 func (*GetBalancesRequest) ProtoMessage() {}
 
 func (x *GetBalancesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[27]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2483,7 +2708,7 @@ func (x *GetBalancesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBalancesRequest.ProtoReflect.Descriptor instead.
 func (*GetBalancesRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{27}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *GetBalancesRequest) GetAccounts() []string {
@@ -2511,7 +2736,7 @@ type GetBalancesResponse struct {
 
 func (x *GetBalancesResponse) Reset() {
 	*x = GetBalancesResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[28]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2523,7 +2748,7 @@ func (x *GetBalancesResponse) String() string {
 func (*GetBalancesResponse) ProtoMessage() {}
 
 func (x *GetBalancesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[28]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2536,7 +2761,7 @@ func (x *GetBalancesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBalancesResponse.ProtoReflect.Descriptor instead.
 func (*GetBalancesResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{28}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *GetBalancesResponse) GetBalances() []*Balance {
@@ -2563,7 +2788,7 @@ type GetProofRequest struct {
 
 func (x *GetProofRequest) Reset() {
 	*x = GetProofRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[29]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2575,7 +2800,7 @@ func (x *GetProofRequest) String() string {
 func (*GetProofRequest) ProtoMessage() {}
 
 func (x *GetProofRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[29]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2588,7 +2813,7 @@ func (x *GetProofRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetProofRequest.ProtoReflect.Descriptor instead.
 func (*GetProofRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{29}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *GetProofRequest) GetId() string {
@@ -2627,7 +2852,7 @@ type GetProofResponse struct {
 
 func (x *GetProofResponse) Reset() {
 	*x = GetProofResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[30]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2639,7 +2864,7 @@ func (x *GetProofResponse) String() string {
 func (*GetProofResponse) ProtoMessage() {}
 
 func (x *GetProofResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[30]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2652,7 +2877,7 @@ func (x *GetProofResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetProofResponse.ProtoReflect.Descriptor instead.
 func (*GetProofResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{30}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *GetProofResponse) GetId() string {
@@ -2709,7 +2934,7 @@ type GetHeadRequest struct {
 
 func (x *GetHeadRequest) Reset() {
 	*x = GetHeadRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[31]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2721,7 +2946,7 @@ func (x *GetHeadRequest) String() string {
 func (*GetHeadRequest) ProtoMessage() {}
 
 func (x *GetHeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[31]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2734,7 +2959,7 @@ func (x *GetHeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHeadRequest.ProtoReflect.Descriptor instead.
 func (*GetHeadRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{31}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *GetHeadRequest) GetPartition() uint32 {
@@ -2773,7 +2998,7 @@ type SignedHead struct {
 
 func (x *SignedHead) Reset() {
 	*x = SignedHead{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[32]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2785,7 +3010,7 @@ func (x *SignedHead) String() string {
 func (*SignedHead) ProtoMessage() {}
 
 func (x *SignedHead) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[32]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2798,7 +3023,7 @@ func (x *SignedHead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignedHead.ProtoReflect.Descriptor instead.
 func (*SignedHead) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{32}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *SignedHead) GetClusterId() string {
@@ -2875,7 +3100,7 @@ type GetCheckpointRequest struct {
 
 func (x *GetCheckpointRequest) Reset() {
 	*x = GetCheckpointRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[33]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2887,7 +3112,7 @@ func (x *GetCheckpointRequest) String() string {
 func (*GetCheckpointRequest) ProtoMessage() {}
 
 func (x *GetCheckpointRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[33]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2900,7 +3125,7 @@ func (x *GetCheckpointRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCheckpointRequest.ProtoReflect.Descriptor instead.
 func (*GetCheckpointRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{33}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *GetCheckpointRequest) GetPartition() uint32 {
@@ -2927,7 +3152,7 @@ type GetCheckpointResponse struct {
 
 func (x *GetCheckpointResponse) Reset() {
 	*x = GetCheckpointResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[34]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2939,7 +3164,7 @@ func (x *GetCheckpointResponse) String() string {
 func (*GetCheckpointResponse) ProtoMessage() {}
 
 func (x *GetCheckpointResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[34]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2952,7 +3177,7 @@ func (x *GetCheckpointResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCheckpointResponse.ProtoReflect.Descriptor instead.
 func (*GetCheckpointResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{34}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *GetCheckpointResponse) GetCheckpoint() string {
@@ -2976,7 +3201,7 @@ type GetConsistencyProofRequest struct {
 
 func (x *GetConsistencyProofRequest) Reset() {
 	*x = GetConsistencyProofRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[35]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2988,7 +3213,7 @@ func (x *GetConsistencyProofRequest) String() string {
 func (*GetConsistencyProofRequest) ProtoMessage() {}
 
 func (x *GetConsistencyProofRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[35]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3001,7 +3226,7 @@ func (x *GetConsistencyProofRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetConsistencyProofRequest.ProtoReflect.Descriptor instead.
 func (*GetConsistencyProofRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{35}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *GetConsistencyProofRequest) GetFromSize() uint64 {
@@ -3045,7 +3270,7 @@ type GetConsistencyProofResponse struct {
 
 func (x *GetConsistencyProofResponse) Reset() {
 	*x = GetConsistencyProofResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[36]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3057,7 +3282,7 @@ func (x *GetConsistencyProofResponse) String() string {
 func (*GetConsistencyProofResponse) ProtoMessage() {}
 
 func (x *GetConsistencyProofResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[36]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3070,7 +3295,7 @@ func (x *GetConsistencyProofResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetConsistencyProofResponse.ProtoReflect.Descriptor instead.
 func (*GetConsistencyProofResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{36}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *GetConsistencyProofResponse) GetPath() [][]byte {
@@ -3100,7 +3325,7 @@ type WatchBalancesRequest struct {
 
 func (x *WatchBalancesRequest) Reset() {
 	*x = WatchBalancesRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[37]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3112,7 +3337,7 @@ func (x *WatchBalancesRequest) String() string {
 func (*WatchBalancesRequest) ProtoMessage() {}
 
 func (x *WatchBalancesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[37]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3125,7 +3350,7 @@ func (x *WatchBalancesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchBalancesRequest.ProtoReflect.Descriptor instead.
 func (*WatchBalancesRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{37}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *WatchBalancesRequest) GetAccounts() []string {
@@ -3155,7 +3380,7 @@ type WatchBalancesResponse struct {
 
 func (x *WatchBalancesResponse) Reset() {
 	*x = WatchBalancesResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[38]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3167,7 +3392,7 @@ func (x *WatchBalancesResponse) String() string {
 func (*WatchBalancesResponse) ProtoMessage() {}
 
 func (x *WatchBalancesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[38]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3180,7 +3405,7 @@ func (x *WatchBalancesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchBalancesResponse.ProtoReflect.Descriptor instead.
 func (*WatchBalancesResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{38}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *WatchBalancesResponse) GetBalances() []*Balance {
@@ -3209,7 +3434,7 @@ type ListSagasRequest struct {
 
 func (x *ListSagasRequest) Reset() {
 	*x = ListSagasRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[39]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3221,7 +3446,7 @@ func (x *ListSagasRequest) String() string {
 func (*ListSagasRequest) ProtoMessage() {}
 
 func (x *ListSagasRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[39]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3234,7 +3459,7 @@ func (x *ListSagasRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSagasRequest.ProtoReflect.Descriptor instead.
 func (*ListSagasRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{39}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ListSagasRequest) GetPartition() uint32 {
@@ -3269,7 +3494,7 @@ type ListSagasResponse struct {
 
 func (x *ListSagasResponse) Reset() {
 	*x = ListSagasResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[40]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3281,7 +3506,7 @@ func (x *ListSagasResponse) String() string {
 func (*ListSagasResponse) ProtoMessage() {}
 
 func (x *ListSagasResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[40]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3294,7 +3519,7 @@ func (x *ListSagasResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSagasResponse.ProtoReflect.Descriptor instead.
 func (*ListSagasResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{40}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ListSagasResponse) GetSagas() []*Saga {
@@ -3346,7 +3571,7 @@ type Saga struct {
 
 func (x *Saga) Reset() {
 	*x = Saga{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[41]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3358,7 +3583,7 @@ func (x *Saga) String() string {
 func (*Saga) ProtoMessage() {}
 
 func (x *Saga) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[41]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3371,7 +3596,7 @@ func (x *Saga) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Saga.ProtoReflect.Descriptor instead.
 func (*Saga) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{41}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Saga) GetSide() string {
@@ -3485,14 +3710,16 @@ type ListAccountsRequest struct {
 	// although more pages follow.
 	NamePrefix string `protobuf:"bytes,5,opt,name=name_prefix,json=namePrefix,proto3" json:"name_prefix,omitempty"`
 	// Lists only what has all of these labels now.
-	Labels        []*Label `protobuf:"bytes,40,rep,name=labels,proto3" json:"labels,omitempty"`
+	Labels []*Label `protobuf:"bytes,40,rep,name=labels,proto3" json:"labels,omitempty"`
+	// Lists only the accounts whose available amount is negative.
+	Overdrawn     bool `protobuf:"varint,41,opt,name=overdrawn,proto3" json:"overdrawn,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ListAccountsRequest) Reset() {
 	*x = ListAccountsRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[42]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3504,7 +3731,7 @@ func (x *ListAccountsRequest) String() string {
 func (*ListAccountsRequest) ProtoMessage() {}
 
 func (x *ListAccountsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[42]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3517,7 +3744,7 @@ func (x *ListAccountsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAccountsRequest.ProtoReflect.Descriptor instead.
 func (*ListAccountsRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{42}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ListAccountsRequest) GetPageSize() uint32 {
@@ -3562,6 +3789,13 @@ func (x *ListAccountsRequest) GetLabels() []*Label {
 	return nil
 }
 
+func (x *ListAccountsRequest) GetOverdrawn() bool {
+	if x != nil {
+		return x.Overdrawn
+	}
+	return false
+}
+
 type ListAccountsResponse struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Accounts []*GetAccountResponse  `protobuf:"bytes,1,rep,name=accounts,proto3" json:"accounts,omitempty"`
@@ -3574,7 +3808,7 @@ type ListAccountsResponse struct {
 
 func (x *ListAccountsResponse) Reset() {
 	*x = ListAccountsResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[43]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3586,7 +3820,7 @@ func (x *ListAccountsResponse) String() string {
 func (*ListAccountsResponse) ProtoMessage() {}
 
 func (x *ListAccountsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[43]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3599,7 +3833,7 @@ func (x *ListAccountsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAccountsResponse.ProtoReflect.Descriptor instead.
 func (*ListAccountsResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{43}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ListAccountsResponse) GetAccounts() []*GetAccountResponse {
@@ -3666,7 +3900,7 @@ type ListTransfersRequest struct {
 
 func (x *ListTransfersRequest) Reset() {
 	*x = ListTransfersRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[44]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3678,7 +3912,7 @@ func (x *ListTransfersRequest) String() string {
 func (*ListTransfersRequest) ProtoMessage() {}
 
 func (x *ListTransfersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[44]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3691,7 +3925,7 @@ func (x *ListTransfersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTransfersRequest.ProtoReflect.Descriptor instead.
 func (*ListTransfersRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{44}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ListTransfersRequest) GetAccount() string {
@@ -3844,7 +4078,7 @@ type ListTransfersResponse struct {
 
 func (x *ListTransfersResponse) Reset() {
 	*x = ListTransfersResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[45]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3856,7 +4090,7 @@ func (x *ListTransfersResponse) String() string {
 func (*ListTransfersResponse) ProtoMessage() {}
 
 func (x *ListTransfersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[45]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3869,7 +4103,7 @@ func (x *ListTransfersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTransfersResponse.ProtoReflect.Descriptor instead.
 func (*ListTransfersResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{45}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ListTransfersResponse) GetTransfers() []*ListedTransfer {
@@ -3922,7 +4156,7 @@ type ListedTransfer struct {
 
 func (x *ListedTransfer) Reset() {
 	*x = ListedTransfer{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[46]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3934,7 +4168,7 @@ func (x *ListedTransfer) String() string {
 func (*ListedTransfer) ProtoMessage() {}
 
 func (x *ListedTransfer) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[46]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3947,7 +4181,7 @@ func (x *ListedTransfer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListedTransfer.ProtoReflect.Descriptor instead.
 func (*ListedTransfer) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{46}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ListedTransfer) GetTransfer() *TransferView {
@@ -3995,7 +4229,7 @@ type StatementEntry struct {
 
 func (x *StatementEntry) Reset() {
 	*x = StatementEntry{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[47]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4007,7 +4241,7 @@ func (x *StatementEntry) String() string {
 func (*StatementEntry) ProtoMessage() {}
 
 func (x *StatementEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[47]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4020,7 +4254,7 @@ func (x *StatementEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementEntry.ProtoReflect.Descriptor instead.
 func (*StatementEntry) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{47}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *StatementEntry) GetSide() Side {
@@ -4066,7 +4300,7 @@ type GetTransferRequest struct {
 
 func (x *GetTransferRequest) Reset() {
 	*x = GetTransferRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[48]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4078,7 +4312,7 @@ func (x *GetTransferRequest) String() string {
 func (*GetTransferRequest) ProtoMessage() {}
 
 func (x *GetTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[48]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4091,7 +4325,7 @@ func (x *GetTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTransferRequest.ProtoReflect.Descriptor instead.
 func (*GetTransferRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{48}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *GetTransferRequest) GetId() string {
@@ -4157,13 +4391,15 @@ type TransferView struct {
 	// Set if `hold.changed_by` or `reversed_by` omits older ids, which GetTransfer returns for this token. That happens
 	// only if the request asked for a page, or in the response of LabelTransfer, which has at most 1,000 ids.
 	NextPageToken string `protobuf:"bytes,41,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
+	// True if the transfer was forced.
+	Force         bool `protobuf:"varint,42,opt,name=force,proto3" json:"force,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *TransferView) Reset() {
 	*x = TransferView{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[49]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4175,7 +4411,7 @@ func (x *TransferView) String() string {
 func (*TransferView) ProtoMessage() {}
 
 func (x *TransferView) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[49]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4188,7 +4424,7 @@ func (x *TransferView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferView.ProtoReflect.Descriptor instead.
 func (*TransferView) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{49}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *TransferView) GetId() string {
@@ -4366,6 +4602,13 @@ func (x *TransferView) GetNextPageToken() string {
 	return ""
 }
 
+func (x *TransferView) GetForce() bool {
+	if x != nil {
+		return x.Force
+	}
+	return false
+}
+
 type Hold struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Sequential number of the hold, starting at 1 in order of creation.
@@ -4385,7 +4628,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[50]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4397,7 +4640,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[50]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4410,7 +4653,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{50}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Hold) GetNumber() uint64 {
@@ -4465,7 +4708,7 @@ type GetTransferResponse struct {
 
 func (x *GetTransferResponse) Reset() {
 	*x = GetTransferResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[51]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4477,7 +4720,7 @@ func (x *GetTransferResponse) String() string {
 func (*GetTransferResponse) ProtoMessage() {}
 
 func (x *GetTransferResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[51]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4490,7 +4733,7 @@ func (x *GetTransferResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTransferResponse.ProtoReflect.Descriptor instead.
 func (*GetTransferResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{51}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *GetTransferResponse) GetTransfer() *TransferView {
@@ -4526,7 +4769,7 @@ type SubmitBatchRequest struct {
 
 func (x *SubmitBatchRequest) Reset() {
 	*x = SubmitBatchRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[52]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4538,7 +4781,7 @@ func (x *SubmitBatchRequest) String() string {
 func (*SubmitBatchRequest) ProtoMessage() {}
 
 func (x *SubmitBatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[52]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4551,7 +4794,7 @@ func (x *SubmitBatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitBatchRequest.ProtoReflect.Descriptor instead.
 func (*SubmitBatchRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{52}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *SubmitBatchRequest) GetSequence() uint64 {
@@ -4613,7 +4856,7 @@ type SubmitBatchResponse struct {
 
 func (x *SubmitBatchResponse) Reset() {
 	*x = SubmitBatchResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[53]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4625,7 +4868,7 @@ func (x *SubmitBatchResponse) String() string {
 func (*SubmitBatchResponse) ProtoMessage() {}
 
 func (x *SubmitBatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[53]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4638,7 +4881,7 @@ func (x *SubmitBatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitBatchResponse.ProtoReflect.Descriptor instead.
 func (*SubmitBatchResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{53}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *SubmitBatchResponse) GetSequence() uint64 {
@@ -4723,7 +4966,7 @@ type RowAmount struct {
 
 func (x *RowAmount) Reset() {
 	*x = RowAmount{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[54]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4735,7 +4978,7 @@ func (x *RowAmount) String() string {
 func (*RowAmount) ProtoMessage() {}
 
 func (x *RowAmount) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[54]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4748,7 +4991,7 @@ func (x *RowAmount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowAmount.ProtoReflect.Descriptor instead.
 func (*RowAmount) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{54}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *RowAmount) GetRow() uint32 {
@@ -4781,7 +5024,7 @@ type RowResult struct {
 
 func (x *RowResult) Reset() {
 	*x = RowResult{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[55]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4793,7 +5036,7 @@ func (x *RowResult) String() string {
 func (*RowResult) ProtoMessage() {}
 
 func (x *RowResult) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[55]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4806,7 +5049,7 @@ func (x *RowResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowResult.ProtoReflect.Descriptor instead.
 func (*RowResult) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{55}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *RowResult) GetRow() uint32 {
@@ -4847,7 +5090,7 @@ type BatchCallsRequest struct {
 
 func (x *BatchCallsRequest) Reset() {
 	*x = BatchCallsRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[56]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4859,7 +5102,7 @@ func (x *BatchCallsRequest) String() string {
 func (*BatchCallsRequest) ProtoMessage() {}
 
 func (x *BatchCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[56]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4872,7 +5115,7 @@ func (x *BatchCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BatchCallsRequest.ProtoReflect.Descriptor instead.
 func (*BatchCallsRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{56}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *BatchCallsRequest) GetCalls() []*BatchedCall {
@@ -4902,7 +5145,7 @@ type BatchedCall struct {
 
 func (x *BatchedCall) Reset() {
 	*x = BatchedCall{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[57]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4914,7 +5157,7 @@ func (x *BatchedCall) String() string {
 func (*BatchedCall) ProtoMessage() {}
 
 func (x *BatchedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[57]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4927,7 +5170,7 @@ func (x *BatchedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BatchedCall.ProtoReflect.Descriptor instead.
 func (*BatchedCall) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{57}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *BatchedCall) GetId() uint32 {
@@ -4980,7 +5223,7 @@ type BatchCallsResponse struct {
 
 func (x *BatchCallsResponse) Reset() {
 	*x = BatchCallsResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[58]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4992,7 +5235,7 @@ func (x *BatchCallsResponse) String() string {
 func (*BatchCallsResponse) ProtoMessage() {}
 
 func (x *BatchCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[58]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5005,7 +5248,7 @@ func (x *BatchCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BatchCallsResponse.ProtoReflect.Descriptor instead.
 func (*BatchCallsResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{58}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *BatchCallsResponse) GetResults() []*BatchedResult {
@@ -5042,7 +5285,7 @@ type BatchedResult struct {
 
 func (x *BatchedResult) Reset() {
 	*x = BatchedResult{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[59]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5054,7 +5297,7 @@ func (x *BatchedResult) String() string {
 func (*BatchedResult) ProtoMessage() {}
 
 func (x *BatchedResult) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[59]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5067,7 +5310,7 @@ func (x *BatchedResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BatchedResult.ProtoReflect.Descriptor instead.
 func (*BatchedResult) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{59}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *BatchedResult) GetId() uint32 {
@@ -5106,7 +5349,7 @@ type BatchError struct {
 
 func (x *BatchError) Reset() {
 	*x = BatchError{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[60]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5118,7 +5361,7 @@ func (x *BatchError) String() string {
 func (*BatchError) ProtoMessage() {}
 
 func (x *BatchError) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[60]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5131,7 +5374,7 @@ func (x *BatchError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BatchError.ProtoReflect.Descriptor instead.
 func (*BatchError) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{60}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *BatchError) GetCode() uint32 {
@@ -5168,17 +5411,20 @@ type Condition struct {
 	Account string                 `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
 	// The version of the account's balance before the request.
 	Version *uint64 `protobuf:"varint,2,opt,name=version,proto3,oneof" json:"version,omitempty"`
-	// Decimals, which may be negative. They are compared with the balance after the request.
-	AvailableGte  *string `protobuf:"bytes,3,opt,name=available_gte,json=availableGte,proto3,oneof" json:"available_gte,omitempty"`
-	PostedGte     *string `protobuf:"bytes,4,opt,name=posted_gte,json=postedGte,proto3,oneof" json:"posted_gte,omitempty"`
-	PostedLte     *string `protobuf:"bytes,5,opt,name=posted_lte,json=postedLte,proto3,oneof" json:"posted_lte,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// Decimals, which may be negative. They are compared with the balance after the request. available_gte always passes
+	// on an account without a minimum balance; use posted_less_holds_gte there.
+	AvailableGte *string `protobuf:"bytes,3,opt,name=available_gte,json=availableGte,proto3,oneof" json:"available_gte,omitempty"`
+	PostedGte    *string `protobuf:"bytes,4,opt,name=posted_gte,json=postedGte,proto3,oneof" json:"posted_gte,omitempty"`
+	PostedLte    *string `protobuf:"bytes,5,opt,name=posted_lte,json=postedLte,proto3,oneof" json:"posted_lte,omitempty"`
+	// The posted balance less outgoing holds. Unlike available_gte, this also applies without a minimum balance.
+	PostedLessHoldsGte *string `protobuf:"bytes,6,opt,name=posted_less_holds_gte,json=postedLessHoldsGte,proto3,oneof" json:"posted_less_holds_gte,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *Condition) Reset() {
 	*x = Condition{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[61]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5190,7 +5436,7 @@ func (x *Condition) String() string {
 func (*Condition) ProtoMessage() {}
 
 func (x *Condition) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[61]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5203,7 +5449,7 @@ func (x *Condition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Condition.ProtoReflect.Descriptor instead.
 func (*Condition) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{61}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *Condition) GetAccount() string {
@@ -5241,6 +5487,13 @@ func (x *Condition) GetPostedLte() string {
 	return ""
 }
 
+func (x *Condition) GetPostedLessHoldsGte() string {
+	if x != nil && x.PostedLessHoldsGte != nil {
+		return *x.PostedLessHoldsGte
+	}
+	return ""
+}
+
 type SendRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The id of the transaction, and its idempotency key.
@@ -5266,14 +5519,17 @@ type SendRequest struct {
 	// Conditions that must all be met.
 	Conditions []*Condition `protobuf:"bytes,15,rep,name=conditions,proto3" json:"conditions,omitempty"`
 	// Reports what would happen, and changes nothing.
-	DryRun        bool `protobuf:"varint,16,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	DryRun bool `protobuf:"varint,16,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
+	// These two apply to the whole request; see Transfer.
+	Force          bool `protobuf:"varint,17,opt,name=force,proto3" json:"force,omitempty"`
+	ReturnBalances bool `protobuf:"varint,18,opt,name=return_balances,json=returnBalances,proto3" json:"return_balances,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *SendRequest) Reset() {
 	*x = SendRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[62]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5285,7 +5541,7 @@ func (x *SendRequest) String() string {
 func (*SendRequest) ProtoMessage() {}
 
 func (x *SendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[62]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5298,7 +5554,7 @@ func (x *SendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendRequest.ProtoReflect.Descriptor instead.
 func (*SendRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{62}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *SendRequest) GetId() string {
@@ -5399,18 +5655,34 @@ func (x *SendRequest) GetDryRun() bool {
 	return false
 }
 
+func (x *SendRequest) GetForce() bool {
+	if x != nil {
+		return x.Force
+	}
+	return false
+}
+
+func (x *SendRequest) GetReturnBalances() bool {
+	if x != nil {
+		return x.ReturnBalances
+	}
+	return false
+}
+
 type SendSource struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Account string                 `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
 	// The most that this source gives.
-	Max           *string `protobuf:"bytes,2,opt,name=max,proto3,oneof" json:"max,omitempty"`
+	Max *string `protobuf:"bytes,2,opt,name=max,proto3,oneof" json:"max,omitempty"`
+	// The source offers only what it has above this balance, after its holds. It may be negative.
+	Keep          *string `protobuf:"bytes,3,opt,name=keep,proto3,oneof" json:"keep,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SendSource) Reset() {
 	*x = SendSource{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[63]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5422,7 +5694,7 @@ func (x *SendSource) String() string {
 func (*SendSource) ProtoMessage() {}
 
 func (x *SendSource) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[63]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5435,7 +5707,7 @@ func (x *SendSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendSource.ProtoReflect.Descriptor instead.
 func (*SendSource) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{63}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *SendSource) GetAccount() string {
@@ -5452,21 +5724,31 @@ func (x *SendSource) GetMax() string {
 	return ""
 }
 
-// Has either an amount or a share. The only destination of a send needs neither.
+func (x *SendSource) GetKeep() string {
+	if x != nil && x.Keep != nil {
+		return *x.Keep
+	}
+	return ""
+}
+
+// Has an amount, a share or only a max. The only destination of a send needs none of them.
 type SendDestination struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Account string                 `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
 	// A fixed amount, which is taken before the shares.
 	Amount *string `protobuf:"bytes,2,opt,name=amount,proto3,oneof" json:"amount,omitempty"`
 	// A share of the rest: `85%`, `1/3` or `remaining`.
-	Share         *string `protobuf:"bytes,3,opt,name=share,proto3,oneof" json:"share,omitempty"`
+	Share *string `protobuf:"bytes,3,opt,name=share,proto3,oneof" json:"share,omitempty"`
+	// The most that this destination gets. The excess goes to the `remaining` destination. A destination that has only a
+	// max is served before the shares.
+	Max           *string `protobuf:"bytes,4,opt,name=max,proto3,oneof" json:"max,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SendDestination) Reset() {
 	*x = SendDestination{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[64]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5478,7 +5760,7 @@ func (x *SendDestination) String() string {
 func (*SendDestination) ProtoMessage() {}
 
 func (x *SendDestination) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[64]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5491,7 +5773,7 @@ func (x *SendDestination) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendDestination.ProtoReflect.Descriptor instead.
 func (*SendDestination) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{64}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *SendDestination) GetAccount() string {
@@ -5511,6 +5793,13 @@ func (x *SendDestination) GetAmount() string {
 func (x *SendDestination) GetShare() string {
 	if x != nil && x.Share != nil {
 		return *x.Share
+	}
+	return ""
+}
+
+func (x *SendDestination) GetMax() string {
+	if x != nil && x.Max != nil {
+		return *x.Max
 	}
 	return ""
 }
@@ -5536,14 +5825,17 @@ type FollowUpRequest struct {
 	// Conditions that must all be met.
 	Conditions []*Condition `protobuf:"bytes,15,rep,name=conditions,proto3" json:"conditions,omitempty"`
 	// Reports what would happen, and changes nothing.
-	DryRun        bool `protobuf:"varint,16,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	DryRun bool `protobuf:"varint,16,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
+	// These two apply to the whole request; see Transfer.
+	Force          bool `protobuf:"varint,17,opt,name=force,proto3" json:"force,omitempty"`
+	ReturnBalances bool `protobuf:"varint,18,opt,name=return_balances,json=returnBalances,proto3" json:"return_balances,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *FollowUpRequest) Reset() {
 	*x = FollowUpRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[65]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5555,7 +5847,7 @@ func (x *FollowUpRequest) String() string {
 func (*FollowUpRequest) ProtoMessage() {}
 
 func (x *FollowUpRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[65]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5568,7 +5860,7 @@ func (x *FollowUpRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowUpRequest.ProtoReflect.Descriptor instead.
 func (*FollowUpRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{65}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *FollowUpRequest) GetTransaction() string {
@@ -5648,13 +5940,27 @@ func (x *FollowUpRequest) GetDryRun() bool {
 	return false
 }
 
+func (x *FollowUpRequest) GetForce() bool {
+	if x != nil {
+		return x.Force
+	}
+	return false
+}
+
+func (x *FollowUpRequest) GetReturnBalances() bool {
+	if x != nil {
+		return x.ReturnBalances
+	}
+	return false
+}
+
 type TransactionResponse struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Id     string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	Result *ItemResult            `protobuf:"bytes,2,opt,name=result,proto3" json:"result,omitempty"`
 	// The transfers that were made or refused. Empty if the request was refused as a whole or had nothing to move.
 	Transfers []*TransactionLeg `protobuf:"bytes,3,rep,name=transfers,proto3" json:"transfers,omitempty"`
-	// In a dry run, the balances that would result.
+	// In a dry run, the balances that would result. Otherwise as in TransferResult.
 	Balances      []*Balance    `protobuf:"bytes,4,rep,name=balances,proto3" json:"balances,omitempty"`
 	Position      *ReadPosition `protobuf:"bytes,5,opt,name=position,proto3" json:"position,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -5663,7 +5969,7 @@ type TransactionResponse struct {
 
 func (x *TransactionResponse) Reset() {
 	*x = TransactionResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[66]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5675,7 +5981,7 @@ func (x *TransactionResponse) String() string {
 func (*TransactionResponse) ProtoMessage() {}
 
 func (x *TransactionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[66]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5688,7 +5994,7 @@ func (x *TransactionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransactionResponse.ProtoReflect.Descriptor instead.
 func (*TransactionResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{66}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *TransactionResponse) GetId() string {
@@ -5738,7 +6044,7 @@ type TransactionLeg struct {
 
 func (x *TransactionLeg) Reset() {
 	*x = TransactionLeg{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[67]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5750,7 +6056,7 @@ func (x *TransactionLeg) String() string {
 func (*TransactionLeg) ProtoMessage() {}
 
 func (x *TransactionLeg) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[67]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5763,7 +6069,7 @@ func (x *TransactionLeg) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransactionLeg.ProtoReflect.Descriptor instead.
 func (*TransactionLeg) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{67}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *TransactionLeg) GetId() string {
@@ -5806,7 +6112,7 @@ type GetTransactionRequest struct {
 
 func (x *GetTransactionRequest) Reset() {
 	*x = GetTransactionRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[68]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5818,7 +6124,7 @@ func (x *GetTransactionRequest) String() string {
 func (*GetTransactionRequest) ProtoMessage() {}
 
 func (x *GetTransactionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[68]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5831,7 +6137,7 @@ func (x *GetTransactionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTransactionRequest.ProtoReflect.Descriptor instead.
 func (*GetTransactionRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{68}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *GetTransactionRequest) GetId() string {
@@ -5859,7 +6165,7 @@ type GetTransactionResponse struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Id     string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	Result string                 `protobuf:"bytes,2,opt,name=result,proto3" json:"result,omitempty"`
-	// The labels that all of its transfers were sent with.
+	// The labels that all of its transfers were sent with, after the changes by LabelTransaction.
 	Labels    []*Label `protobuf:"bytes,3,rep,name=labels,proto3" json:"labels,omitempty"`
 	Offset    int64    `protobuf:"varint,4,opt,name=offset,proto3" json:"offset,omitempty"`
 	Timestamp uint64   `protobuf:"varint,5,opt,name=timestamp,proto3" json:"timestamp,omitempty"`
@@ -5874,7 +6180,7 @@ type GetTransactionResponse struct {
 
 func (x *GetTransactionResponse) Reset() {
 	*x = GetTransactionResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[69]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5886,7 +6192,7 @@ func (x *GetTransactionResponse) String() string {
 func (*GetTransactionResponse) ProtoMessage() {}
 
 func (x *GetTransactionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[69]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5899,7 +6205,7 @@ func (x *GetTransactionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTransactionResponse.ProtoReflect.Descriptor instead.
 func (*GetTransactionResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{69}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *GetTransactionResponse) GetId() string {
@@ -5968,7 +6274,7 @@ type TransactionMember struct {
 
 func (x *TransactionMember) Reset() {
 	*x = TransactionMember{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[70]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5980,7 +6286,7 @@ func (x *TransactionMember) String() string {
 func (*TransactionMember) ProtoMessage() {}
 
 func (x *TransactionMember) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[70]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5993,7 +6299,7 @@ func (x *TransactionMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransactionMember.ProtoReflect.Descriptor instead.
 func (*TransactionMember) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{70}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *TransactionMember) GetTransfer() *TransferView {
@@ -6023,7 +6329,7 @@ type TransactionTotals struct {
 
 func (x *TransactionTotals) Reset() {
 	*x = TransactionTotals{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[71]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6035,7 +6341,7 @@ func (x *TransactionTotals) String() string {
 func (*TransactionTotals) ProtoMessage() {}
 
 func (x *TransactionTotals) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[71]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6048,7 +6354,7 @@ func (x *TransactionTotals) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransactionTotals.ProtoReflect.Descriptor instead.
 func (*TransactionTotals) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{71}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *TransactionTotals) GetHeld() string {
@@ -6072,6 +6378,145 @@ func (x *TransactionTotals) GetReversed() string {
 	return ""
 }
 
+type ListHoldsRequest struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Account string                 `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
+	Side    Side                   `protobuf:"varint,2,opt,name=side,proto3,enum=ledger.v1.Side" json:"side,omitempty"`
+	// At most 1,000. 0 selects the default of 100.
+	PageSize      uint32       `protobuf:"varint,3,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
+	PageToken     string       `protobuf:"bytes,4,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	Consistency   *Consistency `protobuf:"bytes,5,opt,name=consistency,proto3" json:"consistency,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListHoldsRequest) Reset() {
+	*x = ListHoldsRequest{}
+	mi := &file_ledger_v1_ledger_proto_msgTypes[74]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListHoldsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListHoldsRequest) ProtoMessage() {}
+
+func (x *ListHoldsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_ledger_proto_msgTypes[74]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListHoldsRequest.ProtoReflect.Descriptor instead.
+func (*ListHoldsRequest) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{74}
+}
+
+func (x *ListHoldsRequest) GetAccount() string {
+	if x != nil {
+		return x.Account
+	}
+	return ""
+}
+
+func (x *ListHoldsRequest) GetSide() Side {
+	if x != nil {
+		return x.Side
+	}
+	return Side_SIDE_ANY
+}
+
+func (x *ListHoldsRequest) GetPageSize() uint32 {
+	if x != nil {
+		return x.PageSize
+	}
+	return 0
+}
+
+func (x *ListHoldsRequest) GetPageToken() string {
+	if x != nil {
+		return x.PageToken
+	}
+	return ""
+}
+
+func (x *ListHoldsRequest) GetConsistency() *Consistency {
+	if x != nil {
+		return x.Consistency
+	}
+	return nil
+}
+
+type ListHoldsResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The pending transfers, without `hold.changed_by`.
+	Transfers []*TransferView `protobuf:"bytes,1,rep,name=transfers,proto3" json:"transfers,omitempty"`
+	// Empty on the last page. A page may be short although more follow.
+	NextPageToken string        `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
+	Position      *ReadPosition `protobuf:"bytes,3,opt,name=position,proto3" json:"position,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListHoldsResponse) Reset() {
+	*x = ListHoldsResponse{}
+	mi := &file_ledger_v1_ledger_proto_msgTypes[75]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListHoldsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListHoldsResponse) ProtoMessage() {}
+
+func (x *ListHoldsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_ledger_proto_msgTypes[75]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListHoldsResponse.ProtoReflect.Descriptor instead.
+func (*ListHoldsResponse) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{75}
+}
+
+func (x *ListHoldsResponse) GetTransfers() []*TransferView {
+	if x != nil {
+		return x.Transfers
+	}
+	return nil
+}
+
+func (x *ListHoldsResponse) GetNextPageToken() string {
+	if x != nil {
+		return x.NextPageToken
+	}
+	return ""
+}
+
+func (x *ListHoldsResponse) GetPosition() *ReadPosition {
+	if x != nil {
+		return x.Position
+	}
+	return nil
+}
+
 type LabelTransferRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -6085,7 +6530,7 @@ type LabelTransferRequest struct {
 
 func (x *LabelTransferRequest) Reset() {
 	*x = LabelTransferRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[72]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6097,7 +6542,7 @@ func (x *LabelTransferRequest) String() string {
 func (*LabelTransferRequest) ProtoMessage() {}
 
 func (x *LabelTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[72]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6110,7 +6555,7 @@ func (x *LabelTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LabelTransferRequest.ProtoReflect.Descriptor instead.
 func (*LabelTransferRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{72}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *LabelTransferRequest) GetId() string {
@@ -6161,7 +6606,7 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\aledgers\x18\x01 \x03(\v2\x15.ledger.v1.LedgerSpecR\aledgers\"}\n" +
 	"\x15CreateLedgersResponse\x12/\n" +
 	"\aresults\x18\x01 \x03(\v2\x15.ledger.v1.ItemResultR\aresults\x123\n" +
-	"\bposition\x18\x02 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"\xd3\x02\n" +
+	"\bposition\x18\x02 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"\x97\x03\n" +
 	"\vAccountSpec\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06ledger\x18\x02 \x01(\tR\x06ledger\x12$\n" +
@@ -6173,9 +6618,30 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\tuser_data\x18\x06 \x01(\x04R\buserData\x12\x1a\n" +
 	"\bmetadata\x18\a \x01(\fR\bmetadata\x12#\n" +
 	"\rimported_time\x18\b \x01(\x04R\fimportedTime\x12(\n" +
-	"\x06labels\x18( \x03(\v2\x10.ledger.v1.LabelR\x06labelsB\x0e\n" +
+	"\x06labels\x18( \x03(\v2\x10.ledger.v1.LabelR\x06labels\x12B\n" +
+	"\x0fspending_limits\x18) \x01(\v2\x19.ledger.v1.SpendingLimitsR\x0espendingLimitsB\x0e\n" +
 	"\f_min_balanceB\x0e\n" +
-	"\f_max_balance\"I\n" +
+	"\f_max_balance\"a\n" +
+	"\x0eSpendingLimits\x120\n" +
+	"\x06limits\x18\x01 \x03(\v2\x18.ledger.v1.SpendingLimitR\x06limits\x12\x1d\n" +
+	"\n" +
+	"from_chart\x18\x02 \x01(\bR\tfromChart\"\xa4\x02\n" +
+	"\rSpendingLimit\x12\x1b\n" +
+	"\x06amount\x18\x01 \x01(\tH\x00R\x06amount\x88\x01\x01\x12\x19\n" +
+	"\x05count\x18\x02 \x01(\rH\x01R\x05count\x88\x01\x01\x12\x10\n" +
+	"\x03per\x18\x03 \x01(\tR\x03per\x12\x1b\n" +
+	"\ttime_zone\x18\x04 \x01(\tR\btimeZone\x12$\n" +
+	"\vamount_left\x18\x05 \x01(\tH\x02R\n" +
+	"amountLeft\x88\x01\x01\x12\"\n" +
+	"\n" +
+	"count_left\x18\x06 \x01(\rH\x03R\tcountLeft\x88\x01\x01\x12 \n" +
+	"\tresets_at\x18\a \x01(\x04H\x04R\bresetsAt\x88\x01\x01B\t\n" +
+	"\a_amountB\b\n" +
+	"\x06_countB\x0e\n" +
+	"\f_amount_leftB\r\n" +
+	"\v_count_leftB\f\n" +
+	"\n" +
+	"_resets_at\"I\n" +
 	"\x13OpenAccountsRequest\x122\n" +
 	"\baccounts\x18\x01 \x03(\v2\x16.ledger.v1.AccountSpecR\baccounts\"\x83\x01\n" +
 	"\x14OpenAccountsResponse\x126\n" +
@@ -6183,7 +6649,7 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\bposition\x18\x02 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"Z\n" +
 	"\x11OpenAccountResult\x12-\n" +
 	"\x06result\x18\x01 \x01(\v2\x15.ledger.v1.ItemResultR\x06result\x12\x16\n" +
-	"\x06handle\x18\x02 \x01(\x04R\x06handle\"\xe8\x02\n" +
+	"\x06handle\x18\x02 \x01(\x04R\x06handle\"\xd4\x03\n" +
 	"\rAccountUpdate\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
 	"\x06handle\x18\x02 \x01(\x04R\x06handle\x125\n" +
@@ -6197,8 +6663,11 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"maxBalance\x12\x1b\n" +
 	"\x06closed\x18\a \x01(\bH\x00R\x06closed\x88\x01\x01\x12(\n" +
 	"\x06labels\x18( \x03(\v2\x10.ledger.v1.LabelR\x06labels\x12#\n" +
-	"\rdelete_labels\x18) \x03(\tR\fdeleteLabelsB\t\n" +
-	"\a_closed\"M\n" +
+	"\rdelete_labels\x18) \x03(\tR\fdeleteLabels\x12\x1b\n" +
+	"\x06frozen\x18* \x01(\tH\x01R\x06frozen\x88\x01\x01\x12B\n" +
+	"\x0fspending_limits\x18+ \x01(\v2\x19.ledger.v1.SpendingLimitsR\x0espendingLimitsB\t\n" +
+	"\a_closedB\t\n" +
+	"\a_frozen\"M\n" +
 	"\x15UpdateAccountsRequest\x124\n" +
 	"\baccounts\x18\x01 \x03(\v2\x18.ledger.v1.AccountUpdateR\baccounts\"~\n" +
 	"\x16UpdateAccountsResponse\x12/\n" +
@@ -6210,7 +6679,7 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x16\n" +
 	"\x06offset\x18\x03 \x01(\x03R\x06offset\x12\x1c\n" +
 	"\ttimestamp\x18\x04 \x01(\x04R\ttimestamp\x12\x1a\n" +
-	"\breplayed\x18\x05 \x01(\bR\breplayed\"\xf0\x05\n" +
+	"\breplayed\x18\x05 \x01(\bR\breplayed\"\xaf\x06\n" +
 	"\bTransfer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12#\n" +
 	"\rdebit_account\x18\x02 \x01(\tR\fdebitAccount\x12%\n" +
@@ -6238,14 +6707,17 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"conditions\x18) \x03(\v2\x14.ledger.v1.ConditionR\n" +
 	"conditions\x12\x1b\n" +
 	"\tkeep_rest\x18* \x01(\bR\bkeepRest\x12?\n" +
-	"\x10group_conditions\x18+ \x03(\v2\x14.ledger.v1.ConditionR\x0fgroupConditions\"K\n" +
+	"\x10group_conditions\x18+ \x03(\v2\x14.ledger.v1.ConditionR\x0fgroupConditions\x12\x14\n" +
+	"\x05force\x18, \x01(\bR\x05force\x12'\n" +
+	"\x0freturn_balances\x18- \x01(\bR\x0ereturnBalances\"K\n" +
 	"\x16CreateTransfersRequest\x121\n" +
-	"\ttransfers\x18\x01 \x03(\v2\x13.ledger.v1.TransferR\ttransfers\"\x83\x01\n" +
+	"\ttransfers\x18\x01 \x03(\v2\x13.ledger.v1.TransferR\ttransfers\"\xb3\x01\n" +
 	"\x0eTransferResult\x12-\n" +
 	"\x06result\x18\x01 \x01(\v2\x15.ledger.v1.ItemResultR\x06result\x12!\n" +
 	"\famount_moved\x18\x02 \x01(\tR\vamountMoved\x12\x1f\n" +
 	"\vamount_held\x18\x03 \x01(\tR\n" +
-	"amountHeld\"\x96\x01\n" +
+	"amountHeld\x12.\n" +
+	"\bbalances\x18\x04 \x03(\v2\x12.ledger.v1.BalanceR\bbalances\"\x96\x01\n" +
 	"\vGroupResult\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12-\n" +
 	"\x06result\x18\x02 \x01(\v2\x15.ledger.v1.ItemResultR\x06result\x12\x14\n" +
@@ -6266,7 +6738,7 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\x06groups\x18\x03 \x03(\v2\x16.ledger.v1.GroupResultR\x06groups\x12.\n" +
 	"\bbalances\x18\x04 \x03(\v2\x12.ledger.v1.BalanceR\bbalances\x123\n" +
 	"\bposition\x18\x05 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\x12+\n" +
-	"\x05error\x18\x06 \x01(\v2\x15.ledger.v1.BatchErrorR\x05error\"\xf6\x02\n" +
+	"\x05error\x18\x06 \x01(\v2\x15.ledger.v1.BatchErrorR\x05error\"\xe2\x03\n" +
 	"\aAccount\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06handle\x18\x02 \x01(\x04R\x06handle\x12\x16\n" +
@@ -6281,9 +6753,12 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\topened_at\x18\t \x01(\x04R\bopenedAt\x12#\n" +
 	"\rimported_time\x18\n" +
 	" \x01(\x04R\fimportedTime\x12(\n" +
-	"\x06labels\x18( \x03(\v2\x10.ledger.v1.LabelR\x06labelsB\x0e\n" +
+	"\x06labels\x18( \x03(\v2\x10.ledger.v1.LabelR\x06labels\x12\x1b\n" +
+	"\x06frozen\x18) \x01(\tH\x02R\x06frozen\x88\x01\x01\x12B\n" +
+	"\x0fspending_limits\x18* \x01(\v2\x19.ledger.v1.SpendingLimitsR\x0espendingLimitsB\x0e\n" +
 	"\f_min_balanceB\x0e\n" +
-	"\f_max_balance\"\xd2\x02\n" +
+	"\f_max_balanceB\t\n" +
+	"\a_frozen\"\xd2\x02\n" +
 	"\aBalance\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
 	"\x06ledger\x18\x02 \x01(\tR\x06ledger\x12#\n" +
@@ -6396,7 +6871,7 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\x02to\x18\f \x01(\rR\x02to\x12\x1d\n" +
 	"\n" +
 	"started_at\x18\r \x01(\x04R\tstartedAt\x12\x18\n" +
-	"\asubject\x18\x0e \x01(\tR\asubject\"\xee\x01\n" +
+	"\asubject\x18\x0e \x01(\tR\asubject\"\x8c\x02\n" +
 	"\x13ListAccountsRequest\x12\x1b\n" +
 	"\tpage_size\x18\x01 \x01(\rR\bpageSize\x12\x1d\n" +
 	"\n" +
@@ -6405,7 +6880,8 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\vconsistency\x18\x04 \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistency\x12\x1f\n" +
 	"\vname_prefix\x18\x05 \x01(\tR\n" +
 	"namePrefix\x12(\n" +
-	"\x06labels\x18( \x03(\v2\x10.ledger.v1.LabelR\x06labels\"\xae\x01\n" +
+	"\x06labels\x18( \x03(\v2\x10.ledger.v1.LabelR\x06labels\x12\x1c\n" +
+	"\toverdrawn\x18) \x01(\bR\toverdrawn\"\xae\x01\n" +
 	"\x14ListAccountsResponse\x129\n" +
 	"\baccounts\x18\x01 \x03(\v2\x1d.ledger.v1.GetAccountResponseR\baccounts\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x123\n" +
@@ -6466,7 +6942,7 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\vconsistency\x18\x02 \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistency\x12\x1b\n" +
 	"\tpage_size\x18\x03 \x01(\rR\bpageSize\x12\x1d\n" +
 	"\n" +
-	"page_token\x18\x04 \x01(\tR\tpageToken\"\x91\x06\n" +
+	"page_token\x18\x04 \x01(\tR\tpageToken\"\xa7\x06\n" +
 	"\fTransferView\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12#\n" +
 	"\rdebit_account\x18\x02 \x01(\tR\fdebitAccount\x12%\n" +
@@ -6496,7 +6972,8 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"reversedBy\x12\x18\n" +
 	"\asubject\x18\x17 \x01(\tR\asubject\x12(\n" +
 	"\x06labels\x18( \x03(\v2\x10.ledger.v1.LabelR\x06labels\x12&\n" +
-	"\x0fnext_page_token\x18) \x01(\tR\rnextPageToken\"\xc4\x01\n" +
+	"\x0fnext_page_token\x18) \x01(\tR\rnextPageToken\x12\x14\n" +
+	"\x05force\x18* \x01(\bR\x05force\"\xc4\x01\n" +
 	"\x04Hold\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x16\n" +
 	"\x06amount\x18\x02 \x01(\tR\x06amount\x12-\n" +
@@ -6558,7 +7035,7 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\x04code\x18\x01 \x01(\rR\x04code\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x18\n" +
 	"\amessage\x18\x03 \x01(\tR\amessage\x12$\n" +
-	"\x0eretry_after_ms\x18\x04 \x01(\rR\fretryAfterMs\"\xf2\x01\n" +
+	"\x0eretry_after_ms\x18\x04 \x01(\rR\fretryAfterMs\"\xc4\x02\n" +
 	"\tCondition\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x1d\n" +
 	"\aversion\x18\x02 \x01(\x04H\x00R\aversion\x88\x01\x01\x12(\n" +
@@ -6566,12 +7043,14 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\n" +
 	"posted_gte\x18\x04 \x01(\tH\x02R\tpostedGte\x88\x01\x01\x12\"\n" +
 	"\n" +
-	"posted_lte\x18\x05 \x01(\tH\x03R\tpostedLte\x88\x01\x01B\n" +
+	"posted_lte\x18\x05 \x01(\tH\x03R\tpostedLte\x88\x01\x01\x126\n" +
+	"\x15posted_less_holds_gte\x18\x06 \x01(\tH\x04R\x12postedLessHoldsGte\x88\x01\x01B\n" +
 	"\n" +
 	"\b_versionB\x10\n" +
 	"\x0e_available_gteB\r\n" +
 	"\v_posted_gteB\r\n" +
-	"\v_posted_lte\"\xca\x03\n" +
+	"\v_posted_lteB\x18\n" +
+	"\x16_posted_less_holds_gte\"\x89\x04\n" +
 	"\vSendRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06amount\x18\x02 \x01(\tR\x06amount\x12)\n" +
@@ -6590,18 +7069,24 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\n" +
 	"conditions\x18\x0f \x03(\v2\x14.ledger.v1.ConditionR\n" +
 	"conditions\x12\x17\n" +
-	"\adry_run\x18\x10 \x01(\bR\x06dryRun\"E\n" +
+	"\adry_run\x18\x10 \x01(\bR\x06dryRun\x12\x14\n" +
+	"\x05force\x18\x11 \x01(\bR\x05force\x12'\n" +
+	"\x0freturn_balances\x18\x12 \x01(\bR\x0ereturnBalances\"g\n" +
 	"\n" +
 	"SendSource\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x15\n" +
-	"\x03max\x18\x02 \x01(\tH\x00R\x03max\x88\x01\x01B\x06\n" +
-	"\x04_max\"x\n" +
+	"\x03max\x18\x02 \x01(\tH\x00R\x03max\x88\x01\x01\x12\x17\n" +
+	"\x04keep\x18\x03 \x01(\tH\x01R\x04keep\x88\x01\x01B\x06\n" +
+	"\x04_maxB\a\n" +
+	"\x05_keep\"\x97\x01\n" +
 	"\x0fSendDestination\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x1b\n" +
 	"\x06amount\x18\x02 \x01(\tH\x00R\x06amount\x88\x01\x01\x12\x19\n" +
-	"\x05share\x18\x03 \x01(\tH\x01R\x05share\x88\x01\x01B\t\n" +
+	"\x05share\x18\x03 \x01(\tH\x01R\x05share\x88\x01\x01\x12\x15\n" +
+	"\x03max\x18\x04 \x01(\tH\x02R\x03max\x88\x01\x01B\t\n" +
 	"\a_amountB\b\n" +
-	"\x06_share\"\xf5\x02\n" +
+	"\x06_shareB\x06\n" +
+	"\x04_max\"\xb4\x03\n" +
 	"\x0fFollowUpRequest\x12 \n" +
 	"\vtransaction\x18\x01 \x01(\tR\vtransaction\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x1b\n" +
@@ -6616,7 +7101,9 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\n" +
 	"conditions\x18\x0f \x03(\v2\x14.ledger.v1.ConditionR\n" +
 	"conditions\x12\x17\n" +
-	"\adry_run\x18\x10 \x01(\bR\x06dryRunB\t\n" +
+	"\adry_run\x18\x10 \x01(\bR\x06dryRun\x12\x14\n" +
+	"\x05force\x18\x11 \x01(\bR\x05force\x12'\n" +
+	"\x0freturn_balances\x18\x12 \x01(\bR\x0ereturnBalancesB\t\n" +
 	"\a_amount\"\xf2\x01\n" +
 	"\x13TransactionResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12-\n" +
@@ -6648,7 +7135,18 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\x11TransactionTotals\x12\x12\n" +
 	"\x04held\x18\x01 \x01(\tR\x04held\x12\x16\n" +
 	"\x06posted\x18\x02 \x01(\tR\x06posted\x12\x1a\n" +
-	"\breversed\x18\x03 \x01(\tR\breversed\"u\n" +
+	"\breversed\x18\x03 \x01(\tR\breversed\"\xc7\x01\n" +
+	"\x10ListHoldsRequest\x12\x18\n" +
+	"\aaccount\x18\x01 \x01(\tR\aaccount\x12#\n" +
+	"\x04side\x18\x02 \x01(\x0e2\x0f.ledger.v1.SideR\x04side\x12\x1b\n" +
+	"\tpage_size\x18\x03 \x01(\rR\bpageSize\x12\x1d\n" +
+	"\n" +
+	"page_token\x18\x04 \x01(\tR\tpageToken\x128\n" +
+	"\vconsistency\x18\x05 \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistency\"\xa7\x01\n" +
+	"\x11ListHoldsResponse\x125\n" +
+	"\ttransfers\x18\x01 \x03(\v2\x17.ledger.v1.TransferViewR\ttransfers\x12&\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x123\n" +
+	"\bposition\x18\x03 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"u\n" +
 	"\x14LabelTransferRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12(\n" +
 	"\x06labels\x18\x02 \x03(\v2\x10.ledger.v1.LabelR\x06labels\x12#\n" +
@@ -6690,7 +7188,7 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\fHOLD_PENDING\x10\x00\x12\x0f\n" +
 	"\vHOLD_POSTED\x10\x01\x12\x0f\n" +
 	"\vHOLD_VOIDED\x10\x02\x12\x10\n" +
-	"\fHOLD_EXPIRED\x10\x032\x93\x10\n" +
+	"\fHOLD_EXPIRED\x10\x032\xb3\x11\n" +
 	"\x06Ledger\x12R\n" +
 	"\rCreateLedgers\x12\x1f.ledger.v1.CreateLedgersRequest\x1a .ledger.v1.CreateLedgersResponse\x12O\n" +
 	"\fOpenAccounts\x12\x1e.ledger.v1.OpenAccountsRequest\x1a\x1f.ledger.v1.OpenAccountsResponse\x12U\n" +
@@ -6720,7 +7218,9 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\x0fVoidTransaction\x12\x1a.ledger.v1.FollowUpRequest\x1a\x1e.ledger.v1.TransactionResponse\x12P\n" +
 	"\x12ReverseTransaction\x12\x1a.ledger.v1.FollowUpRequest\x1a\x1e.ledger.v1.TransactionResponse\x12U\n" +
 	"\x0eGetTransaction\x12 .ledger.v1.GetTransactionRequest\x1a!.ledger.v1.GetTransactionResponse\x12P\n" +
-	"\rLabelTransfer\x12\x1f.ledger.v1.LabelTransferRequest\x1a\x1e.ledger.v1.GetTransferResponseB8\n" +
+	"\rLabelTransfer\x12\x1f.ledger.v1.LabelTransferRequest\x1a\x1e.ledger.v1.GetTransferResponse\x12V\n" +
+	"\x10LabelTransaction\x12\x1f.ledger.v1.LabelTransferRequest\x1a!.ledger.v1.GetTransactionResponse\x12F\n" +
+	"\tListHolds\x12\x1b.ledger.v1.ListHoldsRequest\x1a\x1c.ledger.v1.ListHoldsResponseB8\n" +
 	"\x14ledgernode.ledger.v1P\x01Z\x1eledger-node/ledger/v1;ledgerv1b\x06proto3"
 
 var (
@@ -6736,7 +7236,7 @@ func file_ledger_v1_ledger_proto_rawDescGZIP() []byte {
 }
 
 var file_ledger_v1_ledger_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_ledger_v1_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 73)
+var file_ledger_v1_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 77)
 var file_ledger_v1_ledger_proto_goTypes = []any{
 	(Rounding)(0),                       // 0: ledger.v1.Rounding
 	(ConsistencyLevel)(0),               // 1: ledger.v1.ConsistencyLevel
@@ -6751,243 +7251,260 @@ var file_ledger_v1_ledger_proto_goTypes = []any{
 	(*CreateLedgersRequest)(nil),        // 10: ledger.v1.CreateLedgersRequest
 	(*CreateLedgersResponse)(nil),       // 11: ledger.v1.CreateLedgersResponse
 	(*AccountSpec)(nil),                 // 12: ledger.v1.AccountSpec
-	(*OpenAccountsRequest)(nil),         // 13: ledger.v1.OpenAccountsRequest
-	(*OpenAccountsResponse)(nil),        // 14: ledger.v1.OpenAccountsResponse
-	(*OpenAccountResult)(nil),           // 15: ledger.v1.OpenAccountResult
-	(*AccountUpdate)(nil),               // 16: ledger.v1.AccountUpdate
-	(*UpdateAccountsRequest)(nil),       // 17: ledger.v1.UpdateAccountsRequest
-	(*UpdateAccountsResponse)(nil),      // 18: ledger.v1.UpdateAccountsResponse
-	(*ItemResult)(nil),                  // 19: ledger.v1.ItemResult
-	(*Transfer)(nil),                    // 20: ledger.v1.Transfer
-	(*CreateTransfersRequest)(nil),      // 21: ledger.v1.CreateTransfersRequest
-	(*TransferResult)(nil),              // 22: ledger.v1.TransferResult
-	(*GroupResult)(nil),                 // 23: ledger.v1.GroupResult
-	(*CreateTransfersResponse)(nil),     // 24: ledger.v1.CreateTransfersResponse
-	(*DryRunRequest)(nil),               // 25: ledger.v1.DryRunRequest
-	(*DryRunResponse)(nil),              // 26: ledger.v1.DryRunResponse
-	(*Account)(nil),                     // 27: ledger.v1.Account
-	(*Balance)(nil),                     // 28: ledger.v1.Balance
-	(*GetAccountRequest)(nil),           // 29: ledger.v1.GetAccountRequest
-	(*GetAccountResponse)(nil),          // 30: ledger.v1.GetAccountResponse
-	(*PointInTime)(nil),                 // 31: ledger.v1.PointInTime
-	(*GetBalanceRequest)(nil),           // 32: ledger.v1.GetBalanceRequest
-	(*GetBalanceResponse)(nil),          // 33: ledger.v1.GetBalanceResponse
-	(*GetBalancesRequest)(nil),          // 34: ledger.v1.GetBalancesRequest
-	(*GetBalancesResponse)(nil),         // 35: ledger.v1.GetBalancesResponse
-	(*GetProofRequest)(nil),             // 36: ledger.v1.GetProofRequest
-	(*GetProofResponse)(nil),            // 37: ledger.v1.GetProofResponse
-	(*GetHeadRequest)(nil),              // 38: ledger.v1.GetHeadRequest
-	(*SignedHead)(nil),                  // 39: ledger.v1.SignedHead
-	(*GetCheckpointRequest)(nil),        // 40: ledger.v1.GetCheckpointRequest
-	(*GetCheckpointResponse)(nil),       // 41: ledger.v1.GetCheckpointResponse
-	(*GetConsistencyProofRequest)(nil),  // 42: ledger.v1.GetConsistencyProofRequest
-	(*GetConsistencyProofResponse)(nil), // 43: ledger.v1.GetConsistencyProofResponse
-	(*WatchBalancesRequest)(nil),        // 44: ledger.v1.WatchBalancesRequest
-	(*WatchBalancesResponse)(nil),       // 45: ledger.v1.WatchBalancesResponse
-	(*ListSagasRequest)(nil),            // 46: ledger.v1.ListSagasRequest
-	(*ListSagasResponse)(nil),           // 47: ledger.v1.ListSagasResponse
-	(*Saga)(nil),                        // 48: ledger.v1.Saga
-	(*ListAccountsRequest)(nil),         // 49: ledger.v1.ListAccountsRequest
-	(*ListAccountsResponse)(nil),        // 50: ledger.v1.ListAccountsResponse
-	(*ListTransfersRequest)(nil),        // 51: ledger.v1.ListTransfersRequest
-	(*ListTransfersResponse)(nil),       // 52: ledger.v1.ListTransfersResponse
-	(*ListedTransfer)(nil),              // 53: ledger.v1.ListedTransfer
-	(*StatementEntry)(nil),              // 54: ledger.v1.StatementEntry
-	(*GetTransferRequest)(nil),          // 55: ledger.v1.GetTransferRequest
-	(*TransferView)(nil),                // 56: ledger.v1.TransferView
-	(*Hold)(nil),                        // 57: ledger.v1.Hold
-	(*GetTransferResponse)(nil),         // 58: ledger.v1.GetTransferResponse
-	(*SubmitBatchRequest)(nil),          // 59: ledger.v1.SubmitBatchRequest
-	(*SubmitBatchResponse)(nil),         // 60: ledger.v1.SubmitBatchResponse
-	(*RowAmount)(nil),                   // 61: ledger.v1.RowAmount
-	(*RowResult)(nil),                   // 62: ledger.v1.RowResult
-	(*BatchCallsRequest)(nil),           // 63: ledger.v1.BatchCallsRequest
-	(*BatchedCall)(nil),                 // 64: ledger.v1.BatchedCall
-	(*BatchCallsResponse)(nil),          // 65: ledger.v1.BatchCallsResponse
-	(*BatchedResult)(nil),               // 66: ledger.v1.BatchedResult
-	(*BatchError)(nil),                  // 67: ledger.v1.BatchError
-	(*Condition)(nil),                   // 68: ledger.v1.Condition
-	(*SendRequest)(nil),                 // 69: ledger.v1.SendRequest
-	(*SendSource)(nil),                  // 70: ledger.v1.SendSource
-	(*SendDestination)(nil),             // 71: ledger.v1.SendDestination
-	(*FollowUpRequest)(nil),             // 72: ledger.v1.FollowUpRequest
-	(*TransactionResponse)(nil),         // 73: ledger.v1.TransactionResponse
-	(*TransactionLeg)(nil),              // 74: ledger.v1.TransactionLeg
-	(*GetTransactionRequest)(nil),       // 75: ledger.v1.GetTransactionRequest
-	(*GetTransactionResponse)(nil),      // 76: ledger.v1.GetTransactionResponse
-	(*TransactionMember)(nil),           // 77: ledger.v1.TransactionMember
-	(*TransactionTotals)(nil),           // 78: ledger.v1.TransactionTotals
-	(*LabelTransferRequest)(nil),        // 79: ledger.v1.LabelTransferRequest
-	(*Label)(nil),                       // 80: ledger.v1.Label
-	(ResultCode)(0),                     // 81: ledger.v1.ResultCode
+	(*SpendingLimits)(nil),              // 13: ledger.v1.SpendingLimits
+	(*SpendingLimit)(nil),               // 14: ledger.v1.SpendingLimit
+	(*OpenAccountsRequest)(nil),         // 15: ledger.v1.OpenAccountsRequest
+	(*OpenAccountsResponse)(nil),        // 16: ledger.v1.OpenAccountsResponse
+	(*OpenAccountResult)(nil),           // 17: ledger.v1.OpenAccountResult
+	(*AccountUpdate)(nil),               // 18: ledger.v1.AccountUpdate
+	(*UpdateAccountsRequest)(nil),       // 19: ledger.v1.UpdateAccountsRequest
+	(*UpdateAccountsResponse)(nil),      // 20: ledger.v1.UpdateAccountsResponse
+	(*ItemResult)(nil),                  // 21: ledger.v1.ItemResult
+	(*Transfer)(nil),                    // 22: ledger.v1.Transfer
+	(*CreateTransfersRequest)(nil),      // 23: ledger.v1.CreateTransfersRequest
+	(*TransferResult)(nil),              // 24: ledger.v1.TransferResult
+	(*GroupResult)(nil),                 // 25: ledger.v1.GroupResult
+	(*CreateTransfersResponse)(nil),     // 26: ledger.v1.CreateTransfersResponse
+	(*DryRunRequest)(nil),               // 27: ledger.v1.DryRunRequest
+	(*DryRunResponse)(nil),              // 28: ledger.v1.DryRunResponse
+	(*Account)(nil),                     // 29: ledger.v1.Account
+	(*Balance)(nil),                     // 30: ledger.v1.Balance
+	(*GetAccountRequest)(nil),           // 31: ledger.v1.GetAccountRequest
+	(*GetAccountResponse)(nil),          // 32: ledger.v1.GetAccountResponse
+	(*PointInTime)(nil),                 // 33: ledger.v1.PointInTime
+	(*GetBalanceRequest)(nil),           // 34: ledger.v1.GetBalanceRequest
+	(*GetBalanceResponse)(nil),          // 35: ledger.v1.GetBalanceResponse
+	(*GetBalancesRequest)(nil),          // 36: ledger.v1.GetBalancesRequest
+	(*GetBalancesResponse)(nil),         // 37: ledger.v1.GetBalancesResponse
+	(*GetProofRequest)(nil),             // 38: ledger.v1.GetProofRequest
+	(*GetProofResponse)(nil),            // 39: ledger.v1.GetProofResponse
+	(*GetHeadRequest)(nil),              // 40: ledger.v1.GetHeadRequest
+	(*SignedHead)(nil),                  // 41: ledger.v1.SignedHead
+	(*GetCheckpointRequest)(nil),        // 42: ledger.v1.GetCheckpointRequest
+	(*GetCheckpointResponse)(nil),       // 43: ledger.v1.GetCheckpointResponse
+	(*GetConsistencyProofRequest)(nil),  // 44: ledger.v1.GetConsistencyProofRequest
+	(*GetConsistencyProofResponse)(nil), // 45: ledger.v1.GetConsistencyProofResponse
+	(*WatchBalancesRequest)(nil),        // 46: ledger.v1.WatchBalancesRequest
+	(*WatchBalancesResponse)(nil),       // 47: ledger.v1.WatchBalancesResponse
+	(*ListSagasRequest)(nil),            // 48: ledger.v1.ListSagasRequest
+	(*ListSagasResponse)(nil),           // 49: ledger.v1.ListSagasResponse
+	(*Saga)(nil),                        // 50: ledger.v1.Saga
+	(*ListAccountsRequest)(nil),         // 51: ledger.v1.ListAccountsRequest
+	(*ListAccountsResponse)(nil),        // 52: ledger.v1.ListAccountsResponse
+	(*ListTransfersRequest)(nil),        // 53: ledger.v1.ListTransfersRequest
+	(*ListTransfersResponse)(nil),       // 54: ledger.v1.ListTransfersResponse
+	(*ListedTransfer)(nil),              // 55: ledger.v1.ListedTransfer
+	(*StatementEntry)(nil),              // 56: ledger.v1.StatementEntry
+	(*GetTransferRequest)(nil),          // 57: ledger.v1.GetTransferRequest
+	(*TransferView)(nil),                // 58: ledger.v1.TransferView
+	(*Hold)(nil),                        // 59: ledger.v1.Hold
+	(*GetTransferResponse)(nil),         // 60: ledger.v1.GetTransferResponse
+	(*SubmitBatchRequest)(nil),          // 61: ledger.v1.SubmitBatchRequest
+	(*SubmitBatchResponse)(nil),         // 62: ledger.v1.SubmitBatchResponse
+	(*RowAmount)(nil),                   // 63: ledger.v1.RowAmount
+	(*RowResult)(nil),                   // 64: ledger.v1.RowResult
+	(*BatchCallsRequest)(nil),           // 65: ledger.v1.BatchCallsRequest
+	(*BatchedCall)(nil),                 // 66: ledger.v1.BatchedCall
+	(*BatchCallsResponse)(nil),          // 67: ledger.v1.BatchCallsResponse
+	(*BatchedResult)(nil),               // 68: ledger.v1.BatchedResult
+	(*BatchError)(nil),                  // 69: ledger.v1.BatchError
+	(*Condition)(nil),                   // 70: ledger.v1.Condition
+	(*SendRequest)(nil),                 // 71: ledger.v1.SendRequest
+	(*SendSource)(nil),                  // 72: ledger.v1.SendSource
+	(*SendDestination)(nil),             // 73: ledger.v1.SendDestination
+	(*FollowUpRequest)(nil),             // 74: ledger.v1.FollowUpRequest
+	(*TransactionResponse)(nil),         // 75: ledger.v1.TransactionResponse
+	(*TransactionLeg)(nil),              // 76: ledger.v1.TransactionLeg
+	(*GetTransactionRequest)(nil),       // 77: ledger.v1.GetTransactionRequest
+	(*GetTransactionResponse)(nil),      // 78: ledger.v1.GetTransactionResponse
+	(*TransactionMember)(nil),           // 79: ledger.v1.TransactionMember
+	(*TransactionTotals)(nil),           // 80: ledger.v1.TransactionTotals
+	(*ListHoldsRequest)(nil),            // 81: ledger.v1.ListHoldsRequest
+	(*ListHoldsResponse)(nil),           // 82: ledger.v1.ListHoldsResponse
+	(*LabelTransferRequest)(nil),        // 83: ledger.v1.LabelTransferRequest
+	(*Label)(nil),                       // 84: ledger.v1.Label
+	(ResultCode)(0),                     // 85: ledger.v1.ResultCode
 }
 var file_ledger_v1_ledger_proto_depIdxs = []int32{
 	1,   // 0: ledger.v1.Consistency.level:type_name -> ledger.v1.ConsistencyLevel
 	0,   // 1: ledger.v1.LedgerSpec.rounding:type_name -> ledger.v1.Rounding
 	9,   // 2: ledger.v1.CreateLedgersRequest.ledgers:type_name -> ledger.v1.LedgerSpec
-	19,  // 3: ledger.v1.CreateLedgersResponse.results:type_name -> ledger.v1.ItemResult
+	21,  // 3: ledger.v1.CreateLedgersResponse.results:type_name -> ledger.v1.ItemResult
 	8,   // 4: ledger.v1.CreateLedgersResponse.position:type_name -> ledger.v1.ReadPosition
-	80,  // 5: ledger.v1.AccountSpec.labels:type_name -> ledger.v1.Label
-	12,  // 6: ledger.v1.OpenAccountsRequest.accounts:type_name -> ledger.v1.AccountSpec
-	15,  // 7: ledger.v1.OpenAccountsResponse.results:type_name -> ledger.v1.OpenAccountResult
-	8,   // 8: ledger.v1.OpenAccountsResponse.position:type_name -> ledger.v1.ReadPosition
-	19,  // 9: ledger.v1.OpenAccountResult.result:type_name -> ledger.v1.ItemResult
-	2,   // 10: ledger.v1.AccountUpdate.min_change:type_name -> ledger.v1.LimitChange
-	2,   // 11: ledger.v1.AccountUpdate.max_change:type_name -> ledger.v1.LimitChange
-	80,  // 12: ledger.v1.AccountUpdate.labels:type_name -> ledger.v1.Label
-	16,  // 13: ledger.v1.UpdateAccountsRequest.accounts:type_name -> ledger.v1.AccountUpdate
-	19,  // 14: ledger.v1.UpdateAccountsResponse.results:type_name -> ledger.v1.ItemResult
-	8,   // 15: ledger.v1.UpdateAccountsResponse.position:type_name -> ledger.v1.ReadPosition
-	3,   // 16: ledger.v1.Transfer.kind:type_name -> ledger.v1.TransferKind
-	80,  // 17: ledger.v1.Transfer.labels:type_name -> ledger.v1.Label
-	68,  // 18: ledger.v1.Transfer.conditions:type_name -> ledger.v1.Condition
-	68,  // 19: ledger.v1.Transfer.group_conditions:type_name -> ledger.v1.Condition
-	20,  // 20: ledger.v1.CreateTransfersRequest.transfers:type_name -> ledger.v1.Transfer
-	19,  // 21: ledger.v1.TransferResult.result:type_name -> ledger.v1.ItemResult
-	19,  // 22: ledger.v1.GroupResult.result:type_name -> ledger.v1.ItemResult
-	22,  // 23: ledger.v1.CreateTransfersResponse.results:type_name -> ledger.v1.TransferResult
-	8,   // 24: ledger.v1.CreateTransfersResponse.position:type_name -> ledger.v1.ReadPosition
-	23,  // 25: ledger.v1.CreateTransfersResponse.groups:type_name -> ledger.v1.GroupResult
-	12,  // 26: ledger.v1.DryRunRequest.accounts:type_name -> ledger.v1.AccountSpec
-	20,  // 27: ledger.v1.DryRunRequest.transfers:type_name -> ledger.v1.Transfer
-	7,   // 28: ledger.v1.DryRunRequest.consistency:type_name -> ledger.v1.Consistency
-	15,  // 29: ledger.v1.DryRunResponse.accounts:type_name -> ledger.v1.OpenAccountResult
-	22,  // 30: ledger.v1.DryRunResponse.transfers:type_name -> ledger.v1.TransferResult
-	23,  // 31: ledger.v1.DryRunResponse.groups:type_name -> ledger.v1.GroupResult
-	28,  // 32: ledger.v1.DryRunResponse.balances:type_name -> ledger.v1.Balance
-	8,   // 33: ledger.v1.DryRunResponse.position:type_name -> ledger.v1.ReadPosition
-	67,  // 34: ledger.v1.DryRunResponse.error:type_name -> ledger.v1.BatchError
-	80,  // 35: ledger.v1.Account.labels:type_name -> ledger.v1.Label
-	7,   // 36: ledger.v1.GetAccountRequest.consistency:type_name -> ledger.v1.Consistency
-	27,  // 37: ledger.v1.GetAccountResponse.account:type_name -> ledger.v1.Account
-	28,  // 38: ledger.v1.GetAccountResponse.balance:type_name -> ledger.v1.Balance
-	8,   // 39: ledger.v1.GetAccountResponse.position:type_name -> ledger.v1.ReadPosition
-	4,   // 40: ledger.v1.PointInTime.by:type_name -> ledger.v1.TimeBasis
-	7,   // 41: ledger.v1.GetBalanceRequest.consistency:type_name -> ledger.v1.Consistency
-	31,  // 42: ledger.v1.GetBalanceRequest.at:type_name -> ledger.v1.PointInTime
-	28,  // 43: ledger.v1.GetBalanceResponse.balance:type_name -> ledger.v1.Balance
-	8,   // 44: ledger.v1.GetBalanceResponse.position:type_name -> ledger.v1.ReadPosition
-	7,   // 45: ledger.v1.GetBalancesRequest.consistency:type_name -> ledger.v1.Consistency
-	28,  // 46: ledger.v1.GetBalancesResponse.balances:type_name -> ledger.v1.Balance
-	8,   // 47: ledger.v1.GetBalancesResponse.position:type_name -> ledger.v1.ReadPosition
-	7,   // 48: ledger.v1.GetProofRequest.consistency:type_name -> ledger.v1.Consistency
-	39,  // 49: ledger.v1.GetProofResponse.head:type_name -> ledger.v1.SignedHead
-	7,   // 50: ledger.v1.GetConsistencyProofRequest.consistency:type_name -> ledger.v1.Consistency
-	39,  // 51: ledger.v1.GetConsistencyProofResponse.head:type_name -> ledger.v1.SignedHead
-	7,   // 52: ledger.v1.WatchBalancesRequest.consistency:type_name -> ledger.v1.Consistency
-	28,  // 53: ledger.v1.WatchBalancesResponse.balances:type_name -> ledger.v1.Balance
-	8,   // 54: ledger.v1.WatchBalancesResponse.position:type_name -> ledger.v1.ReadPosition
-	7,   // 55: ledger.v1.ListSagasRequest.consistency:type_name -> ledger.v1.Consistency
-	48,  // 56: ledger.v1.ListSagasResponse.sagas:type_name -> ledger.v1.Saga
-	8,   // 57: ledger.v1.ListSagasResponse.position:type_name -> ledger.v1.ReadPosition
-	7,   // 58: ledger.v1.ListAccountsRequest.consistency:type_name -> ledger.v1.Consistency
-	80,  // 59: ledger.v1.ListAccountsRequest.labels:type_name -> ledger.v1.Label
-	30,  // 60: ledger.v1.ListAccountsResponse.accounts:type_name -> ledger.v1.GetAccountResponse
-	8,   // 61: ledger.v1.ListAccountsResponse.position:type_name -> ledger.v1.ReadPosition
-	5,   // 62: ledger.v1.ListTransfersRequest.side:type_name -> ledger.v1.Side
-	4,   // 63: ledger.v1.ListTransfersRequest.by:type_name -> ledger.v1.TimeBasis
-	7,   // 64: ledger.v1.ListTransfersRequest.consistency:type_name -> ledger.v1.Consistency
-	80,  // 65: ledger.v1.ListTransfersRequest.labels:type_name -> ledger.v1.Label
-	53,  // 66: ledger.v1.ListTransfersResponse.transfers:type_name -> ledger.v1.ListedTransfer
-	8,   // 67: ledger.v1.ListTransfersResponse.position:type_name -> ledger.v1.ReadPosition
-	28,  // 68: ledger.v1.ListTransfersResponse.opening:type_name -> ledger.v1.Balance
-	28,  // 69: ledger.v1.ListTransfersResponse.closing:type_name -> ledger.v1.Balance
-	56,  // 70: ledger.v1.ListedTransfer.transfer:type_name -> ledger.v1.TransferView
-	54,  // 71: ledger.v1.ListedTransfer.entry:type_name -> ledger.v1.StatementEntry
-	57,  // 72: ledger.v1.ListedTransfer.changed_hold:type_name -> ledger.v1.Hold
-	5,   // 73: ledger.v1.StatementEntry.side:type_name -> ledger.v1.Side
-	7,   // 74: ledger.v1.GetTransferRequest.consistency:type_name -> ledger.v1.Consistency
-	3,   // 75: ledger.v1.TransferView.kind:type_name -> ledger.v1.TransferKind
-	57,  // 76: ledger.v1.TransferView.hold:type_name -> ledger.v1.Hold
-	80,  // 77: ledger.v1.TransferView.labels:type_name -> ledger.v1.Label
-	6,   // 78: ledger.v1.Hold.status:type_name -> ledger.v1.HoldStatus
-	56,  // 79: ledger.v1.GetTransferResponse.transfer:type_name -> ledger.v1.TransferView
-	8,   // 80: ledger.v1.GetTransferResponse.position:type_name -> ledger.v1.ReadPosition
-	20,  // 81: ledger.v1.SubmitBatchRequest.transfers:type_name -> ledger.v1.Transfer
-	62,  // 82: ledger.v1.SubmitBatchResponse.refused:type_name -> ledger.v1.RowResult
-	22,  // 83: ledger.v1.SubmitBatchResponse.results:type_name -> ledger.v1.TransferResult
-	67,  // 84: ledger.v1.SubmitBatchResponse.error:type_name -> ledger.v1.BatchError
-	62,  // 85: ledger.v1.SubmitBatchResponse.repeats:type_name -> ledger.v1.RowResult
-	61,  // 86: ledger.v1.SubmitBatchResponse.amounts:type_name -> ledger.v1.RowAmount
-	81,  // 87: ledger.v1.RowResult.result:type_name -> ledger.v1.ResultCode
-	64,  // 88: ledger.v1.BatchCallsRequest.calls:type_name -> ledger.v1.BatchedCall
-	66,  // 89: ledger.v1.BatchCallsResponse.results:type_name -> ledger.v1.BatchedResult
-	70,  // 90: ledger.v1.SendRequest.from:type_name -> ledger.v1.SendSource
-	71,  // 91: ledger.v1.SendRequest.to:type_name -> ledger.v1.SendDestination
-	80,  // 92: ledger.v1.SendRequest.labels:type_name -> ledger.v1.Label
-	68,  // 93: ledger.v1.SendRequest.conditions:type_name -> ledger.v1.Condition
-	80,  // 94: ledger.v1.FollowUpRequest.labels:type_name -> ledger.v1.Label
-	68,  // 95: ledger.v1.FollowUpRequest.conditions:type_name -> ledger.v1.Condition
-	19,  // 96: ledger.v1.TransactionResponse.result:type_name -> ledger.v1.ItemResult
-	74,  // 97: ledger.v1.TransactionResponse.transfers:type_name -> ledger.v1.TransactionLeg
-	28,  // 98: ledger.v1.TransactionResponse.balances:type_name -> ledger.v1.Balance
-	8,   // 99: ledger.v1.TransactionResponse.position:type_name -> ledger.v1.ReadPosition
-	22,  // 100: ledger.v1.TransactionLeg.result:type_name -> ledger.v1.TransferResult
-	7,   // 101: ledger.v1.GetTransactionRequest.consistency:type_name -> ledger.v1.Consistency
-	80,  // 102: ledger.v1.GetTransactionResponse.labels:type_name -> ledger.v1.Label
-	77,  // 103: ledger.v1.GetTransactionResponse.transfers:type_name -> ledger.v1.TransactionMember
-	78,  // 104: ledger.v1.GetTransactionResponse.totals:type_name -> ledger.v1.TransactionTotals
-	8,   // 105: ledger.v1.GetTransactionResponse.position:type_name -> ledger.v1.ReadPosition
-	56,  // 106: ledger.v1.TransactionMember.transfer:type_name -> ledger.v1.TransferView
-	78,  // 107: ledger.v1.TransactionMember.totals:type_name -> ledger.v1.TransactionTotals
-	80,  // 108: ledger.v1.LabelTransferRequest.labels:type_name -> ledger.v1.Label
-	10,  // 109: ledger.v1.Ledger.CreateLedgers:input_type -> ledger.v1.CreateLedgersRequest
-	13,  // 110: ledger.v1.Ledger.OpenAccounts:input_type -> ledger.v1.OpenAccountsRequest
-	17,  // 111: ledger.v1.Ledger.UpdateAccounts:input_type -> ledger.v1.UpdateAccountsRequest
-	21,  // 112: ledger.v1.Ledger.CreateTransfers:input_type -> ledger.v1.CreateTransfersRequest
-	25,  // 113: ledger.v1.Ledger.DryRun:input_type -> ledger.v1.DryRunRequest
-	25,  // 114: ledger.v1.Ledger.DryRunStream:input_type -> ledger.v1.DryRunRequest
-	29,  // 115: ledger.v1.Ledger.GetAccount:input_type -> ledger.v1.GetAccountRequest
-	32,  // 116: ledger.v1.Ledger.GetBalance:input_type -> ledger.v1.GetBalanceRequest
-	34,  // 117: ledger.v1.Ledger.GetBalances:input_type -> ledger.v1.GetBalancesRequest
-	55,  // 118: ledger.v1.Ledger.GetTransfer:input_type -> ledger.v1.GetTransferRequest
-	49,  // 119: ledger.v1.Ledger.ListAccounts:input_type -> ledger.v1.ListAccountsRequest
-	36,  // 120: ledger.v1.Ledger.GetProof:input_type -> ledger.v1.GetProofRequest
-	38,  // 121: ledger.v1.Ledger.GetHead:input_type -> ledger.v1.GetHeadRequest
-	40,  // 122: ledger.v1.Ledger.GetCheckpoint:input_type -> ledger.v1.GetCheckpointRequest
-	42,  // 123: ledger.v1.Ledger.GetConsistencyProof:input_type -> ledger.v1.GetConsistencyProofRequest
-	51,  // 124: ledger.v1.Ledger.ListTransfers:input_type -> ledger.v1.ListTransfersRequest
-	46,  // 125: ledger.v1.Ledger.ListSagas:input_type -> ledger.v1.ListSagasRequest
-	44,  // 126: ledger.v1.Ledger.WatchBalances:input_type -> ledger.v1.WatchBalancesRequest
-	59,  // 127: ledger.v1.Ledger.SubmitBatches:input_type -> ledger.v1.SubmitBatchRequest
-	63,  // 128: ledger.v1.Ledger.BatchCalls:input_type -> ledger.v1.BatchCallsRequest
-	69,  // 129: ledger.v1.Ledger.Send:input_type -> ledger.v1.SendRequest
-	72,  // 130: ledger.v1.Ledger.PostTransaction:input_type -> ledger.v1.FollowUpRequest
-	72,  // 131: ledger.v1.Ledger.VoidTransaction:input_type -> ledger.v1.FollowUpRequest
-	72,  // 132: ledger.v1.Ledger.ReverseTransaction:input_type -> ledger.v1.FollowUpRequest
-	75,  // 133: ledger.v1.Ledger.GetTransaction:input_type -> ledger.v1.GetTransactionRequest
-	79,  // 134: ledger.v1.Ledger.LabelTransfer:input_type -> ledger.v1.LabelTransferRequest
-	11,  // 135: ledger.v1.Ledger.CreateLedgers:output_type -> ledger.v1.CreateLedgersResponse
-	14,  // 136: ledger.v1.Ledger.OpenAccounts:output_type -> ledger.v1.OpenAccountsResponse
-	18,  // 137: ledger.v1.Ledger.UpdateAccounts:output_type -> ledger.v1.UpdateAccountsResponse
-	24,  // 138: ledger.v1.Ledger.CreateTransfers:output_type -> ledger.v1.CreateTransfersResponse
-	26,  // 139: ledger.v1.Ledger.DryRun:output_type -> ledger.v1.DryRunResponse
-	26,  // 140: ledger.v1.Ledger.DryRunStream:output_type -> ledger.v1.DryRunResponse
-	30,  // 141: ledger.v1.Ledger.GetAccount:output_type -> ledger.v1.GetAccountResponse
-	33,  // 142: ledger.v1.Ledger.GetBalance:output_type -> ledger.v1.GetBalanceResponse
-	35,  // 143: ledger.v1.Ledger.GetBalances:output_type -> ledger.v1.GetBalancesResponse
-	58,  // 144: ledger.v1.Ledger.GetTransfer:output_type -> ledger.v1.GetTransferResponse
-	50,  // 145: ledger.v1.Ledger.ListAccounts:output_type -> ledger.v1.ListAccountsResponse
-	37,  // 146: ledger.v1.Ledger.GetProof:output_type -> ledger.v1.GetProofResponse
-	39,  // 147: ledger.v1.Ledger.GetHead:output_type -> ledger.v1.SignedHead
-	41,  // 148: ledger.v1.Ledger.GetCheckpoint:output_type -> ledger.v1.GetCheckpointResponse
-	43,  // 149: ledger.v1.Ledger.GetConsistencyProof:output_type -> ledger.v1.GetConsistencyProofResponse
-	52,  // 150: ledger.v1.Ledger.ListTransfers:output_type -> ledger.v1.ListTransfersResponse
-	47,  // 151: ledger.v1.Ledger.ListSagas:output_type -> ledger.v1.ListSagasResponse
-	45,  // 152: ledger.v1.Ledger.WatchBalances:output_type -> ledger.v1.WatchBalancesResponse
-	60,  // 153: ledger.v1.Ledger.SubmitBatches:output_type -> ledger.v1.SubmitBatchResponse
-	65,  // 154: ledger.v1.Ledger.BatchCalls:output_type -> ledger.v1.BatchCallsResponse
-	73,  // 155: ledger.v1.Ledger.Send:output_type -> ledger.v1.TransactionResponse
-	73,  // 156: ledger.v1.Ledger.PostTransaction:output_type -> ledger.v1.TransactionResponse
-	73,  // 157: ledger.v1.Ledger.VoidTransaction:output_type -> ledger.v1.TransactionResponse
-	73,  // 158: ledger.v1.Ledger.ReverseTransaction:output_type -> ledger.v1.TransactionResponse
-	76,  // 159: ledger.v1.Ledger.GetTransaction:output_type -> ledger.v1.GetTransactionResponse
-	58,  // 160: ledger.v1.Ledger.LabelTransfer:output_type -> ledger.v1.GetTransferResponse
-	135, // [135:161] is the sub-list for method output_type
-	109, // [109:135] is the sub-list for method input_type
-	109, // [109:109] is the sub-list for extension type_name
-	109, // [109:109] is the sub-list for extension extendee
-	0,   // [0:109] is the sub-list for field type_name
+	84,  // 5: ledger.v1.AccountSpec.labels:type_name -> ledger.v1.Label
+	13,  // 6: ledger.v1.AccountSpec.spending_limits:type_name -> ledger.v1.SpendingLimits
+	14,  // 7: ledger.v1.SpendingLimits.limits:type_name -> ledger.v1.SpendingLimit
+	12,  // 8: ledger.v1.OpenAccountsRequest.accounts:type_name -> ledger.v1.AccountSpec
+	17,  // 9: ledger.v1.OpenAccountsResponse.results:type_name -> ledger.v1.OpenAccountResult
+	8,   // 10: ledger.v1.OpenAccountsResponse.position:type_name -> ledger.v1.ReadPosition
+	21,  // 11: ledger.v1.OpenAccountResult.result:type_name -> ledger.v1.ItemResult
+	2,   // 12: ledger.v1.AccountUpdate.min_change:type_name -> ledger.v1.LimitChange
+	2,   // 13: ledger.v1.AccountUpdate.max_change:type_name -> ledger.v1.LimitChange
+	84,  // 14: ledger.v1.AccountUpdate.labels:type_name -> ledger.v1.Label
+	13,  // 15: ledger.v1.AccountUpdate.spending_limits:type_name -> ledger.v1.SpendingLimits
+	18,  // 16: ledger.v1.UpdateAccountsRequest.accounts:type_name -> ledger.v1.AccountUpdate
+	21,  // 17: ledger.v1.UpdateAccountsResponse.results:type_name -> ledger.v1.ItemResult
+	8,   // 18: ledger.v1.UpdateAccountsResponse.position:type_name -> ledger.v1.ReadPosition
+	3,   // 19: ledger.v1.Transfer.kind:type_name -> ledger.v1.TransferKind
+	84,  // 20: ledger.v1.Transfer.labels:type_name -> ledger.v1.Label
+	70,  // 21: ledger.v1.Transfer.conditions:type_name -> ledger.v1.Condition
+	70,  // 22: ledger.v1.Transfer.group_conditions:type_name -> ledger.v1.Condition
+	22,  // 23: ledger.v1.CreateTransfersRequest.transfers:type_name -> ledger.v1.Transfer
+	21,  // 24: ledger.v1.TransferResult.result:type_name -> ledger.v1.ItemResult
+	30,  // 25: ledger.v1.TransferResult.balances:type_name -> ledger.v1.Balance
+	21,  // 26: ledger.v1.GroupResult.result:type_name -> ledger.v1.ItemResult
+	24,  // 27: ledger.v1.CreateTransfersResponse.results:type_name -> ledger.v1.TransferResult
+	8,   // 28: ledger.v1.CreateTransfersResponse.position:type_name -> ledger.v1.ReadPosition
+	25,  // 29: ledger.v1.CreateTransfersResponse.groups:type_name -> ledger.v1.GroupResult
+	12,  // 30: ledger.v1.DryRunRequest.accounts:type_name -> ledger.v1.AccountSpec
+	22,  // 31: ledger.v1.DryRunRequest.transfers:type_name -> ledger.v1.Transfer
+	7,   // 32: ledger.v1.DryRunRequest.consistency:type_name -> ledger.v1.Consistency
+	17,  // 33: ledger.v1.DryRunResponse.accounts:type_name -> ledger.v1.OpenAccountResult
+	24,  // 34: ledger.v1.DryRunResponse.transfers:type_name -> ledger.v1.TransferResult
+	25,  // 35: ledger.v1.DryRunResponse.groups:type_name -> ledger.v1.GroupResult
+	30,  // 36: ledger.v1.DryRunResponse.balances:type_name -> ledger.v1.Balance
+	8,   // 37: ledger.v1.DryRunResponse.position:type_name -> ledger.v1.ReadPosition
+	69,  // 38: ledger.v1.DryRunResponse.error:type_name -> ledger.v1.BatchError
+	84,  // 39: ledger.v1.Account.labels:type_name -> ledger.v1.Label
+	13,  // 40: ledger.v1.Account.spending_limits:type_name -> ledger.v1.SpendingLimits
+	7,   // 41: ledger.v1.GetAccountRequest.consistency:type_name -> ledger.v1.Consistency
+	29,  // 42: ledger.v1.GetAccountResponse.account:type_name -> ledger.v1.Account
+	30,  // 43: ledger.v1.GetAccountResponse.balance:type_name -> ledger.v1.Balance
+	8,   // 44: ledger.v1.GetAccountResponse.position:type_name -> ledger.v1.ReadPosition
+	4,   // 45: ledger.v1.PointInTime.by:type_name -> ledger.v1.TimeBasis
+	7,   // 46: ledger.v1.GetBalanceRequest.consistency:type_name -> ledger.v1.Consistency
+	33,  // 47: ledger.v1.GetBalanceRequest.at:type_name -> ledger.v1.PointInTime
+	30,  // 48: ledger.v1.GetBalanceResponse.balance:type_name -> ledger.v1.Balance
+	8,   // 49: ledger.v1.GetBalanceResponse.position:type_name -> ledger.v1.ReadPosition
+	7,   // 50: ledger.v1.GetBalancesRequest.consistency:type_name -> ledger.v1.Consistency
+	30,  // 51: ledger.v1.GetBalancesResponse.balances:type_name -> ledger.v1.Balance
+	8,   // 52: ledger.v1.GetBalancesResponse.position:type_name -> ledger.v1.ReadPosition
+	7,   // 53: ledger.v1.GetProofRequest.consistency:type_name -> ledger.v1.Consistency
+	41,  // 54: ledger.v1.GetProofResponse.head:type_name -> ledger.v1.SignedHead
+	7,   // 55: ledger.v1.GetConsistencyProofRequest.consistency:type_name -> ledger.v1.Consistency
+	41,  // 56: ledger.v1.GetConsistencyProofResponse.head:type_name -> ledger.v1.SignedHead
+	7,   // 57: ledger.v1.WatchBalancesRequest.consistency:type_name -> ledger.v1.Consistency
+	30,  // 58: ledger.v1.WatchBalancesResponse.balances:type_name -> ledger.v1.Balance
+	8,   // 59: ledger.v1.WatchBalancesResponse.position:type_name -> ledger.v1.ReadPosition
+	7,   // 60: ledger.v1.ListSagasRequest.consistency:type_name -> ledger.v1.Consistency
+	50,  // 61: ledger.v1.ListSagasResponse.sagas:type_name -> ledger.v1.Saga
+	8,   // 62: ledger.v1.ListSagasResponse.position:type_name -> ledger.v1.ReadPosition
+	7,   // 63: ledger.v1.ListAccountsRequest.consistency:type_name -> ledger.v1.Consistency
+	84,  // 64: ledger.v1.ListAccountsRequest.labels:type_name -> ledger.v1.Label
+	32,  // 65: ledger.v1.ListAccountsResponse.accounts:type_name -> ledger.v1.GetAccountResponse
+	8,   // 66: ledger.v1.ListAccountsResponse.position:type_name -> ledger.v1.ReadPosition
+	5,   // 67: ledger.v1.ListTransfersRequest.side:type_name -> ledger.v1.Side
+	4,   // 68: ledger.v1.ListTransfersRequest.by:type_name -> ledger.v1.TimeBasis
+	7,   // 69: ledger.v1.ListTransfersRequest.consistency:type_name -> ledger.v1.Consistency
+	84,  // 70: ledger.v1.ListTransfersRequest.labels:type_name -> ledger.v1.Label
+	55,  // 71: ledger.v1.ListTransfersResponse.transfers:type_name -> ledger.v1.ListedTransfer
+	8,   // 72: ledger.v1.ListTransfersResponse.position:type_name -> ledger.v1.ReadPosition
+	30,  // 73: ledger.v1.ListTransfersResponse.opening:type_name -> ledger.v1.Balance
+	30,  // 74: ledger.v1.ListTransfersResponse.closing:type_name -> ledger.v1.Balance
+	58,  // 75: ledger.v1.ListedTransfer.transfer:type_name -> ledger.v1.TransferView
+	56,  // 76: ledger.v1.ListedTransfer.entry:type_name -> ledger.v1.StatementEntry
+	59,  // 77: ledger.v1.ListedTransfer.changed_hold:type_name -> ledger.v1.Hold
+	5,   // 78: ledger.v1.StatementEntry.side:type_name -> ledger.v1.Side
+	7,   // 79: ledger.v1.GetTransferRequest.consistency:type_name -> ledger.v1.Consistency
+	3,   // 80: ledger.v1.TransferView.kind:type_name -> ledger.v1.TransferKind
+	59,  // 81: ledger.v1.TransferView.hold:type_name -> ledger.v1.Hold
+	84,  // 82: ledger.v1.TransferView.labels:type_name -> ledger.v1.Label
+	6,   // 83: ledger.v1.Hold.status:type_name -> ledger.v1.HoldStatus
+	58,  // 84: ledger.v1.GetTransferResponse.transfer:type_name -> ledger.v1.TransferView
+	8,   // 85: ledger.v1.GetTransferResponse.position:type_name -> ledger.v1.ReadPosition
+	22,  // 86: ledger.v1.SubmitBatchRequest.transfers:type_name -> ledger.v1.Transfer
+	64,  // 87: ledger.v1.SubmitBatchResponse.refused:type_name -> ledger.v1.RowResult
+	24,  // 88: ledger.v1.SubmitBatchResponse.results:type_name -> ledger.v1.TransferResult
+	69,  // 89: ledger.v1.SubmitBatchResponse.error:type_name -> ledger.v1.BatchError
+	64,  // 90: ledger.v1.SubmitBatchResponse.repeats:type_name -> ledger.v1.RowResult
+	63,  // 91: ledger.v1.SubmitBatchResponse.amounts:type_name -> ledger.v1.RowAmount
+	85,  // 92: ledger.v1.RowResult.result:type_name -> ledger.v1.ResultCode
+	66,  // 93: ledger.v1.BatchCallsRequest.calls:type_name -> ledger.v1.BatchedCall
+	68,  // 94: ledger.v1.BatchCallsResponse.results:type_name -> ledger.v1.BatchedResult
+	72,  // 95: ledger.v1.SendRequest.from:type_name -> ledger.v1.SendSource
+	73,  // 96: ledger.v1.SendRequest.to:type_name -> ledger.v1.SendDestination
+	84,  // 97: ledger.v1.SendRequest.labels:type_name -> ledger.v1.Label
+	70,  // 98: ledger.v1.SendRequest.conditions:type_name -> ledger.v1.Condition
+	84,  // 99: ledger.v1.FollowUpRequest.labels:type_name -> ledger.v1.Label
+	70,  // 100: ledger.v1.FollowUpRequest.conditions:type_name -> ledger.v1.Condition
+	21,  // 101: ledger.v1.TransactionResponse.result:type_name -> ledger.v1.ItemResult
+	76,  // 102: ledger.v1.TransactionResponse.transfers:type_name -> ledger.v1.TransactionLeg
+	30,  // 103: ledger.v1.TransactionResponse.balances:type_name -> ledger.v1.Balance
+	8,   // 104: ledger.v1.TransactionResponse.position:type_name -> ledger.v1.ReadPosition
+	24,  // 105: ledger.v1.TransactionLeg.result:type_name -> ledger.v1.TransferResult
+	7,   // 106: ledger.v1.GetTransactionRequest.consistency:type_name -> ledger.v1.Consistency
+	84,  // 107: ledger.v1.GetTransactionResponse.labels:type_name -> ledger.v1.Label
+	79,  // 108: ledger.v1.GetTransactionResponse.transfers:type_name -> ledger.v1.TransactionMember
+	80,  // 109: ledger.v1.GetTransactionResponse.totals:type_name -> ledger.v1.TransactionTotals
+	8,   // 110: ledger.v1.GetTransactionResponse.position:type_name -> ledger.v1.ReadPosition
+	58,  // 111: ledger.v1.TransactionMember.transfer:type_name -> ledger.v1.TransferView
+	80,  // 112: ledger.v1.TransactionMember.totals:type_name -> ledger.v1.TransactionTotals
+	5,   // 113: ledger.v1.ListHoldsRequest.side:type_name -> ledger.v1.Side
+	7,   // 114: ledger.v1.ListHoldsRequest.consistency:type_name -> ledger.v1.Consistency
+	58,  // 115: ledger.v1.ListHoldsResponse.transfers:type_name -> ledger.v1.TransferView
+	8,   // 116: ledger.v1.ListHoldsResponse.position:type_name -> ledger.v1.ReadPosition
+	84,  // 117: ledger.v1.LabelTransferRequest.labels:type_name -> ledger.v1.Label
+	10,  // 118: ledger.v1.Ledger.CreateLedgers:input_type -> ledger.v1.CreateLedgersRequest
+	15,  // 119: ledger.v1.Ledger.OpenAccounts:input_type -> ledger.v1.OpenAccountsRequest
+	19,  // 120: ledger.v1.Ledger.UpdateAccounts:input_type -> ledger.v1.UpdateAccountsRequest
+	23,  // 121: ledger.v1.Ledger.CreateTransfers:input_type -> ledger.v1.CreateTransfersRequest
+	27,  // 122: ledger.v1.Ledger.DryRun:input_type -> ledger.v1.DryRunRequest
+	27,  // 123: ledger.v1.Ledger.DryRunStream:input_type -> ledger.v1.DryRunRequest
+	31,  // 124: ledger.v1.Ledger.GetAccount:input_type -> ledger.v1.GetAccountRequest
+	34,  // 125: ledger.v1.Ledger.GetBalance:input_type -> ledger.v1.GetBalanceRequest
+	36,  // 126: ledger.v1.Ledger.GetBalances:input_type -> ledger.v1.GetBalancesRequest
+	57,  // 127: ledger.v1.Ledger.GetTransfer:input_type -> ledger.v1.GetTransferRequest
+	51,  // 128: ledger.v1.Ledger.ListAccounts:input_type -> ledger.v1.ListAccountsRequest
+	38,  // 129: ledger.v1.Ledger.GetProof:input_type -> ledger.v1.GetProofRequest
+	40,  // 130: ledger.v1.Ledger.GetHead:input_type -> ledger.v1.GetHeadRequest
+	42,  // 131: ledger.v1.Ledger.GetCheckpoint:input_type -> ledger.v1.GetCheckpointRequest
+	44,  // 132: ledger.v1.Ledger.GetConsistencyProof:input_type -> ledger.v1.GetConsistencyProofRequest
+	53,  // 133: ledger.v1.Ledger.ListTransfers:input_type -> ledger.v1.ListTransfersRequest
+	48,  // 134: ledger.v1.Ledger.ListSagas:input_type -> ledger.v1.ListSagasRequest
+	46,  // 135: ledger.v1.Ledger.WatchBalances:input_type -> ledger.v1.WatchBalancesRequest
+	61,  // 136: ledger.v1.Ledger.SubmitBatches:input_type -> ledger.v1.SubmitBatchRequest
+	65,  // 137: ledger.v1.Ledger.BatchCalls:input_type -> ledger.v1.BatchCallsRequest
+	71,  // 138: ledger.v1.Ledger.Send:input_type -> ledger.v1.SendRequest
+	74,  // 139: ledger.v1.Ledger.PostTransaction:input_type -> ledger.v1.FollowUpRequest
+	74,  // 140: ledger.v1.Ledger.VoidTransaction:input_type -> ledger.v1.FollowUpRequest
+	74,  // 141: ledger.v1.Ledger.ReverseTransaction:input_type -> ledger.v1.FollowUpRequest
+	77,  // 142: ledger.v1.Ledger.GetTransaction:input_type -> ledger.v1.GetTransactionRequest
+	83,  // 143: ledger.v1.Ledger.LabelTransfer:input_type -> ledger.v1.LabelTransferRequest
+	83,  // 144: ledger.v1.Ledger.LabelTransaction:input_type -> ledger.v1.LabelTransferRequest
+	81,  // 145: ledger.v1.Ledger.ListHolds:input_type -> ledger.v1.ListHoldsRequest
+	11,  // 146: ledger.v1.Ledger.CreateLedgers:output_type -> ledger.v1.CreateLedgersResponse
+	16,  // 147: ledger.v1.Ledger.OpenAccounts:output_type -> ledger.v1.OpenAccountsResponse
+	20,  // 148: ledger.v1.Ledger.UpdateAccounts:output_type -> ledger.v1.UpdateAccountsResponse
+	26,  // 149: ledger.v1.Ledger.CreateTransfers:output_type -> ledger.v1.CreateTransfersResponse
+	28,  // 150: ledger.v1.Ledger.DryRun:output_type -> ledger.v1.DryRunResponse
+	28,  // 151: ledger.v1.Ledger.DryRunStream:output_type -> ledger.v1.DryRunResponse
+	32,  // 152: ledger.v1.Ledger.GetAccount:output_type -> ledger.v1.GetAccountResponse
+	35,  // 153: ledger.v1.Ledger.GetBalance:output_type -> ledger.v1.GetBalanceResponse
+	37,  // 154: ledger.v1.Ledger.GetBalances:output_type -> ledger.v1.GetBalancesResponse
+	60,  // 155: ledger.v1.Ledger.GetTransfer:output_type -> ledger.v1.GetTransferResponse
+	52,  // 156: ledger.v1.Ledger.ListAccounts:output_type -> ledger.v1.ListAccountsResponse
+	39,  // 157: ledger.v1.Ledger.GetProof:output_type -> ledger.v1.GetProofResponse
+	41,  // 158: ledger.v1.Ledger.GetHead:output_type -> ledger.v1.SignedHead
+	43,  // 159: ledger.v1.Ledger.GetCheckpoint:output_type -> ledger.v1.GetCheckpointResponse
+	45,  // 160: ledger.v1.Ledger.GetConsistencyProof:output_type -> ledger.v1.GetConsistencyProofResponse
+	54,  // 161: ledger.v1.Ledger.ListTransfers:output_type -> ledger.v1.ListTransfersResponse
+	49,  // 162: ledger.v1.Ledger.ListSagas:output_type -> ledger.v1.ListSagasResponse
+	47,  // 163: ledger.v1.Ledger.WatchBalances:output_type -> ledger.v1.WatchBalancesResponse
+	62,  // 164: ledger.v1.Ledger.SubmitBatches:output_type -> ledger.v1.SubmitBatchResponse
+	67,  // 165: ledger.v1.Ledger.BatchCalls:output_type -> ledger.v1.BatchCallsResponse
+	75,  // 166: ledger.v1.Ledger.Send:output_type -> ledger.v1.TransactionResponse
+	75,  // 167: ledger.v1.Ledger.PostTransaction:output_type -> ledger.v1.TransactionResponse
+	75,  // 168: ledger.v1.Ledger.VoidTransaction:output_type -> ledger.v1.TransactionResponse
+	75,  // 169: ledger.v1.Ledger.ReverseTransaction:output_type -> ledger.v1.TransactionResponse
+	78,  // 170: ledger.v1.Ledger.GetTransaction:output_type -> ledger.v1.GetTransactionResponse
+	60,  // 171: ledger.v1.Ledger.LabelTransfer:output_type -> ledger.v1.GetTransferResponse
+	78,  // 172: ledger.v1.Ledger.LabelTransaction:output_type -> ledger.v1.GetTransactionResponse
+	82,  // 173: ledger.v1.Ledger.ListHolds:output_type -> ledger.v1.ListHoldsResponse
+	146, // [146:174] is the sub-list for method output_type
+	118, // [118:146] is the sub-list for method input_type
+	118, // [118:118] is the sub-list for extension type_name
+	118, // [118:118] is the sub-list for extension extendee
+	0,   // [0:118] is the sub-list for field type_name
 }
 
 func init() { file_ledger_v1_ledger_proto_init() }
@@ -6998,23 +7515,24 @@ func file_ledger_v1_ledger_proto_init() {
 	file_ledger_v1_record_proto_init()
 	file_ledger_v1_ledger_proto_msgTypes[2].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[5].OneofWrappers = []any{}
-	file_ledger_v1_ledger_proto_msgTypes[9].OneofWrappers = []any{}
-	file_ledger_v1_ledger_proto_msgTypes[20].OneofWrappers = []any{}
-	file_ledger_v1_ledger_proto_msgTypes[21].OneofWrappers = []any{}
-	file_ledger_v1_ledger_proto_msgTypes[24].OneofWrappers = []any{}
-	file_ledger_v1_ledger_proto_msgTypes[44].OneofWrappers = []any{}
-	file_ledger_v1_ledger_proto_msgTypes[47].OneofWrappers = []any{}
-	file_ledger_v1_ledger_proto_msgTypes[61].OneofWrappers = []any{}
+	file_ledger_v1_ledger_proto_msgTypes[7].OneofWrappers = []any{}
+	file_ledger_v1_ledger_proto_msgTypes[11].OneofWrappers = []any{}
+	file_ledger_v1_ledger_proto_msgTypes[22].OneofWrappers = []any{}
+	file_ledger_v1_ledger_proto_msgTypes[23].OneofWrappers = []any{}
+	file_ledger_v1_ledger_proto_msgTypes[26].OneofWrappers = []any{}
+	file_ledger_v1_ledger_proto_msgTypes[46].OneofWrappers = []any{}
+	file_ledger_v1_ledger_proto_msgTypes[49].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[63].OneofWrappers = []any{}
-	file_ledger_v1_ledger_proto_msgTypes[64].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[65].OneofWrappers = []any{}
+	file_ledger_v1_ledger_proto_msgTypes[66].OneofWrappers = []any{}
+	file_ledger_v1_ledger_proto_msgTypes[67].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ledger_v1_ledger_proto_rawDesc), len(file_ledger_v1_ledger_proto_rawDesc)),
 			NumEnums:      7,
-			NumMessages:   73,
+			NumMessages:   77,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

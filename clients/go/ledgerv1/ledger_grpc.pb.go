@@ -48,6 +48,8 @@ const (
 	Ledger_ReverseTransaction_FullMethodName  = "/ledger.v1.Ledger/ReverseTransaction"
 	Ledger_GetTransaction_FullMethodName      = "/ledger.v1.Ledger/GetTransaction"
 	Ledger_LabelTransfer_FullMethodName       = "/ledger.v1.Ledger/LabelTransfer"
+	Ledger_LabelTransaction_FullMethodName    = "/ledger.v1.Ledger/LabelTransaction"
+	Ledger_ListHolds_FullMethodName           = "/ledger.v1.Ledger/ListHolds"
 )
 
 // LedgerClient is the client API for Ledger service.
@@ -115,6 +117,10 @@ type LedgerClient interface {
 	GetTransaction(ctx context.Context, in *GetTransactionRequest, opts ...grpc.CallOption) (*GetTransactionResponse, error)
 	// Sets and deletes labels of a transfer.
 	LabelTransfer(ctx context.Context, in *LabelTransferRequest, opts ...grpc.CallOption) (*GetTransferResponse, error)
+	// Sets and deletes labels of all transfers of a transaction at once.
+	LabelTransaction(ctx context.Context, in *LabelTransferRequest, opts ...grpc.CallOption) (*GetTransactionResponse, error)
+	// Lists the open holds of an account, oldest first. It needs no projection.
+	ListHolds(ctx context.Context, in *ListHoldsRequest, opts ...grpc.CallOption) (*ListHoldsResponse, error)
 }
 
 type ledgerClient struct {
@@ -403,6 +409,26 @@ func (c *ledgerClient) LabelTransfer(ctx context.Context, in *LabelTransferReque
 	return out, nil
 }
 
+func (c *ledgerClient) LabelTransaction(ctx context.Context, in *LabelTransferRequest, opts ...grpc.CallOption) (*GetTransactionResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(GetTransactionResponse)
+	err := c.cc.Invoke(ctx, Ledger_LabelTransaction_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *ledgerClient) ListHolds(ctx context.Context, in *ListHoldsRequest, opts ...grpc.CallOption) (*ListHoldsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ListHoldsResponse)
+	err := c.cc.Invoke(ctx, Ledger_ListHolds_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // LedgerServer is the server API for Ledger service.
 // All implementations must embed UnimplementedLedgerServer
 // for forward compatibility.
@@ -468,6 +494,10 @@ type LedgerServer interface {
 	GetTransaction(context.Context, *GetTransactionRequest) (*GetTransactionResponse, error)
 	// Sets and deletes labels of a transfer.
 	LabelTransfer(context.Context, *LabelTransferRequest) (*GetTransferResponse, error)
+	// Sets and deletes labels of all transfers of a transaction at once.
+	LabelTransaction(context.Context, *LabelTransferRequest) (*GetTransactionResponse, error)
+	// Lists the open holds of an account, oldest first. It needs no projection.
+	ListHolds(context.Context, *ListHoldsRequest) (*ListHoldsResponse, error)
 	mustEmbedUnimplementedLedgerServer()
 }
 
@@ -555,6 +585,12 @@ func (UnimplementedLedgerServer) GetTransaction(context.Context, *GetTransaction
 }
 func (UnimplementedLedgerServer) LabelTransfer(context.Context, *LabelTransferRequest) (*GetTransferResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method LabelTransfer not implemented")
+}
+func (UnimplementedLedgerServer) LabelTransaction(context.Context, *LabelTransferRequest) (*GetTransactionResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method LabelTransaction not implemented")
+}
+func (UnimplementedLedgerServer) ListHolds(context.Context, *ListHoldsRequest) (*ListHoldsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ListHolds not implemented")
 }
 func (UnimplementedLedgerServer) mustEmbedUnimplementedLedgerServer() {}
 func (UnimplementedLedgerServer) testEmbeddedByValue()                {}
@@ -1005,6 +1041,42 @@ func _Ledger_LabelTransfer_Handler(srv interface{}, ctx context.Context, dec fun
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Ledger_LabelTransaction_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(LabelTransferRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(LedgerServer).LabelTransaction(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Ledger_LabelTransaction_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(LedgerServer).LabelTransaction(ctx, req.(*LabelTransferRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Ledger_ListHolds_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListHoldsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(LedgerServer).ListHolds(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Ledger_ListHolds_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(LedgerServer).ListHolds(ctx, req.(*ListHoldsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Ledger_ServiceDesc is the grpc.ServiceDesc for Ledger service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -1099,6 +1171,14 @@ var Ledger_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "LabelTransfer",
 			Handler:    _Ledger_LabelTransfer_Handler,
+		},
+		{
+			MethodName: "LabelTransaction",
+			Handler:    _Ledger_LabelTransaction_Handler,
+		},
+		{
+			MethodName: "ListHolds",
+			Handler:    _Ledger_ListHolds_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

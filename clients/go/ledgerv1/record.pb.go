@@ -115,6 +115,9 @@ const (
 	ResultCode_PERIOD_CLOSED           ResultCode = 71
 	ResultCode_CLOSE_TIME_IN_FUTURE    ResultCode = 72
 	ResultCode_TOO_MANY_CLOSED_PERIODS ResultCode = 73
+	ResultCode_DEBIT_ACCOUNT_FROZEN    ResultCode = 80
+	ResultCode_CREDIT_ACCOUNT_FROZEN   ResultCode = 81
+	ResultCode_SPENDING_LIMIT_EXCEEDED ResultCode = 82
 )
 
 // Enum value maps for ResultCode.
@@ -182,6 +185,9 @@ var (
 		71: "PERIOD_CLOSED",
 		72: "CLOSE_TIME_IN_FUTURE",
 		73: "TOO_MANY_CLOSED_PERIODS",
+		80: "DEBIT_ACCOUNT_FROZEN",
+		81: "CREDIT_ACCOUNT_FROZEN",
+		82: "SPENDING_LIMIT_EXCEEDED",
 	}
 	ResultCode_value = map[string]int32{
 		"OK":                                       0,
@@ -246,6 +252,9 @@ var (
 		"PERIOD_CLOSED":                            71,
 		"CLOSE_TIME_IN_FUTURE":                     72,
 		"TOO_MANY_CLOSED_PERIODS":                  73,
+		"DEBIT_ACCOUNT_FROZEN":                     80,
+		"CREDIT_ACCOUNT_FROZEN":                    81,
+		"SPENDING_LIMIT_EXCEEDED":                  82,
 	}
 )
 
@@ -1148,10 +1157,12 @@ type OpenAccount struct {
 	Metadata   []byte `protobuf:"bytes,8,opt,name=metadata,proto3" json:"metadata,omitempty"`
 	// When the account was opened in the system that it is imported from, in microseconds since the Unix epoch. 0 if the
 	// account is not imported.
-	ImportedTime  uint64  `protobuf:"varint,9,opt,name=imported_time,json=importedTime,proto3" json:"imported_time,omitempty"`
-	Labels        *Labels `protobuf:"bytes,40,opt,name=labels,proto3" json:"labels,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	ImportedTime uint64 `protobuf:"varint,9,opt,name=imported_time,json=importedTime,proto3" json:"imported_time,omitempty"`
+	// If absent, the account has the spending limits of its chart entry.
+	SpendingLimits *LoggedSpendingLimits `protobuf:"bytes,10,opt,name=spending_limits,json=spendingLimits,proto3" json:"spending_limits,omitempty"`
+	Labels         *Labels               `protobuf:"bytes,40,opt,name=labels,proto3" json:"labels,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *OpenAccount) Reset() {
@@ -1247,6 +1258,13 @@ func (x *OpenAccount) GetImportedTime() uint64 {
 	return 0
 }
 
+func (x *OpenAccount) GetSpendingLimits() *LoggedSpendingLimits {
+	if x != nil {
+		return x.SpendingLimits
+	}
+	return nil
+}
+
 func (x *OpenAccount) GetLabels() *Labels {
 	if x != nil {
 		return x.Labels
@@ -1267,10 +1285,14 @@ type UpdateAccount struct {
 	MinBalance string `protobuf:"bytes,5,opt,name=min_balance,json=minBalance,proto3" json:"min_balance,omitempty"`
 	MaxBalance string `protobuf:"bytes,6,opt,name=max_balance,json=maxBalance,proto3" json:"max_balance,omitempty"`
 	// 0 leaves the status unchanged, 1 closes the account, and 2 reopens it.
-	Closed        uint32       `protobuf:"varint,7,opt,name=closed,proto3" json:"closed,omitempty"`
-	Labels        *LabelChange `protobuf:"bytes,40,opt,name=labels,proto3" json:"labels,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Closed uint32 `protobuf:"varint,7,opt,name=closed,proto3" json:"closed,omitempty"`
+	// What is frozen: 0 for unchanged, 1 for nothing, 2 for debits, 3 for credits, 4 for both.
+	Frozen uint32 `protobuf:"varint,8,opt,name=frozen,proto3" json:"frozen,omitempty"`
+	// If absent, the spending limits stay as they are.
+	SpendingLimits *LoggedSpendingLimits `protobuf:"bytes,9,opt,name=spending_limits,json=spendingLimits,proto3" json:"spending_limits,omitempty"`
+	Labels         *LabelChange          `protobuf:"bytes,40,opt,name=labels,proto3" json:"labels,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *UpdateAccount) Reset() {
@@ -1352,11 +1374,289 @@ func (x *UpdateAccount) GetClosed() uint32 {
 	return 0
 }
 
+func (x *UpdateAccount) GetFrozen() uint32 {
+	if x != nil {
+		return x.Frozen
+	}
+	return 0
+}
+
+func (x *UpdateAccount) GetSpendingLimits() *LoggedSpendingLimits {
+	if x != nil {
+		return x.SpendingLimits
+	}
+	return nil
+}
+
 func (x *UpdateAccount) GetLabels() *LabelChange {
 	if x != nil {
 		return x.Labels
 	}
 	return nil
+}
+
+type LoggedSpendingLimits struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Limits []*LoggedSpendingLimit `protobuf:"bytes,1,rep,name=limits,proto3" json:"limits,omitempty"`
+	// Only in UpdateAccount: the account has the limits of its chart entry again.
+	FromChart     bool `protobuf:"varint,2,opt,name=from_chart,json=fromChart,proto3" json:"from_chart,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LoggedSpendingLimits) Reset() {
+	*x = LoggedSpendingLimits{}
+	mi := &file_ledger_v1_record_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LoggedSpendingLimits) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LoggedSpendingLimits) ProtoMessage() {}
+
+func (x *LoggedSpendingLimits) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_record_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LoggedSpendingLimits.ProtoReflect.Descriptor instead.
+func (*LoggedSpendingLimits) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *LoggedSpendingLimits) GetLimits() []*LoggedSpendingLimit {
+	if x != nil {
+		return x.Limits
+	}
+	return nil
+}
+
+func (x *LoggedSpendingLimits) GetFromChart() bool {
+	if x != nil {
+		return x.FromChart
+	}
+	return false
+}
+
+type LoggedSpendingLimit struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A normalised decimal. Empty if only the count is limited.
+	Amount string `protobuf:"bytes,1,opt,name=amount,proto3" json:"amount,omitempty"`
+	// The highest number of requests plus 1, or 0 if only the amount is limited.
+	CountPlusOne uint64 `protobuf:"varint,2,opt,name=count_plus_one,json=countPlusOne,proto3" json:"count_plus_one,omitempty"`
+	// 0 for transaction, 1 for day, 2 for week, 3 for month.
+	Per           uint32          `protobuf:"varint,3,opt,name=per,proto3" json:"per,omitempty"`
+	Zone          *LoggedTimeZone `protobuf:"bytes,4,opt,name=zone,proto3" json:"zone,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LoggedSpendingLimit) Reset() {
+	*x = LoggedSpendingLimit{}
+	mi := &file_ledger_v1_record_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LoggedSpendingLimit) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LoggedSpendingLimit) ProtoMessage() {}
+
+func (x *LoggedSpendingLimit) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_record_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LoggedSpendingLimit.ProtoReflect.Descriptor instead.
+func (*LoggedSpendingLimit) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *LoggedSpendingLimit) GetAmount() string {
+	if x != nil {
+		return x.Amount
+	}
+	return ""
+}
+
+func (x *LoggedSpendingLimit) GetCountPlusOne() uint64 {
+	if x != nil {
+		return x.CountPlusOne
+	}
+	return 0
+}
+
+func (x *LoggedSpendingLimit) GetPer() uint32 {
+	if x != nil {
+		return x.Per
+	}
+	return 0
+}
+
+func (x *LoggedSpendingLimit) GetZone() *LoggedTimeZone {
+	if x != nil {
+		return x.Zone
+	}
+	return nil
+}
+
+// The offsets are logged because nodes can have different time zone databases. Each is the number of minutes ahead of
+// UTC, plus 1440.
+type LoggedTimeZone struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	FirstOffset   uint32                 `protobuf:"varint,2,opt,name=first_offset,json=firstOffset,proto3" json:"first_offset,omitempty"`
+	Changes       []*LoggedOffsetChange  `protobuf:"bytes,3,rep,name=changes,proto3" json:"changes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LoggedTimeZone) Reset() {
+	*x = LoggedTimeZone{}
+	mi := &file_ledger_v1_record_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LoggedTimeZone) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LoggedTimeZone) ProtoMessage() {}
+
+func (x *LoggedTimeZone) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_record_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LoggedTimeZone.ProtoReflect.Descriptor instead.
+func (*LoggedTimeZone) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *LoggedTimeZone) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *LoggedTimeZone) GetFirstOffset() uint32 {
+	if x != nil {
+		return x.FirstOffset
+	}
+	return 0
+}
+
+func (x *LoggedTimeZone) GetChanges() []*LoggedOffsetChange {
+	if x != nil {
+		return x.Changes
+	}
+	return nil
+}
+
+// A change that recurs every year, at the first `minute_of_week` that is not before `minute_of_year`. Both are in UTC.
+// Years begin on 1 March, and weeks on Thursday.
+type LoggedOffsetChange struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	FirstYear     uint32                 `protobuf:"varint,1,opt,name=first_year,json=firstYear,proto3" json:"first_year,omitempty"`
+	LastYear      uint32                 `protobuf:"varint,2,opt,name=last_year,json=lastYear,proto3" json:"last_year,omitempty"`
+	MinuteOfYear  uint32                 `protobuf:"varint,3,opt,name=minute_of_year,json=minuteOfYear,proto3" json:"minute_of_year,omitempty"`
+	MinuteOfWeek  uint32                 `protobuf:"varint,4,opt,name=minute_of_week,json=minuteOfWeek,proto3" json:"minute_of_week,omitempty"`
+	Offset        uint32                 `protobuf:"varint,5,opt,name=offset,proto3" json:"offset,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LoggedOffsetChange) Reset() {
+	*x = LoggedOffsetChange{}
+	mi := &file_ledger_v1_record_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LoggedOffsetChange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LoggedOffsetChange) ProtoMessage() {}
+
+func (x *LoggedOffsetChange) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_record_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LoggedOffsetChange.ProtoReflect.Descriptor instead.
+func (*LoggedOffsetChange) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *LoggedOffsetChange) GetFirstYear() uint32 {
+	if x != nil {
+		return x.FirstYear
+	}
+	return 0
+}
+
+func (x *LoggedOffsetChange) GetLastYear() uint32 {
+	if x != nil {
+		return x.LastYear
+	}
+	return 0
+}
+
+func (x *LoggedOffsetChange) GetMinuteOfYear() uint32 {
+	if x != nil {
+		return x.MinuteOfYear
+	}
+	return 0
+}
+
+func (x *LoggedOffsetChange) GetMinuteOfWeek() uint32 {
+	if x != nil {
+		return x.MinuteOfWeek
+	}
+	return 0
+}
+
+func (x *LoggedOffsetChange) GetOffset() uint32 {
+	if x != nil {
+		return x.Offset
+	}
+	return 0
 }
 
 // Releases the hold that expired first. If several holds expired at the same time, the oldest is released. The leader
@@ -1370,7 +1670,7 @@ type ExpireHold struct {
 
 func (x *ExpireHold) Reset() {
 	*x = ExpireHold{}
-	mi := &file_ledger_v1_record_proto_msgTypes[5]
+	mi := &file_ledger_v1_record_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1382,7 +1682,7 @@ func (x *ExpireHold) String() string {
 func (*ExpireHold) ProtoMessage() {}
 
 func (x *ExpireHold) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[5]
+	mi := &file_ledger_v1_record_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1395,7 +1695,7 @@ func (x *ExpireHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireHold.ProtoReflect.Descriptor instead.
 func (*ExpireHold) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{5}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{9}
 }
 
 // Places accounts by the key in braces in their names (docs/partitions.md). The system writes this record when a
@@ -1408,7 +1708,7 @@ type UsePlacementKeys struct {
 
 func (x *UsePlacementKeys) Reset() {
 	*x = UsePlacementKeys{}
-	mi := &file_ledger_v1_record_proto_msgTypes[6]
+	mi := &file_ledger_v1_record_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1420,7 +1720,7 @@ func (x *UsePlacementKeys) String() string {
 func (*UsePlacementKeys) ProtoMessage() {}
 
 func (x *UsePlacementKeys) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[6]
+	mi := &file_ledger_v1_record_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1433,7 +1733,7 @@ func (x *UsePlacementKeys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsePlacementKeys.ProtoReflect.Descriptor instead.
 func (*UsePlacementKeys) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{6}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{10}
 }
 
 // Sets the number of nodes that hold each partition of the ledger other than partition 0. It has no offset. If it
@@ -1450,7 +1750,7 @@ type SetReplication struct {
 
 func (x *SetReplication) Reset() {
 	*x = SetReplication{}
-	mi := &file_ledger_v1_record_proto_msgTypes[7]
+	mi := &file_ledger_v1_record_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1462,7 +1762,7 @@ func (x *SetReplication) String() string {
 func (*SetReplication) ProtoMessage() {}
 
 func (x *SetReplication) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[7]
+	mi := &file_ledger_v1_record_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1475,7 +1775,7 @@ func (x *SetReplication) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetReplication.ProtoReflect.Descriptor instead.
 func (*SetReplication) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{7}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *SetReplication) GetReplicas() uint32 {
@@ -1503,7 +1803,7 @@ type SetDedupAge struct {
 
 func (x *SetDedupAge) Reset() {
 	*x = SetDedupAge{}
-	mi := &file_ledger_v1_record_proto_msgTypes[8]
+	mi := &file_ledger_v1_record_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1515,7 +1815,7 @@ func (x *SetDedupAge) String() string {
 func (*SetDedupAge) ProtoMessage() {}
 
 func (x *SetDedupAge) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[8]
+	mi := &file_ledger_v1_record_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1528,7 +1828,7 @@ func (x *SetDedupAge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDedupAge.ProtoReflect.Descriptor instead.
 func (*SetDedupAge) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{8}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SetDedupAge) GetAgeMs() uint64 {
@@ -1552,7 +1852,7 @@ type CreateAccessKey struct {
 
 func (x *CreateAccessKey) Reset() {
 	*x = CreateAccessKey{}
-	mi := &file_ledger_v1_record_proto_msgTypes[9]
+	mi := &file_ledger_v1_record_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1564,7 +1864,7 @@ func (x *CreateAccessKey) String() string {
 func (*CreateAccessKey) ProtoMessage() {}
 
 func (x *CreateAccessKey) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[9]
+	mi := &file_ledger_v1_record_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1577,7 +1877,7 @@ func (x *CreateAccessKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateAccessKey.ProtoReflect.Descriptor instead.
 func (*CreateAccessKey) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{9}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *CreateAccessKey) GetName() string {
@@ -1610,7 +1910,7 @@ type RevokeAccessKey struct {
 
 func (x *RevokeAccessKey) Reset() {
 	*x = RevokeAccessKey{}
-	mi := &file_ledger_v1_record_proto_msgTypes[10]
+	mi := &file_ledger_v1_record_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1622,7 +1922,7 @@ func (x *RevokeAccessKey) String() string {
 func (*RevokeAccessKey) ProtoMessage() {}
 
 func (x *RevokeAccessKey) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[10]
+	mi := &file_ledger_v1_record_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1635,7 +1935,7 @@ func (x *RevokeAccessKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeAccessKey.ProtoReflect.Descriptor instead.
 func (*RevokeAccessKey) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{10}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *RevokeAccessKey) GetName() string {
@@ -1654,7 +1954,7 @@ type SetAccessPolicy struct {
 
 func (x *SetAccessPolicy) Reset() {
 	*x = SetAccessPolicy{}
-	mi := &file_ledger_v1_record_proto_msgTypes[11]
+	mi := &file_ledger_v1_record_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1666,7 +1966,7 @@ func (x *SetAccessPolicy) String() string {
 func (*SetAccessPolicy) ProtoMessage() {}
 
 func (x *SetAccessPolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[11]
+	mi := &file_ledger_v1_record_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1679,7 +1979,7 @@ func (x *SetAccessPolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAccessPolicy.ProtoReflect.Descriptor instead.
 func (*SetAccessPolicy) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{11}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SetAccessPolicy) GetPolicy() string {
@@ -1706,7 +2006,7 @@ type CreateStream struct {
 
 func (x *CreateStream) Reset() {
 	*x = CreateStream{}
-	mi := &file_ledger_v1_record_proto_msgTypes[12]
+	mi := &file_ledger_v1_record_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1718,7 +2018,7 @@ func (x *CreateStream) String() string {
 func (*CreateStream) ProtoMessage() {}
 
 func (x *CreateStream) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[12]
+	mi := &file_ledger_v1_record_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1731,7 +2031,7 @@ func (x *CreateStream) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateStream.ProtoReflect.Descriptor instead.
 func (*CreateStream) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{12}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *CreateStream) GetName() string {
@@ -1778,7 +2078,7 @@ type DeleteStream struct {
 
 func (x *DeleteStream) Reset() {
 	*x = DeleteStream{}
-	mi := &file_ledger_v1_record_proto_msgTypes[13]
+	mi := &file_ledger_v1_record_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1790,7 +2090,7 @@ func (x *DeleteStream) String() string {
 func (*DeleteStream) ProtoMessage() {}
 
 func (x *DeleteStream) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[13]
+	mi := &file_ledger_v1_record_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1803,7 +2103,7 @@ func (x *DeleteStream) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteStream.ProtoReflect.Descriptor instead.
 func (*DeleteStream) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{13}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *DeleteStream) GetName() string {
@@ -1825,7 +2125,7 @@ type PlaceGroup struct {
 
 func (x *PlaceGroup) Reset() {
 	*x = PlaceGroup{}
-	mi := &file_ledger_v1_record_proto_msgTypes[14]
+	mi := &file_ledger_v1_record_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1837,7 +2137,7 @@ func (x *PlaceGroup) String() string {
 func (*PlaceGroup) ProtoMessage() {}
 
 func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[14]
+	mi := &file_ledger_v1_record_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1850,7 +2150,7 @@ func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceGroup.ProtoReflect.Descriptor instead.
 func (*PlaceGroup) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{14}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *PlaceGroup) GetGroup() uint32 {
@@ -1880,7 +2180,7 @@ type CommitPositions struct {
 
 func (x *CommitPositions) Reset() {
 	*x = CommitPositions{}
-	mi := &file_ledger_v1_record_proto_msgTypes[15]
+	mi := &file_ledger_v1_record_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1892,7 +2192,7 @@ func (x *CommitPositions) String() string {
 func (*CommitPositions) ProtoMessage() {}
 
 func (x *CommitPositions) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[15]
+	mi := &file_ledger_v1_record_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1905,7 +2205,7 @@ func (x *CommitPositions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitPositions.ProtoReflect.Descriptor instead.
 func (*CommitPositions) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{15}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *CommitPositions) GetConsumer() string {
@@ -1943,7 +2243,7 @@ type ConsumerPosition struct {
 
 func (x *ConsumerPosition) Reset() {
 	*x = ConsumerPosition{}
-	mi := &file_ledger_v1_record_proto_msgTypes[16]
+	mi := &file_ledger_v1_record_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1955,7 +2255,7 @@ func (x *ConsumerPosition) String() string {
 func (*ConsumerPosition) ProtoMessage() {}
 
 func (x *ConsumerPosition) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[16]
+	mi := &file_ledger_v1_record_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1968,7 +2268,7 @@ func (x *ConsumerPosition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConsumerPosition.ProtoReflect.Descriptor instead.
 func (*ConsumerPosition) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{16}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ConsumerPosition) GetPartition() uint32 {
@@ -2004,7 +2304,7 @@ type DeleteConsumer struct {
 
 func (x *DeleteConsumer) Reset() {
 	*x = DeleteConsumer{}
-	mi := &file_ledger_v1_record_proto_msgTypes[17]
+	mi := &file_ledger_v1_record_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2016,7 +2316,7 @@ func (x *DeleteConsumer) String() string {
 func (*DeleteConsumer) ProtoMessage() {}
 
 func (x *DeleteConsumer) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[17]
+	mi := &file_ledger_v1_record_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2029,7 +2329,7 @@ func (x *DeleteConsumer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteConsumer.ProtoReflect.Descriptor instead.
 func (*DeleteConsumer) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{17}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *DeleteConsumer) GetConsumer() string {
@@ -2067,7 +2367,7 @@ type CreateWebhook struct {
 
 func (x *CreateWebhook) Reset() {
 	*x = CreateWebhook{}
-	mi := &file_ledger_v1_record_proto_msgTypes[18]
+	mi := &file_ledger_v1_record_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2079,7 +2379,7 @@ func (x *CreateWebhook) String() string {
 func (*CreateWebhook) ProtoMessage() {}
 
 func (x *CreateWebhook) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[18]
+	mi := &file_ledger_v1_record_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2092,7 +2392,7 @@ func (x *CreateWebhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateWebhook.ProtoReflect.Descriptor instead.
 func (*CreateWebhook) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{18}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *CreateWebhook) GetName() string {
@@ -2153,7 +2453,7 @@ type DeleteWebhook struct {
 
 func (x *DeleteWebhook) Reset() {
 	*x = DeleteWebhook{}
-	mi := &file_ledger_v1_record_proto_msgTypes[19]
+	mi := &file_ledger_v1_record_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2165,7 +2465,7 @@ func (x *DeleteWebhook) String() string {
 func (*DeleteWebhook) ProtoMessage() {}
 
 func (x *DeleteWebhook) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[19]
+	mi := &file_ledger_v1_record_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2178,7 +2478,7 @@ func (x *DeleteWebhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteWebhook.ProtoReflect.Descriptor instead.
 func (*DeleteWebhook) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{19}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *DeleteWebhook) GetName() string {
@@ -2200,7 +2500,7 @@ type ReportWebhook struct {
 
 func (x *ReportWebhook) Reset() {
 	*x = ReportWebhook{}
-	mi := &file_ledger_v1_record_proto_msgTypes[20]
+	mi := &file_ledger_v1_record_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2212,7 +2512,7 @@ func (x *ReportWebhook) String() string {
 func (*ReportWebhook) ProtoMessage() {}
 
 func (x *ReportWebhook) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[20]
+	mi := &file_ledger_v1_record_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2225,7 +2525,7 @@ func (x *ReportWebhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportWebhook.ProtoReflect.Descriptor instead.
 func (*ReportWebhook) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{20}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ReportWebhook) GetName() string {
@@ -2262,7 +2562,7 @@ type RotateWebhookSecret struct {
 
 func (x *RotateWebhookSecret) Reset() {
 	*x = RotateWebhookSecret{}
-	mi := &file_ledger_v1_record_proto_msgTypes[21]
+	mi := &file_ledger_v1_record_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2274,7 +2574,7 @@ func (x *RotateWebhookSecret) String() string {
 func (*RotateWebhookSecret) ProtoMessage() {}
 
 func (x *RotateWebhookSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[21]
+	mi := &file_ledger_v1_record_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2287,7 +2587,7 @@ func (x *RotateWebhookSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateWebhookSecret.ProtoReflect.Descriptor instead.
 func (*RotateWebhookSecret) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{21}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *RotateWebhookSecret) GetName() string {
@@ -2370,7 +2670,7 @@ type StartCrossing struct {
 
 func (x *StartCrossing) Reset() {
 	*x = StartCrossing{}
-	mi := &file_ledger_v1_record_proto_msgTypes[22]
+	mi := &file_ledger_v1_record_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2382,7 +2682,7 @@ func (x *StartCrossing) String() string {
 func (*StartCrossing) ProtoMessage() {}
 
 func (x *StartCrossing) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[22]
+	mi := &file_ledger_v1_record_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2395,7 +2695,7 @@ func (x *StartCrossing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartCrossing.ProtoReflect.Descriptor instead.
 func (*StartCrossing) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{22}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *StartCrossing) GetTransfer() *TransferCommand {
@@ -2565,7 +2865,7 @@ type CheckCrossing struct {
 
 func (x *CheckCrossing) Reset() {
 	*x = CheckCrossing{}
-	mi := &file_ledger_v1_record_proto_msgTypes[23]
+	mi := &file_ledger_v1_record_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2577,7 +2877,7 @@ func (x *CheckCrossing) String() string {
 func (*CheckCrossing) ProtoMessage() {}
 
 func (x *CheckCrossing) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[23]
+	mi := &file_ledger_v1_record_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2590,7 +2890,7 @@ func (x *CheckCrossing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckCrossing.ProtoReflect.Descriptor instead.
 func (*CheckCrossing) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{23}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *CheckCrossing) GetCondition() *Conditions {
@@ -2654,7 +2954,7 @@ type ClaimId struct {
 
 func (x *ClaimId) Reset() {
 	*x = ClaimId{}
-	mi := &file_ledger_v1_record_proto_msgTypes[24]
+	mi := &file_ledger_v1_record_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2666,7 +2966,7 @@ func (x *ClaimId) String() string {
 func (*ClaimId) ProtoMessage() {}
 
 func (x *ClaimId) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[24]
+	mi := &file_ledger_v1_record_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2679,7 +2979,7 @@ func (x *ClaimId) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimId.ProtoReflect.Descriptor instead.
 func (*ClaimId) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{24}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ClaimId) GetId() []byte {
@@ -2740,7 +3040,7 @@ type Proposal struct {
 
 func (x *Proposal) Reset() {
 	*x = Proposal{}
-	mi := &file_ledger_v1_record_proto_msgTypes[25]
+	mi := &file_ledger_v1_record_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2752,7 +3052,7 @@ func (x *Proposal) String() string {
 func (*Proposal) ProtoMessage() {}
 
 func (x *Proposal) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[25]
+	mi := &file_ledger_v1_record_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2765,7 +3065,7 @@ func (x *Proposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
 func (*Proposal) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{25}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Proposal) GetPartition() uint32 {
@@ -2825,7 +3125,7 @@ type ReserveCrossing struct {
 
 func (x *ReserveCrossing) Reset() {
 	*x = ReserveCrossing{}
-	mi := &file_ledger_v1_record_proto_msgTypes[26]
+	mi := &file_ledger_v1_record_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2837,7 +3137,7 @@ func (x *ReserveCrossing) String() string {
 func (*ReserveCrossing) ProtoMessage() {}
 
 func (x *ReserveCrossing) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[26]
+	mi := &file_ledger_v1_record_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2850,7 +3150,7 @@ func (x *ReserveCrossing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveCrossing.ProtoReflect.Descriptor instead.
 func (*ReserveCrossing) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{26}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ReserveCrossing) GetFrom() uint32 {
@@ -2960,7 +3260,7 @@ type DecideCrossing struct {
 
 func (x *DecideCrossing) Reset() {
 	*x = DecideCrossing{}
-	mi := &file_ledger_v1_record_proto_msgTypes[27]
+	mi := &file_ledger_v1_record_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2972,7 +3272,7 @@ func (x *DecideCrossing) String() string {
 func (*DecideCrossing) ProtoMessage() {}
 
 func (x *DecideCrossing) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[27]
+	mi := &file_ledger_v1_record_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2985,7 +3285,7 @@ func (x *DecideCrossing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideCrossing.ProtoReflect.Descriptor instead.
 func (*DecideCrossing) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{27}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *DecideCrossing) GetStart() uint64 {
@@ -3055,7 +3355,7 @@ type SettleCrossing struct {
 
 func (x *SettleCrossing) Reset() {
 	*x = SettleCrossing{}
-	mi := &file_ledger_v1_record_proto_msgTypes[28]
+	mi := &file_ledger_v1_record_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3067,7 +3367,7 @@ func (x *SettleCrossing) String() string {
 func (*SettleCrossing) ProtoMessage() {}
 
 func (x *SettleCrossing) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[28]
+	mi := &file_ledger_v1_record_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3080,7 +3380,7 @@ func (x *SettleCrossing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleCrossing.ProtoReflect.Descriptor instead.
 func (*SettleCrossing) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{28}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *SettleCrossing) GetFrom() uint32 {
@@ -3147,7 +3447,7 @@ type ResolveCrossing struct {
 
 func (x *ResolveCrossing) Reset() {
 	*x = ResolveCrossing{}
-	mi := &file_ledger_v1_record_proto_msgTypes[29]
+	mi := &file_ledger_v1_record_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3159,7 +3459,7 @@ func (x *ResolveCrossing) String() string {
 func (*ResolveCrossing) ProtoMessage() {}
 
 func (x *ResolveCrossing) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[29]
+	mi := &file_ledger_v1_record_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3172,7 +3472,7 @@ func (x *ResolveCrossing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveCrossing.ProtoReflect.Descriptor instead.
 func (*ResolveCrossing) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{29}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ResolveCrossing) GetFrom() uint32 {
@@ -3241,7 +3541,7 @@ type FinishCrossings struct {
 
 func (x *FinishCrossings) Reset() {
 	*x = FinishCrossings{}
-	mi := &file_ledger_v1_record_proto_msgTypes[30]
+	mi := &file_ledger_v1_record_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3253,7 +3553,7 @@ func (x *FinishCrossings) String() string {
 func (*FinishCrossings) ProtoMessage() {}
 
 func (x *FinishCrossings) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[30]
+	mi := &file_ledger_v1_record_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3266,7 +3566,7 @@ func (x *FinishCrossings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishCrossings.ProtoReflect.Descriptor instead.
 func (*FinishCrossings) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{30}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *FinishCrossings) GetStarts() []uint64 {
@@ -3317,19 +3617,23 @@ type TransferCommand struct {
 	ImportedTime uint64 `protobuf:"varint,20,opt,name=imported_time,json=importedTime,proto3" json:"imported_time,omitempty"`
 	// The transaction that the transfer belongs to: its id (as a 16-byte UUID or as text), the transfer's zero-based
 	// index in it, and its number of transfers. The records of a transaction are consecutive in the log.
-	GroupId       []byte      `protobuf:"bytes,21,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
-	GroupTextId   string      `protobuf:"bytes,22,opt,name=group_text_id,json=groupTextId,proto3" json:"group_text_id,omitempty"`
-	GroupIndex    uint32      `protobuf:"varint,23,opt,name=group_index,json=groupIndex,proto3" json:"group_index,omitempty"`
-	GroupSize     uint32      `protobuf:"varint,24,opt,name=group_size,json=groupSize,proto3" json:"group_size,omitempty"`
-	Labels        *Labels     `protobuf:"bytes,40,opt,name=labels,proto3" json:"labels,omitempty"`
-	Conditions    *Conditions `protobuf:"bytes,41,opt,name=conditions,proto3" json:"conditions,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	GroupId     []byte      `protobuf:"bytes,21,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
+	GroupTextId string      `protobuf:"bytes,22,opt,name=group_text_id,json=groupTextId,proto3" json:"group_text_id,omitempty"`
+	GroupIndex  uint32      `protobuf:"varint,23,opt,name=group_index,json=groupIndex,proto3" json:"group_index,omitempty"`
+	GroupSize   uint32      `protobuf:"varint,24,opt,name=group_size,json=groupSize,proto3" json:"group_size,omitempty"`
+	Labels      *Labels     `protobuf:"bytes,40,opt,name=labels,proto3" json:"labels,omitempty"`
+	Conditions  *Conditions `protobuf:"bytes,41,opt,name=conditions,proto3" json:"conditions,omitempty"`
+	// The transfer ignores balance limits, spending limits and freezes. A post may exceed its hold or follow its expiry.
+	Force bool `protobuf:"varint,42,opt,name=force,proto3" json:"force,omitempty"`
+	// The resulting balances of both accounts are stored with the transfer.
+	ReturnBalances bool `protobuf:"varint,43,opt,name=return_balances,json=returnBalances,proto3" json:"return_balances,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *TransferCommand) Reset() {
 	*x = TransferCommand{}
-	mi := &file_ledger_v1_record_proto_msgTypes[31]
+	mi := &file_ledger_v1_record_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3341,7 +3645,7 @@ func (x *TransferCommand) String() string {
 func (*TransferCommand) ProtoMessage() {}
 
 func (x *TransferCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[31]
+	mi := &file_ledger_v1_record_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3354,7 +3658,7 @@ func (x *TransferCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferCommand.ProtoReflect.Descriptor instead.
 func (*TransferCommand) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{31}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *TransferCommand) GetId() []byte {
@@ -3539,6 +3843,20 @@ func (x *TransferCommand) GetConditions() *Conditions {
 	return nil
 }
 
+func (x *TransferCommand) GetForce() bool {
+	if x != nil {
+		return x.Force
+	}
+	return false
+}
+
+func (x *TransferCommand) GetReturnBalances() bool {
+	if x != nil {
+		return x.ReturnBalances
+	}
+	return false
+}
+
 // One pair of text. A repeated Label field has the same wire format as a map<string, string>.
 type Label struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3550,7 +3868,7 @@ type Label struct {
 
 func (x *Label) Reset() {
 	*x = Label{}
-	mi := &file_ledger_v1_record_proto_msgTypes[32]
+	mi := &file_ledger_v1_record_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3562,7 +3880,7 @@ func (x *Label) String() string {
 func (*Label) ProtoMessage() {}
 
 func (x *Label) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[32]
+	mi := &file_ledger_v1_record_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3575,7 +3893,7 @@ func (x *Label) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Label.ProtoReflect.Descriptor instead.
 func (*Label) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{32}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Label) GetKey() string {
@@ -3604,7 +3922,7 @@ type Labels struct {
 
 func (x *Labels) Reset() {
 	*x = Labels{}
-	mi := &file_ledger_v1_record_proto_msgTypes[33]
+	mi := &file_ledger_v1_record_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3616,7 +3934,7 @@ func (x *Labels) String() string {
 func (*Labels) ProtoMessage() {}
 
 func (x *Labels) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[33]
+	mi := &file_ledger_v1_record_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3629,7 +3947,7 @@ func (x *Labels) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Labels.ProtoReflect.Descriptor instead.
 func (*Labels) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{33}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Labels) GetOwn() []*Label {
@@ -3657,7 +3975,7 @@ type LabelChange struct {
 
 func (x *LabelChange) Reset() {
 	*x = LabelChange{}
-	mi := &file_ledger_v1_record_proto_msgTypes[34]
+	mi := &file_ledger_v1_record_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3669,7 +3987,7 @@ func (x *LabelChange) String() string {
 func (*LabelChange) ProtoMessage() {}
 
 func (x *LabelChange) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[34]
+	mi := &file_ledger_v1_record_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3682,7 +4000,7 @@ func (x *LabelChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LabelChange.ProtoReflect.Descriptor instead.
 func (*LabelChange) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{34}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *LabelChange) GetSet() []*Label {
@@ -3707,16 +4025,20 @@ type LabelTransfer struct {
 	Offset uint64       `protobuf:"varint,2,opt,name=offset,proto3" json:"offset,omitempty"`
 	Change *LabelChange `protobuf:"bytes,3,opt,name=change,proto3" json:"change,omitempty"`
 	// True on the payee's side of a cross-partition transfer, which `from` and `start` then identify.
-	Incoming      bool   `protobuf:"varint,4,opt,name=incoming,proto3" json:"incoming,omitempty"`
-	From          uint32 `protobuf:"varint,5,opt,name=from,proto3" json:"from,omitempty"`
-	Start         uint64 `protobuf:"varint,6,opt,name=start,proto3" json:"start,omitempty"`
+	Incoming bool   `protobuf:"varint,4,opt,name=incoming,proto3" json:"incoming,omitempty"`
+	From     uint32 `protobuf:"varint,5,opt,name=from,proto3" json:"from,omitempty"`
+	Start    uint64 `protobuf:"varint,6,opt,name=start,proto3" json:"start,omitempty"`
+	// Set if all transfers of a transaction change at once: its id, the index of this record, and the number of records.
+	Transaction   string `protobuf:"bytes,7,opt,name=transaction,proto3" json:"transaction,omitempty"`
+	Index         uint32 `protobuf:"varint,8,opt,name=index,proto3" json:"index,omitempty"`
+	Size          uint32 `protobuf:"varint,9,opt,name=size,proto3" json:"size,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *LabelTransfer) Reset() {
 	*x = LabelTransfer{}
-	mi := &file_ledger_v1_record_proto_msgTypes[35]
+	mi := &file_ledger_v1_record_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3728,7 +4050,7 @@ func (x *LabelTransfer) String() string {
 func (*LabelTransfer) ProtoMessage() {}
 
 func (x *LabelTransfer) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[35]
+	mi := &file_ledger_v1_record_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3741,7 +4063,7 @@ func (x *LabelTransfer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LabelTransfer.ProtoReflect.Descriptor instead.
 func (*LabelTransfer) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{35}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *LabelTransfer) GetId() string {
@@ -3786,6 +4108,27 @@ func (x *LabelTransfer) GetStart() uint64 {
 	return 0
 }
 
+func (x *LabelTransfer) GetTransaction() string {
+	if x != nil {
+		return x.Transaction
+	}
+	return ""
+}
+
+func (x *LabelTransfer) GetIndex() uint32 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *LabelTransfer) GetSize() uint32 {
+	if x != nil {
+		return x.Size
+	}
+	return 0
+}
+
 type Conditions struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Conditions    []*LoggedCondition     `protobuf:"bytes,1,rep,name=conditions,proto3" json:"conditions,omitempty"`
@@ -3795,7 +4138,7 @@ type Conditions struct {
 
 func (x *Conditions) Reset() {
 	*x = Conditions{}
-	mi := &file_ledger_v1_record_proto_msgTypes[36]
+	mi := &file_ledger_v1_record_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3807,7 +4150,7 @@ func (x *Conditions) String() string {
 func (*Conditions) ProtoMessage() {}
 
 func (x *Conditions) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[36]
+	mi := &file_ledger_v1_record_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3820,7 +4163,7 @@ func (x *Conditions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Conditions.ProtoReflect.Descriptor instead.
 func (*Conditions) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{36}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Conditions) GetConditions() []*LoggedCondition {
@@ -3833,7 +4176,7 @@ func (x *Conditions) GetConditions() []*LoggedCondition {
 type LoggedCondition struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Account string                 `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
-	// 0 for version, 1 for available_gte, 2 for posted_gte, 3 for posted_lte.
+	// 0 for version, 1 for available_gte, 2 for posted_gte, 3 for posted_lte, 4 for posted_less_holds_gte.
 	Test  uint32 `protobuf:"varint,2,opt,name=test,proto3" json:"test,omitempty"`
 	Value string `protobuf:"bytes,3,opt,name=value,proto3" json:"value,omitempty"`
 	// Position in the request, counted from 1.
@@ -3847,7 +4190,7 @@ type LoggedCondition struct {
 
 func (x *LoggedCondition) Reset() {
 	*x = LoggedCondition{}
-	mi := &file_ledger_v1_record_proto_msgTypes[37]
+	mi := &file_ledger_v1_record_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3859,7 +4202,7 @@ func (x *LoggedCondition) String() string {
 func (*LoggedCondition) ProtoMessage() {}
 
 func (x *LoggedCondition) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[37]
+	mi := &file_ledger_v1_record_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3872,7 +4215,7 @@ func (x *LoggedCondition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoggedCondition.ProtoReflect.Descriptor instead.
 func (*LoggedCondition) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{37}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *LoggedCondition) GetAccount() string {
@@ -3927,7 +4270,7 @@ type Split struct {
 
 func (x *Split) Reset() {
 	*x = Split{}
-	mi := &file_ledger_v1_record_proto_msgTypes[38]
+	mi := &file_ledger_v1_record_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3939,7 +4282,7 @@ func (x *Split) String() string {
 func (*Split) ProtoMessage() {}
 
 func (x *Split) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[38]
+	mi := &file_ledger_v1_record_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3952,7 +4295,7 @@ func (x *Split) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Split.ProtoReflect.Descriptor instead.
 func (*Split) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{38}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Split) GetId() []byte {
@@ -4014,6 +4357,9 @@ type SplitRequest struct {
 	// For a reversal under rules version 5: the holds that could still be posted when `targets` was listed. If one has
 	// changed, the record has no effect. Its outcome is then PENDING_TRANSFER_ALREADY_POSTED with `replayed`.
 	OpenHolds []*SplitOpenHold `protobuf:"bytes,19,rep,name=open_holds,json=openHolds,proto3" json:"open_holds,omitempty"`
+	// These two apply to every transfer; see TransferCommand.
+	Force          bool `protobuf:"varint,20,opt,name=force,proto3" json:"force,omitempty"`
+	ReturnBalances bool `protobuf:"varint,21,opt,name=return_balances,json=returnBalances,proto3" json:"return_balances,omitempty"`
 	// If true, the request is postponed with PARTITION_UNAVAILABLE while transfers in flight may change its legs.
 	MayWait bool `protobuf:"varint,100,opt,name=may_wait,json=mayWait,proto3" json:"may_wait,omitempty"`
 	// If true, a send that is refused as a whole is counted and listed like a refused transfer, and its outcome has accounts.
@@ -4027,7 +4373,7 @@ type SplitRequest struct {
 
 func (x *SplitRequest) Reset() {
 	*x = SplitRequest{}
-	mi := &file_ledger_v1_record_proto_msgTypes[39]
+	mi := &file_ledger_v1_record_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4039,7 +4385,7 @@ func (x *SplitRequest) String() string {
 func (*SplitRequest) ProtoMessage() {}
 
 func (x *SplitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[39]
+	mi := &file_ledger_v1_record_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4052,7 +4398,7 @@ func (x *SplitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SplitRequest.ProtoReflect.Descriptor instead.
 func (*SplitRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{39}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *SplitRequest) GetId() string {
@@ -4188,6 +4534,20 @@ func (x *SplitRequest) GetOpenHolds() []*SplitOpenHold {
 	return nil
 }
 
+func (x *SplitRequest) GetForce() bool {
+	if x != nil {
+		return x.Force
+	}
+	return false
+}
+
+func (x *SplitRequest) GetReturnBalances() bool {
+	if x != nil {
+		return x.ReturnBalances
+	}
+	return false
+}
+
 func (x *SplitRequest) GetMayWait() bool {
 	if x != nil {
 		return x.MayWait
@@ -4220,7 +4580,7 @@ type SplitOpenHold struct {
 
 func (x *SplitOpenHold) Reset() {
 	*x = SplitOpenHold{}
-	mi := &file_ledger_v1_record_proto_msgTypes[40]
+	mi := &file_ledger_v1_record_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4232,7 +4592,7 @@ func (x *SplitOpenHold) String() string {
 func (*SplitOpenHold) ProtoMessage() {}
 
 func (x *SplitOpenHold) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[40]
+	mi := &file_ledger_v1_record_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4245,7 +4605,7 @@ func (x *SplitOpenHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SplitOpenHold.ProtoReflect.Descriptor instead.
 func (*SplitOpenHold) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{40}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *SplitOpenHold) GetId() string {
@@ -4263,16 +4623,18 @@ func (x *SplitOpenHold) GetAmount() string {
 }
 
 type SplitSource struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Account       string                 `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
-	Max           string                 `protobuf:"bytes,2,opt,name=max,proto3" json:"max,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Account string                 `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
+	Max     string                 `protobuf:"bytes,2,opt,name=max,proto3" json:"max,omitempty"`
+	// The posted balance less holds that the source keeps. It may be negative.
+	Keep          string `protobuf:"bytes,3,opt,name=keep,proto3" json:"keep,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SplitSource) Reset() {
 	*x = SplitSource{}
-	mi := &file_ledger_v1_record_proto_msgTypes[41]
+	mi := &file_ledger_v1_record_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4284,7 +4646,7 @@ func (x *SplitSource) String() string {
 func (*SplitSource) ProtoMessage() {}
 
 func (x *SplitSource) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[41]
+	mi := &file_ledger_v1_record_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4297,7 +4659,7 @@ func (x *SplitSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SplitSource.ProtoReflect.Descriptor instead.
 func (*SplitSource) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{41}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *SplitSource) GetAccount() string {
@@ -4314,19 +4676,28 @@ func (x *SplitSource) GetMax() string {
 	return ""
 }
 
+func (x *SplitSource) GetKeep() string {
+	if x != nil {
+		return x.Keep
+	}
+	return ""
+}
+
 type SplitDestination struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Account string                 `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
 	Amount  string                 `protobuf:"bytes,2,opt,name=amount,proto3" json:"amount,omitempty"`
 	// A ratio such as `17/20`, or `remaining`.
-	Share         string `protobuf:"bytes,3,opt,name=share,proto3" json:"share,omitempty"`
+	Share string `protobuf:"bytes,3,opt,name=share,proto3" json:"share,omitempty"`
+	// The most that the destination gets. The excess goes to the `remaining` destination.
+	Max           string `protobuf:"bytes,4,opt,name=max,proto3" json:"max,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SplitDestination) Reset() {
 	*x = SplitDestination{}
-	mi := &file_ledger_v1_record_proto_msgTypes[42]
+	mi := &file_ledger_v1_record_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4338,7 +4709,7 @@ func (x *SplitDestination) String() string {
 func (*SplitDestination) ProtoMessage() {}
 
 func (x *SplitDestination) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[42]
+	mi := &file_ledger_v1_record_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4351,7 +4722,7 @@ func (x *SplitDestination) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SplitDestination.ProtoReflect.Descriptor instead.
 func (*SplitDestination) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{42}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *SplitDestination) GetAccount() string {
@@ -4375,6 +4746,13 @@ func (x *SplitDestination) GetShare() string {
 	return ""
 }
 
+func (x *SplitDestination) GetMax() string {
+	if x != nil {
+		return x.Max
+	}
+	return ""
+}
+
 // A transfer to post, void or reverse, with the accounts of the new transfer.
 type SplitTarget struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -4389,7 +4767,7 @@ type SplitTarget struct {
 
 func (x *SplitTarget) Reset() {
 	*x = SplitTarget{}
-	mi := &file_ledger_v1_record_proto_msgTypes[43]
+	mi := &file_ledger_v1_record_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4401,7 +4779,7 @@ func (x *SplitTarget) String() string {
 func (*SplitTarget) ProtoMessage() {}
 
 func (x *SplitTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[43]
+	mi := &file_ledger_v1_record_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4414,7 +4792,7 @@ func (x *SplitTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SplitTarget.ProtoReflect.Descriptor instead.
 func (*SplitTarget) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{43}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *SplitTarget) GetId() string {
@@ -4482,13 +4860,15 @@ type Outcome struct {
 	// Names of the accounts identified by debit_handle and credit_handle. Empty if the handle is 0.
 	DebitAccount  string `protobuf:"bytes,17,opt,name=debit_account,json=debitAccount,proto3" json:"debit_account,omitempty"`
 	CreditAccount string `protobuf:"bytes,18,opt,name=credit_account,json=creditAccount,proto3" json:"credit_account,omitempty"`
+	// Set under rules version 5 if an update of an account or a change of labels left everything as it was.
+	Unchanged     *bool `protobuf:"varint,19,opt,name=unchanged,proto3,oneof" json:"unchanged,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Outcome) Reset() {
 	*x = Outcome{}
-	mi := &file_ledger_v1_record_proto_msgTypes[44]
+	mi := &file_ledger_v1_record_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4500,7 +4880,7 @@ func (x *Outcome) String() string {
 func (*Outcome) ProtoMessage() {}
 
 func (x *Outcome) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[44]
+	mi := &file_ledger_v1_record_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4513,7 +4893,7 @@ func (x *Outcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outcome.ProtoReflect.Descriptor instead.
 func (*Outcome) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{44}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Outcome) GetResult() ResultCode {
@@ -4642,6 +5022,13 @@ func (x *Outcome) GetCreditAccount() string {
 	return ""
 }
 
+func (x *Outcome) GetUnchanged() bool {
+	if x != nil && x.Unchanged != nil {
+		return *x.Unchanged
+	}
+	return false
+}
+
 // Replaces the chart of accounts of a ledger. Like the two commands below, it requires rules version 4.
 type SetChart struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -4656,7 +5043,7 @@ type SetChart struct {
 
 func (x *SetChart) Reset() {
 	*x = SetChart{}
-	mi := &file_ledger_v1_record_proto_msgTypes[45]
+	mi := &file_ledger_v1_record_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4668,7 +5055,7 @@ func (x *SetChart) String() string {
 func (*SetChart) ProtoMessage() {}
 
 func (x *SetChart) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[45]
+	mi := &file_ledger_v1_record_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4681,7 +5068,7 @@ func (x *SetChart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetChart.ProtoReflect.Descriptor instead.
 func (*SetChart) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{45}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *SetChart) GetLedger() string {
@@ -4718,15 +5105,16 @@ type ChartEntry struct {
 	Type     AccountType            `protobuf:"varint,2,opt,name=type,proto3,enum=ledger.v1.AccountType" json:"type,omitempty"`
 	AutoOpen bool                   `protobuf:"varint,3,opt,name=auto_open,json=autoOpen,proto3" json:"auto_open,omitempty"`
 	// Minor units as 16 little-endian bytes in two's complement. Empty means no limit.
-	DefaultMinBalance []byte `protobuf:"bytes,4,opt,name=default_min_balance,json=defaultMinBalance,proto3" json:"default_min_balance,omitempty"`
-	DefaultMaxBalance []byte `protobuf:"bytes,5,opt,name=default_max_balance,json=defaultMaxBalance,proto3" json:"default_max_balance,omitempty"`
+	DefaultMinBalance []byte                 `protobuf:"bytes,4,opt,name=default_min_balance,json=defaultMinBalance,proto3" json:"default_min_balance,omitempty"`
+	DefaultMaxBalance []byte                 `protobuf:"bytes,5,opt,name=default_max_balance,json=defaultMaxBalance,proto3" json:"default_max_balance,omitempty"`
+	SpendingLimits    []*LoggedSpendingLimit `protobuf:"bytes,6,rep,name=spending_limits,json=spendingLimits,proto3" json:"spending_limits,omitempty"`
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
 
 func (x *ChartEntry) Reset() {
 	*x = ChartEntry{}
-	mi := &file_ledger_v1_record_proto_msgTypes[46]
+	mi := &file_ledger_v1_record_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4738,7 +5126,7 @@ func (x *ChartEntry) String() string {
 func (*ChartEntry) ProtoMessage() {}
 
 func (x *ChartEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[46]
+	mi := &file_ledger_v1_record_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4751,7 +5139,7 @@ func (x *ChartEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChartEntry.ProtoReflect.Descriptor instead.
 func (*ChartEntry) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{46}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ChartEntry) GetPattern() string {
@@ -4789,6 +5177,13 @@ func (x *ChartEntry) GetDefaultMaxBalance() []byte {
 	return nil
 }
 
+func (x *ChartEntry) GetSpendingLimits() []*LoggedSpendingLimit {
+	if x != nil {
+		return x.SpendingLimits
+	}
+	return nil
+}
+
 // Refuses transfers with an earlier effective time. Every partition has this record.
 type ClosePeriod struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -4803,7 +5198,7 @@ type ClosePeriod struct {
 
 func (x *ClosePeriod) Reset() {
 	*x = ClosePeriod{}
-	mi := &file_ledger_v1_record_proto_msgTypes[47]
+	mi := &file_ledger_v1_record_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4815,7 +5210,7 @@ func (x *ClosePeriod) String() string {
 func (*ClosePeriod) ProtoMessage() {}
 
 func (x *ClosePeriod) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[47]
+	mi := &file_ledger_v1_record_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4828,7 +5223,7 @@ func (x *ClosePeriod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClosePeriod.ProtoReflect.Descriptor instead.
 func (*ClosePeriod) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{47}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ClosePeriod) GetLedger() string {
@@ -4867,7 +5262,7 @@ type SealPeriod struct {
 
 func (x *SealPeriod) Reset() {
 	*x = SealPeriod{}
-	mi := &file_ledger_v1_record_proto_msgTypes[48]
+	mi := &file_ledger_v1_record_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4879,7 +5274,7 @@ func (x *SealPeriod) String() string {
 func (*SealPeriod) ProtoMessage() {}
 
 func (x *SealPeriod) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[48]
+	mi := &file_ledger_v1_record_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4892,7 +5287,7 @@ func (x *SealPeriod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealPeriod.ProtoReflect.Descriptor instead.
 func (*SealPeriod) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{48}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *SealPeriod) GetLedger() string {
@@ -4945,7 +5340,7 @@ type LockRows struct {
 
 func (x *LockRows) Reset() {
 	*x = LockRows{}
-	mi := &file_ledger_v1_record_proto_msgTypes[49]
+	mi := &file_ledger_v1_record_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4957,7 +5352,7 @@ func (x *LockRows) String() string {
 func (*LockRows) ProtoMessage() {}
 
 func (x *LockRows) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[49]
+	mi := &file_ledger_v1_record_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4970,7 +5365,7 @@ func (x *LockRows) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LockRows.ProtoReflect.Descriptor instead.
 func (*LockRows) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{49}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *LockRows) GetEpoch() uint64 {
@@ -5012,7 +5407,7 @@ type CommitRound struct {
 
 func (x *CommitRound) Reset() {
 	*x = CommitRound{}
-	mi := &file_ledger_v1_record_proto_msgTypes[50]
+	mi := &file_ledger_v1_record_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5024,7 +5419,7 @@ func (x *CommitRound) String() string {
 func (*CommitRound) ProtoMessage() {}
 
 func (x *CommitRound) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[50]
+	mi := &file_ledger_v1_record_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5037,7 +5432,7 @@ func (x *CommitRound) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitRound.ProtoReflect.Descriptor instead.
 func (*CommitRound) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{50}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *CommitRound) GetEpoch() uint64 {
@@ -5067,7 +5462,7 @@ type RoundDelivery struct {
 
 func (x *RoundDelivery) Reset() {
 	*x = RoundDelivery{}
-	mi := &file_ledger_v1_record_proto_msgTypes[51]
+	mi := &file_ledger_v1_record_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5079,7 +5474,7 @@ func (x *RoundDelivery) String() string {
 func (*RoundDelivery) ProtoMessage() {}
 
 func (x *RoundDelivery) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[51]
+	mi := &file_ledger_v1_record_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5092,7 +5487,7 @@ func (x *RoundDelivery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoundDelivery.ProtoReflect.Descriptor instead.
 func (*RoundDelivery) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{51}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *RoundDelivery) GetPartition() uint32 {
@@ -5139,7 +5534,7 @@ type ApplyRound struct {
 
 func (x *ApplyRound) Reset() {
 	*x = ApplyRound{}
-	mi := &file_ledger_v1_record_proto_msgTypes[52]
+	mi := &file_ledger_v1_record_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5151,7 +5546,7 @@ func (x *ApplyRound) String() string {
 func (*ApplyRound) ProtoMessage() {}
 
 func (x *ApplyRound) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[52]
+	mi := &file_ledger_v1_record_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5164,7 +5559,7 @@ func (x *ApplyRound) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyRound.ProtoReflect.Descriptor instead.
 func (*ApplyRound) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{52}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ApplyRound) GetNumber() uint64 {
@@ -5217,13 +5612,15 @@ type RoundEffect struct {
 	PendingUnits    string `protobuf:"bytes,9,opt,name=pending_units,json=pendingUnits,proto3" json:"pending_units,omitempty"`
 	TransactionNote []byte `protobuf:"bytes,10,opt,name=transaction_note,json=transactionNote,proto3" json:"transaction_note,omitempty"`
 	SplitNote       []byte `protobuf:"bytes,11,opt,name=split_note,json=splitNote,proto3" json:"split_note,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// For `return_balances`: the payer's and the payee's posted and available minor units, separated by commas.
+	Balances      string `protobuf:"bytes,12,opt,name=balances,proto3" json:"balances,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RoundEffect) Reset() {
 	*x = RoundEffect{}
-	mi := &file_ledger_v1_record_proto_msgTypes[53]
+	mi := &file_ledger_v1_record_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5235,7 +5632,7 @@ func (x *RoundEffect) String() string {
 func (*RoundEffect) ProtoMessage() {}
 
 func (x *RoundEffect) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[53]
+	mi := &file_ledger_v1_record_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5248,7 +5645,7 @@ func (x *RoundEffect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoundEffect.ProtoReflect.Descriptor instead.
 func (*RoundEffect) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{53}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *RoundEffect) GetResult() ResultCode {
@@ -5328,6 +5725,13 @@ func (x *RoundEffect) GetSplitNote() []byte {
 	return nil
 }
 
+func (x *RoundEffect) GetBalances() string {
+	if x != nil {
+		return x.Balances
+	}
+	return ""
+}
+
 // An id of this partition that the round has used in another one.
 type MovedId struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -5340,7 +5744,7 @@ type MovedId struct {
 
 func (x *MovedId) Reset() {
 	*x = MovedId{}
-	mi := &file_ledger_v1_record_proto_msgTypes[54]
+	mi := &file_ledger_v1_record_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5352,7 +5756,7 @@ func (x *MovedId) String() string {
 func (*MovedId) ProtoMessage() {}
 
 func (x *MovedId) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[54]
+	mi := &file_ledger_v1_record_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5365,7 +5769,7 @@ func (x *MovedId) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MovedId.ProtoReflect.Descriptor instead.
 func (*MovedId) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{54}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *MovedId) GetId() string {
@@ -5451,7 +5855,7 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\tauto_open\x18\x03 \x01(\bR\bautoOpen\x12\x1a\n" +
 	"\brounding\x18\x04 \x01(\rR\brounding\x12.\n" +
 	"\x13default_min_balance\x18\x05 \x01(\fR\x11defaultMinBalance\x12.\n" +
-	"\x13default_max_balance\x18\x06 \x01(\fR\x11defaultMaxBalance\"\xba\x02\n" +
+	"\x13default_max_balance\x18\x06 \x01(\fR\x11defaultMaxBalance\"\x84\x03\n" +
 	"\vOpenAccount\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06ledger\x18\x02 \x01(\tR\x06ledger\x12\x19\n" +
@@ -5463,8 +5867,10 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"maxBalance\x12\x1b\n" +
 	"\tuser_data\x18\a \x01(\x04R\buserData\x12\x1a\n" +
 	"\bmetadata\x18\b \x01(\fR\bmetadata\x12#\n" +
-	"\rimported_time\x18\t \x01(\x04R\fimportedTime\x12)\n" +
-	"\x06labels\x18( \x01(\v2\x11.ledger.v1.LabelsR\x06labels\"\x81\x02\n" +
+	"\rimported_time\x18\t \x01(\x04R\fimportedTime\x12H\n" +
+	"\x0fspending_limits\x18\n" +
+	" \x01(\v2\x1f.ledger.v1.LoggedSpendingLimitsR\x0espendingLimits\x12)\n" +
+	"\x06labels\x18( \x01(\v2\x11.ledger.v1.LabelsR\x06labels\"\xe3\x02\n" +
 	"\rUpdateAccount\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
 	"\x06handle\x18\x02 \x01(\x04R\x06handle\x12\x19\n" +
@@ -5474,8 +5880,30 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"minBalance\x12\x1f\n" +
 	"\vmax_balance\x18\x06 \x01(\tR\n" +
 	"maxBalance\x12\x16\n" +
-	"\x06closed\x18\a \x01(\rR\x06closed\x12.\n" +
-	"\x06labels\x18( \x01(\v2\x16.ledger.v1.LabelChangeR\x06labels\"\f\n" +
+	"\x06closed\x18\a \x01(\rR\x06closed\x12\x16\n" +
+	"\x06frozen\x18\b \x01(\rR\x06frozen\x12H\n" +
+	"\x0fspending_limits\x18\t \x01(\v2\x1f.ledger.v1.LoggedSpendingLimitsR\x0espendingLimits\x12.\n" +
+	"\x06labels\x18( \x01(\v2\x16.ledger.v1.LabelChangeR\x06labels\"m\n" +
+	"\x14LoggedSpendingLimits\x126\n" +
+	"\x06limits\x18\x01 \x03(\v2\x1e.ledger.v1.LoggedSpendingLimitR\x06limits\x12\x1d\n" +
+	"\n" +
+	"from_chart\x18\x02 \x01(\bR\tfromChart\"\x94\x01\n" +
+	"\x13LoggedSpendingLimit\x12\x16\n" +
+	"\x06amount\x18\x01 \x01(\tR\x06amount\x12$\n" +
+	"\x0ecount_plus_one\x18\x02 \x01(\x04R\fcountPlusOne\x12\x10\n" +
+	"\x03per\x18\x03 \x01(\rR\x03per\x12-\n" +
+	"\x04zone\x18\x04 \x01(\v2\x19.ledger.v1.LoggedTimeZoneR\x04zone\"\x80\x01\n" +
+	"\x0eLoggedTimeZone\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12!\n" +
+	"\ffirst_offset\x18\x02 \x01(\rR\vfirstOffset\x127\n" +
+	"\achanges\x18\x03 \x03(\v2\x1d.ledger.v1.LoggedOffsetChangeR\achanges\"\xb4\x01\n" +
+	"\x12LoggedOffsetChange\x12\x1d\n" +
+	"\n" +
+	"first_year\x18\x01 \x01(\rR\tfirstYear\x12\x1b\n" +
+	"\tlast_year\x18\x02 \x01(\rR\blastYear\x12$\n" +
+	"\x0eminute_of_year\x18\x03 \x01(\rR\fminuteOfYear\x12$\n" +
+	"\x0eminute_of_week\x18\x04 \x01(\rR\fminuteOfWeek\x12\x16\n" +
+	"\x06offset\x18\x05 \x01(\rR\x06offset\"\f\n" +
 	"\n" +
 	"ExpireHold\"\x12\n" +
 	"\x10UsePlacementKeys\"K\n" +
@@ -5627,7 +6055,7 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\asubject\x18\a \x01(\tR\asubject\x12\x12\n" +
 	"\x04time\x18\b \x01(\x04R\x04time\")\n" +
 	"\x0fFinishCrossings\x12\x16\n" +
-	"\x06starts\x18\x01 \x03(\x06R\x06starts\"\xdd\x06\n" +
+	"\x06starts\x18\x01 \x03(\x06R\x06starts\"\x9c\a\n" +
 	"\x0fTransferCommand\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x17\n" +
 	"\atext_id\x18\x02 \x01(\tR\x06textId\x12#\n" +
@@ -5661,7 +6089,9 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\x06labels\x18( \x01(\v2\x11.ledger.v1.LabelsR\x06labels\x125\n" +
 	"\n" +
 	"conditions\x18) \x01(\v2\x15.ledger.v1.ConditionsR\n" +
-	"conditions\"/\n" +
+	"conditions\x12\x14\n" +
+	"\x05force\x18* \x01(\bR\x05force\x12'\n" +
+	"\x0freturn_balances\x18+ \x01(\bR\x0ereturnBalances\"/\n" +
 	"\x05Label\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value\"\\\n" +
@@ -5670,14 +6100,17 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\tinherited\x18\x02 \x03(\v2\x10.ledger.v1.LabelR\tinherited\"]\n" +
 	"\vLabelChange\x12\"\n" +
 	"\x03set\x18\x01 \x03(\v2\x10.ledger.v1.LabelR\x03set\x12*\n" +
-	"\adeleted\x18\x02 \x03(\v2\x10.ledger.v1.LabelR\adeleted\"\xad\x01\n" +
+	"\adeleted\x18\x02 \x03(\v2\x10.ledger.v1.LabelR\adeleted\"\xf9\x01\n" +
 	"\rLabelTransfer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06offset\x18\x02 \x01(\x04R\x06offset\x12.\n" +
 	"\x06change\x18\x03 \x01(\v2\x16.ledger.v1.LabelChangeR\x06change\x12\x1a\n" +
 	"\bincoming\x18\x04 \x01(\bR\bincoming\x12\x12\n" +
 	"\x04from\x18\x05 \x01(\rR\x04from\x12\x14\n" +
-	"\x05start\x18\x06 \x01(\x04R\x05start\"H\n" +
+	"\x05start\x18\x06 \x01(\x04R\x05start\x12 \n" +
+	"\vtransaction\x18\a \x01(\tR\vtransaction\x12\x14\n" +
+	"\x05index\x18\b \x01(\rR\x05index\x12\x12\n" +
+	"\x04size\x18\t \x01(\rR\x04size\"H\n" +
 	"\n" +
 	"Conditions\x12:\n" +
 	"\n" +
@@ -5693,7 +6126,7 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\rR\x05index\x12\x12\n" +
 	"\x04size\x18\x03 \x01(\rR\x04size\x121\n" +
-	"\arequest\x18\x04 \x01(\v2\x17.ledger.v1.SplitRequestR\arequest\"\xa8\x06\n" +
+	"\arequest\x18\x04 \x01(\v2\x17.ledger.v1.SplitRequestR\arequest\"\xe7\x06\n" +
 	"\fSplitRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06action\x18\x02 \x01(\rR\x06action\x12\x16\n" +
@@ -5720,25 +6153,29 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"partitions\x18\x12 \x03(\aR\n" +
 	"partitions\x127\n" +
 	"\n" +
-	"open_holds\x18\x13 \x03(\v2\x18.ledger.v1.SplitOpenHoldR\topenHolds\x12\x19\n" +
+	"open_holds\x18\x13 \x03(\v2\x18.ledger.v1.SplitOpenHoldR\topenHolds\x12\x14\n" +
+	"\x05force\x18\x14 \x01(\bR\x05force\x12'\n" +
+	"\x0freturn_balances\x18\x15 \x01(\bR\x0ereturnBalances\x12\x19\n" +
 	"\bmay_wait\x18d \x01(\bR\amayWait\x12#\n" +
 	"\rlists_refusal\x18i \x01(\bR\flistsRefusal\x12.\n" +
 	"\x13result_without_legs\x18k \x01(\rR\x11resultWithoutLegsJ\x04\bj\x10k\"7\n" +
 	"\rSplitOpenHold\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
-	"\x06amount\x18\x02 \x01(\tR\x06amount\"9\n" +
+	"\x06amount\x18\x02 \x01(\tR\x06amount\"M\n" +
 	"\vSplitSource\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x10\n" +
-	"\x03max\x18\x02 \x01(\tR\x03max\"Z\n" +
+	"\x03max\x18\x02 \x01(\tR\x03max\x12\x12\n" +
+	"\x04keep\x18\x03 \x01(\tR\x04keep\"l\n" +
 	"\x10SplitDestination\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
 	"\x06amount\x18\x02 \x01(\tR\x06amount\x12\x14\n" +
-	"\x05share\x18\x03 \x01(\tR\x05share\"{\n" +
+	"\x05share\x18\x03 \x01(\tR\x05share\x12\x10\n" +
+	"\x03max\x18\x04 \x01(\tR\x03max\"{\n" +
 	"\vSplitTarget\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12#\n" +
 	"\rdebit_account\x18\x02 \x01(\tR\fdebitAccount\x12%\n" +
 	"\x0ecredit_account\x18\x03 \x01(\tR\rcreditAccount\x12\x10\n" +
-	"\x03leg\x18\x04 \x01(\rR\x03leg\"\xd0\x04\n" +
+	"\x03leg\x18\x04 \x01(\rR\x03leg\"\x81\x05\n" +
 	"\aOutcome\x12-\n" +
 	"\x06result\x18\x01 \x01(\x0e2\x15.ledger.v1.ResultCodeR\x06result\x12\x1a\n" +
 	"\breplayed\x18\x02 \x01(\bR\breplayed\x12!\n" +
@@ -5760,19 +6197,23 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\fhold_text_id\x18\x10 \x01(\tR\n" +
 	"holdTextId\x12#\n" +
 	"\rdebit_account\x18\x11 \x01(\tR\fdebitAccount\x12%\n" +
-	"\x0ecredit_account\x18\x12 \x01(\tR\rcreditAccount\"\x87\x01\n" +
+	"\x0ecredit_account\x18\x12 \x01(\tR\rcreditAccount\x12!\n" +
+	"\tunchanged\x18\x13 \x01(\bH\x00R\tunchanged\x88\x01\x01B\f\n" +
+	"\n" +
+	"_unchanged\"\x87\x01\n" +
 	"\bSetChart\x12\x16\n" +
 	"\x06ledger\x18\x01 \x01(\tR\x06ledger\x12\x16\n" +
 	"\x06strict\x18\x02 \x01(\bR\x06strict\x12/\n" +
 	"\aentries\x18\x03 \x03(\v2\x15.ledger.v1.ChartEntryR\aentries\x12\x1a\n" +
-	"\brevision\x18\x04 \x01(\x04R\brevision\"\xcf\x01\n" +
+	"\brevision\x18\x04 \x01(\x04R\brevision\"\x98\x02\n" +
 	"\n" +
 	"ChartEntry\x12\x18\n" +
 	"\apattern\x18\x01 \x01(\tR\apattern\x12*\n" +
 	"\x04type\x18\x02 \x01(\x0e2\x16.ledger.v1.AccountTypeR\x04type\x12\x1b\n" +
 	"\tauto_open\x18\x03 \x01(\bR\bautoOpen\x12.\n" +
 	"\x13default_min_balance\x18\x04 \x01(\fR\x11defaultMinBalance\x12.\n" +
-	"\x13default_max_balance\x18\x05 \x01(\fR\x11defaultMaxBalance\"Q\n" +
+	"\x13default_max_balance\x18\x05 \x01(\fR\x11defaultMaxBalance\x12G\n" +
+	"\x0fspending_limits\x18\x06 \x03(\v2\x1e.ledger.v1.LoggedSpendingLimitR\x0espendingLimits\"Q\n" +
 	"\vClosePeriod\x12\x16\n" +
 	"\x06ledger\x18\x01 \x01(\tR\x06ledger\x12\x16\n" +
 	"\x06before\x18\x02 \x01(\x04R\x06before\x12\x12\n" +
@@ -5805,7 +6246,7 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\x04time\x18\x02 \x01(\x04R\x04time\x120\n" +
 	"\aeffects\x18\x03 \x03(\v2\x16.ledger.v1.RoundEffectR\aeffects\x12/\n" +
 	"\tmoved_ids\x18\x04 \x03(\v2\x12.ledger.v1.MovedIdR\bmovedIds\x12\x1c\n" +
-	"\tpositions\x18\x05 \x03(\aR\tpositions\"\x86\x03\n" +
+	"\tpositions\x18\x05 \x03(\aR\tpositions\"\xa2\x03\n" +
 	"\vRoundEffect\x12-\n" +
 	"\x06result\x18\x01 \x01(\x0e2\x15.ledger.v1.ResultCodeR\x06result\x12\x16\n" +
 	"\x06stored\x18\x02 \x01(\bR\x06stored\x12\x1b\n" +
@@ -5821,11 +6262,12 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\x10transaction_note\x18\n" +
 	" \x01(\fR\x0ftransactionNote\x12\x1d\n" +
 	"\n" +
-	"split_note\x18\v \x01(\fR\tsplitNote\"K\n" +
+	"split_note\x18\v \x01(\fR\tsplitNote\x12\x1a\n" +
+	"\bbalances\x18\f \x01(\tR\bbalances\"K\n" +
 	"\aMovedId\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
 	"\vtransaction\x18\x02 \x01(\bR\vtransaction\x12\x0e\n" +
-	"\x02to\x18\x03 \x01(\rR\x02to*\xc2\x0e\n" +
+	"\x02to\x18\x03 \x01(\rR\x02to*\x94\x0f\n" +
 	"\n" +
 	"ResultCode\x12\x06\n" +
 	"\x02OK\x10\x00\x12\x1b\n" +
@@ -5892,7 +6334,10 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\x14ACCOUNT_NOT_IN_CHART\x10F\x12\x11\n" +
 	"\rPERIOD_CLOSED\x10G\x12\x18\n" +
 	"\x14CLOSE_TIME_IN_FUTURE\x10H\x12\x1b\n" +
-	"\x17TOO_MANY_CLOSED_PERIODS\x10I*j\n" +
+	"\x17TOO_MANY_CLOSED_PERIODS\x10I\x12\x18\n" +
+	"\x14DEBIT_ACCOUNT_FROZEN\x10P\x12\x19\n" +
+	"\x15CREDIT_ACCOUNT_FROZEN\x10Q\x12\x1b\n" +
+	"\x17SPENDING_LIMIT_EXCEEDED\x10R*j\n" +
 	"\vAccountType\x12\x1c\n" +
 	"\x18ACCOUNT_TYPE_UNSPECIFIED\x10\x00\x12\t\n" +
 	"\x05ASSET\x10\x01\x12\r\n" +
@@ -5917,142 +6362,152 @@ func file_ledger_v1_record_proto_rawDescGZIP() []byte {
 }
 
 var file_ledger_v1_record_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_ledger_v1_record_proto_msgTypes = make([]protoimpl.MessageInfo, 55)
+var file_ledger_v1_record_proto_msgTypes = make([]protoimpl.MessageInfo, 59)
 var file_ledger_v1_record_proto_goTypes = []any{
-	(ResultCode)(0),             // 0: ledger.v1.ResultCode
-	(AccountType)(0),            // 1: ledger.v1.AccountType
-	(*LogRecord)(nil),           // 2: ledger.v1.LogRecord
-	(*SeenOffset)(nil),          // 3: ledger.v1.SeenOffset
-	(*CreateLedger)(nil),        // 4: ledger.v1.CreateLedger
-	(*OpenAccount)(nil),         // 5: ledger.v1.OpenAccount
-	(*UpdateAccount)(nil),       // 6: ledger.v1.UpdateAccount
-	(*ExpireHold)(nil),          // 7: ledger.v1.ExpireHold
-	(*UsePlacementKeys)(nil),    // 8: ledger.v1.UsePlacementKeys
-	(*SetReplication)(nil),      // 9: ledger.v1.SetReplication
-	(*SetDedupAge)(nil),         // 10: ledger.v1.SetDedupAge
-	(*CreateAccessKey)(nil),     // 11: ledger.v1.CreateAccessKey
-	(*RevokeAccessKey)(nil),     // 12: ledger.v1.RevokeAccessKey
-	(*SetAccessPolicy)(nil),     // 13: ledger.v1.SetAccessPolicy
-	(*CreateStream)(nil),        // 14: ledger.v1.CreateStream
-	(*DeleteStream)(nil),        // 15: ledger.v1.DeleteStream
-	(*PlaceGroup)(nil),          // 16: ledger.v1.PlaceGroup
-	(*CommitPositions)(nil),     // 17: ledger.v1.CommitPositions
-	(*ConsumerPosition)(nil),    // 18: ledger.v1.ConsumerPosition
-	(*DeleteConsumer)(nil),      // 19: ledger.v1.DeleteConsumer
-	(*CreateWebhook)(nil),       // 20: ledger.v1.CreateWebhook
-	(*DeleteWebhook)(nil),       // 21: ledger.v1.DeleteWebhook
-	(*ReportWebhook)(nil),       // 22: ledger.v1.ReportWebhook
-	(*RotateWebhookSecret)(nil), // 23: ledger.v1.RotateWebhookSecret
-	(*StartCrossing)(nil),       // 24: ledger.v1.StartCrossing
-	(*CheckCrossing)(nil),       // 25: ledger.v1.CheckCrossing
-	(*ClaimId)(nil),             // 26: ledger.v1.ClaimId
-	(*Proposal)(nil),            // 27: ledger.v1.Proposal
-	(*ReserveCrossing)(nil),     // 28: ledger.v1.ReserveCrossing
-	(*DecideCrossing)(nil),      // 29: ledger.v1.DecideCrossing
-	(*SettleCrossing)(nil),      // 30: ledger.v1.SettleCrossing
-	(*ResolveCrossing)(nil),     // 31: ledger.v1.ResolveCrossing
-	(*FinishCrossings)(nil),     // 32: ledger.v1.FinishCrossings
-	(*TransferCommand)(nil),     // 33: ledger.v1.TransferCommand
-	(*Label)(nil),               // 34: ledger.v1.Label
-	(*Labels)(nil),              // 35: ledger.v1.Labels
-	(*LabelChange)(nil),         // 36: ledger.v1.LabelChange
-	(*LabelTransfer)(nil),       // 37: ledger.v1.LabelTransfer
-	(*Conditions)(nil),          // 38: ledger.v1.Conditions
-	(*LoggedCondition)(nil),     // 39: ledger.v1.LoggedCondition
-	(*Split)(nil),               // 40: ledger.v1.Split
-	(*SplitRequest)(nil),        // 41: ledger.v1.SplitRequest
-	(*SplitOpenHold)(nil),       // 42: ledger.v1.SplitOpenHold
-	(*SplitSource)(nil),         // 43: ledger.v1.SplitSource
-	(*SplitDestination)(nil),    // 44: ledger.v1.SplitDestination
-	(*SplitTarget)(nil),         // 45: ledger.v1.SplitTarget
-	(*Outcome)(nil),             // 46: ledger.v1.Outcome
-	(*SetChart)(nil),            // 47: ledger.v1.SetChart
-	(*ChartEntry)(nil),          // 48: ledger.v1.ChartEntry
-	(*ClosePeriod)(nil),         // 49: ledger.v1.ClosePeriod
-	(*SealPeriod)(nil),          // 50: ledger.v1.SealPeriod
-	(*LockRows)(nil),            // 51: ledger.v1.LockRows
-	(*CommitRound)(nil),         // 52: ledger.v1.CommitRound
-	(*RoundDelivery)(nil),       // 53: ledger.v1.RoundDelivery
-	(*ApplyRound)(nil),          // 54: ledger.v1.ApplyRound
-	(*RoundEffect)(nil),         // 55: ledger.v1.RoundEffect
-	(*MovedId)(nil),             // 56: ledger.v1.MovedId
+	(ResultCode)(0),              // 0: ledger.v1.ResultCode
+	(AccountType)(0),             // 1: ledger.v1.AccountType
+	(*LogRecord)(nil),            // 2: ledger.v1.LogRecord
+	(*SeenOffset)(nil),           // 3: ledger.v1.SeenOffset
+	(*CreateLedger)(nil),         // 4: ledger.v1.CreateLedger
+	(*OpenAccount)(nil),          // 5: ledger.v1.OpenAccount
+	(*UpdateAccount)(nil),        // 6: ledger.v1.UpdateAccount
+	(*LoggedSpendingLimits)(nil), // 7: ledger.v1.LoggedSpendingLimits
+	(*LoggedSpendingLimit)(nil),  // 8: ledger.v1.LoggedSpendingLimit
+	(*LoggedTimeZone)(nil),       // 9: ledger.v1.LoggedTimeZone
+	(*LoggedOffsetChange)(nil),   // 10: ledger.v1.LoggedOffsetChange
+	(*ExpireHold)(nil),           // 11: ledger.v1.ExpireHold
+	(*UsePlacementKeys)(nil),     // 12: ledger.v1.UsePlacementKeys
+	(*SetReplication)(nil),       // 13: ledger.v1.SetReplication
+	(*SetDedupAge)(nil),          // 14: ledger.v1.SetDedupAge
+	(*CreateAccessKey)(nil),      // 15: ledger.v1.CreateAccessKey
+	(*RevokeAccessKey)(nil),      // 16: ledger.v1.RevokeAccessKey
+	(*SetAccessPolicy)(nil),      // 17: ledger.v1.SetAccessPolicy
+	(*CreateStream)(nil),         // 18: ledger.v1.CreateStream
+	(*DeleteStream)(nil),         // 19: ledger.v1.DeleteStream
+	(*PlaceGroup)(nil),           // 20: ledger.v1.PlaceGroup
+	(*CommitPositions)(nil),      // 21: ledger.v1.CommitPositions
+	(*ConsumerPosition)(nil),     // 22: ledger.v1.ConsumerPosition
+	(*DeleteConsumer)(nil),       // 23: ledger.v1.DeleteConsumer
+	(*CreateWebhook)(nil),        // 24: ledger.v1.CreateWebhook
+	(*DeleteWebhook)(nil),        // 25: ledger.v1.DeleteWebhook
+	(*ReportWebhook)(nil),        // 26: ledger.v1.ReportWebhook
+	(*RotateWebhookSecret)(nil),  // 27: ledger.v1.RotateWebhookSecret
+	(*StartCrossing)(nil),        // 28: ledger.v1.StartCrossing
+	(*CheckCrossing)(nil),        // 29: ledger.v1.CheckCrossing
+	(*ClaimId)(nil),              // 30: ledger.v1.ClaimId
+	(*Proposal)(nil),             // 31: ledger.v1.Proposal
+	(*ReserveCrossing)(nil),      // 32: ledger.v1.ReserveCrossing
+	(*DecideCrossing)(nil),       // 33: ledger.v1.DecideCrossing
+	(*SettleCrossing)(nil),       // 34: ledger.v1.SettleCrossing
+	(*ResolveCrossing)(nil),      // 35: ledger.v1.ResolveCrossing
+	(*FinishCrossings)(nil),      // 36: ledger.v1.FinishCrossings
+	(*TransferCommand)(nil),      // 37: ledger.v1.TransferCommand
+	(*Label)(nil),                // 38: ledger.v1.Label
+	(*Labels)(nil),               // 39: ledger.v1.Labels
+	(*LabelChange)(nil),          // 40: ledger.v1.LabelChange
+	(*LabelTransfer)(nil),        // 41: ledger.v1.LabelTransfer
+	(*Conditions)(nil),           // 42: ledger.v1.Conditions
+	(*LoggedCondition)(nil),      // 43: ledger.v1.LoggedCondition
+	(*Split)(nil),                // 44: ledger.v1.Split
+	(*SplitRequest)(nil),         // 45: ledger.v1.SplitRequest
+	(*SplitOpenHold)(nil),        // 46: ledger.v1.SplitOpenHold
+	(*SplitSource)(nil),          // 47: ledger.v1.SplitSource
+	(*SplitDestination)(nil),     // 48: ledger.v1.SplitDestination
+	(*SplitTarget)(nil),          // 49: ledger.v1.SplitTarget
+	(*Outcome)(nil),              // 50: ledger.v1.Outcome
+	(*SetChart)(nil),             // 51: ledger.v1.SetChart
+	(*ChartEntry)(nil),           // 52: ledger.v1.ChartEntry
+	(*ClosePeriod)(nil),          // 53: ledger.v1.ClosePeriod
+	(*SealPeriod)(nil),           // 54: ledger.v1.SealPeriod
+	(*LockRows)(nil),             // 55: ledger.v1.LockRows
+	(*CommitRound)(nil),          // 56: ledger.v1.CommitRound
+	(*RoundDelivery)(nil),        // 57: ledger.v1.RoundDelivery
+	(*ApplyRound)(nil),           // 58: ledger.v1.ApplyRound
+	(*RoundEffect)(nil),          // 59: ledger.v1.RoundEffect
+	(*MovedId)(nil),              // 60: ledger.v1.MovedId
 }
 var file_ledger_v1_record_proto_depIdxs = []int32{
 	4,  // 0: ledger.v1.LogRecord.create_ledger:type_name -> ledger.v1.CreateLedger
 	5,  // 1: ledger.v1.LogRecord.open_account:type_name -> ledger.v1.OpenAccount
-	33, // 2: ledger.v1.LogRecord.transfer:type_name -> ledger.v1.TransferCommand
-	7,  // 3: ledger.v1.LogRecord.expire_hold:type_name -> ledger.v1.ExpireHold
+	37, // 2: ledger.v1.LogRecord.transfer:type_name -> ledger.v1.TransferCommand
+	11, // 3: ledger.v1.LogRecord.expire_hold:type_name -> ledger.v1.ExpireHold
 	6,  // 4: ledger.v1.LogRecord.update_account:type_name -> ledger.v1.UpdateAccount
-	10, // 5: ledger.v1.LogRecord.set_dedup_age:type_name -> ledger.v1.SetDedupAge
-	11, // 6: ledger.v1.LogRecord.create_access_key:type_name -> ledger.v1.CreateAccessKey
-	12, // 7: ledger.v1.LogRecord.revoke_access_key:type_name -> ledger.v1.RevokeAccessKey
-	13, // 8: ledger.v1.LogRecord.set_access_policy:type_name -> ledger.v1.SetAccessPolicy
-	14, // 9: ledger.v1.LogRecord.create_stream:type_name -> ledger.v1.CreateStream
-	15, // 10: ledger.v1.LogRecord.delete_stream:type_name -> ledger.v1.DeleteStream
-	16, // 11: ledger.v1.LogRecord.place_group:type_name -> ledger.v1.PlaceGroup
-	17, // 12: ledger.v1.LogRecord.commit_positions:type_name -> ledger.v1.CommitPositions
-	20, // 13: ledger.v1.LogRecord.create_webhook:type_name -> ledger.v1.CreateWebhook
-	21, // 14: ledger.v1.LogRecord.delete_webhook:type_name -> ledger.v1.DeleteWebhook
-	22, // 15: ledger.v1.LogRecord.report_webhook:type_name -> ledger.v1.ReportWebhook
-	23, // 16: ledger.v1.LogRecord.rotate_webhook_secret:type_name -> ledger.v1.RotateWebhookSecret
-	19, // 17: ledger.v1.LogRecord.delete_consumer:type_name -> ledger.v1.DeleteConsumer
-	24, // 18: ledger.v1.LogRecord.start_crossing:type_name -> ledger.v1.StartCrossing
-	28, // 19: ledger.v1.LogRecord.reserve_crossing:type_name -> ledger.v1.ReserveCrossing
-	29, // 20: ledger.v1.LogRecord.decide_crossing:type_name -> ledger.v1.DecideCrossing
-	30, // 21: ledger.v1.LogRecord.settle_crossing:type_name -> ledger.v1.SettleCrossing
-	32, // 22: ledger.v1.LogRecord.finish_crossings:type_name -> ledger.v1.FinishCrossings
-	31, // 23: ledger.v1.LogRecord.resolve_crossing:type_name -> ledger.v1.ResolveCrossing
-	47, // 24: ledger.v1.LogRecord.set_chart:type_name -> ledger.v1.SetChart
-	49, // 25: ledger.v1.LogRecord.close_period:type_name -> ledger.v1.ClosePeriod
-	50, // 26: ledger.v1.LogRecord.seal_period:type_name -> ledger.v1.SealPeriod
-	26, // 27: ledger.v1.LogRecord.claim_id:type_name -> ledger.v1.ClaimId
-	25, // 28: ledger.v1.LogRecord.check_crossing:type_name -> ledger.v1.CheckCrossing
-	40, // 29: ledger.v1.LogRecord.split:type_name -> ledger.v1.Split
-	37, // 30: ledger.v1.LogRecord.label_transfer:type_name -> ledger.v1.LabelTransfer
-	51, // 31: ledger.v1.LogRecord.lock_rows:type_name -> ledger.v1.LockRows
-	52, // 32: ledger.v1.LogRecord.commit_round:type_name -> ledger.v1.CommitRound
-	54, // 33: ledger.v1.LogRecord.apply_round:type_name -> ledger.v1.ApplyRound
-	8,  // 34: ledger.v1.LogRecord.use_placement_keys:type_name -> ledger.v1.UsePlacementKeys
-	9,  // 35: ledger.v1.LogRecord.set_replication:type_name -> ledger.v1.SetReplication
-	46, // 36: ledger.v1.LogRecord.outcome:type_name -> ledger.v1.Outcome
+	14, // 5: ledger.v1.LogRecord.set_dedup_age:type_name -> ledger.v1.SetDedupAge
+	15, // 6: ledger.v1.LogRecord.create_access_key:type_name -> ledger.v1.CreateAccessKey
+	16, // 7: ledger.v1.LogRecord.revoke_access_key:type_name -> ledger.v1.RevokeAccessKey
+	17, // 8: ledger.v1.LogRecord.set_access_policy:type_name -> ledger.v1.SetAccessPolicy
+	18, // 9: ledger.v1.LogRecord.create_stream:type_name -> ledger.v1.CreateStream
+	19, // 10: ledger.v1.LogRecord.delete_stream:type_name -> ledger.v1.DeleteStream
+	20, // 11: ledger.v1.LogRecord.place_group:type_name -> ledger.v1.PlaceGroup
+	21, // 12: ledger.v1.LogRecord.commit_positions:type_name -> ledger.v1.CommitPositions
+	24, // 13: ledger.v1.LogRecord.create_webhook:type_name -> ledger.v1.CreateWebhook
+	25, // 14: ledger.v1.LogRecord.delete_webhook:type_name -> ledger.v1.DeleteWebhook
+	26, // 15: ledger.v1.LogRecord.report_webhook:type_name -> ledger.v1.ReportWebhook
+	27, // 16: ledger.v1.LogRecord.rotate_webhook_secret:type_name -> ledger.v1.RotateWebhookSecret
+	23, // 17: ledger.v1.LogRecord.delete_consumer:type_name -> ledger.v1.DeleteConsumer
+	28, // 18: ledger.v1.LogRecord.start_crossing:type_name -> ledger.v1.StartCrossing
+	32, // 19: ledger.v1.LogRecord.reserve_crossing:type_name -> ledger.v1.ReserveCrossing
+	33, // 20: ledger.v1.LogRecord.decide_crossing:type_name -> ledger.v1.DecideCrossing
+	34, // 21: ledger.v1.LogRecord.settle_crossing:type_name -> ledger.v1.SettleCrossing
+	36, // 22: ledger.v1.LogRecord.finish_crossings:type_name -> ledger.v1.FinishCrossings
+	35, // 23: ledger.v1.LogRecord.resolve_crossing:type_name -> ledger.v1.ResolveCrossing
+	51, // 24: ledger.v1.LogRecord.set_chart:type_name -> ledger.v1.SetChart
+	53, // 25: ledger.v1.LogRecord.close_period:type_name -> ledger.v1.ClosePeriod
+	54, // 26: ledger.v1.LogRecord.seal_period:type_name -> ledger.v1.SealPeriod
+	30, // 27: ledger.v1.LogRecord.claim_id:type_name -> ledger.v1.ClaimId
+	29, // 28: ledger.v1.LogRecord.check_crossing:type_name -> ledger.v1.CheckCrossing
+	44, // 29: ledger.v1.LogRecord.split:type_name -> ledger.v1.Split
+	41, // 30: ledger.v1.LogRecord.label_transfer:type_name -> ledger.v1.LabelTransfer
+	55, // 31: ledger.v1.LogRecord.lock_rows:type_name -> ledger.v1.LockRows
+	56, // 32: ledger.v1.LogRecord.commit_round:type_name -> ledger.v1.CommitRound
+	58, // 33: ledger.v1.LogRecord.apply_round:type_name -> ledger.v1.ApplyRound
+	12, // 34: ledger.v1.LogRecord.use_placement_keys:type_name -> ledger.v1.UsePlacementKeys
+	13, // 35: ledger.v1.LogRecord.set_replication:type_name -> ledger.v1.SetReplication
+	50, // 36: ledger.v1.LogRecord.outcome:type_name -> ledger.v1.Outcome
 	3,  // 37: ledger.v1.LogRecord.seen:type_name -> ledger.v1.SeenOffset
-	35, // 38: ledger.v1.OpenAccount.labels:type_name -> ledger.v1.Labels
-	36, // 39: ledger.v1.UpdateAccount.labels:type_name -> ledger.v1.LabelChange
-	18, // 40: ledger.v1.CommitPositions.positions:type_name -> ledger.v1.ConsumerPosition
-	33, // 41: ledger.v1.StartCrossing.transfer:type_name -> ledger.v1.TransferCommand
-	27, // 42: ledger.v1.StartCrossing.proposal:type_name -> ledger.v1.Proposal
-	0,  // 43: ledger.v1.StartCrossing.payee_refusal:type_name -> ledger.v1.ResultCode
-	38, // 44: ledger.v1.CheckCrossing.condition:type_name -> ledger.v1.Conditions
-	33, // 45: ledger.v1.ReserveCrossing.transfer:type_name -> ledger.v1.TransferCommand
-	0,  // 46: ledger.v1.DecideCrossing.result:type_name -> ledger.v1.ResultCode
-	33, // 47: ledger.v1.ResolveCrossing.transfer:type_name -> ledger.v1.TransferCommand
-	35, // 48: ledger.v1.TransferCommand.labels:type_name -> ledger.v1.Labels
-	38, // 49: ledger.v1.TransferCommand.conditions:type_name -> ledger.v1.Conditions
-	34, // 50: ledger.v1.Labels.own:type_name -> ledger.v1.Label
-	34, // 51: ledger.v1.Labels.inherited:type_name -> ledger.v1.Label
-	34, // 52: ledger.v1.LabelChange.set:type_name -> ledger.v1.Label
-	34, // 53: ledger.v1.LabelChange.deleted:type_name -> ledger.v1.Label
-	36, // 54: ledger.v1.LabelTransfer.change:type_name -> ledger.v1.LabelChange
-	39, // 55: ledger.v1.Conditions.conditions:type_name -> ledger.v1.LoggedCondition
-	41, // 56: ledger.v1.Split.request:type_name -> ledger.v1.SplitRequest
-	43, // 57: ledger.v1.SplitRequest.sources:type_name -> ledger.v1.SplitSource
-	44, // 58: ledger.v1.SplitRequest.destinations:type_name -> ledger.v1.SplitDestination
-	45, // 59: ledger.v1.SplitRequest.targets:type_name -> ledger.v1.SplitTarget
-	35, // 60: ledger.v1.SplitRequest.labels:type_name -> ledger.v1.Labels
-	38, // 61: ledger.v1.SplitRequest.conditions:type_name -> ledger.v1.Conditions
-	42, // 62: ledger.v1.SplitRequest.open_holds:type_name -> ledger.v1.SplitOpenHold
-	0,  // 63: ledger.v1.Outcome.result:type_name -> ledger.v1.ResultCode
-	48, // 64: ledger.v1.SetChart.entries:type_name -> ledger.v1.ChartEntry
-	1,  // 65: ledger.v1.ChartEntry.type:type_name -> ledger.v1.AccountType
-	53, // 66: ledger.v1.CommitRound.deliveries:type_name -> ledger.v1.RoundDelivery
-	55, // 67: ledger.v1.ApplyRound.effects:type_name -> ledger.v1.RoundEffect
-	56, // 68: ledger.v1.ApplyRound.moved_ids:type_name -> ledger.v1.MovedId
-	0,  // 69: ledger.v1.RoundEffect.result:type_name -> ledger.v1.ResultCode
-	70, // [70:70] is the sub-list for method output_type
-	70, // [70:70] is the sub-list for method input_type
-	70, // [70:70] is the sub-list for extension type_name
-	70, // [70:70] is the sub-list for extension extendee
-	0,  // [0:70] is the sub-list for field type_name
+	7,  // 38: ledger.v1.OpenAccount.spending_limits:type_name -> ledger.v1.LoggedSpendingLimits
+	39, // 39: ledger.v1.OpenAccount.labels:type_name -> ledger.v1.Labels
+	7,  // 40: ledger.v1.UpdateAccount.spending_limits:type_name -> ledger.v1.LoggedSpendingLimits
+	40, // 41: ledger.v1.UpdateAccount.labels:type_name -> ledger.v1.LabelChange
+	8,  // 42: ledger.v1.LoggedSpendingLimits.limits:type_name -> ledger.v1.LoggedSpendingLimit
+	9,  // 43: ledger.v1.LoggedSpendingLimit.zone:type_name -> ledger.v1.LoggedTimeZone
+	10, // 44: ledger.v1.LoggedTimeZone.changes:type_name -> ledger.v1.LoggedOffsetChange
+	22, // 45: ledger.v1.CommitPositions.positions:type_name -> ledger.v1.ConsumerPosition
+	37, // 46: ledger.v1.StartCrossing.transfer:type_name -> ledger.v1.TransferCommand
+	31, // 47: ledger.v1.StartCrossing.proposal:type_name -> ledger.v1.Proposal
+	0,  // 48: ledger.v1.StartCrossing.payee_refusal:type_name -> ledger.v1.ResultCode
+	42, // 49: ledger.v1.CheckCrossing.condition:type_name -> ledger.v1.Conditions
+	37, // 50: ledger.v1.ReserveCrossing.transfer:type_name -> ledger.v1.TransferCommand
+	0,  // 51: ledger.v1.DecideCrossing.result:type_name -> ledger.v1.ResultCode
+	37, // 52: ledger.v1.ResolveCrossing.transfer:type_name -> ledger.v1.TransferCommand
+	39, // 53: ledger.v1.TransferCommand.labels:type_name -> ledger.v1.Labels
+	42, // 54: ledger.v1.TransferCommand.conditions:type_name -> ledger.v1.Conditions
+	38, // 55: ledger.v1.Labels.own:type_name -> ledger.v1.Label
+	38, // 56: ledger.v1.Labels.inherited:type_name -> ledger.v1.Label
+	38, // 57: ledger.v1.LabelChange.set:type_name -> ledger.v1.Label
+	38, // 58: ledger.v1.LabelChange.deleted:type_name -> ledger.v1.Label
+	40, // 59: ledger.v1.LabelTransfer.change:type_name -> ledger.v1.LabelChange
+	43, // 60: ledger.v1.Conditions.conditions:type_name -> ledger.v1.LoggedCondition
+	45, // 61: ledger.v1.Split.request:type_name -> ledger.v1.SplitRequest
+	47, // 62: ledger.v1.SplitRequest.sources:type_name -> ledger.v1.SplitSource
+	48, // 63: ledger.v1.SplitRequest.destinations:type_name -> ledger.v1.SplitDestination
+	49, // 64: ledger.v1.SplitRequest.targets:type_name -> ledger.v1.SplitTarget
+	39, // 65: ledger.v1.SplitRequest.labels:type_name -> ledger.v1.Labels
+	42, // 66: ledger.v1.SplitRequest.conditions:type_name -> ledger.v1.Conditions
+	46, // 67: ledger.v1.SplitRequest.open_holds:type_name -> ledger.v1.SplitOpenHold
+	0,  // 68: ledger.v1.Outcome.result:type_name -> ledger.v1.ResultCode
+	52, // 69: ledger.v1.SetChart.entries:type_name -> ledger.v1.ChartEntry
+	1,  // 70: ledger.v1.ChartEntry.type:type_name -> ledger.v1.AccountType
+	8,  // 71: ledger.v1.ChartEntry.spending_limits:type_name -> ledger.v1.LoggedSpendingLimit
+	57, // 72: ledger.v1.CommitRound.deliveries:type_name -> ledger.v1.RoundDelivery
+	59, // 73: ledger.v1.ApplyRound.effects:type_name -> ledger.v1.RoundEffect
+	60, // 74: ledger.v1.ApplyRound.moved_ids:type_name -> ledger.v1.MovedId
+	0,  // 75: ledger.v1.RoundEffect.result:type_name -> ledger.v1.ResultCode
+	76, // [76:76] is the sub-list for method output_type
+	76, // [76:76] is the sub-list for method input_type
+	76, // [76:76] is the sub-list for extension type_name
+	76, // [76:76] is the sub-list for extension extendee
+	0,  // [0:76] is the sub-list for field type_name
 }
 
 func init() { file_ledger_v1_record_proto_init() }
@@ -6099,13 +6554,14 @@ func file_ledger_v1_record_proto_init() {
 		(*LogRecord_UsePlacementKeys)(nil),
 		(*LogRecord_SetReplication)(nil),
 	}
+	file_ledger_v1_record_proto_msgTypes[48].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ledger_v1_record_proto_rawDesc), len(file_ledger_v1_record_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   55,
+			NumMessages:   59,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -30,7 +30,8 @@ type Record struct {
 	Offset uint64 `protobuf:"varint,2,opt,name=offset,proto3" json:"offset,omitempty"`
 	// The Raft term in which the record was proposed. Set by the server.
 	Term uint64 `protobuf:"varint,3,opt,name=term,proto3" json:"term,omitempty"`
-	// 0 if `value` was written by a producer, or 1 if `value` is an encoded ledger.v1.LogRecord.
+	// 0 if `value` was written by a producer, or 1 if `value` is an encoded ledger.v1.LogRecord. A named consumer that asks
+	// for events gets 2: `value` is then an encoded ledger.v1.Event, or is empty if the record only reports progress.
 	Type uint32 `protobuf:"varint,4,opt,name=type,proto3" json:"type,omitempty"`
 	// Time assigned by the leader, in microseconds since the Unix epoch. Set by the server.
 	Timestamp uint64 `protobuf:"varint,5,opt,name=timestamp,proto3" json:"timestamp,omitempty"`
@@ -369,7 +370,8 @@ func (x *ConsumeRequest) GetMaxRecords() uint32 {
 // most 1,000 items in total.
 type RecordFilter struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Values of Record.type.
+	// Values of Record.type. For a webhook or a named consumer, the single value 2 asks for events instead of records. They
+	// are selected by `event_types`, `accounts` and `ledgers`.
 	Types []uint32 `protobuf:"varint,1,rep,packed,name=types,proto3" json:"types,omitempty"`
 	// Command field names of ledger.v1.LogRecord: `create_ledger`, `open_account`, `transfer`, `update_account`,
 	// `expire_hold` or `undecodable`.
@@ -381,7 +383,9 @@ type RecordFilter struct {
 	Accounts []string `protobuf:"bytes,4,rep,name=accounts,proto3" json:"accounts,omitempty"`
 	Handles  []uint64 `protobuf:"varint,5,rep,packed,name=handles,proto3" json:"handles,omitempty"`
 	// Result names, such as `ok` or `insufficient_funds`.
-	Results       []string `protobuf:"bytes,6,rep,name=results,proto3" json:"results,omitempty"`
+	Results []string `protobuf:"bytes,6,rep,name=results,proto3" json:"results,omitempty"`
+	// Types of events, such as `transfer.posted` or `transaction.*`.
+	EventTypes    []string `protobuf:"bytes,7,rep,name=event_types,json=eventTypes,proto3" json:"event_types,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -458,6 +462,13 @@ func (x *RecordFilter) GetResults() []string {
 	return nil
 }
 
+func (x *RecordFilter) GetEventTypes() []string {
+	if x != nil {
+		return x.EventTypes
+	}
+	return nil
+}
+
 type ConsumeResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Not set if the response of a filtered stream only reports progress in next_offset.
@@ -523,7 +534,9 @@ func (x *ConsumeResponse) GetRecords() []*Record {
 }
 
 type GetServersRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Makes the server catch up with the leader before it reports `rules_version`.
+	ConfirmRules  bool `protobuf:"varint,120,opt,name=confirm_rules,json=confirmRules,proto3" json:"confirm_rules,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -558,6 +571,13 @@ func (*GetServersRequest) Descriptor() ([]byte, []int) {
 	return file_log_v1_log_proto_rawDescGZIP(), []int{6}
 }
 
+func (x *GetServersRequest) GetConfirmRules() bool {
+	if x != nil {
+		return x.ConfirmRules
+	}
+	return false
+}
+
 type GetServersResponse struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Servers []*Server              `protobuf:"bytes,1,rep,name=servers,proto3" json:"servers,omitempty"`
@@ -570,8 +590,11 @@ type GetServersResponse struct {
 	PartitionLeaders []string `protobuf:"bytes,110,rep,name=partition_leaders,json=partitionLeaders,proto3" json:"partition_leaders,omitempty"`
 	// True if partition 0 has no accounts. An account is then in partition 1 + hash % (ledger_partitions - 1).
 	FirstPartitionEmpty bool `protobuf:"varint,111,opt,name=first_partition_empty,json=firstPartitionEmpty,proto3" json:"first_partition_empty,omitempty"`
-	unknownFields       protoimpl.UnknownFields
-	sizeCache           protoimpl.SizeCache
+	// The active rules version, which all nodes support, or 0 from an older server. Send the controls of docs/controls.md
+	// only if it is at least 5, because an older server would ignore their fields.
+	RulesVersion  uint32 `protobuf:"varint,120,opt,name=rules_version,json=rulesVersion,proto3" json:"rules_version,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetServersResponse) Reset() {
@@ -637,6 +660,13 @@ func (x *GetServersResponse) GetFirstPartitionEmpty() bool {
 		return x.FirstPartitionEmpty
 	}
 	return false
+}
+
+func (x *GetServersResponse) GetRulesVersion() uint32 {
+	if x != nil {
+		return x.RulesVersion
+	}
+	return 0
 }
 
 type Server struct {
@@ -1452,7 +1482,10 @@ type JoinConsumerRequest struct {
 	// retained record, and `latest` is the next record that is written. An existing consumer keeps its positions.
 	Start string `protobuf:"bytes,7,opt,name=start,proto3" json:"start,omitempty"`
 	// Instead of `start`: the first retained record at or after this time, in microseconds since the Unix epoch.
-	StartTime     *uint64 `protobuf:"varint,8,opt,name=start_time,json=startTime,proto3,oneof" json:"start_time,omitempty"`
+	StartTime *uint64 `protobuf:"varint,8,opt,name=start_time,json=startTime,proto3,oneof" json:"start_time,omitempty"`
+	// Set in the first message to get the ledger's events; `types` must be [2]. Report each record in `done` as usual,
+	// although the offsets have gaps. An older server ignores this field, so end the call if a record has another type.
+	Filter        *RecordFilter `protobuf:"bytes,9,opt,name=filter,proto3" json:"filter,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1541,6 +1574,13 @@ func (x *JoinConsumerRequest) GetStartTime() uint64 {
 		return *x.StartTime
 	}
 	return 0
+}
+
+func (x *JoinConsumerRequest) GetFilter() *RecordFilter {
+	if x != nil {
+		return x.Filter
+	}
+	return nil
 }
 
 type PartitionPosition struct {
@@ -2614,26 +2654,30 @@ const file_log_v1_log_proto_rawDesc = "" +
 	"\x06stream\x18\x03 \x01(\tR\x06stream\x12\x1c\n" +
 	"\tpartition\x18\x04 \x01(\rR\tpartition\x12\x1f\n" +
 	"\vmax_records\x18P \x01(\rR\n" +
-	"maxRecords\"\xaa\x01\n" +
+	"maxRecords\"\xcb\x01\n" +
 	"\fRecordFilter\x12\x14\n" +
 	"\x05types\x18\x01 \x03(\rR\x05types\x12\x1a\n" +
 	"\bcommands\x18\x02 \x03(\tR\bcommands\x12\x18\n" +
 	"\aledgers\x18\x03 \x03(\tR\aledgers\x12\x1a\n" +
 	"\baccounts\x18\x04 \x03(\tR\baccounts\x12\x18\n" +
 	"\ahandles\x18\x05 \x03(\x04R\ahandles\x12\x18\n" +
-	"\aresults\x18\x06 \x03(\tR\aresults\"\x84\x01\n" +
+	"\aresults\x18\x06 \x03(\tR\aresults\x12\x1f\n" +
+	"\vevent_types\x18\a \x03(\tR\n" +
+	"eventTypes\"\x84\x01\n" +
 	"\x0fConsumeResponse\x12&\n" +
 	"\x06record\x18\x02 \x01(\v2\x0e.log.v1.RecordR\x06record\x12\x1f\n" +
 	"\vnext_offset\x18\x03 \x01(\x04R\n" +
 	"nextOffset\x12(\n" +
-	"\arecords\x18P \x03(\v2\x0e.log.v1.RecordR\arecords\"\x13\n" +
-	"\x11GetServersRequest\"\xf3\x01\n" +
+	"\arecords\x18P \x03(\v2\x0e.log.v1.RecordR\arecords\"8\n" +
+	"\x11GetServersRequest\x12#\n" +
+	"\rconfirm_rules\x18x \x01(\bR\fconfirmRules\"\x98\x02\n" +
 	"\x12GetServersResponse\x12(\n" +
 	"\aservers\x18\x01 \x03(\v2\x0e.log.v1.ServerR\aservers\x12+\n" +
 	"\x11ledger_partitions\x18\x1e \x01(\rR\x10ledgerPartitions\x12%\n" +
 	"\x0eplacement_keys\x18F \x01(\bR\rplacementKeys\x12+\n" +
 	"\x11partition_leaders\x18n \x03(\tR\x10partitionLeaders\x122\n" +
-	"\x15first_partition_empty\x18o \x01(\bR\x13firstPartitionEmpty\"P\n" +
+	"\x15first_partition_empty\x18o \x01(\bR\x13firstPartitionEmpty\x12#\n" +
+	"\rrules_version\x18x \x01(\rR\frulesVersion\"P\n" +
 	"\x06Server\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x19\n" +
 	"\brpc_addr\x18\x02 \x01(\tR\arpcAddr\x12\x1b\n" +
@@ -2689,7 +2733,7 @@ const file_log_v1_log_proto_rawDesc = "" +
 	"\x03lag\x18\x04 \x01(\x04R\x03lag\")\n" +
 	"\x13DeleteStreamRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"\x16\n" +
-	"\x14DeleteStreamResponse\"\xdb\x02\n" +
+	"\x14DeleteStreamResponse\"\x89\x03\n" +
 	"\x13JoinConsumerRequest\x12\x1a\n" +
 	"\bconsumer\x18\x01 \x01(\tR\bconsumer\x12\x16\n" +
 	"\x06stream\x18\x02 \x01(\tR\x06stream\x12-\n" +
@@ -2699,7 +2743,8 @@ const file_log_v1_log_proto_rawDesc = "" +
 	"\x14confirmed_assignment\x18\x06 \x01(\rR\x13confirmedAssignment\x12\x14\n" +
 	"\x05start\x18\a \x01(\tR\x05start\x12\"\n" +
 	"\n" +
-	"start_time\x18\b \x01(\x04H\x00R\tstartTime\x88\x01\x01B\r\n" +
+	"start_time\x18\b \x01(\x04H\x00R\tstartTime\x88\x01\x01\x12,\n" +
+	"\x06filter\x18\t \x01(\v2\x14.log.v1.RecordFilterR\x06filterB\r\n" +
 	"\v_start_time\"R\n" +
 	"\x11PartitionPosition\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\rR\tpartition\x12\x1f\n" +
@@ -2865,55 +2910,56 @@ var file_log_v1_log_proto_depIdxs = []int32{
 	18, // 9: log.v1.DescribeStreamResponse.partitions:type_name -> log.v1.StreamPartition
 	19, // 10: log.v1.DescribeStreamResponse.positions:type_name -> log.v1.ConsumerPosition
 	23, // 11: log.v1.JoinConsumerRequest.done:type_name -> log.v1.PartitionPosition
-	0,  // 12: log.v1.JoinConsumerResponse.record:type_name -> log.v1.Record
-	23, // 13: log.v1.JoinConsumerResponse.assigned:type_name -> log.v1.PartitionPosition
-	19, // 14: log.v1.ResetConsumerResponse.positions:type_name -> log.v1.ConsumerPosition
-	4,  // 15: log.v1.CreateWebhookRequest.filter:type_name -> log.v1.RecordFilter
-	33, // 16: log.v1.ListWebhooksResponse.webhooks:type_name -> log.v1.Webhook
-	4,  // 17: log.v1.Webhook.filter:type_name -> log.v1.RecordFilter
-	1,  // 18: log.v1.Log.Produce:input_type -> log.v1.ProduceRequest
-	3,  // 19: log.v1.Log.Consume:input_type -> log.v1.ConsumeRequest
-	1,  // 20: log.v1.Log.ProduceStream:input_type -> log.v1.ProduceRequest
-	3,  // 21: log.v1.Log.ConsumeStream:input_type -> log.v1.ConsumeRequest
-	6,  // 22: log.v1.Log.GetServers:input_type -> log.v1.GetServersRequest
-	10, // 23: log.v1.Log.CreateStream:input_type -> log.v1.CreateStreamRequest
-	12, // 24: log.v1.Log.SetStreamRetention:input_type -> log.v1.SetStreamRetentionRequest
-	14, // 25: log.v1.Log.ListStreams:input_type -> log.v1.ListStreamsRequest
-	16, // 26: log.v1.Log.DescribeStream:input_type -> log.v1.DescribeStreamRequest
-	20, // 27: log.v1.Log.DeleteStream:input_type -> log.v1.DeleteStreamRequest
-	22, // 28: log.v1.Log.JoinConsumer:input_type -> log.v1.JoinConsumerRequest
-	25, // 29: log.v1.Log.ResetConsumer:input_type -> log.v1.ResetConsumerRequest
-	27, // 30: log.v1.Log.DeleteConsumer:input_type -> log.v1.DeleteConsumerRequest
-	29, // 31: log.v1.Log.CreateWebhook:input_type -> log.v1.CreateWebhookRequest
-	31, // 32: log.v1.Log.ListWebhooks:input_type -> log.v1.ListWebhooksRequest
-	34, // 33: log.v1.Log.DeleteWebhook:input_type -> log.v1.DeleteWebhookRequest
-	36, // 34: log.v1.Log.PauseWebhook:input_type -> log.v1.PauseWebhookRequest
-	38, // 35: log.v1.Log.ResumeWebhook:input_type -> log.v1.ResumeWebhookRequest
-	40, // 36: log.v1.Log.RotateWebhookSecret:input_type -> log.v1.RotateWebhookSecretRequest
-	2,  // 37: log.v1.Log.Produce:output_type -> log.v1.ProduceResponse
-	5,  // 38: log.v1.Log.Consume:output_type -> log.v1.ConsumeResponse
-	2,  // 39: log.v1.Log.ProduceStream:output_type -> log.v1.ProduceResponse
-	5,  // 40: log.v1.Log.ConsumeStream:output_type -> log.v1.ConsumeResponse
-	7,  // 41: log.v1.Log.GetServers:output_type -> log.v1.GetServersResponse
-	11, // 42: log.v1.Log.CreateStream:output_type -> log.v1.CreateStreamResponse
-	13, // 43: log.v1.Log.SetStreamRetention:output_type -> log.v1.SetStreamRetentionResponse
-	15, // 44: log.v1.Log.ListStreams:output_type -> log.v1.ListStreamsResponse
-	17, // 45: log.v1.Log.DescribeStream:output_type -> log.v1.DescribeStreamResponse
-	21, // 46: log.v1.Log.DeleteStream:output_type -> log.v1.DeleteStreamResponse
-	24, // 47: log.v1.Log.JoinConsumer:output_type -> log.v1.JoinConsumerResponse
-	26, // 48: log.v1.Log.ResetConsumer:output_type -> log.v1.ResetConsumerResponse
-	28, // 49: log.v1.Log.DeleteConsumer:output_type -> log.v1.DeleteConsumerResponse
-	30, // 50: log.v1.Log.CreateWebhook:output_type -> log.v1.CreateWebhookResponse
-	32, // 51: log.v1.Log.ListWebhooks:output_type -> log.v1.ListWebhooksResponse
-	35, // 52: log.v1.Log.DeleteWebhook:output_type -> log.v1.DeleteWebhookResponse
-	37, // 53: log.v1.Log.PauseWebhook:output_type -> log.v1.PauseWebhookResponse
-	39, // 54: log.v1.Log.ResumeWebhook:output_type -> log.v1.ResumeWebhookResponse
-	41, // 55: log.v1.Log.RotateWebhookSecret:output_type -> log.v1.RotateWebhookSecretResponse
-	37, // [37:56] is the sub-list for method output_type
-	18, // [18:37] is the sub-list for method input_type
-	18, // [18:18] is the sub-list for extension type_name
-	18, // [18:18] is the sub-list for extension extendee
-	0,  // [0:18] is the sub-list for field type_name
+	4,  // 12: log.v1.JoinConsumerRequest.filter:type_name -> log.v1.RecordFilter
+	0,  // 13: log.v1.JoinConsumerResponse.record:type_name -> log.v1.Record
+	23, // 14: log.v1.JoinConsumerResponse.assigned:type_name -> log.v1.PartitionPosition
+	19, // 15: log.v1.ResetConsumerResponse.positions:type_name -> log.v1.ConsumerPosition
+	4,  // 16: log.v1.CreateWebhookRequest.filter:type_name -> log.v1.RecordFilter
+	33, // 17: log.v1.ListWebhooksResponse.webhooks:type_name -> log.v1.Webhook
+	4,  // 18: log.v1.Webhook.filter:type_name -> log.v1.RecordFilter
+	1,  // 19: log.v1.Log.Produce:input_type -> log.v1.ProduceRequest
+	3,  // 20: log.v1.Log.Consume:input_type -> log.v1.ConsumeRequest
+	1,  // 21: log.v1.Log.ProduceStream:input_type -> log.v1.ProduceRequest
+	3,  // 22: log.v1.Log.ConsumeStream:input_type -> log.v1.ConsumeRequest
+	6,  // 23: log.v1.Log.GetServers:input_type -> log.v1.GetServersRequest
+	10, // 24: log.v1.Log.CreateStream:input_type -> log.v1.CreateStreamRequest
+	12, // 25: log.v1.Log.SetStreamRetention:input_type -> log.v1.SetStreamRetentionRequest
+	14, // 26: log.v1.Log.ListStreams:input_type -> log.v1.ListStreamsRequest
+	16, // 27: log.v1.Log.DescribeStream:input_type -> log.v1.DescribeStreamRequest
+	20, // 28: log.v1.Log.DeleteStream:input_type -> log.v1.DeleteStreamRequest
+	22, // 29: log.v1.Log.JoinConsumer:input_type -> log.v1.JoinConsumerRequest
+	25, // 30: log.v1.Log.ResetConsumer:input_type -> log.v1.ResetConsumerRequest
+	27, // 31: log.v1.Log.DeleteConsumer:input_type -> log.v1.DeleteConsumerRequest
+	29, // 32: log.v1.Log.CreateWebhook:input_type -> log.v1.CreateWebhookRequest
+	31, // 33: log.v1.Log.ListWebhooks:input_type -> log.v1.ListWebhooksRequest
+	34, // 34: log.v1.Log.DeleteWebhook:input_type -> log.v1.DeleteWebhookRequest
+	36, // 35: log.v1.Log.PauseWebhook:input_type -> log.v1.PauseWebhookRequest
+	38, // 36: log.v1.Log.ResumeWebhook:input_type -> log.v1.ResumeWebhookRequest
+	40, // 37: log.v1.Log.RotateWebhookSecret:input_type -> log.v1.RotateWebhookSecretRequest
+	2,  // 38: log.v1.Log.Produce:output_type -> log.v1.ProduceResponse
+	5,  // 39: log.v1.Log.Consume:output_type -> log.v1.ConsumeResponse
+	2,  // 40: log.v1.Log.ProduceStream:output_type -> log.v1.ProduceResponse
+	5,  // 41: log.v1.Log.ConsumeStream:output_type -> log.v1.ConsumeResponse
+	7,  // 42: log.v1.Log.GetServers:output_type -> log.v1.GetServersResponse
+	11, // 43: log.v1.Log.CreateStream:output_type -> log.v1.CreateStreamResponse
+	13, // 44: log.v1.Log.SetStreamRetention:output_type -> log.v1.SetStreamRetentionResponse
+	15, // 45: log.v1.Log.ListStreams:output_type -> log.v1.ListStreamsResponse
+	17, // 46: log.v1.Log.DescribeStream:output_type -> log.v1.DescribeStreamResponse
+	21, // 47: log.v1.Log.DeleteStream:output_type -> log.v1.DeleteStreamResponse
+	24, // 48: log.v1.Log.JoinConsumer:output_type -> log.v1.JoinConsumerResponse
+	26, // 49: log.v1.Log.ResetConsumer:output_type -> log.v1.ResetConsumerResponse
+	28, // 50: log.v1.Log.DeleteConsumer:output_type -> log.v1.DeleteConsumerResponse
+	30, // 51: log.v1.Log.CreateWebhook:output_type -> log.v1.CreateWebhookResponse
+	32, // 52: log.v1.Log.ListWebhooks:output_type -> log.v1.ListWebhooksResponse
+	35, // 53: log.v1.Log.DeleteWebhook:output_type -> log.v1.DeleteWebhookResponse
+	37, // 54: log.v1.Log.PauseWebhook:output_type -> log.v1.PauseWebhookResponse
+	39, // 55: log.v1.Log.ResumeWebhook:output_type -> log.v1.ResumeWebhookResponse
+	41, // 56: log.v1.Log.RotateWebhookSecret:output_type -> log.v1.RotateWebhookSecretResponse
+	38, // [38:57] is the sub-list for method output_type
+	19, // [19:38] is the sub-list for method input_type
+	19, // [19:19] is the sub-list for extension type_name
+	19, // [19:19] is the sub-list for extension extendee
+	0,  // [0:19] is the sub-list for field type_name
 }
 
 func init() { file_log_v1_log_proto_init() }

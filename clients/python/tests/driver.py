@@ -108,6 +108,9 @@ def start(r: Request) -> object:
         "watch": lambda: c.watch_balances(r.account),
         "consume": lambda: c.consume(r.stream),
         "join": lambda: c.join(r.consumer, stream=r.stream, start=r.start),
+        "listEvents": lambda: c.list_events(accounts=r.account, types="transaction.*"),
+        "watchEvents": lambda: c.watch_events(accounts=r.account, types="transaction.*"),
+        "joinEvents": lambda: c.join_events(r.consumer, accounts=r.account, types="transaction.*"),
     }
     return calls[r.call]()
 
@@ -128,6 +131,8 @@ def answer_of(value: object) -> dict[str, object]:
             return {"replayed": value.replayed}
         case Stream():
             return {"retentionMs": value.retention_ms}
+        case ledger.EventPage():
+            return {"types": [event.type for event in value.events]}
     return {}
 
 
@@ -137,6 +142,8 @@ def text_of(item: object) -> str:
             return item.name
         case ledger.PastTransfer():
             return str(item.change)
+        case ledger.Event():
+            return f"{item.object_id} {item.transfers[0].amount_moved}"
         case ledger.Record():
             return item.ledger_record.open_account.name if item.ledger_record else item.value.decode()
         case [ledger.Balance() as balance]:

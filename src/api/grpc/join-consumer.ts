@@ -13,11 +13,14 @@ import { isConsumerOfWebhook } from '../../ledger/metadata/webhook-rules';
 import { streamObject } from '../../security/permissions/objects';
 import { type AssignedPartition, type ConsumerMembership } from '../../group/node-port';
 import { invalid } from '../../service/errors';
+import { eventFeed } from '../../service/events/event-feed';
+import { EventFilter } from '../../service/events/event-filter';
 import { recordFeed } from '../../service/follow/record-feed';
 import { startConsumer } from '../../service/streams/consumers';
 import { lostRecordsError } from '../../service/streams/lost-records';
 import { MemberProgress } from '../../streams/member-progress';
 import { serveStream } from './calls/subscription-stream';
+import { asEventRecords, consumerEventFilter } from './consumer-events';
 import { requireDecoded, type GrpcApi } from './grpc-api';
 import { offsetOf, recordToWire } from './record-codec';
 import { waitForDrain, StreamEnded } from './calls/stream-writer';
@@ -62,6 +65,7 @@ class ConsumerCall {
   private failure: Error | undefined;
   private consumer = '';
   private stream = '';
+  private eventFilter: EventFilter | undefined;
   private assignmentNumber = 0;
   /** Wakes the feeds that wait until the caller may be sent more records. */
   private readonly roomSignal = new ChangeSignal();
@@ -99,6 +103,7 @@ class ConsumerCall {
         );
       }
       const timeoutMs = processingTimeoutOf(request);
+      this.eventFilter = await consumerEventFilter(api, request, api.stepBudget(call));
       const time = request.start_time === undefined ? undefined : Number(request.start_time);
       const context = { access: api.accessOf(call), budget: api.stepBudget(call) };
       await startConsumer(api.node, api.partitions, { consumer, stream, start: request.start, time }, context);
@@ -146,7 +151,7 @@ class ConsumerCall {
   private handleRequest({ member, progress }: Joined, request: JoinConsumerRequest): void {
     const { done, consumer, stream, confirmed_assignment: confirmed } = request;
     this.api.accessOf(this.call).revalidate();
-    if (consumer !== '' || stream !== '') {
+    if (consumer !== '' || stream !== '' || request.filter) {
       throw invalid('consumer', 'CONSUMER_CHANGED', 'Only the first message names the consumer and its stream.');
     }
     const positions = done.map(({ partition, next_offset: next }) => ({ partition, next: offsetOf(next) }));
@@ -273,7 +278,11 @@ class ConsumerCall {
     const budget = () => api.stepBudget(call);
     const port = await api.partitions.find(stream, partition, budget());
     const options = { port, filter: undefined, budget, signal, time: api.time, lease: api.leaseOf(call) };
-    for await (const { record } of recordFeed(feed.nextOffset, options)) {
+    const { nextOffset } = feed;
+    const items = this.eventFilter
+      ? asEventRecords(eventFeed(api.node.ledger, { partition, nextOffset }, this.eventFilter, options))
+      : recordFeed(nextOffset, options);
+    for await (const { record } of items) {
       while (!signal.aborted && !progress.hasRoom()) await this.roomSignal.next(WAIT_SLICE_MS, signal);
       access.revalidate();
       access.authorize('consume', streamObject(stream));
@@ -281,7 +290,7 @@ class ConsumerCall {
       if (!record) continue;
       feed.nextOffset = record.offset + 1;
       this.markSent(partition, record.offset + 1);
-      progress.sent(partition, record.value.length);
+      progress.sent(partition, record.value.length, record.offset);
       await this.write({ partition, record: recordToWire(record) });
     }
   }

@@ -16,6 +16,7 @@ import { type RefusalQuota } from '../../service/ledger/refusal-quota';
 import { AdmittedServices } from './calls/admitted-services';
 import { clusterService } from './cluster-service';
 import { ConnectionCallers } from './calls/connection-callers';
+import { eventsService } from './events-service';
 import { GrpcApi } from './grpc-api';
 import { withDryRunsAsBytes } from './dry-run-codec';
 import { Health } from './health';
@@ -78,6 +79,7 @@ export function createGrpcServer(node: Backend, options: GrpcServerOptions): Grp
   services.add(serverDefinition('log.v1.Log'), logService(api));
   services.add(withPlainBatches(withDryRunsAsBytes(serverDefinition('ledger.v1.Ledger'))), ledgerService(api));
   services.add(serverDefinition('ledger.v1.Accounting'), accountingService(api));
+  services.add(serverDefinition('ledger.v1.Events'), eventsService(api));
   services.add(serverDefinition('cluster.v1.Cluster'), clusterService(api));
   health.addTo(services);
   addReflection(services, api);

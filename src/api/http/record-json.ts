@@ -55,6 +55,7 @@ function ledgerJson(value: Buffer, start: Buffer | undefined): object {
     fields: {
       ...embeddedTransferFields(start ? decode(start)['start_crossing'] : fields),
       ...scalarFields(fields as WireMessage),
+      ...splitRequestFields(fields),
       ...labelFields(start ? decode(start)['start_crossing'] : fields),
       ...(command === 'undecodable' && bytes),
     },
@@ -81,6 +82,12 @@ function labelFields(message: unknown): object {
   const { own = [], inherited = [], set = [], deleted = [] } = labels as Partial<Labels & LabelChange>;
   const pairs = [...inherited, ...own, ...set].map(({ key, value }) => [key, value] as const);
   return { labels: Object.fromEntries<string | null>([...pairs, ...deleted.map(({ key }) => [key, null] as const)]) };
+}
+
+/** A split without legs is the only record of its request, so its `id` is the one that the caller chose. */
+function splitRequestFields(split: unknown): object {
+  if (!isObject(split) || !isObject(split['request'])) return {};
+  return { ...scalarFields(split['request']), ...labelFields(split['request']) };
 }
 
 function outcomeJson(outcome: WireMessage): Record<string, JsonScalar> {

@@ -4,9 +4,8 @@ import { readTime } from '../../text/time-text';
 import { UsageError } from './terminal';
 
 /** The `--start` flag of the commands that join a named consumer. */
-export function startOption(): Option {
-  const description =
-    'where a new --group begins: earliest (the default), latest, or a time such as 2024-05-31T12:00:00Z';
+export function startOption(purpose = 'where a new --group begins'): Option {
+  const description = `${purpose}: earliest (the default), latest, or a time such as 2024-05-31T12:00:00Z`;
   return new Option('--start <position>', description).argParser((value) => {
     const start = readStart(value);
     if (start === undefined)

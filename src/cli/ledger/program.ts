@@ -1,6 +1,7 @@
 import { Command, CommanderError } from 'commander';
 import { programVersion } from '../../node/version';
 import { addAccountingCommands } from './commands/accounting';
+import { addEventsCommand } from './commands/events';
 import { addReportCommands } from './commands/reports';
 
 import { ExitCode, failureOf, redactUsage } from '../failure';
@@ -65,6 +66,7 @@ function buildProgram(terminal: Terminal): Command {
   program.hook('preAction', (_, command) => rejectUnsupportedCsv(program, command));
   const session = (): Session => new Session(terminal, program);
   addRecordCommands(program, session);
+  addEventsCommand(program, session);
   addStreamCommands(program, session);
   addRelayCommand(program, session);
   addSignupCommand(program, session);

@@ -33,6 +33,8 @@ const YIELD_INTERVAL_MS = 10;
 export interface ConsumerName {
   readonly consumer: string;
   readonly stream: string;
+  /** Asks for events instead of records. */
+  readonly filter?: JoinConsumerRequest['filter'];
 }
 
 type MemberOptions = Pick<JoinOptions, 'onAssigned' | 'onStalled' | 'processingTimeoutMs' | 'start'>;

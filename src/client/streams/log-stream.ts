@@ -28,7 +28,7 @@ import {
 } from '../types';
 
 const LOG_SERVICE = clientDefinition('log.v1.Log');
-const MAX_BATCH_RECORDS = 1_000;
+export const MAX_BATCH_RECORDS = 1_000;
 
 /** The parts of LedgerClient that a LogStream needs. */
 export interface StreamClient {

@@ -1,13 +1,22 @@
 /** The webhook calls of log.v1.Log. */
-import { type Webhook } from '../../proto/log-v1';
+import { type DeliveryFormat, EVENT_RECORD_TYPE, type EventTypePattern } from '../../proto/event-types';
+import { type Webhook, type RecordFilterOut } from '../../proto/log-v1';
 import { type RecordFilter } from '../types';
+import { filterToWire } from './record-stream';
+
+/** Events are selected only by `eventTypes`, `accounts` and `ledgers`. */
+export interface WebhookFilter extends RecordFilter {
+  readonly eventTypes?: readonly EventTypePattern[];
+}
 
 export interface WebhookView {
   readonly name: string;
   /** Parts of the URL that may be credentials are replaced by `***`, unless `fullUrls` was set. */
   readonly url: string;
   /** Selects the records to deliver. Undefined if the webhook receives all records. */
-  readonly filter: RecordFilter | undefined;
+  readonly filter: WebhookFilter | undefined;
+  /** Absent if the webhook receives records. */
+  readonly format?: DeliveryFormat;
   /** `active`, `failing` or `paused`. */
   readonly state: string;
   /** Why the webhook is not active. */
@@ -28,7 +37,9 @@ export interface WebhookView {
 
 export interface WebhookOptions {
   /** Delivers only the records that match this filter. */
-  readonly filter?: RecordFilter;
+  readonly filter?: WebhookFilter;
+  /** With `events`, each body is a `LedgerEvent`. Default: `records`. */
+  readonly format?: DeliveryFormat;
   /** Offset of the first record to deliver, in each partition of the ledger. Default: the next record to be written. */
   readonly from?: number;
 }
@@ -45,11 +56,31 @@ export interface RotateSecretOptions {
   readonly overlapMs?: number;
 }
 
+/** The format is sent as a record type, which an older server refuses. It would ignore a new field. */
+export function webhookFilterToWire(
+  filter: WebhookFilter | undefined,
+  format: DeliveryFormat | undefined,
+): RecordFilterOut | undefined {
+  if (!filter && format !== 'events') return undefined;
+  const types = [...(filter?.types ?? []), ...(format === 'events' ? [EVENT_RECORD_TYPE] : [])];
+  return { ...filterToWire({ ...filter, types }), event_types: [...(filter?.eventTypes ?? [])] };
+}
+
+function filterView(message: Webhook['filter']): Pick<WebhookView, 'filter' | 'format'> {
+  if (message === null) return { filter: undefined };
+  const { event_types: eventTypes, ...lists } = message;
+  if (!lists.types.includes(EVENT_RECORD_TYPE)) return { filter: { ...lists, handles: lists.handles.map(Number) } };
+  return {
+    format: 'events',
+    filter: { eventTypes: eventTypes as EventTypePattern[], accounts: lists.accounts, ledgers: lists.ledgers },
+  };
+}
+
 export function webhookView(message: Webhook): WebhookView {
   const { filter, created_at, created_by, next_offset, next_offsets, since, lag, ...webhook } = message;
   return {
     ...webhook,
-    filter: filter === null ? undefined : { ...filter, handles: filter.handles.map(Number) },
+    ...filterView(filter),
     createdAt: Number(created_at),
     createdBy: created_by,
     since: Number(since),

@@ -66,6 +66,11 @@ export const LOG_REASONS = {
     'A read of a single record does not accept a filter.',
     'Use a streaming read, or omit the filter.',
   ],
+  CURSOR_INVALID: [
+    'INVALID_ARGUMENT',
+    'The cursor is no position in the events of this ledger.',
+    'Send it unchanged, or start at a time.',
+  ],
   EVENT_ID_INVALID: [
     'INVALID_ARGUMENT',
     'The Last-Event-ID does not belong to this stream.',

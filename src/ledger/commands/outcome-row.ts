@@ -72,6 +72,8 @@ export const OutcomeFlag = {
    * version 4 and later set this flag.
    */
   REFUSED_IN_TRANSACTION: 0x2000,
+  /** The same bit in a successful row, from rules version 5 on: an update of an account or of labels changed nothing. */
+  UNCHANGED: 0x2000,
   /**
    * Under rules version 4, the record has started one side of a cross-partition transfer that is not decided yet. Its
    * hold is temporary and its accounts may be provisional, so the history shows only the record that ends the side.
@@ -136,6 +138,10 @@ const LEGS_MASK = (1 << CONDITION_SHIFT) - 1;
 
 export function isLegRow(rows: Buffer, at = 0): boolean {
   return (rows.readUInt16LE(at + 2) & OutcomeFlag.LEG) !== 0;
+}
+
+export function isUnchangedRow(rows: Buffer, at: number): boolean {
+  return rows[at] === (ResultCode.OK as number) && (u16(rows, at + 2) & OutcomeFlag.UNCHANGED) !== 0;
 }
 
 export function readLegMark(rows: Buffer, at = 0, amount = u128FromBytes(rows, at + 32)): LegMark {

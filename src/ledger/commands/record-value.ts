@@ -6,7 +6,7 @@ import { u128FromBytes, u128ToBytes } from './amounts';
 import { LogRecordField, decodeCommand, encodeCommand, type Command } from './command-codec';
 import { formatUuid, parseUuid } from './identifiers';
 import { invariant } from '../invariant';
-import { decodeOutcomeRow, isOutcomeRowSet, type OutcomeRow } from './outcome-row';
+import { decodeOutcomeRow, isOutcomeRowSet, type OutcomeRow, isUnchangedRow } from './outcome-row';
 import { PACKED_ROW_BYTES, packedCommand } from './packed-rows';
 import { ResultCode } from './result-codes';
 import { WireReader, WireType, WireWriter } from './wire';
@@ -45,6 +45,7 @@ const Field = {
   HOLD_TEXT_ID: 16,
   DEBIT_ACCOUNT: 17,
   CREDIT_ACCOUNT: 18,
+  UNCHANGED: 19,
 } as const;
 
 /**
@@ -73,7 +74,10 @@ export function recordValue(
   // The bytes of a malformed record may not be a protobuf message, so they go into a field of type bytes.
   if (row.result === ResultCode.MALFORMED_RECORD) record.message(LogRecordField.UNDECODABLE, bytes);
   else record.raw(commandValue(width, bytes));
-  record.message(LogRecordField.OUTCOME, encodeOutcome(row, ledgerCodes(row.ledgerNumber) ?? '', holds, names));
+  record.message(
+    LogRecordField.OUTCOME,
+    encodeOutcome(row, ledgerCodes(row.ledgerNumber) ?? '', holds, names, isUnchangedRow(outcomes, at)),
+  );
   return record.finish();
 }
 
@@ -99,6 +103,7 @@ function encodeOutcome(
   ledger: string,
   holds: HoldLookup | undefined,
   names: AccountNameLookup | undefined,
+  isUnchanged: boolean,
 ): Buffer {
   const out = new WireWriter();
   out.uint(Field.RESULT, row.result);
@@ -116,6 +121,7 @@ function encodeOutcome(
   if (row.effect !== 'none' || (row.hold !== 0 && row.amount > 0n)) encodeHold(out, row, holds);
   out.string(Field.DEBIT_ACCOUNT, names?.(row.debitHandle) ?? '');
   out.string(Field.CREDIT_ACCOUNT, names?.(row.creditHandle) ?? '');
+  out.bool(Field.UNCHANGED, isUnchanged);
   return out.finish();
 }
 
@@ -161,6 +167,11 @@ export interface Outcome {
   readonly hold: number;
   /** Canonical id of the pending transfer that created the hold; empty if there is none. */
   readonly holdId: string;
+  /** The names that belong to the two handles. */
+  readonly debitAccount?: string | undefined;
+  readonly creditAccount?: string | undefined;
+  /** See `OutcomeFlag.UNCHANGED`. */
+  readonly unchanged?: true | undefined;
 }
 
 export interface LogRecord {
@@ -227,5 +238,8 @@ function decodeOutcome(bytes: Buffer): Outcome | undefined {
     amountReleased: amount(Field.AMOUNT_RELEASED),
     hold: number(Field.HOLD),
     holdId: holdId?.length === 16 ? formatUuid(holdId) : text(Field.HOLD_TEXT_ID),
+    debitAccount: text(Field.DEBIT_ACCOUNT) || undefined,
+    creditAccount: text(Field.CREDIT_ACCOUNT) || undefined,
+    unchanged: number(Field.UNCHANGED) !== 0 || undefined,
   };
 }

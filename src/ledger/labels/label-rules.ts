@@ -1,5 +1,7 @@
 import { type LabelTransferCommand, type Command } from '../commands/commands';
+import { CONTROLS_VERSION } from '../commands/controls';
 import { formatId } from '../commands/identifiers';
+import { OutcomeFlag } from '../commands/outcome-row';
 import { ResultCode } from '../commands/result-codes';
 import { type ApplyContext } from '../rules/apply-context';
 import { findIncomingTransfer } from '../tables/incoming-transfer';
@@ -22,15 +24,18 @@ export function labelTransfer(tables: Tables, command: LabelTransferCommand, con
   const extras = transfers.readExtras(row, new TransferExtras());
   const labelsBefore = labelsOfTransfer(tables, row, extras);
   const labelsAfter = changedLabels(labelsBefore, command.change);
-  if (labelsAfter !== undefined) storeLabels(tables, NoteKind.TRANSFER_LABELS, row, labelsBefore, labelsAfter);
+  let hasChanged =
+    labelsAfter !== undefined && storeLabels(tables, NoteKind.TRANSFER_LABELS, row, labelsBefore, labelsAfter);
   if (labelsAfter !== undefined && command.group && !origin) {
     const before = transactionLabelsOf(tables, row, extras);
     // Labels that were deleted from single transfers could otherwise add up without a limit.
-    storeLabels(tables, NoteKind.TRANSACTION_LABELS, row, before, changedLabels(before, command.change) ?? labelsAfter);
+    const after = changedLabels(before, command.change) ?? labelsAfter;
+    if (storeLabels(tables, NoteKind.TRANSACTION_LABELS, row, before, after)) hasChanged = true;
   }
   const [debit, credit] = [transfers.debit(row), transfers.credit(row)];
   const ledger = debit === 0 ? undefined : ledgers.byNumber(accounts.ledgerOf(debit));
   context.write(labelsAfter === undefined ? ResultCode.LABELS_TOO_LARGE : ResultCode.OK, 0, debit, credit, ledger);
+  if (labelsAfter && !hasChanged && tables.rulesVersion >= CONTROLS_VERSION) context.addFlags(OutcomeFlag.UNCHANGED);
   return true;
 }
 

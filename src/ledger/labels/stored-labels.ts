@@ -47,9 +47,11 @@ export function changedLabels(current: Labels, change: LabelChange): Labels | un
 
 /**
  * Stores the new labels of an account or transfer. Nothing is stored if the labels are unchanged, so that retries take
- * no memory.
+ * no memory. Returns whether they have changed.
  */
-export function storeLabels({ notes }: Tables, kind: NoteKind, number: number, before: Labels, after: Labels): void {
+export function storeLabels({ notes }: Tables, kind: NoteKind, number: number, before: Labels, after: Labels): boolean {
   const bytes = encodeLabels(after);
-  if (!bytes.equals(encodeLabels(before))) notes.add(kind, noteKey(number), bytes);
+  if (bytes.equals(encodeLabels(before))) return false;
+  notes.add(kind, noteKey(number), bytes);
+  return true;
 }

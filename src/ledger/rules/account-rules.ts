@@ -1,3 +1,4 @@
+import { CONTROLS_VERSION } from '../commands/controls';
 import { isUtf8Range } from '../commands/message-fields';
 import { MAX_MINOR, MAX_SCALE, minorFromLimit, normaliseLimit } from '../commands/amounts';
 import {
@@ -138,7 +139,9 @@ export class AccountRules {
     const labelsBefore = labelsOfAccount(this.tables, handle);
     const labelsAfter = changedLabels(labelsBefore, command.labels ?? {});
     if (labelsAfter === undefined) return context.write(ResultCode.LABELS_TOO_LARGE, 0, 0, handle, ledger);
-    storeLabels(this.tables, NoteKind.ACCOUNT_LABELS, handle, labelsBefore, labelsAfter);
+    const hasNewLabels = storeLabels(this.tables, NoteKind.ACCOUNT_LABELS, handle, labelsBefore, labelsAfter);
+    const isRepeated =
+      this.tables.rulesVersion >= CONTROLS_VERSION && !hasNewLabels && !isChanged && this.hasSettings(handle, command);
     if (command.labels) accounts.labelIndex.noteChange(handle);
     if (isChanged && this.tables.rulesVersion >= CLEANUP_VERSION)
       accounts.setLimits(handle, limits.replace(currentLimits, requestedLimits.min, requestedLimits.max));
@@ -147,7 +150,16 @@ export class AccountRules {
     if (command.frozen !== undefined) accounts.setFreeze(handle, command.frozen);
     if (command.spendingLimits) this.tables.spendingPolicies.set(handle, command.spendingLimits);
     this.tables.accountsChangedAt = Math.max(context.offset, this.tables.nextOffset) + 1;
-    context.write(ResultCode.OK, 0, 0, handle, ledger);
+    context.write(ResultCode.OK, isRepeated ? OutcomeFlag.UNCHANGED : 0, 0, handle, ledger);
+  }
+
+  private hasSettings(handle: number, { closed, frozen, spendingLimits }: UpdateAccountCommand): boolean {
+    const { accounts, spendingPolicies } = this.tables;
+    return (
+      (closed === undefined || closed === accounts.isClosed(handle)) &&
+      (frozen === undefined || frozen === accounts.freezeOf(handle)) &&
+      (spendingLimits === undefined || isSameSpendingSetting(spendingLimits, spendingPolicies.settingOf(handle)))
+    );
   }
 
   find(account: AccountRef): number {

@@ -119,6 +119,9 @@ export const CALL_PERMISSIONS: Readonly<Record<string, CallPermission>> = {
   'ledger.v1.Accounting/Reconcile': RECONCILE,
   'ledger.v1.Accounting/ExportJournal': READ_ACCOUNTS,
 
+  'ledger.v1.Events/ListEvents': READ_LIST,
+  'ledger.v1.Events/WatchEvents': READ_LIST,
+
   'cluster.v1.Cluster/Status': NEEDS_CREDENTIALS,
   'cluster.v1.Cluster/CheckHealth': NEEDS_CREDENTIALS,
   'cluster.v1.Cluster/Members': NEEDS_CREDENTIALS,

@@ -22,6 +22,8 @@ export interface FilterRequest {
   /** Account handles as decimal strings. */
   readonly handles: readonly string[];
   readonly results: readonly string[];
+  /** Only for events; see `deliveryFilterOf`. */
+  readonly event_types?: readonly string[];
 }
 
 const COMMAND_NAMES = new Set([
@@ -55,6 +57,7 @@ export class RecordFilter {
   /** Validates the criteria. Throws INVALID_ARGUMENT for a criterion that no record could ever match. */
   constructor(request: FilterRequest, limits: Limits) {
     checkCount(request, limits);
+    if (request.event_types?.length) throw filterError('event_types', 'filter.event_types needs the format "events".');
     this.types = new Set(request.types.map(checkedType));
     this.commands = new Set(request.commands.map(checkedCommand));
     this.ledgers = new Set(request.ledgers.map(checkedLedger));

@@ -36,6 +36,12 @@ export async function confirmControls(ledger: Ledger, budget: Budget): Promise<v
   requireControls(ledger);
 }
 
+/** A replica of an older release cannot answer the lookups that events need. */
+export async function confirmEvents(ledger: Ledger, budget: Budget): Promise<void> {
+  if (ledger.reader.rulesVersion() < CONTROLS_VERSION) await catchUp(ledger, budget);
+  requireRules(ledger, CONTROLS_VERSION, 'Events');
+}
+
 function requireRules(ledger: Ledger, version: number, features: string): void {
   if (ledger.reader.rulesVersion() >= version) return;
   if (ledger.partition(0).reader.rulesVersion() < version) {

@@ -56,6 +56,11 @@ export class PageBuffer {
     return page;
   }
 
+  /** Call this when the reader has dropped its page and will not read another one soon. */
+  release(): void {
+    this.setClaim(0);
+  }
+
   private setClaim(bytes: number): void {
     this.lease.release(this.claimedBytes);
     this.claimedBytes = this.signal.aborted ? 0 : bytes;

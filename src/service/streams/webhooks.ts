@@ -22,11 +22,13 @@ import { AllowedTargets, NO_TARGETS } from '../../security/allowed-targets';
 import { type CallContext } from '../call-context';
 import { withTimeout } from '../deadline';
 import { ApiError, invalid, notFound } from '../errors';
-import { type FilterRequest, RecordFilter } from '../follow/record-filter';
+import { EventFilter, deliveryFilterOf } from '../events/event-filter';
+import { type FilterRequest } from '../follow/record-filter';
 import { changeSystem, requireRulesVersion } from '../cluster/system-changes';
 import { type Backend } from '../backend';
 import { MetadataResult } from '../../ledger/metadata/metadata-result';
 import { catchUp } from '../ledger/reads';
+import { confirmEvents } from '../ledger/require-rules';
 
 export interface NewWebhook {
   readonly name: string;
@@ -65,7 +67,8 @@ export async function createWebhook(node: Backend, spec: NewWebhook, context: Ca
   const { name, filter, from } = spec;
   checkName(name);
   const url = checkedUrl(node, spec.url);
-  if (filter) new RecordFilter(filter, DEFAULT_LIMITS);
+  if (filter && deliveryFilterOf(filter, DEFAULT_LIMITS) instanceof EventFilter)
+    await confirmEvents(node.ledger, context.budget);
   const secret = randomBytes(WEBHOOK_SECRET_BYTES);
   const { subject: createdBy } = context.caller;
   const [, ...ends] = node.ledger.partitionCount > 1 ? await endOffsets(node, context) : [];

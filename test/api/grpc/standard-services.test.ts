@@ -128,6 +128,7 @@ describe.each(['v1', 'v1alpha'] as const)('reflection %s', (version) => {
       'cluster.v1.Cluster',
       'grpc.health.v1.Health',
       'ledger.v1.Accounting',
+      'ledger.v1.Events',
       'ledger.v1.Ledger',
       'log.v1.Log',
     ]);

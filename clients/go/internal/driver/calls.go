@@ -120,6 +120,29 @@ func (r request) read(ctx context.Context, c *ledger.Client) (object, error) {
 			return nil
 		})
 	}
+	return r.events(ctx, c)
+}
+
+func (r request) events(ctx context.Context, c *ledger.Client) (object, error) {
+	wanted := &ledgerv1.EventsRequest{Accounts: []string{r.Account}, Types: []string{"transaction.*"}}
+	text := func(e *ledger.Event) string { return e.Transaction.Id + " " + e.Transaction.Transfers[0].AmountMoved }
+	switch r.Call {
+	case "listEvents":
+		page, err := c.ListEvents(ctx, wanted)
+		var types []string
+		for _, event := range page.GetEvents() {
+			types = append(types, event.Type)
+		}
+		return object{"types": types}, err
+	case "watchEvents":
+		return emit(r, c.WatchEvents(ctx, wanted), text)
+	case "joinEvents":
+		filter := &logv1.RecordFilter{Accounts: wanted.Accounts, EventTypes: wanted.Types}
+		return nil, c.JoinEvents(ctx, &logv1.JoinConsumerRequest{Consumer: r.Consumer, Filter: filter}, func(e *ledger.Event) error {
+			r.reply("item", text(e))
+			return nil
+		})
+	}
 	return nil, fmt.Errorf("there is no call %q", r.Call)
 }
 

@@ -10,6 +10,7 @@ from ._client import Client
 from ._consistency import at_least, stale
 from ._credentials import Tls, token_file
 from ._errors import CallFailed, LedgerError, OutcomeUnknown, Refused
+from ._events import Event, EventPage, EventTransfer
 from ._ids import new_id
 from ._inputs import UNLIMITED, Condition, Destination, Source, Transfer
 from ._names import Reason, Result
@@ -29,6 +30,9 @@ __all__ = [
     "Condition",
     "Consistency",
     "Destination",
+    "Event",
+    "EventPage",
+    "EventTransfer",
     "Hold",
     "LedgerError",
     "Leg",

@@ -13,13 +13,13 @@ from ._accounts import AccountCalls
 from ._caller import Caller, Kind, M
 from ._credentials import Tls, TokenCache
 from ._directory import Directory
+from ._events import EventCalls
 from ._history import HistoryCalls
 from ._money import MoneyCalls
-from ._streams import StreamCalls
 from ._values import names
 
 
-class AsyncClient(AccountCalls, MoneyCalls, HistoryCalls, StreamCalls):
+class AsyncClient(AccountCalls, MoneyCalls, HistoryCalls, EventCalls):
     """Share one client among the tasks of one event loop, so that it can batch their calls.
 
     Args:

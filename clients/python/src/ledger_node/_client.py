@@ -125,6 +125,7 @@ class Client:
     set_retention = _blocking(AsyncClient.set_retention)
     describe_stream = _blocking(AsyncClient.describe_stream)
     produce = _blocking(AsyncClient.produce)
+    list_events = _blocking(AsyncClient.list_events)
     call = _blocking(AsyncClient.call)
     close = _blocking(AsyncClient.close)
     accounts = _iterating(AsyncClient.accounts)
@@ -132,3 +133,5 @@ class Client:
     transfers = _iterating(AsyncClient.transfers)
     consume = _iterating(AsyncClient.consume)
     join = _iterating(AsyncClient.join)
+    watch_events = _iterating(AsyncClient.watch_events)
+    join_events = _iterating(AsyncClient.join_events)

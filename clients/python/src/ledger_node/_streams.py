@@ -95,7 +95,18 @@ class StreamCalls:
         A record counts as processed when the loop asks for the next one. Other records are delivered again, so a record
         can arrive twice but is never skipped. The loop ends when the client is closed.
         """
+        return self._join(consumer, stream, start, processing_timeout, None)
+
+    def _join(
+        self,
+        consumer: str,
+        stream: str,
+        start: str | datetime,
+        processing_timeout: timedelta | None,
+        filter: pb.RecordFilter | None,
+    ) -> AsyncGenerator[Record, None]:
         first = pb.JoinConsumerRequest(
+            filter=filter,
             consumer=consumer,
             stream=stream,
             confirms_assignments=True,

@@ -183,8 +183,9 @@ class Record:
     subject: str
     ledger_record: LogRecord | None
     """A command of the ledger and its outcome, or None for a value that a program produced."""
+    type: int
 
 
 def record_of(m: log_pb2.Record, partition: int) -> Record:
     decoded = LogRecord.FromString(m.value) if m.type == 1 else None
-    return Record(partition, m.offset, m.key, m.value, time_of(m.timestamp), m.subject, decoded)
+    return Record(partition, m.offset, m.key, m.value, time_of(m.timestamp), m.subject, decoded, m.type)

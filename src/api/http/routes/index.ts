@@ -23,6 +23,7 @@ import { STREAM_ROUTES } from './streams';
 import { TRANSACTION_ROUTES } from './transactions';
 import { TRANSFER_BATCH_ROUTES } from './transfer-batches';
 import { TRANSFER_ROUTES } from './transfers';
+import { TYPED_EVENT_ROUTES } from './typed-events';
 import { WEBHOOK_ROUTES } from './webhooks';
 
 /** The OpenAPI document. It is built on first use, so that a node starts sooner. */
@@ -51,7 +52,7 @@ const GROUPS: readonly RouteGroup[] = [
   {
     name: 'streams',
     description: 'Records, events and consumers.',
-    routes: [...EVENT_ROUTES, ...STREAM_ROUTES, ...PRODUCE_ROUTES],
+    routes: [...TYPED_EVENT_ROUTES, ...EVENT_ROUTES, ...STREAM_ROUTES, ...PRODUCE_ROUTES],
   },
   { name: 'webhooks', description: 'Delivery of records to URLs.', routes: WEBHOOK_ROUTES },
   {

@@ -1,5 +1,6 @@
 /** `/api/v1/webhooks`: creates, shows, pauses and deletes webhooks. */
 import { z } from 'zod';
+import { DELIVERY_FORMATS, type DeliveryFormat, EVENT_RECORD_TYPE } from '../../../proto/event-types';
 import { needsOnAllObjects } from '../../../security/permissions/call-permissions';
 import { invalid } from '../../../service/errors';
 import { type FilterRequest } from '../../../service/follow/record-filter';
@@ -48,6 +49,7 @@ const Filter = requestBody(
     accounts: stringListField,
     handles: stringListField,
     results: stringListField,
+    event_types: stringListField,
   },
   {
     description: 'A record must match one item of each list. If omitted, all records match.',
@@ -60,6 +62,12 @@ const WebhookRequest = requestBody(
   {
     name: field.unboundedText().default('').describe('1 to 100 letters, digits, `.`, `_` and `-`.'),
     url: field.text().default('').describe('The URL that records are posted to.'),
+    format: field
+      .oneOf(DELIVERY_FORMATS)
+      .optional()
+      .describe(
+        '`records` by default. With `events`, each body is an `Event`, and the filter takes `event_types`, `accounts` and `ledgers`.',
+      ),
     filter: field.objectOf(Filter, 'in filter').optional(),
     from: field.wholeNumber
       .optional()
@@ -89,6 +97,10 @@ const WEBHOOK_VIEW = view<WebhookView>()({
   reason: [Text.describe('Why it is not active.'), ({ reason }) => reason],
   since: [Microseconds.describe('When it entered this state, in Unix microseconds.'), ({ since }) => since],
   lag: [Integer.describe('Number of unprocessed records, whether or not they match the filter.'), ({ lag }) => lag],
+  format: [
+    z.enum(DELIVERY_FORMATS).optional().describe('Absent for records.'),
+    ({ filter }) => (filter?.types.includes(EVENT_RECORD_TYPE) ? ('events' as const) : undefined),
+  ],
   filter: [Filter.schema.optional(), ({ filter }) => filter && withoutEmptyLists(filter)],
   created_at: [Microseconds, ({ createdAt }) => createdAt],
   created_by: [Text, ({ createdBy }) => createdBy],
@@ -136,8 +148,8 @@ export const WEBHOOK_ROUTES = [
       409: 'The name is taken.',
     },
     async handle(request, { node }) {
-      const { name, url, filter, from } = request.body;
-      const secret = await createWebhook(node, { name, url, filter: filter && filterOf(filter), from }, request);
+      const { name, url, filter, format, from } = request.body;
+      const secret = await createWebhook(node, { name, url, filter: filterOf(filter, format), from }, request);
       return ok({ name, secret }, 201);
     },
   }),
@@ -179,10 +191,23 @@ function webhookChangeRoute(
   });
 }
 
-function filterOf(filter: BodyOf<typeof Filter>): FilterRequest {
-  const { types = [], commands = [], ledgers = [], accounts = [], handles = [], results = [] } = filter;
+function filterOf(
+  filter: BodyOf<typeof Filter> | undefined,
+  format: DeliveryFormat | undefined,
+): FilterRequest | undefined {
+  if (!filter && format !== 'events') return undefined;
+  const {
+    types = [],
+    commands = [],
+    ledgers = [],
+    accounts = [],
+    handles = [],
+    results = [],
+    event_types = [],
+  } = filter ?? {};
   return {
-    types: types.map(Number),
+    types: [...types.map(Number), ...(format === 'events' ? [EVENT_RECORD_TYPE] : [])],
+    event_types: event_types.map(String),
     commands: commands.map(String),
     ledgers: ledgers.map(String),
     accounts: accounts.map(String),

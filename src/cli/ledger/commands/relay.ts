@@ -4,6 +4,7 @@ import { type Command } from 'commander';
 import { type ConsumerStart } from '../../../client';
 import { withTrustAnchors } from '../../../platform/trust-anchors';
 import { startOption } from '../consumer-start';
+import { type FormatFlags, addFormatOptions } from '../delivery-format';
 import { parseProcessingTimeout } from '../processing-timeout-flag';
 import { type Broker, type BrokerSettings, parseBrokerAddress } from '../relay/broker';
 import { relay } from '../relay/relay';
@@ -14,7 +15,7 @@ const SASL_MECHANISMS: readonly BrokerSettings['sasl'][] = ['plain', 'scram-sha-
 const DESTINATION_ENV_VARIABLE = 'LEDGER_RELAY_TO';
 const DEFAULT_BATCH_TIMEOUT_MS = 60_000;
 
-interface RelayFlags {
+interface RelayFlags extends FormatFlags {
   readonly to?: string;
   readonly topic?: string;
   readonly subject?: string;
@@ -30,8 +31,7 @@ interface RelayFlags {
 }
 
 export function addRelayCommand(program: Command, session: () => Session): void {
-  program
-    .command('relay')
+  addFormatOptions(program.command('relay'))
     .description('forward records to Kafka or NATS continuously, until Ctrl-C')
     .option(
       '--to <url>',
@@ -72,6 +72,8 @@ async function run(session: Session, flags: RelayFlags): Promise<void> {
     start = 'earliest',
     processingTimeout: processingTimeoutMs = DEFAULT_BATCH_TIMEOUT_MS,
   } = flags;
+  if (flags.format === 'events' && stream !== undefined)
+    throw new UsageError('--format events: only the ledger has events; leave out --stream');
   const connectToBroker = brokerConnectorFor(flags, flags.to ?? terminal.environment[DESTINATION_ENV_VARIABLE]);
   const { progress } = session;
   let sentCount = 0;
@@ -81,8 +83,12 @@ async function run(session: Session, flags: RelayFlags): Promise<void> {
     const broker = await connectToBroker();
     try {
       await relay({
-        join: (onStalled) =>
-          client.stream(stream).joinInBatches(group, { signal, start, processingTimeoutMs, onStalled }),
+        join: (onStalled) => {
+          const options = { signal, start, processingTimeoutMs, onStalled };
+          return flags.format === 'events'
+            ? client.events.joinInBatches(group, { ...options, types: flags.eventType })
+            : client.stream(stream).joinInBatches(group, options);
+        },
         broker,
         stream: stream ?? '',
         signal,

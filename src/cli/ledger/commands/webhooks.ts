@@ -3,12 +3,13 @@ import { type Command } from 'commander';
 import { type WebhookView } from '../../../client';
 import { definedFields } from '../../../platform/values';
 import { durationMs, wholeNumberParser } from '../arguments';
+import { type FormatFlags, addFormatOptions } from '../delivery-format';
 import { timeText } from '../output';
 import { type Session } from '../session';
 import { CommandRefusedError } from '../terminal';
 import { addFilterOptions, filterOf, type RecordFilterFlags } from '../record-filter';
 
-interface CreateFlags extends RecordFilterFlags {
+interface CreateFlags extends RecordFilterFlags, FormatFlags {
   readonly from?: number;
 }
 
@@ -25,7 +26,7 @@ export function addWebhookCommands(program: Command, session: () => Session): vo
     .description('create a webhook and print its signing secret, which is shown only once')
     .argument('<name>', '1 to 100 letters, digits, ".", "_" and "-"')
     .argument('<url>', 'URL to post records to; the nodes must allow it with --webhook-allow');
-  addFilterOptions(createCommand)
+  addFilterOptions(addFormatOptions(createCommand))
     .option(
       '--from <offset>',
       'offset of the first record to send (default: only new records)',
@@ -59,7 +60,8 @@ export function addWebhookCommands(program: Command, session: () => Session): vo
 }
 
 async function create(session: Session, name: string, url: string, flags: CreateFlags): Promise<void> {
-  const options = definedFields({ filter: filterOf(flags), from: flags.from });
+  const filter = flags.eventType ? { ...filterOf(flags), eventTypes: flags.eventType } : filterOf(flags);
+  const options = definedFields({ filter, format: flags.format, from: flags.from });
   const secret = await session.withClient((client) => client.createWebhook(name, url, options));
   printSecret(session, name, secret);
 }
@@ -97,7 +99,7 @@ async function describe(session: Session, name: string, { fullUrls }: ShowFlags)
   session.output.record(webhook, [
     ['name', name],
     ['url', url],
-    ['records', filterText(webhook)],
+    [webhook.format ?? 'records', filterText(webhook)],
     ['state', state],
     ['reason', reason || undefined],
     ['since', timeText(since)],

@@ -1,4 +1,5 @@
 import { type ConsumedRecord, LedgerError } from '../../../client';
+import { type ConsumedEvent } from '../../../client/streams/event-options';
 import { Backoff } from '../../../platform/backoff';
 import { systemRandom } from '../../../platform/environment';
 import { errorText } from '../../../platform/error-text';
@@ -11,7 +12,7 @@ const MAX_BACKOFF_MS = 30_000;
 
 export interface RelayOptions {
   /** Joins the named consumer. Requesting the next batch acknowledges the previous one. */
-  readonly join: (onStalled: () => void) => AsyncIterable<readonly ConsumedRecord[]>;
+  readonly join: (onStalled: () => void) => AsyncIterable<readonly (ConsumedRecord | ConsumedEvent)[]>;
   readonly broker: Broker;
   /** Empty for the default stream. */
   readonly stream: string;
@@ -50,7 +51,7 @@ export async function relay(options: RelayOptions): Promise<void> {
  * Sends the records, retrying after temporary errors.
  * @returns false if the signal was aborted before everything was sent
  */
-async function sendAll(records: readonly ConsumedRecord[], options: RelayOptions): Promise<boolean> {
+async function sendAll(records: readonly (ConsumedRecord | ConsumedEvent)[], options: RelayOptions): Promise<boolean> {
   const { broker, stream, signal, onSent, onRetry } = options;
   const messages = records.flatMap((record) => messageOf(record, stream) ?? []);
   const backoff = new Backoff(systemRandom, MIN_BACKOFF_MS, MAX_BACKOFF_MS, 0);

@@ -1,4 +1,5 @@
 import { type ConsumedRecord, decodeLedgerRecord } from '../../../client';
+import { type ConsumedEvent } from '../../../client/streams/event-options';
 import { reportedResult } from '../../../ledger/commands/record-roles';
 import { resultCodeByName, resultName } from '../../../ledger/commands/result-codes';
 import { LEDGER_RECORD_TYPE } from '../../record-json';
@@ -21,7 +22,8 @@ export interface RelayedMessage {
  * @param stream the stream name, or empty for the default stream
  * @returns undefined if the record is not relayed
  */
-export function messageOf(record: ConsumedRecord, stream: string): RelayedMessage | undefined {
+export function messageOf(record: ConsumedRecord | ConsumedEvent, stream: string): RelayedMessage | undefined {
+  if ('event' in record) return eventMessage(record);
   const { partition, offset, timestamp, type, key } = record;
   const id = `${stream}/${partition}/${offset}@${timestamp}`;
   const isLedgerRecord = type === LEDGER_RECORD_TYPE;
@@ -33,12 +35,31 @@ export function messageOf(record: ConsumedRecord, stream: string): RelayedMessag
     value,
     partition,
     headers: {
-      'ledger-id': id,
-      'ledger-partition': String(partition),
-      'ledger-offset': String(offset),
-      'ledger-timestamp': String(timestamp),
+      ...placeHeaders(id, record),
       ...(isLedgerRecord && { 'content-type': 'application/json' }),
     },
+  };
+}
+
+function eventMessage(consumed: ConsumedEvent): RelayedMessage {
+  const { event, partition } = consumed;
+  const headers = {
+    ...placeHeaders(event.id, consumed),
+    'ledger-event-type': event.type,
+    'content-type': 'application/json',
+  };
+  return { id: event.id, key: Buffer.alloc(0), value: Buffer.from(JSON.stringify(event)), partition, headers };
+}
+
+function placeHeaders(
+  id: string,
+  { partition, offset, timestamp }: Omit<ConsumedEvent, 'event'>,
+): Record<string, string> {
+  return {
+    'ledger-id': id,
+    'ledger-partition': String(partition),
+    'ledger-offset': String(offset),
+    'ledger-timestamp': String(timestamp),
   };
 }
 

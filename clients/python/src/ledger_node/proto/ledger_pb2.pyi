@@ -128,7 +128,7 @@ class CreateLedgersResponse(_message.Message):
     def __init__(self, results: _Optional[_Iterable[_Union[ItemResult, _Mapping]]] = ..., position: _Optional[_Union[ReadPosition, _Mapping]] = ...) -> None: ...
 
 class AccountSpec(_message.Message):
-    __slots__ = ("name", "ledger", "min_balance", "no_min_balance", "max_balance", "user_data", "metadata", "imported_time", "labels")
+    __slots__ = ("name", "ledger", "min_balance", "no_min_balance", "max_balance", "user_data", "metadata", "imported_time", "labels", "spending_limits")
     NAME_FIELD_NUMBER: _ClassVar[int]
     LEDGER_FIELD_NUMBER: _ClassVar[int]
     MIN_BALANCE_FIELD_NUMBER: _ClassVar[int]
@@ -138,6 +138,7 @@ class AccountSpec(_message.Message):
     METADATA_FIELD_NUMBER: _ClassVar[int]
     IMPORTED_TIME_FIELD_NUMBER: _ClassVar[int]
     LABELS_FIELD_NUMBER: _ClassVar[int]
+    SPENDING_LIMITS_FIELD_NUMBER: _ClassVar[int]
     name: str
     ledger: str
     min_balance: str
@@ -147,7 +148,34 @@ class AccountSpec(_message.Message):
     metadata: bytes
     imported_time: int
     labels: _containers.RepeatedCompositeFieldContainer[_record_pb2.Label]
-    def __init__(self, name: _Optional[str] = ..., ledger: _Optional[str] = ..., min_balance: _Optional[str] = ..., no_min_balance: bool = ..., max_balance: _Optional[str] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., imported_time: _Optional[int] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ...) -> None: ...
+    spending_limits: SpendingLimits
+    def __init__(self, name: _Optional[str] = ..., ledger: _Optional[str] = ..., min_balance: _Optional[str] = ..., no_min_balance: bool = ..., max_balance: _Optional[str] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., imported_time: _Optional[int] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., spending_limits: _Optional[_Union[SpendingLimits, _Mapping]] = ...) -> None: ...
+
+class SpendingLimits(_message.Message):
+    __slots__ = ("limits", "from_chart")
+    LIMITS_FIELD_NUMBER: _ClassVar[int]
+    FROM_CHART_FIELD_NUMBER: _ClassVar[int]
+    limits: _containers.RepeatedCompositeFieldContainer[SpendingLimit]
+    from_chart: bool
+    def __init__(self, limits: _Optional[_Iterable[_Union[SpendingLimit, _Mapping]]] = ..., from_chart: bool = ...) -> None: ...
+
+class SpendingLimit(_message.Message):
+    __slots__ = ("amount", "count", "per", "time_zone", "amount_left", "count_left", "resets_at")
+    AMOUNT_FIELD_NUMBER: _ClassVar[int]
+    COUNT_FIELD_NUMBER: _ClassVar[int]
+    PER_FIELD_NUMBER: _ClassVar[int]
+    TIME_ZONE_FIELD_NUMBER: _ClassVar[int]
+    AMOUNT_LEFT_FIELD_NUMBER: _ClassVar[int]
+    COUNT_LEFT_FIELD_NUMBER: _ClassVar[int]
+    RESETS_AT_FIELD_NUMBER: _ClassVar[int]
+    amount: str
+    count: int
+    per: str
+    time_zone: str
+    amount_left: str
+    count_left: int
+    resets_at: int
+    def __init__(self, amount: _Optional[str] = ..., count: _Optional[int] = ..., per: _Optional[str] = ..., time_zone: _Optional[str] = ..., amount_left: _Optional[str] = ..., count_left: _Optional[int] = ..., resets_at: _Optional[int] = ...) -> None: ...
 
 class OpenAccountsRequest(_message.Message):
     __slots__ = ("accounts",)
@@ -172,7 +200,7 @@ class OpenAccountResult(_message.Message):
     def __init__(self, result: _Optional[_Union[ItemResult, _Mapping]] = ..., handle: _Optional[int] = ...) -> None: ...
 
 class AccountUpdate(_message.Message):
-    __slots__ = ("account", "handle", "min_change", "min_balance", "max_change", "max_balance", "closed", "labels", "delete_labels")
+    __slots__ = ("account", "handle", "min_change", "min_balance", "max_change", "max_balance", "closed", "labels", "delete_labels", "frozen", "spending_limits")
     ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     HANDLE_FIELD_NUMBER: _ClassVar[int]
     MIN_CHANGE_FIELD_NUMBER: _ClassVar[int]
@@ -182,6 +210,8 @@ class AccountUpdate(_message.Message):
     CLOSED_FIELD_NUMBER: _ClassVar[int]
     LABELS_FIELD_NUMBER: _ClassVar[int]
     DELETE_LABELS_FIELD_NUMBER: _ClassVar[int]
+    FROZEN_FIELD_NUMBER: _ClassVar[int]
+    SPENDING_LIMITS_FIELD_NUMBER: _ClassVar[int]
     account: str
     handle: int
     min_change: LimitChange
@@ -191,7 +221,9 @@ class AccountUpdate(_message.Message):
     closed: bool
     labels: _containers.RepeatedCompositeFieldContainer[_record_pb2.Label]
     delete_labels: _containers.RepeatedScalarFieldContainer[str]
-    def __init__(self, account: _Optional[str] = ..., handle: _Optional[int] = ..., min_change: _Optional[_Union[LimitChange, str]] = ..., min_balance: _Optional[str] = ..., max_change: _Optional[_Union[LimitChange, str]] = ..., max_balance: _Optional[str] = ..., closed: bool = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., delete_labels: _Optional[_Iterable[str]] = ...) -> None: ...
+    frozen: str
+    spending_limits: SpendingLimits
+    def __init__(self, account: _Optional[str] = ..., handle: _Optional[int] = ..., min_change: _Optional[_Union[LimitChange, str]] = ..., min_balance: _Optional[str] = ..., max_change: _Optional[_Union[LimitChange, str]] = ..., max_balance: _Optional[str] = ..., closed: bool = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., delete_labels: _Optional[_Iterable[str]] = ..., frozen: _Optional[str] = ..., spending_limits: _Optional[_Union[SpendingLimits, _Mapping]] = ...) -> None: ...
 
 class UpdateAccountsRequest(_message.Message):
     __slots__ = ("accounts",)
@@ -222,7 +254,7 @@ class ItemResult(_message.Message):
     def __init__(self, result: _Optional[str] = ..., message: _Optional[str] = ..., offset: _Optional[int] = ..., timestamp: _Optional[int] = ..., replayed: bool = ...) -> None: ...
 
 class Transfer(_message.Message):
-    __slots__ = ("id", "debit_account", "credit_account", "amount", "ledger", "code", "user_data", "metadata", "debit_handle", "credit_handle", "kind", "pending_id", "timeout_ms", "balancing", "reverses", "effective_time", "imported_time", "group", "labels", "conditions", "keep_rest", "group_conditions")
+    __slots__ = ("id", "debit_account", "credit_account", "amount", "ledger", "code", "user_data", "metadata", "debit_handle", "credit_handle", "kind", "pending_id", "timeout_ms", "balancing", "reverses", "effective_time", "imported_time", "group", "labels", "conditions", "keep_rest", "group_conditions", "force", "return_balances")
     ID_FIELD_NUMBER: _ClassVar[int]
     DEBIT_ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     CREDIT_ACCOUNT_FIELD_NUMBER: _ClassVar[int]
@@ -245,6 +277,8 @@ class Transfer(_message.Message):
     CONDITIONS_FIELD_NUMBER: _ClassVar[int]
     KEEP_REST_FIELD_NUMBER: _ClassVar[int]
     GROUP_CONDITIONS_FIELD_NUMBER: _ClassVar[int]
+    FORCE_FIELD_NUMBER: _ClassVar[int]
+    RETURN_BALANCES_FIELD_NUMBER: _ClassVar[int]
     id: str
     debit_account: str
     credit_account: str
@@ -267,7 +301,9 @@ class Transfer(_message.Message):
     conditions: _containers.RepeatedCompositeFieldContainer[Condition]
     keep_rest: bool
     group_conditions: _containers.RepeatedCompositeFieldContainer[Condition]
-    def __init__(self, id: _Optional[str] = ..., debit_account: _Optional[str] = ..., credit_account: _Optional[str] = ..., amount: _Optional[str] = ..., ledger: _Optional[str] = ..., code: _Optional[int] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., debit_handle: _Optional[int] = ..., credit_handle: _Optional[int] = ..., kind: _Optional[_Union[TransferKind, str]] = ..., pending_id: _Optional[str] = ..., timeout_ms: _Optional[int] = ..., balancing: bool = ..., reverses: _Optional[str] = ..., effective_time: _Optional[int] = ..., imported_time: _Optional[int] = ..., group: _Optional[str] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., conditions: _Optional[_Iterable[_Union[Condition, _Mapping]]] = ..., keep_rest: bool = ..., group_conditions: _Optional[_Iterable[_Union[Condition, _Mapping]]] = ...) -> None: ...
+    force: bool
+    return_balances: bool
+    def __init__(self, id: _Optional[str] = ..., debit_account: _Optional[str] = ..., credit_account: _Optional[str] = ..., amount: _Optional[str] = ..., ledger: _Optional[str] = ..., code: _Optional[int] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., debit_handle: _Optional[int] = ..., credit_handle: _Optional[int] = ..., kind: _Optional[_Union[TransferKind, str]] = ..., pending_id: _Optional[str] = ..., timeout_ms: _Optional[int] = ..., balancing: bool = ..., reverses: _Optional[str] = ..., effective_time: _Optional[int] = ..., imported_time: _Optional[int] = ..., group: _Optional[str] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., conditions: _Optional[_Iterable[_Union[Condition, _Mapping]]] = ..., keep_rest: bool = ..., group_conditions: _Optional[_Iterable[_Union[Condition, _Mapping]]] = ..., force: bool = ..., return_balances: bool = ...) -> None: ...
 
 class CreateTransfersRequest(_message.Message):
     __slots__ = ("transfers",)
@@ -276,14 +312,16 @@ class CreateTransfersRequest(_message.Message):
     def __init__(self, transfers: _Optional[_Iterable[_Union[Transfer, _Mapping]]] = ...) -> None: ...
 
 class TransferResult(_message.Message):
-    __slots__ = ("result", "amount_moved", "amount_held")
+    __slots__ = ("result", "amount_moved", "amount_held", "balances")
     RESULT_FIELD_NUMBER: _ClassVar[int]
     AMOUNT_MOVED_FIELD_NUMBER: _ClassVar[int]
     AMOUNT_HELD_FIELD_NUMBER: _ClassVar[int]
+    BALANCES_FIELD_NUMBER: _ClassVar[int]
     result: ItemResult
     amount_moved: str
     amount_held: str
-    def __init__(self, result: _Optional[_Union[ItemResult, _Mapping]] = ..., amount_moved: _Optional[str] = ..., amount_held: _Optional[str] = ...) -> None: ...
+    balances: _containers.RepeatedCompositeFieldContainer[Balance]
+    def __init__(self, result: _Optional[_Union[ItemResult, _Mapping]] = ..., amount_moved: _Optional[str] = ..., amount_held: _Optional[str] = ..., balances: _Optional[_Iterable[_Union[Balance, _Mapping]]] = ...) -> None: ...
 
 class GroupResult(_message.Message):
     __slots__ = ("group", "result", "first", "count", "failed")
@@ -336,7 +374,7 @@ class DryRunResponse(_message.Message):
     def __init__(self, accounts: _Optional[_Iterable[_Union[OpenAccountResult, _Mapping]]] = ..., transfers: _Optional[_Iterable[_Union[TransferResult, _Mapping]]] = ..., groups: _Optional[_Iterable[_Union[GroupResult, _Mapping]]] = ..., balances: _Optional[_Iterable[_Union[Balance, _Mapping]]] = ..., position: _Optional[_Union[ReadPosition, _Mapping]] = ..., error: _Optional[_Union[BatchError, _Mapping]] = ...) -> None: ...
 
 class Account(_message.Message):
-    __slots__ = ("name", "handle", "ledger", "min_balance", "max_balance", "closed", "user_data", "metadata", "opened_at", "imported_time", "labels")
+    __slots__ = ("name", "handle", "ledger", "min_balance", "max_balance", "closed", "user_data", "metadata", "opened_at", "imported_time", "labels", "frozen", "spending_limits")
     NAME_FIELD_NUMBER: _ClassVar[int]
     HANDLE_FIELD_NUMBER: _ClassVar[int]
     LEDGER_FIELD_NUMBER: _ClassVar[int]
@@ -348,6 +386,8 @@ class Account(_message.Message):
     OPENED_AT_FIELD_NUMBER: _ClassVar[int]
     IMPORTED_TIME_FIELD_NUMBER: _ClassVar[int]
     LABELS_FIELD_NUMBER: _ClassVar[int]
+    FROZEN_FIELD_NUMBER: _ClassVar[int]
+    SPENDING_LIMITS_FIELD_NUMBER: _ClassVar[int]
     name: str
     handle: int
     ledger: str
@@ -359,7 +399,9 @@ class Account(_message.Message):
     opened_at: int
     imported_time: int
     labels: _containers.RepeatedCompositeFieldContainer[_record_pb2.Label]
-    def __init__(self, name: _Optional[str] = ..., handle: _Optional[int] = ..., ledger: _Optional[str] = ..., min_balance: _Optional[str] = ..., max_balance: _Optional[str] = ..., closed: bool = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., opened_at: _Optional[int] = ..., imported_time: _Optional[int] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ...) -> None: ...
+    frozen: str
+    spending_limits: SpendingLimits
+    def __init__(self, name: _Optional[str] = ..., handle: _Optional[int] = ..., ledger: _Optional[str] = ..., min_balance: _Optional[str] = ..., max_balance: _Optional[str] = ..., closed: bool = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., opened_at: _Optional[int] = ..., imported_time: _Optional[int] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., frozen: _Optional[str] = ..., spending_limits: _Optional[_Union[SpendingLimits, _Mapping]] = ...) -> None: ...
 
 class Balance(_message.Message):
     __slots__ = ("account", "ledger", "debits_posted", "credits_posted", "debits_pending", "credits_pending", "posted", "available", "version", "handle")
@@ -601,20 +643,22 @@ class Saga(_message.Message):
     def __init__(self, side: _Optional[str] = ..., start: _Optional[int] = ..., status: _Optional[str] = ..., reason: _Optional[str] = ..., out_of_order: bool = ..., id: _Optional[str] = ..., debit_account: _Optional[str] = ..., credit_account: _Optional[str] = ..., ledger: _Optional[str] = ..., amount: _Optional[str] = ..., to: _Optional[int] = ..., started_at: _Optional[int] = ..., subject: _Optional[str] = ..., **kwargs) -> None: ...
 
 class ListAccountsRequest(_message.Message):
-    __slots__ = ("page_size", "page_token", "ledger", "consistency", "name_prefix", "labels")
+    __slots__ = ("page_size", "page_token", "ledger", "consistency", "name_prefix", "labels", "overdrawn")
     PAGE_SIZE_FIELD_NUMBER: _ClassVar[int]
     PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
     LEDGER_FIELD_NUMBER: _ClassVar[int]
     CONSISTENCY_FIELD_NUMBER: _ClassVar[int]
     NAME_PREFIX_FIELD_NUMBER: _ClassVar[int]
     LABELS_FIELD_NUMBER: _ClassVar[int]
+    OVERDRAWN_FIELD_NUMBER: _ClassVar[int]
     page_size: int
     page_token: str
     ledger: str
     consistency: Consistency
     name_prefix: str
     labels: _containers.RepeatedCompositeFieldContainer[_record_pb2.Label]
-    def __init__(self, page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., ledger: _Optional[str] = ..., consistency: _Optional[_Union[Consistency, _Mapping]] = ..., name_prefix: _Optional[str] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ...) -> None: ...
+    overdrawn: bool
+    def __init__(self, page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., ledger: _Optional[str] = ..., consistency: _Optional[_Union[Consistency, _Mapping]] = ..., name_prefix: _Optional[str] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., overdrawn: bool = ...) -> None: ...
 
 class ListAccountsResponse(_message.Message):
     __slots__ = ("accounts", "next_page_token", "position")
@@ -719,7 +763,7 @@ class GetTransferRequest(_message.Message):
     def __init__(self, id: _Optional[str] = ..., consistency: _Optional[_Union[Consistency, _Mapping]] = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ...) -> None: ...
 
 class TransferView(_message.Message):
-    __slots__ = ("id", "debit_account", "credit_account", "ledger", "amount", "amount_moved", "code", "user_data", "metadata", "offset", "timestamp", "result", "kind", "balancing", "pending_id", "reverses", "timeout_ms", "effective_time", "imported_time", "group", "hold", "reversed_by", "subject", "labels", "next_page_token")
+    __slots__ = ("id", "debit_account", "credit_account", "ledger", "amount", "amount_moved", "code", "user_data", "metadata", "offset", "timestamp", "result", "kind", "balancing", "pending_id", "reverses", "timeout_ms", "effective_time", "imported_time", "group", "hold", "reversed_by", "subject", "labels", "next_page_token", "force")
     ID_FIELD_NUMBER: _ClassVar[int]
     DEBIT_ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     CREDIT_ACCOUNT_FIELD_NUMBER: _ClassVar[int]
@@ -745,6 +789,7 @@ class TransferView(_message.Message):
     SUBJECT_FIELD_NUMBER: _ClassVar[int]
     LABELS_FIELD_NUMBER: _ClassVar[int]
     NEXT_PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    FORCE_FIELD_NUMBER: _ClassVar[int]
     id: str
     debit_account: str
     credit_account: str
@@ -770,7 +815,8 @@ class TransferView(_message.Message):
     subject: str
     labels: _containers.RepeatedCompositeFieldContainer[_record_pb2.Label]
     next_page_token: str
-    def __init__(self, id: _Optional[str] = ..., debit_account: _Optional[str] = ..., credit_account: _Optional[str] = ..., ledger: _Optional[str] = ..., amount: _Optional[str] = ..., amount_moved: _Optional[str] = ..., code: _Optional[int] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., offset: _Optional[int] = ..., timestamp: _Optional[int] = ..., result: _Optional[str] = ..., kind: _Optional[_Union[TransferKind, str]] = ..., balancing: bool = ..., pending_id: _Optional[str] = ..., reverses: _Optional[str] = ..., timeout_ms: _Optional[int] = ..., effective_time: _Optional[int] = ..., imported_time: _Optional[int] = ..., group: _Optional[str] = ..., hold: _Optional[_Union[Hold, _Mapping]] = ..., reversed_by: _Optional[_Iterable[str]] = ..., subject: _Optional[str] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., next_page_token: _Optional[str] = ...) -> None: ...
+    force: bool
+    def __init__(self, id: _Optional[str] = ..., debit_account: _Optional[str] = ..., credit_account: _Optional[str] = ..., ledger: _Optional[str] = ..., amount: _Optional[str] = ..., amount_moved: _Optional[str] = ..., code: _Optional[int] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., offset: _Optional[int] = ..., timestamp: _Optional[int] = ..., result: _Optional[str] = ..., kind: _Optional[_Union[TransferKind, str]] = ..., balancing: bool = ..., pending_id: _Optional[str] = ..., reverses: _Optional[str] = ..., timeout_ms: _Optional[int] = ..., effective_time: _Optional[int] = ..., imported_time: _Optional[int] = ..., group: _Optional[str] = ..., hold: _Optional[_Union[Hold, _Mapping]] = ..., reversed_by: _Optional[_Iterable[str]] = ..., subject: _Optional[str] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., next_page_token: _Optional[str] = ..., force: bool = ...) -> None: ...
 
 class Hold(_message.Message):
     __slots__ = ("number", "amount", "status", "expires_at", "resolved_by", "changed_by")
@@ -905,21 +951,23 @@ class BatchError(_message.Message):
     def __init__(self, code: _Optional[int] = ..., reason: _Optional[str] = ..., message: _Optional[str] = ..., retry_after_ms: _Optional[int] = ...) -> None: ...
 
 class Condition(_message.Message):
-    __slots__ = ("account", "version", "available_gte", "posted_gte", "posted_lte")
+    __slots__ = ("account", "version", "available_gte", "posted_gte", "posted_lte", "posted_less_holds_gte")
     ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     VERSION_FIELD_NUMBER: _ClassVar[int]
     AVAILABLE_GTE_FIELD_NUMBER: _ClassVar[int]
     POSTED_GTE_FIELD_NUMBER: _ClassVar[int]
     POSTED_LTE_FIELD_NUMBER: _ClassVar[int]
+    POSTED_LESS_HOLDS_GTE_FIELD_NUMBER: _ClassVar[int]
     account: str
     version: int
     available_gte: str
     posted_gte: str
     posted_lte: str
-    def __init__(self, account: _Optional[str] = ..., version: _Optional[int] = ..., available_gte: _Optional[str] = ..., posted_gte: _Optional[str] = ..., posted_lte: _Optional[str] = ...) -> None: ...
+    posted_less_holds_gte: str
+    def __init__(self, account: _Optional[str] = ..., version: _Optional[int] = ..., available_gte: _Optional[str] = ..., posted_gte: _Optional[str] = ..., posted_lte: _Optional[str] = ..., posted_less_holds_gte: _Optional[str] = ...) -> None: ...
 
 class SendRequest(_message.Message):
-    __slots__ = ("id", "amount", "to", "pending", "timeout_ms", "ledger", "code", "user_data", "metadata", "effective_time", "labels", "conditions", "dry_run")
+    __slots__ = ("id", "amount", "to", "pending", "timeout_ms", "ledger", "code", "user_data", "metadata", "effective_time", "labels", "conditions", "dry_run", "force", "return_balances")
     ID_FIELD_NUMBER: _ClassVar[int]
     AMOUNT_FIELD_NUMBER: _ClassVar[int]
     FROM_FIELD_NUMBER: _ClassVar[int]
@@ -934,6 +982,8 @@ class SendRequest(_message.Message):
     LABELS_FIELD_NUMBER: _ClassVar[int]
     CONDITIONS_FIELD_NUMBER: _ClassVar[int]
     DRY_RUN_FIELD_NUMBER: _ClassVar[int]
+    FORCE_FIELD_NUMBER: _ClassVar[int]
+    RETURN_BALANCES_FIELD_NUMBER: _ClassVar[int]
     id: str
     amount: str
     to: _containers.RepeatedCompositeFieldContainer[SendDestination]
@@ -947,28 +997,34 @@ class SendRequest(_message.Message):
     labels: _containers.RepeatedCompositeFieldContainer[_record_pb2.Label]
     conditions: _containers.RepeatedCompositeFieldContainer[Condition]
     dry_run: bool
-    def __init__(self, id: _Optional[str] = ..., amount: _Optional[str] = ..., to: _Optional[_Iterable[_Union[SendDestination, _Mapping]]] = ..., pending: bool = ..., timeout_ms: _Optional[int] = ..., ledger: _Optional[str] = ..., code: _Optional[int] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., effective_time: _Optional[int] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., conditions: _Optional[_Iterable[_Union[Condition, _Mapping]]] = ..., dry_run: bool = ..., **kwargs) -> None: ...
+    force: bool
+    return_balances: bool
+    def __init__(self, id: _Optional[str] = ..., amount: _Optional[str] = ..., to: _Optional[_Iterable[_Union[SendDestination, _Mapping]]] = ..., pending: bool = ..., timeout_ms: _Optional[int] = ..., ledger: _Optional[str] = ..., code: _Optional[int] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., effective_time: _Optional[int] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., conditions: _Optional[_Iterable[_Union[Condition, _Mapping]]] = ..., dry_run: bool = ..., force: bool = ..., return_balances: bool = ..., **kwargs) -> None: ...
 
 class SendSource(_message.Message):
-    __slots__ = ("account", "max")
+    __slots__ = ("account", "max", "keep")
     ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     MAX_FIELD_NUMBER: _ClassVar[int]
+    KEEP_FIELD_NUMBER: _ClassVar[int]
     account: str
     max: str
-    def __init__(self, account: _Optional[str] = ..., max: _Optional[str] = ...) -> None: ...
+    keep: str
+    def __init__(self, account: _Optional[str] = ..., max: _Optional[str] = ..., keep: _Optional[str] = ...) -> None: ...
 
 class SendDestination(_message.Message):
-    __slots__ = ("account", "amount", "share")
+    __slots__ = ("account", "amount", "share", "max")
     ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     AMOUNT_FIELD_NUMBER: _ClassVar[int]
     SHARE_FIELD_NUMBER: _ClassVar[int]
+    MAX_FIELD_NUMBER: _ClassVar[int]
     account: str
     amount: str
     share: str
-    def __init__(self, account: _Optional[str] = ..., amount: _Optional[str] = ..., share: _Optional[str] = ...) -> None: ...
+    max: str
+    def __init__(self, account: _Optional[str] = ..., amount: _Optional[str] = ..., share: _Optional[str] = ..., max: _Optional[str] = ...) -> None: ...
 
 class FollowUpRequest(_message.Message):
-    __slots__ = ("transaction", "id", "amount", "keep_rest", "code", "user_data", "metadata", "effective_time", "labels", "conditions", "dry_run")
+    __slots__ = ("transaction", "id", "amount", "keep_rest", "code", "user_data", "metadata", "effective_time", "labels", "conditions", "dry_run", "force", "return_balances")
     TRANSACTION_FIELD_NUMBER: _ClassVar[int]
     ID_FIELD_NUMBER: _ClassVar[int]
     AMOUNT_FIELD_NUMBER: _ClassVar[int]
@@ -980,6 +1036,8 @@ class FollowUpRequest(_message.Message):
     LABELS_FIELD_NUMBER: _ClassVar[int]
     CONDITIONS_FIELD_NUMBER: _ClassVar[int]
     DRY_RUN_FIELD_NUMBER: _ClassVar[int]
+    FORCE_FIELD_NUMBER: _ClassVar[int]
+    RETURN_BALANCES_FIELD_NUMBER: _ClassVar[int]
     transaction: str
     id: str
     amount: str
@@ -991,7 +1049,9 @@ class FollowUpRequest(_message.Message):
     labels: _containers.RepeatedCompositeFieldContainer[_record_pb2.Label]
     conditions: _containers.RepeatedCompositeFieldContainer[Condition]
     dry_run: bool
-    def __init__(self, transaction: _Optional[str] = ..., id: _Optional[str] = ..., amount: _Optional[str] = ..., keep_rest: bool = ..., code: _Optional[int] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., effective_time: _Optional[int] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., conditions: _Optional[_Iterable[_Union[Condition, _Mapping]]] = ..., dry_run: bool = ...) -> None: ...
+    force: bool
+    return_balances: bool
+    def __init__(self, transaction: _Optional[str] = ..., id: _Optional[str] = ..., amount: _Optional[str] = ..., keep_rest: bool = ..., code: _Optional[int] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., effective_time: _Optional[int] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., conditions: _Optional[_Iterable[_Union[Condition, _Mapping]]] = ..., dry_run: bool = ..., force: bool = ..., return_balances: bool = ...) -> None: ...
 
 class TransactionResponse(_message.Message):
     __slots__ = ("id", "result", "transfers", "balances", "position")
@@ -1066,6 +1126,30 @@ class TransactionTotals(_message.Message):
     posted: str
     reversed: str
     def __init__(self, held: _Optional[str] = ..., posted: _Optional[str] = ..., reversed: _Optional[str] = ...) -> None: ...
+
+class ListHoldsRequest(_message.Message):
+    __slots__ = ("account", "side", "page_size", "page_token", "consistency")
+    ACCOUNT_FIELD_NUMBER: _ClassVar[int]
+    SIDE_FIELD_NUMBER: _ClassVar[int]
+    PAGE_SIZE_FIELD_NUMBER: _ClassVar[int]
+    PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    CONSISTENCY_FIELD_NUMBER: _ClassVar[int]
+    account: str
+    side: Side
+    page_size: int
+    page_token: str
+    consistency: Consistency
+    def __init__(self, account: _Optional[str] = ..., side: _Optional[_Union[Side, str]] = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., consistency: _Optional[_Union[Consistency, _Mapping]] = ...) -> None: ...
+
+class ListHoldsResponse(_message.Message):
+    __slots__ = ("transfers", "next_page_token", "position")
+    TRANSFERS_FIELD_NUMBER: _ClassVar[int]
+    NEXT_PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    POSITION_FIELD_NUMBER: _ClassVar[int]
+    transfers: _containers.RepeatedCompositeFieldContainer[TransferView]
+    next_page_token: str
+    position: ReadPosition
+    def __init__(self, transfers: _Optional[_Iterable[_Union[TransferView, _Mapping]]] = ..., next_page_token: _Optional[str] = ..., position: _Optional[_Union[ReadPosition, _Mapping]] = ...) -> None: ...
 
 class LabelTransferRequest(_message.Message):
     __slots__ = ("id", "labels", "delete_labels")

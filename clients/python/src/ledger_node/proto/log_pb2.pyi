@@ -67,20 +67,22 @@ class ConsumeRequest(_message.Message):
     def __init__(self, offset: _Optional[int] = ..., filter: _Optional[_Union[RecordFilter, _Mapping]] = ..., stream: _Optional[str] = ..., partition: _Optional[int] = ..., max_records: _Optional[int] = ...) -> None: ...
 
 class RecordFilter(_message.Message):
-    __slots__ = ("types", "commands", "ledgers", "accounts", "handles", "results")
+    __slots__ = ("types", "commands", "ledgers", "accounts", "handles", "results", "event_types")
     TYPES_FIELD_NUMBER: _ClassVar[int]
     COMMANDS_FIELD_NUMBER: _ClassVar[int]
     LEDGERS_FIELD_NUMBER: _ClassVar[int]
     ACCOUNTS_FIELD_NUMBER: _ClassVar[int]
     HANDLES_FIELD_NUMBER: _ClassVar[int]
     RESULTS_FIELD_NUMBER: _ClassVar[int]
+    EVENT_TYPES_FIELD_NUMBER: _ClassVar[int]
     types: _containers.RepeatedScalarFieldContainer[int]
     commands: _containers.RepeatedScalarFieldContainer[str]
     ledgers: _containers.RepeatedScalarFieldContainer[str]
     accounts: _containers.RepeatedScalarFieldContainer[str]
     handles: _containers.RepeatedScalarFieldContainer[int]
     results: _containers.RepeatedScalarFieldContainer[str]
-    def __init__(self, types: _Optional[_Iterable[int]] = ..., commands: _Optional[_Iterable[str]] = ..., ledgers: _Optional[_Iterable[str]] = ..., accounts: _Optional[_Iterable[str]] = ..., handles: _Optional[_Iterable[int]] = ..., results: _Optional[_Iterable[str]] = ...) -> None: ...
+    event_types: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, types: _Optional[_Iterable[int]] = ..., commands: _Optional[_Iterable[str]] = ..., ledgers: _Optional[_Iterable[str]] = ..., accounts: _Optional[_Iterable[str]] = ..., handles: _Optional[_Iterable[int]] = ..., results: _Optional[_Iterable[str]] = ..., event_types: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class ConsumeResponse(_message.Message):
     __slots__ = ("record", "next_offset", "records")
@@ -93,22 +95,26 @@ class ConsumeResponse(_message.Message):
     def __init__(self, record: _Optional[_Union[Record, _Mapping]] = ..., next_offset: _Optional[int] = ..., records: _Optional[_Iterable[_Union[Record, _Mapping]]] = ...) -> None: ...
 
 class GetServersRequest(_message.Message):
-    __slots__ = ()
-    def __init__(self) -> None: ...
+    __slots__ = ("confirm_rules",)
+    CONFIRM_RULES_FIELD_NUMBER: _ClassVar[int]
+    confirm_rules: bool
+    def __init__(self, confirm_rules: bool = ...) -> None: ...
 
 class GetServersResponse(_message.Message):
-    __slots__ = ("servers", "ledger_partitions", "placement_keys", "partition_leaders", "first_partition_empty")
+    __slots__ = ("servers", "ledger_partitions", "placement_keys", "partition_leaders", "first_partition_empty", "rules_version")
     SERVERS_FIELD_NUMBER: _ClassVar[int]
     LEDGER_PARTITIONS_FIELD_NUMBER: _ClassVar[int]
     PLACEMENT_KEYS_FIELD_NUMBER: _ClassVar[int]
     PARTITION_LEADERS_FIELD_NUMBER: _ClassVar[int]
     FIRST_PARTITION_EMPTY_FIELD_NUMBER: _ClassVar[int]
+    RULES_VERSION_FIELD_NUMBER: _ClassVar[int]
     servers: _containers.RepeatedCompositeFieldContainer[Server]
     ledger_partitions: int
     placement_keys: bool
     partition_leaders: _containers.RepeatedScalarFieldContainer[str]
     first_partition_empty: bool
-    def __init__(self, servers: _Optional[_Iterable[_Union[Server, _Mapping]]] = ..., ledger_partitions: _Optional[int] = ..., placement_keys: bool = ..., partition_leaders: _Optional[_Iterable[str]] = ..., first_partition_empty: bool = ...) -> None: ...
+    rules_version: int
+    def __init__(self, servers: _Optional[_Iterable[_Union[Server, _Mapping]]] = ..., ledger_partitions: _Optional[int] = ..., placement_keys: bool = ..., partition_leaders: _Optional[_Iterable[str]] = ..., first_partition_empty: bool = ..., rules_version: _Optional[int] = ...) -> None: ...
 
 class Server(_message.Message):
     __slots__ = ("id", "rpc_addr", "is_leader")
@@ -233,7 +239,7 @@ class DeleteStreamResponse(_message.Message):
     def __init__(self) -> None: ...
 
 class JoinConsumerRequest(_message.Message):
-    __slots__ = ("consumer", "stream", "done", "processing_timeout_ms", "confirms_assignments", "confirmed_assignment", "start", "start_time")
+    __slots__ = ("consumer", "stream", "done", "processing_timeout_ms", "confirms_assignments", "confirmed_assignment", "start", "start_time", "filter")
     CONSUMER_FIELD_NUMBER: _ClassVar[int]
     STREAM_FIELD_NUMBER: _ClassVar[int]
     DONE_FIELD_NUMBER: _ClassVar[int]
@@ -242,6 +248,7 @@ class JoinConsumerRequest(_message.Message):
     CONFIRMED_ASSIGNMENT_FIELD_NUMBER: _ClassVar[int]
     START_FIELD_NUMBER: _ClassVar[int]
     START_TIME_FIELD_NUMBER: _ClassVar[int]
+    FILTER_FIELD_NUMBER: _ClassVar[int]
     consumer: str
     stream: str
     done: _containers.RepeatedCompositeFieldContainer[PartitionPosition]
@@ -250,7 +257,8 @@ class JoinConsumerRequest(_message.Message):
     confirmed_assignment: int
     start: str
     start_time: int
-    def __init__(self, consumer: _Optional[str] = ..., stream: _Optional[str] = ..., done: _Optional[_Iterable[_Union[PartitionPosition, _Mapping]]] = ..., processing_timeout_ms: _Optional[int] = ..., confirms_assignments: bool = ..., confirmed_assignment: _Optional[int] = ..., start: _Optional[str] = ..., start_time: _Optional[int] = ...) -> None: ...
+    filter: RecordFilter
+    def __init__(self, consumer: _Optional[str] = ..., stream: _Optional[str] = ..., done: _Optional[_Iterable[_Union[PartitionPosition, _Mapping]]] = ..., processing_timeout_ms: _Optional[int] = ..., confirms_assignments: bool = ..., confirmed_assignment: _Optional[int] = ..., start: _Optional[str] = ..., start_time: _Optional[int] = ..., filter: _Optional[_Union[RecordFilter, _Mapping]] = ...) -> None: ...
 
 class PartitionPosition(_message.Message):
     __slots__ = ("partition", "next_offset")

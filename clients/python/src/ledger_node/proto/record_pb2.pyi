@@ -71,6 +71,9 @@ class ResultCode(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     PERIOD_CLOSED: _ClassVar[ResultCode]
     CLOSE_TIME_IN_FUTURE: _ClassVar[ResultCode]
     TOO_MANY_CLOSED_PERIODS: _ClassVar[ResultCode]
+    DEBIT_ACCOUNT_FROZEN: _ClassVar[ResultCode]
+    CREDIT_ACCOUNT_FROZEN: _ClassVar[ResultCode]
+    SPENDING_LIMIT_EXCEEDED: _ClassVar[ResultCode]
 
 class AccountType(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = ()
@@ -142,6 +145,9 @@ ACCOUNT_NOT_IN_CHART: ResultCode
 PERIOD_CLOSED: ResultCode
 CLOSE_TIME_IN_FUTURE: ResultCode
 TOO_MANY_CLOSED_PERIODS: ResultCode
+DEBIT_ACCOUNT_FROZEN: ResultCode
+CREDIT_ACCOUNT_FROZEN: ResultCode
+SPENDING_LIMIT_EXCEEDED: ResultCode
 ACCOUNT_TYPE_UNSPECIFIED: AccountType
 ASSET: AccountType
 LIABILITY: AccountType
@@ -256,7 +262,7 @@ class CreateLedger(_message.Message):
     def __init__(self, code: _Optional[str] = ..., scale: _Optional[int] = ..., auto_open: bool = ..., rounding: _Optional[int] = ..., default_min_balance: _Optional[bytes] = ..., default_max_balance: _Optional[bytes] = ...) -> None: ...
 
 class OpenAccount(_message.Message):
-    __slots__ = ("name", "ledger", "min_kind", "max_kind", "min_balance", "max_balance", "user_data", "metadata", "imported_time", "labels")
+    __slots__ = ("name", "ledger", "min_kind", "max_kind", "min_balance", "max_balance", "user_data", "metadata", "imported_time", "spending_limits", "labels")
     NAME_FIELD_NUMBER: _ClassVar[int]
     LEDGER_FIELD_NUMBER: _ClassVar[int]
     MIN_KIND_FIELD_NUMBER: _ClassVar[int]
@@ -266,6 +272,7 @@ class OpenAccount(_message.Message):
     USER_DATA_FIELD_NUMBER: _ClassVar[int]
     METADATA_FIELD_NUMBER: _ClassVar[int]
     IMPORTED_TIME_FIELD_NUMBER: _ClassVar[int]
+    SPENDING_LIMITS_FIELD_NUMBER: _ClassVar[int]
     LABELS_FIELD_NUMBER: _ClassVar[int]
     name: str
     ledger: str
@@ -276,11 +283,12 @@ class OpenAccount(_message.Message):
     user_data: int
     metadata: bytes
     imported_time: int
+    spending_limits: LoggedSpendingLimits
     labels: Labels
-    def __init__(self, name: _Optional[str] = ..., ledger: _Optional[str] = ..., min_kind: _Optional[int] = ..., max_kind: _Optional[int] = ..., min_balance: _Optional[str] = ..., max_balance: _Optional[str] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., imported_time: _Optional[int] = ..., labels: _Optional[_Union[Labels, _Mapping]] = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., ledger: _Optional[str] = ..., min_kind: _Optional[int] = ..., max_kind: _Optional[int] = ..., min_balance: _Optional[str] = ..., max_balance: _Optional[str] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., imported_time: _Optional[int] = ..., spending_limits: _Optional[_Union[LoggedSpendingLimits, _Mapping]] = ..., labels: _Optional[_Union[Labels, _Mapping]] = ...) -> None: ...
 
 class UpdateAccount(_message.Message):
-    __slots__ = ("account", "handle", "min_kind", "max_kind", "min_balance", "max_balance", "closed", "labels")
+    __slots__ = ("account", "handle", "min_kind", "max_kind", "min_balance", "max_balance", "closed", "frozen", "spending_limits", "labels")
     ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     HANDLE_FIELD_NUMBER: _ClassVar[int]
     MIN_KIND_FIELD_NUMBER: _ClassVar[int]
@@ -288,6 +296,8 @@ class UpdateAccount(_message.Message):
     MIN_BALANCE_FIELD_NUMBER: _ClassVar[int]
     MAX_BALANCE_FIELD_NUMBER: _ClassVar[int]
     CLOSED_FIELD_NUMBER: _ClassVar[int]
+    FROZEN_FIELD_NUMBER: _ClassVar[int]
+    SPENDING_LIMITS_FIELD_NUMBER: _ClassVar[int]
     LABELS_FIELD_NUMBER: _ClassVar[int]
     account: str
     handle: int
@@ -296,8 +306,54 @@ class UpdateAccount(_message.Message):
     min_balance: str
     max_balance: str
     closed: int
+    frozen: int
+    spending_limits: LoggedSpendingLimits
     labels: LabelChange
-    def __init__(self, account: _Optional[str] = ..., handle: _Optional[int] = ..., min_kind: _Optional[int] = ..., max_kind: _Optional[int] = ..., min_balance: _Optional[str] = ..., max_balance: _Optional[str] = ..., closed: _Optional[int] = ..., labels: _Optional[_Union[LabelChange, _Mapping]] = ...) -> None: ...
+    def __init__(self, account: _Optional[str] = ..., handle: _Optional[int] = ..., min_kind: _Optional[int] = ..., max_kind: _Optional[int] = ..., min_balance: _Optional[str] = ..., max_balance: _Optional[str] = ..., closed: _Optional[int] = ..., frozen: _Optional[int] = ..., spending_limits: _Optional[_Union[LoggedSpendingLimits, _Mapping]] = ..., labels: _Optional[_Union[LabelChange, _Mapping]] = ...) -> None: ...
+
+class LoggedSpendingLimits(_message.Message):
+    __slots__ = ("limits", "from_chart")
+    LIMITS_FIELD_NUMBER: _ClassVar[int]
+    FROM_CHART_FIELD_NUMBER: _ClassVar[int]
+    limits: _containers.RepeatedCompositeFieldContainer[LoggedSpendingLimit]
+    from_chart: bool
+    def __init__(self, limits: _Optional[_Iterable[_Union[LoggedSpendingLimit, _Mapping]]] = ..., from_chart: bool = ...) -> None: ...
+
+class LoggedSpendingLimit(_message.Message):
+    __slots__ = ("amount", "count_plus_one", "per", "zone")
+    AMOUNT_FIELD_NUMBER: _ClassVar[int]
+    COUNT_PLUS_ONE_FIELD_NUMBER: _ClassVar[int]
+    PER_FIELD_NUMBER: _ClassVar[int]
+    ZONE_FIELD_NUMBER: _ClassVar[int]
+    amount: str
+    count_plus_one: int
+    per: int
+    zone: LoggedTimeZone
+    def __init__(self, amount: _Optional[str] = ..., count_plus_one: _Optional[int] = ..., per: _Optional[int] = ..., zone: _Optional[_Union[LoggedTimeZone, _Mapping]] = ...) -> None: ...
+
+class LoggedTimeZone(_message.Message):
+    __slots__ = ("name", "first_offset", "changes")
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    FIRST_OFFSET_FIELD_NUMBER: _ClassVar[int]
+    CHANGES_FIELD_NUMBER: _ClassVar[int]
+    name: str
+    first_offset: int
+    changes: _containers.RepeatedCompositeFieldContainer[LoggedOffsetChange]
+    def __init__(self, name: _Optional[str] = ..., first_offset: _Optional[int] = ..., changes: _Optional[_Iterable[_Union[LoggedOffsetChange, _Mapping]]] = ...) -> None: ...
+
+class LoggedOffsetChange(_message.Message):
+    __slots__ = ("first_year", "last_year", "minute_of_year", "minute_of_week", "offset")
+    FIRST_YEAR_FIELD_NUMBER: _ClassVar[int]
+    LAST_YEAR_FIELD_NUMBER: _ClassVar[int]
+    MINUTE_OF_YEAR_FIELD_NUMBER: _ClassVar[int]
+    MINUTE_OF_WEEK_FIELD_NUMBER: _ClassVar[int]
+    OFFSET_FIELD_NUMBER: _ClassVar[int]
+    first_year: int
+    last_year: int
+    minute_of_year: int
+    minute_of_week: int
+    offset: int
+    def __init__(self, first_year: _Optional[int] = ..., last_year: _Optional[int] = ..., minute_of_year: _Optional[int] = ..., minute_of_week: _Optional[int] = ..., offset: _Optional[int] = ...) -> None: ...
 
 class ExpireHold(_message.Message):
     __slots__ = ()
@@ -615,7 +671,7 @@ class FinishCrossings(_message.Message):
     def __init__(self, starts: _Optional[_Iterable[int]] = ...) -> None: ...
 
 class TransferCommand(_message.Message):
-    __slots__ = ("id", "text_id", "debit_account", "credit_account", "debit_handle", "credit_handle", "amount", "amount_minor", "ledger", "code", "user_data", "metadata", "flags", "timeout_ms", "pending_id", "pending_text_id", "reverses", "reverses_text_id", "effective_time", "imported_time", "group_id", "group_text_id", "group_index", "group_size", "labels", "conditions")
+    __slots__ = ("id", "text_id", "debit_account", "credit_account", "debit_handle", "credit_handle", "amount", "amount_minor", "ledger", "code", "user_data", "metadata", "flags", "timeout_ms", "pending_id", "pending_text_id", "reverses", "reverses_text_id", "effective_time", "imported_time", "group_id", "group_text_id", "group_index", "group_size", "labels", "conditions", "force", "return_balances")
     ID_FIELD_NUMBER: _ClassVar[int]
     TEXT_ID_FIELD_NUMBER: _ClassVar[int]
     DEBIT_ACCOUNT_FIELD_NUMBER: _ClassVar[int]
@@ -642,6 +698,8 @@ class TransferCommand(_message.Message):
     GROUP_SIZE_FIELD_NUMBER: _ClassVar[int]
     LABELS_FIELD_NUMBER: _ClassVar[int]
     CONDITIONS_FIELD_NUMBER: _ClassVar[int]
+    FORCE_FIELD_NUMBER: _ClassVar[int]
+    RETURN_BALANCES_FIELD_NUMBER: _ClassVar[int]
     id: bytes
     text_id: str
     debit_account: str
@@ -668,7 +726,9 @@ class TransferCommand(_message.Message):
     group_size: int
     labels: Labels
     conditions: Conditions
-    def __init__(self, id: _Optional[bytes] = ..., text_id: _Optional[str] = ..., debit_account: _Optional[str] = ..., credit_account: _Optional[str] = ..., debit_handle: _Optional[int] = ..., credit_handle: _Optional[int] = ..., amount: _Optional[str] = ..., amount_minor: _Optional[bytes] = ..., ledger: _Optional[str] = ..., code: _Optional[int] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., flags: _Optional[int] = ..., timeout_ms: _Optional[int] = ..., pending_id: _Optional[bytes] = ..., pending_text_id: _Optional[str] = ..., reverses: _Optional[bytes] = ..., reverses_text_id: _Optional[str] = ..., effective_time: _Optional[int] = ..., imported_time: _Optional[int] = ..., group_id: _Optional[bytes] = ..., group_text_id: _Optional[str] = ..., group_index: _Optional[int] = ..., group_size: _Optional[int] = ..., labels: _Optional[_Union[Labels, _Mapping]] = ..., conditions: _Optional[_Union[Conditions, _Mapping]] = ...) -> None: ...
+    force: bool
+    return_balances: bool
+    def __init__(self, id: _Optional[bytes] = ..., text_id: _Optional[str] = ..., debit_account: _Optional[str] = ..., credit_account: _Optional[str] = ..., debit_handle: _Optional[int] = ..., credit_handle: _Optional[int] = ..., amount: _Optional[str] = ..., amount_minor: _Optional[bytes] = ..., ledger: _Optional[str] = ..., code: _Optional[int] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., flags: _Optional[int] = ..., timeout_ms: _Optional[int] = ..., pending_id: _Optional[bytes] = ..., pending_text_id: _Optional[str] = ..., reverses: _Optional[bytes] = ..., reverses_text_id: _Optional[str] = ..., effective_time: _Optional[int] = ..., imported_time: _Optional[int] = ..., group_id: _Optional[bytes] = ..., group_text_id: _Optional[str] = ..., group_index: _Optional[int] = ..., group_size: _Optional[int] = ..., labels: _Optional[_Union[Labels, _Mapping]] = ..., conditions: _Optional[_Union[Conditions, _Mapping]] = ..., force: bool = ..., return_balances: bool = ...) -> None: ...
 
 class Label(_message.Message):
     __slots__ = ("key", "value")
@@ -695,19 +755,25 @@ class LabelChange(_message.Message):
     def __init__(self, set: _Optional[_Iterable[_Union[Label, _Mapping]]] = ..., deleted: _Optional[_Iterable[_Union[Label, _Mapping]]] = ...) -> None: ...
 
 class LabelTransfer(_message.Message):
-    __slots__ = ("id", "offset", "change", "incoming", "start")
+    __slots__ = ("id", "offset", "change", "incoming", "start", "transaction", "index", "size")
     ID_FIELD_NUMBER: _ClassVar[int]
     OFFSET_FIELD_NUMBER: _ClassVar[int]
     CHANGE_FIELD_NUMBER: _ClassVar[int]
     INCOMING_FIELD_NUMBER: _ClassVar[int]
     FROM_FIELD_NUMBER: _ClassVar[int]
     START_FIELD_NUMBER: _ClassVar[int]
+    TRANSACTION_FIELD_NUMBER: _ClassVar[int]
+    INDEX_FIELD_NUMBER: _ClassVar[int]
+    SIZE_FIELD_NUMBER: _ClassVar[int]
     id: str
     offset: int
     change: LabelChange
     incoming: bool
     start: int
-    def __init__(self, id: _Optional[str] = ..., offset: _Optional[int] = ..., change: _Optional[_Union[LabelChange, _Mapping]] = ..., incoming: bool = ..., start: _Optional[int] = ..., **kwargs) -> None: ...
+    transaction: str
+    index: int
+    size: int
+    def __init__(self, id: _Optional[str] = ..., offset: _Optional[int] = ..., change: _Optional[_Union[LabelChange, _Mapping]] = ..., incoming: bool = ..., start: _Optional[int] = ..., transaction: _Optional[str] = ..., index: _Optional[int] = ..., size: _Optional[int] = ..., **kwargs) -> None: ...
 
 class Conditions(_message.Message):
     __slots__ = ("conditions",)
@@ -742,7 +808,7 @@ class Split(_message.Message):
     def __init__(self, id: _Optional[bytes] = ..., index: _Optional[int] = ..., size: _Optional[int] = ..., request: _Optional[_Union[SplitRequest, _Mapping]] = ...) -> None: ...
 
 class SplitRequest(_message.Message):
-    __slots__ = ("id", "action", "amount", "code", "user_data", "metadata", "effective_time", "sources", "destinations", "pending", "timeout_ms", "transaction", "keep_rest", "targets", "ledger", "labels", "conditions", "partitions", "open_holds", "may_wait", "lists_refusal", "result_without_legs")
+    __slots__ = ("id", "action", "amount", "code", "user_data", "metadata", "effective_time", "sources", "destinations", "pending", "timeout_ms", "transaction", "keep_rest", "targets", "ledger", "labels", "conditions", "partitions", "open_holds", "force", "return_balances", "may_wait", "lists_refusal", "result_without_legs")
     ID_FIELD_NUMBER: _ClassVar[int]
     ACTION_FIELD_NUMBER: _ClassVar[int]
     AMOUNT_FIELD_NUMBER: _ClassVar[int]
@@ -762,6 +828,8 @@ class SplitRequest(_message.Message):
     CONDITIONS_FIELD_NUMBER: _ClassVar[int]
     PARTITIONS_FIELD_NUMBER: _ClassVar[int]
     OPEN_HOLDS_FIELD_NUMBER: _ClassVar[int]
+    FORCE_FIELD_NUMBER: _ClassVar[int]
+    RETURN_BALANCES_FIELD_NUMBER: _ClassVar[int]
     MAY_WAIT_FIELD_NUMBER: _ClassVar[int]
     LISTS_REFUSAL_FIELD_NUMBER: _ClassVar[int]
     RESULT_WITHOUT_LEGS_FIELD_NUMBER: _ClassVar[int]
@@ -784,10 +852,12 @@ class SplitRequest(_message.Message):
     conditions: Conditions
     partitions: _containers.RepeatedScalarFieldContainer[int]
     open_holds: _containers.RepeatedCompositeFieldContainer[SplitOpenHold]
+    force: bool
+    return_balances: bool
     may_wait: bool
     lists_refusal: bool
     result_without_legs: int
-    def __init__(self, id: _Optional[str] = ..., action: _Optional[int] = ..., amount: _Optional[str] = ..., code: _Optional[int] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., effective_time: _Optional[int] = ..., sources: _Optional[_Iterable[_Union[SplitSource, _Mapping]]] = ..., destinations: _Optional[_Iterable[_Union[SplitDestination, _Mapping]]] = ..., pending: bool = ..., timeout_ms: _Optional[int] = ..., transaction: _Optional[str] = ..., keep_rest: bool = ..., targets: _Optional[_Iterable[_Union[SplitTarget, _Mapping]]] = ..., ledger: _Optional[str] = ..., labels: _Optional[_Union[Labels, _Mapping]] = ..., conditions: _Optional[_Union[Conditions, _Mapping]] = ..., partitions: _Optional[_Iterable[int]] = ..., open_holds: _Optional[_Iterable[_Union[SplitOpenHold, _Mapping]]] = ..., may_wait: bool = ..., lists_refusal: bool = ..., result_without_legs: _Optional[int] = ...) -> None: ...
+    def __init__(self, id: _Optional[str] = ..., action: _Optional[int] = ..., amount: _Optional[str] = ..., code: _Optional[int] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., effective_time: _Optional[int] = ..., sources: _Optional[_Iterable[_Union[SplitSource, _Mapping]]] = ..., destinations: _Optional[_Iterable[_Union[SplitDestination, _Mapping]]] = ..., pending: bool = ..., timeout_ms: _Optional[int] = ..., transaction: _Optional[str] = ..., keep_rest: bool = ..., targets: _Optional[_Iterable[_Union[SplitTarget, _Mapping]]] = ..., ledger: _Optional[str] = ..., labels: _Optional[_Union[Labels, _Mapping]] = ..., conditions: _Optional[_Union[Conditions, _Mapping]] = ..., partitions: _Optional[_Iterable[int]] = ..., open_holds: _Optional[_Iterable[_Union[SplitOpenHold, _Mapping]]] = ..., force: bool = ..., return_balances: bool = ..., may_wait: bool = ..., lists_refusal: bool = ..., result_without_legs: _Optional[int] = ...) -> None: ...
 
 class SplitOpenHold(_message.Message):
     __slots__ = ("id", "amount")
@@ -798,22 +868,26 @@ class SplitOpenHold(_message.Message):
     def __init__(self, id: _Optional[str] = ..., amount: _Optional[str] = ...) -> None: ...
 
 class SplitSource(_message.Message):
-    __slots__ = ("account", "max")
+    __slots__ = ("account", "max", "keep")
     ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     MAX_FIELD_NUMBER: _ClassVar[int]
+    KEEP_FIELD_NUMBER: _ClassVar[int]
     account: str
     max: str
-    def __init__(self, account: _Optional[str] = ..., max: _Optional[str] = ...) -> None: ...
+    keep: str
+    def __init__(self, account: _Optional[str] = ..., max: _Optional[str] = ..., keep: _Optional[str] = ...) -> None: ...
 
 class SplitDestination(_message.Message):
-    __slots__ = ("account", "amount", "share")
+    __slots__ = ("account", "amount", "share", "max")
     ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     AMOUNT_FIELD_NUMBER: _ClassVar[int]
     SHARE_FIELD_NUMBER: _ClassVar[int]
+    MAX_FIELD_NUMBER: _ClassVar[int]
     account: str
     amount: str
     share: str
-    def __init__(self, account: _Optional[str] = ..., amount: _Optional[str] = ..., share: _Optional[str] = ...) -> None: ...
+    max: str
+    def __init__(self, account: _Optional[str] = ..., amount: _Optional[str] = ..., share: _Optional[str] = ..., max: _Optional[str] = ...) -> None: ...
 
 class SplitTarget(_message.Message):
     __slots__ = ("id", "debit_account", "credit_account", "leg")
@@ -828,7 +902,7 @@ class SplitTarget(_message.Message):
     def __init__(self, id: _Optional[str] = ..., debit_account: _Optional[str] = ..., credit_account: _Optional[str] = ..., leg: _Optional[int] = ...) -> None: ...
 
 class Outcome(_message.Message):
-    __slots__ = ("result", "replayed", "debit_handle", "credit_handle", "amount_moved", "ledger", "scale", "offset", "timestamp", "opened_debit", "opened_credit", "amount_held", "amount_released", "hold", "hold_id", "hold_text_id", "debit_account", "credit_account")
+    __slots__ = ("result", "replayed", "debit_handle", "credit_handle", "amount_moved", "ledger", "scale", "offset", "timestamp", "opened_debit", "opened_credit", "amount_held", "amount_released", "hold", "hold_id", "hold_text_id", "debit_account", "credit_account", "unchanged")
     RESULT_FIELD_NUMBER: _ClassVar[int]
     REPLAYED_FIELD_NUMBER: _ClassVar[int]
     DEBIT_HANDLE_FIELD_NUMBER: _ClassVar[int]
@@ -847,6 +921,7 @@ class Outcome(_message.Message):
     HOLD_TEXT_ID_FIELD_NUMBER: _ClassVar[int]
     DEBIT_ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     CREDIT_ACCOUNT_FIELD_NUMBER: _ClassVar[int]
+    UNCHANGED_FIELD_NUMBER: _ClassVar[int]
     result: ResultCode
     replayed: bool
     debit_handle: int
@@ -865,7 +940,8 @@ class Outcome(_message.Message):
     hold_text_id: str
     debit_account: str
     credit_account: str
-    def __init__(self, result: _Optional[_Union[ResultCode, str]] = ..., replayed: bool = ..., debit_handle: _Optional[int] = ..., credit_handle: _Optional[int] = ..., amount_moved: _Optional[bytes] = ..., ledger: _Optional[str] = ..., scale: _Optional[int] = ..., offset: _Optional[int] = ..., timestamp: _Optional[int] = ..., opened_debit: bool = ..., opened_credit: bool = ..., amount_held: _Optional[bytes] = ..., amount_released: _Optional[bytes] = ..., hold: _Optional[int] = ..., hold_id: _Optional[bytes] = ..., hold_text_id: _Optional[str] = ..., debit_account: _Optional[str] = ..., credit_account: _Optional[str] = ...) -> None: ...
+    unchanged: bool
+    def __init__(self, result: _Optional[_Union[ResultCode, str]] = ..., replayed: bool = ..., debit_handle: _Optional[int] = ..., credit_handle: _Optional[int] = ..., amount_moved: _Optional[bytes] = ..., ledger: _Optional[str] = ..., scale: _Optional[int] = ..., offset: _Optional[int] = ..., timestamp: _Optional[int] = ..., opened_debit: bool = ..., opened_credit: bool = ..., amount_held: _Optional[bytes] = ..., amount_released: _Optional[bytes] = ..., hold: _Optional[int] = ..., hold_id: _Optional[bytes] = ..., hold_text_id: _Optional[str] = ..., debit_account: _Optional[str] = ..., credit_account: _Optional[str] = ..., unchanged: bool = ...) -> None: ...
 
 class SetChart(_message.Message):
     __slots__ = ("ledger", "strict", "entries", "revision")
@@ -880,18 +956,20 @@ class SetChart(_message.Message):
     def __init__(self, ledger: _Optional[str] = ..., strict: bool = ..., entries: _Optional[_Iterable[_Union[ChartEntry, _Mapping]]] = ..., revision: _Optional[int] = ...) -> None: ...
 
 class ChartEntry(_message.Message):
-    __slots__ = ("pattern", "type", "auto_open", "default_min_balance", "default_max_balance")
+    __slots__ = ("pattern", "type", "auto_open", "default_min_balance", "default_max_balance", "spending_limits")
     PATTERN_FIELD_NUMBER: _ClassVar[int]
     TYPE_FIELD_NUMBER: _ClassVar[int]
     AUTO_OPEN_FIELD_NUMBER: _ClassVar[int]
     DEFAULT_MIN_BALANCE_FIELD_NUMBER: _ClassVar[int]
     DEFAULT_MAX_BALANCE_FIELD_NUMBER: _ClassVar[int]
+    SPENDING_LIMITS_FIELD_NUMBER: _ClassVar[int]
     pattern: str
     type: AccountType
     auto_open: bool
     default_min_balance: bytes
     default_max_balance: bytes
-    def __init__(self, pattern: _Optional[str] = ..., type: _Optional[_Union[AccountType, str]] = ..., auto_open: bool = ..., default_min_balance: _Optional[bytes] = ..., default_max_balance: _Optional[bytes] = ...) -> None: ...
+    spending_limits: _containers.RepeatedCompositeFieldContainer[LoggedSpendingLimit]
+    def __init__(self, pattern: _Optional[str] = ..., type: _Optional[_Union[AccountType, str]] = ..., auto_open: bool = ..., default_min_balance: _Optional[bytes] = ..., default_max_balance: _Optional[bytes] = ..., spending_limits: _Optional[_Iterable[_Union[LoggedSpendingLimit, _Mapping]]] = ...) -> None: ...
 
 class ClosePeriod(_message.Message):
     __slots__ = ("ledger", "before", "salt")
@@ -964,7 +1042,7 @@ class ApplyRound(_message.Message):
     def __init__(self, number: _Optional[int] = ..., time: _Optional[int] = ..., effects: _Optional[_Iterable[_Union[RoundEffect, _Mapping]]] = ..., moved_ids: _Optional[_Iterable[_Union[MovedId, _Mapping]]] = ..., positions: _Optional[_Iterable[int]] = ...) -> None: ...
 
 class RoundEffect(_message.Message):
-    __slots__ = ("result", "stored", "has_debit", "has_credit", "ledger_number", "requested_units", "moved_units", "detail", "pending_units", "transaction_note", "split_note")
+    __slots__ = ("result", "stored", "has_debit", "has_credit", "ledger_number", "requested_units", "moved_units", "detail", "pending_units", "transaction_note", "split_note", "balances")
     RESULT_FIELD_NUMBER: _ClassVar[int]
     STORED_FIELD_NUMBER: _ClassVar[int]
     HAS_DEBIT_FIELD_NUMBER: _ClassVar[int]
@@ -976,6 +1054,7 @@ class RoundEffect(_message.Message):
     PENDING_UNITS_FIELD_NUMBER: _ClassVar[int]
     TRANSACTION_NOTE_FIELD_NUMBER: _ClassVar[int]
     SPLIT_NOTE_FIELD_NUMBER: _ClassVar[int]
+    BALANCES_FIELD_NUMBER: _ClassVar[int]
     result: ResultCode
     stored: bool
     has_debit: bool
@@ -987,7 +1066,8 @@ class RoundEffect(_message.Message):
     pending_units: str
     transaction_note: bytes
     split_note: bytes
-    def __init__(self, result: _Optional[_Union[ResultCode, str]] = ..., stored: bool = ..., has_debit: bool = ..., has_credit: bool = ..., ledger_number: _Optional[int] = ..., requested_units: _Optional[str] = ..., moved_units: _Optional[str] = ..., detail: _Optional[int] = ..., pending_units: _Optional[str] = ..., transaction_note: _Optional[bytes] = ..., split_note: _Optional[bytes] = ...) -> None: ...
+    balances: str
+    def __init__(self, result: _Optional[_Union[ResultCode, str]] = ..., stored: bool = ..., has_debit: bool = ..., has_credit: bool = ..., ledger_number: _Optional[int] = ..., requested_units: _Optional[str] = ..., moved_units: _Optional[str] = ..., detail: _Optional[int] = ..., pending_units: _Optional[str] = ..., transaction_note: _Optional[bytes] = ..., split_note: _Optional[bytes] = ..., balances: _Optional[str] = ...) -> None: ...
 
 class MovedId(_message.Message):
     __slots__ = ("id", "transaction", "to")

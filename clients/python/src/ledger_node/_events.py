@@ -1,0 +1,146 @@
+"""One typed event for each request. events.proto documents the fields."""
+
+from collections.abc import AsyncGenerator, Iterable
+from contextlib import aclosing
+from dataclasses import dataclass, field
+from datetime import datetime, timedelta
+from decimal import Decimal
+from typing import Literal, cast
+
+from ._errors import too_old
+from ._names import Result
+from ._streams import StreamCalls
+from ._values import label_dict, microseconds, names, time_of
+from .proto import events_pb2 as pb
+from .proto.log_pb2 import RecordFilter
+
+_EVENTS = "/ledger.v1.Events/"
+_EVENT_RECORD_TYPE = 2
+
+
+@dataclass(slots=True)
+class EventTransfer:
+    id: str
+    debit_account: str
+    credit_account: str
+    ledger: str
+    amount: Decimal
+    amount_moved: Decimal
+    """This amount and the next two are what the event changed."""
+    amount_held: Decimal
+    amount_released: Decimal
+    labels: dict[str, str]
+
+
+@dataclass(slots=True)
+class Event:
+    id: str
+    type: str
+    time: datetime
+    cursor: str
+    object_id: str
+    """The id of the transfer or transaction, the name of the account, or the ledger of the period."""
+    result: Result | Literal["ok"]
+    refers_to: str | None
+    """The id of the hold, payment or transaction that the request changed or reversed."""
+    labels: dict[str, str]
+    transfers: list[EventTransfer]
+    message: pb.Event = field(repr=False)
+    """The generated message, which has the remaining fields."""
+
+
+@dataclass(slots=True)
+class EventPage:
+    events: list[Event]
+    next_cursor: str
+    has_more: bool
+
+
+def _transfer_of(m: pb.EventTransfer) -> EventTransfer:
+    amounts = Decimal(m.amount), Decimal(m.amount_moved), Decimal(m.amount_held), Decimal(m.amount_released)
+    return EventTransfer(m.id, m.debit_account, m.credit_account, m.ledger, *amounts, label_dict(m.labels))
+
+
+def _event_of(m: pb.Event) -> Event:
+    money = m.transfer if m.HasField("transfer") else m.transaction
+    legs = [m.transfer] if m.HasField("transfer") else m.transaction.transfers
+    return Event(
+        id=m.id,
+        type=m.type,
+        time=time_of(m.time),
+        cursor=m.cursor,
+        object_id=money.id or m.account.name or m.period.ledger,
+        result=cast(Result, money.result or "ok"),
+        refers_to=money.pending_id or money.reverses or None,
+        labels=label_dict(money.labels or m.account.labels),
+        transfers=[_transfer_of(leg) for leg in legs],
+        message=m,
+    )
+
+
+def _request(
+    after: str | datetime, types: Iterable[str], accounts: Iterable[str], ledgers: Iterable[str]
+) -> pb.EventsRequest:
+    return pb.EventsRequest(
+        after=after if isinstance(after, str) else None,
+        from_time=None if isinstance(after, str) else microseconds(after),
+        types=names(types),
+        accounts=names(accounts),
+        ledgers=names(ledgers),
+    )
+
+
+class EventCalls(StreamCalls):
+    async def list_events(
+        self,
+        after: str | datetime = "",
+        *,
+        types: Iterable[str] = (),
+        accounts: Iterable[str] = (),
+        ledgers: Iterable[str] = (),
+        page_size: int = 100,
+    ) -> EventPage:
+        """Returns the next events, oldest first. `after` is a cursor, a time, "latest", or empty for all events."""
+        request = _request(after, types, accounts, ledgers)
+        request.page_size = page_size
+        page = await self._caller.call(_EVENTS + "ListEvents", request, pb.EventsResponse, "read")
+        return EventPage([_event_of(event) for event in page.events], page.next_cursor, page.has_more)
+
+    async def watch_events(
+        self,
+        after: str | datetime = "",
+        *,
+        types: Iterable[str] = (),
+        accounts: Iterable[str] = (),
+        ledgers: Iterable[str] = (),
+    ) -> AsyncGenerator[Event, None]:
+        """Yields the events of `list_events` without gaps or duplicates, and waits for more at the end."""
+        request = _request(after, types, accounts, ledgers)
+        async with aclosing(self._caller.follow(_EVENTS + "WatchEvents", request, pb.EventsResponse)) as pages:
+            async for page in pages:
+                for event in page.events:
+                    yield _event_of(event)
+                request.after = page.next_cursor
+                request.ClearField("from_time")
+
+    async def join_events(
+        self,
+        consumer: str,
+        *,
+        types: Iterable[str] = (),
+        accounts: Iterable[str] = (),
+        ledgers: Iterable[str] = (),
+        start: Literal["earliest", "latest"] | datetime = "earliest",
+        processing_timeout: timedelta | None = None,
+    ) -> AsyncGenerator[Event, None]:
+        """Like `join`, for the ledger's events. All members of the consumer must use the same filter."""
+        wanted = RecordFilter(
+            types=[_EVENT_RECORD_TYPE], event_types=names(types), accounts=names(accounts), ledgers=names(ledgers)
+        )
+        async with aclosing(self._join(consumer, "", start, processing_timeout, wanted)) as records:
+            async for record in records:
+                if record.type != _EVENT_RECORD_TYPE:
+                    raise too_old("the request for events")
+                # An empty record only moves the position.
+                if record.value:
+                    yield _event_of(pb.Event.FromString(record.value))

@@ -1,0 +1,63 @@
+/** The `events` command. */
+import { type Command } from 'commander';
+import { type ConsumerStart, type EventTypePattern, type LedgerClient, type LedgerEvent } from '../../../client';
+import { UsageError } from '../../../errors/command-errors';
+import { collectRepeated } from '../arguments';
+import { startOption } from '../consumer-start';
+import { Session } from '../session';
+
+interface EventFlags {
+  readonly after?: string;
+  readonly start?: ConsumerStart;
+  readonly group?: string;
+  readonly follow: boolean;
+  readonly type?: readonly EventTypePattern[];
+  readonly account?: readonly string[];
+  readonly ledger?: readonly string[];
+}
+
+export function addEventsCommand(program: Command, session: () => Session): void {
+  program
+    .command('events')
+    .description('print one event for each request, as lines of JSON, oldest first')
+    .option('--after <cursor>', 'continue after the event with this cursor')
+    .addOption(startOption('where the events or a new --group begin'))
+    .option('--follow', 'keep waiting for new events until Ctrl-C', false)
+    .option('--group <name>', 'join this named consumer, which stores the position; implies --follow')
+    .option('--type <type>', 'only this type, such as transfer.posted or "account.*"; can be repeated', collectRepeated)
+    .option('--account <name>', 'only events about this account; can be repeated', collectRepeated)
+    .option('--ledger <code>', 'only events of this ledger; can be repeated', collectRepeated)
+    .action((flags: EventFlags) => printEvents(session(), flags));
+}
+
+async function printEvents(session: Session, flags: EventFlags): Promise<void> {
+  if (flags.after !== undefined && (flags.start ?? flags.group) !== undefined)
+    throw new UsageError('--after: the cursor says where to begin; leave out --start and --group');
+  await session.connected(async (client) => {
+    let count = 0;
+    for await (const event of eventsOf(client, flags, session.terminal.signal)) {
+      session.clearProgressForOutput();
+      session.output.document(event);
+      session.reportPrinted(++count, 'events');
+    }
+  });
+}
+
+async function* eventsOf(
+  { events }: LedgerClient,
+  flags: EventFlags,
+  signal: AbortSignal,
+): AsyncGenerator<LedgerEvent, void> {
+  const { start = 'earliest', group } = flags;
+  const options = { types: flags.type, accounts: flags.account, ledgers: flags.ledger, signal };
+  if (group !== undefined) return yield* events.join(group, { ...options, start });
+  let position =
+    typeof start === 'object' ? { fromTime: start.time } : { after: start === 'latest' ? start : flags.after };
+  if (flags.follow) return yield* events.watch({ ...options, ...position });
+  for (let hasMore = true; hasMore && !signal.aborted;) {
+    const page = await events.list({ ...options, ...position, pageSize: 1000 });
+    yield* page.events;
+    position = { after: page.nextCursor };
+    ({ hasMore } = page);
+  }
+}

@@ -1,0 +1,127 @@
+import { eventJson } from '../../proto/event-json';
+import { EVENT_RECORD_TYPE, type LedgerEvent } from '../../proto/event-types';
+import { type EventsRequestOut } from '../../proto/ledger-v1';
+import { clientDefinition, publishedPackage } from '../../proto/load';
+import * as args from '../arguments';
+import { LedgerError } from '../errors';
+import { checked } from '../shape';
+import { microsOf } from '../times';
+import { type ConsumedRecord } from '../types';
+import { consumerBatches } from './consumer-stream';
+import { type ConsumedEvent, type EventJoinOptions, type EventListOptions, type EventPage } from './event-options';
+import { MAX_BATCH_RECORDS, type StreamClient } from './log-stream';
+import { resumableStream } from './resumable-stream';
+
+const EVENTS_SERVICE = clientDefinition('ledger.v1.Events');
+
+/** One typed event for each request. An event is the same object as the body of a webhook; see docs/events.md. */
+export class Events {
+  constructor(private readonly client: Omit<StreamClient, 'adviseOnFailure'>) {}
+
+  /**
+   * Returns the next events that the caller may read, oldest first.
+   *
+   * @example
+   * const { events, nextCursor } = await client.events.list({ accounts: ['Alice'] });
+   */
+  async list(options: EventListOptions = {}): Promise<EventPage> {
+    const timed = this.client.timed(args.eventListOptions, options);
+    const plan = { target: 'follower', kind: 'read', signal: timed.signal, timeoutMs: timed.timeoutMs } as const;
+    const page = await this.client.caller.unary(plan, EVENTS_SERVICE.ListEvents, requestOf(timed));
+    return { events: page.events.map(eventJson), nextCursor: page.next_cursor, hasMore: page.has_more };
+  }
+
+  /**
+   * Yields the events without gaps or duplicates, even if a node fails, and waits for more at the end.
+   *
+   * @example
+   * for await (const event of client.events.watch({ after: 'latest' })) console.log(event.type);
+   */
+  watch(options: EventListOptions = {}): AsyncGenerator<LedgerEvent, void, undefined> {
+    const timed = this.client.timed(args.eventListOptions, options);
+    const resumeOptions = this.client.resumeOptions(timed);
+    let request = requestOf(timed);
+    return resumableStream(resumeOptions, async function* (open) {
+      for await (const { events, next_cursor: after } of open(EVENTS_SERVICE.WatchEvents, request)) {
+        for (const event of events) if (!resumeOptions.signal.aborted) yield eventJson(event);
+        request = requestOf({ ...timed, after, fromTime: undefined });
+      }
+    });
+  }
+
+  /**
+   * Joins a named consumer of the ledger's log, like `LogStream.join`. All its members must use the same filter.
+   *
+   * @example
+   * for await (const event of client.events.join('mailer', { types: ['transfer.refused'] })) console.log(event.id);
+   */
+  async *join(consumer: string, options: EventJoinOptions = {}): AsyncGenerator<LedgerEvent, void, undefined> {
+    for await (const batch of this.batches(consumer, options, 1)) for (const { event } of batch) yield event;
+  }
+
+  /**
+   * Like `join`, but yields up to 1,000 events at a time, each with its place in the log.
+   *
+   * @example
+   * for await (const batch of client.events.joinInBatches('search')) console.log(batch.length);
+   */
+  joinInBatches(
+    consumer: string,
+    options: EventJoinOptions = {},
+  ): AsyncGenerator<readonly ConsumedEvent[], void, undefined> {
+    return this.batches(consumer, options, MAX_BATCH_RECORDS);
+  }
+
+  private async *batches(
+    consumer: string,
+    options: EventJoinOptions,
+    size: number,
+  ): AsyncGenerator<readonly ConsumedEvent[], void, undefined> {
+    const timed = this.client.timed(args.eventJoinOptions, options);
+    const { types = [], accounts = [], ledgers = [] } = timed;
+    const filter = {
+      types: [EVENT_RECORD_TYPE],
+      event_types: [...types],
+      accounts: [...accounts],
+      ledgers: [...ledgers],
+      commands: [],
+      handles: [],
+      results: [],
+    };
+    const name = { consumer: checked(args.name, consumer, 'consumer'), stream: '', filter };
+    for await (const records of consumerBatches(name, this.client.resumeOptions(timed), timed, size)) {
+      const events = records.flatMap((record) => consumedEvent(record) ?? []);
+      if (events.length > 0) yield events;
+    }
+  }
+}
+
+function requestOf({
+  after = '',
+  fromTime,
+  types = [],
+  accounts = [],
+  ledgers = [],
+  pageSize = 0,
+}: EventListOptions): EventsRequestOut {
+  return {
+    after,
+    types: [...types],
+    accounts: [...accounts],
+    ledgers: [...ledgers],
+    page_size: pageSize,
+    ...(fromTime !== undefined && { from_time: microsOf(fromTime) }),
+  };
+}
+
+/** Returns undefined for a record that only reports progress. */
+function consumedEvent({ type, value, partition, offset, timestamp }: ConsumedRecord): ConsumedEvent | undefined {
+  if (type !== EVENT_RECORD_TYPE)
+    throw new LedgerError(
+      'FAILED_PRECONDITION',
+      'RULES_TOO_OLD',
+      'An older server has sent records instead of events. Upgrade all nodes.',
+    );
+  if (value.length === 0) return undefined;
+  return { event: eventJson(publishedPackage()['ledger.v1.Event'].deserialize(value)), partition, offset, timestamp };
+}

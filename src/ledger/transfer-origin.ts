@@ -1,0 +1,30 @@
+/** What a stored transfer did when it was decided. Every later state gives the same answer, which events rely on. */
+import { TransferFlag } from './commands/transfer-fields';
+import { allLabels, type Labels } from './labels/labels';
+import { HoldStatus } from './tables/hold-table';
+import { type Tables } from './tables/tables';
+import { HOLD_DECREASE_DETAIL, LATE_POST_DETAIL, type TransferExtras } from './tables/transfer-extras';
+
+export interface TransferOrigin {
+  /** Its own and its inherited labels, without later changes. */
+  readonly labels: Labels;
+  /** Minor units that it put on hold and released. */
+  readonly held: bigint;
+  readonly released: bigint;
+  /** Set once an expiry has released the hold of a pending transfer. A forced post afterwards does not unset it. */
+  readonly hasExpired?: boolean;
+}
+
+export function originOf({ transfers, holds }: Tables, row: number, extras: TransferExtras): TransferOrigin {
+  const origin = { labels: allLabels(extras.labels), held: 0n, released: 0n };
+  const [hold, flags] = [transfers.hold(row), transfers.transferFlags(row)];
+  if (hold === 0) return origin;
+  if ((flags & TransferFlag.PENDING) !== 0) {
+    const held = (flags & TransferFlag.BALANCING) === 0 ? transfers.amount(row) : extras.moved;
+    return { ...origin, held, hasExpired: holds.status(hold) === HoldStatus.EXPIRED };
+  }
+  if ((flags & TransferFlag.ADJUST) !== 0)
+    return { ...origin, [extras.detail === HOLD_DECREASE_DETAIL ? 'released' : 'held']: extras.moved };
+  if (extras.detail === LATE_POST_DETAIL) return origin;
+  return { ...origin, released: holds.resolver(hold) === row ? holds.amount(hold) : transfers.amount(row) };
+}

@@ -1,0 +1,50 @@
+import { type LimitSpec, type OpenAccountCommand, type UpdateAccountCommand } from '../../ledger/commands/commands';
+import { withChange } from '../../ledger/labels/labels';
+import { type SpendingSetting } from '../../ledger/spending/spending-limits';
+import { definedFields } from '../../platform/values';
+import { type Int64, type SpendingLimits } from '../../proto/ledger-v1';
+import { labelList } from '../ledger/label-items';
+import { type EventContent, atScale, labelChangeMessage } from './event-content';
+import { type DecodedRecord } from './nearby-records';
+
+/** The state keeps no history of an account's settings, so the event has only those that the request has given. */
+export function accountEvent(
+  command: OpenAccountCommand | UpdateAccountCommand,
+  { outcome, subject }: DecodedRecord,
+): EventContent {
+  const { scale, ledger, creditAccount: name = '' } = outcome;
+  const limitText = (limit: LimitSpec | undefined): string | undefined =>
+    limit?.kind === 'given' ? atScale(limit.text, scale) : limit?.kind === 'none' ? '' : undefined;
+  const common = {
+    name,
+    ledger,
+    subject,
+    labels: labelList(withChange({}, command.labels ?? {})),
+    spending_limits: command.spendingLimits ? spendingMessage(command.spendingLimits, scale) : null,
+    ...definedFields({ min_balance: limitText(command.min), max_balance: limitText(command.max) }),
+  };
+  if (command.kind === 'open_account') {
+    const { userData, metadata, importedTime } = command;
+    const stored = definedFields({ user_data: userData.toString(), metadata, imported_time: importedTime });
+    return { type: 'account.opened', account: { ...common, ...stored, label_change: null } };
+  }
+  const { closed, frozen, labels } = command;
+  return {
+    type: 'account.updated',
+    account: {
+      ...common,
+      ...definedFields({ closed, frozen }),
+      label_change: labels ? labelChangeMessage(labels) : null,
+    },
+  };
+}
+
+function spendingMessage(setting: SpendingSetting, scale: number): SpendingLimits<Int64> {
+  if (setting === 'chart') return { from_chart: true, limits: [] };
+  const limits = setting.map(({ amount, count, per, zone }) => ({
+    per,
+    time_zone: zone.name,
+    ...definedFields({ amount: amount && atScale(amount, scale), count }),
+  }));
+  return { from_chart: false, limits };
+}

@@ -1,0 +1,197 @@
+/** The events of all partitions, merged by the times of their records: as one page, or as an endless stream of pages. */
+import { type LogRecordView, type RecordPage } from '../../group/node-port';
+import { type Ledger } from '../../partitions/ledger';
+import { asError } from '../../platform/error-text';
+import { raceAbort } from '../../platform/waiting';
+import { type EventsResponse, type Int64 } from '../../proto/ledger-v1';
+import { type CallContext } from '../call-context';
+import { type Budget, withTimeout } from '../deadline';
+import { ApiError, invalid } from '../errors';
+import { confirmEvents } from '../ledger/require-rules';
+import { Lease } from '../limits/lease';
+import { PageBuffer } from '../limits/page-buffer';
+import { offsetAtTime } from '../streams/offset-at-time';
+import { decodeCursor, encodeCursor } from './event-cursor';
+import { EventFilter, readablePart } from './event-filter';
+import { readCommitted } from './nearby-records';
+import { type EventMessage, PageEvents } from './page-events';
+
+/** Bytes of records that are read ahead, in all partitions together. */
+const READ_AHEAD_BYTES = 256 * 1024;
+/** A page ends once its events have about this size. */
+const MAX_PAGE_BYTES = 1024 * 1024;
+/** An estimate for a transfer or an account, without its labels and metadata. */
+const ITEM_BYTES = 600;
+/** A page ends after this time even if the filter has matched nothing. Clients give up on a node after 2.5 seconds. */
+const MAX_SCAN_MS = 1_500;
+const PROGRESS_INTERVAL_MS = 1_000;
+
+export interface EventQuery {
+  /** A cursor, `latest`, or empty for the oldest retained records. */
+  readonly after: string;
+  /** Microseconds since the Unix epoch. */
+  readonly fromTime?: number | undefined;
+  readonly filter: EventFilter;
+  readonly pageSize: number;
+}
+
+export type EventPage = EventsResponse<Int64>;
+
+interface ListContext extends Pick<CallContext, 'access' | 'budget'> {
+  readonly buffer?: PageBuffer | undefined;
+}
+
+/** Rejects with OFFSET_NOT_RETAINED if retention has dropped records that follow the cursor. */
+export async function listEvents(ledger: Ledger, query: EventQuery, context: ListContext): Promise<EventPage> {
+  const { access, budget } = context;
+  access.markAuthorized();
+  const read = async (): Promise<EventPage> => {
+    await budget.memory?.reserveLogRead();
+    return (await MergedLogs.open(ledger, query, context)).nextPage(query);
+  };
+  return withTimeout(read(), budget.timeoutMs, 'read');
+}
+
+/**
+ * Validates the start, and resolves to a function that follows the events from there. The first page has only the cursor
+ * of the start, so that a reader can resume from `latest` without a gap. The pages end only by throwing.
+ */
+export async function watchEvents(
+  ledger: Ledger,
+  query: EventQuery,
+  { access, budget }: ListContext,
+  lease: Lease | undefined,
+): Promise<(signal: AbortSignal) => AsyncGenerator<EventPage, never, undefined>> {
+  const start = await listEvents(ledger, { ...query, pageSize: 0 }, { access, budget });
+  return async function* (signal) {
+    const context = { access, budget, buffer: lease && new PageBuffer(lease, signal) };
+    yield start;
+    const logs = await MergedLogs.open(ledger, { after: start.next_cursor }, context);
+    for (let reportedAt = performance.now(); ;) {
+      const page = await logs.nextPage(query);
+      signal.throwIfAborted();
+      access.revalidate();
+      if (page.events.length > 0 || performance.now() - reportedAt >= PROGRESS_INTERVAL_MS) {
+        yield page;
+        reportedAt = performance.now();
+      }
+      if (!page.has_more) await logs.waitForMore(signal);
+    }
+  };
+}
+
+class MergedLogs {
+  private pages: PageEvents[] = [];
+
+  private constructor(
+    private readonly ledger: Ledger,
+    private readonly context: ListContext,
+    private readonly offsets: number[],
+    private ends: readonly number[],
+  ) {}
+
+  static async open(
+    ledger: Ledger,
+    { after, fromTime }: Pick<EventQuery, 'after' | 'fromTime'>,
+    context: ListContext,
+  ): Promise<MergedLogs> {
+    const { budget } = context;
+    if (after !== '' && fromTime !== undefined)
+      throw invalid('from_time', 'START_INVALID', 'Give either "after" or "from_time".');
+    const ends = await endsOf(ledger, budget);
+    await confirmEvents(ledger, budget);
+    if (after !== '')
+      return new MergedLogs(ledger, context, after === 'latest' ? [...ends] : decodeCursor(after, ends), ends);
+    const starts = ends.map(async (_, partition) => {
+      const log = ledger.partition(partition);
+      if (fromTime !== undefined) return offsetAtTime(log, fromTime, budget);
+      const { records, firstOffset } = await log.readRecords(0, 1, budget.workMs);
+      return records.length > 0 ? 0 : firstOffset;
+    });
+    return new MergedLogs(ledger, context, await Promise.all(starts), ends);
+  }
+
+  async nextPage({ filter, pageSize }: EventQuery): Promise<EventPage> {
+    const { access, budget } = this.context;
+    const events: EventMessage[] = [];
+    let partition = await this.oldest();
+    const deadline = performance.now() + Math.min(MAX_SCAN_MS, budget.workMs / 2);
+    for (
+      let bytes = 0;
+      partition !== undefined && events.length < pageSize && bytes < MAX_PAGE_BYTES && performance.now() < deadline;
+      partition = await this.oldest()
+    ) {
+      const event = await this.pages[partition]!.eventAt(this.offsets[partition]!++);
+      // The filter runs again on the readable part, so that it cannot reveal who else took part in a transaction.
+      const readable = event && filter.matches(event) && readablePart(event, access.grants);
+      if (!readable || !filter.matches(readable)) continue;
+      events.push({ ...readable, cursor: encodeCursor(this.offsets) });
+      bytes += sizeOf(readable);
+    }
+    return { events, next_cursor: encodeCursor(this.offsets), has_more: partition !== undefined };
+  }
+
+  async waitForMore(signal: AbortSignal): Promise<void> {
+    const { ledger, context } = this;
+    this.pages = [];
+    context.buffer?.release();
+    // Each wait has its own signal, because Node.js warns about a signal with many listeners.
+    const waits = this.offsets.map(() => new AbortController());
+    try {
+      const arrivals = this.offsets.map((offset, partition) =>
+        ledger.partition(partition).waitForOffset(offset, waits[partition]!.signal),
+      );
+      await raceAbort(Promise.race(arrivals), signal, () => asError(signal.reason));
+    } finally {
+      for (const wait of waits) wait.abort();
+    }
+    // Otherwise the order would depend on which of this node's replicas is ahead.
+    this.ends = await endsOf(ledger, context.budget);
+  }
+
+  /** Resolves to the partition with the oldest unread record, or to undefined if all have been read to their ends. */
+  private async oldest(): Promise<number | undefined> {
+    if (this.offsets.every((offset, partition) => offset >= this.ends[partition]!)) return undefined;
+    let [oldest, oldestTime] = [0, Infinity];
+    for (const [partition, offset] of this.offsets.entries()) {
+      if (offset >= this.ends[partition]!) continue;
+      const { timestamp } = this.pages[partition]?.recordAt(offset) ?? (await this.readPage(partition, offset));
+      if (timestamp < oldestTime) [oldest, oldestTime] = [partition, timestamp];
+    }
+    return oldest;
+  }
+
+  /** Resolves to the first record of the new page. */
+  private async readPage(partition: number, offset: number): Promise<LogRecordView> {
+    const { ledger } = this;
+    const { buffer, budget } = this.context;
+    const maxBytes = Math.ceil(READ_AHEAD_BYTES / ledger.partitionCount);
+    const read = (bytes: number): Promise<RecordPage> =>
+      readCommitted(ledger.partition(partition), offset, Math.min(bytes, maxBytes), budget.workMs);
+    const { records } = await (buffer?.next(maxBytes, read) ?? read(maxBytes));
+    if (!records[0]) {
+      const message =
+        'Retention has deleted events that follow this cursor. Omit "after" to continue with the oldest that remain.';
+      throw new ApiError('OFFSET_NOT_RETAINED', message, { details: { partition: String(partition) } });
+    }
+    this.pages[partition] = new PageEvents(ledger, partition, records, budget.workMs);
+    return records[0];
+  }
+}
+
+function endsOf(ledger: Ledger, { workMs }: Budget): Promise<number[]> {
+  return Promise.all(
+    Array.from({ length: ledger.partitionCount }, async (_, partition) =>
+      ledger.partition(partition).leaderOffset(workMs),
+    ),
+  );
+}
+
+function sizeOf({ transfer, transaction, account }: EventMessage): number {
+  let bytes = 0;
+  for (const item of transaction?.transfers ?? [transfer ?? account]) {
+    bytes += ITEM_BYTES + (item?.metadata?.length ?? 0);
+    for (const { key, value } of item?.labels ?? []) bytes += key.length + value.length;
+  }
+  return bytes;
+}

@@ -1,0 +1,183 @@
+/**
+ * Decides which record of a request stands for its event: the one that stores the first transfer, or the refused one, in
+ * its payer's partition. The decision needs no memory of earlier pages, so a reader can start at any offset.
+ */
+import {
+  type Command,
+  type LabelTransferCommand,
+  type ReferringCommand,
+  type TransactionPosition,
+  type TransferCommand,
+} from '../../ledger/commands/commands';
+import { formatId } from '../../ledger/commands/identifiers';
+import { ResultCode, burnsId } from '../../ledger/commands/result-codes';
+import { TransferFlag } from '../../ledger/commands/transfer-fields';
+import { accountEvent } from './account-event';
+import {
+  type EventContent,
+  type Leg,
+  emptySplitEvent,
+  expiredLeg,
+  labelledLeg,
+  loggedLeg,
+  storedLeg,
+  transactionEvent,
+  transferEvent,
+} from './event-content';
+import { type DecodedRecord, NearbyRecords } from './nearby-records';
+import { StoredRows, type StoredTransfer, storedId } from './stored-rows';
+
+/** An event, or a function that completes it from the state. Undefined if the record has no event. */
+export type EventPlan = EventContent | undefined | ((rows: StoredRows) => EventContent | undefined);
+
+type Transfer = TransferCommand | ReferringCommand;
+
+export function planEvent(record: DecodedRecord, nearby: NearbyRecords): EventPlan | Promise<EventPlan> {
+  const { command, outcome, subject } = record;
+  const succeeded = outcome.result === ResultCode.OK;
+  if (outcome.replayed || outcome.unchanged || !(succeeded || burnsId(outcome.result))) return undefined;
+  const transfer = payerSideOf(command);
+  if (transfer) return succeeded ? planTransfer(transfer, record, nearby) : planRefusal(transfer, record, nearby);
+  if (command.kind === 'decide_crossing') return planDecision(command.start, record, nearby);
+  if (command.kind === 'split') return command.request && emptySplitEvent(command.request, record);
+  if (!succeeded) return undefined;
+  if (command.kind === 'open_account' || command.kind === 'update_account') return accountEvent(command, record);
+  if (command.kind === 'label_transfer') return planLabels(command);
+  if (command.kind === 'expire_hold') return (rows) => expiryEvent(outcome.holdId, rows);
+  // The other partitions get copies of a close.
+  if (command.kind !== 'close_period' || nearby.partition !== 0) return undefined;
+  return { type: 'period.closed', period: { ledger: command.ledger, before: command.before, subject } };
+}
+
+function payerSideOf(command: Command): Transfer | undefined {
+  if (command.kind === 'transfer' || command.kind === 'refer') return command;
+  return command.kind === 'start_crossing' ? command.transfer : undefined;
+}
+
+function isFullyLogged(transfer: Transfer): transfer is TransferCommand {
+  return transfer.kind === 'transfer' && (transfer.flags & TransferFlag.BALANCING) === 0;
+}
+
+async function planTransfer(transfer: Transfer, record: DecodedRecord, nearby: NearbyRecords): Promise<EventPlan> {
+  const { group, id } = transfer;
+  if (!group)
+    return isFullyLogged(transfer)
+      ? transferEvent(loggedLeg(transfer, record))
+      : (rows) => storedEvent(undefined, [rows.expect(id)], rows);
+  if (group.index > 0) return undefined;
+  const transaction = formatId(group.id);
+  const legs: Leg[] = [];
+  // Lookups of old rows read the disk, so the usual order is taken from its consecutive records.
+  while (legs.length < group.size) {
+    const next = legs.length === 0 ? record : await nearby.at(record.offset + legs.length);
+    const member = next && payerSideOf(next.command);
+    if (
+      !next ||
+      member?.group?.index !== legs.length ||
+      formatId(member.group.id) !== transaction ||
+      !isFullyLogged(member)
+    )
+      return (rows) => storedEvent(group, rows.members(transaction), rows);
+    legs.push(loggedLeg(member, next));
+  }
+  return transactionEvent(transaction, legs);
+}
+
+async function planRefusal(
+  { id, group }: Transfer,
+  { command, offset }: DecodedRecord,
+  nearby: NearbyRecords,
+): Promise<EventPlan> {
+  // Rules version 3 stored the refusals of several transfers of one transaction.
+  if (group && command.kind === 'start_crossing' && command.start === undefined && !command.multiPayer) {
+    for (let earlier = offset - group.index; earlier < offset; earlier++)
+      if (burnsId((await nearby.at(earlier))?.outcome.result ?? ResultCode.OK)) return undefined;
+  }
+  return (rows) => {
+    // A transaction also fails with the earlier refusal of one of its ids, but is not stored then.
+    const stored = rows.find(id);
+    return stored?.offset === offset ? storedEvent(group, [stored], rows) : undefined;
+  };
+}
+
+/** A decision refers to its transfer only by the offset of the start. */
+async function planDecision(startOffset: number, record: DecodedRecord, nearby: NearbyRecords): Promise<EventPlan> {
+  const { outcome } = record;
+  // The decision about a proposal of older rules has no accounts. The payers' own decisions follow.
+  if (outcome.creditHandle === 0) return undefined;
+  const start = await nearby.at(startOffset);
+  if (start?.command.kind !== 'start_crossing') return outcome.amountMoved > 0n ? anonymousPayment(record) : undefined;
+  const { transfer, multiPayer } = start.command;
+  const { id, group } = transfer;
+  if (outcome.result !== ResultCode.OK) return planRefusal(transfer, record, nearby);
+  if (!group) {
+    if (transfer.kind === 'transfer' && transfer.flags === 0)
+      return transferEvent(loggedLeg(transfer, { ...record, subject: start.subject }));
+    return (rows) => storedEvent(undefined, [rows.expect(id)], rows);
+  }
+  if (group.index > 0) return undefined;
+  // Only rules versions 3 and 4 decide a transaction in steps. Its starts or proposals are consecutive.
+  const first = multiPayer?.proposal ?? { partition: nearby.partition, start: startOffset };
+  const starts = [start.command];
+  for (let index = 1; index < group.size; index++) {
+    const { command } = (await nearby.at(first.start + index, first.partition)) ?? {};
+    if (command?.kind === 'start_crossing') starts.push(command);
+  }
+  return (rows) =>
+    storedEvent(
+      group,
+      starts.map((member) => rows.expect(member.transfer.id, member.from)),
+      rows,
+    );
+}
+
+/** Reports the debit of a payment whose start, with its id and its payee, is no longer retained. */
+function anonymousPayment(record: DecodedRecord): EventContent {
+  const { debitHandle, amountMoved, ledger } = record.outcome;
+  const command: TransferCommand = {
+    kind: 'transfer',
+    id: { kind: 'text', text: '' },
+    debit: { handle: debitHandle },
+    credit: { name: '' },
+    amount: { minor: amountMoved },
+    ledger,
+    flags: 0,
+    code: 0,
+    userData: 0n,
+    metadata: Buffer.alloc(0),
+  };
+  return transferEvent(loggedLeg(command, record));
+}
+
+function planLabels({ id, group, origin, change }: LabelTransferCommand): EventPlan {
+  if (origin || (group && group.index > 0)) return undefined;
+  return (rows) =>
+    storedEvent(group, group ? rows.members(formatId(group.id)) : [rows.expect(id)], rows, (view) =>
+      labelledLeg(view, change),
+    );
+}
+
+function storedEvent(
+  group: TransactionPosition | undefined,
+  found: readonly (StoredTransfer | undefined)[],
+  rows: StoredRows,
+  legOf: (view: StoredTransfer) => Leg = storedLeg,
+): EventContent | undefined {
+  const views = found.filter((view) => view !== undefined);
+  if (!group) return views[0] && transferEvent(legOf(views[0]));
+  return transactionEvent(
+    formatId(group.id),
+    views.map(legOf),
+    views.map((view) => rows.referencedTransaction(view)),
+  );
+}
+
+/** Each hold expires by a record of its own. The first hold of a transaction stands for all that expire with it. */
+function expiryEvent(holdId: string, rows: StoredRows): EventContent | undefined {
+  const pending = rows.expect(storedId(holdId));
+  if (pending?.group === undefined) return pending && transferEvent(expiredLeg(pending));
+  const expired = rows.expiredWith(pending, pending.group);
+  return expired[0]?.id === holdId
+    ? transactionEvent(pending.group, expired.map(expiredLeg), [pending.group])
+    : undefined;
+}

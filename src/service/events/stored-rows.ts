@@ -1,0 +1,101 @@
+import { type TransferId, normaliseId } from '../../ledger/commands/identifiers';
+import { ResultCode } from '../../ledger/commands/result-codes';
+import { invariant } from '../../ledger/invariant';
+import { type TransactionView, type TransferView } from '../../ledger/reader';
+import { type TransferOrigin } from '../../ledger/transfer-origin';
+import { type PartsPage } from '../../ledger/transfer-parts';
+import { type Ledger } from '../../partitions/ledger';
+
+export type StoredTransfer = TransferView & { readonly origin: TransferOrigin };
+
+const WITH_ORIGIN: PartsPage = { limit: 0, withOrigin: true };
+
+/**
+ * Looks up what a record does not say, such as inherited labels and the transfers of other partitions. Use it inside
+ * `Ledger.lookUp`. A missing row does not throw, so that one pass asks for all rows that are on other nodes.
+ */
+export class StoredRows {
+  /** The partitions whose state may be too old. Unless this stays empty, the answers must be discarded. */
+  readonly awaited = new Set<number>();
+  private readonly transactions = new Map<string, readonly StoredTransfer[]>();
+
+  /**
+   * @param lastOffset the newest record of `partition` that the lookups are for
+   * @param caughtUp the partitions that have applied everything that was committed before that record was read
+   */
+  constructor(
+    private readonly ledger: Ledger,
+    private readonly partition: number,
+    private readonly lastOffset: number,
+    private readonly caughtUp: ReadonlySet<number>,
+  ) {}
+
+  /** Finds a transfer that need not exist. */
+  find(id: TransferId, partition = this.partition): StoredTransfer | undefined {
+    const reader = this.ledger.readerOf(partition);
+    const found = reader.transferById(id, WITH_ORIGIN) as StoredTransfer | undefined;
+    const isRecent =
+      partition === this.partition ? reader.nextOffset > this.lastOffset : found || this.caughtUp.has(partition);
+    if (!isRecent) this.awaited.add(partition);
+    return found;
+  }
+
+  /** Finds a transfer that was committed, although its partition may not have stored it yet. */
+  expect(id: TransferId, partition = this.partition): StoredTransfer | undefined {
+    const found = this.find(id, partition);
+    if (!found) this.awaited.add(partition);
+    return found;
+  }
+
+  /** Returns the transfers of a transaction that has one in this partition, in their order. */
+  members(id: string): readonly StoredTransfer[] {
+    const members = this.transactions.get(id) ?? this.readMembers(storedId(id));
+    this.transactions.set(id, members);
+    return members;
+  }
+
+  /** Returns the holds of the same transaction that have expired at the same time as this one, including itself. */
+  expiredWith(pending: StoredTransfer, transaction: string): readonly StoredTransfer[] {
+    const due = this.members(transaction).filter(({ hold }) => hold?.expiresAt === pending.hold?.expiresAt);
+    for (const { hold, debitAccount } of due)
+      if (hold?.status === 'pending') this.awaited.add(this.ledger.partitionOf(debitAccount));
+    return due.filter(({ origin }) => origin.hasExpired);
+  }
+
+  /** Returns the transaction that a transfer refers to. For the refund of a post, that is the transaction of the hold. */
+  referencedTransaction({ kind, refersTo, debitAccount, creditAccount, result }: StoredTransfer): string | undefined {
+    // These refusals precede the search for the referenced transfer, which might be created later.
+    if (
+      refersTo === undefined ||
+      result === ResultCode.DEBIT_ACCOUNT_NOT_FOUND ||
+      result === ResultCode.CREDIT_ACCOUNT_NOT_FOUND
+    )
+      return undefined;
+    const referenced = this.find(
+      storedId(refersTo),
+      this.ledger.partitionOf(kind === 'reversal' ? creditAccount : debitAccount),
+    );
+    return (referenced?.kind === 'post' ? this.referencedTransaction(referenced) : undefined) ?? referenced?.group;
+  }
+
+  private readMembers(id: TransferId): readonly StoredTransfer[] {
+    const partOf = (partition: number): TransactionView | undefined =>
+      this.ledger.readerOf(partition).transactionById(id, WITH_ORIGIN);
+    const own = partOf(this.partition);
+    const members = [...(own?.members ?? [])];
+    if (!own) this.awaited.add(this.partition);
+    else if (own.result === ResultCode.OK && members.length < own.size) {
+      const all = Array.from({ length: this.ledger.partitionCount }, (_, partition) => partition);
+      for (const part of all.filter((other) => other !== this.partition).map(partOf))
+        if (part?.result === ResultCode.OK) members.push(...part.members);
+      if (members.length < own.size) for (const partition of all) this.awaited.add(partition);
+    }
+    return members.sort((a, b) => a.index - b.index).map(({ transfer }) => transfer as StoredTransfer);
+  }
+}
+
+export function storedId(text: string): TransferId {
+  const id = normaliseId(text);
+  invariant(id !== undefined, 'An id that the ledger has stored must be valid.');
+  return id;
+}

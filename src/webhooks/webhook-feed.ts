@@ -1,0 +1,23 @@
+import { type Ledger } from '../partitions/ledger';
+import { eventJson } from '../proto/event-json';
+import { type RecordFilter } from '../service/follow/record-filter';
+import { eventFeed } from '../service/events/event-feed';
+import { EventFilter } from '../service/events/event-filter';
+import { type FeedOptions, recordFeed } from '../service/follow/record-feed';
+import { type WebhookEvent, eventOf } from './webhook-event';
+
+/** Yields what a webhook posts for one partition, each with the offset to resume from. An item may have only the offset. */
+export async function* webhookFeed(
+  ledger: Ledger,
+  start: { readonly partition: number; readonly nextOffset: number },
+  filter: RecordFilter | EventFilter | undefined,
+  options: Omit<FeedOptions, 'filter'>,
+): AsyncGenerator<{ readonly event: WebhookEvent | undefined; readonly next: number }, void, undefined> {
+  if (filter instanceof EventFilter) {
+    for await (const { event, record } of eventFeed(ledger, start, filter, options))
+      yield { event: event && { id: event.id, body: JSON.stringify(eventJson(event)) }, next: record.offset + 1 };
+  } else {
+    for await (const { record, nextOffset } of recordFeed(start.nextOffset, { ...options, filter }))
+      yield { event: record && (await eventOf(ledger, start.partition, record)), next: nextOffset };
+  }
+}

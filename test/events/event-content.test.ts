@@ -1,0 +1,167 @@
+/** What the events of a card's life contain. Accounts a, d, c and b are in partitions 0 to 3. */
+import { EventSchema } from '../../src/api/http/event-schema';
+import { normaliseId } from '../../src/ledger/commands/identifiers';
+import { TransferKind } from '../../src/proto/ledger-v1';
+import { until } from '../projection/until';
+import { createLedger, linked, openAccount } from '../ledger/ledger-under-test';
+import { pay } from '../partitions/funded-partitions';
+import { transfers } from '../partitions/races/scene';
+import { type Call } from '../support/service-calls';
+import { EventLedger, rebuiltBalances } from './event-ledger';
+
+const ACCOUNTS = [...'abcd'];
+const labels = [{ key: 'order', value: '7' }];
+const send = (id: string, more: object = {}): Call => ({
+  method: 'Send',
+  request: {
+    id,
+    labels,
+    amount: '50',
+    from: [{ account: 'a', max: '20' }, { account: 'b' }],
+    to: [
+      { account: 'c', share: '90%' },
+      { account: 'd', share: 'remaining' },
+    ],
+    ...more,
+  },
+});
+
+let ledger: EventLedger;
+
+async function start(partitions: number): Promise<void> {
+  ledger = new EventLedger(partitions);
+  await ledger.submit(createLedger('USD'));
+  await ledger.submit(openAccount('bank', { min: 'none' }), ...ACCOUNTS.map((name) => openAccount(name)));
+  await ledger.submit(...ACCOUNTS.map((to) => pay(`fund ${to}`, 'bank', to, '100')));
+}
+
+afterEach(() => ledger.finish());
+
+/** Makes the call twice, and expects exactly one event. */
+async function expectEvent(call: Call, type: string, data: object): Promise<void> {
+  const events = await ledger.eventsOf(() => ledger.run(call, call));
+  expect(events).toMatchObject([{ type, data }]);
+  expect(EventSchema.parse(events[0])).toEqual(events[0]);
+  expect(rebuiltBalances(await ledger.events(), ACCOUNTS)).toEqual(await ledger.balances(...ACCOUNTS));
+}
+
+describe.each([1, 4])('with %i partitions', (partitions) => {
+  beforeEach(() => start(partitions));
+
+  test('the events of an order name it, and carry its labels', async () => {
+    const order = { labels: { order: '7' } };
+    const followUp = (method: string, id: string, amount: string): Call => ({
+      method,
+      request: { id, transaction: 'order', amount },
+    });
+    await expectEvent(send('order', { pending: true }), 'transaction.held', { id: 'order', ...order });
+    await expectEvent(followUp('VoidTransaction', 'less', '10'), 'transaction.voided', {
+      pending_id: 'order',
+      ...order,
+    });
+    await expectEvent(followUp('PostTransaction', 'ship', '30'), 'transaction.captured', {
+      id: 'ship',
+      pending_id: 'order',
+      ...order,
+    });
+    await expectEvent(followUp('ReverseTransaction', 'back', '5'), 'transaction.reversed', {
+      reverses: 'order',
+      ...order,
+    });
+    await expectEvent(
+      { method: 'LabelTransaction', request: { id: 'ship', labels: [{ key: 'state', value: 'done' }] } },
+      'transaction.labelled',
+      { id: 'ship', labels: { order: '7', state: 'done' }, label_change: { set: { state: 'done' }, deleted: [] } },
+    );
+    await expectEvent(send('large', { amount: '900' }), 'transaction.refused', {
+      id: 'large',
+      result: 'insufficient_funds',
+      transfers: [{ from: 'a', amount: '900.00', amount_moved: '0.00' }],
+      ...order,
+    });
+  });
+
+  test('the holds of an order expire in one event, which a forced capture does not change', async () => {
+    await ledger.run(send('order', { pending: true, timeout_ms: 60_000 }));
+    await ledger.untilIdle();
+    const expired = await ledger.eventsOf(() => ledger.expireAfter(120_000));
+    expect(expired).toMatchObject([{ type: 'transaction.expired', data: { id: 'order', labels: { order: '7' } } }]);
+    await expectEvent(
+      { method: 'PostTransaction', request: { id: 'late', transaction: 'order', force: true } },
+      'transaction.captured',
+      { pending_id: 'order' },
+    );
+    expect((await ledger.events()).find(({ id }) => id === expired[0]!.id)?.data).toEqual(expired[0]!.data);
+  });
+
+  test('a tip moves more than it releases', async () => {
+    const hold = {
+      id: 'auth',
+      debit_account: 'a',
+      credit_account: 'b',
+      amount: '10',
+      kind: TransferKind.PENDING,
+      labels,
+    };
+    await expectEvent(transfers(hold), 'transfer.held', { id: 'auth', from: 'a', to: 'b', amount_held: '10.00' });
+    await expectEvent(
+      transfers({ id: 'more', pending_id: 'auth', amount: '15', kind: TransferKind.ADJUST }),
+      'transfer.adjusted',
+      { amount_held: '5.00' },
+    );
+    await expectEvent(
+      transfers({ id: 'tip', pending_id: 'auth', amount: '18', kind: TransferKind.POST, force: true }),
+      'transfer.captured',
+      { amount_moved: '18.00', amount_released: '15.00', force: true, labels: { order: '7' } },
+    );
+  });
+
+  test('accounts and periods have events', async () => {
+    await expectEvent(
+      { method: 'OpenAccounts', request: { accounts: [{ name: 'f', ledger: 'USD', min_balance: '-5', labels }] } },
+      'account.opened',
+      { name: 'f', min_balance: '-5.00', labels: { order: '7' } },
+    );
+    const update = {
+      account: 'f',
+      frozen: 'debits',
+      delete_labels: ['order'],
+      spending_limits: { limits: [{ amount: '500', per: 'day' }] },
+    };
+    await expectEvent({ method: 'UpdateAccounts', request: { accounts: [update] } }, 'account.updated', {
+      frozen: 'debits',
+      label_change: { deleted: ['order'] },
+      spending_limits: [{ amount: '500.00', time_zone: 'UTC' }],
+    });
+    await expectEvent({ method: 'ClosePeriod', request: { ledger: 'USD', before: 1e15 } }, 'period.closed', {
+      ledger: 'USD',
+      before: 1e15,
+    });
+  });
+});
+
+test('an event waits for the partitions that have not applied their part yet', async () => {
+  await start(4);
+  const { next_cursor } = await ledger.page('latest');
+  const delivery = ledger.holdBack(3, 'apply_round');
+  const written = ledger.submit(...linked('swap', pay('there', 'a', 'c'), pay('back', 'b', 'c')));
+  await until(
+    'partition 0 has its part',
+    () => ledger.groups[0]!.reader.transferById(normaliseId('there')!) !== undefined,
+  );
+  await expect(ledger.events(next_cursor, 10, 50)).rejects.toMatchObject({ reason: 'NOT_READY' });
+  const events = ledger.events(next_cursor);
+  delivery.release();
+  await written;
+  expect(await events).toMatchObject([{ data: { transfers: [{ id: 'there' }, { id: 'back' }] } }]);
+});
+
+test('a cursor before the retained log is refused, and a new reader starts with what remains', async () => {
+  await start(4);
+  const { next_cursor } = await ledger.page('latest');
+  await ledger.submit(pay('cut', 'a', 'b'));
+  await ledger.untilIdle();
+  for (const group of ledger.groups) group.firstOffset = group.reader.nextOffset - Number(group === ledger.groups[0]);
+  await expect(ledger.page(next_cursor)).rejects.toMatchObject({ reason: 'OFFSET_NOT_RETAINED' });
+  expect(await ledger.events()).toMatchObject([{ data: { id: '', from: 'a', to: '', amount_moved: '1.00' } }]);
+});

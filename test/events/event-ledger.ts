@@ -1,0 +1,66 @@
+import { DEFAULT_LIMITS } from '../../src/group/limits';
+import { eventJson } from '../../src/proto/event-json';
+import { type LedgerEvent, type TransferEventData } from '../../src/proto/event-types';
+import { EventFilter } from '../../src/service/events/event-filter';
+import { type EventPage, listEvents } from '../../src/service/events/list-events';
+import { fullAccess } from '../../src/security/access';
+import { FundedPartitions } from '../partitions/funded-partitions';
+import { type Call, serviceOf } from '../support/service-calls';
+
+export function transfersOf({ data }: LedgerEvent): readonly TransferEventData[] {
+  return 'transfers' in data ? data.transfers : 'from' in data ? [data] : [];
+}
+
+/** Returns `posted/debits pending/credits pending` of each account in minor units, from the events alone. */
+export function rebuiltBalances(events: readonly LedgerEvent[], names: readonly string[]): string[] {
+  const transfers = events.flatMap(transfersOf);
+  return names.map((name) => {
+    const sum = (side: 'from' | 'to', amount: 'moved' | 'held' | 'released'): bigint =>
+      transfers
+        .filter((one) => one[side] === name)
+        .reduce((total, one) => total + BigInt(one[`amount_${amount}`].replace('.', '')), 0n);
+    const pending = (side: 'from' | 'to'): bigint => sum(side, 'held') - sum(side, 'released');
+    return `${sum('to', 'moved') - sum('from', 'moved')}/${pending('from')}/${pending('to')}`;
+  });
+}
+
+/** In-memory partitions with the service layer. */
+export class EventLedger extends FundedPartitions {
+  private readonly service = serviceOf(this.ledger, queueMicrotask);
+
+  constructor(partitions: number, rules?: number) {
+    super(partitions, rules);
+    // The tokens of these groups name no partition, and the groups never lag.
+    this.ledger['partitions']['positionsIn'] = () => [];
+  }
+
+  async run(...calls: Call[]): Promise<void> {
+    for (const call of calls) await this.service(call, 60_000);
+  }
+
+  page(after = '', pageSize = 1000, workMs = 60_000): Promise<EventPage> {
+    const filter = new EventFilter(
+      { types: [], accounts: [], ledgers: [] },
+      { types: '', accounts: '', ledgers: '' },
+      DEFAULT_LIMITS,
+    );
+    return listEvents(
+      this.ledger,
+      { after, filter, pageSize },
+      { access: fullAccess(), budget: { workMs, timeoutMs: Infinity } },
+    );
+  }
+
+  async events(after = '', pageSize?: number, workMs?: number): Promise<LedgerEvent[]> {
+    const { events, next_cursor, has_more } = await this.page(after, pageSize, workMs);
+    return [...events.map(eventJson), ...(has_more ? await this.events(next_cursor, pageSize, workMs) : [])];
+  }
+
+  /** Returns the events that the work adds. */
+  async eventsOf(work: () => Promise<unknown>): Promise<LedgerEvent[]> {
+    const { next_cursor } = await this.page('latest');
+    await work();
+    await this.untilIdle();
+    return this.events(next_cursor);
+  }
+}

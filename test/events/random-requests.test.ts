@@ -1,0 +1,111 @@
+/** The events of random calls of every kind. */
+import { RULES_VERSIONS } from '../../src/ledger/rules-versions';
+import { type LedgerEvent } from '../../src/proto/event-types';
+import { hasId, KINDS } from '../partitions/races/kinds';
+import { Scene } from '../partitions/races/scene';
+import { SeededRandom } from '../support/seeded-random';
+import { type Call } from '../support/service-calls';
+import { testSeed } from '../support/test-seed';
+import { testSize } from '../support/test-size';
+import { EventLedger, rebuiltBalances, transfersOf } from './event-ledger';
+
+const SEED = testSeed('LEDGER_SEED');
+const random = new SeededRandom(SEED);
+const DRAWN_KINDS = Object.keys(KINDS).filter((kind) => !/^(close-period|backdated|read-)/.test(kind));
+const scenes = Array.from({ length: testSize(10, 200) }, (_, number) => {
+  const [scene, calls] = [new Scene(random, number), new Array<Call>()];
+  if (random.chance(0.3)) scene.addExpiringHold(3_600_000);
+  while (calls.length < 10) calls.push(KINDS[scene.pick(DRAWN_KINDS)]!(scene, 0, calls));
+  return { setup: scene.setup, calls, accounts: [scene.bank, ...scene.accounts] };
+});
+const calls = scenes.flatMap((scene) => [...scene.setup, ...scene.calls]);
+const accounts = scenes.flatMap((scene) => scene.accounts);
+
+const started: EventLedger[] = [];
+afterEach(() => started.splice(0).forEach((ledger) => ledger.finish()));
+
+function start(partitions: number, rules?: number): EventLedger {
+  return started[started.push(new EventLedger(partitions, rules)) - 1]!;
+}
+
+function withoutPlaces(events: readonly LedgerEvent[]): unknown[] {
+  const text = JSON.stringify(
+    events.map(({ type, data }) => ({ type, data })),
+    (key, value) => (key === 'offset' || key === 'timestamp' ? undefined : value),
+  );
+  return JSON.parse(text);
+}
+
+async function expectCompleteEvents(ledger: EventLedger): Promise<LedgerEvent[]> {
+  await ledger.untilIdle();
+  await ledger.expireAfter(7_200_000);
+  await ledger.untilIdle();
+  const events = await ledger.events();
+  expect(rebuiltBalances(events, accounts)).toEqual(await ledger.balances(...accounts));
+  const ids = events
+    .filter(({ type }) => !/labelled|expired|refused/.test(type))
+    .flatMap(transfersOf)
+    .map(({ from, id }) => `${from} ${id}`);
+  expect(ids).toEqual([...new Set(ids)]);
+  expect(JSON.stringify(events)).not.toContain('in-transit');
+  return events;
+}
+
+describe(`LEDGER_SEED=${SEED} npm test -- test/events/random-requests`, () => {
+  test('each call gives the same events with one and four partitions, its retry gives none, and they never change', async () => {
+    const [one, four] = [start(1), start(4)];
+    const firstSeen = new Map<EventLedger, LedgerEvent[]>([
+      [one, []],
+      [four, []],
+    ]);
+    for (const call of calls) {
+      const [expected, actual] = await Promise.all([
+        one.eventsOf(() => one.run(call)),
+        four.eventsOf(() => four.run(call, call)),
+      ]);
+      if (expected.length > 1) expect(withoutPlaces(actual)).toEqual(expect.arrayContaining(withoutPlaces(expected)));
+      else expect({ call, events: withoutPlaces(actual) }).toEqual({ call, events: withoutPlaces(expected) });
+      expect(actual.length).toBe(expected.length);
+      firstSeen.get(one)!.push(...expected);
+      firstSeen.get(four)!.push(...actual);
+    }
+    const byId = (events: LedgerEvent[]) => Object.fromEntries(events.map(({ id, data }) => [id, data]));
+    for (const [ledger, events] of firstSeen)
+      expect(byId((await expectCompleteEvents(ledger)).filter(({ type }) => !type.endsWith('expired')))).toEqual(
+        byId(events),
+      );
+  });
+
+  test('overlapping calls give complete events, wherever the pages end', async () => {
+    const four = start(4);
+    await four.run(...scenes.flatMap((scene) => scene.setup));
+    await Promise.all(scenes.flatMap((scene) => scene.calls).map((call) => four.run(call)));
+    const events = await expectCompleteEvents(four);
+    for (const group of four.groups) {
+      const read = group.readRecords.bind(group);
+      group.readRecords = (from) => read(from, 1, 60_000);
+    }
+    expect(await four.events('', 3)).toEqual(events);
+  });
+
+  test.each([
+    [1, 1],
+    [1, 4],
+    [4, 3],
+    [4, 4],
+  ])('%i partitions with records of rules version %i give complete events', async (partitions, rules) => {
+    const ledger = start(partitions, rules);
+    await ledger.run(...calls);
+    await expect(ledger.events()).rejects.toMatchObject({ reason: 'RULES_TOO_OLD' });
+    await ledger.untilIdle();
+    for (const group of ledger.groups) group.switchRules(RULES_VERSIONS.length);
+    await ledger.run(...calls.filter(hasId));
+    const events = await expectCompleteEvents(ledger);
+    const ids = events.flatMap(({ type, data }) =>
+      'transfers' in data && !/labelled|expired|refused/.test(type) ? data.id : [],
+    );
+    expect(ids.length).toBeGreaterThan(0);
+    // Rules version 3 let the payers of different partitions use the same id.
+    if (rules !== 3) expect(ids).toEqual([...new Set(ids)]);
+  });
+});

@@ -1,0 +1,168 @@
+/** Every way to receive events gives the same ones, also on a node that holds none of the partitions with accounts. */
+import { createServer } from 'node:http';
+import { type AddressInfo } from 'node:net';
+import { json } from 'node:stream/consumers';
+import { type LedgerClient, type LedgerEvent } from '../../src/client';
+import { ledger } from '../cli/ledger/run-command';
+import { rebuiltBalances } from '../events/event-ledger';
+import { ClusterProcess, STEADY } from '../support/cluster-process';
+import { pinnedClient } from '../support/pinned-client';
+import { until } from '../projection/until';
+
+const NAMES = ['bank', 'a', 'b', 'c'];
+const TYPES = [
+  ...NAMES.map(() => 'account.opened'),
+  'transfer.posted',
+  'transaction.posted',
+  'transaction.reversed',
+  'transaction.refused',
+  'transaction.held',
+  'transaction.expired',
+];
+
+let cluster: ClusterProcess;
+let holder: LedgerClient;
+let client: LedgerClient;
+let events: LedgerEvent[];
+const posted: LedgerEvent[] = [];
+const receiver = createServer(
+  (request, response) => void json(request).then((body) => response.end(String(posted.push(body as LedgerEvent)))),
+);
+
+const request = (path: string, init?: RequestInit): Promise<Response> =>
+  fetch(`http://${cluster.node(1).addresses.http}/api/v1${path}`, init);
+const receiverUrl = (): string => `http://127.0.0.1:${(receiver.address() as AddressInfo).port}/`;
+const byId = (list: readonly LedgerEvent[]) =>
+  Object.fromEntries(list.map((event) => [event.id, { ...event, cursor: '' }]));
+
+async function take(source: AsyncIterable<LedgerEvent>, count: number): Promise<LedgerEvent[]> {
+  const taken: LedgerEvent[] = [];
+  for await (const event of source) if (taken.push(event) === count) break;
+  return taken;
+}
+
+beforeAll(async () => {
+  await new Promise<void>((resolve) => receiver.listen(0, '127.0.0.1', resolve));
+  const flags = [...STEADY, '--partitions', '4', '--partition-replicas', '3', '--webhook-allow', '127.0.0.1'];
+  cluster = await ClusterProcess.start({ nodes: 2, nonVoters: 1, flags });
+  [holder, client] = await Promise.all([pinnedClient(cluster.addresses[0]!), pinnedClient(cluster.addresses[1]!)]);
+  await client.openAccounts(NAMES.map((name) => ({ name, ledger: 'USD', minBalance: name === 'bank' ? null : '0' })));
+  const watched = take(client.events.watch(), TYPES.length);
+  const order = {
+    amount: '10',
+    labels: { order: '7' },
+    from: [{ account: 'a' }],
+    to: [
+      { account: 'b', share: '85%' },
+      { account: 'c', share: 'remaining' },
+    ],
+  };
+  await client.transfer({ debitAccount: 'bank', creditAccount: 'a', amount: '100' });
+  await client.send({ ...order, id: 'order' });
+  await client.reverseTransaction('order', { amount: '2' });
+  await client.send({ ...order, id: 'large', amount: '500' });
+  await client.send({ ...order, from: [{ account: 'a', max: '9' }, { account: 'b' }], pending: true, timeoutMs: 1 });
+  const live = await watched;
+  events = await take(holder.events.watch(), TYPES.length);
+  expect(byId(live)).toEqual(byId(events));
+});
+
+afterAll(async () => {
+  await Promise.all([holder?.close(), client?.close()]);
+  await cluster?.close();
+  receiver.close();
+});
+
+test('each request has one event, and the balances follow from them', async () => {
+  expect(events.map(({ type }) => type).sort()).toEqual([...TYPES].sort());
+  expect(rebuiltBalances(events, NAMES)).toEqual(['-10000/0/0', '9200/0/0', '680/0/0', '120/0/0']);
+});
+
+test('HTTP continues after a cursor, in a page and in a stream', async () => {
+  expect(await (await request(`/events?after=${events[4]!.cursor}&page_size=1`)).json()).toEqual({
+    events: [events[5]],
+    next_cursor: events[5]!.cursor,
+    has_more: true,
+  });
+  let text = '';
+  for await (const part of (
+    await request('/events/stream?after=latest', { headers: { 'last-event-id': events[4]!.cursor } })
+  ).body!)
+    if (/^data: .*\n/m.test((text += Buffer.from(part).toString()))) break;
+  expect(text).toContain(`id: ${events[5]!.cursor}\ndata: ${JSON.stringify(events[5])}\n`);
+});
+
+test.each([
+  ['after=7', 'cursor_invalid'],
+  ['after=c_0_1', 'cursor_invalid'],
+  ['after=c_0-0-0-zzzz_1', 'cursor_invalid'],
+  ['after=latest&from_time=2026-01-01', 'start_invalid'],
+  ['type=transfer.paid', 'filter_invalid'],
+  ['account=', 'account_name_invalid'],
+])('%s is refused', async (query, code) => {
+  for (const path of ['/events', '/events/stream']) {
+    const response = await request(`${path}?${query}`);
+    expect([response.status, await response.json()]).toMatchObject([400, { code }]);
+  }
+});
+
+test('the command prints the events that match', async () => {
+  const { stdout } = await ledger([
+    '--addr',
+    cluster.addresses[0]!,
+    'events',
+    '--account',
+    'a',
+    '--type',
+    'transfer.*',
+    '--start',
+    '2020-01-01T00:00:00Z',
+  ]);
+  expect(JSON.parse(stdout)).toEqual(events.find(({ type }) => type === 'transfer.posted'));
+});
+
+test('a named consumer gets them, and its position passes the records without events', async () => {
+  const stop = new AbortController();
+  const taken = take(client.events.join('mailer', { types: ['transaction.*'], signal: stop.signal }), Infinity);
+  await until(
+    'the consumer has no lag',
+    async () =>
+      (await holder.describeStream()).positions.filter(({ consumer, lag }) => consumer === 'mailer' && lag === 0)
+        .length === 4,
+  );
+  stop.abort();
+  expect(byId(await taken)).toEqual(byId(events.filter(({ type }) => type.startsWith('transaction.'))));
+});
+
+test('a webhook posts them', async () => {
+  const body = JSON.stringify({
+    name: 'shop',
+    url: receiverUrl(),
+    format: 'events',
+    from: 0,
+    filter: { ledgers: ['USD'] },
+  });
+  expect((await request('/webhooks', { method: 'POST', body })).status).toBe(201);
+  await until('the webhook has no lag', async () => (await holder.webhooks())[0]?.lag === 0);
+  expect(byId(posted)).toEqual(byId(events));
+  expect(await holder.webhooks()).toMatchObject([{ format: 'events', filter: { ledgers: ['USD'] } }]);
+});
+
+test('a webhook refuses the filter of the other format', async () => {
+  for (const options of [
+    { format: 'events', filter: { results: ['ok'] } },
+    { filter: { eventTypes: ['account.*'] } },
+  ] as const)
+    await expect(client.createWebhook('other', receiverUrl(), options)).rejects.toMatchObject({
+      reason: 'FILTER_INVALID',
+    });
+});
+
+test('the record of a refused send names it', async () => {
+  const partition = events.find(({ type }) => type === 'transaction.refused')!.id.split('-')[1];
+  let text = '';
+  for await (const part of (await request(`/records/events?from=0&partition=${partition}&result=insufficient_funds`))
+    .body!)
+    if (/^data: .*\n/m.test((text += Buffer.from(part).toString()))) break;
+  expect(JSON.parse(/^data: (.*)/m.exec(text)![1]!).fields).toMatchObject({ id: 'large', labels: { order: '7' } });
+});
