@@ -7,7 +7,7 @@ import { type Scene, transfers } from './scene';
  * @param now the wall clock when the call is made, in microseconds
  * @param earlier the calls of the race that have been drawn already
  */
-type Draw = (scene: Scene, now: number, earlier: readonly Call[]) => Call;
+export type Draw = (scene: Scene, now: number, earlier: readonly Call[]) => Call;
 
 const PARTS = ['10', '20', '30'];
 const DAY = 86_400_000_000;
@@ -164,7 +164,6 @@ export const KINDS: Record<string, Draw> = {
 
 /** Among the kinds of a race, this one makes a hold expire in addition to the calls. */
 export const EXPIRY = 'expiry';
-export const KIND_NAMES = [...Object.keys(KINDS), EXPIRY];
 
 /** Kinds that compete for the same things. Half of all races stay within one such family. */
 export const FAMILIES: readonly (readonly string[])[] = [

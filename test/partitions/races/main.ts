@@ -1,7 +1,7 @@
 import { parseArgs } from 'node:util';
 import { disablePretenuring, reduceFullCollections } from '../../../src/platform/tuning/heap-settings';
 import { BUSY_COMBINATIONS, runBusyAccounts } from './busy-account';
-import { KIND_NAMES } from './kinds';
+import { KIND_NAMES } from './control-kinds';
 import { type RaceResult, runRaces } from './race';
 import { FAULTS } from './world';
 

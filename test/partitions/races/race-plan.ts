@@ -1,6 +1,7 @@
 import { MILLISECOND, SECOND } from '../../simulator/virtual-time';
 import { SeededRandom } from '../../support/seeded-random';
 import { type Call } from '../../support/service-calls';
+import { ALL_KINDS, CONTROL_FAMILIES, MIDNIGHT } from './control-kinds';
 import { EXPIRY, FAMILIES, hasId, KINDS } from './kinds';
 import { Scene, transfers } from './scene';
 
@@ -12,6 +13,13 @@ export const PHASE = 1_000 * SECOND;
 const HOLD_TIMEOUT = 1.5 * PHASE;
 export const FIRST_TIME = 1_700_000_000_000_000;
 
+/** Each race of a block has its own day in Berlin. Summer time ends on this one, so it has 25 hours. */
+const LONG_DAY = 24;
+
+function endOfDay(number: number): number {
+  return Date.UTC(2024, 9, 27 + number - LONG_DAY, number < LONG_DAY ? 22 : 23) * 1000;
+}
+
 export interface RacePlan {
   readonly scene: Scene;
   /** The wall clock when the race begins, in microseconds. */
@@ -22,31 +30,42 @@ export interface RacePlan {
 }
 
 /** @param only the kinds to draw from; all by default */
-export function planRace(seed: number, only?: readonly string[]): RacePlan {
+export function planRace(seed: number, only?: readonly string[], hasControls = true): RacePlan {
   const [random, number] = [new SeededRandom(seed), seed % RACES_PER_BLOCK];
   const scene = new Scene(random, number);
-  const startTime = FIRST_TIME + 3 * PHASE * number;
-  const family = only ?? scene.maybe(0.5, FAMILIES) ?? Object.keys(KINDS);
-  const others = family.filter((kind) => kind !== EXPIRY);
+  // The race and its serial runs pass midnight only if they advance the clock.
+  const startTime = endOfDay(number) - 1.25 * PHASE;
+  const family =
+    only ??
+    (hasControls && number % 5 === 4 ? scene.pick(CONTROL_FAMILIES) : scene.maybe(0.5, FAMILIES)) ??
+    Object.keys(KINDS);
+  const others = family.filter((kind) => kind !== EXPIRY && kind !== MIDNIGHT);
   const kinds = others.length > 0 ? others : ['post'];
+  if (family.includes('spend')) scene.limitSpending('day');
   if (family.includes(EXPIRY)) scene.addExpiringHold(HOLD_TIMEOUT / MILLISECOND);
   const writes = kinds.filter((kind) => !/^(read-|repeat|same-id)/.test(kind));
   const spread = scene.pick([0, 2, 4, 8, 20]) * MILLISECOND;
   const calls: Call[] = [];
   const racers = Array.from({ length: scene.pick([2, 3, 3]) }, (_, index) => {
     const [kind, delay] = [scene.pick(index === 0 && writes.length > 0 ? writes : kinds), random.below(spread)];
-    const call = KINDS[kind]!(scene, startTime + delay, calls);
+    const call = ALL_KINDS[kind]!(scene, startTime + delay, calls);
     calls.push(call);
     return { kind, call, delay, node: random.below(2) };
   });
-  if (family.includes(EXPIRY)) {
+  if (family.includes(EXPIRY) || family.includes(MIDNIGHT)) {
     const delay = random.below(spread + 10 * MILLISECOND);
     racers.push(
       { kind: 'timeout', call: { method: 'AdvanceClock', request: { micros: HOLD_TIMEOUT } }, delay, node: 0 },
       { kind: EXPIRY, call: { method: 'ExpireHolds', request: {} }, delay, node: 0 },
     );
   }
-  const afterwards = [...(random.chance(0.2) ? [...calls.filter(hasId), lockProbe(scene)] : []), ...finalReads(scene)];
+  // Further payments show what is left of the spending limits.
+  const payments = family.includes('spend') ? [ALL_KINDS['spend']!(scene, startTime, [])] : [];
+  const afterwards = [
+    ...payments,
+    ...(random.chance(0.2) ? [...calls.filter(hasId), lockProbe(scene)] : []),
+    ...finalReads(scene),
+  ];
   return { scene, startTime, racers, afterwards };
 }
 

@@ -1,5 +1,6 @@
 /** Overlaps two or three calls on several partitions, and compares the result with serial runs on one partition. */
 import { inspect } from 'node:util';
+import { CONTROLS_VERSION } from '../../../src/ledger/commands/controls';
 import { RULES_VERSIONS } from '../../../src/ledger/rules-versions';
 import { MILLISECOND } from '../../simulator/virtual-time';
 import { Partition } from './partition';
@@ -69,7 +70,7 @@ export async function* runRaces(first: number, count: number, options: RaceOptio
   for (let seed = first - (first % RACES_PER_BLOCK); seed < first + count; seed++) {
     const evicts = Math.floor(seed / RACES_PER_BLOCK) % 2 === 0;
     if (seed % RACES_PER_BLOCK === 0) [partitions, references] = [newPartitions(options, evicts), []];
-    const plan = planRace(seed, options.kinds);
+    const plan = planRace(seed, options.kinds, (options.rulesVersion ?? Infinity) >= CONTROLS_VERSION);
     if (cluster?.partitions !== partitions || seed % RACES_PER_START === 0) cluster = new World(partitions, 0, seed);
     const world = cluster;
     world.setClock(plan.startTime - PHASE);

@@ -1,5 +1,5 @@
 /** The accounts and the earlier requests that the calls of one race compete for. */
-import { TransferKind } from '../../../src/proto/ledger-v1';
+import { LimitChange, TransferKind } from '../../../src/proto/ledger-v1';
 import { type SeededRandom } from '../../support/seeded-random';
 import { type Call } from '../../support/service-calls';
 
@@ -26,6 +26,7 @@ export class Scene {
   private readonly floor: number;
   /** An account that many calls use, and the position that it has among their parties. */
   readonly contested: { readonly account: string; readonly position: number };
+
   private lastConditions: object[] | undefined;
   private names = 0;
 
@@ -154,6 +155,16 @@ export class Scene {
     const hold = { ...this.payment(), amount: '30', kind: TransferKind.PENDING, timeout_ms };
     this.setup.push(transfers(hold));
     this.targets.set('hold', hold.id);
+  }
+
+  /** Gives all accounts spending limits from the start, which two payments often exceed. */
+  limitSpending(per: 'day' | 'month'): void {
+    const limits = [
+      { per, time_zone: 'Europe/Berlin', amount: this.pick(['60', '80']), count: this.maybe(0.3, [1, 2]) },
+    ];
+    const min_change = this.maybe(0.5, [LimitChange.NONE]);
+    const accounts = this.accounts.map((account) => ({ account, min_change, spending_limits: { limits } }));
+    this.setup.splice(2, 0, { method: 'UpdateAccounts', request: { accounts } });
   }
 
   private prepare(sort: Target): string {

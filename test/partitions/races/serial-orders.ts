@@ -6,7 +6,16 @@ import { show } from './trace';
 import { type Attempt, type World } from './world';
 
 /** These fields say where and when something is stored, which depends on the partitions by definition. */
-const LOCATIONS = new Set(['position', 'offset', 'handle', 'number', 'timestamp', 'opened_at', 'expires_at']);
+const LOCATIONS = new Set([
+  'position',
+  'offset',
+  'handle',
+  'number',
+  'timestamp',
+  'opened_at',
+  'expires_at',
+  'resets_at',
+]);
 
 const SHOWN_ORDERS = 6;
 
@@ -52,7 +61,7 @@ function differenceOf(actual: any, serial: any, ignored: readonly string[]): Dif
 
 /** The response to a label change is a separate read after the change, even with one partition. */
 function comparedPart({ method }: Call, answer: Answer): Answer {
-  return method === 'LabelTransfer' ? { error: answer.error } : answer;
+  return method.startsWith('Label') ? { error: answer.error } : answer;
 }
 
 /**

@@ -31,6 +31,19 @@ export const SERIAL_ORDER_MUTATIONS: readonly Mutation[] = [
     ],
   },
   {
+    name: 'spending-limit-ignores-payments-in-flight',
+    source: 'the design of the gate',
+    breaks: 'Two payments both succeed, although a daily limit allows only one of them.',
+    races: ['--kinds', 'spend'],
+    edits: [
+      {
+        file: 'src/ledger/locks/gate.ts',
+        original: `if (spendingPolicies.isLimited(handle)) return false;`,
+        replacement: ``,
+      },
+    ],
+  },
+  {
     name: 'refund-sees-part-of-a-capture',
     source: SOURCE,
     breaks: 'A full refund during a capture returns only the legs that have arrived.',
