@@ -2,6 +2,8 @@ import type { AccountView, BalanceView, LedgerReader } from '../../src/ledger/re
 import { violated } from './violation';
 
 const ALL = 1_000_000;
+/** Only this ledger gets forced transfers, so only its accounts may be outside their limits. */
+export const FORCED_LEDGER = 'FORCED';
 
 /** Checks the accounting invariants that must hold at every offset, using only what readers can see. */
 export function expectBalanced(name: string, index: number, reader: LedgerReader): void {
@@ -13,7 +15,7 @@ export function expectBalanced(name: string, index: number, reader: LedgerReader
     const { code } = account.ledger;
     posted.set(code, (posted.get(code) ?? 0n) + balance.posted);
     held.set(code, (held.get(code) ?? 0n) + balance.debitsPending - balance.creditsPending);
-    if (isOutsideLimits(reader, account, balance)) {
+    if (code !== FORCED_LEDGER && isOutsideLimits(reader, account, balance)) {
       violated('money', `account ${account.name} has ${balance.posted} at index ${index}, outside its limits`);
     }
   }

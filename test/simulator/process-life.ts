@@ -2,8 +2,8 @@ import type { Clock, EventLog, Scheduler } from '../../src/platform/environment'
 import type { Trace } from './trace';
 import { MILLISECOND, type VirtualTime } from './virtual-time';
 
-/** 2025-10-09, so that simulated wall clocks show realistic times. */
-const EPOCH_MICROS = 1_760_000_000_000_000;
+/** Three seconds before midnight in Berlin, on the day when summer time ends, so that every run has two days. */
+const EPOCH_MICROS = Date.parse('2025-10-26T22:59:57Z') * 1000;
 
 /**
  * The lifetime of one process. Every event that can run its code passes through this class, so nothing runs after the

@@ -1,5 +1,7 @@
 import { COORDINATOR_VERSION } from '../../src/ledger/tables/tables';
-import { isRead, KINDS } from '../partitions/races/kinds';
+import { ALL_KINDS } from '../partitions/races/control-kinds';
+import { isRead } from '../partitions/races/kinds';
+import { MidnightCard } from '../partitions/races/midnight-card';
 import { newPartitions } from '../partitions/races/race';
 import { FIRST_TIME, finalReads, type RacePlan } from '../partitions/races/race-plan';
 import { Scene } from '../partitions/races/scene';
@@ -8,6 +10,7 @@ import { show } from '../partitions/races/trace';
 import { type Attempt, World } from '../partitions/races/world';
 import type { SeededRandom } from '../support/seeded-random';
 import { type Answer, type Call, finalityOf, serviceOf } from '../support/service-calls';
+import { FORCED_LEDGER } from './money-checks';
 import type { Simulation } from './simulation';
 import { violated } from './violation';
 import { MILLISECOND } from './virtual-time';
@@ -18,6 +21,8 @@ const FAMILIES = [
   ['capped', 'capped', 'conditional', 'plain'],
   ['send', 'send-all', 'conditional', 'transaction', 'read-balances'],
   ['capture', 'release', 'refund', 'read-transaction'],
+  ['spend', 'spend', 'void', 'with-balances', 'keep'],
+  ['forced', 'forced-post', 'freeze', 'plain'],
 ];
 
 interface Race {
@@ -36,10 +41,13 @@ export class RaceClient {
   private readonly random: SeededRandom;
   private readonly races: Race[] = [];
   private readonly createLedger: Call;
+  private readonly card = new MidnightCard('card', LEDGER);
 
   constructor(private readonly sim: Simulation) {
     this.random = sim.random('client races');
     this.createLedger = new Scene(this.random, 0, LEDGER).setup[0]!;
+    const { ledgers } = this.createLedger.request;
+    ledgers.push({ ...ledgers[0], code: FORCED_LEDGER });
   }
 
   async run(stopped: () => boolean): Promise<void> {
@@ -48,13 +56,30 @@ export class RaceClient {
     while (!stopped() && groups.some(({ committed }) => committed.newestState().rulesVersion() < COORDINATOR_VERSION))
       await time.sleep(100 * MILLISECOND);
     await this.answer(this.createLedger, stopped);
+    await Promise.all([this.runRaces(stopped), this.useCard(stopped)]);
+  }
+
+  private async useCard(stopped: () => boolean): Promise<void> {
+    const { card, random, sim } = this;
+    for (const name of card.accounts) sim.history.apart.add(name);
+    await this.answer(card.opening(), stopped);
+    while (!stopped()) {
+      for (const answer of await Promise.all([0, 1, 2].map(() => this.answer(card.payment(), stopped)))) {
+        const problem = answer && card.problemWith(answer);
+        if (problem) violated('money', problem);
+      }
+      await sim.time.sleep(random.below(600 * MILLISECOND));
+    }
+  }
+
+  private async runRaces(stopped: () => boolean): Promise<void> {
     while (!stopped()) {
       const plan = this.newPlan();
       for (const call of plan.scene.setup.slice(1)) if (!(await this.answer(call, stopped))) return;
       const race = { plan, attempts: new Map(), startTimes: new Map() };
       this.races.push(race);
       await this.play(race, stopped);
-      await time.sleep(this.random.below(200 * MILLISECOND));
+      await this.sim.time.sleep(this.random.below(200 * MILLISECOND));
     }
   }
 
@@ -85,13 +110,15 @@ export class RaceClient {
   }
 
   private newPlan(): RacePlan {
-    const scene = new Scene(this.random, this.races.length, LEDGER);
+    const family = FAMILIES[this.random.below(FAMILIES.length)]!;
+    const scene = new Scene(this.random, this.races.length, family.includes('forced') ? FORCED_LEDGER : LEDGER);
     scene.setup[0] = this.createLedger;
     for (const name of [...scene.accounts, scene.bank, scene.unopened]) this.sim.history.apart.add(name);
-    const family = scene.pick(FAMILIES);
+    // No month ends during a run, so the serial runs need no clock.
+    if (family.includes('spend')) scene.limitSpending('month');
     const racers = Array.from({ length: scene.pick([2, 3]) }, (_, node) => {
       const kind = scene.pick(family);
-      return { kind, call: KINDS[kind]!(scene, FIRST_TIME, []), delay: this.random.below(10 * MILLISECOND), node };
+      return { kind, call: ALL_KINDS[kind]!(scene, FIRST_TIME, []), delay: this.random.below(10 * MILLISECOND), node };
     });
     return { scene, startTime: FIRST_TIME, racers, afterwards: finalReads(scene) };
   }
