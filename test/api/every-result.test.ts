@@ -29,10 +29,13 @@ async function start(dedupAgeMs?: number): Promise<void> {
     { name: 'Alice', ledger: 'USD' },
     { name: 'Bob', ledger: 'USD', max_balance: '100' },
     { name: 'Gone', ledger: 'USD' },
+    { name: 'Frozen', ledger: 'USD' },
+    { name: 'Card', ledger: 'USD', no_min_balance: true, spending_limits: { limits: [{ per: 'day', count: 0 }] } },
     { name: 'Euro', ledger: 'EUR' },
   ];
   await call(ledger, OpenAccounts, { accounts });
   await call(ledger, UpdateAccounts, { accounts: [{ account: 'Gone', closed: true }] });
+  await call(ledger, UpdateAccounts, { accounts: [{ account: 'Frozen', frozen: 'all' }] });
 }
 
 async function create(transfers: readonly TransferOut[]): Promise<string[]> {
@@ -94,7 +97,10 @@ const OF_TRANSFERS: readonly Case[] = [
   ['amount_precision', [], [{ ...pay, amount: '0.001' }]],
   ['debit_account_closed', [], [{ ...pay, debit_account: 'Gone' }]],
   ['credit_account_closed', [], [{ ...pay, credit_account: 'Gone' }]],
+  ['debit_account_frozen', [], [{ ...pay, debit_account: 'Frozen' }]],
+  ['credit_account_frozen', [], [{ ...pay, credit_account: 'Frozen' }]],
   ['insufficient_funds', [], [{ ...pay, debit_account: 'Alice', credit_account: 'funds' }]],
+  ['spending_limit_exceeded', [], [{ ...pay, debit_account: 'Card' }]],
   ['exceeds_max_balance', [], [{ ...pay, credit_account: 'Bob', amount: '100.01' }]],
   ['overflow', [{ ...pay, id: 'y', amount: ALL_DIGITS }], [pay]],
   ['condition_failed', [], [{ ...pay, conditions: [{ account: 'Alice', posted_lte: '0.99' }] }]],

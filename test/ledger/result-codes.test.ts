@@ -71,6 +71,9 @@ test('the contract: which refusals burn the id, and their status in each API', (
     ['period_closed', 'FAILED_PRECONDITION', 422, false],
     ['close_time_in_future', 'FAILED_PRECONDITION', 422, false],
     ['too_many_closed_periods', 'FAILED_PRECONDITION', 422, false],
+    ['debit_account_frozen', 'FAILED_PRECONDITION', 422, true],
+    ['credit_account_frozen', 'FAILED_PRECONDITION', 422, true],
+    ['spending_limit_exceeded', 'FAILED_PRECONDITION', 422, true],
   ]);
 });
 
