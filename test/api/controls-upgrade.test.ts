@@ -12,7 +12,7 @@ let http: HttpTestServer;
 let client: LedgerClient;
 
 beforeAll(async () => {
-  port.createUsd({ noMinimum: true });
+  port.createUsd({ autoOpen: true, noMinimum: true });
   grpc = await new GrpcTestServer(port).listen();
   http = await new HttpTestServer(port).listen();
   port.servers = () => [{ id: 'node-1', rpcAddr: grpc.address, isLeader: true }];

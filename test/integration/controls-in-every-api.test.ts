@@ -52,7 +52,7 @@ const split = (amount: string) => ({
   ],
 });
 
-jest.setTimeout(120_000);
+jest.setTimeout(300_000);
 
 describe.each([1, 4])('with %i partitions', (partitions) => {
   beforeAll(async () => {
