@@ -77,6 +77,7 @@ const SHARED_WITH_CLIENT = [
   '^src/proof/(.*-proof|checkpoint|excerpt|merkle-tree|period-seal|signed-head)[.]ts$',
   '^src/log/(batch|chunk|outcome-size)[.]ts$',
   '^src/ledger/commands/',
+  '^src/ledger/spending/(calendar|spending-limits)[.]ts$',
   '^src/ledger/.*-(codecs?|commands)[.]ts$',
   '^src/ledger/(invariant|accounting/(chart|name-pattern)|labels/labels|splits/(split|leg-records))[.]ts$',
 ];

@@ -4,7 +4,7 @@ import { formatMinor } from '../../ledger/commands/amounts';
 import { FREEZES } from '../../ledger/commands/freezes';
 import { type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { type LedgerView } from '../../ledger/reader';
-import { ItemError } from '../../service/ledger/item-error';
+import { type ItemError } from '../../service/ledger/item-error';
 import { type AccountState } from '../../service/ledger/reads';
 import { returnedBalancesOf } from '../../service/ledger/returned-balances';
 import { currentSpendingLimits } from '../../service/ledger/spending-items';

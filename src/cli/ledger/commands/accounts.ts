@@ -23,7 +23,7 @@ import {
 } from '../arguments';
 import { addConsistencyOptions, type ConsistencyOptions, consistencyOf } from '../consistency';
 import { accountExportRow, accountListRow, DETAILS_OPTION } from '../export-rows';
-import { type Cell, timeText, Output } from '../output';
+import { type Cell, type Output, timeText } from '../output';
 import { oneOf, type Session } from '../session';
 import { SPENDING_LIMIT_HELP, parseSpendingOptions, spendingRows } from '../spending-options';
 import { CommandRefusedError, throwIfInterrupted, UsageError } from '../terminal';

@@ -9,7 +9,7 @@ import {
   type TransactionView,
   uuidV7,
 } from '../../../client';
-import { UsageError } from '../../../errors/command-errors';
+import { UsageError } from '../terminal';
 import { TRANSFER_ATTRIBUTES } from '../../../ledger/commands/transfer-attributes';
 import { definedFields } from '../../../platform/values';
 import { collectRepeated } from '../arguments';
