@@ -61,7 +61,7 @@ beforeAll(async () => {
   await client.send({ ...order, id: 'order' });
   await client.reverseTransaction('order', { amount: '2' });
   await client.send({ ...order, id: 'large', amount: '500' });
-  await client.send({ ...order, from: [{ account: 'a', max: '9' }, { account: 'b' }], pending: true, timeoutMs: 1 });
+  await client.send({ ...order, from: [{ account: 'a', max: '9' }, { account: 'bank' }], pending: true, timeoutMs: 1 });
   const live = await watched;
   events = await take(holder.events.watch(), TYPES.length);
   expect(byId(live)).toEqual(byId(events));

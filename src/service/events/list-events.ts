@@ -24,6 +24,8 @@ const MAX_PAGE_BYTES = 1024 * 1024;
 const ITEM_BYTES = 600;
 /** A page ends after this time even if the filter has matched nothing. Clients give up on a node after 2.5 seconds. */
 const MAX_SCAN_MS = 1_500;
+/** Even a busy node scans this many records, so that it does not spend its time on reading the same pages again. */
+const MIN_SCANNED_RECORDS = 128;
 const PROGRESS_INTERVAL_MS = 1_000;
 
 export interface EventQuery {
@@ -117,10 +119,11 @@ class MergedLogs {
     let partition = await this.oldest();
     const deadline = performance.now() + Math.min(MAX_SCAN_MS, budget.workMs / 2);
     for (
-      let bytes = 0;
-      partition !== undefined && events.length < pageSize && bytes < MAX_PAGE_BYTES && performance.now() < deadline;
+      let bytes = 0, scanned = 0;
+      partition !== undefined && events.length < pageSize && bytes < MAX_PAGE_BYTES;
       partition = await this.oldest()
     ) {
+      if (scanned++ >= MIN_SCANNED_RECORDS && performance.now() > deadline) break;
       const event = await this.pages[partition]!.eventAt(this.offsets[partition]!++);
       // The filter runs again on the readable part, so that it cannot reveal who else took part in a transaction.
       const readable = event && filter.matches(event) && readablePart(event, access.grants);
