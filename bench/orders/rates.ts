@@ -16,6 +16,7 @@ export const SETUPS = {
   peer: 'PostgreSQL alone, unreplicated',
   plain: 'without the projection',
   secure: 'with TLS and a policy, without the projection',
+  limited: 'under a daily spending limit, without the projection',
   server: 'with a Postgres server',
   embedded: 'with the embedded Postgres',
 } as const;
@@ -98,7 +99,12 @@ export class OrderRates {
   private async startShop(setup: Setup): Promise<Line> {
     const { inFlight, signal } = this.options;
     const database = setup === 'server' ? (await this.startServer([])).url : setup === 'embedded' ? setup : 'off';
-    const shop = await Shop.start({ ...this.options, database, isSecure: setup === 'secure' });
+    const shop = await Shop.start({
+      ...this.options,
+      database,
+      isSecure: setup === 'secure',
+      isLimited: setup === 'limited',
+    });
     this.cleanUps.push(() => shop.close());
     // A round lasts until the history is complete, so a projection gains nothing by falling behind.
     const load: Load = async (seconds) => {

@@ -20,6 +20,12 @@ const POLICY = [
   `p, root, account/${LEDGER}/customers:*, read`,
   ...['sellers:*', 'income:fees', 'tax:payable'].map((name) => `p, root, credit/${LEDGER}/${name}, transfer`),
 ].join('\n');
+/** No run reaches this limit. */
+const LIMITED_BUYERS = {
+  pattern: 'customers:*:*',
+  type: 'liability',
+  spendingLimits: [{ amount: '10000000', count: 1_000_000, per: 'day', timeZone: 'Europe/Berlin' }],
+} as const;
 
 export interface ShopOptions {
   readonly nodes: number;
@@ -29,6 +35,8 @@ export interface ShopOptions {
   readonly database: string;
   /** Whether to use TLS and a policy. */
   readonly isSecure: boolean;
+  /** Whether the chart gives the buyers a daily spending limit. */
+  readonly isLimited?: boolean;
 }
 
 export class Shop {
@@ -55,6 +63,7 @@ export class Shop {
       });
       shop = new Shop(cluster, client, options);
       await shop.openAccounts();
+      if (options.isLimited) await client.accounting.setChart(LEDGER, { accounts: [LIMITED_BUYERS] });
       if (isSecure) await client.setAccessPolicy(POLICY);
       await shop.untilProjected();
       return shop;
