@@ -29,12 +29,12 @@ async function pay(payment) {
 try {
   await client.openAccounts([
     { name: 'bank', ledger: 'USD', minBalance: null },
-    { name: 'wallets:ann', ledger: 'USD', minBalance: '0' },
+    { name: 'wallets:u17', ledger: 'USD', minBalance: '0' },
     { name: 'shops:books', ledger: 'USD', minBalance: '0' },
   ]);
-  await pay({ id: 'welcome-ann', debitAccount: 'bank', creditAccount: 'wallets:ann', amount: '20.00' });
+  await pay({ id: 'welcome-u17', debitAccount: 'bank', creditAccount: 'wallets:u17', amount: '20.00' });
 
-  const payment = { id: order, debitAccount: 'wallets:ann', creditAccount: 'shops:books', amount: '7.50' };
+  const payment = { id: order, debitAccount: 'wallets:u17', creditAccount: 'shops:books', amount: '7.50' };
   for (const time of ['first', 'second']) {
     const { result, offset, replayed } = await pay(payment);
     console.log(`${order}, sent a ${time} time: ${result}, offset ${offset}${replayed ? ', replayed' : ''}`);
@@ -47,8 +47,8 @@ try {
   console.log(`more than there is: ${tooMuch.result}`);
 
   // `at-least` makes the read reflect this client's own writes, whichever node responds.
-  const { posted } = await client.balance('wallets:ann', { consistency: 'at-least' });
-  console.log(`wallets:ann has ${posted}`);
+  const { posted } = await client.balance('wallets:u17', { consistency: 'at-least' });
+  console.log(`wallets:u17 has ${posted}`);
 } finally {
   await client.close();
 }

@@ -80,6 +80,7 @@ const PAGES: readonly (readonly [string, Example[]])[] = [
   ),
   ['docs/modelling.md', examples('docs/modelling.md')],
   ['docs/controls.md', examples('docs/controls.md')],
+  ['docs/cards.md', examples('docs/cards.md')],
   ['examples/README.md again, in reverse order', examples('examples/README.md').reverse()],
   ['docs/getting-started.md again', examples('docs/getting-started.md').filter(({ output }) => output !== undefined)],
 ];

@@ -36,7 +36,7 @@ beforeAll(async () => {
   node = await DevNode.start();
   const client = await LedgerClient.connect({ addresses: [node.rpc], timeoutMs: 60_000 });
   await client.createLedgers([{ code: 'EUR', scale: 2, autoOpen: true, defaultMinBalance: null }]);
-  await client.transfer({ debitAccount: 'zoe', creditAccount: 'yan', amount: '2.50', ledger: 'EUR' });
+  await client.transfer({ debitAccount: 'c1', creditAccount: 'c2', amount: '2.50', ledger: 'EUR' });
   await client.close();
 });
 

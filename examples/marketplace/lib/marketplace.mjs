@@ -54,13 +54,13 @@ export class Marketplace {
     return this.client.postTransaction(`order-${order}`, { id, amount, keepRest: amount !== undefined, effectiveTime });
   }
 
-  /** The seller, the fees and the tax each give back their share. */
+  /** The seller, the fees and the tax each give back their share, even if the seller has been paid out. */
   refund({ id, order, amount, effectiveTime }) {
-    return this.client.reverseTransaction(`order-${order}`, { id, amount, effectiveTime });
+    return this.client.reverseTransaction(`order-${order}`, { id, amount, force: true, effectiveTime });
   }
 
   payOut({ id, seller, effectiveTime }) {
-    const accounts = { from: [{ account: payable(seller) }], to: [{ account: BANK }] };
+    const accounts = { from: [{ account: payable(seller), keep: '0' }], to: [{ account: BANK }] };
     return this.client.send({ id, ledger, amount: 'all', ...accounts, effectiveTime });
   }
 

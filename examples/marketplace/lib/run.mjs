@@ -1,17 +1,13 @@
 // Runs one month of a marketplace on three nodes, and prints what happened to the money.
-import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
-import { fileURLToPath } from 'node:url';
-import { parseArgs, promisify } from 'node:util';
-import clusterProcess from '../../../dist/bench/cluster-process.js';
-import { LedgerClient } from '../../../dist/client/index.js';
+import { parseArgs } from 'node:util';
+import { startCluster, throughFailover, twice } from '../../lib/cluster.mjs';
 import { startPostgres } from '../../lib/postgres.mjs';
-import { main, onInterrupt } from '../../lib/program.mjs';
+import { main } from '../../lib/program.mjs';
 import { Marketplace } from './marketplace.mjs';
 
-const path = (relative) => fileURLToPath(new URL(relative, import.meta.url));
+const path = (relative) => new URL(relative, import.meta.url);
 const on = (day) => Date.parse(`2025-${day}T00:00:00Z`) * 1000;
-const TIMEOUT_MS = 120_000;
 
 function describe({ result, transfers }) {
   if (result !== 'ok') return [result];
@@ -23,14 +19,15 @@ function describe({ result, transfers }) {
 
 /** The writes of the month, in order. */
 function writes(shop) {
-  const [customer, seller] = ['anna', 'lamps'];
+  const [customer, seller] = ['c17', 's42'];
   return {
-    'Anna tops up 200.00': () => shop.topUp({ id: 'top-up-1', customer, amount: '200.00', effectiveTime: on('11-03') }),
-    'Anna gets a bonus of 20.00': () =>
+    'The customer tops up 200.00': () =>
+      shop.topUp({ id: 'top-up-1', customer, amount: '200.00', effectiveTime: on('11-03') }),
+    'The customer gets a bonus of 20.00': () =>
       shop.grantBonus({ id: 'bonus-1', customer, amount: '20.00', effectiveTime: on('11-04') }),
     'Order 1234 costs 100.00': () =>
       shop.order({ order: '1234', customer, seller, amount: '100.00', effectiveTime: on('11-10') }),
-    'Anna gets 10.00 of it back': () =>
+    'The customer gets 10.00 of it back': () =>
       shop.refund({ id: 'refund-1', order: '1234', amount: '10.00', effectiveTime: on('11-12') }),
     'Order 1235 costs 70.00, to be paid when it ships': () =>
       shop.order({ order: '1235', customer, seller, amount: '70.00', pending: true, effectiveTime: on('11-15') }),
@@ -57,7 +54,7 @@ async function runMonth(shop, attempt) {
   show("The bank's statement", [`${matched.length} lines match, and the balances differ by ${balances.difference}`]);
   const { seal } = await shop.closeMonth(on('12-01'));
   show('November is closed', [`the seal covers ${seal.accounts} accounts`]);
-  const late = { order: '1237', customer: 'anna', seller: 'lamps', amount: '5.00', effectiveTime: on('11-30') };
+  const late = { order: '1237', customer: 'c17', seller: 's42', amount: '5.00', effectiveTime: on('11-30') };
   show('An order is dated back into November', describe(await shop.order(late)));
   const { rows, total } = await shop.trialBalance(on('11-01'), on('12-01'));
   const table = [...rows, { ...total, name: 'total' }];
@@ -67,38 +64,18 @@ async function runMonth(shop, attempt) {
   );
 }
 
-/** Kills the leader while the call is in flight, and sends the call a second time. Both must have the same outcome. */
-async function throughFailover(cluster, job) {
-  const leader = await cluster.leader();
-  const [first] = await Promise.all([job(), cluster.kill9(leader)]);
-  const second = await job();
-  if (describe(first).join() !== describe(second).join()) throw new Error('A repeated call had another outcome.');
-  await cluster.restart(leader);
-  return second;
-}
-
 await main('run', async () => {
   const { values } = parseArgs({
     options: { partitions: { type: 'string', default: '1' }, 'kill-leaders': { type: 'boolean', default: false } },
   });
   const postgres = await startPostgres();
-  const flags = ['--partitions', values.partitions, '--placement-keys'];
-  const cluster = await clusterProcess.ClusterProcess.start({ nodes: 3, flags, database: postgres.url });
-  onInterrupt(() => cluster.close());
-  const ledger = async (...args) => {
-    const command = [
-      path('../../../dist/cli/ledger.js'),
-      '--addr',
-      cluster.addresses.join(),
-      '--timeout',
-      `${TIMEOUT_MS}ms`,
-    ];
-    return (await promisify(execFile)(process.execPath, [...command, ...args])).stdout;
-  };
-  const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS });
-  await client.createLedgers([{ code: 'EUR', scale: 2 }]);
-  await ledger('chart', 'set', path('../chart.yaml'));
-  await runMonth(new Marketplace(client), (job) => (values['kill-leaders'] ? throughFailover(cluster, job) : job()));
+  const { cluster, client } = await startCluster({
+    partitions: values.partitions,
+    chart: path('../chart.yaml'),
+    database: postgres.url,
+  });
+  const attempt = (job) => (values['kill-leaders'] ? throughFailover(cluster, () => twice(job, describe)) : job());
+  await runMonth(new Marketplace(client), attempt);
   await client.close();
   await cluster.close();
   await postgres.stop();

@@ -15,9 +15,9 @@ import (
 
 const (
 	bank   = "bank:eur"
-	seller = "sellers:lamps:payable"
-	cash   = "customers:{anna}:cash"
-	bonus  = "customers:{anna}:bonus"
+	seller = "sellers:s42:payable"
+	cash   = "customers:{c17}:cash"
+	bonus  = "customers:{c17}:bonus"
 )
 
 var (
@@ -95,7 +95,7 @@ func transact(request ledger.TransactionRequest) (*ledger.TransactionDryRun, *ht
 func order(number, amount string, effectiveTime *int64) ledger.TransactionRequest {
 	return ledger.TransactionRequest{
 		Id:            "order-" + number,
-		Labels:        &map[string]string{"order": number, "seller": "lamps"},
+		Labels:        &map[string]string{"order": number, "seller": "s42"},
 		EffectiveTime: effectiveTime,
 		Send: &ledger.Send{
 			Ledger: text("EUR"),
@@ -168,7 +168,7 @@ func pay(number, from string, kind *string) (*ledger.Transfer, *http.Response, e
 }
 
 func furtherCalls() {
-	page := must(api.HistoryAPI.ListTransfers(ctx).Label([]string{"order=1236", "seller=lamps"}).Execute())
+	page := must(api.HistoryAPI.ListTransfers(ctx).Label([]string{"order=1236", "seller=s42"}).Execute())
 	fmt.Println(len(page.Transfers), "transfers have both labels")
 	trial := order("1238", "1.00", nil)
 	trial.SetDryRun(true)

@@ -8,8 +8,8 @@ from pathlib import Path
 import ledger
 from urllib3 import Retry
 
-BANK, SELLER = "bank:eur", "sellers:lamps:payable"
-CASH, BONUS = "customers:{anna}:cash", "customers:{anna}:bonus"
+BANK, SELLER = "bank:eur", "sellers:s42:payable"
+CASH, BONUS = "customers:{c17}:cash", "customers:{c17}:bonus"
 
 # A busy node may ask for a retry, which is safe for every call here.
 retries = Retry(total=20, status_forcelist=[503, 504], allowed_methods=None)
@@ -57,7 +57,7 @@ def order(number, amount, **fields):
         "from": [{"account": BONUS}, {"account": CASH}],
         "to": [{"account": account, "share": share} for account, share in shares.items()],
     }
-    return transact(id=f"order-{number}", send=send, labels={"order": number, "seller": "lamps"}, **fields)
+    return transact(id=f"order-{number}", send=send, labels={"order": number, "seller": "s42"}, **fields)
 
 
 def follow_up(request_id, day, **fields):
@@ -101,7 +101,7 @@ def pay(number, payer, **fields):
 
 
 def further_calls():
-    page = ledger.HistoryApi(client).list_transfers(label=["order=1236", "seller=lamps"])
+    page = ledger.HistoryApi(client).list_transfers(label=["order=1236", "seller=s42"])
     print(len(page.transfers), "transfers have both labels")
     print("a dry run is", order("1238", "1.00", dry_run=True).result)
     print("paid", pay(1, BANK).amount, "and held", pay(2, BANK, kind="pending").amount_held)

@@ -86,7 +86,7 @@ export function addCommonOptions(command: Command, attributes = TRANSFER_ATTRIBU
     .option('--code <number>', 'any 32-bit number', wholeNumberParser('--code', 0, 2 ** 32 - 1));
   addUserDataOptions(command).option(
     '--if <condition>',
-    'such as "Alice version=7" or "Alice available>=10"; may be repeated',
+    'such as "u17 version=7" or "u17 available>=10" (without a minimum balance, use posted_less_holds>=10); may be repeated',
     addCondition,
   );
   for (const { name, help } of attributes) {
