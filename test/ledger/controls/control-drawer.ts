@@ -20,6 +20,7 @@ export class ControlDrawer {
   constructor(
     private readonly random: SeededRandom,
     private readonly zones: readonly TimeZone[],
+    private readonly stepMs = STEP_MS,
   ) {
     this.flows = new FlowDrawer(random, ACCOUNTS);
   }
@@ -75,7 +76,7 @@ export class ControlDrawer {
   change(to: TransferId): Command {
     const change = this.flows.change(to);
     const amount = change.amount && change.action === 'post' && this.random.chance(0.4) ? { text: '9' } : change.amount;
-    return this.withControls({ ...change, amount, timeoutMs: change.timeoutMs && STEP_MS / 2 }, 0.5);
+    return this.withControls({ ...change, amount, timeoutMs: change.timeoutMs && this.stepMs / 2 }, 0.5);
   }
 
   transaction(to: TransferId): Command[] {
@@ -128,7 +129,7 @@ export class ControlDrawer {
   }
 
   private timeout(): number {
-    return this.flows.pick([0, 0.5, 0.5, 20.5]) * STEP_MS;
+    return this.flows.pick([0, 0.5, 0.5, 20.5]) * this.stepMs;
   }
 
   private maybe(choices: readonly string[]): string | undefined {
