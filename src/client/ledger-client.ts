@@ -683,6 +683,18 @@ export class LedgerClient {
   }
 
   /**
+   * Yields the open holds of all pages of `listHolds`. The timeout applies to each page.
+   *
+   * @example
+   * for await (const { id, amount } of client.iterateHolds('Alice')) console.log(id, amount);
+   */
+  async *iterateHolds(account: string, options: ListHoldsOptions = {}): AsyncGenerator<TransferView, void, undefined> {
+    checked(args.name, account, 'account');
+    const timed = this.timed(args.listHoldsOptions, options);
+    for await (const page of pagesOf(timed, (next) => this.calls.listHolds(account, next))) yield* page.transfers;
+  }
+
+  /**
    * Lists the cross-partition transfers in progress, as seen by one partition. Returns the oldest first. The list has
    * at most 1,000 entries for the payer's side and at most 1,000 for the payee's side.
    *
