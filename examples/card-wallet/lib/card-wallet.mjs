@@ -103,6 +103,7 @@ export class CardWallet {
 
   /** Follows what happens to a wallet, from the beginning or after an event's cursor. */
   notifications({ customer, after }) {
-    return this.client.events.watch({ accounts: [wallet(customer)], after });
+    const types = ['transfer.*', 'transaction.*', 'account.updated'];
+    return this.client.events.watch({ accounts: [wallet(customer)], types, after });
   }
 }

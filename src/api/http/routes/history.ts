@@ -69,6 +69,7 @@ const STATEMENT_LINE_VIEW = view<PastTransfer>()({
   request_id: [Text.nullable().describe('Null for the expiry of a hold.'), ({ id }) => (id === '' ? null : id)],
   transaction: [Text.nullable().describe('The transaction that it belongs to.'), (past) => past.group ?? null],
   kind: [Text, (past) => past.kind],
+  force: [z.boolean().optional().describe('Present if the transfer was forced.'), (past) => past.forced || undefined],
   code: [Integer, (past) => past.code],
   user_data: [UserData, (past) => past.userData],
   labels: [LabelsJson, (past) => past.labels ?? {}],
