@@ -41,6 +41,7 @@ import { ATTRIBUTE_INDEX } from './commands/attribute-values';
 import { InFlightReader } from './in-flight-reader';
 import { copyInFlight, type InFlightCopy } from './in-flight-copy';
 import { type Replication, replicationOf } from './metadata/replication';
+import { findRowAtOffset } from './tables/row-at-offset';
 import { type TransferOrigin, originOf } from './transfer-origin';
 import { NO_PARTS, type OldestPosts, type PartsPage, PostFinder, previousPart, rowsOfParts } from './transfer-parts';
 
@@ -299,6 +300,8 @@ export interface LedgerReader {
   rulesVersion(): number;
   /** Finds an incoming transfer that was posted in this partition and started at offset `start` of partition `from`. */
   incomingTransfer(from: number, start: number, id: string, parts?: PartsPage): TransferView | undefined;
+  /** The transfer that the record at this offset has stored. Only the reader of a single partition can answer this. */
+  transferAtOffset(offset: number, parts?: PartsPage): TransferView | undefined;
   hold(number: number): HoldView | undefined;
   /** Lists the open holds of an account. The cost does not depend on the holds that have left the memory. */
   openHolds(handle: number, query: OpenHoldsQuery): OpenHoldsPage;
@@ -482,6 +485,11 @@ export class StateReader implements LedgerReader {
       found.members.map(({ index, transfer }) => ({ index, transfer: this.transferView(transfer, page) }));
     const members = parts && 'oldestPosts' in parts ? this.withPosts(membersWith(NO_PARTS), parts) : membersWith(parts);
     return { ...found, members };
+  }
+
+  transferAtOffset(offset: number, parts?: PartsPage): TransferView | undefined {
+    const row = findRowAtOffset(this.tables.transfers, offset);
+    return row < 0 ? undefined : this.transferView(row, parts);
   }
 
   incomingTransfer(from: number, start: number, id: string, parts?: PartsPage): TransferView | undefined {

@@ -201,6 +201,10 @@ export class PartitionedReader implements LedgerReader {
     return undefined;
   }
 
+  transferAtOffset(): TransferView | undefined {
+    throw new Error('An offset belongs to one partition, so ask the reader of that partition.');
+  }
+
   rulesVersion(): number {
     let lowest = Infinity;
     for (let partition = 0; partition < this.count; partition++)

@@ -93,6 +93,8 @@ export class QueryReader implements LedgerReader {
     this.source.answer('transferById', [formatId(id), parts], NOT_FOUND);
   transactionById: LedgerReader['transactionById'] = (id, parts) =>
     this.source.answer('transactionById', [formatId(id), parts], NOT_FOUND);
+  transferAtOffset: LedgerReader['transferAtOffset'] = (...args) =>
+    this.source.answer('transferAtOffset', args, NOT_FOUND);
   incomingTransfer: LedgerReader['incomingTransfer'] = (...args) =>
     this.source.answer('incomingTransfer', args, NOT_FOUND);
   hold: LedgerReader['hold'] = (number) => this.source.answer('hold', [number], NOT_FOUND);

@@ -22,6 +22,8 @@ const QUERIES = {
   transferById: (reader, id: string, parts?: PartsPage | null) => reader.transferById(idOf(id), parts ?? undefined),
   transactionById: (reader, id: string, parts?: PartsPage | OldestPosts | null) =>
     reader.transactionById(idOf(id), parts ?? undefined),
+  transferAtOffset: (reader, offset: number, parts?: PartsPage | null) =>
+    reader.transferAtOffset(offset, parts ?? undefined),
   incomingTransfer: (reader, from: number, start: number, id: string, parts?: PartsPage | null) =>
     reader.incomingTransfer(from, start, id, parts ?? undefined),
   hold: (reader, number: number) => reader.hold(number),
