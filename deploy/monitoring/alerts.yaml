@@ -152,7 +152,7 @@ groups:
           runbook: 'docs/operations.md#check-health'
 
       - alert: LedgerResourcesAreLow
-        expr: ledger_health_problems{cause=~"disk_low|memory_low|heap_low"} > 0
+        expr: ledger_health_problems{cause=~"disk_low|memory_low|heap_low|rows_low|rows_full"} > 0
         for: 5m
         labels: { severity: warning }
         annotations:

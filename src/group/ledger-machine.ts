@@ -85,6 +85,10 @@ export class LedgerMachine implements StateMachine {
     return count - rows.first;
   }
 
+  get rowCount(): number {
+    return this.state.transfers.count;
+  }
+
   /** Memory used by the text fields and metadata of transfers, in bytes. */
   get extrasInMemory(): number {
     return this.state.transfers.extras.table.bytes;

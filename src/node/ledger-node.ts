@@ -140,7 +140,13 @@ export class LedgerNode {
     this.lifecycle = new Lifecycle(events);
     this.processMemory = new ProcessMemory(config.maxMemory);
     const now = (): number => systemClock.monotonicMs();
-    this.memory = new MemoryMonitor({ node: config.nodeName, memory: this.processMemory, now, events });
+    this.memory = new MemoryMonitor({
+      node: config.nodeName,
+      memory: this.processMemory,
+      rows: () => this.mostRows(),
+      now,
+      events,
+    });
     const group = (): GroupRuntime | undefined => this.group;
     const source = metricsSource({
       group,
@@ -657,6 +663,13 @@ export class LedgerNode {
       projectionStalledMs: () => this.projection?.stalledMs ?? 0,
     };
     this.health = new ClusterHealth(node, rpc.transport);
+  }
+
+  private mostRows(): number {
+    const partitions = Array.from({ length: this.data?.partitions ?? 1 }, (_, id) =>
+      id === FIRST_GROUP ? this.group : this.groups?.get(id),
+    );
+    return Math.max(...partitions.map((runtime) => runtime?.machine.rowCount ?? 0));
   }
 
   private watchMemory({ transport }: RpcPort): void {

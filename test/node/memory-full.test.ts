@@ -58,3 +58,20 @@ test('the cluster refuses only the calls that add to memory, says why, and resum
   measure.mockRestore();
   await eventually('a new hold', async () => (await client.hold(payment)).result === 'ok');
 });
+
+test('payments are refused before a partition on another node runs out of row numbers', async () => {
+  await client.createLedgers([{ code: 'CHF', scale: 2, autoOpen: true }]);
+  await client.openAccounts([{ name: 'vault', ledger: 'CHF', minBalance: null }]);
+  const payment = { debitAccount: 'vault', creditAccount: 'kiosk', amount: '1', ledger: 'CHF' };
+  await client.transfer({ ...payment, id: 'earlier' });
+  jest.spyOn(nodes.node('b')['group']!.machine, 'rowCount', 'get').mockReturnValue(4_000_000_000);
+  await eventually('the notice', () => portOf(nodes.node('a')).ledger.memoryShortage());
+
+  expect(await client.transfer(payment)).toMatchObject({
+    result: 'memory_full',
+    message: expect.stringContaining('ledger-node repartition'),
+  });
+  expect((await client.transfer({ ...payment, id: 'earlier' })).result).toBe('ok');
+  expect(await client.balance('kiosk')).toMatchObject({ posted: '1.00' });
+  await eventually('the health problem', async () => JSON.stringify(await client.health()).includes('rows_full'));
+});

@@ -12,7 +12,13 @@ function monitorOf(kind: MemoryUse['kind']) {
     measure: () => [{ kind, used: world.live + world.garbage, limit: 100 }],
     collect: () => void Object.assign(world, { garbage: 0, now: world.now + 50, collections: world.collections + 1 }),
   };
-  const monitor = new MemoryMonitor({ node: 'a', memory, now: () => world.now, events: recordedEvents() });
+  const monitor = new MemoryMonitor({
+    node: 'a',
+    memory,
+    rows: () => 0,
+    now: () => world.now,
+    events: recordedEvents(),
+  });
   const levelAt = (live: number): string => {
     Object.assign(world, { live, now: world.now + 1_000 });
     return monitor.uses[0]!.level;

@@ -8,7 +8,7 @@ import type { RatedUse } from '../memory/memory-monitor';
 import { checkConsumers } from './consumer-checks';
 import { type Finding, groupsText } from './finding';
 import { checkReplicas } from './replica-checks';
-import { checkArchive, checkCertificates, checkDisk, checkMemory, checkProjection } from './resource-checks';
+import { checkArchive, checkCertificates, checkDisk, checkMemory, checkProjection, checkRows } from './resource-checks';
 
 export interface CheckedNode {
   readonly config: NodeConfig;
@@ -34,7 +34,10 @@ export function nodeProblems(node: CheckedNode): HealthProblem[] {
     quorum: checkProgress(node.stuckPartitions(), ledgerPartitions),
     replicas: [...checkReadiness(cluster), ...checkReplicas(groups, ledgerPartitions)],
     disks: checkDisk(groups, config.segmentBytes),
-    memory: checkMemory(node.memory()),
+    memory: [
+      ...checkMemory(node.memory()),
+      ...groups.flatMap(({ id, machine }) => [...checkRows(id, machine.rowCount)]),
+    ],
     projection: checkProjection(status.projection, status.projectionLagRecords, node.projectionStalledMs()),
     archive: checkArchive(status.archive, config.archiveInterval),
     consumers: checkConsumers(groups),

@@ -1,6 +1,7 @@
 /** Checks of what one node depends on. The thresholds match deploy/monitoring/alerts.yaml. */
 import type { ArchiveStatus } from '../../archive/node-archiver';
 import type { GroupRuntime } from '../../group/group-runtime';
+import { MAX_PARTITION_ROWS, ROWS_ADVICE } from '../../group/memory-shortage';
 import { STALLED_DISK_TEXT } from '../../group/storage/sync-monitor';
 import { reserveBytesFor } from '../../platform/disk-space';
 import { STANDBY_REASON } from '../../projection/source';
@@ -10,6 +11,7 @@ import type { Finding } from './finding';
 
 /** Free space is low below this multiple of the reserve at which writes stop. */
 const LOW_DISK_FACTOR = 4;
+const LOW_ROWS_SHARE = 0.75;
 const MAX_PROJECTION_LAG_RECORDS = 100_000;
 const MAX_PROJECTION_STALL_MS = 30_000;
 const MAX_ARCHIVE_LAG_MS = 120_000;
@@ -67,6 +69,15 @@ export function* checkMemory(uses: readonly RatedUse[]): Iterable<Finding> {
       advice,
     };
   }
+}
+
+export function* checkRows(partition: number, rows: number): Iterable<Finding> {
+  if (rows < LOW_ROWS_SHARE * MAX_PARTITION_ROWS) return;
+  yield {
+    cause: rows < MAX_PARTITION_ROWS ? 'rows_low' : 'rows_full',
+    message: `Partition ${partition} has ${rows} rows. From ${MAX_PARTITION_ROWS} rows on, new payments are refused.`,
+    advice: ROWS_ADVICE,
+  };
 }
 
 export function* checkProjection(state: string, lagRecords: number, stalledMs: number): Iterable<Finding> {

@@ -1,4 +1,4 @@
-import { type FindShortage } from '../../group/memory-shortage';
+import { type FindShortage, MAX_PARTITION_ROWS } from '../../group/memory-shortage';
 import { type EventLog } from '../../platform/environment';
 import { type MemoryUse, type ProcessMemory } from './process-memory';
 
@@ -11,6 +11,8 @@ export interface RatedUse extends MemoryUse {
 interface MemoryMonitorOptions {
   readonly node: string;
   readonly memory: Pick<ProcessMemory, 'measure' | 'collect'>;
+  /** The number of rows in this node's largest partition. */
+  readonly rows: () => number;
   readonly now: () => number;
   readonly events: EventLog;
 }
@@ -41,6 +43,9 @@ export class MemoryMonitor {
   private nextCollectionAt = 0;
   private pauseFactor = PAUSE_FACTORS.first;
   private notice = { node: '', until: -Infinity };
+  private rowsNotice = this.notice;
+  /** Whether a partition on this node had reached its limit at the last sample. */
+  isOutOfRows = false;
 
   constructor(private readonly options: MemoryMonitorOptions) {}
 
@@ -51,18 +56,22 @@ export class MemoryMonitor {
 
   /** Another node's memory never stops payments, because the cluster can go on without that node. */
   readonly shortage: FindShortage = () => {
-    const { uses, notice, options } = this;
+    const { uses, notice, rowsNotice, options } = this;
+    if (this.isOutOfRows || options.now() < rowsNotice.until)
+      return { node: this.isOutOfRows ? options.node : rowsNotice.node, isExhausted: true, isOutOfRows: true };
     if (uses.some(isFull)) return { node: options.node, isExhausted: uses.some(({ level }) => level === 'exhausted') };
     return options.now() < notice.until ? { node: notice.node, isExhausted: false } : undefined;
   };
 
   /** Records that the memory of another node is full. That node has to store what this one accepts. */
-  hearOf(node: string): void {
+  hearOf(node: string, isOutOfRows = false): void {
     this.notice = { node, until: this.options.now() + NOTICE_LIFE_MS };
+    if (isOutOfRows) this.rowsNotice = this.notice;
   }
 
   sample(): void {
     const { memory, now, events } = this.options;
+    this.isOutOfRows = this.options.rows() >= MAX_PARTITION_ROWS;
     const wasFull = this.rated.some(isFull);
     const startedAt = (this.sampledAt = now());
     let uses = this.measure();

@@ -17,21 +17,23 @@ interface NoticeOptions {
 
 const INTERVAL_MS = 1_000;
 const NO_BYTES = Buffer.alloc(0);
+const OUT_OF_ROWS = Buffer.of(1);
 
 /** Tells the other members for as long as this node's memory is full, and hears of theirs. Returns a function that stops. */
 export function exchangeMemoryNotices({ monitor, cluster, transport, isNonVoter, events }: NoticeOptions): () => void {
   const peers = (): ReturnType<Cluster['members']> =>
     cluster.members().filter(({ nodeId, suffrage }) => suffrage !== 'none' && nodeId !== cluster.info.nodeId);
-  transport.handle(PEER_CALLS.memoryFull, ({ from }) => {
+  transport.handle(PEER_CALLS.memoryFull, ({ from, body }) => {
     const sender = peers().find(({ nodeId }) => nodeId === from);
-    if (sender) monitor.hearOf(sender.name);
+    if (sender) monitor.hearOf(sender.name, OUT_OF_ROWS.equals(body));
     return Promise.resolve(NO_BYTES);
   });
   return maintenanceTimers.every(INTERVAL_MS, () => {
-    if (!monitor.uses.some(isFull) || isNonVoter) return;
+    if (!(monitor.uses.some(isFull) || monitor.isOutOfRows) || isNonVoter) return;
+    const notice = monitor.isOutOfRows ? OUT_OF_ROWS : NO_BYTES;
     for (const { nodeId, name } of peers())
       transport
-        .call(nodeId, FIRST_GROUP, PEER_CALLS.memoryFull, NO_BYTES, { deadlineMs: INTERVAL_MS })
+        .call(nodeId, FIRST_GROUP, PEER_CALLS.memoryFull, notice, { deadlineMs: INTERVAL_MS })
         .catch((error: unknown) => events.debug({ node: name, err: error }, 'a node was not told that memory is full'));
   });
 }
