@@ -12,6 +12,15 @@ const ID_WORDS = 4;
 const NO_EXTRAS = new Uint8Array(0);
 /** Maximum number of concurrent reads for one batch lookup. */
 const CONCURRENT_READS = 16;
+/** The lookup of one order alternates between the blocks of its transfers, notes, holds and transaction id. */
+const RECENT_BLOCKS = 8;
+
+interface RecentBlock {
+  readonly run: IdRun;
+  readonly number: number;
+  readonly bytes: Buffer;
+  extras?: Buffer;
+}
 
 interface LoadedBlock {
   readonly run: IdRun;
@@ -44,8 +53,8 @@ interface ArchiveCounts {
 /** Gives access to the transfer rows that have been written to run files, starting with row 0. */
 export class IdArchive implements RowArchive {
   readonly counts: ArchiveCounts = { lookups: 0, candidates: 0, next: 0, found: 0 };
-  /** The block used by the last synchronous read. It is cached because the next read often needs the same block. */
-  private last: { readonly run: IdRun; readonly block: number; readonly bytes: Buffer; extras?: Buffer } | undefined;
+  /** The blocks of the last synchronous reads, oldest first. */
+  private readonly recentBlocks: RecentBlock[] = [];
   /** Lookups in progress. */
   private readonly pendingReads = new Set<Promise<unknown>>();
   /** Hash buffers that are reused for each lookup. */
@@ -174,12 +183,14 @@ export class IdArchive implements RowArchive {
     return last.run.extrasOfRow(row, last.bytes, last.extras);
   }
 
-  private loadBlockSync(row: number): NonNullable<IdArchive['last']> {
+  private loadBlockSync(row: number): RecentBlock {
     const run = this.runOf(row);
-    const block = Math.floor(row / BLOCK_ROWS);
-    if (this.last?.run === run && this.last.block === block) return this.last;
-    this.last = { run, block, bytes: run.readBlockSync(row) };
-    return this.last;
+    const number = Math.floor(row / BLOCK_ROWS);
+    const cached = this.recentBlocks.findLast((block) => block.run === run && block.number === number);
+    if (cached) return cached;
+    const block = { run, number, bytes: run.readBlockSync(row) };
+    if (this.recentBlocks.push(block) > RECENT_BLOCKS) this.recentBlocks.shift();
+    return block;
   }
 
   private candidatesOf(ids: Uint32Array): Candidate[] {

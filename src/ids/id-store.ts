@@ -32,7 +32,7 @@ const RUN_EXTRAS_BYTES = 16 << 20;
  */
 const LONG_HISTORY = { rows: 1 << 27, extrasFactor: 4 };
 /** Approximate limit in bytes for extras that stay in memory after they have been written to runs. */
-const KEPT_EXTRAS_BYTES = 64 << 20;
+const KEPT_EXTRAS_BYTES = 32 << 20;
 /** After a failed write, the write is retried once the table has grown by another 1/16 of the rows in a run. */
 const RETRY_ROWS_DIVISOR = 16;
 

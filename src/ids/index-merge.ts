@@ -12,6 +12,8 @@ const MERGE_FAN_IN = 4;
  * Maximum number of rows in a merged index, so that its filter fits into one array and a merge does not take too long.
  */
 export const MAX_INDEXED_ROWS = 1 << 26;
+/** A merge needs three times the memory of its filters, so one with more rows than this may cover only half of all rows. */
+const SMALL_MERGE_ROWS = 1 << 24;
 
 interface NamedIndex {
   readonly name: RunName;
@@ -32,6 +34,7 @@ export function nextMerge<T extends NamedIndex>(indexes: readonly T[]): readonly
 }
 
 function findMergeAtLevel<T extends NamedIndex>(indexes: readonly T[], level: number): readonly T[] | undefined {
+  const maxRows = Math.min(MAX_INDEXED_ROWS, Math.max(SMALL_MERGE_ROWS, rowsOf(indexes) / 2));
   let positionsAtLevel: number[] = [];
   for (const [at, index] of indexes.entries()) {
     if (levelOf(index) > level) positionsAtLevel = [];
@@ -39,9 +42,13 @@ function findMergeAtLevel<T extends NamedIndex>(indexes: readonly T[], level: nu
     positionsAtLevel.push(at);
     if (positionsAtLevel.length < MERGE_FAN_IN) continue;
     const indexesToMerge = indexes.slice(positionsAtLevel.shift(), at + 1);
-    if (indexesToMerge.reduce((sum, { name }) => sum + name.count, 0) <= MAX_INDEXED_ROWS) return indexesToMerge;
+    if (rowsOf(indexesToMerge) <= maxRows) return indexesToMerge;
   }
   return undefined;
+}
+
+function rowsOf(indexes: readonly NamedIndex[]): number {
+  return indexes.reduce((sum, { name }) => sum + name.count, 0);
 }
 
 /** Returns the merge level of an index. Indexes of level n have at least 4^n rows, but fewer than 4^(n+1). */
@@ -97,7 +104,7 @@ class IndexMerge {
   constructor(private readonly indexes: readonly FileIndex[]) {
     const first = indexes[0]!.name.first;
     const { chain } = indexes.at(-1)!.name;
-    const count = indexes.reduce((sum, { name }) => sum + name.count, 0);
+    const count = rowsOf(indexes);
     this.name = { first, count, chain, extras: 0 };
     this.bits = IdFilter.bitsFor(count);
     this.wideBits = Math.min(...indexes.map(({ filter }) => filter.bits));

@@ -37,8 +37,8 @@ const MAX_INDEXES = 60;
 
 describe('which indexes are merged', () => {
   test('runs of equal size are merged four at a time', () => {
-    const { indexes } = simulateMerges(Array.from({ length: 64 + 16 + 3 }, () => 1 << 20));
-    expect(indexes.map(({ name }) => name.count >>> 20)).toEqual([64, 16, 1, 1, 1]);
+    const { indexes } = simulateMerges(Array.from({ length: 128 + 16 + 3 }, () => 1 << 20));
+    expect(indexes.map(({ name }) => name.count >>> 20)).toEqual([64, 64, 16, 1, 1, 1]);
   });
 
   test('runs of any sizes leave few indexes, and each row is rewritten only a few times', () => {
@@ -59,6 +59,12 @@ describe('which indexes are merged', () => {
       expect(rewritten / rows).toBeLessThan(8);
     });
     fc.assert(property, { seed: testSeed('PROPERTY_SEED'), numRuns: 50 });
+  });
+
+  test('a large merge waits until it covers at most half of the rows', () => {
+    const indexes = Array.from({ length: 8 }, (_, i) => indexOf(i * 10_000_000, 10_000_000));
+    expect(nextMerge(indexes.slice(0, 7))).toBeUndefined();
+    expect(nextMerge(indexes)).toEqual(indexes.slice(0, 4));
   });
 
   test('a large index among small ones is left alone, and small ones between large ones are merged with them', () => {
