@@ -148,9 +148,9 @@ export class LedgerCalls {
     input: FollowUpInput,
     options: Timed<CallOptions>,
   ): Promise<FlowOutcome> {
-    const request = followUpToWire(id, transaction, input);
+    const request = LEDGER_SERVICE[method].requestSerialize(followUpToWire(id, transaction, input));
     return this.caller.untilDecided(options, async (limits) => {
-      const response = await this.write(limits, LEDGER_SERVICE[method], request);
+      const response = await this.batchedWrite(limits, LEDGER_SERVICE[method], request);
       this.recordPosition(response.position);
       return flowOutcome(response);
     });
@@ -158,7 +158,7 @@ export class LedgerCalls {
 
   async getTransaction(id: string, options: Timed<GetTransactionOptions>): Promise<TransactionView> {
     const request = { id, consistency: this.consistency(options), ...pageToWire(options) };
-    const response = await this.read(options, LEDGER_SERVICE.GetTransaction, request);
+    const response = await this.batchedRead(options, LEDGER_SERVICE.GetTransaction, request);
     this.recordPosition(response.position);
     return transactionView(response);
   }
@@ -168,8 +168,8 @@ export class LedgerCalls {
     change: LabelChange,
     options: Timed<CallOptions>,
   ): Promise<TransferView & { readonly position: ReadPosition }> {
-    const request = { id, ...labelChangeToWire(change) };
-    const response = await this.write(options, LEDGER_SERVICE.LabelTransfer, request);
+    const request = LEDGER_SERVICE.LabelTransfer.requestSerialize({ id, ...labelChangeToWire(change) });
+    const response = await this.batchedWrite(options, LEDGER_SERVICE.LabelTransfer, request);
     return { ...transferView(response.transfer), position: this.recordPosition(response.position) };
   }
 

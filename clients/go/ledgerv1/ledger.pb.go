@@ -5130,7 +5130,8 @@ type BatchedCall struct {
 	// A number chosen by the client, which the server echoes in the result.
 	Id uint32 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
 	// The gRPC path of the method, such as `/log.v1.Log/Produce`. Produce, Consume, CreateTransfers, Send, GetAccount,
-	// GetBalance, GetBalances and GetTransfer are supported. Other methods fail with the reason METHOD_NOT_BATCHED.
+	// GetBalance, GetBalances, GetTransfer, GetTransaction, PostTransaction, VoidTransaction, ReverseTransaction and
+	// LabelTransfer are supported. Other methods fail with the reason METHOD_NOT_BATCHED.
 	// If it is empty, the call has the method of the previous call in this message.
 	Method string `protobuf:"bytes,2,opt,name=method,proto3" json:"method,omitempty"`
 	// The method's request, encoded.

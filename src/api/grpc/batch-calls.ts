@@ -30,7 +30,19 @@ import { encodeFailure, type GrpcApi, requireDecoded } from './grpc-api';
 /** The methods that can be batched. They are the ones that programs call at a high rate. */
 const BATCHED_METHODS = {
   'log.v1.Log': ['Produce', 'Consume'],
-  'ledger.v1.Ledger': ['CreateTransfers', 'Send', 'GetAccount', 'GetBalance', 'GetBalances', 'GetTransfer'],
+  'ledger.v1.Ledger': [
+    'CreateTransfers',
+    'Send',
+    'PostTransaction',
+    'VoidTransaction',
+    'ReverseTransaction',
+    'LabelTransfer',
+    'GetAccount',
+    'GetBalance',
+    'GetBalances',
+    'GetTransfer',
+    'GetTransaction',
+  ],
 } as const;
 
 /**

@@ -123,7 +123,12 @@ export class TransactionTable {
     const firstNewest = this.count - this.newestIds.length;
     if (row >= firstNewest) return this.newestIds[row - firstNewest] as string;
     const block = this.stored.block(NoteOwner.ID_BLOCK, Math.floor(row / BLOCK_IDS));
-    return textOf(block, 0, block.length).split(ID_SEPARATOR)[row % BLOCK_IDS] as string;
+    const separator = ID_SEPARATOR.charCodeAt(0);
+    let start = 0;
+    for (let skipped = row % BLOCK_IDS; skipped > 0 && start < block.length;)
+      if (block[start++] === separator) skipped--;
+    const end = block.indexOf(separator, start);
+    return textOf(block, start, end < 0 ? block.length : end);
   }
 
   /** Call this when the rules begin to store notes. */

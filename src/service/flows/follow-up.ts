@@ -27,6 +27,11 @@ interface TargetTransfer {
   readonly transfer: TransferView;
 }
 
+interface FoundTargets {
+  readonly candidates: readonly TargetTransfer[];
+  readonly openHolds: OpenHold[];
+}
+
 /** A reversal starts again at most this often because a hold has changed. It then reverses the posts that it has seen. */
 const MAX_RESTARTS = 8;
 
@@ -60,22 +65,22 @@ async function attempt(
   // A reversal must see every post of the transaction's holds, in all partitions. A post or void needs only the list of
   // holds, and that list never changes once the transaction is known.
   const { access, budget } = context;
-  const isKnown = (reader: LedgerReader): boolean => reader.transactionById(transaction, NO_PARTS) !== undefined;
-  const mayBeStale = action !== 'reverse' && (await ledger.lookUp(budget.workMs, isKnown));
-  const read = async <T>(look: (reader: LedgerReader) => T): Promise<T> =>
-    mayBeStale
-      ? ledger.lookUp(budget.workMs, look)
-      : (await readAt(ledger, { level: 'LINEARIZABLE' }, budget, look)).value;
-  const { candidates, openHolds } = await read((reader) =>
+  const findIn = (reader: LedgerReader): FoundTargets | undefined =>
     retained(budget.memory, () => {
       ledger.prefetch(() => touchAccountsOf(reader, transaction));
-      const usable = usableTransaction(reader, access, action, transaction);
-      const needsPosts = action === 'reverse' && usable.members.some(({ transfer }) => transfer.hold);
-      const listed = needsPosts ? reader.transactionById(transaction, { oldestPosts: MAX_TARGETS + 1 }) : usable;
-      if (listed === undefined) throw transactionNotFound();
-      return { candidates: targetsOf(reader, action, listed), openHolds: checksHolds ? openHoldsOf(listed) : [] };
-    }),
-  );
+      const stored = reader.transactionById(transaction, NO_PARTS);
+      if (stored === undefined) return undefined;
+      requireUsable(reader, access, action, stored);
+      const needsPosts = action === 'reverse' && stored.members.some(({ transfer }) => transfer.hold);
+      const listed = needsPosts ? reader.transactionById(transaction, { oldestPosts: MAX_TARGETS + 1 }) : stored;
+      return (
+        listed && { candidates: targetsOf(reader, action, listed), openHolds: checksHolds ? openHoldsOf(listed) : [] }
+      );
+    });
+  const known = action === 'reverse' ? undefined : await ledger.lookUp(budget.workMs, findIn);
+  const current = known ?? (await readAt(ledger, { level: 'LINEARIZABLE' }, budget, findIn)).value;
+  if (current === undefined) throw transactionNotFound();
+  const { candidates, openHolds } = current;
   const found =
     candidates.length > MAX_TARGETS
       ? await targetsOfRetry(services, action, sharedFields.id, candidates, context)
@@ -107,14 +112,13 @@ function touchAccountsOf(reader: LedgerReader, transaction: TransferId): void {
 }
 
 /**
- * Looks up a transaction, and checks that the caller is allowed to make every transfer in it. The error does not name
+ * Checks that the caller is allowed to make every transfer in a transaction. The error does not name
  * an account, because the request did not name any. Another tenant's transaction is reported as if it did not exist.
  */
-function usableTransaction(reader: LedgerReader, access: Access, action: Action, id: TransferId): TransactionView {
+function requireUsable(reader: LedgerReader, access: Access, action: Action, { members }: TransactionView): void {
   const { grants } = access;
-  const found = reader.transactionById(id, NO_PARTS);
-  if (grants.allowsAll('transfer') && found !== undefined) return found;
-  const transfers = found?.members.map(({ transfer }) => transfer) ?? [];
+  if (grants.allowsAll('transfer')) return;
+  const transfers = members.map(({ transfer }) => transfer);
   const allows = (side: 'debit' | 'credit', handle: number): boolean => {
     const account = reader.accountByHandle(handle);
     return account !== undefined && grants.allowsAccount(side, account);
@@ -123,7 +127,7 @@ function usableTransaction(reader: LedgerReader, access: Access, action: Action,
     action === 'reverse'
       ? allows('debit', creditHandle) && allows('credit', debitHandle)
       : allows('debit', debitHandle) && allows('credit', creditHandle);
-  if (found !== undefined && transfers.length > 0 && transfers.every(mayMakeTransfer)) return found;
+  if (transfers.length > 0 && transfers.every(mayMakeTransfer)) return;
   const isCallersTransfer = (transfer: TransferView): boolean =>
     mayReadTransfer(reader, access, transfer) || allows('debit', transfer.debitHandle);
   if (!transfers.some(isCallersTransfer)) throw transactionNotFound();

@@ -43,11 +43,12 @@ export function readableTransaction(
   const readableMembers = (found: TransactionView | undefined): TransferView[] =>
     found?.members.map(({ transfer }) => transfer).filter((transfer) => mayReadTransfer(reader, access, transfer)) ??
     [];
-  const storedTransaction = reader.transactionById(id, NO_PARTS);
-  if (storedTransaction === undefined || (!mayReadAll && readableMembers(storedTransaction).length === 0))
-    throw transactionNotFound();
+  // The parts can be many, so they are listed only for a caller that may see the transaction.
+  const isVisible = mayReadAll || readableMembers(reader.transactionById(id, NO_PARTS)).length > 0;
+  const storedTransaction = isVisible ? reader.transactionById(id) : undefined;
+  if (storedTransaction === undefined) throw transactionNotFound();
   const { result, labels, offset, timestamp } = storedTransaction;
-  const visibleMembers = readableMembers(reader.transactionById(id));
+  const visibleMembers = readableMembers(storedTransaction);
   refuseTooManyParts(visibleMembers.map((transfer) => withPage(transfer, page)));
   const amounts = visibleMembers.map((transfer) => amountsOf(reader, transfer));
   const transfers = amounts.map((one) => ({ transfer: withPage(one.transfer, page), totals: totalsOf([one]) }));
