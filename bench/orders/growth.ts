@@ -14,6 +14,9 @@ import { Shop, type ShopOptions } from './shop';
 
 const MIB = 2 ** 20;
 const SAMPLE_INTERVAL_MS = 500;
+const ROUNDS = 5;
+const KILLS = 3;
+const ORDERS_PER_STEP = 500_000;
 const LOG_BYTES = 64 * MIB;
 /** The node is killed at this share of the distance between two snapshots, when it has nearly the most to replay. */
 const KILL_AT = 0.9;
@@ -30,7 +33,7 @@ const FIGURES = {
   memory: ['resident memory, median, MiB', 0],
   peakMemory: ['resident memory, peak, MiB', 0],
   snapshot: ['largest snapshot, MiB', 1],
-  restart: ['restart after `kill -9`, s', 1],
+  restart: ['worst restart after `kill -9`, s', 1],
   replayed: ['orders between the last snapshot and that kill', 0],
   perSecond: ['orders/s', 0],
   cpu: ["node's processor time per order, µs", 0],
@@ -38,19 +41,37 @@ const FIGURES = {
   log: ['of which log, bytes', 0],
 } as const;
 type Stage = Record<keyof typeof FIGURES | 'orders', number>;
+type Round = Pick<Stage, 'perSecond' | 'memory' | 'cpu'>;
+type Restart = Pick<Stage, 'restart' | 'replayed' | 'disk' | 'log'>;
 
-/** Resolves to the table. */
+/**
+ * Resolves to the table. Each size has its own node, and the nodes take turns to place their last orders, because a
+ * machine's speed changes while the history grows.
+ */
 export async function measureGrowth(options: GrowthOptions): Promise<string> {
-  const shop = await Shop.start({ ...options, nodes: 1, database: 'off', isSecure: false });
+  const ordersPerRound = Math.ceil(options.sizes[0]! / 2 / ROUNDS);
+  const nodes: GrowingNode[] = [];
   try {
-    const [node, stages] = [new GrowingNode(shop, options), new Array<Stage>()];
     for (const size of options.sizes) {
+      const node = new GrowingNode(
+        await Shop.start({ ...options, nodes: 1, database: 'off', isSecure: false }),
+        options,
+      );
+      nodes.push(node);
+      await node.growTo(size - ROUNDS * ordersPerRound);
+    }
+    for (let round = 1; round <= ROUNDS; round++) {
+      onStep(`round ${round} of ${ROUNDS}`);
+      for (const node of round % 2 === 0 ? nodes.toReversed() : nodes) await node.measureRound(ordersPerRound);
+    }
+    const stages: Stage[] = [];
+    for (const node of nodes) {
       if (stages.length > 0) sayResult(growthText(stages));
-      stages.push(await node.measureAt(size));
+      stages.push(await node.finish());
     }
     return growthText(stages);
   } finally {
-    await shop.close();
+    for (const { shop } of nodes) await shop.close();
   }
 }
 
@@ -59,32 +80,48 @@ class GrowingNode {
   private snapshotIndex = 0;
   /** The number of orders at the time when each snapshot was seen to be complete. */
   private readonly snapshotsAt: number[] = [];
-  private reportedSnapshots = 0;
+  private readonly rounds: Round[] = [];
 
   constructor(
-    private readonly shop: Shop,
+    readonly shop: Shop,
     private readonly options: GrowthOptions,
   ) {
     this.node = shop.cluster.node(0);
   }
 
-  /** Rate and memory are measured over the same number of orders at each size. */
-  async measureAt(size: number): Promise<Stage> {
+  async growTo(size: number): Promise<void> {
+    while (this.shop.orders < size) {
+      const next = Math.min(size, this.shop.orders + ORDERS_PER_STEP);
+      onStep(`growing to ${figure(next)} orders, from ${figure(memoryOf(this.node.pid).now)} MiB`);
+      await this.loadUntil(() => this.shop.orders >= next);
+    }
+  }
+
+  async measureRound(orders: number): Promise<void> {
     const { shop, node } = this;
-    const window = Math.ceil(this.options.sizes[0]! / 2);
-    onStep(`growing to ${figure(size)} orders`);
-    await this.loadUntil(() => shop.orders >= size - window);
     const [first, cpuBefore] = [shop.orders, cpuSecondsOf(node.pid)];
-    const load = await this.loadUntil(() => shop.orders >= first + window);
-    const { orders } = shop;
+    const load = await this.loadUntil(() => shop.orders >= first + orders);
+    this.rounds.push({ ...load, cpu: (1e6 * (cpuSecondsOf(node.pid) - cpuBefore)) / (shop.orders - first) });
+    sayResult(`${figure(shop.orders)} orders: ${figure(load.perSecond)}/s, ${figure(load.memory)} MiB`);
+  }
+
+  async finish(): Promise<Stage> {
+    const median = (key: keyof Round): number => medianOf(this.rounds.map((round) => round[key]));
     return {
-      ...load,
-      orders,
-      cpu: (1e6 * (cpuSecondsOf(node.pid) - cpuBefore)) / (orders - first),
-      peakMemory: memoryOf(node.pid).peak,
-      ...(await this.killBeforeSnapshot()),
-      snapshot: (await this.largestSnapshot()) / MIB,
+      orders: this.shop.orders,
+      perSecond: median('perSecond'),
+      memory: median('memory'),
+      cpu: median('cpu'),
+      peakMemory: memoryOf(this.node.pid).peak,
+      ...(await this.worstRestart()),
+      snapshot: this.largestSnapshot() / MIB,
     };
+  }
+
+  private async worstRestart(): Promise<Restart> {
+    const restarts: Restart[] = [];
+    for (let i = 0; i < KILLS; i++) restarts.push(await this.killBeforeSnapshot());
+    return restarts.reduce((worst, one) => (one.restart > worst.restart ? one : worst));
   }
 
   private async loadUntil(isDone: () => boolean): Promise<Pick<Stage, 'perSecond' | 'memory'>> {
@@ -114,11 +151,12 @@ class GrowingNode {
     this.snapshotIndex = index;
   }
 
-  private async killBeforeSnapshot(): Promise<Pick<Stage, 'restart' | 'replayed' | 'disk' | 'log'>> {
+  private async killBeforeSnapshot(): Promise<Restart> {
     const { shop, node, snapshotsAt } = this;
     const sinceSnapshot = (): number => shop.orders - (snapshotsAt.at(-1) ?? 0);
     const distance = (): number => (snapshotsAt.at(-1) ?? 0) - (snapshotsAt.at(-2) ?? 0);
-    await this.loadUntil(() => sinceSnapshot() >= KILL_AT * distance());
+    const earlierSnapshots = snapshotsAt.length;
+    await this.loadUntil(() => snapshotsAt.length > earlierSnapshots && sinceSnapshot() >= KILL_AT * distance());
     await node.kill9();
     const [disk, log] = ['', `${sep}log${sep}`].map((part) => bytesOnDisk(node.dataDir, part) / shop.orders);
     onStep('restarting');
@@ -127,18 +165,12 @@ class GrowingNode {
     return { restart: (performance.now() - startedAt) / 1_000, replayed: sinceSnapshot(), disk: disk!, log: log! };
   }
 
-  /** Takes one more snapshot, and resolves to the bytes of the largest since the previous size. */
-  private async largestSnapshot(): Promise<number> {
-    await this.shop.client.balance('bank');
-    await this.shop.client.takeSnapshot();
-    await this.noteSnapshot();
+  private largestSnapshot(): number {
     const lines = this.node
       .log(LOG_BYTES)
       .split('\n')
       .filter((line) => line.includes('"took a snapshot"'));
-    const sizes = lines.slice(this.reportedSnapshots).map((line) => (JSON.parse(line) as { bytes: number }).bytes);
-    this.reportedSnapshots = lines.length;
-    return Math.max(...sizes);
+    return Math.max(...lines.map((line) => (JSON.parse(line) as { bytes: number }).bytes));
   }
 }
 
