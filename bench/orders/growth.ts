@@ -114,13 +114,15 @@ class GrowingNode {
       cpu: median('cpu'),
       peakMemory: memoryOf(this.node.pid).peak,
       ...(await this.worstRestart()),
-      snapshot: this.largestSnapshot() / MIB,
+      snapshot: (await this.largestSnapshot()) / MIB,
     };
   }
 
   private async worstRestart(): Promise<Restart> {
     const restarts: Restart[] = [];
-    for (let i = 0; i < KILLS; i++) restarts.push(await this.killBeforeSnapshot());
+    // A history without a snapshot is replayed as a whole, so its restarts are all alike.
+    const kills = this.snapshotsAt.length > 0 ? KILLS : 1;
+    for (let i = 0; i < kills; i++) restarts.push(await this.killBeforeSnapshot());
     return restarts.reduce((worst, one) => (one.restart > worst.restart ? one : worst));
   }
 
@@ -156,7 +158,8 @@ class GrowingNode {
     const sinceSnapshot = (): number => shop.orders - (snapshotsAt.at(-1) ?? 0);
     const distance = (): number => (snapshotsAt.at(-1) ?? 0) - (snapshotsAt.at(-2) ?? 0);
     const earlierSnapshots = snapshotsAt.length;
-    await this.loadUntil(() => snapshotsAt.length > earlierSnapshots && sinceSnapshot() >= KILL_AT * distance());
+    if (earlierSnapshots > 0)
+      await this.loadUntil(() => snapshotsAt.length > earlierSnapshots && sinceSnapshot() >= KILL_AT * distance());
     await node.kill9();
     const [disk, log] = ['', `${sep}log${sep}`].map((part) => bytesOnDisk(node.dataDir, part) / shop.orders);
     onStep('restarting');
@@ -165,7 +168,11 @@ class GrowingNode {
     return { restart: (performance.now() - startedAt) / 1_000, replayed: sinceSnapshot(), disk: disk!, log: log! };
   }
 
-  private largestSnapshot(): number {
+  /** Takes one more snapshot, and resolves to the bytes of the largest. */
+  private async largestSnapshot(): Promise<number> {
+    await this.shop.client.balance('bank');
+    await this.shop.client.takeSnapshot();
+    await this.noteSnapshot();
     const lines = this.node
       .log(LOG_BYTES)
       .split('\n')
