@@ -53,14 +53,15 @@ func (c *Client) JoinEvents(ctx context.Context, request *logv1.JoinConsumerRequ
 		if record.Type != eventRecordType {
 			return tooOld("the request for events")
 		}
-		// An empty record only moves the position.
-		if len(record.Value) == 0 {
-			return nil
+		list := new(ledgerv1.EventList)
+		if err := proto.Unmarshal(record.Value, list); err != nil {
+			return malformedAnswer("The events at offset %d cannot be decoded: %w.", record.Offset, err)
 		}
-		event := new(Event)
-		if err := proto.Unmarshal(record.Value, event); err != nil {
-			return malformedAnswer("The event at offset %d cannot be decoded: %w.", record.Offset, err)
+		for _, event := range list.Events {
+			if err := handle(event); err != nil {
+				return err
+			}
 		}
-		return handle(event)
+		return nil
 	})
 }

@@ -43,7 +43,7 @@ interface EventOf<Type, Data> {
   readonly type: Type;
   /** RFC 3339 in UTC, with microseconds. The times in `data` are microseconds since the Unix epoch. */
   readonly time: string;
-  /** The position after this event. Empty for the named consumers and webhooks of a ledger with several partitions. */
+  /** Pass it as `after` to continue after this event. */
   readonly cursor: string;
   readonly data: Data;
 }

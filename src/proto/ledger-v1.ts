@@ -817,6 +817,14 @@ export interface EventLabelChangeOut {
   deleted?: string[];
 }
 
+export interface EventList<N = string> {
+  events: Event<N>[];
+}
+
+export interface EventListOut {
+  events?: EventOut[];
+}
+
 export interface EventPeriod<N = string> {
   ledger: string;
   before: N;
@@ -3276,6 +3284,7 @@ export interface Messages {
   'ledger.v1.Event': MessageTypeDefinition<EventOut, Event>;
   'ledger.v1.EventAccount': MessageTypeDefinition<EventAccountOut, EventAccount>;
   'ledger.v1.EventLabelChange': MessageTypeDefinition<EventLabelChangeOut, EventLabelChange>;
+  'ledger.v1.EventList': MessageTypeDefinition<EventListOut, EventList>;
   'ledger.v1.EventPeriod': MessageTypeDefinition<EventPeriodOut, EventPeriod>;
   'ledger.v1.EventTransaction': MessageTypeDefinition<EventTransactionOut, EventTransaction>;
   'ledger.v1.EventTransfer': MessageTypeDefinition<EventTransferOut, EventTransfer>;

@@ -2401,6 +2401,11 @@ export const SCHEMA: object = {
                 has_more: {"type":"bool","id":3},
               },
             },
+            EventList: {
+              fields: {
+                events: {"rule":"repeated","type":"Event","id":1},
+              },
+            },
             Event: {
               fields: {
                 id: {"type":"string","id":1},

@@ -14,8 +14,11 @@ export async function* webhookFeed(
   options: Omit<FeedOptions, 'filter'>,
 ): AsyncGenerator<{ readonly event: WebhookEvent | undefined; readonly next: number }, void, undefined> {
   if (filter instanceof EventFilter) {
-    for await (const { event, record } of eventFeed(ledger, start, filter, options))
-      yield { event: event && { id: event.id, body: JSON.stringify(eventJson(event)) }, next: record.offset + 1 };
+    for await (const { events, record } of eventFeed(ledger, start, filter, options)) {
+      for (const event of events)
+        yield { event: { id: event.id, body: JSON.stringify(eventJson(event)) }, next: record.offset };
+      yield { event: undefined, next: record.offset + 1 };
+    }
   } else {
     for await (const { record, nextOffset } of recordFeed(start.nextOffset, { ...options, filter }))
       yield { event: record && (await eventOf(ledger, start.partition, record)), next: nextOffset };

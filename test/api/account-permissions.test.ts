@@ -533,6 +533,12 @@ describe('events', () => {
     expect(JSON.stringify(await get('/events'))).not.toMatch(/alice|fee/);
   });
 
+  test('a named consumer, which gets all events, needs more than the permission to read', async () => {
+    const member = openStream(clients.shop!, clientDefinition('log.v1.Log').JoinConsumer);
+    member.call.write({ consumer: 'mailer', filter: { types: [2], accounts: ['shop:1'] } });
+    expect(await member.ending()).toMatchObject({ reason: 'NOT_PERMITTED' });
+  });
+
   test('a stream follows the current policy', async () => {
     const stream = follow(clients.shop!, clientDefinition('ledger.v1.Events').WatchEvents, { after: 'latest' });
     await stream.first(1);

@@ -2,6 +2,7 @@
 import { EventSchema } from '../../src/api/http/event-schema';
 import { normaliseId } from '../../src/ledger/commands/identifiers';
 import { TransferKind } from '../../src/proto/ledger-v1';
+import { EventCursors, positionOf } from '../../src/service/events/event-cursor';
 import { until } from '../projection/until';
 import { createLedger, linked, openAccount } from '../ledger/ledger-under-test';
 import { pay } from '../partitions/funded-partitions';
@@ -116,6 +117,19 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
     );
   });
 
+  test('a payment that opens its accounts gives their events too, and a page can end between them', async () => {
+    await ledger.submit(createLedger('EUR', { autoOpen: true, min: undefined }));
+    const { next_cursor } = await ledger.page('latest');
+    for (let attempt = 0; attempt < 2; attempt++) await ledger.submit(pay('first', 'g', 'h', '1', 'EUR'));
+    const events = await ledger.events(next_cursor, 1);
+    expect(events.map(({ type, data }) => `${type} ${'name' in data ? data.name : ''}`).sort()).toEqual([
+      'account.opened g',
+      'account.opened h',
+      'transfer.posted ',
+    ]);
+    expect(new Set(events.map(({ id }) => id)).size).toBe(3);
+  });
+
   test('accounts and periods have events', async () => {
     await expectEvent(
       { method: 'OpenAccounts', request: { accounts: [{ name: 'f', ledger: 'USD', min_balance: '-5', labels }] } },
@@ -163,5 +177,23 @@ test('a cursor before the retained log is refused, and a new reader starts with 
   await ledger.untilIdle();
   for (const group of ledger.groups) group.firstOffset = group.reader.nextOffset - Number(group === ledger.groups[0]);
   await expect(ledger.page(next_cursor)).rejects.toMatchObject({ reason: 'OFFSET_NOT_RETAINED' });
-  expect(await ledger.events()).toMatchObject([{ data: { id: '', from: 'a', to: '', amount_moved: '1.00' } }]);
+  expect(await ledger.events()).toMatchObject([{ data: { id: 'cut', from: 'a', to: 'b', amount_moved: '1.00' } }]);
+});
+
+test('the cursor of a consumer is refused if another partition may have lost later events', async () => {
+  await start(4);
+  const cursor = new EventCursors(ledger.ledger).ofOne({ partition: 0, position: positionOf(1), time: 1 });
+  expect(await ledger.events(cursor)).not.toEqual([]);
+  ledger.groups[2]!.firstOffset = 1;
+  await expect(ledger.page(cursor)).rejects.toMatchObject({ reason: 'OFFSET_NOT_RETAINED' });
+});
+
+test('a new reader also gets the events that only a peer retains', async () => {
+  await start(1);
+  const group = ledger.groups[0]!;
+  group.firstOffset = 3;
+  const expected = await ledger.events();
+  const read = group.readRecords.bind(group);
+  group.readRecords = async (...args) => ({ ...(await read(...args)), firstOffset: 9 });
+  expect(await ledger.events()).toEqual(expected);
 });

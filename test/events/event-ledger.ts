@@ -1,3 +1,4 @@
+import { type LedgerClient } from '../../src/client';
 import { DEFAULT_LIMITS } from '../../src/group/limits';
 import { eventJson } from '../../src/proto/event-json';
 import { type LedgerEvent, type TransferEventData } from '../../src/proto/event-types';
@@ -9,6 +10,30 @@ import { type Call, serviceOf } from '../support/service-calls';
 
 export function transfersOf({ data }: LedgerEvent): readonly TransferEventData[] {
   return 'transfers' in data ? data.transfers : 'from' in data ? [data] : [];
+}
+
+/** Leaves out what depends on the delivery: the order and the cursors. */
+export function byId(events: readonly LedgerEvent[]): Record<string, LedgerEvent> {
+  return Object.fromEntries(events.map((event) => [event.id, { ...event, cursor: '' }]));
+}
+
+export async function polledEvents(client: LedgerClient, after?: string): Promise<LedgerEvent[]> {
+  const { events, nextCursor, hasMore } = await client.events.list({ after, pageSize: 1000 });
+  return [...events, ...(hasMore ? await polledEvents(client, nextCursor) : [])];
+}
+
+/** Checks that the events alone give the balances of the accounts that they open, and returns the events. */
+export async function expectEventsToGiveBalances(client: LedgerClient): Promise<LedgerEvent[]> {
+  const events = await polledEvents(client);
+  const names = events.flatMap(({ type, data }) => (type === 'account.opened' ? data.name : []));
+  const balances = await Promise.all(names.map((name) => client.balance(name)));
+  expect(names.length).toBeGreaterThan(0);
+  expect(rebuiltBalances(events, names)).toEqual(
+    balances.map(({ posted, debitsPending, creditsPending }) =>
+      [posted, debitsPending, creditsPending].map((amount) => BigInt(amount.replace('.', ''))).join('/'),
+    ),
+  );
+  return events;
 }
 
 /** Returns `posted/debits pending/credits pending` of each account in minor units, from the events alone. */

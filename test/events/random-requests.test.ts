@@ -1,25 +1,11 @@
 /** The events of random calls of every kind. */
 import { RULES_VERSIONS } from '../../src/ledger/rules-versions';
 import { type LedgerEvent } from '../../src/proto/event-types';
-import { hasId, KINDS } from '../partitions/races/kinds';
-import { Scene } from '../partitions/races/scene';
-import { SeededRandom } from '../support/seeded-random';
-import { type Call } from '../support/service-calls';
-import { testSeed } from '../support/test-seed';
-import { testSize } from '../support/test-size';
-import { EventLedger, rebuiltBalances, transfersOf } from './event-ledger';
-
-const SEED = testSeed('LEDGER_SEED');
-const random = new SeededRandom(SEED);
-const DRAWN_KINDS = Object.keys(KINDS).filter((kind) => !/^(close-period|backdated|read-)/.test(kind));
-const scenes = Array.from({ length: testSize(10, 200) }, (_, number) => {
-  const [scene, calls] = [new Scene(random, number), new Array<Call>()];
-  if (random.chance(0.3)) scene.addExpiringHold(3_600_000);
-  while (calls.length < 10) calls.push(KINDS[scene.pick(DRAWN_KINDS)]!(scene, 0, calls));
-  return { setup: scene.setup, calls, accounts: [scene.bank, ...scene.accounts] };
-});
-const calls = scenes.flatMap((scene) => [...scene.setup, ...scene.calls]);
-const accounts = scenes.flatMap((scene) => scene.accounts);
+import { eventJson } from '../../src/proto/event-json';
+import { PageEvents } from '../../src/service/events/page-events';
+import { hasId } from '../partitions/races/kinds';
+import { EventLedger, byId, rebuiltBalances, transfersOf } from './event-ledger';
+import { SEED, accounts, calls, scenes } from './random-calls';
 
 const started: EventLedger[] = [];
 afterEach(() => started.splice(0).forEach((ledger) => ledger.finish()));
@@ -48,6 +34,10 @@ async function expectCompleteEvents(ledger: EventLedger): Promise<LedgerEvent[]>
     .map(({ from, id }) => `${from} ${id}`);
   expect(ids).toEqual([...new Set(ids)]);
   expect(JSON.stringify(events)).not.toContain('in-transit');
+  const names = ledger.groups.flatMap(({ reader }) => reader.accountsFrom(1, 100_000).map(({ name }) => name));
+  expect(events.flatMap(({ type, data }) => (type === 'account.opened' ? data.name : [])).sort()).toEqual(
+    names.filter((name) => !name.startsWith('in-transit:')).sort(),
+  );
   return events;
 }
 
@@ -69,7 +59,7 @@ describe(`LEDGER_SEED=${SEED} npm test -- test/events/random-requests`, () => {
       firstSeen.get(one)!.push(...expected);
       firstSeen.get(four)!.push(...actual);
     }
-    const byId = (events: LedgerEvent[]) => Object.fromEntries(events.map(({ id, data }) => [id, data]));
+
     for (const [ledger, events] of firstSeen)
       expect(byId((await expectCompleteEvents(ledger)).filter(({ type }) => !type.endsWith('expired')))).toEqual(
         byId(events),
@@ -87,6 +77,26 @@ describe(`LEDGER_SEED=${SEED} npm test -- test/events/random-requests`, () => {
     }
     expect(await four.events('', 3)).toEqual(events);
   });
+
+  test.each([4, RULES_VERSIONS.length])(
+    'a record of rules version %i gives the same events if retention has deleted all others',
+    async (rules) => {
+      const four = start(4, rules);
+      await four.run(...calls);
+      await four.untilIdle();
+      if (rules < RULES_VERSIONS.length) for (const group of four.groups) group.switchRules(RULES_VERSIONS.length);
+      const expected = await expectCompleteEvents(four);
+      for (const group of four.groups) group.firstOffset = group.reader.nextOffset;
+      const actual: LedgerEvent[] = [];
+      for (const [partition, group] of four.groups.entries())
+        for (const record of group['records'])
+          for (const { event } of await new PageEvents(four.ledger, partition, [record], 60_000).eventsAt(
+            record.offset,
+          ))
+            actual.push(eventJson(event));
+      expect(byId(actual)).toEqual(byId(expected));
+    },
+  );
 
   test.each([
     [1, 1],

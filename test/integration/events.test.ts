@@ -4,7 +4,7 @@ import { type AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
 import { type LedgerClient, type LedgerEvent } from '../../src/client';
 import { ledger } from '../cli/ledger/run-command';
-import { rebuiltBalances } from '../events/event-ledger';
+import { byId, polledEvents, rebuiltBalances } from '../events/event-ledger';
 import { ClusterProcess, STEADY } from '../support/cluster-process';
 import { pinnedClient } from '../support/pinned-client';
 import { until } from '../projection/until';
@@ -32,8 +32,6 @@ const receiver = createServer(
 const request = (path: string, init?: RequestInit): Promise<Response> =>
   fetch(`http://${cluster.node(1).addresses.http}/api/v1${path}`, init);
 const receiverUrl = (): string => `http://127.0.0.1:${(receiver.address() as AddressInfo).port}/`;
-const byId = (list: readonly LedgerEvent[]) =>
-  Object.fromEntries(list.map((event) => [event.id, { ...event, cursor: '' }]));
 
 async function take(source: AsyncIterable<LedgerEvent>, count: number): Promise<LedgerEvent[]> {
   const taken: LedgerEvent[] = [];
@@ -46,10 +44,13 @@ beforeAll(async () => {
   const flags = [...STEADY, '--partitions', '4', '--partition-replicas', '3', '--webhook-allow', '127.0.0.1'];
   cluster = await ClusterProcess.start({ nodes: 2, nonVoters: 1, flags });
   [holder, client] = await Promise.all([pinnedClient(cluster.addresses[0]!), pinnedClient(cluster.addresses[1]!)]);
-  await client.openAccounts(NAMES.map((name) => ({ name, ledger: 'USD', minBalance: name === 'bank' ? null : '0' })));
-  const watched = take(client.events.watch(), TYPES.length);
+  await client.createLedgers([{ code: 'EUR', scale: 2, autoOpen: true }]);
+  // The payments open the other accounts.
+  await client.openAccounts([{ name: 'bank', ledger: 'EUR', minBalance: null }]);
+  const watched = take(client.events.watch({ signal: AbortSignal.timeout(120_000) }), TYPES.length);
   const order = {
     amount: '10',
+    ledger: 'EUR',
     labels: { order: '7' },
     from: [{ account: 'a' }],
     to: [
@@ -57,13 +58,13 @@ beforeAll(async () => {
       { account: 'c', share: 'remaining' },
     ],
   };
-  await client.transfer({ debitAccount: 'bank', creditAccount: 'a', amount: '100' });
+  await client.transfer({ debitAccount: 'bank', creditAccount: 'a', amount: '100', ledger: 'EUR' });
   await client.send({ ...order, id: 'order' });
   await client.reverseTransaction('order', { amount: '2' });
   await client.send({ ...order, id: 'large', amount: '500' });
   await client.send({ ...order, from: [{ account: 'a', max: '9' }, { account: 'bank' }], pending: true, timeoutMs: 1 });
   const live = await watched;
-  events = await take(holder.events.watch(), TYPES.length);
+  events = await take(holder.events.watch({ signal: AbortSignal.timeout(120_000) }), TYPES.length);
   expect(byId(live)).toEqual(byId(events));
 });
 
@@ -94,14 +95,16 @@ test('HTTP continues after a cursor, in a page and in a stream', async () => {
 
 test.each([
   ['after=7', 'cursor_invalid'],
-  ['after=c_0_1', 'cursor_invalid'],
-  ['after=c_0-0-0-zzzz_1', 'cursor_invalid'],
+  ['after=c_0_TAG', 'cursor_invalid'],
+  ['after=c_0-0-0-zzzz_TAG', 'cursor_invalid'],
+  ['after=t_4-0-0_TAG', 'cursor_invalid'],
+  ['after=c_0-0-0-0_00000000', 'cursor_invalid'],
   ['after=latest&from_time=2026-01-01', 'start_invalid'],
   ['type=transfer.paid', 'filter_invalid'],
   ['account=', 'account_name_invalid'],
 ])('%s is refused', async (query, code) => {
   for (const path of ['/events', '/events/stream']) {
-    const response = await request(`${path}?${query}`);
+    const response = await request(`${path}?${query.replace('TAG', events[0]!.cursor.slice(-8))}`);
     expect([response.status, await response.json()]).toMatchObject([400, { code }]);
   }
 });
@@ -123,7 +126,10 @@ test('the command prints the events that match', async () => {
 
 test('a named consumer gets them, and its position passes the records without events', async () => {
   const stop = new AbortController();
-  const taken = take(client.events.join('mailer', { types: ['transaction.*'], signal: stop.signal }), Infinity);
+  const taken = take(
+    client.events.join('mailer', { types: ['transaction.*', 'account.*'], signal: stop.signal }),
+    Infinity,
+  );
   await until(
     'the consumer has no lag',
     async () =>
@@ -131,7 +137,7 @@ test('a named consumer gets them, and its position passes the records without ev
         .length === 4,
   );
   stop.abort();
-  expect(byId(await taken)).toEqual(byId(events.filter(({ type }) => type.startsWith('transaction.'))));
+  expect(byId(await taken)).toEqual(byId(events.filter(({ type }) => type !== 'transfer.posted')));
 });
 
 test('a webhook posts them', async () => {
@@ -140,12 +146,19 @@ test('a webhook posts them', async () => {
     url: receiverUrl(),
     format: 'events',
     from: 0,
-    filter: { ledgers: ['USD'] },
+    filter: { ledgers: ['EUR'] },
   });
   expect((await request('/webhooks', { method: 'POST', body })).status).toBe(201);
   await until('the webhook has no lag', async () => (await holder.webhooks())[0]?.lag === 0);
   expect(byId(posted)).toEqual(byId(events));
-  expect(await holder.webhooks()).toMatchObject([{ format: 'events', filter: { ledgers: ['USD'] } }]);
+  expect(await holder.webhooks()).toMatchObject([{ format: 'events', filter: { ledgers: ['EUR'] } }]);
+});
+
+test('a poll continues after the cursor that a webhook has got', async () => {
+  for (const [i, { id }] of events.entries()) {
+    const { cursor } = posted.find((event) => event.id === id)!;
+    expect(await polledEvents(holder, cursor)).toEqual(events.slice(i + 1));
+  }
 });
 
 test('a webhook refuses the filter of the other format', async () => {
@@ -165,4 +178,13 @@ test('the record of a refused send names it', async () => {
     .body!)
     if (/^data: .*\n/m.test((text += Buffer.from(part).toString()))) break;
   expect(JSON.parse(/^data: (.*)/m.exec(text)![1]!).fields).toMatchObject({ id: 'large', labels: { order: '7' } });
+});
+
+test('a node that has fallen behind answers with everything that was acknowledged', async () => {
+  const { nextCursor } = await client.events.list({ after: 'latest' });
+  cluster.node(1).suspend();
+  await holder.reverseTransaction('order', { id: 'late', amount: '1' });
+  const polled = polledEvents(client, nextCursor);
+  cluster.node(1).resume();
+  expect(await polled).toMatchObject([{ type: 'transaction.reversed', data: { id: 'late', reverses: 'order' } }]);
 });

@@ -3,6 +3,7 @@ import type { LedgerClient } from '../../src/client';
 import { Rules, RULES_VERSIONS } from '../../src/ledger/rules-versions';
 import { verifyDirectory } from '../../src/offline/verify';
 import { NodeFiles } from '../../src/platform/node-files';
+import { expectEventsToGiveBalances } from '../events/event-ledger';
 import { eventually } from '../node/groups/streams';
 import { NodesInProcess } from '../node/node-in-process';
 
@@ -68,6 +69,10 @@ test.each([1, 4])(
       });
       await runNode(5, async (client) => {
         for (const n of [0, 1, ORDERS, ORDERS + 1]) await expectUsable(client, n);
+        const events = await expectEventsToGiveBalances(client);
+        expect(events.filter(({ data }) => 'id' in data && data.id === 'refund-1')).toMatchObject([
+          { type: 'transaction.reversed', data: { reverses: 'order-1', labels: { n: '1' } } },
+        ]);
       });
       const findings: unknown[] = [];
       const dataDir = join(nodes.folder, 'n');

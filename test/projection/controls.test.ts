@@ -1,5 +1,3 @@
-import { OUTCOME_ROW_BYTES } from '../../src/ledger/commands/outcome-row';
-import { BatchKind } from '../../src/log/batch';
 import { COMPARISON_SETUP_SQL } from '../../src/projection/compare/text';
 import { type Database } from '../../src/projection/database';
 import { ServerHistory } from '../../src/projection/history/server-history';
@@ -8,7 +6,8 @@ import { makeCardPayments } from '../ledger/controls/card-payments';
 import { FundedPartitions } from '../partitions/funded-partitions';
 import { compared } from './compared';
 import { makeTestDatabase, type TestDatabase } from './databases';
-import { History } from './history';
+import { type History } from './history';
+import { logOf } from './partition-log';
 import { CLUSTER, RunningProjector } from './running-projector';
 
 jest.setTimeout(300_000);
@@ -16,23 +15,6 @@ jest.setTimeout(300_000);
 let partitions: FundedPartitions;
 let place: TestDatabase;
 let database: Database;
-
-/** Returns the log of partition 0, up to the first batch that contains the text `before`. */
-function logOf(before?: string): History {
-  const history = new History();
-  history['time'] = 0;
-  history.switchRules();
-  for (const { kind, time, payload, outcomes } of partitions.groups[0]!.batches) {
-    if (before && payload.includes(before)) break;
-    history.append(
-      kind === 'system' ? BatchKind.System : BatchKind.Records,
-      [payload],
-      kind === 'system' ? 0 : outcomes.length / OUTCOME_ROW_BYTES,
-      time,
-    );
-  }
-  return history;
-}
 
 async function project(log: History, cluster: string): Promise<void> {
   const projector = new RunningProjector(place, log, cluster);
@@ -51,7 +33,7 @@ beforeAll(async () => {
   await makeCardPayments(partitions);
   partitions.finish();
   place = await makeTestDatabase('postgres');
-  await project(logOf(), CLUSTER);
+  await project(logOf(partitions, 0), CLUSTER);
   database = await place.open();
 });
 
@@ -61,7 +43,7 @@ afterAll(async () => {
 });
 
 test('the rows of forced transfers, freezes and spending limits match the log', async () => {
-  expect(await differencesFrom(logOf())).toEqual([]);
+  expect(await differencesFrom(logOf(partitions, 0))).toEqual([]);
 });
 
 test('the views show freezes, spending limits, overdrafts and forced transfers', async () => {
@@ -96,8 +78,8 @@ test('the history shows a post after the expiry as forced, and its hold as poste
 });
 
 test('a restore takes back late posts and changes of the controls', async () => {
-  const restored = logOf('late ae');
-  restored.appendRestore(logOf());
+  const restored = logOf(partitions, 0, 'late ae');
+  restored.appendRestore(logOf(partitions, 0));
   await project(restored, 'a'.repeat(32));
   expect(await differencesFrom(restored)).toEqual([]);
 });

@@ -14,9 +14,15 @@ export class RunningProjector {
   private readonly stopping = new AbortController();
   private readonly done: Promise<void>;
 
-  constructor(place: TestDatabase, source: ProjectionSource, clusterId = CLUSTER, projector = 'one') {
+  constructor(
+    place: Pick<TestDatabase, 'open'>,
+    source: ProjectionSource,
+    clusterId = CLUSTER,
+    projector = 'one',
+    group = 0,
+  ) {
     const running = new Projector({
-      identity: { clusterId, group: 0, projector },
+      identity: { clusterId, group, projector },
       openDatabase: () => place.open(),
       source,
       onStatus: (status) => {

@@ -29,7 +29,7 @@ type EventsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// A cursor, or `latest` for new events only. If empty, the events begin with the oldest retained record.
 	After string `protobuf:"bytes,1,opt,name=after,proto3" json:"after,omitempty"`
-	// Instead of `after`: begin with the records that were written at or after this time.
+	// Instead of `after`: begin with the retained records that were written at or after this time.
 	FromTime *uint64 `protobuf:"varint,2,opt,name=from_time,json=fromTime,proto3,oneof" json:"from_time,omitempty"`
 	// An event must match one item of each list that is not empty. A type may end in `.*`, as in `transfer.*`.
 	Types    []string `protobuf:"bytes,3,rep,name=types,proto3" json:"types,omitempty"`
@@ -175,6 +175,52 @@ func (x *EventsResponse) GetHasMore() bool {
 	return false
 }
 
+// What a named consumer gets for one record: the accounts that it has opened, and its request. An empty list only
+// reports progress.
+type EventList struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Events        []*Event               `protobuf:"bytes,1,rep,name=events,proto3" json:"events,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EventList) Reset() {
+	*x = EventList{}
+	mi := &file_ledger_v1_events_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EventList) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EventList) ProtoMessage() {}
+
+func (x *EventList) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_events_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EventList.ProtoReflect.Descriptor instead.
+func (*EventList) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_events_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *EventList) GetEvents() []*Event {
+	if x != nil {
+		return x.Events
+	}
+	return nil
+}
+
 type Event struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The same on every node and in every delivery.
@@ -183,7 +229,7 @@ type Event struct {
 	// `refused` or `labelled`; or `account.opened`, `account.updated` or `period.closed`.
 	Type string `protobuf:"bytes,2,opt,name=type,proto3" json:"type,omitempty"`
 	Time uint64 `protobuf:"varint,3,opt,name=time,proto3" json:"time,omitempty"`
-	// The position after this event. Empty for the named consumers and webhooks of a ledger with several partitions.
+	// Pass it as `after` to continue after this event. With several partitions, its text depends on the delivery.
 	Cursor string `protobuf:"bytes,4,opt,name=cursor,proto3" json:"cursor,omitempty"`
 	// Only the field that the type begins with is set.
 	Transfer      *EventTransfer    `protobuf:"bytes,5,opt,name=transfer,proto3" json:"transfer,omitempty"`
@@ -196,7 +242,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_ledger_v1_events_proto_msgTypes[2]
+	mi := &file_ledger_v1_events_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -208,7 +254,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_events_proto_msgTypes[2]
+	mi := &file_ledger_v1_events_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -221,7 +267,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_events_proto_rawDescGZIP(), []int{2}
+	return file_ledger_v1_events_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Event) GetId() string {
@@ -319,7 +365,7 @@ type EventTransfer struct {
 
 func (x *EventTransfer) Reset() {
 	*x = EventTransfer{}
-	mi := &file_ledger_v1_events_proto_msgTypes[3]
+	mi := &file_ledger_v1_events_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -331,7 +377,7 @@ func (x *EventTransfer) String() string {
 func (*EventTransfer) ProtoMessage() {}
 
 func (x *EventTransfer) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_events_proto_msgTypes[3]
+	mi := &file_ledger_v1_events_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -344,7 +390,7 @@ func (x *EventTransfer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventTransfer.ProtoReflect.Descriptor instead.
 func (*EventTransfer) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_events_proto_rawDescGZIP(), []int{3}
+	return file_ledger_v1_events_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *EventTransfer) GetId() string {
@@ -547,7 +593,7 @@ type EventTransaction struct {
 
 func (x *EventTransaction) Reset() {
 	*x = EventTransaction{}
-	mi := &file_ledger_v1_events_proto_msgTypes[4]
+	mi := &file_ledger_v1_events_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -559,7 +605,7 @@ func (x *EventTransaction) String() string {
 func (*EventTransaction) ProtoMessage() {}
 
 func (x *EventTransaction) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_events_proto_msgTypes[4]
+	mi := &file_ledger_v1_events_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -572,7 +618,7 @@ func (x *EventTransaction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventTransaction.ProtoReflect.Descriptor instead.
 func (*EventTransaction) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_events_proto_rawDescGZIP(), []int{4}
+	return file_ledger_v1_events_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *EventTransaction) GetId() string {
@@ -634,7 +680,7 @@ type EventLabelChange struct {
 
 func (x *EventLabelChange) Reset() {
 	*x = EventLabelChange{}
-	mi := &file_ledger_v1_events_proto_msgTypes[5]
+	mi := &file_ledger_v1_events_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -646,7 +692,7 @@ func (x *EventLabelChange) String() string {
 func (*EventLabelChange) ProtoMessage() {}
 
 func (x *EventLabelChange) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_events_proto_msgTypes[5]
+	mi := &file_ledger_v1_events_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -659,7 +705,7 @@ func (x *EventLabelChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventLabelChange.ProtoReflect.Descriptor instead.
 func (*EventLabelChange) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_events_proto_rawDescGZIP(), []int{5}
+	return file_ledger_v1_events_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *EventLabelChange) GetSet() []*Label {
@@ -699,7 +745,7 @@ type EventAccount struct {
 
 func (x *EventAccount) Reset() {
 	*x = EventAccount{}
-	mi := &file_ledger_v1_events_proto_msgTypes[6]
+	mi := &file_ledger_v1_events_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -711,7 +757,7 @@ func (x *EventAccount) String() string {
 func (*EventAccount) ProtoMessage() {}
 
 func (x *EventAccount) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_events_proto_msgTypes[6]
+	mi := &file_ledger_v1_events_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -724,7 +770,7 @@ func (x *EventAccount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventAccount.ProtoReflect.Descriptor instead.
 func (*EventAccount) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_events_proto_rawDescGZIP(), []int{6}
+	return file_ledger_v1_events_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *EventAccount) GetName() string {
@@ -830,7 +876,7 @@ type EventPeriod struct {
 
 func (x *EventPeriod) Reset() {
 	*x = EventPeriod{}
-	mi := &file_ledger_v1_events_proto_msgTypes[7]
+	mi := &file_ledger_v1_events_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -842,7 +888,7 @@ func (x *EventPeriod) String() string {
 func (*EventPeriod) ProtoMessage() {}
 
 func (x *EventPeriod) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_events_proto_msgTypes[7]
+	mi := &file_ledger_v1_events_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -855,7 +901,7 @@ func (x *EventPeriod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventPeriod.ProtoReflect.Descriptor instead.
 func (*EventPeriod) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_events_proto_rawDescGZIP(), []int{7}
+	return file_ledger_v1_events_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *EventPeriod) GetLedger() string {
@@ -897,7 +943,9 @@ const file_ledger_v1_events_proto_rawDesc = "" +
 	"\x06events\x18\x01 \x03(\v2\x10.ledger.v1.EventR\x06events\x12\x1f\n" +
 	"\vnext_cursor\x18\x02 \x01(\tR\n" +
 	"nextCursor\x12\x19\n" +
-	"\bhas_more\x18\x03 \x01(\bR\ahasMore\"\xaf\x02\n" +
+	"\bhas_more\x18\x03 \x01(\bR\ahasMore\"5\n" +
+	"\tEventList\x12(\n" +
+	"\x06events\x18\x01 \x03(\v2\x10.ledger.v1.EventR\x06events\"\xaf\x02\n" +
 	"\x05Event\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x12\n" +
@@ -997,43 +1045,45 @@ func file_ledger_v1_events_proto_rawDescGZIP() []byte {
 	return file_ledger_v1_events_proto_rawDescData
 }
 
-var file_ledger_v1_events_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
+var file_ledger_v1_events_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
 var file_ledger_v1_events_proto_goTypes = []any{
 	(*EventsRequest)(nil),    // 0: ledger.v1.EventsRequest
 	(*EventsResponse)(nil),   // 1: ledger.v1.EventsResponse
-	(*Event)(nil),            // 2: ledger.v1.Event
-	(*EventTransfer)(nil),    // 3: ledger.v1.EventTransfer
-	(*EventTransaction)(nil), // 4: ledger.v1.EventTransaction
-	(*EventLabelChange)(nil), // 5: ledger.v1.EventLabelChange
-	(*EventAccount)(nil),     // 6: ledger.v1.EventAccount
-	(*EventPeriod)(nil),      // 7: ledger.v1.EventPeriod
-	(*Label)(nil),            // 8: ledger.v1.Label
-	(*SpendingLimits)(nil),   // 9: ledger.v1.SpendingLimits
+	(*EventList)(nil),        // 2: ledger.v1.EventList
+	(*Event)(nil),            // 3: ledger.v1.Event
+	(*EventTransfer)(nil),    // 4: ledger.v1.EventTransfer
+	(*EventTransaction)(nil), // 5: ledger.v1.EventTransaction
+	(*EventLabelChange)(nil), // 6: ledger.v1.EventLabelChange
+	(*EventAccount)(nil),     // 7: ledger.v1.EventAccount
+	(*EventPeriod)(nil),      // 8: ledger.v1.EventPeriod
+	(*Label)(nil),            // 9: ledger.v1.Label
+	(*SpendingLimits)(nil),   // 10: ledger.v1.SpendingLimits
 }
 var file_ledger_v1_events_proto_depIdxs = []int32{
-	2,  // 0: ledger.v1.EventsResponse.events:type_name -> ledger.v1.Event
-	3,  // 1: ledger.v1.Event.transfer:type_name -> ledger.v1.EventTransfer
-	4,  // 2: ledger.v1.Event.transaction:type_name -> ledger.v1.EventTransaction
-	6,  // 3: ledger.v1.Event.account:type_name -> ledger.v1.EventAccount
-	7,  // 4: ledger.v1.Event.period:type_name -> ledger.v1.EventPeriod
-	8,  // 5: ledger.v1.EventTransfer.labels:type_name -> ledger.v1.Label
-	5,  // 6: ledger.v1.EventTransfer.label_change:type_name -> ledger.v1.EventLabelChange
-	8,  // 7: ledger.v1.EventTransaction.labels:type_name -> ledger.v1.Label
-	5,  // 8: ledger.v1.EventTransaction.label_change:type_name -> ledger.v1.EventLabelChange
-	3,  // 9: ledger.v1.EventTransaction.transfers:type_name -> ledger.v1.EventTransfer
-	8,  // 10: ledger.v1.EventLabelChange.set:type_name -> ledger.v1.Label
-	9,  // 11: ledger.v1.EventAccount.spending_limits:type_name -> ledger.v1.SpendingLimits
-	8,  // 12: ledger.v1.EventAccount.labels:type_name -> ledger.v1.Label
-	5,  // 13: ledger.v1.EventAccount.label_change:type_name -> ledger.v1.EventLabelChange
-	0,  // 14: ledger.v1.Events.ListEvents:input_type -> ledger.v1.EventsRequest
-	0,  // 15: ledger.v1.Events.WatchEvents:input_type -> ledger.v1.EventsRequest
-	1,  // 16: ledger.v1.Events.ListEvents:output_type -> ledger.v1.EventsResponse
-	1,  // 17: ledger.v1.Events.WatchEvents:output_type -> ledger.v1.EventsResponse
-	16, // [16:18] is the sub-list for method output_type
-	14, // [14:16] is the sub-list for method input_type
-	14, // [14:14] is the sub-list for extension type_name
-	14, // [14:14] is the sub-list for extension extendee
-	0,  // [0:14] is the sub-list for field type_name
+	3,  // 0: ledger.v1.EventsResponse.events:type_name -> ledger.v1.Event
+	3,  // 1: ledger.v1.EventList.events:type_name -> ledger.v1.Event
+	4,  // 2: ledger.v1.Event.transfer:type_name -> ledger.v1.EventTransfer
+	5,  // 3: ledger.v1.Event.transaction:type_name -> ledger.v1.EventTransaction
+	7,  // 4: ledger.v1.Event.account:type_name -> ledger.v1.EventAccount
+	8,  // 5: ledger.v1.Event.period:type_name -> ledger.v1.EventPeriod
+	9,  // 6: ledger.v1.EventTransfer.labels:type_name -> ledger.v1.Label
+	6,  // 7: ledger.v1.EventTransfer.label_change:type_name -> ledger.v1.EventLabelChange
+	9,  // 8: ledger.v1.EventTransaction.labels:type_name -> ledger.v1.Label
+	6,  // 9: ledger.v1.EventTransaction.label_change:type_name -> ledger.v1.EventLabelChange
+	4,  // 10: ledger.v1.EventTransaction.transfers:type_name -> ledger.v1.EventTransfer
+	9,  // 11: ledger.v1.EventLabelChange.set:type_name -> ledger.v1.Label
+	10, // 12: ledger.v1.EventAccount.spending_limits:type_name -> ledger.v1.SpendingLimits
+	9,  // 13: ledger.v1.EventAccount.labels:type_name -> ledger.v1.Label
+	6,  // 14: ledger.v1.EventAccount.label_change:type_name -> ledger.v1.EventLabelChange
+	0,  // 15: ledger.v1.Events.ListEvents:input_type -> ledger.v1.EventsRequest
+	0,  // 16: ledger.v1.Events.WatchEvents:input_type -> ledger.v1.EventsRequest
+	1,  // 17: ledger.v1.Events.ListEvents:output_type -> ledger.v1.EventsResponse
+	1,  // 18: ledger.v1.Events.WatchEvents:output_type -> ledger.v1.EventsResponse
+	17, // [17:19] is the sub-list for method output_type
+	15, // [15:17] is the sub-list for method input_type
+	15, // [15:15] is the sub-list for extension type_name
+	15, // [15:15] is the sub-list for extension extendee
+	0,  // [0:15] is the sub-list for field type_name
 }
 
 func init() { file_ledger_v1_events_proto_init() }
@@ -1044,14 +1094,14 @@ func file_ledger_v1_events_proto_init() {
 	file_ledger_v1_ledger_proto_init()
 	file_ledger_v1_record_proto_init()
 	file_ledger_v1_events_proto_msgTypes[0].OneofWrappers = []any{}
-	file_ledger_v1_events_proto_msgTypes[6].OneofWrappers = []any{}
+	file_ledger_v1_events_proto_msgTypes[7].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ledger_v1_events_proto_rawDesc), len(file_ledger_v1_events_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   8,
+			NumMessages:   9,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

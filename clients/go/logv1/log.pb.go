@@ -31,7 +31,7 @@ type Record struct {
 	// The Raft term in which the record was proposed. Set by the server.
 	Term uint64 `protobuf:"varint,3,opt,name=term,proto3" json:"term,omitempty"`
 	// 0 if `value` was written by a producer, or 1 if `value` is an encoded ledger.v1.LogRecord. A named consumer that asks
-	// for events gets 2: `value` is then an encoded ledger.v1.Event, or is empty if the record only reports progress.
+	// for events gets 2: `value` is then an encoded ledger.v1.EventList.
 	Type uint32 `protobuf:"varint,4,opt,name=type,proto3" json:"type,omitempty"`
 	// Time assigned by the leader, in microseconds since the Unix epoch. Set by the server.
 	Timestamp uint64 `protobuf:"varint,5,opt,name=timestamp,proto3" json:"timestamp,omitempty"`

@@ -29,8 +29,8 @@ export async function consumerEventFilter(
 export async function* asEventRecords(
   items: AsyncIterable<EventFeedItem>,
 ): AsyncGenerator<{ readonly record: LogRecordView }, void, undefined> {
-  const codec = publishedPackage()['ledger.v1.Event'];
-  for await (const { event, record } of items) {
+  const codec = publishedPackage()['ledger.v1.EventList'];
+  for await (const { events, record } of items) {
     const { offset, term, timestamp } = record;
     yield {
       record: {
@@ -38,7 +38,7 @@ export async function* asEventRecords(
         term,
         timestamp,
         type: EVENT_RECORD_TYPE,
-        value: event ? codec.serialize(event) : Buffer.alloc(0),
+        value: codec.serialize({ events: [...events] }),
       },
     };
   }

@@ -60,7 +60,7 @@ export class Events {
   }
 
   /**
-   * Like `join`, but yields up to 1,000 events at a time, each with its place in the log.
+   * Like `join`, but yields the events of up to 1,000 records at a time, each with its place in the log.
    *
    * @example
    * for await (const batch of client.events.joinInBatches('search')) console.log(batch.length);
@@ -90,7 +90,7 @@ export class Events {
     };
     const name = { consumer: checked(args.name, consumer, 'consumer'), stream: '', filter };
     for await (const records of consumerBatches(name, this.client.resumeOptions(timed), timed, size)) {
-      const events = records.flatMap((record) => consumedEvent(record) ?? []);
+      const events = records.flatMap(consumedEvents);
       if (events.length > 0) yield events;
     }
   }
@@ -114,14 +114,14 @@ function requestOf({
   };
 }
 
-/** Returns undefined for a record that only reports progress. */
-function consumedEvent({ type, value, partition, offset, timestamp }: ConsumedRecord): ConsumedEvent | undefined {
+/** Returns no events for a record that only reports progress. */
+function consumedEvents({ type, value, partition, offset, timestamp }: ConsumedRecord): ConsumedEvent[] {
   if (type !== EVENT_RECORD_TYPE)
     throw new LedgerError(
       'FAILED_PRECONDITION',
       'RULES_TOO_OLD',
       'An older server has sent records instead of events. Upgrade all nodes.',
     );
-  if (value.length === 0) return undefined;
-  return { event: eventJson(publishedPackage()['ledger.v1.Event'].deserialize(value)), partition, offset, timestamp };
+  const { events } = publishedPackage()['ledger.v1.EventList'].deserialize(value);
+  return events.map((event) => ({ event: eventJson(event), partition, offset, timestamp }));
 }

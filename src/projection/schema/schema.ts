@@ -9,6 +9,7 @@ import { CONTROLS_MIGRATION } from './controls';
 import { CROSS_TRANSFERS_MIGRATION, HIDDEN_CHANGES_MIGRATION, HIDDEN_SIDES_MIGRATION } from './cross-transfers';
 import { DATED_TOTALS_BY_SIDE_MIGRATION } from './dated-totals-by-side';
 import { EFFECTIVE_BALANCES_MIGRATION } from './effective-balances';
+import { EVENTS_MIGRATION } from './events';
 import { TRANSFER_KIND_TABLES_SQL } from './transfer-kind-tables';
 import { TRANSFER_KIND_VIEWS_SQL } from './transfer-kind-views';
 import { TRANSFER_PARTS_MIGRATION } from './transfer-parts-tables';
@@ -185,6 +186,7 @@ export function schemaSteps(persistence: Database['persistence']): readonly Sche
     { name: 'one time for a request in all partitions', sql: SHIFTED_RECORDS_MIGRATION },
     { name: 'an index of amounts and ledgers', sql: AMOUNT_BLOCKS_MIGRATION },
     { name: 'forced transfers, freezes and spending limits', sql: CONTROLS_MIGRATION },
+    { name: 'a view of events', sql: EVENTS_MIGRATION },
   ];
   if (persistence === 'LOGGED') return steps;
   return steps.map(({ name, sql }) => ({ name, sql: sql.replaceAll(CREATE_TABLE_PATTERN, 'CREATE UNLOGGED TABLE') }));

@@ -4,6 +4,7 @@
  * and functions over all partitions, under the same names as for a single-partition ledger.
  */
 import { type Database, type Transaction } from '../database';
+import { eventsViewSql } from './events';
 import { appliedVersion, SCHEMA_LOCK_SQL } from './migrate';
 import { SCHEMA_VERSION } from './schema';
 import { balanceAtMomentSql, effectiveBalanceSql } from './shifted-records';
@@ -81,6 +82,7 @@ export async function createUnionViewsIn(transaction: Transaction, partitions: n
     await transaction.script(await unionViewSql(transaction, allSchemas, name, handles));
   }
   await transaction.script(SAGAS_VIEW_SQL);
+  await transaction.script(eventsViewSql('a.partition'));
   await transaction.script(await copiedFunctionsSql(transaction));
   await transaction.script(unionFunctionsSql(allSchemas));
   await transaction.script(`COMMENT ON SCHEMA ledger IS '${versionComment(SCHEMA_VERSION)}'`);

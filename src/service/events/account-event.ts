@@ -39,6 +39,25 @@ export function accountEvent(
   };
 }
 
+/** Returns the event of an account that the record's transfer has opened, as if a request without settings had done so. */
+export function automaticOpening(record: DecodedRecord, side: 'debit' | 'credit'): EventContent | undefined {
+  const { command, outcome } = record;
+  if (outcome.replayed || !(side === 'debit' ? outcome.openedDebit : outcome.openedCredit)) return undefined;
+  return {
+    type: 'account.opened',
+    account: {
+      name: outcome[`${side}Account`] ?? '',
+      ledger: outcome.ledger,
+      subject: command.kind === 'reserve_crossing' ? command.subject : record.subject,
+      labels: [],
+      label_change: null,
+      spending_limits: null,
+      user_data: '0',
+      metadata: Buffer.alloc(0),
+    },
+  };
+}
+
 function spendingMessage(setting: SpendingSetting, scale: number): SpendingLimits<Int64> {
   if (setting === 'chart') return { from_chart: true, limits: [] };
   const limits = setting.map(({ amount, count, per, zone }) => ({

@@ -1,24 +1,71 @@
-/** A cursor is the next offset of every partition. It depends on neither the node nor the filter. */
+/**
+ * Cursors depend on neither the node nor the filter. They consist of positions, which count the slots of a partition's
+ * log: each record has one slot for each of the two accounts that it can open, and then one for its request.
+ */
+import { createHash } from 'node:crypto';
+import { type Ledger } from '../../partitions/ledger';
 import { invalid } from '../errors';
 
-const RADIX = 36;
-/** The version comes last, so that a truncated cursor is invalid. */
-const CURSOR = /^c_([0-9a-z]{1,10}(?:-[0-9a-z]{1,10}){0,63})_1$/;
+const SLOTS_PER_RECORD = 3;
 
-export function encodeCursor(offsets: readonly number[]): string {
-  return `c_${offsets.map((offset) => offset.toString(RADIX)).join('-')}_1`;
+const RADIX = 36;
+/** The ledger's tag comes last, so that a truncated cursor is invalid. */
+const CURSOR = /^([ct])_([0-9a-z]{1,11}(?:-[0-9a-z]{1,11}){0,63})_([0-9a-f]{8})$/;
+
+/** A place in the merged order of all partitions, as the reader of a single partition knows it. */
+export interface TimedPosition {
+  readonly partition: number;
+  readonly position: number;
+  /** The log time of the record before the position, in microseconds since the Unix epoch. */
+  readonly time: number;
 }
 
-/** @param ends the next offset of each partition, according to its leader */
-export function decodeCursor(cursor: string, ends: readonly number[]): number[] {
-  const offsets = CURSOR.exec(cursor)?.[1]
-    ?.split('-')
-    .map((digits) => parseInt(digits, RADIX));
-  if (!offsets)
-    throw invalid('after', 'CURSOR_INVALID', '"after" must be a cursor from an earlier response, or "latest".');
-  if (offsets.length === ends.length && offsets.every((offset, partition) => offset <= ends[partition]!))
-    return offsets;
-  const message =
-    'The cursor in "after" is from another cluster, or from before a restore or a repartition. Start at a time.';
-  throw invalid('after', 'CURSOR_INVALID', message);
+export function positionOf(offset: number): number {
+  return offset * SLOTS_PER_RECORD;
+}
+
+export function offsetOf(position: number): number {
+  return Math.floor(position / SLOTS_PER_RECORD);
+}
+
+export class EventCursors {
+  /** Tells clusters apart, because a restored or repartitioned one uses the same offsets for other records. */
+  private readonly tag: string;
+
+  constructor(private readonly ledger: Ledger) {
+    this.tag = createHash('sha256').update(ledger.partition(0).tokenFor(0)).digest('hex').slice(0, 8);
+  }
+
+  /** @param positions the next position of each partition */
+  ofAll(positions: readonly number[]): string {
+    return this.encode('c', positions);
+  }
+
+  ofOne({ partition, position, time }: TimedPosition): string {
+    return this.ledger.partitionCount === 1 ? this.ofAll([position]) : this.encode('t', [partition, position, time]);
+  }
+
+  /**
+   * Throws CURSOR_INVALID unless this ledger can have given the cursor.
+   * @param ends the next position of each partition, according to its leader
+   */
+  decode(cursor: string, ends: readonly number[]): number[] | TimedPosition {
+    const [, form, digits, tag] = CURSOR.exec(cursor) ?? [];
+    if (digits === undefined)
+      throw invalid('after', 'CURSOR_INVALID', '"after" must be a cursor from an earlier response, or "latest".');
+    const numbers = digits.split('-').map((text) => parseInt(text, RADIX));
+    const exists = (position: number, partition: number): boolean => position <= (ends[partition] ?? -1);
+    if (tag === this.tag) {
+      if (form === 'c' && numbers.length === ends.length && numbers.every(exists)) return numbers;
+      const [partition = 0, position = 0, time = 0] = numbers;
+      if (form === 't' && numbers.length === 3 && exists(position, partition)) return { partition, position, time };
+    }
+    const message =
+      'The cursor in "after" is from another cluster, or from before a restore or a repartition. Start at a time.';
+    throw invalid('after', 'CURSOR_INVALID', message);
+  }
+
+  private encode(form: 'c' | 't', numbers: readonly number[]): string {
+    return `${form}_${numbers.map((number) => number.toString(RADIX)).join('-')}_${this.tag}`;
+  }
 }

@@ -2,13 +2,13 @@
 import { type LogRecordView } from '../../group/node-port';
 import { type Ledger } from '../../partitions/ledger';
 import { type FeedOptions, recordPages } from '../follow/record-feed';
-import { encodeCursor } from './event-cursor';
+import { EventCursors } from './event-cursor';
 import { EventFilter } from './event-filter';
 import { type EventMessage, PageEvents } from './page-events';
 
 export interface EventFeedItem {
-  /** Undefined if the item only reports that all records up to this one have been scanned. */
-  readonly event: EventMessage | undefined;
+  /** Empty if the item only reports that all records up to this one have been scanned. */
+  readonly events: readonly EventMessage[];
   readonly record: LogRecordView;
 }
 
@@ -19,16 +19,18 @@ export async function* eventFeed(
   filter: EventFilter,
   options: Omit<FeedOptions, 'filter'>,
 ): AsyncGenerator<EventFeedItem, void, undefined> {
+  const cursors = new EventCursors(ledger);
   for await (const { records } of recordPages(nextOffset, { ...options, filter: undefined })) {
     const page = new PageEvents(ledger, partition, records, options.budget().workMs);
     for (const record of records) {
-      const event = await page.eventAt(record.offset);
+      const events = (await page.eventsAt(record.offset))
+        .filter(({ event }) => filter.matches(event))
+        .map(({ event, next: position }) => ({
+          ...event,
+          cursor: cursors.ofOne({ partition, position, time: record.timestamp }),
+        }));
       options.signal.throwIfAborted();
-      if (event && filter.matches(event)) {
-        // One partition's reader does not know how far the others have got.
-        const cursor = ledger.partitionCount === 1 ? encodeCursor([record.offset + 1]) : '';
-        yield { event: { ...event, cursor }, record };
-      } else if (record === records.at(-1)) yield { event: undefined, record };
+      if (events.length > 0 || record === records.at(-1)) yield { events, record };
     }
   }
 }

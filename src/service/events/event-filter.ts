@@ -77,7 +77,8 @@ export function readablePart(event: EventMessage, grants: Grants): EventMessage 
   const mayRead = (ledger: string, name: string): boolean =>
     ledger !== '' && name !== '' && grants.allows('read', accountObject('read', ledger, name));
   const mayReadLeg = (leg: Leg): boolean =>
-    mayRead(leg.ledger, leg.debit_account) || mayRead(leg.ledger, leg.credit_account);
+    (leg.result !== 'debit_account_not_found' && mayRead(leg.ledger, leg.debit_account)) ||
+    (leg.result !== 'credit_account_not_found' && mayRead(leg.ledger, leg.credit_account));
   if (transaction) {
     const transfers = transaction.transfers.filter(mayReadLeg);
     return transfers.length > 0 ? { ...event, transaction: { ...transaction, transfers } } : undefined;

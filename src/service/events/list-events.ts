@@ -6,13 +6,12 @@ import { raceAbort } from '../../platform/waiting';
 import { type EventsResponse, type Int64 } from '../../proto/ledger-v1';
 import { type CallContext } from '../call-context';
 import { type Budget, withTimeout } from '../deadline';
-import { ApiError, invalid } from '../errors';
 import { confirmEvents } from '../ledger/require-rules';
 import { Lease } from '../limits/lease';
 import { PageBuffer } from '../limits/page-buffer';
-import { offsetAtTime } from '../streams/offset-at-time';
-import { decodeCursor, encodeCursor } from './event-cursor';
+import { EventCursors, offsetOf, positionOf } from './event-cursor';
 import { EventFilter, readablePart } from './event-filter';
+import { type EventStart, eventsNotRetained, startPositions } from './event-start';
 import { readCommitted } from './nearby-records';
 import { type EventMessage, PageEvents } from './page-events';
 
@@ -28,11 +27,7 @@ const MAX_SCAN_MS = 1_500;
 const MIN_SCANNED_RECORDS = 128;
 const PROGRESS_INTERVAL_MS = 1_000;
 
-export interface EventQuery {
-  /** A cursor, `latest`, or empty for the oldest retained records. */
-  readonly after: string;
-  /** Microseconds since the Unix epoch. */
-  readonly fromTime?: number | undefined;
+export interface EventQuery extends EventStart {
   readonly filter: EventFilter;
   readonly pageSize: number;
 }
@@ -84,33 +79,22 @@ export async function watchEvents(
 
 class MergedLogs {
   private pages: PageEvents[] = [];
+  private readonly cursors: EventCursors;
 
   private constructor(
     private readonly ledger: Ledger,
     private readonly context: ListContext,
-    private readonly offsets: number[],
+    private readonly positions: number[],
     private ends: readonly number[],
-  ) {}
+  ) {
+    this.cursors = new EventCursors(ledger);
+  }
 
-  static async open(
-    ledger: Ledger,
-    { after, fromTime }: Pick<EventQuery, 'after' | 'fromTime'>,
-    context: ListContext,
-  ): Promise<MergedLogs> {
+  static async open(ledger: Ledger, start: EventStart, context: ListContext): Promise<MergedLogs> {
     const { budget } = context;
-    if (after !== '' && fromTime !== undefined)
-      throw invalid('from_time', 'START_INVALID', 'Give either "after" or "from_time".');
     const ends = await endsOf(ledger, budget);
     await confirmEvents(ledger, budget);
-    if (after !== '')
-      return new MergedLogs(ledger, context, after === 'latest' ? [...ends] : decodeCursor(after, ends), ends);
-    const starts = ends.map(async (_, partition) => {
-      const log = ledger.partition(partition);
-      if (fromTime !== undefined) return offsetAtTime(log, fromTime, budget);
-      const { records, firstOffset } = await log.readRecords(0, 1, budget.workMs);
-      return records.length > 0 ? 0 : firstOffset;
-    });
-    return new MergedLogs(ledger, context, await Promise.all(starts), ends);
+    return new MergedLogs(ledger, context, await startPositions(ledger, start, ends, budget), ends);
   }
 
   async nextPage({ filter, pageSize }: EventQuery): Promise<EventPage> {
@@ -124,14 +108,14 @@ class MergedLogs {
       partition = await this.oldest()
     ) {
       if (scanned++ >= MIN_SCANNED_RECORDS && performance.now() > deadline) break;
-      const event = await this.pages[partition]!.eventAt(this.offsets[partition]!++);
+      const event = await this.takeEvent(partition);
       // The filter runs again on the readable part, so that it cannot reveal who else took part in a transaction.
       const readable = event && filter.matches(event) && readablePart(event, access.grants);
       if (!readable || !filter.matches(readable)) continue;
-      events.push({ ...readable, cursor: encodeCursor(this.offsets) });
+      events.push({ ...readable, cursor: this.cursors.ofAll(this.positions) });
       bytes += sizeOf(readable);
     }
-    return { events, next_cursor: encodeCursor(this.offsets), has_more: partition !== undefined };
+    return { events, next_cursor: this.cursors.ofAll(this.positions), has_more: partition !== undefined };
   }
 
   async waitForMore(signal: AbortSignal): Promise<void> {
@@ -139,10 +123,10 @@ class MergedLogs {
     this.pages = [];
     context.buffer?.release();
     // Each wait has its own signal, because Node.js warns about a signal with many listeners.
-    const waits = this.offsets.map(() => new AbortController());
+    const waits = this.positions.map(() => new AbortController());
     try {
-      const arrivals = this.offsets.map((offset, partition) =>
-        ledger.partition(partition).waitForOffset(offset, waits[partition]!.signal),
+      const arrivals = this.positions.map((position, partition) =>
+        ledger.partition(partition).waitForOffset(offsetOf(position), waits[partition]!.signal),
       );
       await raceAbort(Promise.race(arrivals), signal, () => asError(signal.reason));
     } finally {
@@ -152,12 +136,22 @@ class MergedLogs {
     this.ends = await endsOf(ledger, context.budget);
   }
 
+  /** Advances past the next event of the partition's current record, or past the record if it has no more. */
+  private async takeEvent(partition: number): Promise<EventMessage | undefined> {
+    const position = this.positions[partition]!;
+    const offset = offsetOf(position);
+    const placed = (await this.pages[partition]!.eventsAt(offset)).find(({ next }) => next > position);
+    this.positions[partition] = placed?.next ?? positionOf(offset + 1);
+    return placed?.event;
+  }
+
   /** Resolves to the partition with the oldest unread record, or to undefined if all have been read to their ends. */
   private async oldest(): Promise<number | undefined> {
-    if (this.offsets.every((offset, partition) => offset >= this.ends[partition]!)) return undefined;
+    if (this.positions.every((position, partition) => position >= this.ends[partition]!)) return undefined;
     let [oldest, oldestTime] = [0, Infinity];
-    for (const [partition, offset] of this.offsets.entries()) {
-      if (offset >= this.ends[partition]!) continue;
+    for (const [partition, position] of this.positions.entries()) {
+      if (position >= this.ends[partition]!) continue;
+      const offset = offsetOf(position);
       const { timestamp } = this.pages[partition]?.recordAt(offset) ?? (await this.readPage(partition, offset));
       if (timestamp < oldestTime) [oldest, oldestTime] = [partition, timestamp];
     }
@@ -172,11 +166,7 @@ class MergedLogs {
     const read = (bytes: number): Promise<RecordPage> =>
       readCommitted(ledger.partition(partition), offset, Math.min(bytes, maxBytes), budget.workMs);
     const { records } = await (buffer?.next(maxBytes, read) ?? read(maxBytes));
-    if (!records[0]) {
-      const message =
-        'Retention has deleted events that follow this cursor. Omit "after" to continue with the oldest that remain.';
-      throw new ApiError('OFFSET_NOT_RETAINED', message, { details: { partition: String(partition) } });
-    }
+    if (!records[0]) throw eventsNotRetained(partition);
     this.pages[partition] = new PageEvents(ledger, partition, records, budget.workMs);
     return records[0];
   }
@@ -185,7 +175,7 @@ class MergedLogs {
 function endsOf(ledger: Ledger, { workMs }: Budget): Promise<number[]> {
   return Promise.all(
     Array.from({ length: ledger.partitionCount }, async (_, partition) =>
-      ledger.partition(partition).leaderOffset(workMs),
+      positionOf(await ledger.partition(partition).leaderOffset(workMs)),
     ),
   );
 }

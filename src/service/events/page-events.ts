@@ -4,12 +4,20 @@ import { type LogRecordView } from '../../group/node-port';
 import { type Ledger } from '../../partitions/ledger';
 import { yieldToEventLoop } from '../../platform/waiting';
 import { type Event, type Int64 } from '../../proto/ledger-v1';
+import { automaticOpening } from './account-event';
 import { type EventContent } from './event-content';
-import { NearbyRecords } from './nearby-records';
+import { positionOf } from './event-cursor';
+import { type DecodedRecord, NearbyRecords } from './nearby-records';
 import { type EventPlan, planEvent } from './record-event';
 import { StoredRows } from './stored-rows';
 
 export type EventMessage = Event<Int64>;
+
+export interface PlacedEvent {
+  readonly event: EventMessage;
+  /** The position after the event; see event-cursor.ts. */
+  readonly next: number;
+}
 
 /** Lookups block the event loop, so only this many records are converted at a time. */
 const SLICE_RECORDS = 128;
@@ -18,7 +26,7 @@ const RETRY_PAUSE_MS = 25;
 /** The events of one page of a partition's log, without their cursors. They are built when they are first asked for. */
 export class PageEvents {
   private readonly nearby: NearbyRecords;
-  private slice: readonly (EventMessage | undefined)[] = [];
+  private slice: readonly (readonly PlacedEvent[])[] = [];
   private sliceOffset = 0;
 
   /** @param workMs the time limit for each read, and for waiting until another partition has its part of a request */
@@ -35,38 +43,40 @@ export class PageEvents {
     return this.records[offset - (this.records[0]?.offset ?? 0)];
   }
 
-  /** Resolves to the event of a record, if it has one. Ask in the order of the log. */
-  async eventAt(offset: number): Promise<EventMessage | undefined> {
+  /** Resolves to the events of a record. Ask in the order of the log. */
+  async eventsAt(offset: number): Promise<readonly PlacedEvent[]> {
     if (offset >= this.sliceOffset + this.slice.length) {
       await yieldToEventLoop();
       this.slice = await this.convert(offset);
       this.sliceOffset = offset;
     }
-    return this.slice[offset - this.sliceOffset];
+    return this.slice[offset - this.sliceOffset] ?? [];
   }
 
-  private async convert(from: number): Promise<readonly (EventMessage | undefined)[]> {
+  private async convert(from: number): Promise<(readonly PlacedEvent[])[]> {
     const plans: EventPlan[] = [];
-    const times: number[] = [];
+    const records: (DecodedRecord | undefined)[] = [];
     for (let offset = from; plans.length < SLICE_RECORDS && this.recordAt(offset); offset++) {
       const record = await this.nearby.at(offset);
       plans.push(record && (await planEvent(record, this.nearby)));
-      times.push(record?.outcome.timestamp ?? 0);
+      records.push(record);
     }
-    return (await this.complete(plans, from + plans.length - 1)).map((content, i) => {
-      if (!content) return undefined;
+    const contents = await this.complete(plans, from + plans.length - 1);
+    return records.map((record, i) => (record ? this.placeEvents(record, contents[i]) : []));
+  }
+
+  private placeEvents(record: DecodedRecord, own: EventContent | undefined): PlacedEvent[] {
+    const { offset, outcome } = record;
+    const { timestamp: time, debitHandle, creditHandle } = outcome;
+    return [automaticOpening(record, 'debit'), automaticOpening(record, 'credit'), own].flatMap((content, slot) => {
+      if (!content) return [];
       const { type, transfer = null, transaction = null, account = null, period = null } = content;
-      const time = times[i] as number;
-      // The id includes the time, because a restored cluster may use an offset again.
+      const suffix = type === 'account.opened' ? `-${slot === 0 ? debitHandle : creditHandle}` : '';
+      // The id includes the time, because a restored cluster may use an offset again. SQL's `ledger.events` repeats it.
+      const id = `event-${this.partition}-${offset}-${time}${suffix}`;
       return {
-        id: `event-${this.partition}-${from + i}-${time}`,
-        type,
-        time,
-        cursor: '',
-        transfer,
-        transaction,
-        account,
-        period,
+        event: { id, type, time, cursor: '', transfer, transaction, account, period },
+        next: positionOf(offset) + slot + 1,
       };
     });
   }

@@ -106,7 +106,7 @@ async function planDecision(startOffset: number, record: DecodedRecord, nearby: 
   // The decision about a proposal of older rules has no accounts. The payers' own decisions follow.
   if (outcome.creditHandle === 0) return undefined;
   const start = await nearby.at(startOffset);
-  if (start?.command.kind !== 'start_crossing') return outcome.amountMoved > 0n ? anonymousPayment(record) : undefined;
+  if (start?.command.kind !== 'start_crossing') return (rows) => decisionFromRows(record.offset, rows);
   const { transfer, multiPayer } = start.command;
   const { id, group } = transfer;
   if (outcome.result !== ResultCode.OK) return planRefusal(transfer, record, nearby);
@@ -123,6 +123,7 @@ async function planDecision(startOffset: number, record: DecodedRecord, nearby: 
     const { command } = (await nearby.at(first.start + index, first.partition)) ?? {};
     if (command?.kind === 'start_crossing') starts.push(command);
   }
+  if (starts.length < group.size) return (rows) => decisionFromRows(record.offset, rows);
   return (rows) =>
     storedEvent(
       group,
@@ -131,22 +132,12 @@ async function planDecision(startOffset: number, record: DecodedRecord, nearby: 
     );
 }
 
-/** Reports the debit of a payment whose start, with its id and its payee, is no longer retained. */
-function anonymousPayment(record: DecodedRecord): EventContent {
-  const { debitHandle, amountMoved, ledger } = record.outcome;
-  const command: TransferCommand = {
-    kind: 'transfer',
-    id: { kind: 'text', text: '' },
-    debit: { handle: debitHandle },
-    credit: { name: '' },
-    amount: { minor: amountMoved },
-    ledger,
-    flags: 0,
-    code: 0,
-    userData: 0n,
-    metadata: Buffer.alloc(0),
-  };
-  return transferEvent(loggedLeg(command, record));
+/** Finds the event of a decision whose start is no longer retained. */
+function decisionFromRows(offset: number, rows: StoredRows): EventContent | undefined {
+  const stored = rows.findAt(offset);
+  if (stored?.group === undefined) return storedEvent(undefined, [stored], rows);
+  const members = stored.result === ResultCode.OK ? rows.members(stored.group) : [stored];
+  return members[0]?.id === stored.id ? storedEvent({ id: storedId(stored.group) }, members, rows) : undefined;
 }
 
 function planLabels({ id, group, origin, change }: LabelTransferCommand): EventPlan {
@@ -158,7 +149,7 @@ function planLabels({ id, group, origin, change }: LabelTransferCommand): EventP
 }
 
 function storedEvent(
-  group: TransactionPosition | undefined,
+  group: Pick<TransactionPosition, 'id'> | undefined,
   found: readonly (StoredTransfer | undefined)[],
   rows: StoredRows,
   legOf: (view: StoredTransfer) => Leg = storedLeg,

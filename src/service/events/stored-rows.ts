@@ -40,6 +40,13 @@ export class StoredRows {
     return found;
   }
 
+  /** Finds the transfer that a record of this partition has stored, if any. This is much slower than `find`. */
+  findAt(offset: number): StoredTransfer | undefined {
+    const reader = this.ledger.readerOf(this.partition);
+    if (reader.nextOffset <= offset) this.awaited.add(this.partition);
+    return reader.transferAtOffset(offset, WITH_ORIGIN) as StoredTransfer | undefined;
+  }
+
   /** Finds a transfer that was committed, although its partition may not have stored it yet. */
   expect(id: TransferId, partition = this.partition): StoredTransfer | undefined {
     const found = this.find(id, partition);
@@ -56,10 +63,13 @@ export class StoredRows {
 
   /** Returns the holds of the same transaction that have expired at the same time as this one, including itself. */
   expiredWith(pending: StoredTransfer, transaction: string): readonly StoredTransfer[] {
-    const due = this.members(transaction).filter(({ hold }) => hold?.expiresAt === pending.hold?.expiresAt);
-    for (const { hold, debitAccount } of due)
-      if (hold?.status === 'pending') this.awaited.add(this.ledger.partitionOf(debitAccount));
-    return due.filter(({ origin }) => origin.hasExpired);
+    return this.members(transaction).filter(({ hold, debitAccount, origin }) => {
+      const isDue = hold?.expiresAt === pending.hold?.expiresAt;
+      const partition = this.ledger.partitionOf(debitAccount);
+      // A replica that lags may also lack the adjustment that has made the hold due.
+      if (hold?.status === 'pending' && (isDue || !this.caughtUp.has(partition))) this.awaited.add(partition);
+      return isDue && origin.hasExpired;
+    });
   }
 
   /** Returns the transaction that a transfer refers to. For the refund of a post, that is the transaction of the hold. */

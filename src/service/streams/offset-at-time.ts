@@ -6,11 +6,17 @@ import { type Budget, withTimeout } from '../deadline';
  * Returns the offset of the first retained record at or after a time, or the end of the log if there is none. A binary
  * search works because log time never decreases.
  * @param time microseconds since the Unix epoch
+ * @param oldest where the search begins; by default, at the first offset that this node retains
  */
-export async function offsetAtTime(log: GroupPort, time: number, { workMs, timeoutMs }: Budget): Promise<number> {
+export async function offsetAtTime(
+  log: GroupPort,
+  time: number,
+  { workMs, timeoutMs }: Budget,
+  oldest?: number,
+): Promise<number> {
   const search = async (): Promise<number> => {
     let high = await log.leaderOffset(workMs);
-    let low = (await log.readRecords(high, 1, workMs)).firstOffset;
+    let low = oldest ?? (await log.readRecords(high, 1, workMs)).firstOffset;
     while (low < high) {
       const middle = low + Math.floor((high - low) / 2);
       const {

@@ -141,6 +141,5 @@ class EventCalls(StreamCalls):
             async for record in records:
                 if record.type != _EVENT_RECORD_TYPE:
                     raise too_old("the request for events")
-                # An empty record only moves the position.
-                if record.value:
-                    yield _event_of(pb.Event.FromString(record.value))
+                for event in pb.EventList.FromString(record.value).events:
+                    yield _event_of(event)

@@ -34,6 +34,12 @@ class EventsResponse(_message.Message):
     has_more: bool
     def __init__(self, events: _Optional[_Iterable[_Union[Event, _Mapping]]] = ..., next_cursor: _Optional[str] = ..., has_more: bool = ...) -> None: ...
 
+class EventList(_message.Message):
+    __slots__ = ("events",)
+    EVENTS_FIELD_NUMBER: _ClassVar[int]
+    events: _containers.RepeatedCompositeFieldContainer[Event]
+    def __init__(self, events: _Optional[_Iterable[_Union[Event, _Mapping]]] = ...) -> None: ...
+
 class Event(_message.Message):
     __slots__ = ("id", "type", "time", "cursor", "transfer", "transaction", "account", "period")
     ID_FIELD_NUMBER: _ClassVar[int]
