@@ -1,4 +1,5 @@
 /** Reads a zone's offsets from this node's time zone database, so that a command can take them to the state machine. */
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { type Writable } from '../ledger/commands/transfer-command-codec';
 import {
   MINUTES_PER_DAY,
@@ -24,19 +25,54 @@ const MS_PER_MINUTE = 60_000;
 /** By year and lower-case name. Only known zones are added, and there are about 600. */
 const scannedZones = new Map<string, Omit<TimeZone, 'name'>>();
 
-/** Returns the offsets of an IANA time zone from FIRST_YEAR on, or undefined if the name is unknown. */
+/** Finding out that a name is unknown is slow too, and a batch can repeat it thousands of times. */
+const unknownKeys = new Set<string>();
+const MAX_UNKNOWN_KEYS = 4_096;
+/** Zones are loaded one at a time, so that many calls together cannot fill a turn of the event loop either. */
+let lastLoad = Promise.resolve();
+
+/**
+ * Returns the offsets of an IANA time zone from FIRST_YEAR on, or undefined if the name is unknown. The first call for
+ * a zone takes about 15 ms, unless `loadTimeZone` has prepared it.
+ */
 export function timeZoneOf(name: string, nowMs: number): TimeZone | undefined {
   if (name === UTC.name) return UTC;
   if (!isZoneName(name)) return undefined;
-  const endYear = Math.max(FIRST_YEAR, yearOf(nowMs / MS_PER_MINUTE)) + SCANNED_YEARS;
-  const key = `${endYear} ${name.toLowerCase()}`;
-  let zone = scannedZones.get(key);
-  if (zone === undefined) {
-    const format = formatOf(name);
-    if (format === undefined) return undefined;
-    scannedZones.set(key, (zone = scan(format, endYear)));
-  }
-  return { name, ...zone };
+  if (needsLoading(name, nowMs)) Array.from(loadingSteps(name, nowMs));
+  const zone = scannedZones.get(keyOf(name, nowMs));
+  return zone && { name, ...zone };
+}
+
+/** Prepares `timeZoneOf`, and lets other work run after each year of the zone. */
+export async function loadTimeZone(name: string, nowMs: number): Promise<void> {
+  if (!needsLoading(name, nowMs)) return;
+  lastLoad = Promise.allSettled([lastLoad]).then(async () => {
+    if (!needsLoading(name, nowMs)) return;
+    const steps = loadingSteps(name, nowMs);
+    do await nextTurn();
+    while (steps.next().done !== true);
+  });
+  await lastLoad;
+}
+
+function endYearAt(nowMs: number): number {
+  return Math.max(FIRST_YEAR, yearOf(nowMs / MS_PER_MINUTE)) + SCANNED_YEARS;
+}
+
+function keyOf(name: string, nowMs: number): string {
+  return `${endYearAt(nowMs)} ${name.toLowerCase()}`;
+}
+
+function needsLoading(name: string, nowMs: number): boolean {
+  const key = keyOf(name, nowMs);
+  return name !== UTC.name && isZoneName(name) && !scannedZones.has(key) && !unknownKeys.has(key);
+}
+
+function* loadingSteps(name: string, nowMs: number): Generator<void> {
+  const format = formatOf(name);
+  if (unknownKeys.size >= MAX_UNKNOWN_KEYS) unknownKeys.clear();
+  if (format) scannedZones.set(keyOf(name, nowMs), yield* scan(format, endYearAt(nowMs)));
+  else unknownKeys.add(keyOf(name, nowMs));
 }
 
 function formatOf(timeZone: string): Intl.DateTimeFormat | undefined {
@@ -56,10 +92,11 @@ function offsetIn(format: Intl.DateTimeFormat, time: number): number {
 /** The occurrences of a change so far. Their minutes of the year are between `minuteOfYear` and `latest`. */
 type Series = Writable<OffsetChange> & { latest: number };
 
-function scan(format: Intl.DateTimeFormat, endYear: number): Omit<TimeZone, 'name'> {
+function* scan(format: Intl.DateTimeFormat, endYear: number): Generator<void, Omit<TimeZone, 'name'>> {
   const firstOffset = offsetIn(format, startOfYear(FIRST_YEAR));
   const series: Series[] = [];
   for (let time = startOfYear(FIRST_YEAR), offset = firstOffset; time < startOfYear(endYear); time += PROBE_MINUTES) {
+    if (yearOf(time) !== yearOf(time + PROBE_MINUTES)) yield;
     const next = offsetIn(format, time + PROBE_MINUTES);
     if (next === offset) continue;
     addChange(

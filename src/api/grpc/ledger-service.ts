@@ -9,6 +9,7 @@ import { type CallContext } from '../../service/call-context';
 import { dryRun } from '../../service/ledger/dry-run';
 import { invalid } from '../../service/errors';
 import { readHoldPage } from '../../service/ledger/hold-pages';
+import { loadTimeZonesOf } from '../../service/ledger/spending-items';
 import { checkedId, findReadableAccount, readableAccount } from '../../service/ledger/readable';
 import { portOfAccount, readAt } from '../../service/ledger/reads';
 import { sagasOf } from '../../service/ledger/sagas';
@@ -77,6 +78,7 @@ function writeHandlers(api: GrpcApi): UnaryHandlers {
 
     async OpenAccounts(request, context) {
       checkCount(request.accounts.length, limits, 'accounts');
+      await loadTimeZonesOf(request.accounts);
       const commands = request.accounts.map((spec) => openAccountCommand(spec, ledger.reader));
       const { outcomes, position } = await submitItems(ledger, limits, commands, 'accounts', context);
       return { results: outcomes.map(openAccountResult), position };
@@ -84,6 +86,7 @@ function writeHandlers(api: GrpcApi): UnaryHandlers {
 
     async UpdateAccounts(request, context) {
       checkCount(request.accounts.length, limits, 'accounts');
+      await loadTimeZonesOf(request.accounts);
       const commands = await ledger.lookUp(context.budget.workMs, (reader) =>
         request.accounts.map((update) => updateAccountCommand(update, reader)),
       );

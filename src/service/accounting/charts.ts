@@ -10,7 +10,7 @@ import { type CallContext } from '../call-context';
 import { errorForResult, invalid, refusalInfo } from '../errors';
 import { unwrapOrThrow } from '../ledger/item-error';
 import { type Read, readAt } from '../ledger/reads';
-import { type SpendingLimitSpec, spendingLimitSpec, spendingLimitsOf } from '../ledger/spending-items';
+import { type SpendingLimitSpec, loadTimeZonesOf, spendingLimitSpec, spendingLimitsOf } from '../ledger/spending-items';
 import { writeAccounting } from './accounting-writes';
 import { checkLedgerCode, existingLedger } from './ledger-lookup';
 import { authorizeNames } from './readable-names';
@@ -59,6 +59,7 @@ export async function setChart(
     access.authorize('open', ledgerObject(code));
     return existingLedger(reader, code);
   });
+  await loadTimeZonesOf(accounts);
   const entries = accounts.map((spec, i) => chartEntry(spec, ledger, `accounts[${i}]`));
   refuseUnreachableEntries(entries);
   await writeAccounting(node, { kind: 'set_chart', ledger: code, strict, entries, revision: 0 }, context);

@@ -20,6 +20,7 @@ import { type Limits } from '../../group/limits';
 import { type Consistency } from '../../group/node-port';
 import { readAt } from './reads';
 import { lacksControls, requireControls } from './require-rules';
+import { loadTimeZonesOf } from './spending-items';
 import { checkCount, writesOfItems, mergeOutcomes } from './submit-items';
 import { type Ledger } from '../../partitions/ledger';
 
@@ -35,6 +36,7 @@ export async function dryRun(
   { access, budget }: CallContext,
 ): Promise<DryRunResult> {
   checkCount(items.accounts.length + items.transfers.length, limits, 'transfers');
+  await loadTimeZonesOf(items.accounts);
   const { value, position } = await readAt(ledger, consistency, budget, (reader) =>
     evaluate(ledger, limits, items, reader, access),
   );

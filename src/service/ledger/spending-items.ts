@@ -11,10 +11,29 @@ import {
 } from '../../ledger/spending/spending-limits';
 import { definedFields } from '../../platform/values';
 import { type SpendingLimit as LimitMessage, type SpendingLimits } from '../../proto/ledger-v1';
-import { timeZoneOf } from '../../text/time-zones';
+import { loadTimeZone, timeZoneOf } from '../../text/time-zones';
+import { invalid } from '../errors';
 import { ItemError, namedItemError } from './item-error';
 
 export type SpendingLimitSpec = Pick<LimitMessage, 'amount' | 'count' | 'per' | 'time_zone'>;
+
+/** About 600 names exist. */
+const MAX_ZONES_PER_CALL = 1_000;
+
+/** Call this before accounts or chart entries are validated, so that their time zones do not hold up other calls. */
+export async function loadTimeZonesOf(
+  items: readonly { readonly spending_limits?: SpendingLimits | SpendingLimitSpec[] | null }[],
+): Promise<void> {
+  const specs = items.flatMap(({ spending_limits: given }) => (Array.isArray(given) ? given : (given?.limits ?? [])));
+  const names = new Set(specs.map(({ time_zone }) => time_zone));
+  if (names.size > MAX_ZONES_PER_CALL)
+    throw invalid(
+      'spending_limits',
+      'LIMITS_INVALID',
+      `A call can name at most ${MAX_ZONES_PER_CALL} time zones, not ${names.size}.`,
+    );
+  for (const name of names) await loadTimeZone(name, Date.now());
+}
 
 /** Returns undefined if the request does not mention spending limits. */
 export function spendingSettingOf(

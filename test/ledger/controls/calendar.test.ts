@@ -1,7 +1,7 @@
 import { MICROS_PER_MINUTE, endOfPeriod, offsetAt } from '../../../src/ledger/spending/calendar';
 import { decodeSpendingSetting, encodeSpendingSetting } from '../../../src/ledger/spending/spending-codec';
 import { type SpendingLimit } from '../../../src/ledger/spending/spending-limits';
-import { timeZoneOf } from '../../../src/text/time-zones';
+import { loadTimeZone, timeZoneOf } from '../../../src/text/time-zones';
 import { periodName } from '../model/spending';
 import { testSize } from '../../support/test-size';
 
@@ -44,6 +44,18 @@ test('a yearly change is stored once, and goes on for good', () => {
   expect(['2101-03-27T00:59Z', '2101-03-27T01:00Z'].map((time) => offsetAt(zone, Date.parse(time) / 60_000))).toEqual([
     60, 120,
   ]);
+});
+
+test('loading zones lets other work run after each year, one zone at a time', async () => {
+  let [turns, isLoaded] = [0, false];
+  const names = ['America/Denver', 'Asia/Gaza', 'Mars/Tharsis'];
+  // No other test has loaded the zones for this year.
+  const now = Date.UTC(2030, 6);
+  const loading = Promise.all(names.map((name) => loadTimeZone(name, now))).finally(() => (isLoaded = true));
+  for (; !isLoaded; turns++) await new Promise(setImmediate);
+  await loading;
+  expect(turns).toBeGreaterThan(2 * 32);
+  expect(names.map((name) => timeZoneOf(name, now)?.firstOffset)).toEqual([-420, 120, undefined]);
 });
 
 test.each(['', 'Mars/Olympus', '+02:00', 'Europe/Berlin '])('"%s" is not a time zone', (name) => {

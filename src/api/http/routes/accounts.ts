@@ -15,7 +15,7 @@ import { readHoldPage } from '../../../service/ledger/hold-pages';
 import { ItemError, singleOutcome, unwrapOrThrow } from '../../../service/ledger/item-error';
 import { readableAccount } from '../../../service/ledger/readable';
 import { type AccountState, portOfAccount, type Read, readAt, stateOf } from '../../../service/ledger/reads';
-import { spendingLimitSpec } from '../../../service/ledger/spending-items';
+import { loadTimeZonesOf, spendingLimitSpec } from '../../../service/ledger/spending-items';
 import { refuseItem, submitItems } from '../../../service/ledger/submit-items';
 import { ACCOUNT_VIEW } from '../account-json';
 import * as field from '../fields';
@@ -141,7 +141,7 @@ export const ACCOUNT_ROUTES = [
       409: 'An account with this name exists with different settings.',
       422: 'There is no such ledger.',
     },
-    handle(request, services) {
+    async handle(request, services) {
       const { min_balance: min, max_balance, no_max_balance, ...rest } = request.body;
       const max = limitOf('max_balance', max_balance, no_max_balance);
       const spec = {
@@ -152,6 +152,7 @@ export const ACCOUNT_ROUTES = [
         ...(typeof min === 'string' && { min_balance: min }),
         ...(typeof max === 'string' && { max_balance: max }),
       };
+      await loadTimeZonesOf([spec]);
       const openCommand = unwrapOrThrow(openAccountCommand(spec, services.node.ledger.reader));
       const command = max === null ? { ...openCommand, max: { kind: 'none' } as const } : openCommand;
       return writeAccount(services, request, command, command.name);
@@ -184,6 +185,7 @@ export const ACCOUNT_ROUTES = [
         ...(body.frozen && { frozen: body.frozen }),
         spending_limits: parseSpendingSetting(body.spending_limits),
       };
+      await loadTimeZonesOf([update]);
       const command = await ledger.lookUp(request.budget.workMs, (reader) => updateAccountCommand(update, reader));
       if (command instanceof ItemError) return refuseItem(ledger, command, request);
       return writeAccount(services, request, command, params.name);
