@@ -303,7 +303,7 @@ export interface LedgerReader {
   /** The transfer that the record at this offset has stored. Only the reader of a single partition can answer this. */
   transferAtOffset(offset: number, parts?: PartsPage): TransferView | undefined;
   hold(number: number): HoldView | undefined;
-  /** Lists the open holds of an account. The cost does not depend on the holds that have left the memory. */
+  /** Lists the open holds of an account. The cost depends only on the size of the page. */
   openHolds(handle: number, query: OpenHoldsQuery): OpenHoldsPage;
   /** When the next hold expires, in microseconds since the Unix epoch; undefined if no hold is due to expire. */
   nextExpiry(): number | undefined;
@@ -502,13 +502,10 @@ export class StateReader implements LedgerReader {
   }
 
   openHolds(handle: number, { after, limit, side }: OpenHoldsQuery): OpenHoldsPage {
-    const { accounts, holds } = this.tables;
-    if (!this.isHandle(handle) || !accounts.hasHolds(handle)) return { transfers: [], next: undefined };
-    const found = holds
-      .pendingOf(side === 'credit' ? 0 : handle, side === 'debit' ? 0 : handle)
-      .filter((hold) => hold > after);
+    const { holds } = this.tables;
+    const found = holds.pendingOf(handle, side, after, limit + 1);
     return {
-      transfers: Array.from(found.subarray(0, limit), (hold) => this.transferView(holds.transfer(hold), NO_PARTS)),
+      transfers: found.slice(0, limit).map((hold) => this.transferView(holds.transfer(hold), NO_PARTS)),
       next: found.length > limit ? found[limit - 1] : undefined,
     };
   }

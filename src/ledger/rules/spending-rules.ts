@@ -9,6 +9,7 @@ import { TransferPlan } from './transfer-plan';
 
 /** All that one request takes from one account. It counts once, however many transfers it has. */
 interface Payment {
+  readonly account: number;
   /** Its number in SpendingTable, or 0 if it has no hold. */
   number: number;
   amount: bigint;
@@ -16,13 +17,15 @@ interface Payment {
 
 /** Checks spending limits, and counts debits against them (docs/rules-of-money.md, "Spending limits"). */
 export class SpendingRules {
-  /** The payments of the current transaction, by account. */
-  private readonly payments = new Map<number, Payment>();
+  /** The payments of the current transaction. Most have one payer, and clearing a map for each would be slow. */
+  private firstPayment: Payment | undefined;
+  private readonly otherPayments = new Map<number, Payment>();
 
   constructor(private readonly tables: Tables) {}
 
   beginTransaction(): void {
-    if (this.payments.size > 0) this.payments.clear();
+    this.firstPayment = undefined;
+    if (this.otherPayments.size > 0) this.otherPayments.clear();
   }
 
   /** Whether the payer's limits allow a new transfer or the increase of a hold. */
@@ -49,8 +52,11 @@ export class SpendingRules {
     if (limits.length === 0) return;
     const amount = toBigInt128(moved, 0);
     const earlier = this.paymentOf(fields, debit);
-    const payment = earlier ?? { number: 0, amount: 0n };
-    if (!earlier && fields.groupSize > 1) this.payments.set(debit, payment);
+    const payment = earlier ?? { account: debit, number: 0, amount: 0n };
+    if (!earlier && fields.groupSize > 1) {
+      if (this.firstPayment) this.otherPayments.set(debit, payment);
+      else this.firstPayment = payment;
+    }
     if (hold !== 0) this.tables.holds.setPayment(hold, (payment.number ||= this.open(debit, 0, payment.amount)));
     if (payment.number !== 0) this.add(debit, payment.number, 0, 0, Number(hold !== 0), amount);
     payment.amount += amount;
@@ -88,7 +94,8 @@ export class SpendingRules {
   }
 
   private paymentOf({ groupSize }: TransferFields, account: number): Payment | undefined {
-    return groupSize > 1 ? this.payments.get(account) : undefined;
+    if (groupSize <= 1 || !this.firstPayment) return undefined;
+    return this.firstPayment.account === account ? this.firstPayment : this.otherPayments.get(account);
   }
 
   private totalOf(hold: number): bigint {

@@ -8,6 +8,7 @@ import { NoteKind, NoteTable } from '../tables/note-table';
 import { decodeSpendingSetting, encodeSpendingSetting } from './spending-codec';
 import { type SpendingSetting } from './spending-limits';
 import { NO_SPENDING_POLICY, type SpendingPolicy, spendingPolicyOf } from './spending-policy';
+import { PolicyCache } from './policy-cache';
 
 interface PolicyTables {
   readonly accounting: AccountingTable;
@@ -16,12 +17,11 @@ interface PolicyTables {
   readonly notes: NoteTable;
 }
 
-const MAX_CACHED_ACCOUNTS = 1 << 18;
 const MAX_CACHED_SETTINGS = 1 << 12;
 
 /** Stores the spending limits of accounts, and finds those that apply. The caches are not part of the state. */
 export class SpendingPolicies {
-  private readonly byHandle = new Map<number, SpendingPolicy>();
+  private readonly byHandle = new PolicyCache();
   /** By scale and encoded setting, because most accounts share a few settings. */
   private readonly bySetting = new Map<string, SpendingPolicy>();
   private readonly byEntry = new WeakMap<ChartEntry, SpendingPolicy>();
@@ -40,7 +40,7 @@ export class SpendingPolicies {
   of(handle: number): SpendingPolicy {
     const { accounting } = this.tables;
     if (!accounting.mayLimitSpending && !this.hasOwn(handle)) return NO_SPENDING_POLICY;
-    if (this.chartChanges !== accounting.changes || this.byHandle.size > MAX_CACHED_ACCOUNTS) this.byHandle.clear();
+    if (this.chartChanges !== accounting.changes) this.byHandle.clear();
     this.chartChanges = accounting.changes;
     let policy = this.byHandle.get(handle);
     if (!policy) this.byHandle.set(handle, (policy = this.read(handle)));
@@ -83,7 +83,7 @@ export class SpendingPolicies {
     if (cached) return cached;
     const setting = decodeSpendingSetting(bytes);
     invariant(typeof setting === 'object', 'The stored spending limits of an account must be well formed.');
-    if (this.bySetting.size >= MAX_CACHED_SETTINGS) for (const cache of [this.bySetting, this.byHandle]) cache.clear();
+    if (this.bySetting.size >= MAX_CACHED_SETTINGS) this.bySetting.clear();
     const policy = spendingPolicyOf(setting, ledger.scale);
     this.bySetting.set(key, policy);
     return policy;

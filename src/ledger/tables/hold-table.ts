@@ -4,6 +4,7 @@ import { HashIndex, hashWords } from './hash-index';
 import { type Journal } from './journal';
 import { NoteOwner, type NoteRows, noteKey } from './note-rows';
 import { PagedRows } from './paged-rows';
+import { SortedPairs } from './sorted-pairs';
 import { copy128, highWord, joinWords, lowWord, toBigInt128, word } from '../commands/words';
 
 export const HOLD_WORDS = 14;
@@ -57,8 +58,11 @@ export class HoldTable {
   storedCount = 0;
   /** Finds the holds that are not in the row `hold - 1`. */
   private readonly index = new HashIndex();
-  /** The blocks in which a hold may have ended during this batch. */
-  private readonly endedBlocks = new Set<number>();
+  /** The holds that may have ended during this batch. */
+  private readonly endedHolds = new Set<number>();
+  /** The pending holds up to `listedCount`, by account. These change only after a batch, so they need no rollback. */
+  private readonly pending = { debit: new SortedPairs(), credit: new SortedPairs() };
+  private listedCount = 0;
   private readonly storedRow = new Uint32Array(HOLD_WORDS);
   /** Where the row that `pageOf` returned last begins. */
   private start = 0;
@@ -94,7 +98,7 @@ export class HoldTable {
   resolve(hold: number, status: HoldStatus, resolver: number, offset: number): void {
     const page = this.writablePageOf(hold);
     const at = this.start;
-    if (this.stored.isActive()) this.endedBlocks.add(blockOf(hold));
+    if (this.stored.isActive()) this.endedHolds.add(hold);
     page[at + Word.STATUS] = status;
     page[at + Word.RESOLVER] = resolver + 1;
     page[at + Word.RESOLVED_AT] = lowWord(offset);
@@ -121,20 +125,13 @@ export class HoldTable {
     page[this.start + Word.PAYMENT] = payment;
   }
 
-  /** Returns the numbers of the pending holds from `debit` or to `credit`, in order. Reads all rows in memory. */
-  pendingOf(debit: number, credit: number): Uint32Array {
-    const found: number[] = [];
-    for (const [number, page] of this.rows.pages.entries()) {
-      const first = number << HOLD_PAGE_SHIFT;
-      const end = Math.min(page.length, (this.rows.rows - first) * HOLD_WORDS);
-      for (let at = 0; at < end; at += HOLD_WORDS)
-        if (
-          (page[at + Word.DEBIT] === debit || page[at + Word.CREDIT] === credit) &&
-          page[at + Word.STATUS] === HoldStatus.PENDING
-        )
-          found.push(this.numberAt(first + at / HOLD_WORDS));
-    }
-    return Uint32Array.from(found).sort();
+  /** From rules version 5 on: returns the first `limit` pending holds of an account after the hold `after`. */
+  pendingOf(account: number, side: 'debit' | 'credit' | undefined, after: number, limit: number): number[] {
+    const lists = side ? [this.pending[side]] : Object.values(this.pending);
+    return lists
+      .flatMap((list) => list.valuesOf(account, after, limit))
+      .sort((a, b) => a - b)
+      .slice(0, limit);
   }
 
   /** Row of the last transfer that changed the hold and left it open, or -1. */
@@ -195,14 +192,23 @@ export class HoldTable {
   /** Call this when the rules begin to store notes. */
   beginBlocks(): void {
     for (let hold = 1; hold <= this.count; hold++) this.assign(this.numbers.append(), hold);
+    this.listNewHolds();
   }
 
-  /** Moves the blocks whose last hold has ended during this batch. This cannot be rolled back. */
-  storeBlocks(): void {
-    if (this.endedBlocks.size === 0) return;
+  /** Updates the lists of pending holds, and moves the blocks whose last hold has ended. This cannot be rolled back. */
+  afterBatch(): void {
+    this.listNewHolds();
+    if (this.endedHolds.size === 0) return;
+    const blocks = new Set<number>();
+    for (const hold of this.endedHolds) {
+      blocks.add(blockOf(hold));
+      if (this.rowOf(hold) < 0 || this.isPending(hold)) continue;
+      this.pending.debit.delete(this.debit(hold), hold);
+      this.pending.credit.delete(this.credit(hold), hold);
+    }
     // A dry run also adds to the set, so its order can differ between nodes.
-    for (const block of [...this.endedBlocks].sort((a, b) => b - a)) this.storeIfEnded(block);
-    this.endedBlocks.clear();
+    for (const block of [...blocks].sort((a, b) => b - a)) this.storeIfEnded(block);
+    this.endedHolds.clear();
   }
 
   storeIfEnded(block: number): void {
@@ -223,9 +229,23 @@ export class HoldTable {
     this.truncateRows(count - this.storedCount);
   }
 
-  /** Builds the index after the rows were restored. */
+  /** Builds the indexes after the rows were restored. */
   indexAll(): void {
-    for (let row = 0; row < this.numbers.rows; row++) this.assign(row, this.numberAt(row));
+    for (let row = 0; row < this.numbers.rows; row++) {
+      this.assign(row, this.numberAt(row));
+      this.listIfPending(this.numberAt(row));
+    }
+    this.listedCount = this.numbers.rows + this.storedCount;
+  }
+
+  private listNewHolds(): void {
+    while (this.listedCount < this.count) this.listIfPending(++this.listedCount);
+  }
+
+  private listIfPending(hold: number): void {
+    if (!this.isPending(hold)) return;
+    this.pending.debit.add(this.debit(hold), hold);
+    this.pending.credit.add(this.credit(hold), hold);
   }
 
   private remove(row: number): void {

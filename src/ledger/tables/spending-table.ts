@@ -52,6 +52,8 @@ export class SpendingTable {
   private readonly index = new HashIndex();
   /** The rows that may show that a payment has ended during this batch. */
   private readonly endedRows = new Set<number>();
+  /** Each leg of a send looks up the same row several times. */
+  private lastFound = 0;
 
   constructor(
     private readonly journal: Journal,
@@ -118,9 +120,21 @@ export class SpendingTable {
   }
 
   private rowOf(account: number, payment: number, key: number): number {
-    const matches = (number: number): boolean =>
-      this.wordOf(number - 1, Word.KEY) === key && this.belongsTo(number - 1, account, payment);
-    return this.index.find(this.hashOf(account, payment), matches) - 1;
+    if (this.lastFound < this.rows.rows && this.hasKey(this.lastFound, account, payment, key)) return this.lastFound;
+    return this.search(account, payment, key);
+  }
+
+  private search(account: number, payment: number, key: number): number {
+    const row =
+      this.index.find(this.hashOf(account, payment), (number) => this.hasKey(number - 1, account, payment, key)) - 1;
+    if (row >= 0) this.lastFound = row;
+    return row;
+  }
+
+  private hasKey(row: number, account: number, payment: number, key: number): boolean {
+    const page = this.rows.pageOf(row);
+    const at = this.rows.startOf(row);
+    return page[at + Word.ACCOUNT] === account && page[at + Word.PAYMENT] === payment && page[at + Word.KEY] === key;
   }
 
   private rowsOf(account: number, payment: number): number[] {

@@ -5,7 +5,7 @@ import type { HoldTable } from './hold-table';
 import { NoteOwner, type NoteRows, noteKey } from './note-rows';
 import type { NoteTable } from './note-table';
 import type { ReversalTable } from './reversal-table';
-import { SpendingTable } from './spending-table';
+import type { SpendingTable } from './spending-table';
 import type { TransactionTable } from './transaction-table';
 import type { TransferTable } from './transfer-table';
 
@@ -62,7 +62,7 @@ export class TableCleanup {
   /** @param migrates whether the batch asks for a step of the migration */
   afterBatch(migrates: boolean): void {
     const { arena, holds, noteRows, notes, transactions } = this.tables;
-    holds.storeBlocks();
+    holds.afterBatch();
     this.tables.spending.removeEnded();
     transactions.storeBlocks();
     if (migrates) this.migrate();
