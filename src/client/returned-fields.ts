@@ -13,6 +13,7 @@ import {
 type Fields = Readonly<Record<string, unknown>>;
 
 const RETURNED_TRANSFER_FIELDS: ReadonlySet<string> = new Set([
+  'afterExpiry',
   'amountHeld',
   'amountMoved',
   'balances',

@@ -687,6 +687,8 @@ export interface ListedTransfer extends TransferView {
   readonly changedHold?: HoldView;
   /** Set if a post or void left the rest of its hold open. */
   readonly keepRest?: true;
+  /** Set for a forced post whose hold had already been released by its expiry. */
+  readonly afterExpiry?: true;
 }
 
 export interface TransferPage {

@@ -316,13 +316,15 @@ function listedTransfer({
   entry,
   amount_held: held,
   changed_hold: hold,
+  after_expiry: afterExpiry,
 }: wire.ListedTransfer): ListedTransfer {
   const view = transferView(transfer);
   return {
     ...view,
     ...(held !== '' && { amountHeld: held }),
     ...(hold && { changedHold: holdView(hold) }),
-    ...(hold && view.kind !== 'adjust' && hold.resolved_by !== view.id && { keepRest: true }),
+    ...(afterExpiry && { afterExpiry }),
+    ...(hold && (view.kind === 'post' || view.kind === 'void') && hold.resolved_by !== view.id && { keepRest: true }),
     entry:
       entry === null
         ? undefined

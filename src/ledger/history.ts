@@ -253,6 +253,8 @@ export interface PastTransfer extends Omit<TransferView, StoredOnlyFields> {
   readonly held?: string;
   /** The hold that this transfer posted, voided or adjusted. */
   readonly changedHold?: PastHold;
+  /** Set for a forced post whose hold had already been released by its expiry. */
+  readonly afterExpiry?: true;
   readonly entry?: StatementEntry;
   readonly labels?: Labels;
 }

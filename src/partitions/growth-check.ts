@@ -12,6 +12,7 @@ import { MEMORY_FULL_RESULT, type ResultInfo } from '../ledger/commands/result-c
 import { TransferFlag } from '../ledger/commands/transfer-fields';
 import { type LabelChange, type Labels } from '../ledger/labels/labels';
 import { type LedgerReader } from '../ledger/reader';
+import { isSameSpendingSetting } from '../ledger/spending/spending-limits';
 import { type PartitionSet } from './partition-set';
 import { unitsOf } from './requests';
 
@@ -92,8 +93,12 @@ class Growth {
   private ofUpdate({ account: ref, labels = {}, min, max, spendingLimits }: UpdateAccountCommand): string | false {
     const reader = this.partitions.wholeReader;
     if (this.isExhausted && (min ?? max)) return 'changes of balance limits';
-    if (this.isExhausted && spendingLimits) return 'changes of spending limits';
     const account = 'name' in ref ? reader.account(ref.name) : reader.accountByHandle(ref.handle);
+    if (typeof spendingLimits === 'object') {
+      if (account?.spending?.isFromChart !== false) return 'new spending limits';
+      if (this.isExhausted && !isSameSpendingSetting(spendingLimits, account.spending.limits))
+        return 'changes of spending limits';
+    }
     return addsLabels(labels, account?.labels) && 'new labels of accounts';
   }
 

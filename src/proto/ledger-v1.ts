@@ -1678,6 +1678,7 @@ export interface ListedTransfer<N = string> {
   entry: StatementEntry | null;
   changed_hold: Hold<N> | null;
   amount_held: string;
+  after_expiry?: boolean;
 }
 
 export interface ListedTransferOut {
@@ -1685,6 +1686,7 @@ export interface ListedTransferOut {
   entry?: StatementEntryOut | null;
   changed_hold?: HoldOut | null;
   amount_held?: string;
+  after_expiry?: boolean;
 }
 
 export interface LockRows<N = string> {
@@ -2669,6 +2671,7 @@ export interface SplitRequest<N = string> {
   open_holds: SplitOpenHold[];
   force: boolean;
   return_balances: boolean;
+  unforced_accounts: string[];
   may_wait: boolean;
   lists_refusal: boolean;
   result_without_legs: number;
@@ -2696,6 +2699,7 @@ export interface SplitRequestOut {
   open_holds?: SplitOpenHoldOut[];
   force?: boolean;
   return_balances?: boolean;
+  unforced_accounts?: string[];
   may_wait?: boolean;
   lists_refusal?: boolean;
   result_without_legs?: number;
@@ -2964,6 +2968,7 @@ export interface TransferCommand<N = string> {
   conditions: Conditions | null;
   force: boolean;
   return_balances: boolean;
+  unforced_sides?: number;
 }
 
 export interface TransferCommandOut {
@@ -2995,6 +3000,7 @@ export interface TransferCommandOut {
   conditions?: ConditionsOut | null;
   force?: boolean;
   return_balances?: boolean;
+  unforced_sides?: number;
 }
 
 export interface TransferResult<N = string> {

@@ -937,11 +937,17 @@ export const SCHEMA: object = {
               },
             },
             ListedTransfer: {
+              oneofs: {
+                _after_expiry: {
+                  oneof: ["after_expiry"],
+                },
+              },
               fields: {
                 transfer: {"type":"TransferView","id":1},
                 entry: {"type":"StatementEntry","id":2},
                 changed_hold: {"type":"Hold","id":105},
                 amount_held: {"type":"string","id":106},
+                after_expiry: {"type":"bool","id":107,"options":{"proto3_optional":true}},
               },
             },
             StatementEntry: {
@@ -1674,6 +1680,11 @@ export const SCHEMA: object = {
               },
             },
             TransferCommand: {
+              oneofs: {
+                _unforced_sides: {
+                  oneof: ["unforced_sides"],
+                },
+              },
               fields: {
                 id: {"type":"bytes","id":1},
                 text_id: {"type":"string","id":2},
@@ -1703,6 +1714,7 @@ export const SCHEMA: object = {
                 conditions: {"type":"Conditions","id":41},
                 force: {"type":"bool","id":42},
                 return_balances: {"type":"bool","id":43},
+                unforced_sides: {"type":"uint32","id":44,"options":{"proto3_optional":true}},
               },
             },
             Label: {
@@ -1781,6 +1793,7 @@ export const SCHEMA: object = {
                 open_holds: {"rule":"repeated","type":"SplitOpenHold","id":19},
                 force: {"type":"bool","id":20},
                 return_balances: {"type":"bool","id":21},
+                unforced_accounts: {"rule":"repeated","type":"string","id":22},
                 may_wait: {"type":"bool","id":100},
                 lists_refusal: {"type":"bool","id":105},
                 result_without_legs: {"type":"uint32","id":107},

@@ -32,6 +32,8 @@ export interface ImportFile {
   readonly records: RecordForm;
   readonly table: TableOptions | undefined;
   readonly hasExactIds?: boolean;
+  /** For an export: the number of accounts whose freeze or spending limits were left out. */
+  readonly omittedControls?: number;
   /** Set only for CAMT.053, MT940 and OFX. */
   readonly periods?: StatedPeriods;
   open(): ImportInput;
@@ -48,6 +50,8 @@ export interface DetectOptions {
   readonly isSheet: boolean;
   /** The value of `--format`. */
   readonly format: string | undefined;
+  /** The value of `--controls`. */
+  readonly withControls?: boolean;
   /** Directory for temporary files. */
   readonly folder: string;
   readonly signal: AbortSignal;
@@ -94,10 +98,10 @@ async function prepareExportFile(
   form: DetectOptions,
 ): Promise<ImportFile> {
   const path = join(form.folder, 'export');
-  await writeExportAsJson(columns, open().stream, path, form.signal);
+  const omittedControls = await writeExportAsJson(columns, open().stream, path, form);
   const bytes = sizeOf(path);
   const openJson = (): ImportInput => ({ stream: createReadStream(path), bytes });
-  return { format: 'ndjson', records: 'lines', table: undefined, hasExactIds: true, open: openJson };
+  return { format: 'ndjson', records: 'lines', table: undefined, hasExactIds: true, omittedControls, open: openJson };
 }
 
 async function prepareBankFile(

@@ -1,4 +1,6 @@
+import { type Freeze } from '../ledger/commands/freezes';
 import { type Labels } from '../ledger/labels/labels';
+import { type ImportedSpendingLimit } from './control-values';
 import { type InputRecord } from './input-records';
 
 /** The fields that the columns of a file can set. They have the names and meanings of the client's `TransferInput`. */
@@ -13,6 +15,7 @@ export interface NamedTransfer {
   readonly metadata?: Uint8Array;
   readonly kind?: 'plain' | 'pending' | 'post' | 'void' | 'adjust';
   readonly keepRest?: boolean;
+  readonly force?: boolean;
   readonly labels?: Labels;
   readonly pendingId?: string;
   readonly timeoutMs?: number;
@@ -28,6 +31,7 @@ export interface ImportedAccountFields {
   readonly ledger: string;
   readonly minBalance?: string | null;
   readonly maxBalance?: string;
+  readonly spendingLimits?: readonly ImportedSpendingLimit[];
   readonly labels?: Labels;
   readonly userData?: bigint;
   readonly metadata?: Uint8Array;
@@ -57,6 +61,8 @@ export interface ImportRow {
   /** Fee transfer, applied atomically with `transfer`. */
   readonly fee?: NamedTransfer;
   readonly account?: ImportedAccountFields;
+  /** An account cannot be opened frozen, so this needs a second call. */
+  readonly frozen?: Freeze;
   readonly parseError?: string;
   /**
    * The line number of the record. For a row from a file of refused rows, this is the row's line number in the original

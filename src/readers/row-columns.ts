@@ -1,6 +1,7 @@
 /** Defines the columns of an import and how their values are parsed. Column names match the fields of the HTTP API. */
 import { readTime } from '../text/time-text';
-import { type Columns, RowError, readText, type ValueReader, readTrimmedText } from './row-values';
+import { readFreeze, readSpendingLimits } from './control-values';
+import { type Columns, readJsonValue, RowError, readText, type ValueReader, readTrimmedText } from './row-values';
 import { type TableOptions } from './formats/table-options';
 import { TRANSFER_ATTRIBUTES } from '../ledger/commands/transfer-attributes';
 import { areWithinLimits, type Labels } from '../ledger/labels/labels';
@@ -73,14 +74,9 @@ function readLimit(value: unknown): string | null {
 /** Parses labels, given as an object or as the JSON text of an object. */
 function readLabels(value: unknown): unknown {
   const rule = 'must be a JSON object of at most 32 texts and 2 KiB';
-  let object = value;
-  try {
-    if (typeof value === 'string') object = JSON.parse(value);
-  } catch {
-    throw new RowError(rule);
-  }
+  const object = readJsonValue(value, rule);
   const isObject = typeof object === 'object' && object !== null && !Array.isArray(object);
-  if (!isObject || !Object.values(object as object).every((text) => typeof text === 'string')) throw new RowError(rule);
+  if (!isObject || !Object.values(object).every((text) => typeof text === 'string')) throw new RowError(rule);
   if (!areWithinLimits(object as Labels)) throw new RowError(rule);
   return object;
 }
@@ -122,12 +118,17 @@ export const ACCOUNT_COLUMNS: Columns = new Map<string, readonly [string, ValueR
 ]);
 
 /**
- * The columns of JSON input. Only JSON input and the ledger's own exports can set labels, because in tables from other
- * systems a column named `labels` holds something else.
+ * The columns of JSON input. Only JSON input and the ledger's own exports can set labels and controls, because in tables
+ * from other systems, columns with these names hold something else.
  */
 export const JSON_COLUMNS: Readonly<Record<ImportKind, Columns>> = {
-  accounts: new Map([...ACCOUNT_COLUMNS, ['labels', ['labels', readLabels]]]),
-  transfers: new Map([...TRANSFER_COLUMNS, ['labels', ['labels', readLabels]]]),
+  accounts: new Map([
+    ...ACCOUNT_COLUMNS,
+    ['labels', ['labels', readLabels]],
+    ['frozen', ['frozen', readFreeze]],
+    ['spending_limits', ['spendingLimits', readSpendingLimits]],
+  ]),
+  transfers: new Map([...TRANSFER_COLUMNS, ['labels', ['labels', readLabels]], ['force', ['force', readBoolean]]]),
 };
 
 /**

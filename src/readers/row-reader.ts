@@ -7,6 +7,7 @@ import { lineId } from './ids/derived-ids';
 import { headerOf, MAPPED_COLUMNS } from './formats/file-header';
 import { type ImportRow, type ImportedAccountFields, type NamedTransfer, type VerbatimIds } from './import-row';
 import { type InputRecord, type RecordForm } from './input-records';
+import { type Freeze } from '../ledger/commands/freezes';
 import { ACCOUNT_COLUMNS, type ImportKind, JSON_COLUMNS, readValues } from './row-columns';
 import { ledgerOf } from './row-ledger';
 import { RowError } from './row-values';
@@ -183,7 +184,7 @@ export class RowReader {
       const columns = !table ? JSON_COLUMNS[this.kind] : this.kind === 'transfers' ? MAPPED_COLUMNS : ACCOUNT_COLUMNS;
       const values = readValues(columns, entries, record.line, table);
       if (table?.isLearning) table.amounts.noteOwner(record.line, ownerOf(values, this.options.ledger));
-      if (this.kind === 'accounts') return { record, line, account: this.accountOf(values), transaction: '' };
+      if (this.kind === 'accounts') return { record, line, ...this.accountOf(values), transaction: '' };
       const row = { record, line, transfer: this.transferOf(values, line), transaction };
       if (!verbatim) return row;
       if (this.options.hasExactIds !== true) return { ...row, verbatim };
@@ -195,9 +196,10 @@ export class RowReader {
     }
   }
 
-  private accountOf(values: Record<string, unknown>): ImportedAccountFields {
+  private accountOf({ frozen, ...values }: Record<string, unknown>): Pick<ImportRow, 'account' | 'frozen'> {
     if (values['name'] === undefined) throw new RowError('name is missing');
-    return { ledger: this.options.ledger ?? 'USD', ...values } as unknown as ImportedAccountFields;
+    const account = { ledger: this.options.ledger ?? 'USD', ...values } as unknown as ImportedAccountFields;
+    return frozen === undefined ? { account } : { account, frozen: frozen as Freeze };
   }
 
   private transferOf(values: Record<string, unknown>, line: number): NamedTransfer {

@@ -1,6 +1,7 @@
 import { type MemoryShortage } from '../../src/group/memory-shortage';
 import { type Command } from '../../src/ledger/commands/commands';
 import { normaliseId } from '../../src/ledger/commands/identifiers';
+import { UTC } from '../../src/ledger/spending/calendar';
 import { MAX_LEDGERS } from '../../src/partitions/growth-check';
 import {
   createLedger,
@@ -60,6 +61,7 @@ describe.each([1, 4])('with %i partitions and full memory', (count) => {
     ['a ledger', [createLedger('GBP')]],
     ['an account', [openAccount('b')]],
     ['a label of an account', [{ ...update('a', {}), labels: { tier: 'gold' } } as Command]],
+    ['a spending limit', [{ ...update('a', {}), spendingLimits: [{ per: 'day', count: 1, zone: UTC }] } as Command]],
     ['a chart', [{ kind: 'set_chart', ledger: 'EUR', strict: false, entries: [ENTRY], revision: 0 }]],
     ['a close', [{ kind: 'close_period', ledger: 'USD', before: 1_000, salt: Buffer.alloc(32) }]],
     ['a hold', [hold('new')]],
@@ -87,6 +89,7 @@ describe.each([1, 4])('with %i partitions and full memory', (count) => {
       post({ id: 'post', to: 'held' }),
       reversal({ id: 'back', to: 'x' }),
       update('c', { max: '9', closed: true }),
+      { ...update('a', {}), frozen: 'all', spendingLimits: 'chart' } as Command,
     ];
     expect(await partitions.results(...commands)).toEqual(commands.map(() => 'ok'));
     expect(await partitions.results(pay('y', 'a', 'nobody', '1', 'USD'))).toEqual(['credit_account_not_found']);

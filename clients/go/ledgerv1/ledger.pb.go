@@ -4149,7 +4149,9 @@ type ListedTransfer struct {
 	// For a successful post, void or adjustment: its hold. The transfer left it open unless it is the hold's `resolved_by`.
 	ChangedHold *Hold `protobuf:"bytes,105,opt,name=changed_hold,json=changedHold,proto3" json:"changed_hold,omitempty"`
 	// For a successful pending transfer: what it put on hold, before any later change.
-	AmountHeld    string `protobuf:"bytes,106,opt,name=amount_held,json=amountHeld,proto3" json:"amount_held,omitempty"`
+	AmountHeld string `protobuf:"bytes,106,opt,name=amount_held,json=amountHeld,proto3" json:"amount_held,omitempty"`
+	// Set for a forced post whose hold had already been released by its expiry.
+	AfterExpiry   *bool `protobuf:"varint,107,opt,name=after_expiry,json=afterExpiry,proto3,oneof" json:"after_expiry,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4210,6 +4212,13 @@ func (x *ListedTransfer) GetAmountHeld() string {
 		return x.AmountHeld
 	}
 	return ""
+}
+
+func (x *ListedTransfer) GetAfterExpiry() bool {
+	if x != nil && x.AfterExpiry != nil {
+		return *x.AfterExpiry
+	}
+	return false
 }
 
 // The effect of a transfer on the statement's account.
@@ -6924,13 +6933,15 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x123\n" +
 	"\bposition\x18\x03 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\x12,\n" +
 	"\aopening\x18\x04 \x01(\v2\x12.ledger.v1.BalanceR\aopening\x12,\n" +
-	"\aclosing\x18\x05 \x01(\v2\x12.ledger.v1.BalanceR\aclosing\"\xcb\x01\n" +
+	"\aclosing\x18\x05 \x01(\v2\x12.ledger.v1.BalanceR\aclosing\"\x84\x02\n" +
 	"\x0eListedTransfer\x123\n" +
 	"\btransfer\x18\x01 \x01(\v2\x17.ledger.v1.TransferViewR\btransfer\x12/\n" +
 	"\x05entry\x18\x02 \x01(\v2\x19.ledger.v1.StatementEntryR\x05entry\x122\n" +
 	"\fchanged_hold\x18i \x01(\v2\x0f.ledger.v1.HoldR\vchangedHold\x12\x1f\n" +
 	"\vamount_held\x18j \x01(\tR\n" +
-	"amountHeld\"\x9f\x01\n" +
+	"amountHeld\x12&\n" +
+	"\fafter_expiry\x18k \x01(\bH\x00R\vafterExpiry\x88\x01\x01B\x0f\n" +
+	"\r_after_expiry\"\x9f\x01\n" +
 	"\x0eStatementEntry\x12#\n" +
 	"\x04side\x18\x01 \x01(\x0e2\x0f.ledger.v1.SideR\x04side\x12\x16\n" +
 	"\x06change\x18\x02 \x01(\tR\x06change\x12%\n" +
@@ -7522,6 +7533,7 @@ func file_ledger_v1_ledger_proto_init() {
 	file_ledger_v1_ledger_proto_msgTypes[23].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[26].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[46].OneofWrappers = []any{}
+	file_ledger_v1_ledger_proto_msgTypes[48].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[49].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[63].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[65].OneofWrappers = []any{}

@@ -3627,8 +3627,10 @@ type TransferCommand struct {
 	Force bool `protobuf:"varint,42,opt,name=force,proto3" json:"force,omitempty"`
 	// The resulting balances of both accounts are stored with the transfer.
 	ReturnBalances bool `protobuf:"varint,43,opt,name=return_balances,json=returnBalances,proto3" json:"return_balances,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// With force: the sides whose limits still apply, because the caller lacks the permission. 1 is debit, and 2 is credit.
+	UnforcedSides *uint32 `protobuf:"varint,44,opt,name=unforced_sides,json=unforcedSides,proto3,oneof" json:"unforced_sides,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *TransferCommand) Reset() {
@@ -3855,6 +3857,13 @@ func (x *TransferCommand) GetReturnBalances() bool {
 		return x.ReturnBalances
 	}
 	return false
+}
+
+func (x *TransferCommand) GetUnforcedSides() uint32 {
+	if x != nil && x.UnforcedSides != nil {
+		return *x.UnforcedSides
+	}
+	return 0
 }
 
 // One pair of text. A repeated Label field has the same wire format as a map<string, string>.
@@ -4360,6 +4369,8 @@ type SplitRequest struct {
 	// These two apply to every transfer; see TransferCommand.
 	Force          bool `protobuf:"varint,20,opt,name=force,proto3" json:"force,omitempty"`
 	ReturnBalances bool `protobuf:"varint,21,opt,name=return_balances,json=returnBalances,proto3" json:"return_balances,omitempty"`
+	// With force: the accounts whose limits still apply, because the caller lacks the permission.
+	UnforcedAccounts []string `protobuf:"bytes,22,rep,name=unforced_accounts,json=unforcedAccounts,proto3" json:"unforced_accounts,omitempty"`
 	// If true, the request is postponed with PARTITION_UNAVAILABLE while transfers in flight may change its legs.
 	MayWait bool `protobuf:"varint,100,opt,name=may_wait,json=mayWait,proto3" json:"may_wait,omitempty"`
 	// If true, a send that is refused as a whole is counted and listed like a refused transfer, and its outcome has accounts.
@@ -4546,6 +4557,13 @@ func (x *SplitRequest) GetReturnBalances() bool {
 		return x.ReturnBalances
 	}
 	return false
+}
+
+func (x *SplitRequest) GetUnforcedAccounts() []string {
+	if x != nil {
+		return x.UnforcedAccounts
+	}
+	return nil
 }
 
 func (x *SplitRequest) GetMayWait() bool {
@@ -6055,7 +6073,7 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\asubject\x18\a \x01(\tR\asubject\x12\x12\n" +
 	"\x04time\x18\b \x01(\x04R\x04time\")\n" +
 	"\x0fFinishCrossings\x12\x16\n" +
-	"\x06starts\x18\x01 \x03(\x06R\x06starts\"\x9c\a\n" +
+	"\x06starts\x18\x01 \x03(\x06R\x06starts\"\xdb\a\n" +
 	"\x0fTransferCommand\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x17\n" +
 	"\atext_id\x18\x02 \x01(\tR\x06textId\x12#\n" +
@@ -6091,7 +6109,9 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"conditions\x18) \x01(\v2\x15.ledger.v1.ConditionsR\n" +
 	"conditions\x12\x14\n" +
 	"\x05force\x18* \x01(\bR\x05force\x12'\n" +
-	"\x0freturn_balances\x18+ \x01(\bR\x0ereturnBalances\"/\n" +
+	"\x0freturn_balances\x18+ \x01(\bR\x0ereturnBalances\x12*\n" +
+	"\x0eunforced_sides\x18, \x01(\rH\x00R\runforcedSides\x88\x01\x01B\x11\n" +
+	"\x0f_unforced_sides\"/\n" +
 	"\x05Label\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value\"\\\n" +
@@ -6126,7 +6146,7 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\rR\x05index\x12\x12\n" +
 	"\x04size\x18\x03 \x01(\rR\x04size\x121\n" +
-	"\arequest\x18\x04 \x01(\v2\x17.ledger.v1.SplitRequestR\arequest\"\xe7\x06\n" +
+	"\arequest\x18\x04 \x01(\v2\x17.ledger.v1.SplitRequestR\arequest\"\x94\a\n" +
 	"\fSplitRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06action\x18\x02 \x01(\rR\x06action\x12\x16\n" +
@@ -6155,7 +6175,8 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\n" +
 	"open_holds\x18\x13 \x03(\v2\x18.ledger.v1.SplitOpenHoldR\topenHolds\x12\x14\n" +
 	"\x05force\x18\x14 \x01(\bR\x05force\x12'\n" +
-	"\x0freturn_balances\x18\x15 \x01(\bR\x0ereturnBalances\x12\x19\n" +
+	"\x0freturn_balances\x18\x15 \x01(\bR\x0ereturnBalances\x12+\n" +
+	"\x11unforced_accounts\x18\x16 \x03(\tR\x10unforcedAccounts\x12\x19\n" +
 	"\bmay_wait\x18d \x01(\bR\amayWait\x12#\n" +
 	"\rlists_refusal\x18i \x01(\bR\flistsRefusal\x12.\n" +
 	"\x13result_without_legs\x18k \x01(\rR\x11resultWithoutLegsJ\x04\bj\x10k\"7\n" +
@@ -6554,6 +6575,7 @@ func file_ledger_v1_record_proto_init() {
 		(*LogRecord_UsePlacementKeys)(nil),
 		(*LogRecord_SetReplication)(nil),
 	}
+	file_ledger_v1_record_proto_msgTypes[35].OneofWrappers = []any{}
 	file_ledger_v1_record_proto_msgTypes[48].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -62,6 +62,7 @@ export async function listTransfers(
         entry: entry ? entryToWire(entry) : null,
         amount_held: held,
         changed_hold: changedHold ? encodePastHold(changedHold) : null,
+        ...(past.afterExpiry && { after_expiry: true }),
       };
     }),
     next_page_token: nextPageToken,

@@ -65,6 +65,8 @@ export function transferExportRow(transfer: ListedTransfer, withDetails: boolean
     transfer.balancing ? transfer.amount : undefined,
     labelsCell(transfer.labels),
     transfer.keepRest,
+    transfer.force,
+    transfer.afterExpiry,
     ...(withDetails ? [descriptionOf(transfer.metadata) || undefined] : []),
   ];
 }
@@ -73,6 +75,14 @@ type ListedAccount = AccountPage['accounts'][number];
 
 export function accountListRow({ account, balance }: ListedAccount): Cell[] {
   return [account.name, account.handle, account.ledger, balance.posted, balance.available ?? 'no limit'];
+}
+
+/** Returns the account's own spending limits, in the form of the HTTP API. */
+function spendingCell({ spendingLimits, spendingLimitsFromChart }: ListedAccount['account']): Cell {
+  if (!spendingLimits || spendingLimitsFromChart) return undefined;
+  return JSON.stringify(
+    spendingLimits.map(({ amount, count, per, timeZone }) => ({ amount, count, per, time_zone: timeZone })),
+  );
 }
 
 export function accountExportRow(listedAccount: ListedAccount, withDetails: boolean): Cell[] {
@@ -86,6 +96,8 @@ export function accountExportRow(listedAccount: ListedAccount, withDetails: bool
     metadata.toString('base64') || undefined,
     importedTime === 0 ? undefined : timeText(importedTime),
     labelsCell(listedAccount.account.labels),
+    listedAccount.account.frozen,
+    spendingCell(listedAccount.account),
     ...(withDetails ? [descriptionOf(metadata) || undefined] : []),
   ];
 }

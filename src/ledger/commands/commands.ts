@@ -104,6 +104,8 @@ export interface TransferControls {
 /** Fields that every kind of transfer has. */
 interface CommonFields extends TransferAttributes, TransferControls {
   readonly id: TransferId;
+  /** With `force`: the `SideBit`s of the accounts whose limits still apply. A retry need not repeat this. */
+  readonly unforcedSides?: number | undefined;
   /** Code of the ledger; empty for the ledger of the accounts. */
   readonly ledger: string;
   readonly code: number;

@@ -73,6 +73,8 @@ export interface SplitRequest {
   /** These two apply to every leg; see TransferControls. */
   readonly force?: boolean | undefined;
   readonly returnBalances?: boolean | undefined;
+  /** With `force`: the accounts whose limits still apply. A retry need not repeat this. */
+  readonly unforcedAccounts?: ReadonlySet<string> | undefined;
   /** Id of the new transaction. */
   readonly id: TransferId;
   readonly order: Send | FollowUp;

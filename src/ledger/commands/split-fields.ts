@@ -58,6 +58,7 @@ export class SplitFields implements SplitRequest {
   code = 0;
   userData = 0n;
   force: boolean | undefined = undefined;
+  unforcedAccounts: ReadonlySet<string> | undefined = undefined;
   returnBalances: boolean | undefined = undefined;
   effectiveTime: number | undefined = undefined;
   partitions: SplitRequest['partitions'] = undefined;
@@ -100,6 +101,7 @@ export class SplitFields implements SplitRequest {
       ledger: this.ledger,
       code: this.code,
       force: this.force,
+      unforcedAccounts: this.unforcedAccounts,
       returnBalances: this.returnBalances,
       userData: this.userData,
       metadata: this.metadata,

@@ -1,4 +1,4 @@
-import { AmountForm, IdKind, type IdFields, type TransferFields } from './transfer-fields';
+import { AmountForm, IdKind, type IdFields, SideBit, type TransferFields } from './transfer-fields';
 import { type WireReader, WireType } from './wire';
 import { areValidLabels } from '../labels/labels';
 import { decodeConditions } from './conditions';
@@ -33,6 +33,7 @@ export const Field = {
   CONDITIONS: 41,
   FORCE: 42,
   RETURN_BALANCES: 43,
+  UNFORCED_SIDES: 44,
 } as const;
 
 /** The highest field number that the bit masks below cover. */
@@ -91,6 +92,10 @@ export function decodeTransfer(
     } else if (field === Field.FORCE || field === Field.RETURN_BALANCES) {
       if (reader.type !== WireType.VARINT || reader.value !== 1) return false;
       fields[field === Field.FORCE ? 'isForced' : 'returnsBalances'] = true;
+    } else if (field === Field.UNFORCED_SIDES) {
+      if (reader.type !== WireType.VARINT || !fields.isForced || reader.value > (SideBit.debit | SideBit.credit))
+        return false;
+      fields.unforcedSides = reader.value;
     } else if (field > LAST_FIELD) {
       if (!readNestedField(fields, reader)) return false;
     } else if (((VARINT_FIELDS >>> field) & 1) !== 0) {

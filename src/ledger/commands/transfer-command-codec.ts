@@ -62,6 +62,7 @@ export function writeTransfer(out: WireWriter, command: TransferCommand | Referr
   if (conditions !== undefined && conditions.length > 0) out.bytes(Field.CONDITIONS, encodeConditions(conditions));
   out.bool(Field.FORCE, command.force === true);
   out.bool(Field.RETURN_BALANCES, command.returnBalances === true);
+  if (command.force) out.uint(Field.UNFORCED_SIDES, command.unforcedSides ?? 0);
 }
 
 export function flagsOfAction(action: ReferringCommand['action'], keepRest = false): number {
@@ -166,6 +167,7 @@ function withOptionalFields<T extends Writable<TransferCommand> | Writable<Refer
   if (hasLabels(labels?.inherited)) command.inheritedLabels = labels.inherited;
   if (fields.conditions.length > 0) command.conditions = decodeConditions(fields.conditions);
   if (fields.isForced) command.force = true;
+  if (fields.unforcedSides !== 0) command.unforcedSides = fields.unforcedSides;
   if (fields.returnsBalances) command.returnBalances = true;
   return command;
 }

@@ -157,6 +157,7 @@ export class TransferFields {
   /** See TransferControls. */
   isForced = false;
   returnsBalances = false;
+  unforcedSides = 0;
 
   clear(source: Uint8Array): void {
     this.source = source;
@@ -176,6 +177,7 @@ export class TransferFields {
     this.attributes.clear();
     this.labels = this.conditions = EMPTY;
     this.isForced = this.returnsBalances = false;
+    this.unforcedSides = 0;
   }
 
   /** Reads a packed row, given as words. */
@@ -275,3 +277,6 @@ export function idFieldsOf(value: TransferId): IdSource {
   id.computeKey(source);
   return { id, source };
 }
+
+/** The sides of a transfer in a bit mask. */
+export const SideBit = { debit: 1, credit: 2 } as const;

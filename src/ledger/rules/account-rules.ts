@@ -251,10 +251,10 @@ export class AccountRules {
         metadata === 0
           ? command.metadata.length === 0
           : arena.equals(metadata, command.metadata, 0, command.metadata.length);
-      const sameSpending = isSameSpendingSetting(
-        command.spendingLimits ?? 'chart',
-        this.tables.spendingPolicies.settingOf(handle),
-      );
+      // A program that opens its accounts at every start need not know the limits that they have been given since.
+      const sameSpending =
+        command.spendingLimits === undefined ||
+        isSameSpendingSetting(command.spendingLimits, this.tables.spendingPolicies.settingOf(handle));
       if (!sameLimits || !sameSpending) result = ResultCode.EXISTS_WITH_DIFFERENT_LIMITS;
       else if (command.userData !== accounts.userData(handle)) result = ResultCode.EXISTS_WITH_DIFFERENT_USER_DATA;
       else if (!sameMetadata) result = ResultCode.EXISTS_WITH_DIFFERENT_METADATA;

@@ -10,6 +10,7 @@ import {
   type IdFields,
   IdKind,
   RESOLVING_FLAGS,
+  SideBit,
   type TransferFields,
   TransferFlag,
 } from '../commands/transfer-fields';
@@ -168,9 +169,8 @@ export class TransferRules {
     if (this.isClosed('debit')) return ResultCode.DEBIT_ACCOUNT_CLOSED;
     if (this.isClosed('credit')) return ResultCode.CREDIT_ACCOUNT_CLOSED;
     if ((fields.flags & TransferFlag.BALANCING) !== 0) this.capAtAvailable(fields, plan.ledger as LedgerEntry);
-    const limitResult = fields.isForced ? ResultCode.OK : this.checkLimits(fields, plan.ledger as LedgerEntry, time);
+    const limitResult = this.checkLimits(fields, added, time);
     if (limitResult !== ResultCode.OK) return limitResult;
-    if (isZero128(added, 0)) return ResultCode.INSUFFICIENT_FUNDS;
     return this.posting.overflows(plan.debit, plan.credit, added) ? ResultCode.OVERFLOW : ResultCode.OK;
   }
 
@@ -234,30 +234,37 @@ export class TransferRules {
   }
 
   /**
-   * Checks all that a forced transfer ignores. An account that the transfer would open has a balance of zero and the
+   * Checks all that a forced transfer can ignore. An account that the transfer would open has a balance of zero and the
    * default limits for its name.
    */
-  private checkLimits(fields: TransferFields, ledger: LedgerEntry, time: number): ResultCode {
+  private checkLimits(fields: TransferFields, added: Uint32Array, time: number): ResultCode {
     const { accounts, limits } = this.tables;
-    const { debit, credit, moved } = this.plan;
-    if (accounts.flags(debit, ACCOUNT_DEBITS_FROZEN) !== 0) return ResultCode.DEBIT_ACCOUNT_FROZEN;
-    if (accounts.flags(credit, ACCOUNT_CREDITS_FROZEN) !== 0) return ResultCode.CREDIT_ACCOUNT_FROZEN;
-    const mayDebit =
-      debit === 0
-        ? limits.allowsFirstDebit(this.openingPolicy(fields, fields.debit, ledger).limits, moved, 0)
-        : this.isWithinLimit('debit');
-    if (!mayDebit || isZero128(moved, 0)) return ResultCode.INSUFFICIENT_FUNDS;
-    if (!this.holds.spending.allows(fields, this.plan, time)) return ResultCode.SPENDING_LIMIT_EXCEEDED;
+    const { debit, credit } = this.plan;
+    const ledger = this.plan.ledger as LedgerEntry;
+    const checksDebit = !fields.isForced || (fields.unforcedSides & SideBit.debit) !== 0;
+    const checksCredit = !fields.isForced || (fields.unforcedSides & SideBit.credit) !== 0;
+    if (checksDebit && accounts.flags(debit, ACCOUNT_DEBITS_FROZEN) !== 0) return ResultCode.DEBIT_ACCOUNT_FROZEN;
+    if (checksCredit && accounts.flags(credit, ACCOUNT_CREDITS_FROZEN) !== 0) return ResultCode.CREDIT_ACCOUNT_FROZEN;
+    if (isZero128(added, 0)) return ResultCode.INSUFFICIENT_FUNDS;
+    if (checksDebit) {
+      const mayDebit =
+        debit === 0
+          ? limits.allowsFirstDebit(this.openingPolicy(fields, fields.debit, ledger).limits, added, 0)
+          : this.isWithinLimit('debit', added);
+      if (!mayDebit) return ResultCode.INSUFFICIENT_FUNDS;
+      if (!this.holds.spending.allows(fields, this.plan, time)) return ResultCode.SPENDING_LIMIT_EXCEEDED;
+    }
+    if (!checksCredit) return ResultCode.OK;
     const mayCredit =
       credit === 0
-        ? limits.allowsFirstCredit(this.openingPolicy(fields, fields.credit, ledger).limits, moved, 0)
-        : this.isWithinLimit('credit');
+        ? limits.allowsFirstCredit(this.openingPolicy(fields, fields.credit, ledger).limits, added, 0)
+        : this.isWithinLimit('credit', added);
     return mayCredit ? ResultCode.OK : ResultCode.EXCEEDS_MAX_BALANCE;
   }
 
-  protected isWithinLimit(side: Side): boolean {
-    const { debit, credit, moved } = this.plan;
-    return side === 'debit' ? this.posting.mayDebit(debit, moved) : this.posting.mayCredit(credit, moved);
+  protected isWithinLimit(side: Side, amount: Uint32Array = this.plan.moved): boolean {
+    const { debit, credit } = this.plan;
+    return side === 'debit' ? this.posting.mayDebit(debit, amount) : this.posting.mayCredit(credit, amount);
   }
 
   /** Returns what the payer can pay, or undefined if it has no minimum balance. */

@@ -7,7 +7,13 @@ import { ByteRange } from '../commands/canonical-reader';
 import { conditionsOfMember, encodeConditions } from '../commands/conditions';
 import { type FollowUpFields, type SendFields, type SplitFields, type SplitRecord } from '../commands/split-fields';
 import { flagsOfAction } from '../commands/transfer-command-codec';
-import { type AccountFields, AmountForm, type TransferFields, TransferFlag } from '../commands/transfer-fields';
+import {
+  type AccountFields,
+  AmountForm,
+  SideBit,
+  type TransferFields,
+  TransferFlag,
+} from '../commands/transfer-fields';
 import { fromBigInt128, highWord, lowWord } from '../commands/words';
 import { type Leg, targetChangeOf } from './split';
 
@@ -39,6 +45,12 @@ export function loadLeg(request: SplitFields, legs: readonly Leg[], record: Spli
   if (checked.length > 0) fields.conditions = encodeConditions(checked);
   if (order.action === 'send') loadPayment(order, leg, fields);
   else loadChange(order, request.amount, leg, record, fields);
+  if (request.unforcedAccounts) loadUnforcedSides(request.unforcedAccounts, fields);
+}
+
+function loadUnforcedSides(names: ReadonlySet<string>, fields: TransferFields): void {
+  for (const side of ['debit', 'credit'] as const)
+    if (names.has(fields.text(fields[side].nameStart, fields[side].nameLength))) fields.unforcedSides |= SideBit[side];
 }
 
 function loadPayment(send: SendFields, { selector, amount }: Leg, fields: TransferFields): void {

@@ -56,12 +56,13 @@ export const Field = {
   OPEN_HOLDS: 19,
   FORCE: 20,
   RETURN_BALANCES: 21,
+  UNFORCED_ACCOUNTS: 22,
   MAY_WAIT: 100,
   LISTS_REFUSAL: 105,
   RESULT_WITHOUT_LEGS: 107,
 } as const;
-const FIELD_TYPES = `${'bnbnnbnbbnnbnbbbbbbnn'.padEnd(Field.MAY_WAIT - 1, '-')}n----n-n`;
-const LIST_FIELDS = [Field.SOURCES, Field.DESTINATIONS, Field.TARGETS, Field.OPEN_HOLDS];
+const FIELD_TYPES = `${'bnbnnbnbbnnbnbbbbbbnnb'.padEnd(Field.MAY_WAIT - 1, '-')}n----n-n`;
+const LIST_FIELDS = [Field.SOURCES, Field.DESTINATIONS, Field.TARGETS, Field.OPEN_HOLDS, Field.UNFORCED_ACCOUNTS];
 
 const UUID_BYTES = 16;
 const PARTITION_BYTES = 4;
@@ -140,6 +141,7 @@ function writeRequest(out: WireWriter, request: SplitRequest): void {
     for (const hold of order.openHolds ?? []) out.nested(Field.OPEN_HOLDS, writeOpenHold, hold);
   out.bool(Field.FORCE, request.force === true);
   out.bool(Field.RETURN_BALANCES, request.returnBalances === true);
+  if (request.force) for (const name of request.unforcedAccounts ?? []) out.string(Field.UNFORCED_ACCOUNTS, name);
   out.bool(Field.MAY_WAIT, request.mayWait === true);
   out.bool(Field.LISTS_REFUSAL, request.listsRefusal === true);
   if (request.resultWithoutLegs !== undefined) out.uint(Field.RESULT_WITHOUT_LEGS, request.resultWithoutLegs + 1);
@@ -232,6 +234,12 @@ function readRequest(bytes: Uint8Array, start: number, end: number): SplitFields
   request.mayWait = message.number(Field.MAY_WAIT) !== 0 || undefined;
   request.listsRefusal = message.number(Field.LISTS_REFUSAL) !== 0 || undefined;
   request.force = message.number(Field.FORCE) !== 0 || undefined;
+  if (message.has(Field.UNFORCED_ACCOUNTS)) {
+    if (!request.force) return undefined;
+    request.unforcedAccounts = new Set(
+      message.decodeAll(Field.UNFORCED_ACCOUNTS, (all, from, to) => all.toString('utf8', from, to)),
+    );
+  }
   request.returnBalances = message.number(Field.RETURN_BALANCES) !== 0 || undefined;
   request.ledger = message.text(Field.LEDGER);
   request.code = message.number(Field.CODE);

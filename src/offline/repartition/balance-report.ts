@@ -59,5 +59,14 @@ function fingerprint(account: AccountView, balance: BalanceView): string {
   const { name, ledger, minBalance, maxBalance, closed, userData, metadata, importedTime } = account;
   const { debitsPosted, creditsPosted, debitsPending, creditsPending } = balance;
   const amounts = [minBalance, maxBalance, debitsPosted, creditsPosted, debitsPending, creditsPending, userData];
-  return JSON.stringify([name, ledger.code, amounts.map(String), closed, metadata.toString('hex'), importedTime]);
+  const controls = [account.frozen, account.spending?.isFromChart, account.spending?.limits];
+  return JSON.stringify([
+    name,
+    ledger.code,
+    amounts.map(String),
+    closed,
+    controls,
+    metadata.toString('hex'),
+    importedTime,
+  ]);
 }

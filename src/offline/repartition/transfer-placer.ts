@@ -158,6 +158,7 @@ export class TransferPlacer {
     return (
       command.kind === 'transfer' &&
       command.conditions === undefined &&
+      !command.force &&
       outcome.result !== ResultCode.CONDITION_FAILED &&
       outcome.result !== ResultCode.SPENDING_LIMIT_EXCEEDED &&
       this.namesOf(transfer).every((name) => name !== undefined && !isReservedName(name))

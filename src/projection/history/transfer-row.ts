@@ -93,10 +93,12 @@ export function transferOf(row: TextRow): PastTransfer {
   return withAttributes(transfer, ({ name }) => optionalInteger(row[name]));
 }
 
-function holdFields(row: TextRow, scale: number): Pick<PastTransfer, 'hold' | 'held' | 'changedHold'> {
+function holdFields(row: TextRow, scale: number): Pick<PastTransfer, 'hold' | 'held' | 'changedHold' | 'afterExpiry'> {
   const hold = holdOf(row, scale);
   if (row['kind'] === 'pending') return { hold, held: formatAtScale(row['amount_held'], scale) };
-  return row['result'] === 'ok' ? { changedHold: hold } : {};
+  if (row['result'] !== 'ok') return {};
+  const afterExpiry = row['force'] === 'true' && row['kind'] === 'post' && !/[1-9]/.test(row['amount_released'] ?? '');
+  return { changedHold: hold, ...(afterExpiry && { afterExpiry }) };
 }
 
 function holdOf(row: TextRow, scale: number): PastHold {

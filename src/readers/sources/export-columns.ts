@@ -21,6 +21,8 @@ export const TRANSFER_EXPORT_COLUMNS = [
   'balancing_limit',
   'labels',
   'keep_rest',
+  'force',
+  'after_expiry',
 ];
 export const ACCOUNT_EXPORT_COLUMNS = [
   ...ACCOUNT_LIST_COLUMNS,
@@ -31,6 +33,8 @@ export const ACCOUNT_EXPORT_COLUMNS = [
   'metadata',
   'imported_time',
   'labels',
+  'frozen',
+  'spending_limits',
 ];
 
 /** Returns the columns of an export. `--details` adds the metadata as text, which the import ignores. */
@@ -38,9 +42,13 @@ export function exportColumns(columns: readonly string[], withDetails: boolean):
   return withDetails ? [...columns, 'description'] : columns;
 }
 
-/** The headers that the import recognizes. Exports from version 0.1.0 have only the columns before `labels`. */
-export const EXPORT_HEADERS = [TRANSFER_EXPORT_COLUMNS, ACCOUNT_EXPORT_COLUMNS].flatMap((columns) => [
-  columns,
-  exportColumns(columns, true),
-  columns.slice(0, columns.indexOf('labels')),
-]);
+/** The exports of earlier versions end before one of these columns. */
+const LATER_COLUMNS = ['labels', 'force', 'frozen'];
+
+/** The headers that the import recognizes. */
+export const EXPORT_HEADERS = [TRANSFER_EXPORT_COLUMNS, ACCOUNT_EXPORT_COLUMNS]
+  .flatMap((columns) => [
+    columns,
+    ...columns.flatMap((name, i) => (LATER_COLUMNS.includes(name) ? [columns.slice(0, i)] : [])),
+  ])
+  .flatMap((columns) => [columns, exportColumns(columns, true)]);

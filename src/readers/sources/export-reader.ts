@@ -16,9 +16,10 @@ import { EXPORT_HEADERS, TRANSFER_EXPORT_COLUMNS } from './export-columns';
 type Row = Readonly<Record<string, string>>;
 
 const ACCOUNT_FIELDS = ['ledger', 'min_balance', 'max_balance', 'user_data', 'metadata', 'imported_time', 'labels'];
+const CONTROL_FIELDS = ['frozen', 'spending_limits'];
 /** Columns to import. The excluded columns describe the transfer's outcome in the source ledger. */
 const TRANSFER_FIELDS = TRANSFER_EXPORT_COLUMNS.filter(
-  (name) => !['offset', 'time', 'result', 'balancing_limit'].includes(name),
+  (name) => !['offset', 'time', 'result', 'balancing_limit', 'after_expiry'].includes(name),
 );
 const IN_TRANSIT_PATTERN = /^in-transit:\d+:\d+:[\w.-]+$/;
 /**
@@ -35,35 +36,41 @@ export function exportColumnsOf(head: string): readonly string[] | undefined {
 
 /**
  * Writes the export to `path` as NDJSON. Every row keeps its line number, so that import errors refer to the right line
- * of the export.
+ * of the export. Freezes and spending limits would refuse the old transfers, so they need `withControls`.
+ * @returns the number of accounts whose controls were left out
  */
 export async function writeExportAsJson(
   columns: readonly string[],
   input: Readable,
   path: string,
-  signal: AbortSignal,
-): Promise<void> {
-  const converter = new ExportConverter(columns);
+  { signal, withControls = false }: { readonly signal: AbortSignal; readonly withControls?: boolean },
+): Promise<number> {
+  const converter = new ExportConverter(columns, withControls);
   async function* convert(parts: AsyncIterable<Buffer>): AsyncGenerator<string> {
     for await (const records of splitRecords(parts, new RecordSplitter(true))) yield converter.convert(records);
   }
   await pipeline(input, convert, createWriteStream(path), { signal });
+  return converter.omittedControls;
 }
 
 class ExportConverter {
+  omittedControls = 0;
   private line = 1;
   private time = '';
   private transaction = '';
   private readonly endedTransactions = new Set<string>();
 
-  constructor(private readonly columns: readonly string[]) {}
+  constructor(
+    private readonly columns: readonly string[],
+    private readonly withControls: boolean,
+  ) {}
 
   convert(records: readonly InputRecord[]): string {
     let text = '';
     for (const record of records) {
       if (record.line === 1 || record.bytes.length === 0) continue;
       const row = this.rowOf(record);
-      const item = this.columns[0] === 'account' ? accountOf(row) : this.transferOf(row, record.line);
+      const item = this.columns[0] === 'account' ? this.accountOf(row) : this.transferOf(row, record.line);
       if (!item) continue;
       text += `${'\n'.repeat(record.line - this.line)}${JSON.stringify(item)}\n`;
       this.line = record.line + 1;
@@ -78,6 +85,17 @@ class ExportConverter {
       throw new UsageError(`import: line ${line} of the export has ${problem}; nothing was done`);
     }
     return Object.fromEntries(this.columns.map((name, i) => [name, unescapeFormula(cells[i] ?? '')]));
+  }
+
+  /** Converts a row to an account. Returns undefined for in-transit accounts, because each cluster opens its own. */
+  private accountOf(row: Row): Row | undefined {
+    const { account: name = '' } = row;
+    if (IN_TRANSIT_PATTERN.test(name)) return undefined;
+    const hasControls = CONTROL_FIELDS.some((field) => row[field]);
+    if (this.withControls)
+      return hasControls ? { name, ...pickNonEmpty(row, ['ledger', ...CONTROL_FIELDS]) } : undefined;
+    if (hasControls) this.omittedControls++;
+    return { name, ...pickNonEmpty(row, ACCOUNT_FIELDS) };
   }
 
   /** Converts a row to a transfer. Returns undefined if the transfer was refused in the source ledger. */
@@ -95,6 +113,9 @@ class ExportConverter {
     // If an adjustment only set a timeout and that timeout no longer applies, the exported row has neither an amount
     // nor a timeout.
     if (kind === 'adjust' && !row['amount'] && !row['timeout_ms']) return undefined;
+    // The void that stands for the expiry has ended the hold, so nothing is left to post.
+    if (row['after_expiry'] === 'true')
+      return pickNonEmpty({ ...row, transaction, kind: 'plain', pending_id: '' }, TRANSFER_FIELDS);
     return pickNonEmpty({ ...row, transaction, kind: kind === 'reversal' ? 'plain' : (kind ?? '') }, TRANSFER_FIELDS);
   }
 
@@ -112,15 +133,6 @@ class ExportConverter {
     this.transaction = id;
     return ended.has(id) ? '' : id;
   }
-}
-
-/**
- * Converts a row to an account. Returns undefined for the in-transit accounts between partitions, because each cluster
- * opens those accounts itself.
- */
-function accountOf(row: Row): Row | undefined {
-  const { account: name = '' } = row;
-  return IN_TRANSIT_PATTERN.test(name) ? undefined : { name, ...pickNonEmpty(row, ACCOUNT_FIELDS) };
 }
 
 function pickNonEmpty(row: Row, names: readonly string[]): Row {

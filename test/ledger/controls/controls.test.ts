@@ -2,6 +2,9 @@ import { type Freeze } from '../../../src/ledger/commands/freezes';
 import { normaliseId } from '../../../src/ledger/commands/identifiers';
 import { resultName } from '../../../src/ledger/commands/result-codes';
 import { type Destination, type Send } from '../../../src/ledger/commands/split-command';
+import { SnapshotReader } from '../../../src/ledger/snapshot/snapshot-reader';
+import { writeSnapshot } from '../../../src/ledger/snapshot/snapshot-writer';
+import { LedgerState } from '../../../src/ledger/state';
 import { allowancesOf } from '../../../src/ledger/spending/allowances';
 import { UTC } from '../../../src/ledger/spending/calendar';
 import { type SpendingLimit } from '../../../src/ledger/spending/spending-limits';
@@ -171,6 +174,14 @@ describe('a spending limit', () => {
     ).toEqual(['amount_precision', 'malformed_record', 'exists_with_different_limits']);
   });
 
+  test('is not compared with a repeated opening that does not mention it', () => {
+    expect(ledger.results(openAccount('new'), limit('new', { count: 1 }), openAccount('new'))).toEqual([
+      'ok',
+      'ok',
+      'ok',
+    ]);
+  });
+
   test('is not used by a dry run', () => {
     ledger.do(limit('card', { amount: '50' }), hold('h', '5'));
     ledger.state.dryRun(0, chunkOf([voids({ id: 'v', to: 'h' }), forced(hold('x', '500'))]), () => undefined);
@@ -200,6 +211,25 @@ test('a send keeps a balance after holds, repays a debt first, and caps a fee', 
     }),
   );
   expect(['card', 'bank', 'fees', 'shop'].map((name) => ledger.posted(name))).toEqual([1_500n, -7_000n, 250n, 5_250n]);
+});
+
+test('the list of open holds survives an upgrade, rollbacks and a snapshot', () => {
+  ledger = LedgerUnderTest.underRules(4, 'card', 'shop');
+  ledger.do(pay('fund', 'bank', 'card', '100'), hold('old', '1'), hold('ended', '1'), voids({ id: 'v', to: 'ended' }));
+  ledger.tables.switchRules(5);
+  ledger.do(
+    ...linked('fails', voids({ id: 'w', to: 'old' }), hold('undone', '1'), spend('x', '999')),
+    hold('new', '1'),
+  );
+  ledger.state.dryRun(0, chunkOf([voids({ id: 'dry', to: 'new' }), hold('tried', '1')]), () => undefined);
+  ledger.do(hold('short', '1'), post({ id: 'p', to: 'short' }));
+  const snapshot = new SnapshotReader(1);
+  for (const frame of writeSnapshot(ledger.tables)) snapshot.push(frame);
+  for (const { reader } of [ledger.state, new LedgerState(snapshot.finish())])
+    expect(reader.openHolds(ledger.handle('shop'), { after: 0, limit: 9 }).transfers.map(({ id }) => id)).toEqual([
+      'old',
+      'new',
+    ]);
 });
 
 test('open holds are listed in pages, by side', () => {

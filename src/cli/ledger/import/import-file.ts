@@ -44,13 +44,21 @@ async function importFile(
   overrides: ProfileAndFlags,
 ): Promise<void> {
   if (options.dryRun) rejectResumeOptions(options);
+  if (options.dryRun && options.controls)
+    throw new UsageError('import --dry-run: a dry run cannot change accounts, so --controls cannot be used with it');
   const profile = withFlags(overrides.baseProfile, overrides.flags);
   const { terminal } = session;
   const refusedPath = options.refused ?? (options.dryRun ? undefined : siblingPath(file, 'refused', '--refused'));
   await withInput(terminal, file, options.sheet, async (path, sheet, folder) => {
     if (sheet) describeSheet(session, sheet, options.sheet !== undefined);
     const detectOptions = { isSheet: sheet !== undefined, format: options.format, folder, signal: terminal.signal };
-    const input = await detectFileFormat(path, overrides, detectOptions);
+    const input = await detectFileFormat(path, overrides, { ...detectOptions, withControls: options.controls });
+    if (input.omittedControls)
+      terminal.stderr.write(
+        `ledger: the freezes and spending limits of ${input.omittedControls} of these accounts are not set yet; import the transfers, and then this file again with --controls\n`,
+      );
+    if (options.controls && input.format === 'csv')
+      throw new UsageError('import --controls: the file must be JSON or an export of `ledger account list`');
     const defaults = { kind: profile.kind, ledger: profile.ledger, namespace: options.deriveIds };
     const passes = new FilePasses({ signal: terminal.signal, progress: session.progress }, input, defaults);
     const checked = await checkFile(passes, { session, options, profile, folder });
@@ -118,7 +126,7 @@ async function send(session: Session, file: string, options: ImportOptions, prep
     const lines = isJson ? terminal.stdout : terminal.stderr;
     const progressLine = new ImportProgressLine(terminal.stderr, lines, { isJson, isQuiet: session.isQuiet }, bytes);
     const run = new ImportRun({
-      sink: checked.wrapSink(client, new RowSender(client)),
+      sink: checked.wrapSink(client, new RowSender(client, options.controls)),
       reader: checked.passes.reader,
       skipped: checked.skipped,
       refused,

@@ -23,6 +23,7 @@ export interface ImportOptions {
   readonly moneyIn?: Side;
   readonly overlap?: OverlapChoice;
   readonly splitDays?: boolean;
+  readonly controls: boolean;
   readonly resume: boolean;
   readonly state?: string;
   readonly refused?: string;
@@ -81,6 +82,7 @@ export function addImportOptions(command: Command): Command {
     .option('--save-profile <file>', 'save the parsing options to a profile file')
     .option('--list-profiles', 'list the built-in profiles', false)
     .option('--row-by-row', 'do not validate the whole file first; import the valid rows and refuse the others', false)
+    .option('--controls', 'only set the freezes and spending limits of accounts that are already open', false)
     .option('--resume', 'resume an interrupted import of the same input', false)
     .option('--state <file>', 'file that records the progress of the import (default: next to the input)')
     .option('--refused <file>', 'file to write refused rows to (default: next to the input)')

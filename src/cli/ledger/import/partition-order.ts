@@ -36,7 +36,9 @@ export class PartitionOrder {
       const previous = rows[i - 1]?.transfer;
       const comesAfterFollowUpRow =
         i > start && (previous?.pendingId ?? previous?.reverses) !== undefined && !pendingId && !reverses;
-      if (needsFunds || comesAfterFollowUpRow || ids.has(id) || ids.has(pendingId ?? reverses ?? '')) {
+      // A forced row takes another path than its neighbours, and must not use up the funds of an earlier row.
+      const changesForce = i > start && Boolean(transfer.force) !== Boolean(previous?.force);
+      if (changesForce || needsFunds || comesAfterFollowUpRow || ids.has(id) || ids.has(pendingId ?? reverses ?? '')) {
         yield rows.slice(start, i);
         start = i;
         for (const [name, sum] of receivedByAccount)

@@ -7,6 +7,8 @@ import {
   type RowsOutcome,
 } from '../../../client';
 import { resultInfo } from '../../../ledger/commands/result-codes';
+import { definedFields } from '../../../platform/values';
+import { UsageError } from '../terminal';
 import { type RowUnit } from './input-chunks';
 import { PackableRows } from './packable-rows';
 import { PartitionOrder } from './partition-order';
@@ -25,6 +27,8 @@ export interface RowResult {
 const MAX_BYTES = 640 * 1024;
 /** Estimated number of bytes that a row needs in addition to its text, for field names and a derived id. */
 const ROW_OVERHEAD_BYTES = 80;
+/** The server adds the offsets of its time zone to each spending limit. Few zones need this much. */
+const ZONE_BYTES = 1536;
 
 /** Receives the rows of an import, and either applies them or dry-runs them. */
 export interface RowSink {
@@ -37,13 +41,19 @@ export class RowSender implements RowSink {
   private readonly rowPacker: PackableRows;
   private readonly order: PartitionOrder;
 
-  constructor(private readonly client: LedgerClient) {
+  /** @param setsOnlyControls the value of `--controls` */
+  constructor(
+    private readonly client: LedgerClient,
+    private readonly setsOnlyControls = false,
+  ) {
     this.rowPacker = new PackableRows(client);
     this.order = new PartitionOrder(client);
   }
 
   /** Returns the results in row order. Rejects with a LedgerError if the outcome of the rows is unknown. */
   async submit(units: readonly RowUnit[]): Promise<RowResult[]> {
+    if (this.setsOnlyControls && units.some(({ rows }) => rows.some(({ transfer }) => transfer)))
+      throw new UsageError('import --controls: the file has transfers, not accounts');
     const results: RowResult[] = [];
     let singleRows: ImportRow[] = [];
     const flush = async (): Promise<void> => {
@@ -73,7 +83,8 @@ export class RowSender implements RowSink {
   private async sendValidRows(rows: readonly ImportRow[]): Promise<RowResult[]> {
     if (rows.length === 0) return [];
     const accounts = rows.flatMap(({ account }) => (account ? [account] : []));
-    if (accounts.length > 0) return this.openAccounts(rows, accounts);
+    if (this.setsOnlyControls) return this.setControls(rows.map(okResult));
+    if (accounts.length > 0) return this.setControls(await this.openAccounts(rows, accounts));
     const transfers = rows.flatMap(({ transfer }) => (transfer ? [transfer] : []));
     const packedTransfers = await this.rowPacker.pack(transfers);
     if (packedTransfers === undefined) return this.sendMessages(rows, transfers);
@@ -88,6 +99,23 @@ export class RowSender implements RowSink {
       message,
       replayed,
     }));
+  }
+
+  /** Sets the controls that the accounts of the successful rows still lack, and returns the final results. */
+  private async setControls(results: RowResult[]): Promise<RowResult[]> {
+    const updates = results.flatMap(({ row, result }, at) => {
+      const { account, frozen } = row;
+      const spendingLimits = this.setsOnlyControls ? account?.spendingLimits : undefined;
+      if (!account || result !== 'ok' || (frozen ?? spendingLimits) === undefined) return [];
+      return { at, row, change: { account: account.name, ...definedFields({ frozen, spendingLimits }) } };
+    });
+    if (updates.length === 0) return results;
+    const outcomes = await this.client.updateAccounts(updates.map(({ change }) => change));
+    for (const [i, { at, row }] of updates.entries()) {
+      const { result, message, replayed } = outcomes[i]!;
+      if (result !== 'ok') results[at] = { row, result, message, replayed };
+    }
+    return results;
   }
 
   private async sendMessages(rows: readonly ImportRow[], transfers: readonly NamedTransfer[]): Promise<RowResult[]> {
@@ -135,7 +163,7 @@ export function rowBytes(row: ImportRow): number {
   // For a bank statement, the account names come from options and not from the row. The row's text would therefore
   // understate the size of its transfers.
   if (row.origin) return transfersOf(row).reduce((sum, transfer) => sum + transferBytes(transfer), 0);
-  return row.record.raw.length + ROW_OVERHEAD_BYTES;
+  return row.record.raw.length + ROW_OVERHEAD_BYTES + ZONE_BYTES * (row.account?.spendingLimits?.length ?? 0);
 }
 
 /** Splits rows into parts that each fit in one call. */
@@ -154,8 +182,12 @@ function partsOf(rows: readonly ImportRow[]): ImportRow[][] {
   return parts;
 }
 
+function okResult(row: ImportRow): RowResult {
+  return { row, result: 'ok', message: '', replayed: false };
+}
+
 function packedResults(rows: readonly ImportRow[], outcome: RowsOutcome): RowResult[] {
-  const results = rows.map((row): RowResult => ({ row, result: 'ok', message: '', replayed: false }));
+  const results = rows.map(okResult);
   for (const note of [...outcome.refused, ...outcome.repeats]) {
     const row = rows[note.row] as ImportRow;
     const { name, message } = resultInfo(note.result);

@@ -727,16 +727,18 @@ class ListTransfersResponse(_message.Message):
     def __init__(self, transfers: _Optional[_Iterable[_Union[ListedTransfer, _Mapping]]] = ..., next_page_token: _Optional[str] = ..., position: _Optional[_Union[ReadPosition, _Mapping]] = ..., opening: _Optional[_Union[Balance, _Mapping]] = ..., closing: _Optional[_Union[Balance, _Mapping]] = ...) -> None: ...
 
 class ListedTransfer(_message.Message):
-    __slots__ = ("transfer", "entry", "changed_hold", "amount_held")
+    __slots__ = ("transfer", "entry", "changed_hold", "amount_held", "after_expiry")
     TRANSFER_FIELD_NUMBER: _ClassVar[int]
     ENTRY_FIELD_NUMBER: _ClassVar[int]
     CHANGED_HOLD_FIELD_NUMBER: _ClassVar[int]
     AMOUNT_HELD_FIELD_NUMBER: _ClassVar[int]
+    AFTER_EXPIRY_FIELD_NUMBER: _ClassVar[int]
     transfer: TransferView
     entry: StatementEntry
     changed_hold: Hold
     amount_held: str
-    def __init__(self, transfer: _Optional[_Union[TransferView, _Mapping]] = ..., entry: _Optional[_Union[StatementEntry, _Mapping]] = ..., changed_hold: _Optional[_Union[Hold, _Mapping]] = ..., amount_held: _Optional[str] = ...) -> None: ...
+    after_expiry: bool
+    def __init__(self, transfer: _Optional[_Union[TransferView, _Mapping]] = ..., entry: _Optional[_Union[StatementEntry, _Mapping]] = ..., changed_hold: _Optional[_Union[Hold, _Mapping]] = ..., amount_held: _Optional[str] = ..., after_expiry: bool = ...) -> None: ...
 
 class StatementEntry(_message.Message):
     __slots__ = ("side", "change", "pending_change", "balance")

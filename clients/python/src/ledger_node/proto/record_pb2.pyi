@@ -671,7 +671,7 @@ class FinishCrossings(_message.Message):
     def __init__(self, starts: _Optional[_Iterable[int]] = ...) -> None: ...
 
 class TransferCommand(_message.Message):
-    __slots__ = ("id", "text_id", "debit_account", "credit_account", "debit_handle", "credit_handle", "amount", "amount_minor", "ledger", "code", "user_data", "metadata", "flags", "timeout_ms", "pending_id", "pending_text_id", "reverses", "reverses_text_id", "effective_time", "imported_time", "group_id", "group_text_id", "group_index", "group_size", "labels", "conditions", "force", "return_balances")
+    __slots__ = ("id", "text_id", "debit_account", "credit_account", "debit_handle", "credit_handle", "amount", "amount_minor", "ledger", "code", "user_data", "metadata", "flags", "timeout_ms", "pending_id", "pending_text_id", "reverses", "reverses_text_id", "effective_time", "imported_time", "group_id", "group_text_id", "group_index", "group_size", "labels", "conditions", "force", "return_balances", "unforced_sides")
     ID_FIELD_NUMBER: _ClassVar[int]
     TEXT_ID_FIELD_NUMBER: _ClassVar[int]
     DEBIT_ACCOUNT_FIELD_NUMBER: _ClassVar[int]
@@ -700,6 +700,7 @@ class TransferCommand(_message.Message):
     CONDITIONS_FIELD_NUMBER: _ClassVar[int]
     FORCE_FIELD_NUMBER: _ClassVar[int]
     RETURN_BALANCES_FIELD_NUMBER: _ClassVar[int]
+    UNFORCED_SIDES_FIELD_NUMBER: _ClassVar[int]
     id: bytes
     text_id: str
     debit_account: str
@@ -728,7 +729,8 @@ class TransferCommand(_message.Message):
     conditions: Conditions
     force: bool
     return_balances: bool
-    def __init__(self, id: _Optional[bytes] = ..., text_id: _Optional[str] = ..., debit_account: _Optional[str] = ..., credit_account: _Optional[str] = ..., debit_handle: _Optional[int] = ..., credit_handle: _Optional[int] = ..., amount: _Optional[str] = ..., amount_minor: _Optional[bytes] = ..., ledger: _Optional[str] = ..., code: _Optional[int] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., flags: _Optional[int] = ..., timeout_ms: _Optional[int] = ..., pending_id: _Optional[bytes] = ..., pending_text_id: _Optional[str] = ..., reverses: _Optional[bytes] = ..., reverses_text_id: _Optional[str] = ..., effective_time: _Optional[int] = ..., imported_time: _Optional[int] = ..., group_id: _Optional[bytes] = ..., group_text_id: _Optional[str] = ..., group_index: _Optional[int] = ..., group_size: _Optional[int] = ..., labels: _Optional[_Union[Labels, _Mapping]] = ..., conditions: _Optional[_Union[Conditions, _Mapping]] = ..., force: bool = ..., return_balances: bool = ...) -> None: ...
+    unforced_sides: int
+    def __init__(self, id: _Optional[bytes] = ..., text_id: _Optional[str] = ..., debit_account: _Optional[str] = ..., credit_account: _Optional[str] = ..., debit_handle: _Optional[int] = ..., credit_handle: _Optional[int] = ..., amount: _Optional[str] = ..., amount_minor: _Optional[bytes] = ..., ledger: _Optional[str] = ..., code: _Optional[int] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., flags: _Optional[int] = ..., timeout_ms: _Optional[int] = ..., pending_id: _Optional[bytes] = ..., pending_text_id: _Optional[str] = ..., reverses: _Optional[bytes] = ..., reverses_text_id: _Optional[str] = ..., effective_time: _Optional[int] = ..., imported_time: _Optional[int] = ..., group_id: _Optional[bytes] = ..., group_text_id: _Optional[str] = ..., group_index: _Optional[int] = ..., group_size: _Optional[int] = ..., labels: _Optional[_Union[Labels, _Mapping]] = ..., conditions: _Optional[_Union[Conditions, _Mapping]] = ..., force: bool = ..., return_balances: bool = ..., unforced_sides: _Optional[int] = ...) -> None: ...
 
 class Label(_message.Message):
     __slots__ = ("key", "value")
@@ -808,7 +810,7 @@ class Split(_message.Message):
     def __init__(self, id: _Optional[bytes] = ..., index: _Optional[int] = ..., size: _Optional[int] = ..., request: _Optional[_Union[SplitRequest, _Mapping]] = ...) -> None: ...
 
 class SplitRequest(_message.Message):
-    __slots__ = ("id", "action", "amount", "code", "user_data", "metadata", "effective_time", "sources", "destinations", "pending", "timeout_ms", "transaction", "keep_rest", "targets", "ledger", "labels", "conditions", "partitions", "open_holds", "force", "return_balances", "may_wait", "lists_refusal", "result_without_legs")
+    __slots__ = ("id", "action", "amount", "code", "user_data", "metadata", "effective_time", "sources", "destinations", "pending", "timeout_ms", "transaction", "keep_rest", "targets", "ledger", "labels", "conditions", "partitions", "open_holds", "force", "return_balances", "unforced_accounts", "may_wait", "lists_refusal", "result_without_legs")
     ID_FIELD_NUMBER: _ClassVar[int]
     ACTION_FIELD_NUMBER: _ClassVar[int]
     AMOUNT_FIELD_NUMBER: _ClassVar[int]
@@ -830,6 +832,7 @@ class SplitRequest(_message.Message):
     OPEN_HOLDS_FIELD_NUMBER: _ClassVar[int]
     FORCE_FIELD_NUMBER: _ClassVar[int]
     RETURN_BALANCES_FIELD_NUMBER: _ClassVar[int]
+    UNFORCED_ACCOUNTS_FIELD_NUMBER: _ClassVar[int]
     MAY_WAIT_FIELD_NUMBER: _ClassVar[int]
     LISTS_REFUSAL_FIELD_NUMBER: _ClassVar[int]
     RESULT_WITHOUT_LEGS_FIELD_NUMBER: _ClassVar[int]
@@ -854,10 +857,11 @@ class SplitRequest(_message.Message):
     open_holds: _containers.RepeatedCompositeFieldContainer[SplitOpenHold]
     force: bool
     return_balances: bool
+    unforced_accounts: _containers.RepeatedScalarFieldContainer[str]
     may_wait: bool
     lists_refusal: bool
     result_without_legs: int
-    def __init__(self, id: _Optional[str] = ..., action: _Optional[int] = ..., amount: _Optional[str] = ..., code: _Optional[int] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., effective_time: _Optional[int] = ..., sources: _Optional[_Iterable[_Union[SplitSource, _Mapping]]] = ..., destinations: _Optional[_Iterable[_Union[SplitDestination, _Mapping]]] = ..., pending: bool = ..., timeout_ms: _Optional[int] = ..., transaction: _Optional[str] = ..., keep_rest: bool = ..., targets: _Optional[_Iterable[_Union[SplitTarget, _Mapping]]] = ..., ledger: _Optional[str] = ..., labels: _Optional[_Union[Labels, _Mapping]] = ..., conditions: _Optional[_Union[Conditions, _Mapping]] = ..., partitions: _Optional[_Iterable[int]] = ..., open_holds: _Optional[_Iterable[_Union[SplitOpenHold, _Mapping]]] = ..., force: bool = ..., return_balances: bool = ..., may_wait: bool = ..., lists_refusal: bool = ..., result_without_legs: _Optional[int] = ...) -> None: ...
+    def __init__(self, id: _Optional[str] = ..., action: _Optional[int] = ..., amount: _Optional[str] = ..., code: _Optional[int] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., effective_time: _Optional[int] = ..., sources: _Optional[_Iterable[_Union[SplitSource, _Mapping]]] = ..., destinations: _Optional[_Iterable[_Union[SplitDestination, _Mapping]]] = ..., pending: bool = ..., timeout_ms: _Optional[int] = ..., transaction: _Optional[str] = ..., keep_rest: bool = ..., targets: _Optional[_Iterable[_Union[SplitTarget, _Mapping]]] = ..., ledger: _Optional[str] = ..., labels: _Optional[_Union[Labels, _Mapping]] = ..., conditions: _Optional[_Union[Conditions, _Mapping]] = ..., partitions: _Optional[_Iterable[int]] = ..., open_holds: _Optional[_Iterable[_Union[SplitOpenHold, _Mapping]]] = ..., force: bool = ..., return_balances: bool = ..., unforced_accounts: _Optional[_Iterable[str]] = ..., may_wait: bool = ..., lists_refusal: bool = ..., result_without_legs: _Optional[int] = ...) -> None: ...
 
 class SplitOpenHold(_message.Message):
     __slots__ = ("id", "amount")
