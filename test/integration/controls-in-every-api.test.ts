@@ -3,12 +3,15 @@ import { LedgerClient, partitionOfKey } from '../../src/client';
 import { ACTIONS } from '../../src/security/permissions/objects';
 import { ledger } from '../cli/ledger/run-command';
 import { ClusterProcess, STEADY } from '../support/cluster-process';
+import { pinnedClient } from '../support/pinned-client';
 
 const POLICY = [
   ...ACTIONS.map((action) => `p, root, *, ${action}`),
   'p, cards, *, transfer',
   'p, cards, account/EUR/wallet:*, force',
   'p, cards, account/EUR/wallet:*, read',
+  ...['open', 'read', 'force'].map((action) => `p, other, account/EUR/other:*, ${action}`),
+  ...['debit', 'credit'].map((side) => `p, other, ${side}/EUR/other:*, transfer`),
   'p, till, *, transfer',
   'p, till, *, open',
   'p, shop, account/EUR/shop:*, read',
@@ -24,7 +27,7 @@ let tests = 0;
 
 async function http(call: string, body?: object, who = 'root', headers = {}): Promise<any> {
   const [method, path] = call.split(' ') as [string, string];
-  const response = await fetch(`http://${cluster.node(0).addresses.http}/api/v1${path}`, {
+  const response = await fetch(`http://${cluster.nodes.at(-1)!.addresses.http}/api/v1${path}`, {
     method,
     headers: { authorization: `Bearer ${keys[who]}`, ...headers },
     ...(body && { body: JSON.stringify(body) }),
@@ -54,15 +57,19 @@ const split = (amount: string) => ({
 
 jest.setTimeout(300_000);
 
-describe.each([1, 4])('with %i partitions', (partitions) => {
+// The client and HTTP use the last node.
+describe.each([
+  ['with one partition, through a follower', ['--partitions', '1']],
+  ['with partitions on another node', ['--partitions', '5', '--partition-replicas', '3']],
+])('%s', (_, flags) => {
   beforeAll(async () => {
-    cluster = await ClusterProcess.start({ nodes: 1, flags: ['--partitions', String(partitions), ...STEADY] });
+    cluster = await ClusterProcess.start({ nodes: 2, nonVoters: 1, flags: [...flags, ...STEADY] });
     const options = { addresses: cluster.addresses, timeoutMs: 60_000 };
     const first = await LedgerClient.connect(options);
     keys.root = await first.createAccessKey('root');
     await first.close();
-    client = await LedgerClient.connect({ ...options, accessToken: keys.root });
-    for (const name of ['cards', 'till', 'shop']) keys[name] = await client.createAccessKey(name);
+    client = await pinnedClient(cluster.addresses[1]!, { accessToken: keys.root });
+    for (const name of ['cards', 'till', 'shop', 'other']) keys[name] = await client.createAccessKey(name);
     await client.setAccessPolicy(POLICY.join('\n'));
     await client.createLedgers([{ code: 'EUR', scale: 2 }]);
     await client.openAccounts([{ name: 'bank', ledger: 'EUR', minBalance: null }]);
@@ -130,6 +137,24 @@ function forcedRequests(): void {
 }
 
 function permission(): void {
+  test("gives another tenant no access to a wallet's controls", async () => {
+    const own = `other:${id}`;
+    await client.send({ ...split('60'), id, force: true, pending: true });
+    for (const name of [own, `${own}:shop`]) await http('POST /accounts', { name, ledger: 'EUR' }, 'other');
+    const forced = { id: `${id}x`, force: true, return_balances: true };
+    for (const [status, call, body] of [
+      [403, 'POST /transfers', { ...forced, from: wallet, to: own, amount: '1' }],
+      [404, `POST /transactions/${id}/post`, forced],
+      [404, `PATCH /transactions/${id}`, { labels: { by: 'other' } }],
+      [403, `PATCH /accounts/${wallet}`, { frozen: 'all' }],
+      [403, `PATCH /accounts/${wallet}`, { spending_limits: [{ per: 'day', amount: '0.001' }] }],
+      [403, `GET /accounts/${wallet}/holds`, undefined],
+      [201, 'POST /transfers', { ...forced, from: own, to: `${own}:shop`, amount: '1' }],
+    ] as const)
+      expect([call, (await http(call, body, 'other')).status]).toEqual([call, status]);
+    expect((await http('GET /accounts?overdrawn=true', undefined, 'other')).accounts).toMatchObject([{ name: own }]);
+  });
+
   test('is needed for every kind of request', async () => {
     await client.transaction({ id, transfers: [{ ...pay('5'), id: `${id}-leg` }] });
     const requests = [

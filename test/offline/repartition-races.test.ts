@@ -151,21 +151,29 @@ test(`a history with controls keeps its limits, holds and resulting balances (LE
   }
 }, 240_000);
 
-test("a payment that is in flight at midnight does not use up the next day's spending limit", async () => {
+test('a payment that is in flight at midnight counts in its week, but not in the next day', async () => {
   const midnight = Date.UTC(2026, 0) * 1000;
   const world = new World(newPartitions({}), midnight - PHASE);
   const submit = (...commands: Command[]) =>
     world.run(world.ledger.submit(commands, { subject: '', deadlineMs: 8_000 }));
   await submit(createLedger('USD'));
   await submit(
-    { ...openAccount('a', { min: 'none' }), spendingLimits: [{ per: 'day', count: 1, zone: UTC }] } as Command,
+    {
+      ...openAccount('a', { min: 'none' }),
+      spendingLimits: [
+        { per: 'day', count: 1, zone: UTC },
+        { per: 'week', count: 5, zone: UTC },
+      ],
+    } as Command,
     openAccount('b'),
   );
   // Each commit takes 10 microseconds.
   world.setClock(midnight - 15);
   for (const id of [uuid(4), uuid(8)]) await submit(transfer({ id, from: 'a', to: 'b', amount: '1' }));
   await world.settle();
-  const { reader } = (await repartitioned(logsOf(world.partitions), 1)).ledger;
-  expect(reader.balance(reader.account('b')!.handle)?.posted).toBe(200n);
-  expect(allowancesOf(reader.account('a')!, midnight)).toMatchObject([{ countLeft: 0 }]);
-});
+  for (const count of [1, 3]) {
+    const { reader } = (await repartitioned(logsOf(world.partitions), count)).ledger;
+    expect(reader.balance(reader.account('b')!.handle)?.posted).toBe(200n);
+    expect(allowancesOf(reader.account('a')!, midnight)).toMatchObject([{ countLeft: 0 }, { countLeft: 3 }]);
+  }
+}, 240_000);

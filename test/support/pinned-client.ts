@@ -16,9 +16,9 @@ class PinnedConnection extends Connection {
 }
 
 /** Connects a client that sends every call to one node. */
-export function pinnedClient(address: string): Promise<LedgerClient> {
+export function pinnedClient(address: string, identity: { readonly accessToken?: string } = {}): Promise<LedgerClient> {
   const options = { addresses: [address], timeoutMs: 60_000 };
-  const credentials = new ClientCredentials({});
+  const credentials = new ClientCredentials(identity);
   return LedgerClient.connectIn(
     {
       ...systemEnvironment,
