@@ -152,8 +152,15 @@ export const value = plain<Value>('text or bytes', (given) => typeof given === '
  */
 function areLabels(given: unknown, isValue: (value: unknown) => boolean): boolean {
   if (Object.prototype.toString.call(given) !== '[object Object]') return false;
-  const pairs = Object.entries(given as object);
-  return pairs.every(([key, one]) => isText(key) && isValue(one)) && JSON.stringify(pairs).length <= MAX_LABELS_LENGTH;
+  const labels = given as Readonly<Record<string, unknown>>;
+  let characters = 1;
+  for (const key of Object.keys(labels)) {
+    const one = labels[key];
+    if (!isText(key) || !isValue(one)) return false;
+    characters += key.length + String(one).length + 2;
+  }
+  // JSON needs at most six characters for one, so small labels need not be measured.
+  return 6 * characters <= MAX_LABELS_LENGTH || JSON.stringify(Object.entries(labels)).length <= MAX_LABELS_LENGTH;
 }
 
 const labels = plain<Labels>('an object of at most 2 KiB whose values are text', (given) => areLabels(given, isText));

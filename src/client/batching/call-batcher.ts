@@ -21,6 +21,7 @@ const BATCH_CALLS = clientDefinition('ledger.v1.Ledger').BatchCalls;
 export const MAX_BATCH_CALLS = 128;
 /** A record takes so little work that one commit for two such batches saves more than overlapping them would. */
 const MAX_BATCH_RECORDS = 256;
+const CALLS_PER_MAP = 512;
 const PRODUCE_PATH = clientDefinition('log.v1.Log').Produce.path;
 const MAX_BATCH_BYTES = 256 * 1024;
 /**
@@ -60,7 +61,7 @@ interface PendingCall<Response = unknown> {
 /** One BatchCalls stream, with the calls that were sent on it and have no result yet. */
 interface CallStream {
   readonly duplex: BytesDuplex;
-  readonly calls: Map<number, PendingCall>;
+  calls: Map<number, PendingCall>;
   nextId: number;
   /** When the last response arrived, or -Infinity if none has. */
   answeredAt: number;
@@ -134,6 +135,9 @@ export class CallBatcher {
 
   private send(stream: CallStream, calls: readonly PendingCall[]): void {
     const now = this.options.now();
+    // V8 keeps the discarded storage of an old map until a full garbage collection, and with it the finished calls and
+    // their responses. A map that is replaced regularly never becomes old.
+    if ((stream.nextId % CALLS_PER_MAP) + calls.length >= CALLS_PER_MAP) stream.calls = new Map(stream.calls);
     let batch: BatchedCall[] = [];
     let batchBytes = 0;
     let previousPath = '';

@@ -30,15 +30,15 @@ function flowToWire(id: string, input: FlowInput): wire.SendRequestOut & wire.Fo
 }
 
 export function sendToWire(id: string, input: SendInput): wire.SendRequestOut {
-  const { amount, pending = false, timeoutMs = 0, ledger = '' } = input;
-  return Object.assign(flowToWire(id, input), {
-    amount,
-    from: [...input.from],
-    to: [...input.to],
-    pending,
-    timeout_ms: String(timeoutMs),
-    ledger,
-  });
+  const request: wire.SendRequestOut = flowToWire(id, input);
+  // Assignments are several times faster than a spread or `Object.assign`.
+  request.amount = input.amount;
+  request.from = [...input.from];
+  request.to = [...input.to];
+  request.pending = input.pending ?? false;
+  request.timeout_ms = String(input.timeoutMs ?? 0);
+  request.ledger = input.ledger ?? '';
+  return request;
 }
 
 export function followUpToWire(id: string, transaction: string, input: FollowUpInput): wire.FollowUpRequestOut {
