@@ -280,6 +280,8 @@ export interface LedgerReader {
   /** @param name an account name that has been normalised with `normaliseName` */
   account(name: string): AccountView | undefined;
   accountByHandle(handle: number): AccountView | undefined;
+  /** The handle of an account, or 0 if it is missing or provisional. Only a reader of local tables has this method. */
+  permanentHandle?(name: string): number;
   /**
    * Returns at most `limit` accounts in handle order, starting at `handle`. If `ledgerCode` is given, only accounts of
    * that ledger are included.
@@ -404,6 +406,12 @@ export class StateReader implements LedgerReader {
 
   accountByHandle(handle: number): AccountView | undefined {
     return this.isHandle(handle) ? this.accountView(handle, this.tables.accounts.name(handle)) : undefined;
+  }
+
+  permanentHandle(name: string): number {
+    const { accounts } = this.tables;
+    const handle = accounts.findText(name);
+    return accounts.isProvisional(handle) ? 0 : handle;
   }
 
   private accountView(handle: number, name: string): AccountView {

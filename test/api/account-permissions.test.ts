@@ -31,6 +31,7 @@ const LEDGER = clientDefinition('ledger.v1.Ledger');
 
 let port: SingleNodePort;
 let granted: Permissions;
+let onConfirm: (() => void) | undefined;
 let grpc: GrpcTestServer;
 let http: HttpTestServer;
 const clients: Partial<Record<'shop' | 'root', Client>> = {};
@@ -38,6 +39,7 @@ const clients: Partial<Record<'shop' | 'root', Client>> = {};
 const [SHOP_1, SHOP_2, BANK, ALICE] = [1, 2, 3, 4];
 
 beforeEach(async () => {
+  onConfirm = undefined;
   port = new SingleNodePort();
   port.createUsd({ noMinimum: true });
   granted = new Permissions(await Policy.read(POLICY));
@@ -48,7 +50,7 @@ beforeEach(async () => {
   });
   const admission = new Admission({
     authentication,
-    policy: { permissions: () => granted, ensureCaughtUp: () => undefined },
+    policy: { permissions: () => granted, ensureCaughtUp: () => undefined, confirm: () => void onConfirm?.() },
     hasExternalAuth: false,
     clock: systemClock,
     log: { warn: () => undefined },
@@ -168,6 +170,39 @@ describe('calls in one message', () => {
         calls.map((transfers) => ({ transfers })),
       ),
     ).toEqual(['ok', 'NOT_PERMITTED', 'exists_with_different_debit_account', 'amount_invalid', 'BATCH_EMPTY']);
+  });
+
+  test('labels and conditions of transfers are authorized, also when the decisions are cached', async () => {
+    await root(LEDGER.CreateTransfers, { transfers: [pay('held', 'alice', 'bank', { kind: 1 })] });
+    const requests = [
+      pay('a', 'shop:1', 'bank', { labels: [{ key: 'città', value: 'x' }] }),
+      pay('b', 'bank', 'shop:1'),
+      pay('c', 'shop:1', 'bank', { labels: [{ key: 'reconciled:bank', value: 'x' }] }),
+      pay('d', 'shop:1', 'bank', { conditions: [{ account: 'bank', posted_lte: '0' }] }),
+      pay('e', 'shop:1', 'bank', { group: 'g', group_conditions: [{ account: 'alice', version: 1 }] }),
+      pay('held', 'shop:1', 'bank'),
+    ].map((transfer) => ({ transfers: [transfer] }));
+    const expected = ['ok', ...Array<string>(4).fill('NOT_PERMITTED'), 'exists_with_different_debit_account'];
+    expect(await together(LEDGER.CreateTransfers, requests)).toEqual(expected);
+    expect(await together(LEDGER.CreateTransfers, requests)).toEqual(expected);
+  });
+
+  test('a batch of transfers names the condition that failed', async () => {
+    const stream = openStream(clients.shop!, LEDGER.SubmitBatches as AnyMethod);
+    stream.call.end({
+      transfers: [pay('a', 'shop:1', 'bank', { conditions: [{ account: 'shop:2', posted_gte: '5' }] })],
+    });
+    const [{ results }] = await stream.first(1);
+    expect(results[0].result.message).toBe('The condition posted_gte 5 on the account "shop:2" was not met.');
+  });
+
+  test('a transfer is not written if its permission is withdrawn while it waits', async () => {
+    const written = port.submitted.length;
+    onConfirm = () => granted.change(Policy.parse(POLICY.replace('debit/USD/shop:*', 'debit/USD/shop:2')));
+    expect(await together(LEDGER.CreateTransfers, [{ transfers: [pay('a', 'shop:1', 'bank')] }])).toEqual([
+      'POLICY_CHANGED',
+    ]);
+    expect(port.submitted).toHaveLength(written);
   });
 });
 

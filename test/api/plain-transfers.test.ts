@@ -2,7 +2,7 @@
  * The direct path for plain transfers must write the same records as the general one, and decline what that refuses.
  */
 import fc from 'fast-check';
-import { encodeCommand } from '../../src/ledger/commands/command-codec';
+import { encodeCommand, type TransferCommand } from '../../src/ledger/commands/command-codec';
 import { encodeRecords, encodeValues, RecordType } from '../../src/log/chunk';
 import { type CreateTransfersRequest, type TransferOut } from '../../src/proto/ledger-v1';
 import { serverDefinition } from '../../src/proto/load';
@@ -10,6 +10,7 @@ import { ItemError } from '../../src/service/ledger/item-error';
 import { PlainTransferReader } from '../../src/service/ledger/plain-transfers';
 import { transferBatch } from '../../src/service/ledger/transfer-batch';
 import { SingleNodePort } from '../support/single-node-port';
+import { formatAccountRef } from '../../src/ledger/commands/identifiers';
 
 const method = serverDefinition('ledger.v1.Ledger')['CreateTransfers']!;
 const reader = new PlainTransferReader({ transfers: 1, sequence: 0 });
@@ -21,8 +22,42 @@ const mostly = <T>(usual: fc.Arbitrary<T>, ...odd: T[]): fc.Arbitrary<T> =>
 
 const ODD_IDS = ['', ' x', 'é', 'x'.repeat(36), UUID.replaceAll('-', ''), `{${UUID}}`, UUID.replace(/\w/g, '0')];
 const id = mostly(fc.oneof(fc.uuid(), fc.constantFrom(UUID, 'order-1', 'x'.repeat(31))), ...ODD_IDS);
-const name = mostly(fc.stringMatching(/^[a-c!~]{1,3}$/), '', ' a', 'a b', 'ü', 'a\0', 'n'.repeat(128), 'n'.repeat(129));
+const name = mostly(
+  fc.stringMatching(/^[a-c!~]{1,3}$/),
+  '',
+  ' a',
+  'a b',
+  'ü',
+  'u\u0308',
+  'a\0',
+  'n'.repeat(128),
+  'n'.repeat(129),
+);
 const amount = mostly(fc.stringMatching(/^\d{1,3}(\.\d{1,3})?$/), '', '0', '0.00', '1.', '.5', '-1', '9'.repeat(39));
+const label = fc.record({
+  key: mostly(fc.stringMatching(/^[a-z0-9é]{1,2}$/), '', '__proto__', 'k'.repeat(65)),
+  value: mostly(fc.constantFrom('', 'v', '注文'), 'a\0', 'v'.repeat(2048)),
+});
+const bound = mostly(fc.constantFrom('0', '-1.50'), '', '1e3');
+const tests = fc.record(
+  {
+    version: mostly(fc.constant('7'), '0'),
+    available_gte: bound,
+    posted_gte: bound,
+    posted_lte: bound,
+    posted_less_holds_gte: bound,
+  },
+  { requiredKeys: [] },
+);
+const conditions = fc.array(
+  fc.tuple(name, tests).map(([account, rest]) => ({ account, ...rest })),
+  { maxLength: 2 },
+);
+const lists = fc.oneof(
+  fc.constant({}),
+  fc.constant({ labels: [{ key: 'same', value: 'v' }] }),
+  fc.record({ labels: fc.array(label, { maxLength: 3 }), conditions }),
+);
 const extras = mostly<TransferOut>(
   fc.record(
     {
@@ -35,15 +70,24 @@ const extras = mostly<TransferOut>(
   ),
   { kind: 1 },
   { debit_handle: '1' },
-  { labels: [{ key: 'k', value: 'v' }] },
+  { force: true },
+  { group_conditions: [{ account: 'a', version: '1' }] },
   { group: 'other' },
   { group: '' },
 );
-const transfer = fc.tuple(fc.record({ id, debit_account: name, credit_account: name, amount }), extras);
+const transfer = fc.tuple(fc.record({ id, debit_account: name, credit_account: name, amount }), extras, lists);
 const request = fc
-  .tuple(fc.option(id, { nil: '', freq: 2 }), fc.array(transfer, { minLength: 1, maxLength: 4 }))
-  .map(([group, transfers]) =>
-    method.requestSerialize({ transfers: transfers.map(([basic, extra]) => ({ group, ...basic, ...extra })) }),
+  .tuple(fc.option(id, { nil: '', freq: 2 }), fc.array(transfer, { minLength: 1, maxLength: 4 }), conditions)
+  .map(([group, transfers, shared]) =>
+    method.requestSerialize({
+      transfers: transfers.map(([basic, extra, listed], i) => ({
+        group,
+        group_conditions: group && i === 0 ? shared : [],
+        ...basic,
+        ...extra,
+        ...listed,
+      })),
+    }),
   );
 
 /** Returns whether the direct path accepted the request. */
@@ -58,8 +102,29 @@ function compare(bytes: Buffer): boolean {
   );
   expect(groups.map((group) => group.id)).toEqual(plain.transaction === '' ? [] : [plain.transaction]);
   expect(plain.places).toBe(Math.max(...transfers.map((one) => /\.(\d*[1-9])/.exec(one.amount)?.[1]?.length ?? 0)));
+  const uses: string[] = [];
+  plain.everyUse((operation, account) => uses.push(`${operation} ${account}`) > 0);
+  expect(uses).toEqual(
+    (commands as TransferCommand[]).flatMap(({ debit, credit, conditions = [] }) => [
+      `debit ${formatAccountRef(debit)}`,
+      `credit ${formatAccountRef(credit)}`,
+      ...conditions.map(({ account }) => `read ${account}`),
+    ]),
+  );
   return true;
 }
+
+test.each<[string, TransferOut, boolean]>([
+  ['labels', { labels: [{ key: 'b', value: 'é' }, { key: 'a' }] }, true],
+  ['a long text id', { id: 'é'.repeat(32) }, true],
+  ['a name outside ASCII', { credit_account: 'Zoë Müller' }, true],
+  ['a condition', { conditions: [{ account: 'c', posted_gte: '1' }] }, true],
+  ['a condition of its transaction', { group: 'g', group_conditions: [{ account: 'c', version: '1' }] }, true],
+  ['a label that needs a permission', { labels: [{ key: 'reconciled:a', value: 'x' }] }, false],
+])('whether a transfer with %s takes the direct path', (_, fields, isAccepted) => {
+  const transfers = [{ id: UUID, debit_account: 'a', credit_account: 'b', amount: '1', ...fields }];
+  expect(compare(method.requestSerialize({ transfers }))).toBe(isAccepted);
+});
 
 test('a request that is accepted has the records of the general path', () => {
   const accepted = fc.sample(request, { seed: 1, numRuns: 2000 }).filter(compare);

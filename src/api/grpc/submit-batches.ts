@@ -68,9 +68,7 @@ class BatchSession extends DuplexSession<Request, Response> {
     const { api, call } = this;
     const { count, request, sequence } = plainTransfers;
     const canUseFastPath =
-      count <= api.limits.batchItems &&
-      api.batches.maySubmitPlain(api.accessOf(call)) &&
-      api.batches.isValid(plainTransfers);
+      count <= api.limits.batchItems && api.batches.maySubmitPlain(plainTransfers, api.accessOf(call));
     if (!canUseFastPath) {
       this.enqueueDecoded(decodeBatch(request) as SubmitBatchRequest);
       return;

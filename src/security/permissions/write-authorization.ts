@@ -54,6 +54,24 @@ export interface Writes {
 const DEBIT_WORD_INDEX = 4;
 const CREDIT_WORD_INDEX = 6;
 
+/** Whether the account exists for good, and the grants allow this use of it. */
+export function allowsExistingAccount(
+  grants: Grants,
+  reader: LedgerReader,
+  operation: AccountOperation,
+  name: string,
+): boolean {
+  if (wasAllowed(grants, reader, operation, name)) return true;
+  const account = reader.account(name);
+  return account !== undefined && !account.isProvisional && grants.allowsAccount(operation, account);
+}
+
+/** A cached decision needs only the handle, whereas an account's view includes its decoded limits and labels. */
+function wasAllowed(grants: Grants, reader: LedgerReader, operation: AccountOperation, name: string): boolean {
+  const handle = reader.permanentHandle?.(name) ?? 0;
+  return handle !== 0 && grants.cachedDecision(operation, handle) === true;
+}
+
 /**
  * Rejects with a RefusedError unless the caller is permitted to make all of the writes.
  * @returns the commands to submit in place of the given ones; see `WriteAuthorizer.refer`
@@ -252,7 +270,7 @@ class WriteAuthorizer {
    * account.
    */
   private conditions(conditions: readonly Condition[]): void {
-    for (const { account } of conditions) this.account('read', { name: account }, '');
+    for (const { account } of conditions) this.exists('read', { name: account }, '');
   }
 
   /**
@@ -266,7 +284,7 @@ class WriteAuthorizer {
     this.conditions(conditions);
     if (mayTransferAll) return;
     const use = (operation: 'debit' | 'credit', name: string): void => {
-      if (!this.account(operation, { name }, ledger)) this.authorizeAutoOpen({ name }, ledger);
+      if (!this.exists(operation, { name }, ledger)) this.authorizeAutoOpen({ name }, ledger);
       if (request.force) this.authorizeForce(command, operation, { name }, ledger);
     };
     if (order.action === 'send') {
@@ -314,10 +332,17 @@ class WriteAuthorizer {
   }
 
   private authorizeTransfer({ debit, credit, ledger }: TransferCommand): void {
-    const debitedAccount = this.account('debit', debit, ledger);
-    const creditedAccount = this.account('credit', credit, ledger);
-    if (!debitedAccount) this.authorizeAutoOpen(debit, ledger);
-    if (!creditedAccount) this.authorizeAutoOpen(credit, ledger);
+    const hasPayer = this.exists('debit', debit, ledger);
+    const hasPayee = this.exists('credit', credit, ledger);
+    if (!hasPayer) this.authorizeAutoOpen(debit, ledger);
+    if (!hasPayee) this.authorizeAutoOpen(credit, ledger);
+  }
+
+  /** Authorizes the use like `account`, and returns only whether the account exists. */
+  private exists(operation: AccountOperation, ref: AccountRef, ledger: string): boolean {
+    const isKnown =
+      'name' in ref && !this.options.requiresRead && wasAllowed(this.grants, this.reader, operation, ref.name);
+    return isKnown || this.account(operation, ref, ledger) !== undefined;
   }
 
   /**

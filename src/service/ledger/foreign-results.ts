@@ -37,6 +37,11 @@ const REFERENCE_RESULT_REPLACEMENTS: ReadonlyMap<ResultCode | undefined, ResultC
   [ResultCode.REVERSED_TRANSFER_NOT_POSTED, ResultCode.REVERSED_TRANSFER_HAS_DIFFERENT_ACCOUNTS],
 ]);
 
+/** Whether `concealOutcomes` might replace this result. */
+export function mayDisclose(result: ResultCode): boolean {
+  return result !== ResultCode.OK && (SAME_ID_RESULTS.has(result) || REFERENCE_RESULT_REPLACEMENTS.has(result));
+}
+
 /** A result that reveals information about the transfer with this id. */
 interface Disclosure {
   /** Index of the item in the call. */

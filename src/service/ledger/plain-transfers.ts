@@ -1,5 +1,5 @@
 /**
- * The fast path for the most common transfers. It rewrites the bytes of a request directly into log records, without
+ * Rewrites a request for plain transfers, which move money at once between named accounts, into log records without
  * creating a message object and a command for each transfer. If anything is unusual or invalid, the whole request is
  * declined here and handled by `transferBatch` instead. A test with random requests checks that both paths produce the
  * same records.
@@ -7,8 +7,17 @@
 import { MAX_DIGITS, MAX_SCALE } from '../../ledger/commands/amounts';
 import { LogRecordField } from '../../ledger/commands/command-codec';
 import { DecimalBytes } from '../../ledger/commands/decimal-bytes';
-import { formatUuid, isLedgerCode, NAME_MAX_BYTES, readUuidBytes } from '../../ledger/commands/identifiers';
-import { textOf } from '../../ledger/commands/message-fields';
+import {
+  formatId,
+  formatUuid,
+  isLedgerCode,
+  NAME_MAX_BYTES,
+  normaliseId,
+  normaliseName,
+  readUuidBytes,
+  TEXT_ID_MAX_BYTES,
+} from '../../ledger/commands/identifiers';
+import { isStorableRange, textOf } from '../../ledger/commands/message-fields';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { Field } from '../../ledger/commands/transfer-codec';
 import { WireReader, WireType, WireWriter } from '../../ledger/commands/wire';
@@ -16,7 +25,9 @@ import { toBigInt64 } from '../../ledger/commands/words';
 import { METADATA_MAX_BYTES } from '../../ledger/rules/account-rules';
 import { sameBytes } from '../../ledger/tables/byte-arena';
 import { IN_TRANSIT_PREFIX } from '../../placement/account-placement';
-import { MAX_LIST_ITEMS } from '../../proto/field-limits';
+import { MAX_LIST_ITEMS, MAX_WIRE_FIELDS } from '../../proto/field-limits';
+import { decodeConditions } from '../../ledger/commands/conditions';
+import { ListField, TransferLists } from './transfer-lists';
 
 /** The numbers of the fields of `ledger.v1.Transfer` that a plain transfer may have. */
 const TransferField = {
@@ -36,6 +47,10 @@ const REQUIRED_FIELDS_MASK =
 const MIN_UUID_LENGTH = 32;
 /** Bytes that a record needs in addition to the transfer's message, for its length, tags and transaction fields. */
 const RECORD_OVERHEAD_BYTES = 16;
+/** The most fields that a transfer has without its lists, or that an item of a list has, including its own tag. */
+const MAX_FIELDS_PER_ITEM = 10;
+const LENGTH_BYTES = 4;
+const recordReader = new WireReader();
 const RESERVED_PREFIX = Buffer.from(IN_TRANSIT_PREFIX);
 const NO_RECORDS: Buffer = Buffer.alloc(0);
 
@@ -52,12 +67,36 @@ export class PlainTransfers {
   transaction = '';
   /** The request's field `sequence`, if it has one. */
   sequence = 0;
+  /** The number of labels and conditions. */
+  listItems = 0;
+  hasConditions = false;
 
   /**
    * Creates an empty list of transfers.
    * @param request the bytes of the request, in case it has to be decoded in the ordinary way after all
    */
   constructor(readonly request: Buffer) {}
+
+  /** Whether `test` holds for each use of an account. */
+  everyUse(test: (operation: 'debit' | 'credit' | 'read', name: string) => boolean): boolean {
+    const { records } = this;
+    const reader = recordReader;
+    for (let at = 0; at < records.length; at = reader.at) {
+      reader.reset(records, at + LENGTH_BYTES, records.length);
+      reader.next();
+      for (reader.reset(records, reader.start, reader.at); reader.next();) {
+        const { field, start, at: end } = reader;
+        if (field === Field.DEBIT_ACCOUNT && !test('debit', textOf(records, start, end))) return false;
+        if (field === Field.CREDIT_ACCOUNT && !test('credit', textOf(records, start, end))) return false;
+        if (
+          field === Field.CONDITIONS &&
+          !decodeConditions(records, start, end)?.every(({ account }) => test('read', account))
+        )
+          return false;
+      }
+    }
+    return true;
+  }
 }
 
 /** The field numbers in a request. `sequence` is 0 if the request has no such field. */
@@ -77,6 +116,7 @@ export class PlainTransferReader {
    */
   private readonly debit = { start: 0, length: 0 };
   private readonly group = { start: 0, length: 0 };
+  private lists: TransferLists | undefined;
 
   constructor(private readonly layout: RequestLayout) {}
 
@@ -84,6 +124,7 @@ export class PlainTransferReader {
   read(request: Buffer): PlainTransfers | undefined {
     const { requestReader } = this;
     const plain = new PlainTransfers(request);
+    this.lists = undefined;
     if (!this.readEnvelope(plain)) return undefined;
     const out = new WireWriter(request.length + plain.count * RECORD_OVERHEAD_BYTES);
     requestReader.reset(request, 0, request.length);
@@ -122,8 +163,13 @@ export class PlainTransferReader {
     let presentFields = 0;
     // Accept the fields only in ascending order, because they are copied into the record in the order in which they are
     // read. Protobuf libraries write fields in this order.
-    for (let previousField = 0; reader.next(); previousField = reader.field) {
+    for (let previousField = 0; reader.next();) {
+      if (reader.field >= ListField.LABELS) {
+        if (!this.addListItem(plain, index)) return false;
+        continue;
+      }
       if (reader.field <= previousField) return false;
+      previousField = reader.field;
       const isWritten = reader.type === WireType.BYTES ? this.writeBytes(out, plain, index) : this.writeNumber(out);
       if (!isWritten) return false;
       presentFields |= 1 << reader.field;
@@ -132,8 +178,18 @@ export class PlainTransferReader {
     return (
       !reader.malformed &&
       (presentFields & REQUIRED_FIELDS_MASK) === REQUIRED_FIELDS_MASK &&
-      isTransactionMember === (plain.transaction !== '')
+      isTransactionMember === (plain.transaction !== '') &&
+      (this.lists?.write(out, index, isTransactionMember ? plain.count : 0) ?? true)
     );
+  }
+
+  private addListItem(plain: PlainTransfers, index: number): boolean {
+    const { reader } = this;
+    plain.listItems++;
+    plain.hasConditions ||= reader.field !== ListField.LABELS;
+    if (reader.type !== WireType.BYTES || (plain.count + plain.listItems) * MAX_FIELDS_PER_ITEM > MAX_WIRE_FIELDS)
+      return false;
+    return (this.lists ??= new TransferLists(plain.request)).add(reader, index);
   }
 
   private writeNumber(out: WireWriter): boolean {
@@ -177,15 +233,33 @@ export class PlainTransferReader {
     const { bytes, start, length } = this.reader;
     const isReserved =
       length >= RESERVED_PREFIX.length && sameBytes(bytes, start, RESERVED_PREFIX, 0, RESERVED_PREFIX.length);
-    return !isReserved && this.writeText(out, field, NAME_MAX_BYTES);
+    if (isReserved) return false;
+    if (this.writeText(out, field, NAME_MAX_BYTES)) return true;
+    const name = this.currentText(NAME_MAX_BYTES);
+    out.range(field, bytes, start, length);
+    // Names are compared as bytes here, so they must be in their normal form already.
+    return normaliseName(name) === name;
   }
 
   private writeId(out: WireWriter, uuidField: number, textField: number): boolean {
     const { bytes, start, length } = this.reader;
-    if (length < MIN_UUID_LENGTH) return this.writeText(out, textField, MIN_UUID_LENGTH);
-    if (!readUuidBytes(bytes, start, length, this.uuid)) return false;
-    out.bytes(uuidField, this.uuid);
-    return true;
+    if (length < MIN_UUID_LENGTH && this.writeText(out, textField, MIN_UUID_LENGTH)) return true;
+    if (readUuidBytes(bytes, start, length, this.uuid)) {
+      out.bytes(uuidField, this.uuid);
+      return true;
+    }
+    const id = normaliseId(this.currentText(TEXT_ID_MAX_BYTES));
+    if (id?.kind === 'uuid') out.bytes(uuidField, id.bytes);
+    else out.range(textField, bytes, start, length);
+    return id !== undefined;
+  }
+
+  /** Returns an empty text if the current field is too long or cannot be stored. */
+  private currentText(maxBytes: number): string {
+    const { bytes, start, length } = this.reader;
+    return length <= maxBytes && isStorableRange(bytes, start, start + length)
+      ? textOf(bytes, start, start + length)
+      : '';
   }
 
   /**
@@ -226,7 +300,9 @@ export class PlainTransferReader {
     if (index > 0) return true;
     group.start = start;
     group.length = length;
-    plain.transaction = length < MIN_UUID_LENGTH ? textOf(bytes, start, start + length) : formatUuid(this.uuid);
+    plain.transaction = readUuidBytes(bytes, start, length, this.uuid)
+      ? formatUuid(this.uuid)
+      : formatId(normaliseId(textOf(bytes, start, start + length))!);
     return true;
   }
 

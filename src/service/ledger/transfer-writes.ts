@@ -4,27 +4,32 @@ import { burnsId, ResultCode } from '../../ledger/commands/result-codes';
 import { wordsOf } from '../../ledger/commands/words';
 import { type CallContext } from '../call-context';
 import { withTimeout } from '../deadline';
-import { concealOutcomes, concealRows } from './foreign-results';
+import { concealOutcomes, concealRows, mayDisclose } from './foreign-results';
 import { type Limits } from '../../group/limits';
 import { type Access } from '../../security/access';
 import { RefusedError } from '../../security/refused';
 import { type PlainTransfers } from './plain-transfers';
-import { authorizeRows, authorizeWrites } from '../../security/permissions/write-authorization';
+import { allowsExistingAccount, authorizeRows, authorizeWrites } from '../../security/permissions/write-authorization';
 import { countIdConsumingRefusals, type RefusalQuota } from './refusal-quota';
 import { asksForBalances, withReturnedBalances } from './returned-balances';
 import {
   checkBytes,
   type Items,
   knownState,
+  mergeOutcomes,
   submitCalls,
   type SubmittedItems,
   submitItems,
   writeOptions,
 } from './submit-items';
 import { type PackedResult, type RecordResults, type Ledger } from '../../partitions/ledger';
+import { decodeCommands } from '../../ledger/commands/command-codec';
+import { type Grants } from '../../security/permissions/permissions';
 
 /** The log records of one request. */
 export type EncodedRequest = Readonly<Pick<PlainTransfers, 'records' | 'count'>>;
+
+type PlainResults = Omit<RecordResults, 'outcomes'> & Pick<SubmittedItems, 'outcomes'>;
 
 /** Submits transfers for every API, within the caller's refusal quota. */
 export class TransferWrites {
@@ -94,25 +99,28 @@ export class TransferWrites {
     return Promise.resolve(visible).then((result) => withReturnedBalances(this.ledger, items, result, context));
   }
 
-  /** Whether the caller may use `submitPlain`, which does not check permissions for individual accounts. */
-  maySubmitPlain(access: Access): boolean {
-    return access.grants.allowsAll('transfer');
+  /** Whether the transfers are certainly valid and permitted. If not, `submit` decides, and explains any refusal. */
+  maySubmitPlain(plain: PlainTransfers, access: Access): boolean {
+    return this.isValid(plain) && this.isPermitted(plain, access.grants);
   }
 
-  /**
-   * Whether several calls of this caller may share one `submitPlain`. Sharing is not allowed with several partitions,
-   * because a partition that is slow or down would hold up the calls to other partitions.
-   */
-  mayTransferAll(access: Access): boolean {
-    return this.ledger.partitionCount === 1 && this.maySubmitPlain(access);
+  private isPermitted(plain: PlainTransfers, grants: Grants): boolean {
+    if (grants.allowsAll('transfer') && (!plain.hasConditions || grants.allowsAll('read'))) return true;
+    const { partitionCount, reader } = this.ledger;
+    // With several partitions, the accounts may have to be fetched from other nodes.
+    return (
+      partitionCount === 1 &&
+      plain.everyUse((operation, name) => allowsExistingAccount(grants, reader, operation, name))
+    );
   }
 
   /**
    * Whether the transfers would pass the checks of ledger settings in every ledger, so that there is no need to know
    * which ledger they are in. While memory is short, each transfer has to be looked at.
    */
-  isValid({ places }: PlainTransfers): boolean {
+  private isValid({ listItems, places }: PlainTransfers): boolean {
     const { reader } = this.ledger;
+    if (listItems > 0 && reader.rulesVersion() < CONTROLS_VERSION) return false;
     for (
       let nextLedger = reader.ledgerByNumber(this.seenLedgerCount + 1);
       nextLedger;
@@ -125,10 +133,12 @@ export class TransferWrites {
   }
 
   /**
-   * Submits the valid transfers of several requests as one chunk. `maySubmitPlain` must have returned true.
+   * Submits the valid transfers of several requests as one chunk. `maySubmitPlain` must have returned true for
+   * each of them in the current synchronous task.
    */
-  async submitPlain(requests: readonly EncodedRequest[], context: CallContext): Promise<RecordResults> {
+  async submitPlain(requests: readonly PlainTransfers[], context: CallContext): Promise<PlainResults> {
     const { access, budget } = context;
+    const checkedGrants = access.grants;
     // Ordinary transfers wait for a lookup and for authorization. Plain transfers must wait in the same way, or they
     // could overtake earlier ordinary transfers.
     await this.ledger.lookUp(budget.workMs, () => undefined);
@@ -136,7 +146,8 @@ export class TransferWrites {
     const confirmation = access.confirm(budget.workMs);
     if (confirmation) await confirmation;
     await authorizeWrites(access, { commands: [], lookedUp: [] }, knownState(this.ledger, budget));
-    if (!this.maySubmitPlain(access)) {
+    const { grants } = access;
+    if (grants !== checkedGrants && !requests.every((plain) => this.isPermitted(plain, grants))) {
       throw new RefusedError('POLICY_CHANGED', 'The policy changed during the call. Ask again.');
     }
     const records = requests.map((request) => request.records);
@@ -145,7 +156,14 @@ export class TransferWrites {
     const results = await withTimeout(this.writer.submitRecords(records, count, options), budget.timeoutMs, 'write');
     requests.forEach(() => this.recordLatency(context));
     this.quota.charge(context.quotaOwner, countIdConsumingRefusals(results.outcomes));
-    return results;
+    if (!results.outcomes.some(({ result }) => result === ResultCode.CONDITION_FAILED || mayDisclose(result)))
+      return results;
+    const commands = records.flatMap(decodeCommands);
+    const outcomes = mergeOutcomes(commands, results.outcomes, 'transfers');
+    return {
+      ...results,
+      outcomes: (await concealOutcomes(this.ledger, commands, outcomes, results.token, context)) ?? outcomes,
+    };
   }
 
   /**

@@ -274,8 +274,9 @@ export class RequestReader {
 /** Estimates the heap size of a decoded request from the lengths of its lists, and of the lists in their items. */
 export function heapBytesOf(request: unknown): number {
   if (typeof request !== 'object' || request === null || Buffer.isBuffer(request)) return 0;
-  if (request instanceof PlainTransfers || request instanceof CheckedSend)
-    return REQUEST_OVERHEAD_BYTES + request.count * ITEM_BYTES;
+  if (request instanceof PlainTransfers)
+    return REQUEST_OVERHEAD_BYTES + request.count * ITEM_BYTES + request.listItems * NESTED_ITEM_BYTES;
+  if (request instanceof CheckedSend) return REQUEST_OVERHEAD_BYTES + request.count * ITEM_BYTES;
   let bytes = REQUEST_OVERHEAD_BYTES;
   for (const name in request) {
     const value = (request as Record<string, unknown>)[name];

@@ -17,9 +17,10 @@ export class TransferGroup implements GroupHandler<Request, CreateTransfersRespo
   constructor(private readonly api: GrpcApi) {}
 
   decode(bytes: Buffer, access: Access): PlainTransfers | undefined {
-    const { limits, transfers } = this.api;
-    const plainTransfers = transfers.mayTransferAll(access) ? this.reader.read(bytes) : undefined;
-    return plainTransfers && transfers.isValid(plainTransfers) && isSmallWrite(plainTransfers, limits)
+    const { limits, node, transfers } = this.api;
+    // With several partitions, a partition that is slow or down would hold up the other calls of the group.
+    const plainTransfers = node.ledger.partitionCount === 1 ? this.reader.read(bytes) : undefined;
+    return plainTransfers && transfers.maySubmitPlain(plainTransfers, access) && isSmallWrite(plainTransfers, limits)
       ? plainTransfers
       : undefined;
   }
