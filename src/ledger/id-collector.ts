@@ -11,10 +11,12 @@ import { decodeTransfer } from './commands/transfer-codec';
 import { idFieldsOf, IdKind, TransferFields } from './commands/transfer-fields';
 import { WireReader, WireType } from './commands/wire';
 import { wordsOf, copy128 } from './commands/words';
-import { type TransferId, normaliseId } from './commands/identifiers';
+import { type TransferId, normaliseId, readUuidBytes } from './commands/identifiers';
+import { writeTextIdKey } from './commands/text-id-key';
 
 const LENGTH_BYTES = 4;
 const ID_WORDS = 4;
+const MIN_UUID_TEXT_LENGTH = 32;
 const SPLIT_ID_FIELD = 1;
 
 /**
@@ -39,6 +41,7 @@ export class IdCollector {
   private readonly idFields = [this.fields.id, this.fields.pending, this.fields.reverses, this.fields.group];
   private readonly requestWire = new WireReader();
   private readonly key = new Uint32Array(ID_WORDS);
+  private readonly uuid = Buffer.alloc(4 * ID_WORDS);
   private words = new Uint32Array(0);
   private usedWords = 0;
 
@@ -113,10 +116,19 @@ export class IdCollector {
       for (request.reset(body, wire.start, wire.start + wire.length); request.next();) {
         if (request.field === Field.ACTION && request.low !== 0) return false;
         if (request.field === Field.ID && request.type === WireType.BYTES)
-          this.addId(normaliseId(body.toString('utf8', request.start, request.start + request.length)));
+          this.addIdText(body, request.start, request.length);
       }
     }
     return true;
+  }
+
+  /** A record with an invalid id is malformed, so it does not matter which key is added for it. */
+  private addIdText(body: Buffer, start: number, length: number): void {
+    const { id } = this.fields;
+    if (length < MIN_UUID_TEXT_LENGTH) writeTextIdKey(body, start, length, id.words);
+    else if (readUuidBytes(body, start, length, this.uuid)) id.setUuid(this.uuid);
+    else return this.addId(normaliseId(body.toString('utf8', start, start + length)));
+    this.addKey(id.words);
   }
 
   private addCommand(command: Command): void {

@@ -256,6 +256,8 @@ class WireWalker {
   }
 
   private countItem(field: FieldShape): void {
+    // Each item takes at least one byte, so a small request cannot have too many.
+    if (this.bytes.length <= MAX_LIST_ITEMS) return;
     this.countedField ??= field;
     let count: number;
     if (field === this.countedField) count = ++this.count;

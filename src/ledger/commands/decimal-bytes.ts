@@ -5,8 +5,11 @@
  */
 import { MAX_DIGITS } from './amounts';
 import { ResultCode } from './result-codes';
-import { isZero128, multiplyAdd128 } from './words';
+import { copy128, isZero128, multiplyAdd128 } from './words';
 
+/** Copying this is faster than `fill`, which is a call into C++. */
+const ZERO = new Uint32Array(4);
+const POWERS_OF_TEN = [1, 10, 100, 1_000, 10_000, 100_000, 1_000_000];
 const ASCII_POINT = 46;
 const ASCII_ZERO = 48;
 const ASCII_NINE = 57;
@@ -75,7 +78,7 @@ export class DecimalBytes {
    * `checkAtAnyScale` has returned OK.
    */
   readCoefficient(target: Uint32Array, at: number): void {
-    target.fill(0, at, at + 4);
+    copy128(target, at, ZERO, 0);
     this.appendDigits(target, at, this.integerStart, this.integerEnd);
     this.appendDigits(target, at, this.fractionStart, this.fractionEnd);
   }
@@ -88,11 +91,11 @@ export class DecimalBytes {
     const excessDigits = this.fractionDigits - scale;
     if (this.integerEnd - this.integerStart > MAX_DIGITS - scale) return ResultCode.AMOUNT_TOO_LARGE;
     if (excessDigits > 0 && !halfUp) return ResultCode.AMOUNT_PRECISION;
-    target.fill(0, at, at + 4);
+    copy128(target, at, ZERO, 0);
     this.appendDigits(target, at, this.integerStart, this.integerEnd);
     this.appendDigits(target, at, this.fractionStart, excessDigits > 0 ? this.fractionStart + scale : this.fractionEnd);
     for (let missingDigits = -excessDigits; missingDigits > 0; missingDigits -= 6) {
-      multiplyAdd128(target, at, 10 ** Math.min(missingDigits, 6), 0);
+      multiplyAdd128(target, at, POWERS_OF_TEN[Math.min(missingDigits, 6)] as number, 0);
     }
     if (excessDigits > 0 && (this.bytes[this.fractionStart + scale] as number) >= ASCII_FIVE) {
       multiplyAdd128(target, at, 1, 1);

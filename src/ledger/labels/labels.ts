@@ -28,6 +28,8 @@ const MAX_BYTES_PER_CODE_UNIT = 3;
 
 /** Sharing these is safe, because the functions that use them are synchronous and keep no reference to them. */
 const scratch = { list: new WireReader(), pair: new WireReader(), writer: new WireWriter() };
+/** The transfers of a transaction usually have the same labels, which are then parsed only once. */
+const lastValid = { bytes: new Uint8Array(ENCODED_LABELS_MAX_BYTES), length: 0 };
 const canonical = { reader: new CanonicalReader(), range: new ByteRange() };
 
 /**
@@ -170,7 +172,14 @@ export function canonicalOwnLabels(bytes: Uint8Array, start: number, end: number
 
 /** Whether `decodeLabels` accepts the bytes. */
 export function areValidLabels(bytes: Uint8Array): boolean {
-  return isCanonical(bytes, 0, bytes.length) || decodeLabels(bytes) !== undefined;
+  const { length } = bytes;
+  let same = 0;
+  while (same < length && bytes[same] === lastValid.bytes[same]) same++;
+  if (same === length && length === lastValid.length) return true;
+  if (!isCanonical(bytes, 0, length) && decodeLabels(bytes) === undefined) return false;
+  lastValid.bytes.set(bytes);
+  lastValid.length = length;
+  return true;
 }
 
 /** Whether the bytes are what `encodeLabels` writes for valid own labels. This decodes only the keys. */

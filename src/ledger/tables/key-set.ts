@@ -1,11 +1,13 @@
 import { compare128, word } from '../commands/words';
 
 const KEY_WORDS = 4;
+/** How far from the expected position a key is sought without the index. */
+const NEARBY_WORDS = 4 * KEY_WORDS;
 const NO_KEYS = new Uint32Array(0);
 
 export type KeyHash = (words: Uint32Array, at: number) => number;
 
-/** A set of keys of four words each. A batch of plain transfers asks for them in order, and then needs no index. */
+/** A set of keys of four words each. A batch of new requests asks for them nearly in order, and then needs no index. */
 export class KeySet {
   private words = NO_KEYS;
   private usedWords = 0;
@@ -35,10 +37,15 @@ export class KeySet {
   }
 
   has(hash: number, key: Uint32Array, at: number): boolean {
-    if (this.expected < this.usedWords && compare128(this.words, this.expected, key, at) === 0) {
-      this.expected += KEY_WORDS;
+    const { expected, words } = this;
+    const end = Math.min(this.usedWords, expected + NEARBY_WORDS);
+    for (let next = expected; next < end; next += KEY_WORDS) {
+      if (compare128(words, next, key, at) !== 0) continue;
+      this.expected = next + KEY_WORDS;
       return true;
     }
+    for (let earlier = Math.max(0, expected - NEARBY_WORDS); earlier < expected; earlier += KEY_WORDS)
+      if (compare128(words, earlier, key, at) === 0) return true;
     if (this.mask === 0) this.buildIndex();
     return this.slots[this.slotOf(hash, key, at)] !== 0;
   }

@@ -59,7 +59,7 @@ export class NoteRows {
   /** The number of note rows in the transfer table. */
   count = 0;
   /** The sets with unwritten notes, by the hash of their key. */
-  private readonly changed = new Map<number, NoteSet>();
+  private changed = new Map<number, NoteSet>();
   /** The set of each unwritten note, in order. */
   private changes: NoteSet[] = [];
   /** The last set of each kind of owner, because a request asks for the same one several times. */
@@ -142,7 +142,8 @@ export class NoteRows {
       set.unwritten = 0;
     }
     this.changes = [];
-    this.changed.clear();
+    // After `clear`, the map's discarded storage would keep the sets alive until the next full garbage collection.
+    this.changed = new Map();
     this.forgetRecent();
   }
 
@@ -208,8 +209,8 @@ export class NoteRows {
 
   private write(set: NoteSet): void {
     const { transfers } = this;
-    const bytes = encodeNotes(set.notes);
-    for (let part = 0, from = 0; from < bytes.length; part++, from += PART_BYTES) {
+    const length = encodeNotes(set.notes);
+    for (let part = 0, from = 0; from < length; part++, from += PART_BYTES) {
       const key = this.keyOf(set, set.versions, part);
       const row = transfers.appendEmpty(transfers.hashOf(key, 0));
       const words = transfers.rows.pageOf(row);
@@ -218,12 +219,12 @@ export class NoteRows {
       words[at + Word.OWNER] = set.owner;
       words[at + Word.VERSION] = set.versions;
       words[at + Word.PART] = part;
-      words[at + Word.LENGTH] = bytes.length;
+      words[at + Word.LENGTH] = length;
       // The flag keeps a lookup of a UUID from finding the row.
       transfers.setOutcome(row, NOTE_RESULT, RowFlag.TEXT_ID, -1, 0);
-      const piece = bytes.length <= PART_BYTES ? bytes : bytes.subarray(from, from + PART_BYTES);
-      const { page, start } = transfers.extras.reserve(row, piece.length);
-      page.set(piece, start);
+      const size = Math.min(PART_BYTES, length - from);
+      const { page, start } = transfers.extras.reserve(row, size);
+      page.set(new Uint8Array(encodedMemory, from, size), start);
       this.count++;
     }
   }
@@ -261,20 +262,28 @@ function belongsTo({ owner: actual, key }: NoteSet, owner: NoteOwner, id: Uint32
 /** While a set is encoded: for each kind, the position of the oldest note that still applies. */
 const firstCurrent = new Uint32Array(256);
 
-function encodeNotes(all: readonly Note[]): Buffer {
-  for (const { kind } of all) firstCurrent[kind] = 0;
-  all.forEach(({ kind, replaces }, i) => {
-    if (replaces) firstCurrent[kind] = i;
-  });
-  const notes = all.filter(({ kind }, i) => i >= word(firstCurrent, kind));
-  const bytes = Buffer.allocUnsafe(notes.reduce((sum, { value }) => sum + NOTE_HEADER_BYTES + value.length, 0));
-  let at = 0;
+/** The set that was encoded last. The memory grows to the size of the largest set. */
+let encodedMemory = new ArrayBuffer(PART_BYTES);
+let encoded = Buffer.from(encodedMemory);
+
+/** Encodes the notes that still apply into `encoded`, and returns their length. */
+function encodeNotes(notes: readonly Note[]): number {
+  let capacity = 0;
   for (const { kind, value } of notes) {
-    bytes[at] = kind;
-    bytes.set(value, bytes.writeUInt32LE(value.length, at + 1));
+    firstCurrent[kind] = 0;
+    capacity += NOTE_HEADER_BYTES + value.length;
+  }
+  if (capacity > encoded.length) encoded = Buffer.from((encodedMemory = new ArrayBuffer(capacity)));
+  for (let i = 0; i < notes.length; i++) if (notes[i]!.replaces) firstCurrent[notes[i]!.kind] = i;
+  let at = 0;
+  for (let i = 0; i < notes.length; i++) {
+    const { kind, value } = notes[i]!;
+    if (i < word(firstCurrent, kind)) continue;
+    encoded[at] = kind;
+    encoded.set(value, encoded.writeUInt32LE(value.length, at + 1));
     at += NOTE_HEADER_BYTES + value.length;
   }
-  return bytes;
+  return at;
 }
 
 function decodeNotes(bytes: Buffer): Note[] {
