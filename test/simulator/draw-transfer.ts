@@ -2,7 +2,7 @@ import type { SeededRandom } from '../support/seeded-random';
 import type { ClientHistory, TransferOperation } from './client-history';
 
 /** The account that funds the others. It may have a negative balance. */
-export const BANK = 'bank';
+export const BANK = 'mint';
 /** Accounts between which large amounts move. */
 export const RICH_ACCOUNTS: readonly string[] = Array.from({ length: 8 }, (_, at) => `rich-${at + 1}`);
 

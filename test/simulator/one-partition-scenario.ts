@@ -3,6 +3,7 @@ import type { LedgerClient } from '../../src/client';
 import { STREAMS_VERSION } from '../../src/ledger/tables/tables';
 import { encodeValues } from '../../src/log/chunk';
 import { BooksClient } from './books-client';
+import { ControlsClient } from './controls-client';
 import type { RunReport } from './client-history';
 import { BANK, RICH_ACCOUNTS } from './draw-transfer';
 import { HalfConnected, SETTLING_SECONDS, STEADY_SECONDS } from './half-connected';
@@ -42,7 +43,9 @@ export class OnePartitionScenario extends Scenario {
     const clients = Array.from({ length: CLIENTS }, (_, at) => this.client(`c${at + 1}`).run(stopped));
     const library = Array.from({ length: LIBRARY_CLIENTS }, (_, at) => this.useLibrary(`l${at + 1}`, stopped));
     const consumer = this.consumeRecords('consumer', stopped);
-    const optional = [this.kinds, this.books].flatMap((client) => (client ? [client.run(stopped)] : []));
+    // These two clients draw the same ids, so a run has only one of them.
+    const special = this.kinds ?? new ControlsClient(this.sim, this.client('controls'));
+    const optional = [special, this.books].flatMap((client) => (client ? [client.run(stopped)] : []));
     return [...clients, ...library, consumer, ...optional, ...this.useStreams(stopped)];
   }
 

@@ -3,7 +3,7 @@ import type { Trace } from './trace';
 import { MILLISECOND, type VirtualTime } from './virtual-time';
 
 /** Three seconds before midnight in Berlin, on the day when summer time ends, so that every run has two days. */
-const EPOCH_MICROS = Date.parse('2025-10-26T22:59:57Z') * 1000;
+export const EPOCH_MICROS = Date.parse('2025-10-26T22:59:57Z') * 1000;
 
 /**
  * The lifetime of one process. Every event that can run its code passes through this class, so nothing runs after the
