@@ -10,6 +10,8 @@ import {
   type GroupPosition,
   type SubmitRequest,
 } from '../../../src/group/node-port';
+import { decodeCommand } from '../../../src/ledger/commands/command-codec';
+import { iterateChunks } from '../../../src/log/chunk';
 import { type Ledger } from '../../../src/partitions/ledger';
 import { MILLISECOND, SECOND, VirtualTime } from '../../simulator/virtual-time';
 import { SeededRandom } from '../../support/seeded-random';
@@ -23,8 +25,9 @@ import { countInFlight, type Driver, newDriver, newLedger, type Timers } from '.
  * - restart: the drivers crash and a state may be restored from a snapshot, or a partition gets another leader.
  * - lag: the nodes that serve calls read from followers.
  * - skew: the clocks of the partitions differ.
+ * - depose: a round's commit arrives only after another coordinator has begun its epoch.
  */
-export const FAULTS = ['lose', 'restart', 'lag', 'skew'] as const;
+export const FAULTS = ['lose', 'restart', 'lag', 'skew', 'depose'] as const;
 export type Fault = (typeof FAULTS)[number];
 
 /** A hold's time runs out, and later its funds are released. These are two events, even with one partition. */
@@ -34,6 +37,8 @@ const WORK_MS = 8_000;
 const PATIENCE = 120 * SECOND;
 const MAX_STEPS = 500_000;
 const MAX_FAULTS = 2;
+/** Higher than the chance of the other faults, which can strike at every write. */
+const DEPOSE_CHANCE = 0.1;
 const MAX_SKEW = 20 * MILLISECOND;
 
 /** One attempt at a call. Times are virtual. */
@@ -189,8 +194,8 @@ export class World {
     this.messages--;
   }
 
-  private strikes(fault: Fault, what: string): boolean {
-    if (this.faultsLeft === 0 || !this.faults.includes(fault) || !this.random.chance(0.03)) return false;
+  private strikes(fault: Fault, what: string, chance = 0.03): boolean {
+    if (this.faultsLeft === 0 || !this.faults.includes(fault) || !this.random.chance(chance)) return false;
     this.faultsLeft--;
     this.trace?.(`FAULT: ${what}`);
     return true;
@@ -275,6 +280,7 @@ export class World {
   }
 
   private async submit(number: number, request: SubmitRequest, deadlineMs: number): Promise<Committed> {
+    if (number === 0 && this.faults.includes('depose')) await this.deposeBefore(request);
     if (this.strikes('lose', `a write to partition ${number} is lost`)) throw lostError();
     if (this.strikes('lose', `a write to partition ${number} fails, but arrives later`)) {
       this.travel(50 * this.delay())
@@ -286,6 +292,16 @@ export class World {
     await this.travel();
     if (this.strikes('lose', `an answer of partition ${number} is lost`)) throw lostError();
     return committed;
+  }
+
+  /** Sometimes replaces the coordinator that wants to commit a round, and waits until its successor has taken over. */
+  private async deposeBefore({ chunk }: SubmitRequest): Promise<void> {
+    const command = decodeCommand(iterateChunks(chunk)[0]!.record(0));
+    if (command?.kind !== 'commit_round' || command.deliveries.length === 0) return;
+    if (!this.strikes('depose', 'a commit is held back while the coordinator is replaced', DEPOSE_CHANCE)) return;
+    const { leader } = this.partitions[0]!;
+    this.startDriver([0]);
+    await leader.until(() => leader.state.reader.rounds.decisions().epoch > command.epoch);
   }
 
   private ports(isAlive = () => true, readsLeaders = false): GroupPort[] {

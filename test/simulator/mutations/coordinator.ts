@@ -11,7 +11,7 @@ export const COORDINATOR_MUTATIONS: readonly Mutation[] = [
     name: 'old-epoch-commits',
     source: SOURCE,
     breaks: 'A coordinator that has been replaced can still commit a round.',
-    runs: ['--partitions', '2', '--nodes', '3', '--seconds', '4', '--only', 'late-steps,hand-over'],
+    races: ['--faults', 'depose'],
     edits: [{ file: ROUNDS, original: `epoch === rounds.epoch;`, replacement: `true;` }],
   },
   {
