@@ -9,6 +9,7 @@ const { readFileSync } = require('node:fs');
 const Module = require('node:module');
 const { dirname, join, resolve } = require('node:path');
 const { parseArgs } = require('node:util');
+const { withSmallSizes } = require('./small-sizes.cjs');
 
 const SCRIPT = require.resolve('./bundled-simulator.cjs');
 const ROOT = resolve(SCRIPT, '..', '..');
@@ -16,10 +17,10 @@ const ROOT = resolve(SCRIPT, '..', '..');
 
 /**
  * @param {string} entry the path of a source, relative to test/simulator
- * @param {{ edit?: Editor, hasSourceMap?: boolean }} options
+ * @param {{ edit?: Editor, hasSourceMap?: boolean, hasSmallSizes?: boolean }} options
  * @returns {Promise<unknown>} its exports
  */
-async function load(entry, { edit = (_path, text) => text, hasSourceMap = false } = {}) {
+async function load(entry, { edit = (_path, text) => text, hasSourceMap = false, hasSmallSizes = false } = {}) {
   const { rolldown } = await import('rolldown');
   const bundle = await rolldown({
     input: join(ROOT, 'test', 'simulator', entry),
@@ -32,7 +33,11 @@ async function load(entry, { edit = (_path, text) => text, hasSourceMap = false 
         name: 'sources',
         load(path) {
           if (!path.endsWith('.ts')) return null;
-          return edit(path, readFileSync(path, 'utf8')).replaceAll('__dirname', JSON.stringify(dirname(path)));
+          const text = edit(path, readFileSync(path, 'utf8'));
+          return (hasSmallSizes ? withSmallSizes(path, text) : text).replaceAll(
+            '__dirname',
+            JSON.stringify(dirname(path)),
+          );
         },
       },
     ],
@@ -63,6 +68,13 @@ async function editorOf(argv) {
   return typeof mutate === 'string' ? (await loadMutations()).editorOf(mutate, ROOT) : undefined;
 }
 
+/** @returns {Promise<number>} the exit status of a worker that searches for one planted bug after another */
+async function serveSearches() {
+  const edit = await (await loadMutations()).editorOfAll(ROOT);
+  const worker = await load('mutations/search-worker.ts', { edit, hasSmallSizes: true });
+  return /** @type {typeof import('../test/simulator/mutations/search-worker')} */ (worker).serveSearches();
+}
+
 /**
  * @param {string[]} argv
  * @param {(text: string) => void} print
@@ -70,13 +82,14 @@ async function editorOf(argv) {
  */
 async function main(argv, print) {
   const { values } = parseArgs({ args: argv, strict: false });
+  if (values['search-worker']) return serveSearches();
   if (Object.keys(values).some((name) => name.includes('planted-bug') || name === 'list-mutations')) {
     return (await loadMutations()).main(argv, print, SCRIPT);
   }
   const { worker, seeds } = values;
   const edit = await editorOf(argv);
   // A source map slows down startup and the creation of errors, so it is generated only when a single seed is rerun.
-  const options = { edit, hasSourceMap: seeds === undefined && !worker };
+  const options = { edit, hasSmallSizes: true, hasSourceMap: seeds === undefined && !worker };
   const simulator = /** @type {typeof import('../test/simulator/main')} */ (await load('main.ts', options));
   return worker ? simulator.serveSeeds() : simulator.main(argv, print, SCRIPT);
 }

@@ -7,20 +7,27 @@ import { violated } from './violation';
  * 3.5).
  */
 export class AnswerChecks {
-  /** The highest index that one node has acknowledged to another in a term. */
-  private readonly acknowledged = new Map<string, number>();
+  /** The highest index that was acknowledged, by leader, term and follower. */
+  private readonly acknowledged = new Map<string, Map<string, number>[]>();
 
   sent(message: Message): void {
     if (message.type !== 'appendResp' || message.reject) return;
-    const key = keyOf(message.from, message.to, message.term);
-    if (message.index > (this.acknowledged.get(key) ?? 0)) this.acknowledged.set(key, message.index);
+    const indexes = this.acknowledgedTo(message.to, message.term);
+    if (message.index > (indexes.get(message.from) ?? 0)) indexes.set(message.from, message.index);
+  }
+
+  private acknowledgedTo(leader: string, term: number): Map<string, number> {
+    let terms = this.acknowledged.get(leader);
+    if (!terms) this.acknowledged.set(leader, (terms = []));
+    return (terms[term] ??= new Map<string, number>());
   }
 
   /** Checks a node after an event has occurred on it. */
   look({ name }: GroupMember, status: CoreStatus): void {
     if (status.role !== 'leader') return;
+    const indexes = this.acknowledgedTo(status.id, status.term);
     for (const { id, match } of status.peers) {
-      const told = this.acknowledged.get(keyOf(id, status.id, status.term)) ?? 0;
+      const told = indexes.get(id) ?? 0;
       if (match <= told) continue;
       violated(
         'answers of the own term',
@@ -28,8 +35,4 @@ export class AnswerChecks {
       );
     }
   }
-}
-
-function keyOf(from: string, to: string, term: number): string {
-  return `${from} ${to} ${term}`;
 }

@@ -63,6 +63,13 @@ export class CommitChecks {
       this.advanced(name, status, log, from, configurations);
     }
     const { commit, configuration } = status;
+    if (
+      sameProcess &&
+      commit === before.commit &&
+      configuration === before.configuration &&
+      log.durableIndex === before.durable
+    )
+      return;
     this.before.set(node, { replica, commit, configuration, durable: log.durableIndex });
   }
 

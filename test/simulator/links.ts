@@ -25,7 +25,7 @@ interface Link {
  * but a member may be quiescent only while it is connected to its leader.
  */
 export class Links {
-  private readonly links = new Map<string, Link>();
+  private readonly links = new Map<SimNode, Map<SimNode, Link>>();
   private readonly resting = new WeakSet<object>();
 
   constructor(
@@ -46,19 +46,24 @@ export class Links {
   }
 
   isLinked(node: SimNode, peer: NodeId): boolean {
-    for (const { own, peerId } of this.links.values()) if (own === node.life && peerId === peer) return true;
+    for (const { own, peerId } of this.linksOf(node).values()) if (own === node.life && peerId === peer) return true;
     return false;
   }
 
+  private linksOf(node: SimNode): Map<SimNode, Link> {
+    let links = this.links.get(node);
+    if (!links) this.links.set(node, (links = new Map<SimNode, Link>()));
+    return links;
+  }
+
   private review(node: SimNode, other: SimNode): void {
-    const key = `${node.name}>${other.name}`;
-    const found = this.links.get(key);
+    const found = this.linksOf(node).get(other);
     const link = found?.own === node.life ? found : undefined;
     const passes = this.network.passes(node.name, other.name) && this.network.passes(other.name, node.name);
     const answers = passes && other.running !== undefined && other.life?.isPaused === false;
     if (!link) {
       if (answers)
-        this.change(node, key, { own: node.life!, peer: other.life!, peerId: other.id, silentSince: undefined });
+        this.change(node, other, { own: node.life!, peer: other.life!, peerId: other.id, silentSince: undefined });
       return;
     }
     const isSame = other.life === link.peer && other.id === link.peerId;
@@ -69,12 +74,13 @@ export class Links {
     }
     link.silentSince ??= this.time.now;
     const isRefused = isReset || (answers && !isSame);
-    if (isRefused || this.time.now - link.silentSince >= SILENT_MICROS) this.change(node, key, undefined, link.peerId);
+    if (isRefused || this.time.now - link.silentSince >= SILENT_MICROS)
+      this.change(node, other, undefined, link.peerId);
   }
 
-  private change(node: SimNode, key: string, link: Link | undefined, peerId = link?.peerId ?? ''): void {
-    if (link) this.links.set(key, link);
-    else this.links.delete(key);
+  private change(node: SimNode, other: SimNode, link: Link | undefined, peerId = link?.peerId ?? ''): void {
+    if (link) this.linksOf(node).set(other, link);
+    else this.linksOf(node).delete(other);
     node.linkChanged(peerId);
   }
 

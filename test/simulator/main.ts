@@ -1,10 +1,13 @@
 import { parseRunOptions, commandFor, USAGE, type RunOptions } from './run-options';
 import { runSeed, type SeedFailure, type SeedResult } from './seed-run';
-import { inWorkers, SEEDS_PER_PROCESS } from './seed-workers';
+import { inWorkers } from './seed-workers';
 import { shrink } from './shrink';
 import { Summary } from './summary';
 
 export { serveSeeds } from './seed-workers';
+
+/** A worker takes time to start, but runs seeds faster. */
+const MAX_SEEDS_WITHOUT_WORKER = 9;
 
 type Print = (text: string) => void;
 
@@ -24,7 +27,7 @@ export async function main(argv: readonly string[], print: Print, script = ''): 
   const sum = new Summary();
   const endsAt = performance.now() + choice.minutes * 60_000;
   let status = 0;
-  const usesWorkers = choice.jobs > 1 || (choice.seeds > SEEDS_PER_PROCESS && !choice.trace && script !== '');
+  const usesWorkers = choice.jobs > 1 || (choice.seeds > MAX_SEEDS_WITHOUT_WORKER && !choice.trace && script !== '');
   for await (const result of usesWorkers ? inWorkers(choice, script) : inThisProcess(choice, print)) {
     if (result.kind === 'clean') {
       sum.add(result.report);

@@ -91,7 +91,7 @@ export class MembershipOrders extends FaultInjector {
   move(): void {
     const node = this.any(this.targets.nodes.filter(({ life, duty }) => !life && duty !== 'spare'));
     if (!node) return;
-    node.port += 1;
+    node.changeAddress();
     this.report(node.name, 'address changed');
     node.boot();
   }

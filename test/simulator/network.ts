@@ -32,7 +32,7 @@ export class Network {
    * server.
    */
   isHealed = false;
-  private readonly cut = new Set<string>();
+  private readonly cut = new Map<string, Set<string>>();
   private readonly slow = new Map<string, number>();
 
   constructor(
@@ -43,12 +43,12 @@ export class Network {
 
   cutLink(from: string, to: string): void {
     this.expectFaults(from, to);
-    this.cut.add(linkOf(from, to));
+    this.cut.set(from, (this.cut.get(from) ?? new Set<string>()).add(to));
   }
 
   /** Restores a link that was cut. */
   openLink(from: string, to: string): void {
-    this.cut.delete(linkOf(from, to));
+    this.cut.get(from)?.delete(to);
   }
 
   /** Adds `micros` of delay to a link. */
@@ -68,7 +68,7 @@ export class Network {
   }
 
   passes(from: string, to: string): boolean {
-    return !this.cut.has(linkOf(from, to));
+    return this.cut.get(from)?.has(to) !== true;
   }
 
   /** Delivers a message once, several times or never. With `once` it is never duplicated, as on a single connection. */
@@ -88,7 +88,8 @@ export class Network {
   private deliverLater(from: string, to: string, deliver: () => void): void {
     const { random, weather } = this;
     const [low, high] = weather.delay;
-    let delay = low + random.below(high - low + 1) + (this.slow.get(linkOf(from, to)) ?? 0);
+    let delay = low + random.below(high - low + 1);
+    if (this.slow.size > 0) delay += this.slow.get(linkOf(from, to)) ?? 0;
     if (random.chance(weather.late)) {
       delay += random.below(weather.lateMicros + 1);
       this.counts.add('message late');

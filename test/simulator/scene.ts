@@ -4,6 +4,7 @@ import { MILLISECOND } from './virtual-time';
 
 const STEP_MS = 900;
 const POLL_MICROS = 100;
+const MAX_POLL_MICROS = 10 * MILLISECOND;
 
 /** Thrown to abort a scene, because a step timed out or the faults have been healed. */
 class SceneOver extends Error {
@@ -88,9 +89,11 @@ export abstract class Scene extends FaultInjector {
   protected async until(condition: () => boolean): Promise<void> {
     const deadline = this.targets.time.now + STEP_MS * MILLISECOND;
     this.expectRunning();
-    while (!condition()) {
+    for (let isFirst = true; !condition(); isFirst = false) {
       if (this.targets.time.now > deadline) throw new SceneOver();
-      await this.pause(POLL_MICROS);
+      // Nothing changes before the next event, but the step that began the wait may still schedule some.
+      const idleMicros = isFirst ? 0 : Math.min(this.targets.time.idleMicros, MAX_POLL_MICROS);
+      await this.pause(Math.max(1, Math.ceil(idleMicros / POLL_MICROS)) * POLL_MICROS);
     }
   }
 

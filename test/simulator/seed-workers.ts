@@ -1,9 +1,10 @@
 import { fork, type ChildProcess } from 'node:child_process';
 import type { RunOptions } from './run-options';
 import { runSeed, type SeedChoice, type SeedResult } from './seed-run';
+import { WORKER_FLAGS } from './worker-flags';
 
-/** A process grows by about 60 MB with each seed, so long runs replace their workers. */
-export const SEEDS_PER_PROCESS = 20;
+/** Optimizing the code costs as much as many seeds, so workers are replaced only rarely, to bound their memory. */
+const SEEDS_PER_PROCESS = 500;
 
 /** A request to a worker process. */
 export interface SeedRequest {
@@ -24,7 +25,7 @@ export async function* inWorkers(choice: RunOptions, script: string): AsyncGener
   const workers = new Set<ChildProcess>();
   const startWorker = (): void => {
     const args = ['--worker', ...(mutate === undefined ? [] : ['--mutate', mutate])];
-    const worker = fork(script, args, { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] });
+    const worker = fork(script, args, { execArgv: WORKER_FLAGS, stdio: ['ignore', 'inherit', 'inherit', 'ipc'] });
     workers.add(worker);
     let served = 0;
     const ask = (): void => {

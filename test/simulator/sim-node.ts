@@ -80,8 +80,8 @@ export class SimNode {
   needsUpgrade = false;
   /** True if the node announces through gossip that it has left permanently. */
   saysFarewell = false;
-  /** The port of the address at which peers reach the node. */
-  port = 1;
+  /** The address at which peers reach the node. */
+  rpcAddr: string;
   /** Machines that this node's gossip wrongly considers failed. */
   readonly doubts = new Set<string>();
   /** Microseconds that this machine's wall clock is ahead. */
@@ -107,6 +107,7 @@ export class SimNode {
   readonly members: readonly GroupMember[];
   readonly random: SeededRandom;
   private bootedAt = 0;
+  private port = 1;
   /** Peers whose machines refused a connection and have not accepted one since. */
   private readonly ended = new Set<NodeId>();
 
@@ -116,6 +117,7 @@ export class SimNode {
     seed: number,
   ) {
     this.rules = world.oldRules;
+    this.rpcAddr = `${name}:${this.port}`;
     this.random = new SeededRandom(seed);
     this.members = Array.from({ length: world.partitions }, (_, group) => new GroupMember(this, group));
   }
@@ -124,8 +126,8 @@ export class SimNode {
     return group === 0 ? this.running?.first : this.running?.others?.get(group);
   }
 
-  get rpcAddr(): string {
-    return `${this.name}:${this.port}`;
+  changeAddress(): void {
+    this.rpcAddr = `${this.name}:${++this.port}`;
   }
 
   newId(): NodeId {
@@ -156,11 +158,11 @@ export class SimNode {
 
   /** Starts the process. It is up once `running` is set. */
   boot(): void {
-    const { time, trace } = this.world;
+    const { time, touched, trace } = this.world;
     const life = new ProcessLife(this.name, time, trace, {
       skewMicros: () => this.skewMicros,
       logged: (message) => this.logged(message),
-      ran: () => this.world.touched.add(this),
+      ran: () => touched.includes(this) || touched.push(this),
     });
     this.life = life;
     this.bootedAt = time.now;

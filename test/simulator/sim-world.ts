@@ -41,7 +41,7 @@ export interface SimWorld {
   readonly partitions: number;
   readonly lateSteps: LateSteps;
   /** Nodes that were active in this step. They are checked at the end of the step. */
-  readonly touched: Set<SimNode>;
+  readonly touched: SimNode[];
   nameOf(id: NodeId): string;
   /** Called when the machine's disk has been given a node id. */
   named(node: SimNode): void;

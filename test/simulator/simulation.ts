@@ -87,7 +87,7 @@ export class Simulation implements SimWorld {
   readonly time = new VirtualTime();
   readonly trace: Trace;
   readonly counts = new FaultCounts();
-  readonly touched = new Set<SimNode>();
+  readonly touched: SimNode[] = [];
   readonly clusterId = CLUSTER_ID;
   readonly settings: NodeSettings;
   readonly oldRules: Rules;
@@ -165,10 +165,13 @@ export class Simulation implements SimWorld {
   /** Runs events until `done` returns true, and throws if that takes longer than `seconds`. */
   async until(what: string, seconds: number, done: () => boolean): Promise<void> {
     const deadline = this.time.now + seconds * 1_000_000;
-    while (!done()) {
+    const isDone = (): boolean => {
+      this.checkStep();
+      if (done()) return true;
       if (this.time.now > deadline) violated('liveness', `in ${seconds} seconds there was no ${what}`);
-      await this.step();
-    }
+      return false;
+    };
+    if (!done() && !(await this.time.stepUntil(isDone))) violated('liveness', 'nothing will ever happen again');
   }
 
   /**
@@ -292,13 +295,11 @@ export class Simulation implements SimWorld {
     this.failure ??= { error };
   }
 
-  private async step(): Promise<void> {
-    if (!(await this.time.step())) violated('liveness', 'nothing will ever happen again');
+  private checkStep(): void {
     if (this.failure) throw this.failure.error;
-    for (const node of this.touched) {
+    for (let node = this.touched.pop(); node; node = this.touched.pop()) {
       for (const member of node.members) this.groups[member.group]!.look(member);
     }
-    this.touched.clear();
   }
 
   private configurations(): Configuration[] {
@@ -306,7 +307,7 @@ export class Simulation implements SimWorld {
   }
 
   private machineOf(id: NodeId): string {
-    return this.nameOf(id).split('#')[0]!;
+    return textBefore('#', this.nameOf(id));
   }
 
   private calleeAt(address: string): Callee | undefined {
@@ -339,5 +340,10 @@ export class Simulation implements SimWorld {
 }
 
 function machineAt(address: string): string {
-  return address.split(':')[0]!;
+  return textBefore(':', address);
+}
+
+function textBefore(separator: string, text: string): string {
+  const at = text.indexOf(separator);
+  return at < 0 ? text : text.slice(0, at);
 }

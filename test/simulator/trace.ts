@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { SECOND } from './virtual-time';
 
 const KEPT = 60;
 /** Hashing many lines at once costs far less than hashing each. */
@@ -18,7 +19,9 @@ export class Trace {
   ) {}
 
   add(who: string, what: string): void {
-    const line = `${(this.now() / 1_000_000).toFixed(6)} ${who} ${what}`;
+    const now = this.now();
+    // This is several times faster than `toFixed`.
+    const line = `${Math.floor(now / SECOND)}.${String(SECOND + (now % SECOND)).slice(1)} ${who} ${what}`;
     this.unhashed += `${line}\n`;
     if (this.unhashed.length >= HASHED_CHARACTERS) {
       this.digest.update(this.unhashed);

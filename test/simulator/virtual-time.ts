@@ -2,12 +2,15 @@
 export const MILLISECOND = 1_000;
 export const SECOND = 1_000_000;
 
+/** Each turn of Node's event loop makes system calls, so the immediates of many steps share one. */
+const STEPS_PER_TURN = 64;
+
 interface ScheduledEvent {
   readonly at: number;
   /** Events with the same time run in the order in which they were scheduled. */
   readonly order: number;
-  readonly task: () => void;
-  cancelled: boolean;
+  /** Undefined if the event is cancelled. */
+  task: (() => void) | undefined;
 }
 
 /**
@@ -26,11 +29,16 @@ export class VirtualTime {
    * @returns a function that cancels the task
    */
   after(micros: number, task: () => void): () => void {
-    const event = { at: this.now + Math.max(0, Math.round(micros)), order: this.orders++, task, cancelled: false };
+    const event: ScheduledEvent = { at: this.now + Math.max(0, Math.round(micros)), order: this.orders++, task };
     this.push(event);
     return () => {
-      event.cancelled = true;
+      event.task = undefined;
     };
+  }
+
+  /** How long nothing is scheduled to happen. */
+  get idleMicros(): number {
+    return (this.heap[0]?.at ?? this.now) - this.now;
   }
 
   sleep(micros: number): Promise<void> {
@@ -42,13 +50,42 @@ export class VirtualTime {
    * @returns false if there are no more events
    */
   async step(): Promise<boolean> {
+    if (!this.runNext()) return false;
+    // Node runs every ready promise before the next immediate, so this reliably marks the end of the step.
+    await new Promise((resolve) => setImmediate(resolve));
+    return true;
+  }
+
+  /**
+   * Makes at least one step, and calls `isDone` after each. This is much cheaper than a loop over `step`.
+   * @returns false if there are no more events
+   */
+  stepUntil(isDone: () => boolean): Promise<boolean> {
+    return new Promise((resolve, reject: (error: unknown) => void) => {
+      let [queued, isOver] = [0, false];
+      const step = (hasStepEnded = true): void => {
+        if (isOver) return;
+        try {
+          const hasSucceeded = hasStepEnded && isDone();
+          isOver = hasSucceeded || !this.runNext();
+          if (isOver) resolve(hasSucceeded);
+          else if (--queued <= 0) for (queued = 0; queued < STEPS_PER_TURN; queued++) setImmediate(step);
+        } catch (error) {
+          isOver = true;
+          reject(error);
+        }
+      };
+      step(false);
+    });
+  }
+
+  private runNext(): boolean {
     for (let event = this.pop(); event; event = this.pop()) {
-      if (event.cancelled) continue;
+      const { task } = event;
+      if (!task) continue;
       this.now = event.at;
       this.events += 1;
-      event.task();
-      // Node runs every ready promise before the next immediate, so this reliably marks the end of the step.
-      await new Promise((resolve) => setImmediate(resolve));
+      task();
       return true;
     }
     return false;

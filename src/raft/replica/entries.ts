@@ -33,16 +33,28 @@ export function verifyEntry(entry: Entry, group: number): void {
 
 /** The part of the log store that the core reads. */
 export function logView(log: LogStore): LogView {
-  return {
-    get firstIndex() {
-      return log.firstIndex;
-    },
-    get lastIndex() {
-      return log.lastIndex;
-    },
-    termAt: (index) => log.termAt(index),
-    cachedEntries: (from, maxBytes, maxCount) => log.cached(from, maxBytes)?.slice(0, maxCount).map(entryOf),
-  };
+  return new StoreView(log);
+}
+
+/** This is a class, because V8 cannot optimize the getters of an object literal that exists once for each group. */
+class StoreView implements LogView {
+  constructor(private readonly log: LogStore) {}
+
+  get firstIndex(): number {
+    return this.log.firstIndex;
+  }
+
+  get lastIndex(): number {
+    return this.log.lastIndex;
+  }
+
+  termAt(index: number): number | undefined {
+    return this.log.termAt(index);
+  }
+
+  cachedEntries(from: number, maxBytes: number, maxCount: number): Entry[] | undefined {
+    return this.log.cached(from, maxBytes)?.slice(0, maxCount).map(entryOf);
+  }
 }
 
 const SCAN_BYTES = 1 << 20;

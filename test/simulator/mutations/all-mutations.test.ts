@@ -1,14 +1,17 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { runInNewContext } from 'node:vm';
 import { transformSync } from '@swc/core';
+import ts from 'typescript';
 import { ALL_MUTATIONS, mutationList, mutationNamed } from './all-mutations';
-import { applyEdit, EditError, editorFor, type Mutation } from './mutation';
+import { applyEdit, EditError, editorFor, type Mutation, SWITCH } from './mutation';
+import { switchingEditor } from './switches';
 
 const root = resolve(__dirname, '../../..');
 
 /** Returns every source file that the mutation changes, compiled as the loader compiles it. */
 function compiled(mutation: Mutation): string[] {
-  const edit = editorFor(mutation, root);
+  const edit = switchingEditor(ts, [mutation], root);
   const files = new Set(mutation.edits.map(({ file }) => join(root, file)));
   return [...files].map((path) => {
     const text = readFileSync(path, 'utf8');
@@ -56,6 +59,13 @@ describe('an edit', () => {
     const editor = editorFor({ name: 'x', source: 'x', breaks: 'X.', edits: [edit] }, '/root');
     expect(editor('/root/src/a.ts', 'return a + b;')).toBe('return a - b;');
     expect(editor('/root/src/b.ts', 'return a + b;')).toBe('return a + b;');
+  });
+
+  test('behind a switch takes effect only while its bug is active, and must be inside a function', () => {
+    const editor = switchingEditor(ts, [{ name: 'x', source: 'x', breaks: 'X.', edits: [edit] }], '/root');
+    const code = editor('/root/src/a.ts', 'function sum(a, b) { return a + b; } sum(5, 3);');
+    expect(['x', 'y'].map((bug) => runInNewContext(code, { [SWITCH]: bug }))).toEqual([2, 8]);
+    expect(() => editor('/root/src/a.ts', 'const sum = a + b;')).toThrow('outside a function');
   });
 
   test('is refused if the source no longer matches', () => {

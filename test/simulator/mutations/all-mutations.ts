@@ -1,6 +1,7 @@
 import { ACCOUNTING_MUTATIONS } from './accounting';
 import { CLIENT_MUTATIONS } from './clients';
 import { COMMIT_MUTATIONS } from './commitment';
+import { CONTROL_MUTATIONS } from './controls';
 import { CROSS_TRANSFER_MUTATIONS } from './cross-transfers';
 import { COORDINATOR_MUTATIONS } from './coordinator';
 import { LEGACY_MUTATIONS } from './legacy-cross-transfers';
@@ -38,6 +39,7 @@ export const ALL_MUTATIONS: readonly Mutation[] = [
   ...PLACEMENT_MUTATIONS,
   ...MONEY_FLOW_MUTATIONS,
   ...ACCOUNTING_MUTATIONS,
+  ...CONTROL_MUTATIONS,
 ];
 
 /** @throws RangeError if no mutation has this name */

@@ -148,7 +148,7 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: RULES,
-        original: `if (!mayDebit || isZero128(moved, 0)) return`,
+        original: `if (!mayDebit) return`,
         replacement: `if (mayDebit === undefined) return`,
       },
     ],
@@ -161,8 +161,8 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'src/ledger/rules/posting.ts',
-        original: `const SMALL_AMOUNT_HIGH_WORD_LIMIT = 1 << 20;`,
-        replacement: `const SMALL_AMOUNT_HIGH_WORD_LIMIT = 1 << 21;`,
+        original: `high >= SMALL_AMOUNT_HIGH_WORD_LIMIT`,
+        replacement: `high >= 2 * SMALL_AMOUNT_HIGH_WORD_LIMIT`,
       },
     ],
   },

@@ -1,3 +1,4 @@
+import { HotWord } from '../../../src/ledger/tables/account-table';
 import { RUNS } from './cross-transfers';
 import type { Mutation } from './mutation';
 
@@ -179,16 +180,10 @@ const BUGS: readonly Mutation[] = [
     edits: [
       {
         file: PAYEE,
-        original: `import { type Tables }`,
-        replacement: `import { HotWord } from '../tables/account-table';
-import { type Tables }`,
-      },
-      {
-        file: PAYEE,
         original: `if (posts && !staysOnHold) posting.post(debit, credit, plan.moved);`,
         replacement: `if (posts && !staysOnHold) posting.post(debit, credit, plan.moved);
     const { hot } = tables.accounts;
-    hot.writablePageOf(debit)[hot.startOf(debit) + HotWord.CREDITS_POSTED] += 1;`,
+    hot.writablePageOf(debit)[hot.startOf(debit) + ${HotWord.CREDITS_POSTED}] += 1;`,
       },
     ],
   },

@@ -1,6 +1,7 @@
-import { mutationList, mutationNamed } from './all-mutations';
+import { ALL_MUTATIONS, mutationList, mutationNamed } from './all-mutations';
 import { editorFor } from './mutation';
 import { prove } from './prove';
+import { switchingEditor } from './switches';
 
 /**
  * Lists the planted bugs or searches for them, depending on the arguments.
@@ -18,4 +19,11 @@ export async function main(argv: readonly string[], print: (text: string) => voi
  */
 export function editorOf(name: string, root: string): (path: string, text: string) => string {
   return editorFor(mutationNamed(name), root);
+}
+
+/** Returns the transformation that plants every bug behind a switch. */
+export async function editorOfAll(root: string): Promise<(path: string, text: string) => string> {
+  // The compiler takes long to load, and the other commands do not need it.
+  const { default: compiler } = await import('typescript');
+  return switchingEditor(compiler, ALL_MUTATIONS, root);
 }

@@ -1,6 +1,9 @@
 import { join } from 'node:path';
 
-/** A change to one source file: a fragment that must occur exactly once, and its replacement. */
+/** The global variable that names the active bug, if all bugs are planted at once. */
+export const SWITCH = 'plantedBug';
+
+/** A change to a function's body: a fragment that must occur exactly once in its file, and its replacement. */
 export interface Edit {
   /** Path relative to the repository root. */
   readonly file: string;

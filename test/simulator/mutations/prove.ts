@@ -1,9 +1,8 @@
-import { spawn } from 'node:child_process';
-import { dirname, join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { ALL_MUTATIONS, mutationNamed } from './all-mutations';
 import type { Mutation } from './mutation';
 import { sampleFor } from './sample';
+import { MAX_MINUTES, type Search, Searcher, type SearchOutput } from './searcher';
 
 const USAGE = `usage: ./scripts/simulate --all-planted-bugs | --planted-bugs NAME,... | --planted-bug-sample KEY
                           [--jobs N] [--seed N] [--seeds COUNT]
@@ -14,13 +13,9 @@ Puts known bugs into the sources, one after the other, and runs the simulator or
   --planted-bug-sample KEY  a few bugs that nearly every seed finds, chosen by any text, such as the hash of a commit
   --jobs N                  the number of bugs to search for at a time (default 1)
   --seed N                  the first seed (default 1)
-  --seeds COUNT             the maximum number of seeds for each bug (default 200); 100 races count as one seed
+  --seeds COUNT             the maximum number of seeds for each bug (default 500); 100 races count as one seed
 `;
 
-/** Time limit for one search, in case a bug causes an infinite loop. */
-const MAX_MINUTES = 30;
-/** How much of the end of a run's output is kept. It is enough for the message that describes the finding. */
-const KEPT_CHARACTERS = 65_536;
 /**
  * A replacement that refers to a name missing from its source file crashes the server immediately, which proves nothing
  * about the simulator.
@@ -58,20 +53,19 @@ export async function prove(argv: readonly string[], script: string, print: (tex
     print(`${(error as Error).message}\n${USAGE}`);
     return 2;
   }
-  const { mutations, hasControls, jobs, seed, seeds } = choice;
+  const { mutations, jobs, seed } = choice;
   print(`| mutation | found by | at seed | after seeds |\n| --- | --- | --- | --- |\n`);
   const waiting = [...mutations];
-  const controls = new Map<string, Promise<Verdict>>();
+  const controls = new Map<string, Promise<SearchOutput>>();
   let missed = 0;
   const work = async (): Promise<void> => {
+    const searcher = new Searcher(script);
     for (let mutation = waiting.shift(); mutation; mutation = waiting.shift()) {
-      const { name, races, runs = USUAL_RUNS } = mutation;
-      const command = races ? [join(dirname(script), 'bundled-races.cjs'), '--bail', ...races] : [script, ...runs];
-      let verdict = await verdictOn([...command, '--mutate', name], seed, races ? seeds * RACES_PER_SEED : seeds);
-      if (hasControls) verdict = await controlled(verdict, command, controls);
+      const verdict = await verdictOn(mutation, choice, searcher, controls);
       if (verdict.kind === 'missed') missed += 1;
       print(rowOf(mutation, verdict, seed));
     }
+    searcher.end();
   };
   await Promise.all(Array.from({ length: jobs }, work));
   print(`${mutations.length - missed} of ${mutations.length} mutations found\n`);
@@ -109,49 +103,40 @@ function chosen(argv: readonly string[]): Choice {
     hasControls: key === undefined,
     jobs: whole(values.jobs, 1),
     seed: whole(values.seed, 1),
-    seeds: whole(values.seeds, 200),
+    seeds: whole(values.seeds, 500),
   };
 }
 
-/**
- * Verifies a finding with a control run, because a seed that fails anyway would appear to find every bug.
- * @param controls cached results of runs without a bug, which most bugs share
- */
-async function controlled(
-  verdict: Verdict,
-  command: readonly string[],
-  controls: Map<string, Promise<Verdict>>,
+/** @param controls the runs without a bug so far, which most bugs share */
+async function verdictOn(
+  { name, races, runs = USUAL_RUNS }: Mutation,
+  { hasControls, seed, seeds }: Choice,
+  searcher: Searcher,
+  controls: Map<string, Promise<SearchOutput>>,
 ): Promise<Verdict> {
-  if (verdict.kind === 'missed') return verdict;
-  const key = [...command, verdict.seed].join(' ');
-  const control = controls.get(key) ?? verdictOn(command, verdict.seed, 1);
-  controls.set(key, control);
-  if ((await control).kind === 'missed') return verdict;
-  return { kind: 'missed', why: `seed ${verdict.seed} fails without the bug, too` };
-}
-
-/** Runs the search in a separate process, because each process loads the sources only once. */
-function verdictOn(command: readonly string[], seed: number, seeds: number): Promise<Verdict> {
-  const args = [...command, '--seed', String(seed), '--seeds', String(seeds)];
-  const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'pipe'], timeout: MAX_MINUTES * 60_000 });
-  let text = '';
-  const keep = (chunk: Buffer): void => {
-    text = (text + chunk.toString('utf8')).slice(-KEPT_CHARACTERS);
-  };
-  child.stdout.on('data', keep);
-  child.stderr.on('data', keep);
-  return new Promise((resolve, reject) => {
-    child.on('error', reject);
-    child.on('close', (status, signal) => resolve(verdictIn(text, status, signal)));
+  const searchOf = (bug: string, first: number, count: number): Search => ({
+    bug,
+    isRace: races !== undefined,
+    argv: [...(races ? ['--bail', ...races] : runs), '--seed', String(first), '--seeds', String(count)],
   });
+  const { text, status, signal } = await searcher.run(searchOf(name, seed, races ? seeds * RACES_PER_SEED : seeds));
+  const verdict = verdictIn(text, status, signal);
+  if (verdict.kind === 'missed' || !hasControls) return verdict;
+  // A seed that fails anyway would appear to find every bug.
+  const search = searchOf('', verdict.seed, 1);
+  const control = controls.get(search.argv.join()) ?? searcher.run(search);
+  controls.set(search.argv.join(), control);
+  return (await control).status === 0
+    ? verdict
+    : { kind: 'missed', why: `seed ${verdict.seed} fails without the bug, too` };
 }
 
 /** Derives the verdict from a run's output. Only a finding of the simulation counts, not a failure to start. */
 export function verdictIn(text: string, status: number | null, signal: string | null): Verdict {
-  if (signal !== null) return { kind: 'missed', why: `it took more than ${MAX_MINUTES} minutes` };
+  if (signal === 'SIGTERM') return { kind: 'missed', why: `it took more than ${MAX_MINUTES} minutes` };
   if (status === 0) return { kind: 'missed', why: 'every seed was clean' };
   const found = /^seed (\d+): (.+)$/m.exec(text);
-  if (!found) return { kind: 'missed', why: `the run broke: ${/^.*Error: .*$/m.exec(text)?.[0] ?? text.trim()}` };
+  if (!found) return { kind: 'missed', why: `the run broke: ${text.match(/^.*Error: .*$/gm)?.at(-1) ?? text.trim()}` };
   const [, seed, sentence] = found;
   if (BROKEN_MUTATION.test(sentence!)) return { kind: 'missed', why: `the mutation does not run: ${sentence}` };
   return { kind: 'found', seed: Number(seed), property: propertyIn(sentence!) };
