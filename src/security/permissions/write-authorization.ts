@@ -10,6 +10,7 @@ import { Use } from '../../ledger/commands/access-set';
 import { accessOf } from '../../ledger/commands/definitions';
 import { formatId, type TransferId } from '../../ledger/commands/identifiers';
 import { PACKED_ROW_WORDS } from '../../ledger/commands/packed-rows';
+import { SideBit } from '../../ledger/commands/transfer-fields';
 import { joinWords, word, wordsOf } from '../../ledger/commands/words';
 import { type AccountView, type LedgerReader } from '../../ledger/reader';
 import { type Access } from '../access';
@@ -221,9 +222,8 @@ class WriteAuthorizer {
       if (mayTransferAll) return command;
       if (command.kind === 'refer') return this.authorizeReferringCommand(command);
       this.authorizeTransfer(command);
-      if (command.force) this.authorizeForcedTransfer(command, command);
       if (hasReferringCommand) this.rememberParties(command, command);
-      return command;
+      return this.withPermittedForce(command, command);
     });
     if (!grants.allowsAll('read')) for (const command of authorized) this.authorizeMatchChanges(command);
     return authorized;
@@ -258,7 +258,7 @@ class WriteAuthorizer {
     else if (command.kind === 'update_account') this.account('open', command.account, '');
     else if (command.kind === 'open_account')
       this.authorize('open', accountObject('open', command.ledger, command.name));
-    else if (command.kind === 'split') this.authorizeSplit(command, mayTransferAll);
+    else if (command.kind === 'split') return this.authorizeSplit(command, mayTransferAll);
     else if (command.kind === 'label_transfer') this.authorizeLabelTransfer(command);
     // All other commands are written only by the node itself.
     else throw this.access.refusal('admin', EVERYTHING);
@@ -277,25 +277,29 @@ class WriteAuthorizer {
    * Authorizes a split by checking every account that the state machine can choose. The state machine refuses a target
    * whose accounts differ from the accounts that were authorized.
    */
-  private authorizeSplit(command: SplitCommand, mayTransferAll: boolean): void {
+  private authorizeSplit(command: SplitCommand, mayTransferAll: boolean): SplitCommand {
     const { request } = command;
-    if (request === undefined) return;
+    if (request === undefined) return command;
     const { order, ledger, conditions } = request;
     this.conditions(conditions);
-    if (mayTransferAll) return;
+    if (mayTransferAll) return command;
+    const unforced: string[] = [];
     const use = (operation: 'debit' | 'credit', name: string): void => {
       if (!this.exists(operation, { name }, ledger)) this.authorizeAutoOpen({ name }, ledger);
-      if (request.force) this.authorizeForce(command, operation, { name }, ledger);
+      if (request.force && !this.mayForce(command, operation, { name }, ledger)) unforced.push(name);
     };
     if (order.action === 'send') {
       for (const { account } of order.sources) use('debit', account);
       for (const { account } of order.destinations) use('credit', account);
-      return;
+    } else {
+      for (const { debit, credit } of order.targets) {
+        use('debit', debit);
+        use('credit', credit);
+      }
     }
-    for (const { debit, credit } of order.targets) {
-      use('debit', debit);
-      use('credit', credit);
-    }
+    return unforced.length === 0
+      ? command
+      : { ...command, request: { ...request, unforcedAccounts: new Set(unforced) } };
   }
 
   /**
@@ -311,23 +315,30 @@ class WriteAuthorizer {
     throw this.access.refusal('transfer', EVERYTHING, 'The permissions do not cover the accounts of this transfer.');
   }
 
-  private authorizeForcedTransfer(command: Command, parties: Parties): void {
-    for (const side of ['debit', 'credit'] as const) this.authorizeForce(command, side, parties[side], parties.ledger);
+  private withPermittedForce<T extends TransferCommand | ReferringCommand>(command: T, parties: Parties): T {
+    if (!command.force) return command;
+    const bitOf = (side: 'debit' | 'credit'): number =>
+      this.mayForce(command, side, parties[side], parties.ledger) ? 0 : SideBit[side];
+    return { ...command, unforcedSides: bitOf('debit') | bitOf('credit') };
   }
 
-  private authorizeForce(command: Command, side: 'debit' | 'credit', ref: AccountRef, ledger: string): void {
+  /**
+   * Returns false if the caller lacks `force` on an account that has no limit to ignore. The account may get one before
+   * the write is applied, so the command must tell the rules to check it. Throws if it has such a limit now.
+   */
+  private mayForce(command: Command, side: 'debit' | 'credit', ref: AccountRef, ledger: string): boolean {
     const { access, grants } = this;
-    if (grants.allowsAll('force')) return;
+    if (grants.allowsAll('force')) return true;
     if (!grants.allowsAny('force')) throw access.refusal('force', EVERYTHING, FORCE_MESSAGE);
     const account = this.account(side, ref, ledger);
     const [code, name] = account ? [account.ledger.code, account.name] : [ledger, 'name' in ref ? ref.name : ''];
     const object = accountObject('open', code, name);
-    if (code !== '' && name !== '' && grants.allows('force', object)) return;
+    if (code !== '' && name !== '' && grants.allows('force', object)) return true;
     // Unlike an account's name and ledger, its limits can change.
     if (!this.options.isUpToDate) throw new StateMayBeStale();
-    if (account && !ignoresLimitsOf(account, side, command)) return;
+    if (account ? !ignoresLimitsOf(account, side, command) : side === 'credit') return false;
     // A retry must get its result even if the account has been frozen since.
-    if (repeatsForcedId(command, this.reader)) return;
+    if (repeatsForcedId(command, this.reader)) return false;
     throw access.refusal('force', account && access.mayRead(account) ? object : EVERYTHING, FORCE_MESSAGE);
   }
 
@@ -363,11 +374,10 @@ class WriteAuthorizer {
     const parties = { debit: debit ?? from, credit: credit ?? into, ledger: ledger === '' ? other.ledger : ledger };
     if (claimedParties && !debit) this.account('debit', from, parties.ledger);
     if (claimedParties && !credit) this.account('credit', into, parties.ledger);
-    if (command.force) this.authorizeForcedTransfer(command, parties);
     this.rememberParties(command, parties);
     // A stored transfer never changes, so its accounts need not be added to the command. The exception is a command
     // that names an account, because that account could select a different transfer in another partition.
-    return claimedParties || debit || credit ? { ...command, ...parties } : command;
+    return this.withPermittedForce(claimedParties || debit || credit ? { ...command, ...parties } : command, parties);
   }
 
   /**

@@ -63,6 +63,7 @@ const WITH_PERMISSIONS: Readonly<Record<string, string>> = {
   export: '--format hledger --ledger USD',
   hold: 'Alice Bob 1 --ledger USD',
   holds: 'Alice',
+  events: '',
   import: 'rows.csv --ledger USD',
   label: 't1 order=1',
   'label-transaction': 't1 order=1',

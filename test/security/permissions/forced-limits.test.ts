@@ -1,0 +1,85 @@
+import { type Command } from '../../../src/ledger/commands/commands';
+import { normaliseId } from '../../../src/ledger/commands/identifiers';
+import { UTC } from '../../../src/ledger/spending/calendar';
+import { Access } from '../../../src/security/access';
+import { Permissions } from '../../../src/security/permissions/permissions';
+import { Policy } from '../../../src/security/permissions/policy';
+import { authorizeDryRun } from '../../../src/security/permissions/write-authorization';
+import { createLedger, linked, openAccount, pending, post, reversal, update } from '../../ledger/ledger-under-test';
+import { recordsOf, sendOf } from '../../ledger/money-flows/flow-drawer';
+import { pay } from '../../partitions/funded-partitions';
+import { InMemoryPartitions } from '../../partitions/in-memory-partitions';
+
+const POLICY = 'p, cards, *, transfer\np, cards, *, read\np, cards, account/USD/a, force';
+const changed = (command: Command, fields: object): Command => ({ ...command, ...fields });
+const forced = (command: Command): Command => changed(command, { force: true });
+const send = (from: string, to: string): Command[] => recordsOf({ ...sendOf(from, to, '9'), force: true });
+const TIP = [forced(post({ id: 'tip', to: 'held', amount: '9' }))];
+const CAPTURE = {
+  action: 'post',
+  transaction: normaliseId('order')!,
+  keepRest: false,
+  targets: [{ id: normaliseId('held')!, debit: 'a', credit: 'c', leg: 0 }],
+} as const;
+const frozen = changed(update('c', {}), { frozen: 'all' });
+const limited = changed(update('c', {}), { spendingLimits: [{ per: 'day', count: 0, zone: UTC }] });
+
+async function accessOfCards(): Promise<Access> {
+  const permissions = new Permissions(await Policy.read(POLICY));
+  const caller = { subject: 'cards', by: 'key' } as const;
+  const ignore = (): undefined => undefined;
+  const hooks = {
+    policy: ignore,
+    confirm: ignore,
+    revalidate: ignore,
+    onRefused: ignore,
+    forCall: (): Access => access,
+  };
+  const access = new Access(caller, {
+    ...hooks,
+    grants: () => permissions.ofCaller(caller),
+    hasObjects: true,
+    isRead: false,
+  });
+  return access;
+}
+
+describe.each([1, 4])('with %i partitions, a caller who may force only the account a', (count) => {
+  let partitions: InMemoryPartitions;
+
+  beforeEach(async () => {
+    partitions = new InMemoryPartitions(count);
+    await partitions.submit(createLedger('USD', { autoOpen: true }));
+    await partitions.submit(openAccount('a', { min: '-6' }), openAccount('c', { min: 'none' }));
+    await partitions.submit(
+      ...linked('order', pending({ id: 'held', from: 'a', to: 'c', amount: '5' }), pay('paid', 'a', 'c', '1')),
+    );
+  });
+
+  afterEach(() => partitions.stop());
+
+  test.each<[string, string, Command[], Command]>([
+    ['credit_account_frozen', 'a transfer', [forced(pay('x', 'a', 'c'))], frozen],
+    ['credit_account_frozen', 'a transaction', linked('t', forced(pay('x', 'a', 'c'))), frozen],
+    ['credit_account_frozen', 'a send', send('a', 'c'), frozen],
+    [
+      'credit_account_frozen',
+      'a capture',
+      recordsOf({ ...sendOf('a', 'c', '9'), order: CAPTURE, force: true }),
+      frozen,
+    ],
+    ['debit_account_frozen', 'a reversal', [forced(reversal({ id: 'x', to: 'paid' }))], frozen],
+    ['spending_limit_exceeded', 'a transfer', [forced(pay('x', 'c', 'a'))], limited],
+    ['insufficient_funds', 'a send', send('c', 'a'), update('c', { min: '0' })],
+    ['exceeds_max_balance', 'a tip', TIP, update('c', { max: '9.99' })],
+    ['ok', 'a tip within the new maximum', TIP, update('c', { max: '10' })],
+    ['ok', 'a send', send('a', 'c'), changed(update('a', {}), { frozen: 'all' })],
+    ['ok', 'a payment that opens its payee', [forced(pay('x', 'a', 'new', '1', 'USD'))], frozen],
+  ])('gets %s for %s that a change overtakes after its authorization', async (result, _, commands, change) => {
+    const authorized = authorizeDryRun(await accessOfCards(), { commands, lookedUp: [] }, partitions.ledger.reader);
+    expect(await partitions.results(change)).toEqual(['ok']);
+    expect(await partitions.results(...authorized)).toEqual([result]);
+    // The retry comes from a caller who may force everything.
+    expect(await partitions.results(...commands)).toEqual([`${result} again`]);
+  });
+});
