@@ -147,7 +147,7 @@ export class RecordApplier {
     if (range.field === LogRecordField.SPLIT) return this.applySplit(bytes, at, remaining, usesGate);
     if (range.field === LogRecordField.LABEL_TRANSFER && tables.rulesVersion >= CONTROLS_VERSION) {
       const commands = requestAt(bytes, at, remaining);
-      if (commands.some(usesControls)) {
+      if (commands[0]?.kind === 'label_transfer' && commands[0].group) {
         const postponed = usesGate ? this.postponeUnlessAdmitted(commands) : 0;
         return postponed || (labelTransaction(tables, commands, context) ? commands.length : 0);
       }

@@ -1417,6 +1417,7 @@ export interface LabelTransfer<N = string> {
   transaction: string;
   index: number;
   size: number;
+  seen: Labels | null;
 }
 
 export interface LabelTransferOut {
@@ -1429,6 +1430,7 @@ export interface LabelTransferOut {
   transaction?: string;
   index?: number;
   size?: number;
+  seen?: LabelsOut | null;
 }
 
 export interface LabelTransferRequest {

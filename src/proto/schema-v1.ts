@@ -1746,6 +1746,7 @@ export const SCHEMA: object = {
                 transaction: {"type":"string","id":7},
                 index: {"type":"uint32","id":8},
                 size: {"type":"uint32","id":9},
+                seen: {"type":"Labels","id":10},
               },
             },
             Conditions: {

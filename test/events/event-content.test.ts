@@ -95,6 +95,35 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
     expect((await ledger.events()).find(({ id }) => id === expired[0]!.id)?.data).toEqual(expired[0]!.data);
   });
 
+  test('labelling a transaction gives an event even if only its last transfer changes', async () => {
+    await ledger.submit(...linked('swap', pay('there', 'a', 'c'), pay('back', 'b', 'c')));
+    const labelAll = { method: 'LabelTransaction', request: { id: 'swap', labels } };
+    await ledger.run(labelAll, { method: 'LabelTransfer', request: { id: 'back', delete_labels: ['order'] } });
+    await expectEvent(labelAll, 'transaction.labelled', { id: 'swap', labels: { order: '7' } });
+  });
+
+  test.each([
+    ['LabelTransfer', 'back'],
+    ['LabelTransaction', 'swap'],
+  ])('the event of %s includes earlier changes, but no later ones', async (method, id) => {
+    const leg = { credit_account: 'c', amount: '1', group: 'swap', labels };
+    await ledger.run(
+      transfers({ ...leg, id: 'there', debit_account: 'a' }, { ...leg, id: 'back', debit_account: 'b' }),
+    );
+    const changes = [
+      { delete_labels: ['order'] },
+      ...['paid', 'sent'].map((key) => ({ labels: [{ key, value: 'yes' }] })),
+    ];
+    const events = await ledger.eventsOf(() =>
+      ledger.run(...changes.map((change) => ({ method, request: { id, ...change } }))),
+    );
+    expect(events.map(({ data }) => 'labels' in data && data.labels)).toEqual([
+      {},
+      { paid: 'yes' },
+      { paid: 'yes', sent: 'yes' },
+    ]);
+  });
+
   test('a tip moves more than it releases', async () => {
     const hold = {
       id: 'auth',

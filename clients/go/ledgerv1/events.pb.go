@@ -346,7 +346,7 @@ type EventTransfer struct {
 	Code      uint32 `protobuf:"varint,13,opt,name=code,proto3" json:"code,omitempty"`
 	UserData  uint64 `protobuf:"varint,14,opt,name=user_data,json=userData,proto3" json:"user_data,omitempty"`
 	Metadata  []byte `protobuf:"bytes,15,opt,name=metadata,proto3" json:"metadata,omitempty"`
-	// The labels that the transfer was created with, including inherited ones, after this event's `label_change`.
+	// The labels that the transfer was created with, including inherited ones. In a `labelled` event, the new labels.
 	Labels []*Label `protobuf:"bytes,16,rep,name=labels,proto3" json:"labels,omitempty"`
 	// Set only in a `labelled` event.
 	LabelChange   *EventLabelChange `protobuf:"bytes,17,opt,name=label_change,json=labelChange,proto3" json:"label_change,omitempty"`

@@ -4038,9 +4038,11 @@ type LabelTransfer struct {
 	From     uint32 `protobuf:"varint,5,opt,name=from,proto3" json:"from,omitempty"`
 	Start    uint64 `protobuf:"varint,6,opt,name=start,proto3" json:"start,omitempty"`
 	// Set if all transfers of a transaction change at once: its id, the index of this record, and the number of records.
-	Transaction   string `protobuf:"bytes,7,opt,name=transaction,proto3" json:"transaction,omitempty"`
-	Index         uint32 `protobuf:"varint,8,opt,name=index,proto3" json:"index,omitempty"`
-	Size          uint32 `protobuf:"varint,9,opt,name=size,proto3" json:"size,omitempty"`
+	Transaction string `protobuf:"bytes,7,opt,name=transaction,proto3" json:"transaction,omitempty"`
+	Index       uint32 `protobuf:"varint,8,opt,name=index,proto3" json:"index,omitempty"`
+	Size        uint32 `protobuf:"varint,9,opt,name=size,proto3" json:"size,omitempty"`
+	// In the first record: the labels that all the transfers had when the node read them. Only events use them.
+	Seen          *Labels `protobuf:"bytes,10,opt,name=seen,proto3" json:"seen,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4136,6 +4138,13 @@ func (x *LabelTransfer) GetSize() uint32 {
 		return x.Size
 	}
 	return 0
+}
+
+func (x *LabelTransfer) GetSeen() *Labels {
+	if x != nil {
+		return x.Seen
+	}
+	return nil
 }
 
 type Conditions struct {
@@ -6120,7 +6129,7 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\tinherited\x18\x02 \x03(\v2\x10.ledger.v1.LabelR\tinherited\"]\n" +
 	"\vLabelChange\x12\"\n" +
 	"\x03set\x18\x01 \x03(\v2\x10.ledger.v1.LabelR\x03set\x12*\n" +
-	"\adeleted\x18\x02 \x03(\v2\x10.ledger.v1.LabelR\adeleted\"\xf9\x01\n" +
+	"\adeleted\x18\x02 \x03(\v2\x10.ledger.v1.LabelR\adeleted\"\xa0\x02\n" +
 	"\rLabelTransfer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06offset\x18\x02 \x01(\x04R\x06offset\x12.\n" +
@@ -6130,7 +6139,9 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\x05start\x18\x06 \x01(\x04R\x05start\x12 \n" +
 	"\vtransaction\x18\a \x01(\tR\vtransaction\x12\x14\n" +
 	"\x05index\x18\b \x01(\rR\x05index\x12\x12\n" +
-	"\x04size\x18\t \x01(\rR\x04size\"H\n" +
+	"\x04size\x18\t \x01(\rR\x04size\x12%\n" +
+	"\x04seen\x18\n" +
+	" \x01(\v2\x11.ledger.v1.LabelsR\x04seen\"H\n" +
 	"\n" +
 	"Conditions\x12:\n" +
 	"\n" +
@@ -6508,27 +6519,28 @@ var file_ledger_v1_record_proto_depIdxs = []int32{
 	38, // 57: ledger.v1.LabelChange.set:type_name -> ledger.v1.Label
 	38, // 58: ledger.v1.LabelChange.deleted:type_name -> ledger.v1.Label
 	40, // 59: ledger.v1.LabelTransfer.change:type_name -> ledger.v1.LabelChange
-	43, // 60: ledger.v1.Conditions.conditions:type_name -> ledger.v1.LoggedCondition
-	45, // 61: ledger.v1.Split.request:type_name -> ledger.v1.SplitRequest
-	47, // 62: ledger.v1.SplitRequest.sources:type_name -> ledger.v1.SplitSource
-	48, // 63: ledger.v1.SplitRequest.destinations:type_name -> ledger.v1.SplitDestination
-	49, // 64: ledger.v1.SplitRequest.targets:type_name -> ledger.v1.SplitTarget
-	39, // 65: ledger.v1.SplitRequest.labels:type_name -> ledger.v1.Labels
-	42, // 66: ledger.v1.SplitRequest.conditions:type_name -> ledger.v1.Conditions
-	46, // 67: ledger.v1.SplitRequest.open_holds:type_name -> ledger.v1.SplitOpenHold
-	0,  // 68: ledger.v1.Outcome.result:type_name -> ledger.v1.ResultCode
-	52, // 69: ledger.v1.SetChart.entries:type_name -> ledger.v1.ChartEntry
-	1,  // 70: ledger.v1.ChartEntry.type:type_name -> ledger.v1.AccountType
-	8,  // 71: ledger.v1.ChartEntry.spending_limits:type_name -> ledger.v1.LoggedSpendingLimit
-	57, // 72: ledger.v1.CommitRound.deliveries:type_name -> ledger.v1.RoundDelivery
-	59, // 73: ledger.v1.ApplyRound.effects:type_name -> ledger.v1.RoundEffect
-	60, // 74: ledger.v1.ApplyRound.moved_ids:type_name -> ledger.v1.MovedId
-	0,  // 75: ledger.v1.RoundEffect.result:type_name -> ledger.v1.ResultCode
-	76, // [76:76] is the sub-list for method output_type
-	76, // [76:76] is the sub-list for method input_type
-	76, // [76:76] is the sub-list for extension type_name
-	76, // [76:76] is the sub-list for extension extendee
-	0,  // [0:76] is the sub-list for field type_name
+	39, // 60: ledger.v1.LabelTransfer.seen:type_name -> ledger.v1.Labels
+	43, // 61: ledger.v1.Conditions.conditions:type_name -> ledger.v1.LoggedCondition
+	45, // 62: ledger.v1.Split.request:type_name -> ledger.v1.SplitRequest
+	47, // 63: ledger.v1.SplitRequest.sources:type_name -> ledger.v1.SplitSource
+	48, // 64: ledger.v1.SplitRequest.destinations:type_name -> ledger.v1.SplitDestination
+	49, // 65: ledger.v1.SplitRequest.targets:type_name -> ledger.v1.SplitTarget
+	39, // 66: ledger.v1.SplitRequest.labels:type_name -> ledger.v1.Labels
+	42, // 67: ledger.v1.SplitRequest.conditions:type_name -> ledger.v1.Conditions
+	46, // 68: ledger.v1.SplitRequest.open_holds:type_name -> ledger.v1.SplitOpenHold
+	0,  // 69: ledger.v1.Outcome.result:type_name -> ledger.v1.ResultCode
+	52, // 70: ledger.v1.SetChart.entries:type_name -> ledger.v1.ChartEntry
+	1,  // 71: ledger.v1.ChartEntry.type:type_name -> ledger.v1.AccountType
+	8,  // 72: ledger.v1.ChartEntry.spending_limits:type_name -> ledger.v1.LoggedSpendingLimit
+	57, // 73: ledger.v1.CommitRound.deliveries:type_name -> ledger.v1.RoundDelivery
+	59, // 74: ledger.v1.ApplyRound.effects:type_name -> ledger.v1.RoundEffect
+	60, // 75: ledger.v1.ApplyRound.moved_ids:type_name -> ledger.v1.MovedId
+	0,  // 76: ledger.v1.RoundEffect.result:type_name -> ledger.v1.ResultCode
+	77, // [77:77] is the sub-list for method output_type
+	77, // [77:77] is the sub-list for method input_type
+	77, // [77:77] is the sub-list for extension type_name
+	77, // [77:77] is the sub-list for extension extendee
+	0,  // [0:77] is the sub-list for field type_name
 }
 
 func init() { file_ledger_v1_record_proto_init() }

@@ -71,6 +71,8 @@ export interface LabelTransferCommand {
   /** Offset of the transfer's record in this partition. Readers of the log use this offset to find the transfer. */
   readonly offset: number;
   readonly change: LabelChange;
+  /** In the first record: the labels that all the transfers had when the node read them. Only events use them. */
+  readonly seen?: Labels | undefined;
   /** Set if all transfers of a transaction change at once, each by one of several consecutive records. */
   readonly group?: TransactionPosition | undefined;
   /** Set for the payee's side of a cross-partition transfer: the payer's partition and the start offset there. */

@@ -16,7 +16,7 @@ export function usesControls(command: Command): boolean {
     case 'set_chart':
       return command.entries.some(({ spendingLimits = [] }) => spendingLimits.length > 0);
     case 'label_transfer':
-      return command.group !== undefined;
+      return (command.group ?? command.seen) !== undefined;
     case 'transfer':
     case 'refer':
       return hasOptions(command);

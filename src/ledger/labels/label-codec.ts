@@ -3,9 +3,9 @@ import { type LabelTransferCommand } from '../commands/commands';
 import { formatId, normaliseId } from '../commands/identifiers';
 import { MessageFields } from '../commands/message-fields';
 import { WireWriter } from '../commands/wire';
-import { decodeLabelChange, encodeLabelChange } from './labels';
+import { decodeLabelChange, decodeLabels, encodeLabelChange, encodeLabels } from './labels';
 
-export function encodeLabelTransfer({ id, offset, change, origin, group }: LabelTransferCommand): Buffer {
+export function encodeLabelTransfer({ id, offset, change, origin, group, seen }: LabelTransferCommand): Buffer {
   const out = new WireWriter();
   out.string(1, formatId(id));
   out.uint(2, offset);
@@ -18,12 +18,13 @@ export function encodeLabelTransfer({ id, offset, change, origin, group }: Label
     out.uint(8, group.index);
     out.uint(9, group.size);
   }
+  if (seen) out.message(10, encodeLabels(seen));
   return out.finish();
 }
 
 export function decodeLabelTransfer(bytes: Uint8Array, start: number, end: number): LabelTransferCommand | undefined {
   const message = new MessageFields();
-  if (!message.read(bytes, start, end, 'bnbnnnbnn') || !message.isText(1, 7) || !message.areSafeIntegers(2, 5, 6)) {
+  if (!message.read(bytes, start, end, 'bnbnnnbnnb') || !message.isText(1, 7) || !message.areSafeIntegers(2, 5, 6)) {
     return undefined;
   }
   const id = normaliseId(message.text(1));
@@ -32,7 +33,9 @@ export function decodeLabelTransfer(bytes: Uint8Array, start: number, end: numbe
   const origin = { partition: message.number(5), start: message.number(6) };
   const transaction = normaliseId(message.text(7));
   const group = transaction && { id: transaction, index: message.number(8), size: message.number(9) };
-  if (group ? group.index >= group.size : message.hasFieldFrom(7)) return undefined;
+  if (group ? group.index >= group.size : [7, 8, 9].some((field) => message.has(field))) return undefined;
+  const seen = message.has(10) && decodeLabels(message.bytes(10))?.own;
+  if (seen === undefined) return undefined;
   return {
     kind: 'label_transfer',
     id,
@@ -40,5 +43,6 @@ export function decodeLabelTransfer(bytes: Uint8Array, start: number, end: numbe
     change,
     ...(message.number(4) !== 0 && { origin }),
     ...(group && { group }),
+    ...(seen && { seen }),
   };
 }

@@ -166,12 +166,15 @@ export class NewLedger {
   }
 
   /** Changes the labels of a transfer. A cross-partition transfer is changed in both partitions. */
-  label({ id, change, group }: LabelTransferCommand, subject: string): void {
+  label({ id, change, group, seen }: LabelTransferCommand, subject: string): void {
     this.flush();
     const [number] = this.reader.partitionsWith(id);
     const transfer = number === undefined ? undefined : this.reader.transferIn(number, id);
     if (number === undefined || !transfer) throw new Error(`The new partitions do not have transfer ${formatId(id)}.`);
-    if (this.labelled.push({ kind: 'label_transfer', id, change, group, offset: transfer.offset }) < (group?.size ?? 1))
+    if (
+      this.labelled.push({ kind: 'label_transfer', id, change, group, seen, offset: transfer.offset }) <
+      (group?.size ?? 1)
+    )
       return;
     const commands = this.labelled.splice(0);
     this.submit(

@@ -167,8 +167,8 @@ export function expiredLeg(pending: StoredTransfer): Leg {
   return { ...leg, amount: leg.amount_released };
 }
 
-export function labelledLeg(view: StoredTransfer, change: LabelChange): Leg {
-  const origin = { labels: withChange(view.origin.labels, change), held: 0n, released: 0n };
+export function labelledLeg(view: StoredTransfer, earlier: LabelChange, change: LabelChange): Leg {
+  const origin = { labels: withChange(view.origin.labels, { ...earlier, ...change }), held: 0n, released: 0n };
   return { ...storedLeg({ ...view, moved: 0n, origin }), label_change: labelChangeMessage(change) };
 }
 

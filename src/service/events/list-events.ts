@@ -24,7 +24,7 @@ const ITEM_BYTES = 600;
 /** A page ends after this time even if the filter has matched nothing. Clients give up on a node after 2.5 seconds. */
 const MAX_SCAN_MS = 1_500;
 /** Even a busy node scans this many records, so that it does not spend its time on reading the same pages again. */
-const MIN_SCANNED_RECORDS = 128;
+const MIN_SCANNED_RECORDS = 32;
 const PROGRESS_INTERVAL_MS = 1_000;
 
 export interface EventQuery extends EventStart {
@@ -43,8 +43,9 @@ export async function listEvents(ledger: Ledger, query: EventQuery, context: Lis
   const { access, budget } = context;
   access.markAuthorized();
   const read = async (): Promise<EventPage> => {
+    const startedAt = performance.now();
     await budget.memory?.reserveLogRead();
-    return (await MergedLogs.open(ledger, query, context)).nextPage(query);
+    return (await MergedLogs.open(ledger, query, context)).nextPage(query, startedAt);
   };
   return withTimeout(read(), budget.timeoutMs, 'read');
 }
@@ -97,11 +98,11 @@ class MergedLogs {
     return new MergedLogs(ledger, context, await startPositions(ledger, start, ends, budget), ends);
   }
 
-  async nextPage({ filter, pageSize }: EventQuery): Promise<EventPage> {
+  async nextPage({ filter, pageSize }: EventQuery, startedAt = performance.now()): Promise<EventPage> {
     const { access, budget } = this.context;
     const events: EventMessage[] = [];
     let partition = await this.oldest();
-    const deadline = performance.now() + Math.min(MAX_SCAN_MS, budget.workMs / 2);
+    const deadline = startedAt + Math.min(MAX_SCAN_MS, budget.workMs / 2);
     for (
       let bytes = 0, scanned = 0;
       partition !== undefined && events.length < pageSize && bytes < MAX_PAGE_BYTES;

@@ -12,11 +12,12 @@ export interface DecodedRecord {
   readonly outcome: Outcome;
 }
 
-const EXTRA_PAGE_BYTES = 128 * 1024;
+const EXTRA_PAGE_BYTES = 16 * 1024;
 
 /** Decodes the records of a page, and reads those just outside of it that belong to the same requests. */
 export class NearbyRecords {
-  private extra: { readonly partition: number; readonly records: readonly LogRecordView[] } | undefined;
+  /** The last additional page of each partition. */
+  private readonly extra = new Map<number, readonly LogRecordView[]>();
 
   constructor(
     private readonly ledger: Ledger,
@@ -29,7 +30,7 @@ export class NearbyRecords {
   async at(offset: number, partition = this.partition): Promise<DecodedRecord | undefined> {
     const record =
       (partition === this.partition ? find(this.page, offset) : undefined) ??
-      (partition === this.extra?.partition ? find(this.extra.records, offset) : undefined) ??
+      find(this.extra.get(partition) ?? [], offset) ??
       (await this.read(partition, offset));
     if (record?.type !== RecordType.Ledger) return undefined;
     const { command, outcome } = decodeLogRecord(record.value) ?? {};
@@ -38,7 +39,7 @@ export class NearbyRecords {
 
   private async read(partition: number, offset: number): Promise<LogRecordView | undefined> {
     const { records } = await readCommitted(this.ledger.partition(partition), offset, EXTRA_PAGE_BYTES, this.workMs);
-    this.extra = { partition, records };
+    this.extra.set(partition, records);
     return records[0];
   }
 }

@@ -20,7 +20,9 @@ export interface PlacedEvent {
 }
 
 /** Lookups block the event loop, so only this many records are converted at a time. */
-const SLICE_RECORDS = 128;
+const MAX_SLICE_RECORDS = 128;
+/** Slices double from this size, so that a slow node has its first events before the caller's deadline. */
+const MIN_SLICE_RECORDS = 8;
 const RETRY_PAUSE_MS = 25;
 
 /** The events of one page of a partition's log, without their cursors. They are built when they are first asked for. */
@@ -56,7 +58,8 @@ export class PageEvents {
   private async convert(from: number): Promise<(readonly PlacedEvent[])[]> {
     const plans: EventPlan[] = [];
     const records: (DecodedRecord | undefined)[] = [];
-    for (let offset = from; plans.length < SLICE_RECORDS && this.recordAt(offset); offset++) {
+    const size = Math.min(MAX_SLICE_RECORDS, Math.max(MIN_SLICE_RECORDS, 2 * this.slice.length));
+    for (let offset = from; plans.length < size && this.recordAt(offset); offset++) {
       const record = await this.nearby.at(offset);
       plans.push(record && (await planEvent(record, this.nearby)));
       records.push(record);

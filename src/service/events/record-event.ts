@@ -12,6 +12,7 @@ import {
 import { formatId } from '../../ledger/commands/identifiers';
 import { ResultCode, burnsId } from '../../ledger/commands/result-codes';
 import { TransferFlag } from '../../ledger/commands/transfer-fields';
+import { commonLabels } from '../../ledger/transaction-views';
 import { accountEvent } from './account-event';
 import {
   type EventContent,
@@ -140,12 +141,15 @@ function decisionFromRows(offset: number, rows: StoredRows): EventContent | unde
   return members[0]?.id === stored.id ? storedEvent({ id: storedId(stored.group) }, members, rows) : undefined;
 }
 
-function planLabels({ id, group, origin, change }: LabelTransferCommand): EventPlan {
+function planLabels({ id, group, origin, change, seen }: LabelTransferCommand): EventPlan {
   if (origin || (group && group.index > 0)) return undefined;
-  return (rows) =>
-    storedEvent(group, group ? rows.members(formatId(group.id)) : [rows.expect(id)], rows, (view) =>
-      labelledLeg(view, change),
-    );
+  return (rows) => {
+    const views = group ? rows.members(formatId(group.id)) : [rows.expect(id)];
+    // The state has only the first and the newest labels, so those in the record replace the common first ones.
+    const replaced = seen ? Object.keys(commonLabels(views.map((view) => view?.origin.labels ?? {}))) : [];
+    const earlier = { ...Object.fromEntries(replaced.map((key) => [key, null])), ...seen };
+    return storedEvent(group, views, rows, (view) => labelledLeg(view, earlier, change));
+  };
 }
 
 function storedEvent(

@@ -65,10 +65,11 @@ export class StoredRows {
   expiredWith(pending: StoredTransfer, transaction: string): readonly StoredTransfer[] {
     return this.members(transaction).filter(({ hold, debitAccount, origin }) => {
       const isDue = hold?.expiresAt === pending.hold?.expiresAt;
+      if (hold?.status !== 'pending') return isDue && origin.hasExpired;
       const partition = this.ledger.partitionOf(debitAccount);
       // A replica that lags may also lack the adjustment that has made the hold due.
-      if (hold?.status === 'pending' && (isDue || !this.caughtUp.has(partition))) this.awaited.add(partition);
-      return isDue && origin.hasExpired;
+      if (isDue || !this.caughtUp.has(partition)) this.awaited.add(partition);
+      return false;
     });
   }
 

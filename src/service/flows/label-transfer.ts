@@ -1,7 +1,9 @@
 /** Sets and deletes labels of a stored transfer, or of all transfers of a transaction. */
 import { type LabelTransferCommand } from '../../ledger/commands/commands';
+import { CONTROLS_VERSION } from '../../ledger/commands/controls';
 import { normaliseId } from '../../ledger/commands/identifiers';
 import { type LedgerReader, type TransferView } from '../../ledger/reader';
+import { commonLabels } from '../../ledger/transaction-views';
 import { type LabelTransferRequest } from '../../proto/ledger-v1';
 import { type CallContext } from '../call-context';
 import { errorForResult } from '../errors';
@@ -34,7 +36,8 @@ export async function labelTransfer(
     return readableTransfer(reader, access, reader.transferById(id, NO_PARTS));
   };
   const { value: transfer } = await readAt(ledger, { level: 'LINEARIZABLE' }, budget, findTransfer);
-  const command: LabelTransferCommand = { kind: 'label_transfer', id, offset: transfer.offset, change };
+  const seen = ledger.reader.rulesVersion() >= CONTROLS_VERSION ? (transfer.labels ?? {}) : undefined;
+  const command: LabelTransferCommand = { kind: 'label_transfer', id, offset: transfer.offset, change, seen };
   const payeeCommands = await ledger.lookUp(budget.workMs, () => payeeLabelCommands(ledger, transfer, command));
   const { outcomes, position } = await transfers.submit([command, ...payeeCommands], 'labels', context);
   const refusedOutcome = outcomes.find((outcome) => !isOk(outcome));
@@ -58,11 +61,18 @@ export async function labelTransaction(
     // This refuses a caller that may not see the transaction, and charges the response before the write.
     retained(budget.memory, () => stateIn(reader));
     const members = reader.transactionById(id, NO_PARTS)?.members ?? [];
-    return members.map(({ transfer }, index): LabelTransferCommand => ({
+    const isUnchanged = ({ labels = {} }: TransferView): boolean =>
+      Object.entries(change).every(([key, value]) => (labels[key] ?? null) === value);
+    // The first record stands for the event, so it must be one that changes something.
+    const sorted = members
+      .map(({ transfer }) => transfer)
+      .sort((a, b) => Number(isUnchanged(a)) - Number(isUnchanged(b)));
+    return sorted.map((transfer, index): LabelTransferCommand => ({
       kind: 'label_transfer',
       id: checkedId(transfer.id, 'id'),
       offset: transfer.offset,
       change,
+      seen: index === 0 ? commonLabels(sorted.map(({ labels = {} }) => labels)) : undefined,
       group: { id, index, size: members.length },
     }));
   });

@@ -3,13 +3,13 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PROGRAM_PATH } from '../../../src/bench/node-process';
+import { LedgerClient } from '../../../src/client';
 import { RULES_VERSIONS } from '../../../src/ledger/rules-versions';
 import { type GroupStatus } from '../../../src/proto/cluster-v1';
 import { expectEventsToGiveBalances } from '../../events/event-ledger';
 import { until } from '../../projection/until';
 import { ClusterProcess, STEADY } from '../../support/cluster-process';
 import { testUnless } from '../../support/optional-tests';
-import { pinnedClient } from '../../support/pinned-client';
 import { buildRelease, missingCommit } from '../../support/released-build';
 import { Caller } from './caller';
 import { GrpcNodes } from './grpc-nodes';
@@ -91,7 +91,11 @@ testUnless(
       'nothing is in flight',
       async () => (await nodes.answer({ method: 'ListSagas', request: {} })).sagas.length === 0,
     );
-    const client = await pinnedClient(cluster.addresses[2]!);
+    const client = await LedgerClient.connect({
+      addresses: cluster.addresses,
+      timeoutMs: 120_000,
+      attemptTimeoutMs: 60_000,
+    });
     await expectEventsToGiveBalances(client).finally(() => client.close());
     await until('the nodes have equal states', async () => {
       const states = (await groupsByNode(true)).map((groups) =>

@@ -757,7 +757,7 @@ class LabelChange(_message.Message):
     def __init__(self, set: _Optional[_Iterable[_Union[Label, _Mapping]]] = ..., deleted: _Optional[_Iterable[_Union[Label, _Mapping]]] = ...) -> None: ...
 
 class LabelTransfer(_message.Message):
-    __slots__ = ("id", "offset", "change", "incoming", "start", "transaction", "index", "size")
+    __slots__ = ("id", "offset", "change", "incoming", "start", "transaction", "index", "size", "seen")
     ID_FIELD_NUMBER: _ClassVar[int]
     OFFSET_FIELD_NUMBER: _ClassVar[int]
     CHANGE_FIELD_NUMBER: _ClassVar[int]
@@ -767,6 +767,7 @@ class LabelTransfer(_message.Message):
     TRANSACTION_FIELD_NUMBER: _ClassVar[int]
     INDEX_FIELD_NUMBER: _ClassVar[int]
     SIZE_FIELD_NUMBER: _ClassVar[int]
+    SEEN_FIELD_NUMBER: _ClassVar[int]
     id: str
     offset: int
     change: LabelChange
@@ -775,7 +776,8 @@ class LabelTransfer(_message.Message):
     transaction: str
     index: int
     size: int
-    def __init__(self, id: _Optional[str] = ..., offset: _Optional[int] = ..., change: _Optional[_Union[LabelChange, _Mapping]] = ..., incoming: bool = ..., start: _Optional[int] = ..., transaction: _Optional[str] = ..., index: _Optional[int] = ..., size: _Optional[int] = ..., **kwargs) -> None: ...
+    seen: Labels
+    def __init__(self, id: _Optional[str] = ..., offset: _Optional[int] = ..., change: _Optional[_Union[LabelChange, _Mapping]] = ..., incoming: bool = ..., start: _Optional[int] = ..., transaction: _Optional[str] = ..., index: _Optional[int] = ..., size: _Optional[int] = ..., seen: _Optional[_Union[Labels, _Mapping]] = ..., **kwargs) -> None: ...
 
 class Conditions(_message.Message):
     __slots__ = ("conditions",)
