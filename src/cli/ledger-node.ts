@@ -30,7 +30,7 @@ const COMMANDS: Readonly<Record<string, () => Promise<(program: Command) => void
 const HELP_ARGUMENTS: ReadonlySet<string> = new Set(['help', '--help', '-h']);
 
 async function addCommands(program: Command, words: readonly string[]): Promise<void> {
-  const needsAllCommands = words.some((word) => HELP_ARGUMENTS.has(word));
+  const needsAllCommands = !Object.hasOwn(COMMANDS, words[0] ?? '') && words.some((word) => HELP_ARGUMENTS.has(word));
   for (const [name, load] of Object.entries(COMMANDS)) {
     if (needsAllCommands || words.includes(name)) (await load())(program);
   }
