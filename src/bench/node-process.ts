@@ -3,11 +3,14 @@ import { closeSync, existsSync, openSync, readSync, fstatSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { type CredentialOptions } from '../client';
 import { httpGet } from './http-get';
+import { pollIntervalMs } from './poll-interval';
 
 /** The path of the `ledger-node` program. It resolves correctly from both src/bench and dist/bench. */
 export const PROGRAM_PATH = resolve(__dirname, '..', '..', 'dist', 'cli', 'ledger-node.js');
 /** Interval between two checks of a condition. */
 const POLL_INTERVAL_MS = 25;
+/** Benchmarks measure how long they wait, so only tests check less often during a long wait. */
+const IS_TEST = process.env['JEST_WORKER_ID'] !== undefined;
 /**
  * A node exits on its own within 10 s of SIGTERM. A node that is still running after this timeout is killed, and an
  * error is reported.
@@ -121,18 +124,22 @@ export class NodeProcess {
 
   /** Polls until `condition` is true. Rejects if the process ends or the time is up before that. */
   async until(description: string, timeoutMs: number, condition: () => Promise<boolean>): Promise<void> {
-    const deadline = performance.now() + timeoutMs;
-    while (!(await condition())) {
+    const startedAt = performance.now();
+    for (let checkedAt = startedAt; !(await condition()); checkedAt = performance.now()) {
       if (!this.child) {
         const { code, signal } = await this.exitPromise;
         throw new Error(
           this.withLogTail(`${this.name} ended (status ${code}, signal ${signal}) while waiting for ${description}.`),
         );
       }
-      if (performance.now() > deadline) {
+      const waitedMs = performance.now() - startedAt;
+      if (waitedMs > timeoutMs) {
         throw new Error(this.withLogTail(`Waited more than ${timeoutMs} ms for ${description}.`));
       }
-      await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
+      const intervalMs = IS_TEST
+        ? pollIntervalMs(POLL_INTERVAL_MS, waitedMs, performance.now() - checkedAt)
+        : POLL_INTERVAL_MS;
+      await new Promise((resolve) => setTimeout(resolve, intervalMs));
     }
   }
 

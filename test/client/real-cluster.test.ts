@@ -1,6 +1,7 @@
 /** Tests the client against a cluster of real processes. Requires `npm run build`. */
 import { LedgerClient, LedgerError, packTransfers } from '../../src/client';
 import { ClusterProcess } from '../support/cluster-process';
+import { LoadThrottle } from '../support/load-throttle';
 
 /** Starting processes can be slow on a busy machine. */
 const TEST_TIMEOUT = 240_000;
@@ -44,11 +45,13 @@ test(
     const before = cents((await client.balance('target')).posted);
     let acknowledged = 0;
     let stop = false;
+    const throttle = new LoadThrottle();
     const caller = async (): Promise<void> => {
       while (!stop) {
         const outcome = await client.transfer({ debitAccount: 'source', creditAccount: 'target', amount: '0.01' });
         expect(outcome.result).toBe('ok');
         acknowledged += 1;
+        await throttle.pace();
       }
     };
     const callers = Promise.all(Array.from({ length: 16 }, caller));
@@ -60,7 +63,7 @@ test(
     const killed = await cluster.leader();
     await cluster.kill9(killed);
     await progress();
-    await cluster.restart(killed);
+    await throttle.during(cluster.restart(killed));
     await progress();
     stop = true;
     await callers;

@@ -3,9 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { runCase } from './damage-case';
 import { makeTemplate, type Template } from './template';
+import { testSize } from '../support/test-size';
 
 /** Each seed takes a few seconds, mostly spent waiting. Use `./scripts/damage --cases 500` for nightly runs. */
-const SEEDS = [1, 2, 3];
+const SEEDS = [1, 2, 3].slice(0, testSize(2, 3));
 /** These seeds are tried until one of them corrupts a run that a snapshot refers to. */
 const SEEDS_OF_RUNS = Array.from({ length: 20 }, (_, i) => 8 + i);
 const MINUTES = 60_000;

@@ -2,15 +2,20 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { fences, read, ROOT } from '../docs/documents';
+import { isNightly } from '../support/test-size';
 
 const run = promisify(execFile);
 const TIMEOUT_MS = 600_000;
 
-test.each([1, 4])(
-  'with %d partitions, the month is the same as in the README although a leader is killed during every write',
-  async (partitions) => {
+// Each kill costs the start of a node, so one partition gets them only at night.
+test.each([
+  [1, isNightly()],
+  [4, true],
+])(
+  'with %d partitions, the month is the same as in the README (a leader is killed during every write: %s)',
+  async (partitions, killsLeaders) => {
     const output = fences(read('examples/marketplace/README.md')).find(({ info }) => info === 'output');
-    const flags = ['--partitions', String(partitions), '--kill-leaders'];
+    const flags = ['--partitions', String(partitions), ...(killsLeaders ? ['--kill-leaders'] : [])];
     const { stdout } = await run(join(ROOT, 'examples', 'marketplace', 'run'), flags, { timeout: TIMEOUT_MS });
     expect(stdout.trim()).toBe(output?.text);
   },

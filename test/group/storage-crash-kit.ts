@@ -7,6 +7,7 @@ import type { Survival } from '../support/faulty-inode';
 import { SeededRandom } from '../support/seeded-random';
 import { formatted, StorageKit, type StorageFlags } from './storage-kit';
 import { testSeed } from '../support/test-seed';
+import { testSize } from '../support/test-size';
 
 /** Segments hold only one or two entries, so that everything that happens at segment boundaries is exercised early. */
 export const SMALL: StorageFlags = { segmentBytes: 4_096, retentionBytes: 0 };
@@ -34,9 +35,11 @@ interface Moment {
  */
 export class Reference {
   private readonly batches = new Map<string, Buffer>();
-  private readonly moments = new Map<string, Moment>();
   /** Hash of the last entry that was reported as durable, or NO_HASH. */
   private acknowledged: Buffer = NO_HASH;
+
+  /** @param moments shared by all copies, because a hash has the same state in every run */
+  constructor(private readonly moments = new Map<string, Moment>()) {}
 
   made(batch: Buffer): void {
     this.batches.set(readHeader(batch).hash.toString('hex'), batch);
@@ -44,9 +47,8 @@ export class Reference {
 
   /** Returns an independent copy for another run, with the same acknowledged position. */
   copy(): Reference {
-    const copy = new Reference();
+    const copy = new Reference(this.moments);
     for (const [hash, batch] of this.batches) copy.batches.set(hash, batch);
-    for (const [hash, moment] of this.moments) copy.moments.set(hash, moment);
     copy.acknowledged = this.acknowledged;
     return copy;
   }
@@ -125,13 +127,13 @@ export interface Scenario {
   readonly flags?: StorageFlags;
 }
 
-/** POWER_LOSSES=all injects a power loss at every operation. Otherwise each run tries a different quarter of them. */
-const STEP = process.env['POWER_LOSSES'] === 'all' ? 1 : 4;
+/** POWER_LOSSES=all injects a power loss at every operation. Otherwise each run tries a different sample of them. */
+const STEP = process.env['POWER_LOSSES'] === 'all' ? 1 : testSize(8, 4);
 
 /**
  * Runs the scenario repeatedly, with a power loss at each file or directory operation, including those during opening.
  * Then it reopens every possible surviving disk state.
- * @returns the number of operations in the scenario, or up to three more
+ * @returns the number of operations in the scenario, rounded up to the next one in the sample
  */
 export async function losePowerEverywhere(scenario: Scenario): Promise<number> {
   const flags = scenario.flags ?? SMALL;

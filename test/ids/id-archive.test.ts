@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { keyOf, WrittenRuns } from './id-kit';
 import { testSeed } from '../support/test-seed';
+import { testSize } from '../support/test-size';
 
 const sizes = fc.array(fc.constantFrom(1, 1, 1, 2, 5), { minLength: 1, maxLength: 9 });
 
@@ -37,7 +38,7 @@ test('finds the same rows by id and number as a plain map, before and after inde
     await again.stop();
     expect(written.files.openFiles).toBe(0);
   });
-  await fc.assert(property, { seed: testSeed('PROPERTY_SEED'), numRuns: 25 });
+  await fc.assert(property, { seed: testSeed('PROPERTY_SEED'), numRuns: testSize(10, 25) });
 }, 120_000);
 
 test("a new id costs no read, except for a filter's false positives", async () => {

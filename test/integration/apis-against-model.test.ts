@@ -6,9 +6,10 @@ import { type TestPostgres, start } from '../support/postgres';
 import { ApiHistory } from './apis-against-model/history';
 import { expectEverywhere } from './apis-against-model/read-back';
 import { testSeed } from '../support/test-seed';
+import { testSize } from '../support/test-size';
 
 /** Number of calls per history. Set API_MODEL_CALLS for a longer manual run. */
-const CALLS = Number(process.env['API_MODEL_CALLS'] ?? 250);
+const CALLS = Number(process.env['API_MODEL_CALLS'] ?? testSize(150, 250));
 const LEDGER_NODE = resolve(__dirname, '../../dist/cli/ledger-node.js');
 const SEED = testSeed('API_MODEL_SEED');
 const REPEAT = `To repeat: API_MODEL_SEED=${SEED} API_MODEL_CALLS=${CALLS} npm test -- test/integration/apis-against-model`;

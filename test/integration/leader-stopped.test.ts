@@ -1,5 +1,6 @@
 import { LedgerClient } from '../../src/client';
 import { ClusterProcess, STEADY } from '../support/cluster-process';
+import { LoadThrottle } from '../support/load-throttle';
 
 const PRODUCERS = 16;
 /** Number of values that must be written to show that the producer is making progress. */
@@ -29,10 +30,12 @@ describe('values are produced while leaders are stopped by SIGTERM', () => {
     let stopped = false;
     let failure: unknown;
     let next = 0;
+    const throttle = new LoadThrottle();
     const produce = async (): Promise<void> => {
       while (!stopped) {
         const value = `value ${next++}`;
         offsets.set(await client.produce(value), value);
+        await throttle.pace();
       }
     };
     const producers = Promise.all(Array.from({ length: PRODUCERS }, produce)).catch((error: unknown) => {
@@ -44,7 +47,7 @@ describe('values are produced while leaders are stopped by SIGTERM', () => {
       const enough = offsets.size + GOES_ON;
       await cluster.node(leader).until('more values', 60_000, async () => stopped || offsets.size >= enough);
       expect(await cluster.stop(leader)).toEqual({ code: 0, signal: null });
-      await cluster.restart(leader);
+      await throttle.during(cluster.restart(leader));
     }
     stopped = true;
     await producers;

@@ -1,9 +1,12 @@
 import { rmSync } from 'node:fs';
+import { setTimeout as pause } from 'node:timers/promises';
 import { LedgerClient } from '../../src/client';
 import { NodeProcess } from '../../src/bench/node-process';
 import { ChangingCluster } from './changing-cluster';
 
 const READY = 120_000;
+/** Keeps the load light, because the test is about membership and not about rates. */
+const WRITE_PAUSE_MS = 25;
 const THREE = ['node-1', 'node-2', 'node-3'];
 
 /** Keeps writing through all nodes of a cluster during failures, and records which writes were acknowledged. */
@@ -32,6 +35,7 @@ class Writer {
         // The write was not acknowledged, so it may or may not be in the log. Availability is not what this test
         // checks.
       }
+      await pause(WRITE_PAUSE_MS);
     }
   }
 

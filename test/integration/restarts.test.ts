@@ -1,5 +1,6 @@
 import { ClusterProcess, STEADY } from '../support/cluster-process';
 import { LedgerClient, LedgerError } from '../../src/client';
+import { LoadThrottle } from '../support/load-throttle';
 
 describe('a cluster of three that is stopped and started', () => {
   let cluster: ClusterProcess;
@@ -25,18 +26,20 @@ describe('a cluster of three that is stopped and started', () => {
   test('a rolling restart with SIGTERM under load: three voters before and after, no acknowledged write lost', async () => {
     let paid = Number((await client.balance('Alice')).posted.replace('.', ''));
     let running = true;
+    const throttle = new LoadThrottle();
     const load = Promise.all(
       Array.from({ length: 8 }, async () => {
         while (running) {
           const outcome = await pay();
           expect(outcome.result).toBe('ok');
           paid += 1;
+          await throttle.pace();
         }
       }),
     );
     for (let node = 0; node < 3; node += 1) {
       expect(await cluster.stop(node)).toEqual({ code: 0, signal: null });
-      await cluster.restart(node);
+      await throttle.during(cluster.restart(node));
     }
     running = false;
     await load;

@@ -8,6 +8,7 @@ import { CertificateFolder } from '../../src/security/certificate-folder';
 import { securePeer } from '../../src/security/peer-tls';
 import { ledger } from '../cli/ledger/run-command';
 import { TestNode } from '../raft/transport/peer-fixtures';
+import { LoadThrottle } from '../support/load-throttle';
 
 const TIMEOUT_MS = 120_000;
 const BOTH = ['serverAuth', 'clientAuth'];
@@ -145,11 +146,13 @@ describe('a cluster with TLS', () => {
     await client.openAccounts([{ name: 'Bob', ledger: 'USD' }]);
     let acknowledged = 0;
     let done = false;
+    const throttle = new LoadThrottle();
     const callers = Array.from({ length: 8 }, async () => {
       while (!done) {
         const { result } = await client.transfer({ debitAccount: 'funding', creditAccount: 'Bob', amount: '0.01' });
         expect(result).toBe('ok');
         acknowledged += 1;
+        await throttle.pace();
       }
     });
     const folder = await CertificateFolder.open(certs);
@@ -166,7 +169,7 @@ describe('a cluster with TLS', () => {
     }
     // The node's connections are re-established, with the new certificates at both ends.
     await cluster.stop(await cluster.leader());
-    await cluster.restart(cluster.nodes.findIndex((node) => !node.isRunning));
+    await throttle.during(cluster.restart(cluster.nodes.findIndex((node) => !node.isRunning)));
     await cluster.untilVoters(3);
     done = true;
     await Promise.all(callers);

@@ -10,10 +10,11 @@ import { scratchFolder } from '../raft/stable/scratch-folder';
 import { nameOf } from '../node/membership/members';
 import { CrashingProcess } from './crashing-process';
 import { ENTRIES, fingerprint, RECORDS, smallDirectory } from './small-directory';
+import { testSize } from '../support/test-size';
 
 const TIMEOUT_MS = 600_000;
-/** A retry syncs as much as the first attempt, so only every sixth crash that leaves a partial directory is retried. */
-const RETRY_EVERY = 6;
+/** A retry syncs as much as the first attempt, so only some crashes that leave a partial directory are retried. */
+const RETRY_EVERY = testSize(18, 6);
 const silent = { onFinding: () => undefined, onProgress: () => undefined };
 
 let folder: string;

@@ -12,12 +12,13 @@ import { createLedger, LedgerUnderTest, openAccount, update } from '../ledger/le
 import { Model } from '../ledger/model/model';
 import { testSeed } from '../support/test-seed';
 import { InMemoryPartitions } from './in-memory-partitions';
+import { testSize } from '../support/test-size';
 
 const PARTITIONS = 4;
 const UNITS = 400;
 const SEED = testSeed('LEDGER_SEED');
 /** Set LEDGER_HISTORIES for a longer manual run. */
-const HISTORIES = Number(process.env['LEDGER_HISTORIES'] ?? 4);
+const HISTORIES = Number(process.env['LEDGER_HISTORIES'] ?? testSize(2, 4));
 
 function setUp(draw: Draw): Command[] {
   const ledgers = [

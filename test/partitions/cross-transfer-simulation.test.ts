@@ -1,9 +1,10 @@
 import { PLANTED_BUGS } from './cross-transfer-bugs';
 import { runCrossTransfers } from './cross-transfer-run';
 import { testSeed } from '../support/test-seed';
+import { testSize } from '../support/test-size';
 
 const FIRST = testSeed('CROSSING_SEED');
-const SEEDS = Number(process.env['CROSSING_SEEDS'] ?? 25);
+const SEEDS = Number(process.env['CROSSING_SEEDS'] ?? testSize(8, 25));
 
 async function run(seed: number, killAt?: number): Promise<number> {
   try {

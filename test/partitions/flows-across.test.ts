@@ -21,10 +21,11 @@ import { FlowDrawer } from '../ledger/money-flows/flow-drawer';
 import { SeededRandom } from '../support/seeded-random';
 import { testSeed } from '../support/test-seed';
 import { InMemoryPartitions, PROTOCOL_VERSIONS } from './in-memory-partitions';
+import { testSize } from '../support/test-size';
 
 const SEED = testSeed('LEDGER_SEED');
 /** Set LEDGER_HISTORIES for a longer manual run. */
-const CALLS = 400 * Number(process.env['LEDGER_HISTORIES'] ?? 1);
+const CALLS = testSize(150, 400) * Number(process.env['LEDGER_HISTORIES'] ?? 1);
 /** Of four partitions, a and e are in 0, d in 1, c in 2, and b in 3. */
 const NAMES = [...'abcde'];
 const FIELDS = {

@@ -23,10 +23,11 @@ import {
 import { SeededRandom } from '../support/seeded-random';
 import { testSeed } from '../support/test-seed';
 import { InMemoryPartitions } from './in-memory-partitions';
+import { testSize } from '../support/test-size';
 
 const SEED = testSeed('LEDGER_SEED');
 /** Set LEDGER_HISTORIES for a longer manual run. */
-const HISTORIES = Number(process.env['LEDGER_HISTORIES'] ?? 4);
+const HISTORIES = Number(process.env['LEDGER_HISTORIES'] ?? testSize(2, 4));
 const CALLS = 120;
 /** Of four partitions, a and e are in 0, d and h in 1, and c in 2. The accounts e and h have a maximum. */
 const NAMES = [...'aedhc'];

@@ -11,6 +11,7 @@ import { keyOf, sortedLabels, textOf } from '../model/facts';
 import { Model } from '../model/model';
 import { FlowDrawer, type MadeLeg, recordsOf } from './flow-drawer';
 import { EvictingState } from '../evicting-state';
+import { testSize } from '../../support/test-size';
 
 const SEED = testSeed('LEDGER_SEED');
 const ACCOUNTS = ['bank', 'anna', 'ben', 'cleo', 'dora'];
@@ -147,7 +148,7 @@ describe(`random money flows (LEDGER_SEED=${SEED})`, () => {
   test.each([4, 5])(
     'have the same outcomes and lookups if rows are evicted, starting with rules version %i',
     (rules) => {
-      for (let run = 0; run < 4; run++) {
+      for (let run = 0; run < testSize(1, 4); run++) {
         const history = new History(new SeededRandom(SEED + run));
         for (let step = 0; step < 200; step++) history.step();
         let state = new EvictingState(true);
@@ -169,7 +170,7 @@ describe(`random money flows (LEDGER_SEED=${SEED})`, () => {
 
   test('move exactly their amount, and any sequence of partial refunds ends with every leg at zero', () => {
     const random = new SeededRandom(SEED);
-    for (let run = 0; run < 40; run++) {
+    for (let run = 0; run < testSize(15, 40); run++) {
       const history = new History(random);
       const { drawer, ledger } = history;
       const drawn = drawer.send();

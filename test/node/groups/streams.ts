@@ -6,6 +6,7 @@ import { decodeOutcomeRow } from '../../../src/ledger/commands/outcome-row';
 import { ResultCode } from '../../../src/ledger/commands/result-codes';
 import { encodeValues, RecordType } from '../../../src/log/chunk';
 import { type Backend } from '../../../src/service/backend';
+import { pollIntervalMs } from '../../../src/bench/poll-interval';
 
 /** Generous, because a busy machine can be many times slower than an idle one. */
 const TIMEOUT_MS = 100_000;
@@ -65,15 +66,17 @@ export async function eventually<T>(
   look: () => Promise<T> | T,
   timeoutMs = TIMEOUT_MS,
 ): Promise<NonNullable<T>> {
-  const deadline = performance.now() + timeoutMs;
+  const startedAt = performance.now();
   for (let last: unknown; ;) {
+    const checkedAt = performance.now();
     try {
       const found = await look();
       if (found !== undefined && found !== null && found !== false) return found;
     } catch (error) {
       last = error;
     }
-    if (performance.now() > deadline) throw new Error(`Waited in vain for ${what}.`, { cause: last });
-    await new Promise((resolve) => setTimeout(resolve, POLL));
+    const waitedMs = performance.now() - startedAt;
+    if (waitedMs > timeoutMs) throw new Error(`Waited in vain for ${what}.`, { cause: last });
+    await new Promise((resolve) => setTimeout(resolve, pollIntervalMs(POLL, waitedMs, performance.now() - checkedAt)));
   }
 }

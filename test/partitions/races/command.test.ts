@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { SERIAL_ORDER_MUTATIONS } from '../../simulator/mutations/serial-order';
 import { testSeed } from '../../support/test-seed';
+import { testSize } from '../../support/test-size';
 
 const SCRIPT = join(__dirname, '../../../scripts/bundled-races.cjs');
 
@@ -12,8 +13,11 @@ function races(...argv: readonly string[]): string {
 }
 
 test.each([
-  ['calls of every kind match a serial order', '--seeds 200'],
-  ['they still match with lost messages, restarts, lagging replicas and different clocks', '--seeds 80 --faults all'],
+  ['calls of every kind match a serial order', `--seeds ${testSize(80, 200)}`],
+  [
+    'they still match with lost messages, restarts, lagging replicas and different clocks',
+    `--seeds ${testSize(40, 80)} --faults all`,
+  ],
   ['a hold that expires is released on both accounts at once', '--seeds 50 --kinds expiry,post,read-balances'],
   ['no call starves on a busy account', '--seeds 11 --busy'],
 ])('%s', (_, flags) => {

@@ -9,7 +9,7 @@ import { StatementNode } from './statement-node';
 
 const node = new StatementNode();
 const SEED = testSeed('IMPORT_SEED');
-const ROUNDS = Number(process.env['IMPORT_ROUNDS'] ?? testSize(60, 1500));
+const ROUNDS = Number(process.env['IMPORT_ROUNDS'] ?? testSize(25, 1500));
 
 async function round(seed: number, onFile: (path: string) => void): Promise<void> {
   const random = new SeededRandom(seed);
