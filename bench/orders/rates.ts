@@ -127,13 +127,16 @@ export class OrderRates {
       if (await shop.findsNewestOrder(n % nodes)) answered++;
       return 1;
     };
-    const [latencies] = await Promise.all([
+    const startedAt = performance.now();
+    const [latencies, achieved] = await Promise.all([
       runFixedRate({ perSecond: SEARCHES_PER_SECOND, isOver, call }),
-      runFixedRate({ perSecond, isOver, call: () => shop.order() }),
+      runFixedRate({ perSecond, isOver, call: () => shop.order() }).then(
+        ({ count }) => (1_000 * count) / (performance.now() - startedAt),
+      ),
     ]);
     if (!signal.aborted) await shop.untilProjected();
     return [
-      figure(perSecond),
+      figure(achieved),
       `${answered} of ${latencies.count}`,
       ...[0.5, 0.99].map((share) => figure(latencies.percentile(share))),
     ];

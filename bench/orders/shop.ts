@@ -124,13 +124,17 @@ export class Shop {
   }
 
   async untilProjected(): Promise<void> {
-    for (const node of this.options.database === 'off' ? [] : this.cluster.nodes) {
-      await node.until(`the projection of ${node.name} to catch up`, TIMEOUT_MS, async () => {
-        if (valueOf(await node.metrics(), 'ledger_projection_lag_records') === 0) return true;
-        // Frequent scrapes would take processor time from the projection.
-        return pause(200, false);
-      });
-    }
+    const [{ database }, { nodes }] = [this.options, this.cluster];
+    if (database === 'off') return;
+    await this.cluster.node(0).until('the projection to catch up', TIMEOUT_MS, async () => {
+      const lags = await Promise.all(
+        nodes.map(async (node) => valueOf(await node.metrics(), 'ledger_projection_lag_records')),
+      );
+      // One node writes a shared database, and the others learn its position up to a second later.
+      if (database === 'embedded' ? lags.every((lag) => lag === 0) : lags.includes(0)) return true;
+      // Frequent scrapes would take processor time from the projection.
+      return pause(200, false);
+    });
   }
 
   async close(): Promise<void> {

@@ -1,17 +1,19 @@
 /** Finds accounts by name prefix and by label, with a bounded amount of work per step. */
 import { invariant } from './invariant';
-import { type Labels } from './labels/labels';
-import { labelsOfAccount } from './labels/stored-labels';
+import { encodeLabels, type Labels } from './labels/labels';
+import { encodedLabelsOfAccount } from './labels/stored-labels';
 import { Posting } from './rules/posting';
+import { type ReadScope, ScopeSearch } from './scope-search';
 import { BLOCK_SIZE, blockOf, firstWhere } from './tables/account-index';
 import { ACCOUNT_WAS_FORCED } from './tables/account-table';
 import { type Tables } from './tables/tables';
 
-/** A filter must have a prefix, a label or `overdrawn`. */
+/** A filter must have a prefix, a label, a scope or `overdrawn`. */
 export interface AccountFilter {
   readonly ledger: string | undefined;
   readonly prefix: string;
   readonly labels: Labels;
+  readonly scope?: ReadScope | undefined;
   /** Finds only the accounts whose available amount is negative. */
   readonly overdrawn?: boolean | undefined;
 }
@@ -29,6 +31,19 @@ const BLOCKS_PER_STEP = 64;
 /** Comparing a block's names with a prefix is much faster than sorting them, so each step sorts only a few blocks. */
 const SORTS_PER_STEP = 2;
 const LABEL_WORK_PER_STEP = 4 * BLOCK_SIZE;
+const SCOPE_WORK_PER_STEP = BLOCKS_PER_STEP * BLOCK_SIZE;
+
+/** Indexes the labels of the blocks that have become full, so that the first search need not read all accounts. */
+export function indexFullBlocks(tables: Tables): void {
+  const { count, labelIndex } = tables.accounts;
+  // The index cannot be rolled back.
+  if (tables.journal.isRecording) return;
+  while ((labelIndex.fullBlocks + 1) * BLOCK_SIZE <= count) indexLabels(tables, labelIndex.fullBlocks++, BLOCK_SIZE);
+}
+
+function indexLabels(tables: Tables, block: number, size: number): number {
+  return tables.accounts.labelIndex.update(block, size, (handle) => encodedLabelsOfAccount(tables, handle));
+}
 
 /** Returns at most `limit` handles from `from` on. */
 export function searchAccounts(tables: Tables, from: number, limit: number, filter: AccountFilter): SearchStep<number> {
@@ -36,18 +51,21 @@ export function searchAccounts(tables: Tables, from: number, limit: number, filt
   const { accounts, ledgers } = tables;
   const { nameIndex, labelIndex } = accounts;
   const ledger = filter.ledger === undefined ? undefined : (ledgers.find(filter.ledger)?.number ?? -1);
-  const [prefix, hashes] = [Buffer.from(filter.prefix), labelIndex.hashesOf(filter.labels)];
+  const [prefix, hashes] = [Buffer.from(filter.prefix), labelIndex.hashesOf(encodeLabels(filter.labels))];
+  const scope = filter.scope && new ScopeSearch(tables, filter.scope);
   const candidates: number[] = [];
   let [sorts, labelWork] = [0, 0];
   for (let block = blockOf(Math.max(1, from)); block * BLOCK_SIZE < accounts.count; block++) {
     const first = block * BLOCK_SIZE + 1;
-    if (first > Math.max(1, from) && (block % BLOCKS_PER_STEP === 0 || labelWork >= LABEL_WORK_PER_STEP))
+    const hasDoneEnough = labelWork >= LABEL_WORK_PER_STEP || (scope?.work ?? 0) >= SCOPE_WORK_PER_STEP;
+    if (first > Math.max(1, from) && (block % BLOCKS_PER_STEP === 0 || hasDoneEnough))
       return { candidates, next: first, isFull: false };
     const size = Math.min(BLOCK_SIZE, accounts.count - first + 1);
-    if (hashes.length > 0) labelWork += labelIndex.update(block, size, (handle) => labelsOfAccount(tables, handle));
-    if (prefix.length > 0 && size === BLOCK_SIZE && sorts < SORTS_PER_STEP && nameIndex.sort(block)) sorts++;
+    if (hashes.length > 0) labelWork += indexLabels(tables, block, size);
+    if ((prefix.length > 0 || scope) && size === BLOCK_SIZE && sorts < SORTS_PER_STEP && nameIndex.sort(block)) sorts++;
     const lists: Positions[] = hashes.map((hash) => labelIndex.find(block, hash));
     if (prefix.length > 0) lists.push(nameIndex.find(block, size, prefix));
+    if (scope) lists.push(scope.find(block, size));
     if (filter.overdrawn) lists.push(overdrawnIn(tables, first, size));
     for (const position of intersectionOf(lists)) {
       const handle = first + position;

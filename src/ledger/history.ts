@@ -6,6 +6,9 @@
  */
 import { type TransferView } from './reader';
 import { type Labels } from './labels/labels';
+import { type ReadScope } from './scope-search';
+
+export type { ReadScope };
 
 /**
  * Which time of a transfer to use: the time when the ledger recorded it, or its effective time. The two are equal
@@ -19,12 +22,6 @@ export type HistoryPoint = { readonly offset: number } | { readonly time: number
 interface CallerQuery {
   /** The caller whose share of the query slots is used. Absent for the node's own queries. */
   readonly caller?: string | undefined;
-}
-
-/** The accounts that a caller may read, as `LEDGER/NAME` and as beginnings of that text. */
-export interface ReadScope {
-  readonly exact: readonly string[];
-  readonly prefixes: readonly string[];
 }
 
 export interface PastBalanceQuery extends CallerQuery {

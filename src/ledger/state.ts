@@ -1,3 +1,4 @@
+import { indexFullBlocks } from './account-search';
 import { prefetch, type Prefetch, isMigrationStep } from './prefetch';
 import { periodMovements, type PeriodMovements } from './accounting/period-movements';
 import { type Chunk, chunksIfValid, RecordType } from '../log/chunk';
@@ -35,6 +36,7 @@ export class LedgerState {
   constructor(private readonly tables: Tables = new Tables(0)) {
     this.applier = new RecordApplier(tables);
     this.reader = new StateReader(tables);
+    indexFullBlocks(tables);
   }
 
   /** Restores the state from a snapshot. Throws SnapshotFormatError if the chunks are not a snapshot. */
@@ -108,6 +110,7 @@ export class LedgerState {
     const rows = this.applier.apply(batch, chunks);
     // The coordinator rolls its batches back, which a cleanup would prevent.
     if (tables.noteRows.isActive() && !tables.journal.isRecording) tables.cleanup.afterBatch(isMigrationStep(chunks));
+    indexFullBlocks(tables);
     tables.lastTime = batch.time;
     if (takesOffsets) tables.nextOffset = batch.baseOffset + rows.length / OUTCOME_ROW_BYTES;
     tables.transfers.isApplying = false;

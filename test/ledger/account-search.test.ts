@@ -1,6 +1,8 @@
 import { type AccountFilter } from '../../src/ledger/account-search';
 import { type Command } from '../../src/ledger/commands/commands';
 import { type AccountView } from '../../src/ledger/reader';
+import { LedgerState } from '../../src/ledger/state';
+import { NoteTable } from '../../src/ledger/tables/note-table';
 import { BLOCK_SIZE } from '../../src/ledger/tables/account-index';
 import { AccountTable } from '../../src/ledger/tables/account-table';
 import { SeededRandom } from '../support/seeded-random';
@@ -69,9 +71,32 @@ test(`searches find what a scan finds, while accounts are opened and relabelled 
 test.each([
   { prefix: 'nobody:', labels: {} },
   { prefix: '', labels: { owner: 'nobody' } },
+  { prefix: '', labels: {}, scope: { exact: ['A/nobody'], prefixes: ['A/nobody:'] } },
 ])('a search for %j looks at few of the accounts', (filter) => {
   const nameRef = jest.spyOn(AccountTable.prototype, 'nameRef');
   candidatesOf({ ...filter, ledger: undefined }, 100);
   expect(nameRef.mock.calls.length).toBeLessThan(names.length / 50);
   nameRef.mockRestore();
+});
+
+test.each([[[]], [['A/']], [['A/a', 'A/a:1', 'B/😀:', 'C/']], [['']]])(
+  'a search finds the scope %j',
+  (prefixes: string[]) => {
+    const pathOf = ({ ledger: { code }, name }: AccountView) => `${code}/${name}`;
+    const all = ledger.state.reader.accountsFrom(1, Infinity).map(pathOf);
+    const exact = [all[BLOCK_SIZE]!, all[BLOCK_SIZE - 1]!, 'A/nobody'];
+    const found = candidatesOf({ ledger: undefined, prefix: '', labels: {}, scope: { exact, prefixes } }, 1_000);
+    const isInScope = (path: string) => exact.includes(path) || prefixes.some((prefix) => path.startsWith(prefix));
+    expect(found.map(pathOf).join()).toBe(all.filter(isInScope).join());
+  },
+);
+
+test('the first search by label reads few labels, after new accounts and after a restart', () => {
+  open(BLOCK_SIZE);
+  for (const { reader } of [ledger.state, LedgerState.restore(ledger.state.snapshot())]) {
+    const find = jest.spyOn(NoteTable.prototype, 'find');
+    reader.searchAccounts(1, 100, { ledger: undefined, prefix: '', labels: { owner: 'nobody' } });
+    expect(find.mock.calls.length).toBeLessThan(names.length / 50);
+    find.mockRestore();
+  }
 });

@@ -13,7 +13,7 @@ const SEED = testSeed('LEDGER_TEST_SEED');
 const REPEAT = `LEDGER_TEST_SEED=${SEED} npm test -- test/projection/transfer-parts.test.ts`;
 const IDENTITY = { clusterId: CLUSTER, group: 0, projector: 'parts' };
 const PART = 128;
-const INDEXES = 14;
+const INDEXES = 18;
 
 describe.each(KINDS)('transfers in parts (%s)', (kind) => {
   let place: TestDatabase;

@@ -18,11 +18,15 @@ import {
 /** A reusable lookup key. Every view of an account needs its labels, so this saves an allocation per view. */
 const accountKey = noteKey(0);
 
-export function labelsOfAccount({ notes }: Tables, handle: number): Labels {
-  if (notes.isEmpty) return allLabels(undefined);
+export function labelsOfAccount(tables: Tables, handle: number): Labels {
+  return allLabels(encodedLabelsOfAccount(tables, handle));
+}
+
+export function encodedLabelsOfAccount({ notes }: Tables, handle: number): Buffer | undefined {
+  if (notes.isEmpty) return undefined;
   const key = accountKey;
   key[0] = handle;
-  return allLabels(notes.find(NoteKind.ACCOUNT_LABELS, key) ?? notes.find(NoteKind.FIRST_ACCOUNT_LABELS, key));
+  return notes.find(NoteKind.ACCOUNT_LABELS, key) ?? notes.find(NoteKind.FIRST_ACCOUNT_LABELS, key);
 }
 
 /**

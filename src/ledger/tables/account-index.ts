@@ -1,15 +1,14 @@
 /**
  * Indexes of accounts by name and by label. Lists are ordered by handle, so each block of handles has its own index.
- * Searches build the indexes, which are not part of the state and cost writes nothing.
+ * The indexes are not part of the state. Searches bring them up to date.
  */
+import { WireReader } from '../commands/wire';
 import { type ByteArena } from './byte-arena';
 import { hashBytes } from './hash-index';
 
 /** Block n has the handles from n * BLOCK_SIZE + 1 on. */
 export const BLOCK_SIZE = 4_096;
 const POSITION_MASK = BLOCK_SIZE - 1;
-
-type LabelValues = Readonly<Record<string, string>>;
 
 export function blockOf(handle: number): number {
   return Math.floor((handle - 1) / BLOCK_SIZE);
@@ -36,6 +35,10 @@ export class NameIndex {
     });
     this.blocks[block] = Uint16Array.from(order);
     return true;
+  }
+
+  isSorted(block: number): boolean {
+    return this.blocks[block] !== undefined;
   }
 
   /** Returns the ascending positions of the names with this prefix, among the block's `size` accounts. */
@@ -92,6 +95,9 @@ const EMPTY_BLOCK: LabelBlock = { entries: new Uint32Array(0), size: 0 };
 /** Keeps the hashes of each block's labels, in four bytes per label. */
 export class LabelIndex {
   private readonly blocks: (LabelBlock | undefined)[] = [];
+  private readonly pairs = new WireReader();
+  /** The number of blocks that were indexed when they became full. */
+  fullBlocks = 0;
 
   constructor(private readonly seed: number) {}
 
@@ -102,14 +108,15 @@ export class LabelIndex {
   }
 
   /** Indexes the new and the changed accounts of a block. Returns the work done, in accounts and labels. */
-  update(block: number, size: number, labelsOf: (handle: number) => LabelValues): number {
+  update(block: number, size: number, labelsOf: (handle: number) => Uint8Array | undefined): number {
     const { entries: old, size: oldSize, changed } = this.blocks[block] ?? EMPTY_BLOCK;
     if (!changed && size === oldSize) return 0;
     const kept = changed ? old.filter((entry) => changed[entry & POSITION_MASK] === 0) : old;
     const added: number[] = [];
     for (let position = 0; position < size; position++) {
       if (position < oldSize && changed?.[position] !== 1) continue;
-      for (const hash of this.hashesOf(labelsOf(block * BLOCK_SIZE + position + 1))) added.push(hash + position);
+      const labels = labelsOf(block * BLOCK_SIZE + position + 1);
+      if (labels) for (const hash of this.hashesOf(labels)) added.push(hash + position);
     }
     const entries = new Uint32Array(kept.length + added.length);
     entries.set(kept);
@@ -119,11 +126,13 @@ export class LabelIndex {
     return size - oldSize + added.length + kept.length / 16;
   }
 
-  hashesOf(labels: LabelValues): number[] {
-    return Object.entries(labels).map(([key, value]) => {
-      const bytes = Buffer.from(`${key}\0${value}`);
-      return (hashBytes(bytes, 0, bytes.length, this.seed) & ~POSITION_MASK) >>> 0;
-    });
+  /** @param labels the result of `encodeLabels`, in which equal pairs have equal bytes */
+  hashesOf(labels: Uint8Array): number[] {
+    const { pairs, seed } = this;
+    const hashes: number[] = [];
+    pairs.reset(labels, 0, labels.length);
+    while (pairs.next()) hashes.push((hashBytes(labels, pairs.start, pairs.length, seed) & ~POSITION_MASK) >>> 0);
+    return hashes;
   }
 
   /** Returns the ascending positions of the accounts that have a label with this hash. A position may be repeated. */

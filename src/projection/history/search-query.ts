@@ -2,7 +2,7 @@
 import { type SearchQuery, type SearchResult } from '../../ledger/history';
 import { IS_REFUSED_BY_NAME_SQL } from '../rows/transfer-parts';
 import { type HistoryDatabase } from './history-database';
-import { accountInScopeSql, scopeParameter } from './read-scope';
+import { accountInScopeSql, accountsInScopeSql, scopeParameter } from './read-scope';
 
 /**
  * Number of recent records that are searched for a substring. The number is limited because no index supports such a
@@ -87,7 +87,7 @@ const HAS_CANDIDATE_LABEL_SQL = `log_offset = ANY (ARRAY(
 
 /** The search within the scope $4. Every limit counts only rows of the scope, so other rows cannot displace a match. */
 const SCOPED_SEARCH_SQL = `
-WITH own AS MATERIALIZED (SELECT handle, name, labels FROM ledger.accounts WHERE ${accountInScopeSql('$4', 'ledger', 'name')}),
+WITH own AS MATERIALIZED (SELECT handle, name, labels FROM ${accountsInScopeSql('$4')}),
      recent AS MATERIALIZED (${RECENT_IN_SCOPE_SQL})
 (SELECT 'account' AS kind, name AS found FROM own WHERE ${containsSql('name')} OR ${HAS_LABEL_SQL}
   ORDER BY length(name), handle ${LIMIT_SQL})

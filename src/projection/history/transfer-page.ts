@@ -9,6 +9,7 @@ import { MAX_OFFSET, balanceByEffectiveOrder, balanceByPosting, type HistoricalB
 import { type QueryRange, resolveQueryRange } from './query-range';
 import { type HistoryDatabase } from './history-database';
 import { withCutResolved, withRanks } from './round-order';
+import { MAX_SCOPE_WINDOW_ROWS, sparseCost, type SparseIndex } from './sparse-scans';
 import { INFINITE_TIME } from './sql-fragments';
 import { effectOn, entryOf, transferOf } from './transfer-row';
 import { areLabelsCommon, compareInList, type IndexScan, type ListedRow, readWindow } from './transfer-windows';
@@ -28,12 +29,16 @@ const MAX_WINDOWS_FOR_LABELS = 5;
  * partition without transfers of the caller would be read to its end for every page.
  */
 const MAX_WINDOWS_FOR_SCOPE = 8;
+/** A scan switches to a sparse index once it has read as many rows as that index costs, within these bounds. */
+const ROWS_BEFORE_SPARSE = { min: 1_200, max: 12_000 };
 
 /** The state of one index scan: the matching rows that it has buffered, and how far it has read. */
 class ScanCursor {
   private rows: ListedRow[] = [];
   private scanLimit: number;
   private windowCount = 0;
+  private rowsRead = 0;
+  private costOfSparse: number | undefined;
   /** The position up to which the scan has read, or undefined once the scan has finished. */
   private scanPosition: ListCursor | undefined;
 
@@ -83,6 +88,9 @@ class ScanCursor {
   /** Reads the next rows, if there are any. */
   async fetchMore(): Promise<void> {
     if (!this.scanPosition) return;
+    await this.considerSparseIndex();
+    if (this.scan.sparse === 'scope') this.scanLimit = Math.min(MAX_SCOPE_WINDOW_ROWS, this.scanLimit);
+    this.rowsRead += this.scanLimit;
     const windowLimits = { scanLimit: this.scanLimit, resultLimit: this.query.limit + 1 };
     const bounds = { ...this.bounds, after: this.scanPosition };
     const window = await readWindow(this.database, this.group, this.scan, this.query, bounds, windowLimits);
@@ -90,6 +98,16 @@ class ScanCursor {
     this.rows.push(...window.rows);
     this.scanPosition = window.scannedTo;
     if (window.rows.length < windowLimits.resultLimit) this.scanLimit = Math.min(MAX_WINDOW_ROWS, this.scanLimit * 4);
+  }
+
+  private async considerSparseIndex(): Promise<void> {
+    const { query, scan } = this;
+    const sparse = sparseIndexFor(scan, query);
+    // Such a window counts only the rows of the scope, so even the first one could read the whole index.
+    const rowsRead = query.scope && scan.hasEffectiveTime ? Infinity : this.rowsRead;
+    if (!sparse || rowsRead < ROWS_BEFORE_SPARSE.min) return;
+    const cost = (this.costOfSparse ??= await sparseCost(this.database, sparse, query));
+    if (cost < Infinity && rowsRead >= Math.min(cost, ROWS_BEFORE_SPARSE.max)) this.scan = { ...scan, sparse };
   }
 
   /**
@@ -217,6 +235,17 @@ function narrowestIndex({
   if (kinds && !kinds.includes('plain')) return 'notPlain';
   // Where a window of blocks ends would reveal the amounts of transfers outside a caller's scope.
   return !scope && (ledger ?? minAmount ?? maxAmount) !== undefined ? 'blocks' : 'all';
+}
+
+const DATED_INDEXES: Partial<Record<IndexScan['index'], SparseIndex>> = {
+  blocks: 'datedAmounts',
+  refused: 'datedRefused',
+  notPlain: 'datedNotPlain',
+};
+
+function sparseIndexFor({ index, hasEffectiveTime }: IndexScan, query: PastTransfersQuery): SparseIndex | undefined {
+  if (index !== 'all' || query.labels) return undefined;
+  return query.scope ? 'scope' : hasEffectiveTime ? DATED_INDEXES[narrowestIndex(query)] : undefined;
 }
 
 /**

@@ -11,6 +11,7 @@ import { batchTimeSql } from '../schema/shifted-records';
 import { parseSafeInteger } from './number-parsing';
 import { type HistoryDatabase, type HistoryStatement } from './history-database';
 import { scopeParameter, transferInScopeSql } from './read-scope';
+import { type SparseIndex, sparseKey, sparseWindowSql } from './sparse-scans';
 import { cutSql, microsSql, offsetBeforeSql, timestampSql } from './sql-fragments';
 import { COLUMNS, JOINS, KIND_SQL } from './transfer-row';
 
@@ -20,6 +21,8 @@ import { COLUMNS, JOINS, KIND_SQL } from './transfer-row';
  */
 export interface IndexScan {
   readonly index: 'all' | 'blocks' | 'debit' | 'credit' | 'ids' | 'labels' | 'refused' | 'refusedPayee' | 'notPlain';
+  /** Takes the place of the index `all`. */
+  readonly sparse?: SparseIndex;
   readonly hasEffectiveTime: boolean;
   /** True if a scan in offset order returns its rows in order of time; see {@link sortedWindowSql}. */
   readonly sortsShifted: boolean;
@@ -171,7 +174,7 @@ function restrictionOf({ index }: IndexScan, { account, scope }: PastTransfersQu
 }
 
 function statementOf(scan: IndexScan, restriction: Restriction): HistoryStatement {
-  const { index, hasEffectiveTime, sortsShifted, newestFirst } = scan;
+  const { index, sparse, hasEffectiveTime, sortsShifted, newestFirst } = scan;
   const range = rangeSql(scan);
   const columns = hasEffectiveTime ? ['effective_time', 'log_offset'] : ['log_offset'];
   const orderSql = (alias: string, backwards: boolean): string =>
@@ -187,13 +190,16 @@ function statementOf(scan: IndexScan, restriction: Restriction): HistoryStatemen
       : `(SELECT t.* FROM ${labelledSql} WHERE ${range} ORDER BY ${orderSql('t', newestFirst)} OFFSET 0) t
          WHERE (SELECT ${restrictionSql('u')} FROM ledger.transfers u
                  WHERE u.partition = $1::text::integer AND u.log_offset = t.log_offset) AND ${windowSql}`;
-  const condition =
-    index === 'labels'
-      ? `t.log_offset = ANY (ARRAY(SELECT t.log_offset FROM ${labelWindowSql}))`
-      : `${INDEX_CONDITIONS[index]} AND ${isWholeLog ? 'true' : restrictionSql('t')} AND ${windowSql}`;
-  const filtersSql = isWholeLog ? `${FILTERS_SQL} AND ${restrictionSql('t')}` : FILTERS_SQL;
-  const indexName = restriction === 'none' ? index : `${index} of ${restriction}`;
-  const coveredSql = `${index === 'labels' ? 'true' : INDEX_CONDITIONS[index]} AND ${restrictionSql('t')}`;
+  const offsetsSql = sparse
+    ? sparseWindowSql(sparse, range, orderSql('t', newestFirst))
+    : index === 'labels' && `SELECT t.log_offset FROM ${labelWindowSql}`;
+  const indexSql = sparse || index === 'labels' ? 'true' : INDEX_CONDITIONS[index];
+  const condition = offsetsSql
+    ? `t.log_offset = ANY (ARRAY(${offsetsSql}))`
+    : `${indexSql} AND ${isWholeLog ? 'true' : restrictionSql('t')} AND ${windowSql}`;
+  const filtersSql = isWholeLog || sparse ? `${FILTERS_SQL} AND ${restrictionSql('t')}` : FILTERS_SQL;
+  const indexName = `${sparse ?? index}${restriction === 'none' ? '' : ` of ${restriction}`}`;
+  const coveredSql = `${indexSql} AND ${restrictionSql('t')}`;
   const rowsSql = sortsShifted ? sortedWindowSql(coveredSql, newestFirst) : 'w';
   const listOrderSql = `${sortsShifted ? `t.time${newestFirst ? ' DESC' : ''}, ` : ''}${orderSql('t', newestFirst)}`;
   const endTimeSql = sortsShifted ? batchTimeSql('w') : hasEffectiveTime ? 'w.effective_time' : 'w.time';
@@ -216,7 +222,7 @@ SELECT e.seen::text, ${microsSql('z.time')} AS seen_time, z.log_offset::text AS 
 const STATEMENTS = new Map<string, HistoryStatement>();
 
 function cachedStatementOf(scan: IndexScan, restriction: Restriction): HistoryStatement {
-  const key = `${scan.index} ${scan.hasEffectiveTime} ${scan.sortsShifted} ${scan.newestFirst} ${restriction}`;
+  const key = `${scan.sparse ?? scan.index} ${scan.hasEffectiveTime} ${scan.sortsShifted} ${scan.newestFirst} ${restriction}`;
   const statement = STATEMENTS.get(key) ?? statementOf(scan, restriction);
   STATEMENTS.set(key, statement);
   return statement;
@@ -271,7 +277,7 @@ export async function readWindow(
   const { refusedPayee: payee } = query;
   const keys = {
     refusedPayee: jsonParameter(payee && { name: payee.name, handle: payee.partition === group ? payee.handle : 0 }),
-    all: null,
+    all: scan.sparse ? sparseKey(query) : null,
     blocks: null,
     refused: null,
     notPlain: null,

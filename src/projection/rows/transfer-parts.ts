@@ -5,6 +5,7 @@
  * by row.
  */
 import { type Database, FULL_SCAN_TIMEOUT_MS, type Queries, type Transaction } from '../database';
+import { AMOUNT_SQL, approximateSql } from '../schema/amount-blocks';
 
 /** Number of offsets per table part. Smaller parts make queries slower, and larger parts make writes slower. */
 const OFFSETS_PER_PART = 2 ** 21;
@@ -23,6 +24,18 @@ CREATE INDEX %_refers_to ON ledger.% (refers_to, log_offset) WHERE refers_to IS 
 export const IS_REFUSED_SQL = `result <> 'ok'`;
 export const IS_REFUSED_BY_NAME_SQL = `unknown_credit IS NOT NULL AND ${IS_REFUSED_SQL}`;
 export const IS_NOT_PLAIN_SQL = `kind NOT IN ('plain', 'arrival_plain', 'crossing')`;
+export const APPROXIMATE_AMOUNT_SQL = approximateSql(AMOUNT_SQL.replaceAll(/\bt\./g, ''));
+
+/** The condition for the rows in a list of all transfers that name an account which this partition lacks. */
+export function hasAbsentAccountSql(side: 'debit' | 'credit'): string {
+  return `unknown_${side} IS NOT NULL AND kind <> 'crossing' AND NOT starts_with(kind, 'arrival_')`;
+}
+
+/** That account as `LEDGER/NAME`. After a refusal its ledger is unknown, which gives `/NAME`. */
+export function absentPathSql(side: 'debit' | 'credit'): string {
+  return `((CASE WHEN result = 'ok' THEN ledger ELSE '' END) || '/' || unknown_${side})`;
+}
+
 /**
  * The large indexes, keyed by name suffix. They are built after a bulk load, or later if a part lacks them. The account
  * indexes also serve balance lookups: the balance at an offset is stored in the account's last row up to that offset.
@@ -39,6 +52,10 @@ const LARGE_INDEXES = {
   refused: `(partition, log_offset) WHERE ${IS_REFUSED_SQL}`,
   refused_payee: `(unknown_credit, log_offset) WHERE ${IS_REFUSED_BY_NAME_SQL}`,
   not_plain: `(partition, log_offset) WHERE ${IS_NOT_PLAIN_SQL}`,
+  forced: '(log_offset) WHERE force IS TRUE',
+  absent_debit: `(${absentPathSql('debit')}) WHERE ${hasAbsentAccountSql('debit')}`,
+  absent_credit: `(${absentPathSql('credit')}) WHERE ${hasAbsentAccountSql('credit')}`,
+  dated_amount: `(coalesce(ledger, ''), (${APPROXIMATE_AMOUNT_SQL})) WHERE effective_time IS NOT NULL`,
 } as const;
 const LARGE_INDEX_ENTRIES = Object.entries(LARGE_INDEXES);
 
@@ -129,16 +146,20 @@ function addPrimaryKeySql(part: string): string {
     END $declare$;`;
 }
 
+const INDEX_NAMES_SQL = LARGE_INDEX_ENTRIES.map(([suffix]) => `c.relname || '_${suffix}'`).join(', ');
+/** Lists the parts, and says whether each has all its large indexes. */
+export const PARTS_SQL = `
+  SELECT c.oid, c.relname::text AS name,
+         (SELECT count(*) FROM pg_class n WHERE n.relnamespace = c.relnamespace
+             AND n.relname = ANY (ARRAY[${INDEX_NAMES_SQL}]::name[])) = ${LARGE_INDEX_ENTRIES.length} AS is_indexed
+    FROM pg_inherits i JOIN pg_class c ON c.oid = i.inhrelid WHERE i.inhparent = 'ledger.transfers'::regclass`;
+
 /** Returns the parts whose indexes or primary key were incomplete when a projector stopped. */
 export async function partsWithoutIndexes(queries: Queries): Promise<string[]> {
-  const names = LARGE_INDEX_ENTRIES.map(([suffix]) => `c.relname || '_${suffix}'`).join(', ');
   const { rows } = await queries.query(
-    `SELECT c.relname::text AS name FROM pg_inherits i JOIN pg_class c ON c.oid = i.inhrelid
-      WHERE i.inhparent = 'ledger.transfers'::regclass
-        AND ((SELECT count(*) FROM pg_index x JOIN pg_class n ON n.oid = x.indexrelid
-               WHERE x.indrelid = c.oid AND n.relname IN (${names})) < ${LARGE_INDEX_ENTRIES.length}
-             OR NOT EXISTS (SELECT FROM pg_constraint k WHERE k.conrelid = c.oid AND k.contype = 'p'))
-      ORDER BY c.oid`,
+    `SELECT name FROM (${PARTS_SQL}) p
+      WHERE NOT is_indexed OR NOT EXISTS (SELECT FROM pg_constraint k WHERE k.conrelid = p.oid AND k.contype = 'p')
+      ORDER BY p.oid`,
   );
   return rows.map((row) => row['name'] ?? '');
 }

@@ -3,6 +3,7 @@
  * are missing. A released migration is never changed, so every change needs a new migration.
  */
 import { type Database } from '../database';
+import { ACCOUNT_PATHS_MIGRATION } from './account-paths';
 import { AMOUNT_BLOCKS_MIGRATION } from './amount-blocks';
 import { CALLERS_MIGRATION } from './callers';
 import { CONTROLS_MIGRATION } from './controls';
@@ -187,6 +188,7 @@ export function schemaSteps(persistence: Database['persistence']): readonly Sche
     { name: 'an index of amounts and ledgers', sql: AMOUNT_BLOCKS_MIGRATION },
     { name: 'forced transfers, freezes and spending limits', sql: CONTROLS_MIGRATION },
     { name: 'a view of events', sql: EVENTS_MIGRATION },
+    { name: 'an index of the accounts of a policy', sql: ACCOUNT_PATHS_MIGRATION },
   ];
   if (persistence === 'LOGGED') return steps;
   return steps.map(({ name, sql }) => ({ name, sql: sql.replaceAll(CREATE_TABLE_PATTERN, 'CREATE UNLOGGED TABLE') }));

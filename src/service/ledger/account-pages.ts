@@ -10,6 +10,7 @@ import { isLedgerCode, NAME_MAX_BYTES } from '../../ledger/commands/identifiers'
 import { type Limits } from '../../group/limits';
 import { type AccountState, type Read, readAt, stateOf } from './reads';
 import { type Labels } from '../../ledger/labels/labels';
+import { MAX_SCOPE_PREFIXES } from '../../ledger/scope-search';
 import { COORDINATOR_VERSION } from '../../ledger/tables/tables';
 import { labelList } from './label-items';
 
@@ -83,12 +84,14 @@ export async function readAccountPage(
     const isWanted = (account: AccountView): boolean => isWantedIn(reader, account);
     // Always check the permission, because even an empty page must be authorized.
     if (access.grants.allowsAll('read') && !isFiltered) return readAccounts(reader, start, count, ledger);
+    const readable = access.grants.allowsAll('read') ? undefined : access.grants.readScope();
+    const scope = readable && readable.prefixes.length <= MAX_SCOPE_PREFIXES ? readable : undefined;
     // Until all nodes are upgraded, the node that holds a partition may be unable to search it.
-    if (!isFiltered || reader.rulesVersion() < COORDINATOR_VERSION)
+    if (!(isFiltered || scope) || reader.rulesVersion() < COORDINATOR_VERSION)
       return scanAccounts(reader, start, count, ledger, isWanted);
     // Later steps are larger, because the caller may be unable to read most of the matches.
     const limit = count + (start === from ? 1 : SCAN_STEP);
-    const filter = { ledger, prefix, labels: page.labels ?? {}, overdrawn };
+    const filter = { ledger, prefix, labels: page.labels ?? {}, overdrawn, scope };
     return sliceOf(reader.searchAccounts(start, limit, filter), count, isWanted);
   };
   const extendPage = (reader: LedgerReader, earlier: readonly AccountState[], start: number): PartialPage => {

@@ -1,0 +1,116 @@
+/**
+ * Finds rare transfers through indexes that are not in the order of the list: those of a small scope, and those with an
+ * effective time that pass a rare filter. Each window has to sort its candidates, so a scan counts them first.
+ */
+import { type PastTransfersQuery } from '../../ledger/history';
+import {
+  absentPathSql,
+  APPROXIMATE_AMOUNT_SQL,
+  hasAbsentAccountSql,
+  IS_NOT_PLAIN_SQL,
+  IS_REFUSED_SQL,
+  PARTS_SQL,
+} from '../rows/transfer-parts';
+import { approximateSql } from '../schema/amount-blocks';
+import { type HistoryDatabase, type HistoryStatement } from './history-database';
+import { parseSafeInteger } from './number-parsing';
+import { accountsInScopeSql, rowsInScopeSql, scopeParameter } from './read-scope';
+
+export type SparseIndex = 'scope' | 'datedAmounts' | 'datedRefused' | 'datedNotPlain';
+
+const MAX_CANDIDATES = 50_000;
+/** Each account of a scope is looked up in each part of the table. */
+const MAX_ACCOUNT_LOOKUPS = 250_000;
+/** A window of a scope may read this many rows from each of as many accounts. */
+export const MAX_SCOPE_WINDOW_ROWS = 256;
+
+const SIDES = ['debit', 'credit'] as const;
+const POSITION = 't.log_offset, t.effective_time';
+
+/** The value of the parameter whose placeholder is `key` in the functions below. */
+export function sparseKey({ scope, ledger, minAmount, maxAmount = '1e38' }: PastTransfersQuery): string {
+  return scope ? scopeParameter(scope) : JSON.stringify({ ledger, minAmount, maxAmount });
+}
+
+function datedAmountsSql(key: string): string {
+  const field = (name: string): string => `(${key}::text::jsonb ->> '${name}')`;
+  const [min, max] = ['minAmount', 'maxAmount'].map((name) => `(SELECT ${approximateSql(`${field(name)}::numeric`)})`);
+  return `SELECT t.* FROM (SELECT code FROM ledger.ledgers UNION ALL SELECT '') l,
+    LATERAL (SELECT ${POSITION} FROM ledger.transfers t WHERE effective_time IS NOT NULL AND coalesce(ledger, '') = l.code
+                AND ${APPROXIMATE_AMOUNT_SQL} BETWEEN ${min} AND ${max} OFFSET 0) t
+    WHERE l.code = coalesce(${field('ledger')}, l.code)`;
+}
+
+/** The expiry of a hold lacks the name, so it is found through the pending transfer. */
+function absentAccountsSql(key: string): string {
+  const rowsOf = (side: 'debit' | 'credit'): string =>
+    rowsInScopeSql(
+      key,
+      `${POSITION}, partition, hold`,
+      'ledger.transfers t',
+      absentPathSql(side),
+      hasAbsentAccountSql(side),
+    );
+  return SIDES.map(
+    (side) => `SELECT p.* FROM ${rowsOf(side)}, LATERAL (
+      SELECT ${POSITION} UNION ALL
+      (SELECT h.ended_offset, NULL::timestamptz FROM ledger.holds h WHERE h.partition = t.partition AND h.number = t.hold
+          AND (h.status = 'expired' OR h.late_post_offset IS NOT NULL) LIMIT 1)) p`,
+  ).join(' UNION ALL ');
+}
+
+function partialIndexSql(condition: string): (key: string) => string {
+  return (key) => `SELECT ${POSITION} FROM ledger.transfers t WHERE ${key}::text IS NOT NULL AND ${condition}
+    ORDER BY t.partition, t.log_offset`;
+}
+
+/** The rows that every window reads. */
+const CANDIDATES_SQL: Record<SparseIndex, (key: string) => string> = {
+  scope: absentAccountsSql,
+  datedAmounts: datedAmountsSql,
+  datedRefused: partialIndexSql(IS_REFUSED_SQL),
+  datedNotPlain: partialIndexSql(IS_NOT_PLAIN_SQL),
+};
+
+/**
+ * Returns SQL for the offsets of a window. $2 is the key, and $7 is the number of rows.
+ * @param range the condition for the rows `t` that the scan has yet to read
+ * @param order the order of the rows `t` in the list
+ */
+export function sparseWindowSql(index: SparseIndex, range: string, order: string): string {
+  const first = (count = '$7::text::bigint'): string => `ORDER BY ${order} LIMIT ${count}`;
+  // Only the accounts whose next rows come first can have a row in the window.
+  const ofAccounts = (side: string): string => {
+    const next = `SELECT ${POSITION} FROM ledger.transfers t WHERE t.${side}_account = a.handle AND ${range}`;
+    const accounts = `SELECT a.handle FROM (SELECT handle FROM ${accountsInScopeSql('$2')}) a, LATERAL (${next} ${first('1')}) t ${first()}`;
+    return `(SELECT t.* FROM (${accounts}) a, LATERAL (${next} ${first()}) t ${first()})`;
+  };
+  const sources = [
+    `SELECT t.* FROM (${CANDIDATES_SQL[index]('$2')} OFFSET 0) t WHERE ${range}`,
+    ...(index === 'scope' ? SIDES.map(ofAccounts) : []),
+  ];
+  return `SELECT t.log_offset FROM (${sources.join(' UNION ')}) t ${first()}`;
+}
+
+const PARTS_QUERY: HistoryStatement = {
+  name: 'history parts',
+  sql: `SELECT count(*)::text AS parts, bool_and(is_indexed)::text AS is_indexed FROM (${PARTS_SQL}) p`,
+};
+
+/** Returns how many rows and accounts each window would read, or Infinity if the index should not be used. */
+export async function sparseCost(
+  database: HistoryDatabase,
+  index: SparseIndex,
+  query: PastTransfersQuery,
+): Promise<number> {
+  const [table] = await database.rows(PARTS_QUERY, []);
+  // Indexes are missing after a bulk load, and while an older release writes the rows.
+  if (table?.['is_indexed'] !== 'true') return Infinity;
+  const countSql = (rows: string): string => `(SELECT count(*) FROM (${rows} LIMIT ${MAX_CANDIDATES}) c)::text`;
+  const accountsSql = index === 'scope' ? countSql(`SELECT FROM ${accountsInScopeSql('$1')}`) : `'0'`;
+  const sql = `SELECT ${countSql(CANDIDATES_SQL[index]('$1'))} AS transfers, ${accountsSql} AS accounts`;
+  const [counts] = await database.rows({ name: `history count ${index}`, sql }, [sparseKey(query)]);
+  const accounts = parseSafeInteger(counts?.['accounts']);
+  const cost = accounts + parseSafeInteger(counts?.['transfers']);
+  return cost < MAX_CANDIDATES && accounts * parseSafeInteger(table['parts']) <= MAX_ACCOUNT_LOOKUPS ? cost : Infinity;
+}
