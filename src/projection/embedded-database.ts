@@ -31,6 +31,8 @@ const SETTINGS = {
   max_wal_senders: '0',
   synchronous_commit: 'off',
   min_wal_size: '32MB',
+  // Queries wait while ANALYZE runs. With the default, it samples ten times as many rows of every part.
+  default_statistics_target: '10',
 };
 
 /**

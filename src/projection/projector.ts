@@ -24,10 +24,12 @@ const FETCH_BYTES = 1024 * 1024;
 const BATCHING_WAIT_MS = 20;
 /**
  * Under load, a change set with this many records collects more for a short time, because each transaction has a fixed
- * cost and writes the balances of the busy accounts again.
+ * cost and writes the balances of the busy accounts again. The time grows with the number of records.
  */
 const BUSY_RECORDS = 32;
-const COLLECT_MS = 50;
+const COLLECT_MS = { perRecord: 1, max: 150 };
+/** The pause between two fetches while records are being collected. Otherwise the node would send each batch alone. */
+const COLLECT_PAUSE_MS = 25;
 /**
  * How long to wait for further records during a backlog. This wait is longer because more records are certain to
  * arrive, and they should be written in the open transaction.
@@ -130,15 +132,17 @@ export class Projector {
     signal: AbortSignal,
   ): Promise<void> {
     let backlogRecords = 0;
-    const buildChangeSet = async (from: FetchResult, collectMs = 0): Promise<ChangeSet> => {
-      const collectUntil = this.options.monotonic() + collectMs;
+    const buildChangeSet = async (from: FetchResult): Promise<ChangeSet> => {
+      const startedAt = this.options.monotonic();
       const changeSet = session.begin();
       for (let fetched: FetchResult | undefined = from; fetched;) {
         await session.add(changeSet, fetched.batches);
         backlogRecords = fetched.nextOffset - 1 - changeSet.lastOffset;
+        const collectMs = Math.min(changeSet.records * COLLECT_MS.perRecord, COLLECT_MS.max);
+        const isCollecting = changeSet.records >= BUSY_RECORDS && this.options.monotonic() < startedAt + collectMs;
+        if (isCollecting && fetched !== from && backlogRecords === 0) await sleep(COLLECT_PAUSE_MS, signal);
         // Request the next batches now, so that the node responds while the database is writing.
         feed.request(changeSet.lastIndex + 1);
-        const isCollecting = changeSet.records >= BUSY_RECORDS && this.options.monotonic() < collectUntil;
         const hasMore: boolean =
           (isCollecting || changeSet.lastIndex < fetched.commitIndex) && fetched.batches.length > 0;
         fetched = hasMore && !session.isFull(changeSet) ? await feed.take(signal, BATCHING_WAIT_MS) : undefined;
@@ -150,7 +154,7 @@ export class Projector {
       next: async () => {
         if (signal.aborted) return undefined;
         const fetched = await feed.take(signal, backlogRecords > 0 ? BACKLOG_WAIT_MS : BATCHING_WAIT_MS);
-        return fetched && fetched.batches.length > 0 ? buildChangeSet(fetched, COLLECT_MS) : undefined;
+        return fetched && fetched.batches.length > 0 ? buildChangeSet(fetched) : undefined;
       },
       onCommitted: (records) => this.onCommitted(session, records),
     };

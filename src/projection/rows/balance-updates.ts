@@ -50,7 +50,9 @@ export class BalanceUpdates {
     const sorted = [...this.changedBalances.values()].sort((a, b) => a.handle - b.handle);
     const arrayLiteral = (valueOf: (balance: ChangedBalance) => string | number): string =>
       `{${sorted.map(valueOf).join()}}`;
-    const formatQuantity = (quantity: Quantity, scale: number): string => formatMinor(BigInt(quantity), scale);
+    const zeros: string[] = [];
+    const formatQuantity = (quantity: Quantity, scale: number): string =>
+      quantity === 0 ? (zeros[scale] ??= formatMinor(0n, scale)) : formatMinor(BigInt(quantity), scale);
     return [
       arrayLiteral(({ handle }) => handle),
       arrayLiteral(({ versionBefore }) => versionBefore),

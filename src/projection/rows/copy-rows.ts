@@ -13,6 +13,9 @@ export const POSTGRES_EPOCH = 946_684_800_000_000;
 /** The timestamp value `infinity` (src/include/datatype/timestamp.h, DT_NOEND). */
 const INFINITE_TIMESTAMP = 2n ** 63n - 1n;
 const TWO_TO_32 = 2 ** 32;
+/** A native call copies longer texts faster than a loop does. */
+const MAX_LOOP_LENGTH = 64;
+const NOT_PRINTABLE_ASCII = /[^ -~]/;
 const EMPTY_BUFFER = Buffer.alloc(0);
 
 /**
@@ -27,6 +30,8 @@ export class CopyRows {
    */
   protected buffer: Buffer = EMPTY_BUFFER;
   protected at = 0;
+  /** The legs of a send share one object of labels. */
+  private lastJson: { readonly value: object | null; readonly bytes: Buffer } | undefined;
   private remainingFields = 0;
   /** Number of rows that have been started. */
   count = 0;
@@ -52,8 +57,7 @@ export class CopyRows {
     this.reserve(4 * count);
     this.remainingFields -= count;
     // NULL is encoded as a length of -1, which has all bits set.
-    this.buffer.fill(0xff, this.at, this.at + 4 * count);
-    this.at += 4 * count;
+    for (let i = 0; i < count; i++) this.writeUint32(-1);
   }
 
   bool(value: boolean): void {
@@ -121,14 +125,17 @@ export class CopyRows {
 
   /** Writes text as UTF-8. The value must not contain U+0000, which Postgres rejects. */
   text(value: string): void {
+    if (value.length <= MAX_LOOP_LENGTH && !NOT_PRINTABLE_ASCII.test(value)) return this.ascii(value);
     const length = Buffer.byteLength(value);
     this.beginField(length);
     this.at += this.buffer.write(value, this.at, length, 'utf8');
   }
 
-  /** Writes an object as `jsonb`, whose binary format is the version number 1 followed by the text. */
+  /** Writes an immutable object as `jsonb`, whose binary format is the version number 1 followed by the text. */
   jsonOrNull(value: object | null | undefined): void {
-    this.textOrNull(value === undefined ? undefined : `\u0001${JSON.stringify(value)}`);
+    if (value === undefined) return this.null();
+    if (this.lastJson?.value !== value) this.lastJson = { value, bytes: Buffer.from(`\u0001${JSON.stringify(value)}`) };
+    this.bytes(this.lastJson.bytes);
   }
 
   /** A faster alternative to {@link text} for ASCII-only values, such as result names, ledger codes and UUIDs. */

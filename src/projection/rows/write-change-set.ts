@@ -40,7 +40,7 @@ export async function writeChangeSet(
 
 /**
  * Updates the balances. Each row's version is checked, so that another writer's change is never overwritten. The
- * conditions rule out a hash join, for which Postgres would read all balances to change a few hundred.
+ * subqueries hide the arrays from the planner, which would parse them too, and then read all balances for a hash join.
  */
 export async function updateBalances(transaction: Transaction, balances: BalanceUpdates): Promise<number> {
   const { affected } = await transaction.query(
@@ -48,10 +48,11 @@ export async function updateBalances(transaction: Transaction, balances: Balance
         SET debits_posted = d.debits, credits_posted = d.credits, debits_pending = d.debits_pending,
             credits_pending = d.credits_pending, version = d.version, as_of_offset = d.last_offset,
             first_effective = least(b.first_effective, timestamptz 'epoch' + d.micros * interval '1 microsecond')
-       FROM unnest($1::text::bigint[], $2::text::bigint[], $3::text::numeric[], $4::text::numeric[],
-                   $5::text::numeric[], $6::text::numeric[], $7::text::bigint[], $8::text::bigint[], $9::text::bigint[])
+       FROM (SELECT unnest((SELECT $1::text::bigint[])), unnest((SELECT $2::text::bigint[])), unnest((SELECT $3::text::numeric[])),
+                    unnest((SELECT $4::text::numeric[])), unnest((SELECT $5::text::numeric[])), unnest((SELECT $6::text::numeric[])),
+                    unnest((SELECT $7::text::bigint[])), unnest((SELECT $8::text::bigint[])), unnest((SELECT $9::text::bigint[])))
             AS d (account, before, debits, credits, debits_pending, credits_pending, version, last_offset, micros)
-      WHERE b.account = ANY (ARRAY[d.account]) AND b.version - d.before = 0`,
+      WHERE b.account = d.account AND b.version - d.before = 0`,
     balances.arrays(),
   );
   return affected;
