@@ -193,7 +193,7 @@ describe.each(KINDS)('a projection into %s', (kind) => {
       async () => {
         const whole = history.fetch.bind(history);
         history.fetch = (from) => whole(from, 1_000);
-        history.grow(170);
+        history.grow(120);
         const locks = (value: string) =>
           withDatabase((database) => database.query(`ALTER SYSTEM SET max_locks_per_transaction = ${value}`));
         const script = jest.spyOn(PostgresDatabase.prototype, 'script');

@@ -7,6 +7,7 @@ import {
   absentPathSql,
   APPROXIMATE_AMOUNT_SQL,
   hasAbsentAccountSql,
+  IS_DATED_SQL,
   IS_NOT_PLAIN_SQL,
   IS_REFUSED_SQL,
   PARTS_SQL,
@@ -16,7 +17,7 @@ import { type HistoryDatabase, type HistoryStatement } from './history-database'
 import { parseSafeInteger } from './number-parsing';
 import { accountsInScopeSql, rowsInScopeSql, scopeParameter } from './read-scope';
 
-export type SparseIndex = 'scope' | 'datedAmounts' | 'datedRefused' | 'datedNotPlain';
+export type SparseIndex = 'scope' | 'datedScope' | 'datedAmounts' | 'datedRefused' | 'datedNotPlain';
 
 const MAX_CANDIDATES = 50_000;
 /** Each account of a scope is looked up in each part of the table. */
@@ -36,7 +37,7 @@ function datedAmountsSql(key: string): string {
   const field = (name: string): string => `(${key}::text::jsonb ->> '${name}')`;
   const [min, max] = ['minAmount', 'maxAmount'].map((name) => `(SELECT ${approximateSql(`${field(name)}::numeric`)})`);
   return `SELECT t.* FROM (SELECT code FROM ledger.ledgers UNION ALL SELECT '') l,
-    LATERAL (SELECT ${POSITION} FROM ledger.transfers t WHERE effective_time IS NOT NULL AND coalesce(ledger, '') = l.code
+    LATERAL (SELECT ${POSITION} FROM ledger.transfers t WHERE ${IS_DATED_SQL} AND coalesce(ledger, '') = l.code
                 AND ${APPROXIMATE_AMOUNT_SQL} BETWEEN ${min} AND ${max} OFFSET 0) t
     WHERE l.code = coalesce(${field('ledger')}, l.code)`;
 }
@@ -59,6 +60,18 @@ function absentAccountsSql(key: string): string {
   ).join(' UNION ALL ');
 }
 
+/**
+ * All transfers of a scope. If this asked for the dated ones, old statistics could make Postgres read all dated transfers
+ * for each account. With `=`, it could read the table for each account if a few accounts have most of the rows.
+ */
+function wholeScopeSql(key: string): string {
+  const own = SIDES.map(
+    (side) => `SELECT t.* FROM (SELECT handle FROM ${accountsInScopeSql(key)}) a, LATERAL (
+      SELECT ${POSITION} FROM ledger.transfers t WHERE t.${side}_account BETWEEN a.handle AND a.handle OFFSET 0) t`,
+  );
+  return [...own, absentAccountsSql(key)].join(' UNION ALL ');
+}
+
 function partialIndexSql(condition: string): (key: string) => string {
   return (key) => `SELECT ${POSITION} FROM ledger.transfers t WHERE ${key}::text IS NOT NULL AND ${condition}
     ORDER BY t.partition, t.log_offset`;
@@ -67,6 +80,7 @@ function partialIndexSql(condition: string): (key: string) => string {
 /** The rows that every window reads. */
 const CANDIDATES_SQL: Record<SparseIndex, (key: string) => string> = {
   scope: absentAccountsSql,
+  datedScope: wholeScopeSql,
   datedAmounts: datedAmountsSql,
   datedRefused: partialIndexSql(IS_REFUSED_SQL),
   datedNotPlain: partialIndexSql(IS_NOT_PLAIN_SQL),
@@ -78,18 +92,18 @@ const CANDIDATES_SQL: Record<SparseIndex, (key: string) => string> = {
  * @param order the order of the rows `t` in the list
  */
 export function sparseWindowSql(index: SparseIndex, range: string, order: string): string {
-  const first = (count = '$7::text::bigint'): string => `ORDER BY ${order} LIMIT ${count}`;
+  const first = `ORDER BY ${order} LIMIT $7::text::bigint`;
   // Only the accounts whose next rows come first can have a row in the window.
   const ofAccounts = (side: string): string => {
-    const next = `SELECT ${POSITION} FROM ledger.transfers t WHERE t.${side}_account = a.handle AND ${range}`;
-    const accounts = `SELECT a.handle FROM (SELECT handle FROM ${accountsInScopeSql('$2')}) a, LATERAL (${next} ${first('1')}) t ${first()}`;
-    return `(SELECT t.* FROM (${accounts}) a, LATERAL (${next} ${first()}) t ${first()})`;
+    const next = `SELECT ${POSITION} FROM ledger.transfers t WHERE t.${side}_account = a.handle AND ${range} ORDER BY ${order}`;
+    const accounts = `SELECT a.handle FROM (SELECT handle FROM ${accountsInScopeSql('$2')}) a, LATERAL (${next} LIMIT 1) t ${first}`;
+    return `(SELECT t.* FROM (${accounts}) a, LATERAL (${next} LIMIT $7::text::bigint) t ${first})`;
   };
   const sources = [
-    `SELECT t.* FROM (${CANDIDATES_SQL[index]('$2')} OFFSET 0) t WHERE ${range}`,
+    `SELECT DISTINCT t.* FROM (${CANDIDATES_SQL[index]('$2')} OFFSET 0) t WHERE ${range}`,
     ...(index === 'scope' ? SIDES.map(ofAccounts) : []),
   ];
-  return `SELECT t.log_offset FROM (${sources.join(' UNION ')}) t ${first()}`;
+  return `SELECT t.log_offset FROM (${sources.join(' UNION ')}) t ${first}`;
 }
 
 const PARTS_QUERY: HistoryStatement = {
@@ -106,11 +120,25 @@ export async function sparseCost(
   const [table] = await database.rows(PARTS_QUERY, []);
   // Indexes are missing after a bulk load, and while an older release writes the rows.
   if (table?.['is_indexed'] !== 'true') return Infinity;
-  const countSql = (rows: string): string => `(SELECT count(*) FROM (${rows} LIMIT ${MAX_CANDIDATES}) c)::text`;
-  const accountsSql = index === 'scope' ? countSql(`SELECT FROM ${accountsInScopeSql('$1')}`) : `'0'`;
-  const sql = `SELECT ${countSql(CANDIDATES_SQL[index]('$1'))} AS transfers, ${accountsSql} AS accounts`;
-  const [counts] = await database.rows({ name: `history count ${index}`, sql }, [sparseKey(query)]);
-  const accounts = parseSafeInteger(counts?.['accounts']);
-  const cost = accounts + parseSafeInteger(counts?.['transfers']);
-  return cost < MAX_CANDIDATES && accounts * parseSafeInteger(table['parts']) <= MAX_ACCOUNT_LOOKUPS ? cost : Infinity;
+  const count = async (name: string, rows: string): Promise<number> => {
+    const sql = `SELECT count(*)::text AS count FROM (${rows} LIMIT ${MAX_CANDIDATES}) c`;
+    const [row] = await database.rows({ name: `history count ${name}`, sql }, [sparseKey(query)]);
+    return parseSafeInteger(row?.['count']);
+  };
+  const accounts = query.scope ? await count('accounts', `SELECT FROM ${accountsInScopeSql('$1')}`) : 0;
+  if (accounts >= MAX_CANDIDATES || accounts * parseSafeInteger(table['parts']) > MAX_ACCOUNT_LOOKUPS) return Infinity;
+  const cost = accounts + (await count(index, CANDIDATES_SQL[index]('$1')));
+  return cost < MAX_CANDIDATES ? cost : Infinity;
+}
+
+const DATED_COUNT_QUERY: HistoryStatement = {
+  name: 'history count dated',
+  sql: `SELECT count(*)::text AS count FROM (
+    SELECT FROM ledger.transfers WHERE effective_time IS NOT NULL ORDER BY effective_time LIMIT $1::text::bigint) t`,
+};
+
+/** Counts the transfers that have an effective time, up to `limit`. */
+export async function countDated(database: HistoryDatabase, limit: number): Promise<number> {
+  const [row] = await database.rows(DATED_COUNT_QUERY, [String(limit)]);
+  return parseSafeInteger(row?.['count']);
 }

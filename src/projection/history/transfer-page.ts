@@ -9,7 +9,7 @@ import { MAX_OFFSET, balanceByEffectiveOrder, balanceByPosting, type HistoricalB
 import { type QueryRange, resolveQueryRange } from './query-range';
 import { type HistoryDatabase } from './history-database';
 import { withCutResolved, withRanks } from './round-order';
-import { MAX_SCOPE_WINDOW_ROWS, sparseCost, type SparseIndex } from './sparse-scans';
+import { countDated, MAX_SCOPE_WINDOW_ROWS, sparseCost, type SparseIndex } from './sparse-scans';
 import { INFINITE_TIME } from './sql-fragments';
 import { effectOn, entryOf, transferOf } from './transfer-row';
 import { areLabelsCommon, compareInList, type IndexScan, type ListedRow, readWindow } from './transfer-windows';
@@ -103,9 +103,11 @@ class ScanCursor {
   private async considerSparseIndex(): Promise<void> {
     const { query, scan } = this;
     const sparse = sparseIndexFor(scan, query);
+    if (!sparse || scan.sparse) return;
     // Such a window counts only the rows of the scope, so even the first one could read the whole index.
-    const rowsRead = query.scope && scan.hasEffectiveTime ? Infinity : this.rowsRead;
-    if (!sparse || rowsRead < ROWS_BEFORE_SPARSE.min) return;
+    const rowsRead =
+      query.scope && scan.hasEffectiveTime ? await countDated(this.database, ROWS_BEFORE_SPARSE.max) : this.rowsRead;
+    if (rowsRead < ROWS_BEFORE_SPARSE.min) return;
     const cost = (this.costOfSparse ??= await sparseCost(this.database, sparse, query));
     if (cost < Infinity && rowsRead >= Math.min(cost, ROWS_BEFORE_SPARSE.max)) this.scan = { ...scan, sparse };
   }
@@ -245,7 +247,8 @@ const DATED_INDEXES: Partial<Record<IndexScan['index'], SparseIndex>> = {
 
 function sparseIndexFor({ index, hasEffectiveTime }: IndexScan, query: PastTransfersQuery): SparseIndex | undefined {
   if (index !== 'all' || query.labels) return undefined;
-  return query.scope ? 'scope' : hasEffectiveTime ? DATED_INDEXES[narrowestIndex(query)] : undefined;
+  if (query.scope) return hasEffectiveTime ? 'datedScope' : 'scope';
+  return hasEffectiveTime ? DATED_INDEXES[narrowestIndex(query)] : undefined;
 }
 
 /**

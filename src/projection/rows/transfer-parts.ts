@@ -24,6 +24,11 @@ CREATE INDEX %_refers_to ON ledger.% (refers_to, log_offset) WHERE refers_to IS 
 export const IS_REFUSED_SQL = `result <> 'ok'`;
 export const IS_REFUSED_BY_NAME_SQL = `unknown_credit IS NOT NULL AND ${IS_REFUSED_SQL}`;
 export const IS_NOT_PLAIN_SQL = `kind NOT IN ('plain', 'arrival_plain', 'crossing')`;
+/**
+ * With statistics from before the first dated transfer, all indexes of such transfers look equally cheap. This form of
+ * the condition matches only one of them.
+ */
+export const IS_DATED_SQL = 'num_nonnulls(effective_time) = 1';
 export const APPROXIMATE_AMOUNT_SQL = approximateSql(AMOUNT_SQL.replaceAll(/\bt\./g, ''));
 
 /** The condition for the rows in a list of all transfers that name an account which this partition lacks. */
@@ -55,7 +60,7 @@ const LARGE_INDEXES = {
   forced: '(log_offset) WHERE force IS TRUE',
   absent_debit: `(${absentPathSql('debit')}) WHERE ${hasAbsentAccountSql('debit')}`,
   absent_credit: `(${absentPathSql('credit')}) WHERE ${hasAbsentAccountSql('credit')}`,
-  dated_amount: `(coalesce(ledger, ''), (${APPROXIMATE_AMOUNT_SQL})) WHERE effective_time IS NOT NULL`,
+  dated_amount: `(coalesce(ledger, ''), (${APPROXIMATE_AMOUNT_SQL})) WHERE ${IS_DATED_SQL}`,
 } as const;
 const LARGE_INDEX_ENTRIES = Object.entries(LARGE_INDEXES);
 
