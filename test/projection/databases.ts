@@ -59,7 +59,8 @@ export async function makeWarmTestDatabase(kind: ProjectionTarget['kind']): Prom
 }
 
 async function postgresPlace(): Promise<TestDatabase> {
-  const server = await start();
+  // Tables without statistics look large, so Postgres would spend more time compiling statements than running them.
+  const server = await start({ settings: { jit: 'off' } });
   const open = () => PostgresDatabase.connect(server.url);
   return {
     target: { kind: 'postgres', url: server.url },

@@ -193,11 +193,12 @@ describe.each(KINDS)('a projection into %s', (kind) => {
       async () => {
         const whole = history.fetch.bind(history);
         history.fetch = (from) => whole(from, 1_000);
-        history.grow(120);
+        history.grow(170);
         const locks = (value: string) =>
           withDatabase((database) => database.query(`ALTER SYSTEM SET max_locks_per_transaction = ${value}`));
         const script = jest.spyOn(PostgresDatabase.prototype, 'script');
-        await locks('10');
+        // This is enough to read all parts with their indexes, but not to drop them.
+        await locks('16');
         await place.server?.restart();
         try {
           // The second rebuild has to drop as many table parts as the first one created.
