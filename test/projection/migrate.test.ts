@@ -82,7 +82,7 @@ describe.each(KINDS)('a database of an earlier schema (%s)', (kind) => {
         {
           part: 'ledger.transfers_0',
           bounds: `FOR VALUES FROM (MINVALUE) TO ('2097152')`,
-          indexes: '14',
+          indexes: '18',
           readable: 'true',
         },
       ]);
