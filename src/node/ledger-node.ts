@@ -82,6 +82,8 @@ export interface ProgramParts extends Pick<GroupOptions, 'rules' | 'ids'> {
 const MAX_CALLERS = 64;
 const ADDRESS_REFRESH_INTERVAL_MS = 200;
 const PEER_DETAILS_INTERVAL_MS = 500;
+/** Each attempt costs the peer a TLS handshake, so giving up early would keep a slow peer busy with abandoned ones. */
+const PEER_DETAILS_TIMEOUT_MS = 5_000;
 const SERVER_CLOSE_GRACE_MS = 3_000;
 const LEAVE_TIMEOUT_MS = 30_000;
 const HANDOVER_TIMEOUT_MS = 2_000;
@@ -565,7 +567,7 @@ export class LedgerNode {
       clusterId: data.clusterId,
       members: () => gossip.members(),
       callAddress: async (address, method, body) =>
-        (await rpc.transport.callAddress(address, method, body, { deadlineMs: PEER_DETAILS_INTERVAL_MS })).body,
+        (await rpc.transport.callAddress(address, method, body, { deadlineMs: PEER_DETAILS_TIMEOUT_MS })).body,
       events: this.events,
     });
     this.lifecycle.started(
