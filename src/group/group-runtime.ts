@@ -207,6 +207,7 @@ export class GroupRuntime {
       holds: (number) => machine.reader.hold(number),
       accountNames: (handle) => machine.reader.accountByHandle(handle)?.name,
       history: this.archive?.history,
+      now: () => environment.clock.monotonicMs(),
       fromPeers: (from, maxBytes, deadlineMs) => this.peerRecords.records(from, maxBytes, deadlineMs),
     });
     this.projectionFeed = new ProjectionFeed({ ...outcomeAccess, signal: this.appliedSignal, fromPeers });

@@ -19,6 +19,7 @@ class World {
   readonly chain = new BatchChain();
   readonly state = new LedgerState();
   applied = 0;
+  msPerRead = 0;
   nextOffset = 0;
   outcomes: Buffer[] = [];
   readonly askedPeers: [number, number, number][] = [];
@@ -27,6 +28,7 @@ class World {
 
   readonly reader = new RecordReader({
     log: this.log,
+    now: () => this.outcomeReads.length * this.msPerRead,
     readOutcomes: async (offset, count) => {
       this.outcomeReads.push([offset, count]);
       return Buffer.concat(this.outcomes).subarray(offset * OUTCOME_ROW_BYTES, (offset + count) * OUTCOME_ROW_BYTES);
@@ -82,6 +84,15 @@ describe('RecordReader', () => {
     world = new World();
   });
   const page = (from: number, maxBytes = ALL): Promise<RecordPage> => world.reader.page(from, maxBytes, 1_000);
+
+  test('ends a page early if reading is slow, and continues on the next page', async () => {
+    for (const value of ['a', 'b', 'c']) world.values([value]);
+    await world.apply();
+    world.msPerRead = 300;
+    expect((await page(0)).records.map(({ offset }) => offset)).toEqual([0, 1]);
+    world.msPerRead = 10_000;
+    expect(seen(await page(2))).toEqual([[2, 'c']]);
+  });
 
   test('returns consecutive offsets across batches and chunks, and omits records without an offset', async () => {
     world.append(BatchKind.NoOp, []);

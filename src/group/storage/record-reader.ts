@@ -27,6 +27,8 @@ interface RecordReaderOptions extends RecordSource {
   readonly ledgerCodes: LedgerCodeLookup;
   readonly holds: HoldLookup;
   readonly accountNames?: AccountNameLookup;
+  /** A monotonic clock in milliseconds. Without it, only its size limits a page. */
+  readonly now?: () => number;
   readonly appliedIndex: () => number;
   /** The offset after the last applied record. */
   readonly nextOffset: () => number;
@@ -40,6 +42,11 @@ interface RecordReaderOptions extends RecordSource {
  */
 const RECORD_OVERHEAD_BYTES = 32;
 const RETRY_AFTER_MS = 500;
+/**
+ * A page ends after this time. Each batch costs a disk read, so on a busy node, a full page of small batches could miss
+ * its deadline in every attempt.
+ */
+const MAX_PAGE_MS = 500;
 
 /** Reads committed records and their outcomes by offset. */
 export class RecordReader {
@@ -114,6 +121,8 @@ export class RecordReader {
 
   private async read(source: RecordSource, from: number, maxBytes: number): Promise<RecordPage> {
     const { log } = source;
+    const { now = (): number => 0 } = this.options;
+    const endAt = now() + MAX_PAGE_MS;
     const nextOffset = this.options.nextOffset();
     const records: LogRecordView[] = [];
     let bytes = 0;
@@ -125,7 +134,9 @@ export class RecordReader {
       for (const batch of batches) {
         const header = readHeader(batch);
         index = header.index + 1;
-        if (header.index > this.options.appliedIndex()) return { records, firstOffset: this.firstOffset, nextOffset };
+        const isLate = records.length > 0 && now() >= endAt;
+        if (isLate || header.index > this.options.appliedIndex())
+          return { records, firstOffset: this.firstOffset, nextOffset };
         if (header.count === 0) continue;
         bytes += await this.addRecords(source, batch, header, offset, maxBytes - bytes, records);
         offset = header.baseOffset + header.count;
