@@ -36,8 +36,8 @@ func (c *Client) OpenAccounts(ctx context.Context, accounts ...*ledgerv1.Account
 	return errors.Join(refusals...)
 }
 
-// UpdateAccount closes or reopens an account, or changes its limits or labels. It is not retried if the outcome is
-// unknown, because that could undo a later change.
+// UpdateAccount closes, reopens or freezes an account, or changes its limits or labels. It is not retried if the
+// outcome is unknown, because that could undo a later change.
 func (c *Client) UpdateAccount(ctx context.Context, update *ledgerv1.AccountUpdate) error {
 	p := plan{method: ledgerv1.Ledger_UpdateAccounts_FullMethodName, kind: once}
 	request := &ledgerv1.UpdateAccountsRequest{Accounts: []*ledgerv1.AccountUpdate{update}}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -44,6 +45,8 @@ type directory struct {
 	tokens *tokenCache
 	ctx    context.Context
 	close  context.CancelFunc
+	// knowsControls is true once a node has reported that the rules with the controls are active.
+	knowsControls atomic.Bool
 
 	mu        sync.Mutex
 	nodes     []*node
@@ -245,6 +248,9 @@ func (d *directory) probe(lifetime context.Context, n *node) ([]*logv1.Server, *
 	response, err := logv1.NewLogClient(n.link).GetServers(ctx, &logv1.GetServersRequest{})
 	if err != nil {
 		return nil, fromGRPC(err)
+	}
+	if response.RulesVersion >= rulesWithControls {
+		d.knowsControls.Store(true)
 	}
 	return response.Servers, nil
 }

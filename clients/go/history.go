@@ -20,13 +20,30 @@ func (c *Client) GetTransfer(ctx context.Context, id string, consistency ...*Con
 // GetTransaction returns the transfers of a transaction, and how much is on hold, posted and reversed.
 func (c *Client) GetTransaction(ctx context.Context, id string, consistency ...*Consistency) (*ledgerv1.GetTransactionResponse, error) {
 	request := &ledgerv1.GetTransactionRequest{Id: id, Consistency: lastOf(consistency)}
-	return call[ledgerv1.GetTransactionResponse](ctx, c, plan{method: ledgerv1.Ledger_GetTransaction_FullMethodName}, request)
+	p := plan{method: ledgerv1.Ledger_GetTransaction_FullMethodName, batched: true}
+	return call[ledgerv1.GetTransactionResponse](ctx, c, p, request)
 }
 
 // LabelTransfer sets and deletes labels of a transfer. It is not retried if the outcome is unknown.
 func (c *Client) LabelTransfer(ctx context.Context, request *ledgerv1.LabelTransferRequest) (*ledgerv1.TransferView, error) {
-	response, err := ledgerv1.NewLedgerClient(c.Conn()).LabelTransfer(ctx, request)
+	p := plan{method: ledgerv1.Ledger_LabelTransfer_FullMethodName, kind: once, batched: true}
+	response, err := call[ledgerv1.GetTransferResponse](ctx, c, p, request)
 	return response.GetTransfer(), err
+}
+
+// LabelTransaction is like [Client.LabelTransfer], for all transfers of a transaction at once.
+func (c *Client) LabelTransaction(ctx context.Context, request *ledgerv1.LabelTransferRequest) (*ledgerv1.GetTransactionResponse, error) {
+	return ledgerv1.NewLedgerClient(c.Conn()).LabelTransaction(ctx, request)
+}
+
+// Holds yields the open holds of an account, oldest first. An error is the last item.
+func (c *Client) Holds(ctx context.Context, request *ledgerv1.ListHoldsRequest) iter.Seq2[*ledgerv1.TransferView, error] {
+	return pages(request.PageToken, func(token string) ([]*ledgerv1.TransferView, string, error) {
+		next := proto.CloneOf(request)
+		next.PageToken = token
+		page, err := call[ledgerv1.ListHoldsResponse](ctx, c, plan{method: ledgerv1.Ledger_ListHolds_FullMethodName}, next)
+		return page.GetTransfers(), page.GetNextPageToken(), err
+	})
 }
 
 // BalanceAt returns a past balance from a node that has a projection.

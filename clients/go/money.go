@@ -22,7 +22,8 @@ type Receipt struct {
 	// Token lets another program read this write; see [AtLeast].
 	Token string
 	Legs  []Leg
-	// Balances has the balances that would result from a dry run.
+	// Balances has the balances that would result from a dry run. With ReturnBalances, it has Posted and Available as of
+	// this write, for the accounts that the caller may read.
 	Balances []*ledgerv1.Balance
 }
 
@@ -42,7 +43,7 @@ func (c *Client) Transfer(ctx context.Context, transfer *Transfer) (*Receipt, er
 }
 
 // Transaction makes all of the transfers or none. An empty id is generated. Transfers without an id derive theirs from
-// the transaction's, so that is the only one to store.
+// the transaction's, so that is the only one to store. Force applies to one transfer, and ReturnBalances to all.
 func (c *Client) Transaction(ctx context.Context, id string, transfers ...*Transfer) (*Receipt, error) {
 	if id == "" {
 		id = NewID()
@@ -88,7 +89,7 @@ func (c *Client) followUp(ctx context.Context, method string, request *ledgerv1.
 		request = proto.CloneOf(request)
 		request.Id = NewID()
 	}
-	return c.transact(ctx, plan{method: method, kind: idempotent, id: request.Id}, request)
+	return c.transact(ctx, plan{method, idempotent, true, request.Id}, request)
 }
 
 func (c *Client) createTransfers(ctx context.Context, id string, transfers []*Transfer) (*Receipt, error) {
@@ -98,7 +99,9 @@ func (c *Client) createTransfers(ctx context.Context, id string, transfers []*Tr
 		return nil, err
 	}
 	legs := make([]Leg, len(response.Results))
+	var balances []*ledgerv1.Balance
 	for i, result := range response.Results {
+		balances = result.Balances // The last transfer has those of the whole transaction.
 		t := transfers[i]
 		legs[i] = Leg{t.Id, t.DebitAccount, t.CreditAccount, result.AmountMoved, result.AmountHeld}
 	}
@@ -110,7 +113,7 @@ func (c *Client) createTransfers(ctx context.Context, id string, transfers []*Tr
 	if err := refusalOf(item, id, failed); err != nil {
 		return nil, err
 	}
-	return newReceipt(id, item, response.Position, legs), nil
+	return newReceipt(id, item, response.Position, legs, balances), nil
 }
 
 func (c *Client) transact(ctx context.Context, p plan, request proto.Message) (*Receipt, error) {
@@ -125,13 +128,11 @@ func (c *Client) transact(ctx context.Context, p plan, request proto.Message) (*
 	for i, t := range response.Transfers {
 		legs[i] = Leg{t.Id, t.DebitAccount, t.CreditAccount, t.Result.GetAmountMoved(), t.Result.GetAmountHeld()}
 	}
-	receipt := newReceipt(p.id, response.Result, response.Position, legs)
-	receipt.Balances = response.Balances
-	return receipt, nil
+	return newReceipt(p.id, response.Result, response.Position, legs, response.Balances), nil
 }
 
-func newReceipt(id string, item *ledgerv1.ItemResult, position *ledgerv1.ReadPosition, legs []Leg) *Receipt {
-	return &Receipt{id, item.Replayed, item.Offset, time.UnixMicro(int64(item.Timestamp)), position.GetToken(), legs, nil}
+func newReceipt(id string, item *ledgerv1.ItemResult, position *ledgerv1.ReadPosition, legs []Leg, balances []*ledgerv1.Balance) *Receipt {
+	return &Receipt{id, item.Replayed, item.Offset, time.UnixMicro(int64(item.Timestamp)), position.GetToken(), legs, balances}
 }
 
 // paymentResult returns the overall result in the response to one transfer or transaction.

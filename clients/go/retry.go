@@ -84,6 +84,9 @@ func (c *Client) retry(ctx context.Context, p plan, state *attempts, request, re
 	if p.kind == read {
 		slots = c.readSlots
 	}
+	if err := c.confirmControls(ctx, deadline, request); err != nil {
+		return err
+	}
 	if err := acquire(ctx, slots, deadline); err != nil {
 		return err
 	}

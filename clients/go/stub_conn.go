@@ -18,5 +18,21 @@ func (s stubConn) NewStream(ctx context.Context, desc *grpc.StreamDesc, method s
 	if err != nil {
 		return nil, err
 	}
-	return l.NewStream(ctx, desc, method, options...)
+	stream, failure := l.NewStream(ctx, desc, method, options...)
+	if failure != nil {
+		return nil, failure
+	}
+	return stubStream{stream, s.client}, nil
+}
+
+type stubStream struct {
+	grpc.ClientStream
+	client *Client
+}
+
+func (s stubStream) SendMsg(request any) error {
+	if err := s.client.confirmControls(s.Context(), s.client.deadline(s.Context()), request.(proto.Message)); err != nil {
+		return err
+	}
+	return s.ClientStream.SendMsg(request)
 }

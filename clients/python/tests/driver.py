@@ -54,12 +54,20 @@ class Request:
     pending: bool = False
     unlimited: bool = False
     ownWrites: bool = False
+    force: bool = False
+    returnBalances: bool = False
+    overdrawn: bool = False
+    frozen: Literal["none", "debits", "credits", "all"] | None = None
+    keep: str | None = None
+    max: str | None = None
+    floor: str | None = None
+    dailyLimit: str | None = None
 
 
 def connect(r: Request) -> object:
     client = clients[r.client] = (ledger.Client if IS_BLOCKING else ledger.AsyncClient)(
         r.addresses,
-        tls=ledger.Tls(ca_file=r.caFile, cert_file=r.certFile, key_file=r.keyFile),
+        tls=ledger.Tls(ca_file=r.caFile, cert_file=r.certFile, key_file=r.keyFile) if r.caFile else None,
         access_token=ledger.token_file(r.tokenFile) if r.tokenFile else None,
         cluster_id=r.clusterId,
         timeout=r.timeoutMs / 1000,
@@ -68,31 +76,63 @@ def connect(r: Request) -> object:
     return client.__enter__() if isinstance(client, ledger.Client) else client.__aenter__()
 
 
+def spending_limits(amount: str | None) -> list[ledger.SpendingLimit] | None:
+    if amount is None:
+        return None
+    return (
+        []
+        if amount == "none"
+        else [ledger.SpendingLimit(per="day", amount=amount, count=20, time_zone="Europe/Berlin")]
+    )
+
+
 def start(r: Request) -> object:
     if r.call == "connect":
         return connect(r)
     c, amount = clients[r.client], Decimal(r.amount)
     legs = [ledger.Transfer(r.payer, r.to, amount), ledger.Transfer(r.payer, r.fee, 1)]
-    shares = [ledger.Destination(r.to, share="90%"), ledger.Destination(r.fee, share="remaining")]
+    shares = [ledger.Destination(r.to, share="90%", max=r.max), ledger.Destination(r.fee, share="remaining")]
     retention = timedelta(milliseconds=r.retentionMs) or None
+    limits = spending_limits(r.dailyLimit)
+    sources = [ledger.Source(r.payer, keep=r.keep)] if r.keep else r.payer
+    conditions = [ledger.Condition(r.payer, posted_less_holds_gte=r.floor)] if r.floor else []
     calls: dict[str, Callable[[], object]] = {
         "close": c.close,
         "createLedger": lambda: c.create_ledger(r.ledger, scale=2),
         "open": lambda: c.open_accounts(
-            r.accounts, ledger=r.ledger, min_balance=ledger.UNLIMITED if r.unlimited else None
+            r.accounts, ledger=r.ledger, min_balance=ledger.UNLIMITED if r.unlimited else None, spending_limits=limits
         ),
         "closeAccount": lambda: c.update_account(r.account, closed=True),
-        "transfer": lambda: c.transfer(r.payer, r.to, amount, id=r.id, pending=r.pending, labels=r.labels),
-        "post": lambda: c.post(r.of, amount, id=r.id),
+        "update": lambda: c.update_account(
+            r.account, frozen=r.frozen, spending_limits="default" if r.dailyLimit == "default" else limits
+        ),
+        "transfer": lambda: c.transfer(
+            r.payer,
+            r.to,
+            amount,
+            id=r.id,
+            pending=r.pending,
+            labels=r.labels,
+            conditions=conditions,
+            force=r.force,
+            return_balances=r.returnBalances,
+        ),
+        "post": lambda: c.post(r.of, amount, id=r.id, force=r.force),
         "adjust": lambda: c.adjust(r.of, amount),
         "void": lambda: c.void(r.of),
         "reverse": lambda: c.reverse(r.of, amount),
-        "transaction": lambda: c.transaction(legs, id=r.id),
-        "send": lambda: c.send(r.payer, shares, amount, id=r.id, pending=r.pending),
+        "transaction": lambda: c.transaction(legs, id=r.id, force=r.force, return_balances=r.returnBalances),
+        "send": lambda: c.send(
+            sources, shares, amount, id=r.id, pending=r.pending, force=r.force, return_balances=r.returnBalances
+        ),
         "postTransaction": lambda: c.post_transaction(r.of, amount, id=r.id),
         "voidTransaction": lambda: c.void_transaction(r.of, amount, id=r.id),
-        "reverseTransaction": lambda: c.reverse_transaction(r.of, amount, id=r.id),
+        "reverseTransaction": lambda: c.reverse_transaction(
+            r.of, amount, id=r.id, force=r.force, return_balances=r.returnBalances
+        ),
         "label": lambda: c.label_transfer(r.id or "", r.labels),
+        "labelTransaction": lambda: c.label_transaction(r.id or "", r.labels),
+        "holds": lambda: c.holds(r.account, side="debit", page_size=1),
         "createStream": lambda: c.create_stream(r.stream, partitions=r.partitions, retention_age=retention),
         "setRetention": lambda: c.set_retention(r.stream, retention_age=retention),
         "produce": lambda: c.produce(r.value, stream=r.stream, key=r.value, idempotency_key=r.id or ""),
@@ -103,7 +143,7 @@ def start(r: Request) -> object:
         "account": lambda: c.account(r.account),
         "getTransfer": lambda: c.get_transfer(r.id or ""),
         "getTransaction": lambda: c.get_transaction(r.id or ""),
-        "accounts": lambda: c.accounts(prefix=r.prefix, page_size=2),
+        "accounts": lambda: c.accounts(prefix=r.prefix, overdrawn=r.overdrawn, page_size=2),
         "statement": lambda: c.transfers(r.account, labels=r.labels, page_size=2),
         "watch": lambda: c.watch_balances(r.account),
         "consume": lambda: c.consume(r.stream),
@@ -118,15 +158,21 @@ def start(r: Request) -> object:
 def answer_of(value: object) -> dict[str, object]:
     match value:
         case ledger.Receipt():
-            return {"replayed": value.replayed, "moved": [leg.amount_moved for leg in value.legs]}
-        case ledger.Balance() | ledger.PastTransaction():
+            balances = {
+                b.account: f"{b.posted} {'unlimited' if b.available is None else b.available}" for b in value.balances
+            }
+            return {"replayed": value.replayed, "moved": [leg.amount_moved for leg in value.legs], "balances": balances}
+        case ledger.PastTransaction():
+            return {"posted": value.posted, "labels": value.labels}
+        case ledger.Balance():
             return {"posted": value.posted}
         case list():
             return {"posted": [balance.posted for balance in value]}
         case ledger.Account():
-            return {"closed": value.closed}
+            left = [f"{each.amount_left} {each.count_left} {each.time_zone}" for each in value.spending_limits]
+            return {"closed": value.closed, "frozen": value.frozen, "left": left}
         case ledger.PastTransfer():
-            return {"amount": value.amount}
+            return {"amount": value.amount, "force": value.force}
         case ProduceResponse():
             return {"replayed": value.replayed}
         case Stream():
@@ -141,7 +187,7 @@ def text_of(item: object) -> str:
         case ledger.Account():
             return item.name
         case ledger.PastTransfer():
-            return str(item.change)
+            return item.id if item.change is None else str(item.change)
         case ledger.Event():
             return f"{item.object_id} {item.transfers[0].amount_moved}"
         case ledger.Record():

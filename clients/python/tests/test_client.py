@@ -9,7 +9,7 @@ from datetime import datetime, timedelta
 from decimal import Decimal
 from typing import cast
 
-from ledger_node import AsyncClient, CallFailed, Client, Condition, Destination, Source, Transfer
+from ledger_node import AsyncClient, CallFailed, Client, Condition, Destination, Source, SpendingLimit, Transfer
 from ledger_node._consistency import SeenPositions
 from ledger_node._values import amount_text, milliseconds
 
@@ -35,6 +35,10 @@ class ClientTest(unittest.TestCase):
             lambda: c.send("a", [Destination("b", amount=FLOAT)], 1),
             lambda: c.open_accounts("a", ledger="EUR", min_balance=FLOAT),
             lambda: c.update_account("a", max_balance=FLOAT),
+            lambda: c.update_account("a", spending_limits=[SpendingLimit(per="day", amount=FLOAT)]),
+            lambda: c.send([Source("a", keep=FLOAT)], "b", 1),
+            lambda: c.send("a", [Destination("b", max=FLOAT)], 1),
+            lambda: c.transfer("a", "b", 1, conditions=[Condition("a", posted_less_holds_gte=FLOAT)]),
             lambda: list(c.transfers(min_amount=FLOAT)),
         ]
         for call in calls:
@@ -45,6 +49,8 @@ class ClientTest(unittest.TestCase):
         self.assertRaises(ValueError, self.client.transfer, "a", "b", Decimal("NaN"))
         self.assertRaises(ValueError, self.client.transfer, "a", "b", 1, id="")
         self.assertRaises(ValueError, self.client.balance, "a", at=datetime(2024, 1, 1))
+        self.assertRaises(ValueError, self.client.update_account, "a", spending_limits="")
+        self.assertRaises(TypeError, self.client.transaction, [Transfer("a", "b", 1)], force="false")
         self.assertRaisesRegex(TypeError, "pendng", self.client.transfer, "a", "b", 1, pendng=True)
 
     def test_values_keep_their_meaning(self) -> None:

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,26 +18,32 @@ import (
 var errHandler = errors.New("the handler failed")
 
 func (r request) write(ctx context.Context, c *ledger.Client) (object, error) {
-	followUp := &ledgerv1.FollowUpRequest{Transaction: r.Of, Id: r.ID, Amount: &r.Amount}
+	followUp := &ledgerv1.FollowUpRequest{Transaction: r.Of, Id: r.ID, Amount: &r.Amount, Force: r.Force, ReturnBalances: r.ReturnBalances}
 	switch r.Call {
 	case "createLedger":
 		return nil, c.CreateLedger(ctx, &ledgerv1.LedgerSpec{Code: r.Ledger, Scale: 2})
 	case "open":
 		var specs []*ledgerv1.AccountSpec
 		for _, name := range r.Accounts {
-			specs = append(specs, &ledgerv1.AccountSpec{Name: name, Ledger: r.Ledger, NoMinBalance: r.Unlimited})
+			specs = append(specs, &ledgerv1.AccountSpec{Name: name, Ledger: r.Ledger, NoMinBalance: r.Unlimited, SpendingLimits: r.spendingLimits()})
 		}
 		return nil, c.OpenAccounts(ctx, specs...)
 	case "closeAccount":
 		return nil, c.UpdateAccount(ctx, &ledgerv1.AccountUpdate{Account: r.Account, Closed: proto.Bool(true)})
+	case "update":
+		return nil, c.UpdateAccount(ctx, &ledgerv1.AccountUpdate{Account: r.Account, Frozen: r.Frozen, SpendingLimits: r.spendingLimits()})
 	case "transfer":
 		transfer := &ledger.Transfer{Id: r.ID, DebitAccount: r.From, CreditAccount: r.To, Amount: r.Amount, Labels: r.labels()}
+		transfer.Force, transfer.ReturnBalances = r.Force, r.ReturnBalances
+		if r.Floor != nil {
+			transfer.Conditions = []*ledgerv1.Condition{{Account: r.From, PostedLessHoldsGte: r.Floor}}
+		}
 		if r.Pending {
 			transfer.Kind = ledgerv1.TransferKind_PENDING
 		}
 		return paid(c.Transfer(ctx, transfer))
 	case "post":
-		return paid(c.Transfer(ctx, &ledger.Transfer{Id: r.ID, Kind: ledgerv1.TransferKind_POST, PendingId: r.Of, Amount: r.Amount}))
+		return paid(c.Transfer(ctx, &ledger.Transfer{Id: r.ID, Kind: ledgerv1.TransferKind_POST, PendingId: r.Of, Amount: r.Amount, Force: r.Force}))
 	case "adjust":
 		return paid(c.Transfer(ctx, &ledger.Transfer{Kind: ledgerv1.TransferKind_ADJUST, PendingId: r.Of, Amount: r.Amount}))
 	case "void":
@@ -45,12 +52,13 @@ func (r request) write(ctx context.Context, c *ledger.Client) (object, error) {
 		return paid(c.Transfer(ctx, &ledger.Transfer{Reverses: r.Of, Amount: r.Amount}))
 	case "transaction":
 		return paid(c.Transaction(ctx, r.ID,
-			&ledger.Transfer{DebitAccount: r.From, CreditAccount: r.To, Amount: r.Amount},
-			&ledger.Transfer{DebitAccount: r.From, CreditAccount: r.Fee, Amount: "1"}))
+			&ledger.Transfer{DebitAccount: r.From, CreditAccount: r.To, Amount: r.Amount, Force: r.Force, ReturnBalances: r.ReturnBalances},
+			&ledger.Transfer{DebitAccount: r.From, CreditAccount: r.Fee, Amount: "1", Force: r.Force}))
 	case "send":
-		from := []*ledgerv1.SendSource{{Account: r.From}}
-		to := []*ledgerv1.SendDestination{{Account: r.To, Share: proto.String("90%")}, {Account: r.Fee, Share: proto.String("remaining")}}
-		return paid(c.Send(ctx, &ledgerv1.SendRequest{Id: r.ID, Amount: r.Amount, From: from, To: to, Pending: r.Pending}))
+		from := []*ledgerv1.SendSource{{Account: r.From, Keep: r.Keep}}
+		to := []*ledgerv1.SendDestination{{Account: r.To, Share: proto.String("90%"), Max: r.Max}, {Account: r.Fee, Share: proto.String("remaining")}}
+		return paid(c.Send(ctx, &ledgerv1.SendRequest{Id: r.ID, Amount: r.Amount, From: from, To: to, Pending: r.Pending,
+			Force: r.Force, ReturnBalances: r.ReturnBalances}))
 	case "postTransaction":
 		return paid(c.PostTransaction(ctx, followUp))
 	case "voidTransaction":
@@ -60,6 +68,13 @@ func (r request) write(ctx context.Context, c *ledger.Client) (object, error) {
 	case "label":
 		_, err := c.LabelTransfer(ctx, &ledgerv1.LabelTransferRequest{Id: r.ID, Labels: r.labels()})
 		return nil, err
+	case "labelTransaction":
+		transaction, err := c.LabelTransaction(ctx, &ledgerv1.LabelTransferRequest{Id: r.ID, Labels: r.labels()})
+		labels := object{}
+		for _, label := range transaction.GetLabels() {
+			labels[label.Key] = label.Value
+		}
+		return object{"labels": labels}, err
 	case "createStream":
 		stream, err := c.CreateStream(ctx, &logv1.CreateStreamRequest{Name: r.Stream, Partitions: r.Partitions, RetentionMs: r.RetentionMs})
 		return object{"retentionMs": stream.GetRetentionMs()}, err
@@ -92,16 +107,23 @@ func (r request) read(ctx context.Context, c *ledger.Client) (object, error) {
 		return object{"posted": posted}, err
 	case "account":
 		found, err := c.Account(ctx, r.Account)
-		return object{"closed": found.GetAccount().GetClosed()}, err
+		account, left := found.GetAccount(), []string{}
+		for _, limit := range account.GetSpendingLimits().GetLimits() {
+			left = append(left, fmt.Sprint(limit.GetAmountLeft(), " ", limit.GetCountLeft(), " ", limit.TimeZone))
+		}
+		return object{"closed": account.GetClosed(), "frozen": account.GetFrozen(), "left": left}, err
 	case "getTransfer":
 		transfer, err := c.GetTransfer(ctx, r.ID)
-		return object{"amount": transfer.GetAmount()}, err
+		return object{"amount": transfer.GetAmount(), "force": transfer.GetForce()}, err
 	case "getTransaction":
 		transaction, err := c.GetTransaction(ctx, r.ID)
 		return object{"posted": transaction.GetTotals().GetPosted()}, err
 	case "accounts":
-		accounts := c.Accounts(ctx, &ledgerv1.ListAccountsRequest{NamePrefix: r.Prefix, PageSize: 2})
+		accounts := c.Accounts(ctx, &ledgerv1.ListAccountsRequest{NamePrefix: r.Prefix, Overdrawn: r.Overdrawn, PageSize: 2})
 		return emit(r, accounts, func(a *ledgerv1.GetAccountResponse) string { return a.Account.Name })
+	case "holds":
+		holds := c.Holds(ctx, &ledgerv1.ListHoldsRequest{Account: r.Account, Side: ledgerv1.Side_SIDE_DEBIT, PageSize: 1})
+		return emit(r, holds, (*ledgerv1.TransferView).GetId)
 	case "statement":
 		transfers := c.Transfers(ctx, &ledgerv1.ListTransfersRequest{Account: r.Account, Labels: r.labels(), PageSize: 2})
 		return emit(r, transfers, func(t *ledgerv1.ListedTransfer) string { return t.Entry.Change })
@@ -153,6 +175,17 @@ func (r request) labels() (labels []*ledgerv1.Label) {
 	return labels
 }
 
+func (r request) spendingLimits() *ledgerv1.SpendingLimits {
+	switch {
+	case r.DailyLimit == nil:
+		return nil
+	case *r.DailyLimit == "none", *r.DailyLimit == "default":
+		return &ledgerv1.SpendingLimits{FromChart: *r.DailyLimit == "default"}
+	}
+	limit := &ledgerv1.SpendingLimit{Amount: r.DailyLimit, Count: proto.Uint32(20), Per: "day", TimeZone: "Europe/Berlin"}
+	return &ledgerv1.SpendingLimits{Limits: []*ledgerv1.SpendingLimit{limit}}
+}
+
 func textOf(record ledger.Record) string {
 	decoded, err := record.LedgerRecord()
 	if err != nil {
@@ -182,5 +215,9 @@ func paid(receipt *ledger.Receipt, err error) (object, error) {
 	for _, leg := range receipt.Legs {
 		moved = append(moved, leg.AmountMoved)
 	}
-	return object{"replayed": receipt.Replayed, "moved": moved}, nil
+	balances := object{}
+	for _, balance := range receipt.Balances {
+		balances[balance.Account] = balance.Posted + " " + cmp.Or(balance.GetAvailable(), "unlimited")
+	}
+	return object{"replayed": receipt.Replayed, "moved": moved, "balances": balances}, nil
 }

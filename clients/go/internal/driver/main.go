@@ -27,6 +27,8 @@ type request struct {
 	Accounts                                        []string
 	Labels                                          map[string]string
 	Pending, Unlimited, OwnWrites                   bool
+	Force, ReturnBalances, Overdrawn                bool
+	Frozen, Keep, Max, Floor, DailyLimit            *string
 	Partitions                                      uint32
 	RetentionMs                                     uint64
 }
@@ -101,15 +103,17 @@ func (r request) run() (object, error) {
 	return r.write(s.ctx, s.Client)
 }
 
-func (r request) connect() error {
-	authority, err := os.ReadFile(r.CaFile)
-	if err != nil {
-		return err
-	}
+func (r request) connect() (err error) {
 	config := ledger.Config{Addresses: r.Addresses, ClusterID: r.ClusterID, Timeout: r.TimeoutMs * time.Millisecond}
 	config.AttemptTimeout = r.AttemptTimeoutMs * time.Millisecond
-	config.TLS = &tls.Config{RootCAs: x509.NewCertPool()}
-	config.TLS.RootCAs.AppendCertsFromPEM(authority)
+	if r.CaFile != "" {
+		authority, err := os.ReadFile(r.CaFile)
+		if err != nil {
+			return err
+		}
+		config.TLS = &tls.Config{RootCAs: x509.NewCertPool()}
+		config.TLS.RootCAs.AppendCertsFromPEM(authority)
+	}
 	if r.TokenFile != "" {
 		config.AccessToken = ledger.TokenFile(r.TokenFile)
 	}

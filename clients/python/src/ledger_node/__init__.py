@@ -12,10 +12,21 @@ from ._credentials import Tls, token_file
 from ._errors import CallFailed, LedgerError, OutcomeUnknown, Refused
 from ._events import Event, EventPage, EventTransfer
 from ._ids import new_id
-from ._inputs import UNLIMITED, Condition, Destination, Source, Transfer
+from ._inputs import UNLIMITED, Condition, Destination, Source, SpendingLimit, Transfer
 from ._names import Reason, Result
 from ._values import Amount
-from ._views import Account, Balance, Hold, Leg, PastTransaction, PastTransfer, Receipt, Record
+from ._views import (
+    Account,
+    Balance,
+    Hold,
+    Leg,
+    PastTransaction,
+    PastTransfer,
+    Receipt,
+    Record,
+    ResultingBalance,
+    SpendingStatus,
+)
 from .proto.ledger_pb2 import Consistency
 from .proto.log_pb2 import RecordFilter
 
@@ -45,7 +56,10 @@ __all__ = [
     "RecordFilter",
     "Refused",
     "Result",
+    "ResultingBalance",
     "Source",
+    "SpendingLimit",
+    "SpendingStatus",
     "Tls",
     "Transfer",
     "at_least",

@@ -1,6 +1,6 @@
 """The calls for ledgers, accounts and balances."""
 
-from collections.abc import AsyncGenerator, Iterable, Mapping
+from collections.abc import AsyncGenerator, Iterable, Mapping, Sequence
 from contextlib import aclosing
 from datetime import datetime
 from typing import Literal
@@ -8,7 +8,7 @@ from typing import Literal
 from ._caller import LEDGER, Caller
 from ._consistency import at_least
 from ._errors import require_ok
-from ._inputs import UNLIMITED, Limit, limit_change, limit_text
+from ._inputs import UNLIMITED, Freeze, Limit, SpendingLimit, limit_change, limit_text, spending_message
 from ._values import Amount, label_list, microseconds, names, optional_amount
 from ._views import Account, Balance, account_of, balance_of
 from .proto import ledger_pb2 as pb
@@ -48,12 +48,13 @@ class AccountCalls:
         ledger: str,
         min_balance: Limit = None,
         max_balance: Amount | None = None,
+        spending_limits: Sequence[SpendingLimit] | None = None,
         labels: Mapping[str, str] | None = None,
         user_data: int = 0,
         metadata: bytes = b"",
     ) -> None:
         """Opens each account unless an identical one exists. Raises the first refusal, but opens the other accounts."""
-        request = pb.OpenAccountsRequest()
+        request, spending = pb.OpenAccountsRequest(), spending_message(spending_limits)
         for name in names(accounts):
             request.accounts.add(
                 name=name,
@@ -62,6 +63,7 @@ class AccountCalls:
                 no_min_balance=min_balance is UNLIMITED,
                 max_balance=optional_amount(max_balance),
                 labels=label_list(labels),
+                spending_limits=spending,
                 user_data=user_data,
                 metadata=metadata,
             )
@@ -76,16 +78,23 @@ class AccountCalls:
         min_balance: Limit = None,
         max_balance: Limit = None,
         closed: bool | None = None,
+        frozen: Freeze | None = None,
+        spending_limits: Sequence[SpendingLimit] | Literal["default"] | None = None,
         labels: Mapping[str, str] | None = None,
         delete_labels: Iterable[str] = (),
     ) -> None:
-        """Changes the given settings. After a lost response it is not retried, which could undo a later change."""
+        """Changes the given settings. After a lost response it is not retried, which could undo a later change.
+
+        `spending_limits` replaces all of them: `[]` means none, and "default" means those of the chart.
+        """
         update = pb.AccountUpdate(
             account=account,
             min_change=limit_change(min_balance),
             min_balance=limit_text(min_balance),
             max_change=limit_change(max_balance),
             max_balance=limit_text(max_balance),
+            frozen=frozen,
+            spending_limits=spending_message(spending_limits),
             labels=label_list(labels),
             delete_labels=names(delete_labels),
         )
@@ -105,13 +114,19 @@ class AccountCalls:
         *,
         ledger: str = "",
         prefix: str = "",
+        overdrawn: bool = False,
         labels: Mapping[str, str] | None = None,
         page_size: int = 1000,
         consistency: pb.Consistency | None = None,
     ) -> AsyncGenerator[Account, None]:
         """Yields the matching accounts of all pages."""
         request = pb.ListAccountsRequest(
-            ledger=ledger, name_prefix=prefix, labels=label_list(labels), page_size=page_size, consistency=consistency
+            ledger=ledger,
+            name_prefix=prefix,
+            overdrawn=overdrawn,
+            labels=label_list(labels),
+            page_size=page_size,
+            consistency=consistency,
         )
         while True:
             page = await self._caller.call(LEDGER + "ListAccounts", request, pb.ListAccountsResponse, "read")

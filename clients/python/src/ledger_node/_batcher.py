@@ -14,6 +14,7 @@ from .proto.ledger_pb2 import BatchCallsRequest, BatchCallsResponse
 # Batches are small, so that the server works on one while the client prepares the next.
 MAX_BATCH_CALLS = 128
 _MAX_BATCH_BYTES = 256 << 10
+_MAX_TIMEOUT_MS = 0xFFFF_FFFF
 # One periodic check of all deadlines is much cheaper than a timer for each call.
 _SWEEP_INTERVAL = 0.05
 _UNARY_FALLBACK = 10
@@ -70,7 +71,9 @@ class Batcher:
                 if answer.cancelled():
                     del self._pending[id]
                     continue
-                timeout_ms = int(min(max((deadline - now) * 1000, 1), 0xFFFF_FFFF))
+                timeout_ms = int((deadline - now) * 1000)
+                if not 1 <= timeout_ms <= _MAX_TIMEOUT_MS:
+                    timeout_ms = 1 if timeout_ms < 1 else _MAX_TIMEOUT_MS
                 add(id=id, method=None if method == previous else method, request=request, timeout_ms=timeout_ms)
                 previous = method
                 size += len(request)

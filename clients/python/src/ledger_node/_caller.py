@@ -11,10 +11,12 @@ from grpc import StatusCode
 
 from . import _errors as errors
 from ._consistency import SeenPositions
+from ._controls import RULES_WITH_CONTROLS, has_controls
 from ._directory import Directory, backoff
 from ._errors import CallFailed
 from ._link import Link
 from .proto.ledger_pb2 import CreateTransfersResponse, ItemResult, ReadPosition, TransactionResponse
+from .proto.log_pb2 import GetServersRequest, GetServersResponse
 
 T = TypeVar("T")
 M = TypeVar("M", bound=Message)
@@ -23,9 +25,9 @@ Kind = Literal["read", "idempotent", "once"]
 
 LEDGER = "/ledger.v1.Ledger/"
 LOG = "/log.v1.Log/"
-_BATCHED = {LOG + "Produce", LOG + "Consume"} | {
-    LEDGER + name for name in ("CreateTransfers", "Send", "GetAccount", "GetBalance", "GetBalances", "GetTransfer")
-}
+_BATCHED_READS = "GetAccount", "GetBalance", "GetBalances", "GetTransfer", "GetTransaction"
+_BATCHED_WRITES = "CreateTransfers", "Send", "PostTransaction", "VoidTransaction", "ReverseTransaction", "LabelTransfer"
+_BATCHED = {LOG + "Produce", LOG + "Consume"} | {LEDGER + name for name in _BATCHED_READS + _BATCHED_WRITES}
 # A larger request would delay the calls behind it, so it is sent as a unary call.
 _MAX_BATCHED_BYTES = 64 << 10
 # The limit applies separately to reads and writes, so that writes that wait for a leader do not hold up reads.
@@ -49,13 +51,15 @@ def payment_result(response: CreateTransfersResponse | TransactionResponse) -> I
     """Returns the overall result in the response to one transfer or transaction."""
     if isinstance(response, TransactionResponse):
         return response.result
-    return response.groups[0].result if response.groups else response.results[0].result
+    return (response.groups or response.results)[0].result
 
 
 def _undecided(response: Message) -> CallFailed | None:
     """Turns the temporary result of a payment that is waiting for another partition into a temporary error."""
     assert isinstance(response, (CreateTransfersResponse, TransactionResponse))
     item = payment_result(response)
+    if item.result == "ok":
+        return None
     if item.result == "transfer_under_way":
         return errors.unavailable("OUTCOME_UNKNOWN", item.message)
     return errors.unavailable("PARTITION_UNAVAILABLE", item.message) if item.result == "partition_unavailable" else None
@@ -74,17 +78,24 @@ class Caller:
         """Makes attempts until one succeeds, the error is permanent or the time is up. Only payments have an `id`."""
         encoded, state = request.SerializeToString(), Attempts()
         deadline = monotonic() + self.timeout
+        if self.directory.rules_version < RULES_WITH_CONTROLS and has_controls(request):
+            await self._confirm_controls(id)
         slots = self._read_slots if kind == "read" else self._write_slots
         # This needs no timer, because all calls ahead have earlier deadlines.
         await slots.acquire()
         try:
             while True:
-                link = await self.directory.pick(deadline, kind != "read", state.avoid)
+                link = None if kind == "read" or state.avoid else self.directory.ready_leader()
+                link = link or await self.directory.pick(deadline, kind != "read", state.avoid)
                 if (now := monotonic()) >= deadline:
                     raise errors.timed_out()
                 # Each timeout doubles the next attempt's time, because a slow query would otherwise never finish.
                 limit = self.timeout if kind == "once" else self._attempt_timeout * (1 << min(state.timeouts, 8))
-                answer = await self._attempt(link, method, encoded, min(deadline, now + limit))
+                answer, end = None, min(deadline, now + limit)
+                if method in _BATCHED and len(encoded) <= _MAX_BATCHED_BYTES:
+                    answer = await self.directory.batcher(link).call(method, encoded, end)
+                if answer is None:
+                    answer = await self._unary(link, method, encoded, end)
                 if isinstance(answer, bytes):
                     response = response_type.FromString(answer)
                     if id is None or (error := _undecided(response)) is None:
@@ -145,11 +156,20 @@ class Caller:
 
         return self.resume(session)
 
-    async def _attempt(self, link: Link, method: str, request: bytes, end: float) -> bytes | CallFailed:
-        if method in _BATCHED and len(request) <= _MAX_BATCHED_BYTES:
-            answer = await self.directory.batcher(link).call(method, request, end)
-            if answer is not None:
-                return answer
+    async def _confirm_controls(self, id: str | None) -> None:
+        try:
+            response = await self.call(
+                LOG + "GetServers", GetServersRequest(confirm_rules=True), GetServersResponse, "read"
+            )
+        except CallFailed as error:
+            error.id = id
+            raise
+        if response.rules_version < RULES_WITH_CONTROLS:
+            message = "Older nodes would ignore the controls in this request, so it was not sent. Upgrade all nodes."
+            raise CallFailed(StatusCode.FAILED_PRECONDITION, "RULES_TOO_OLD", message, id=id)
+        self.directory.rules_version = response.rules_version
+
+    async def _unary(self, link: Link, method: str, request: bytes, end: float) -> bytes | CallFailed:
         try:
             return await link.unary(method, request, end - monotonic())
         except CallFailed as error:

@@ -52,6 +52,7 @@ class Directory:
     def __init__(self, seeds: Sequence[str], cluster_id: str | None, tls: Tls | None, tokens: TokenCache) -> None:
         self.tokens = tokens
         self.is_closed = False
+        self.rules_version = 0
         self._seeds = seeds
         self._tls = tls
         self._cluster_id = cluster_id
@@ -81,6 +82,14 @@ class Directory:
         # A follower gets a whole batch of reads in a row, because each batch costs a confirmation by the leader.
         self._reads += 1
         return links[self._reads // MAX_BATCH_CALLS % len(links)]
+
+    def ready_leader(self) -> Link | None:
+        """Returns what `pick` would for the first attempt of a write, if that is the leader and needs no waiting."""
+        if self._is_cluster_certain:
+            for link in self._usable:
+                if link.name == self._leader:
+                    return link
+        return None
 
     def is_discovering(self) -> bool:
         """Whether the first probe of an address is still running."""
@@ -182,6 +191,7 @@ class Directory:
             self._disconnect(node)
             node.link = await self._connect(node.address)
         response = GetServersResponse.FromString(await node.link.unary("/log.v1.Log/GetServers", b"", PROBE_TIMEOUT))
+        self.rules_version = max(self.rules_version, response.rules_version)
         for server in response.servers:
             self._add(server.rpc_addr)
             # A node that knows no leader may be cut off, so its list is no reason to forget other nodes.

@@ -2,6 +2,7 @@
 
 from collections.abc import AsyncGenerator, Iterable, Mapping
 from datetime import datetime
+from typing import Literal
 
 from ._caller import LEDGER, Caller
 from ._values import Amount, label_list, microseconds, names, optional_amount
@@ -31,6 +32,34 @@ class HistoryCalls:
         request = pb.LabelTransferRequest(id=id, labels=label_list(labels), delete_labels=names(delete_labels))
         response = await self._caller.call(LEDGER + "LabelTransfer", request, pb.GetTransferResponse, "once")
         return transfer_of(response.transfer)
+
+    async def label_transaction(
+        self, id: str, labels: Mapping[str, str] | None = None, *, delete_labels: Iterable[str] = ()
+    ) -> PastTransaction:
+        """Like `label_transfer`, for all transfers of a transaction at once."""
+        request = pb.LabelTransferRequest(id=id, labels=label_list(labels), delete_labels=names(delete_labels))
+        response = await self._caller.call(LEDGER + "LabelTransaction", request, pb.GetTransactionResponse, "once")
+        return transaction_of(response)
+
+    async def holds(
+        self,
+        account: str,
+        *,
+        side: Literal["any", "debit", "credit"] = "any",
+        page_size: int = 1000,
+        consistency: pb.Consistency | None = None,
+    ) -> AsyncGenerator[PastTransfer, None]:
+        """Yields the open holds of an account, oldest first."""
+        request = pb.ListHoldsRequest(
+            account=account, side=f"SIDE_{side.upper()}", page_size=page_size, consistency=consistency
+        )
+        while True:
+            page = await self._caller.call(LEDGER + "ListHolds", request, pb.ListHoldsResponse, "read")
+            for transfer in page.transfers:
+                yield transfer_of(transfer)
+            if not page.next_page_token:
+                return
+            request.page_token = page.next_page_token
 
     async def transfers(
         self,

@@ -4,9 +4,12 @@ import os
 import re
 import string
 import time
+from functools import lru_cache
 from hashlib import sha256
 
 _UUID = re.compile(r"[0-9a-f]{32}|[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}")
+_CANONICAL_UUID_V7 = re.compile(r"[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}")
+_VARIANT_DIGITS = dict(zip("0123456789abcdef", "89ab" * 4, strict=True))
 _ULID_DIGITS = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
 _KSUID_DIGITS = string.digits + string.ascii_uppercase + string.ascii_lowercase
 _KSUID_EPOCH_SECONDS = 1_400_000_000
@@ -14,7 +17,7 @@ _KSUID_EPOCH_SECONDS = 1_400_000_000
 
 def new_id() -> str:
     """Returns a UUIDv7 (RFC 9562). Store it before you pay, so that you can retry safely after a restart."""
-    return _stamp(os.urandom(16), time.time_ns() // 1_000_000)
+    return _stamp(os.urandom(16).hex(), _time_prefix(time.time_ns() // 1_000_000))
 
 
 def id_or_new(id: str | None) -> str:
@@ -28,15 +31,23 @@ def derived_ids(transaction: str, count: int) -> list[str]:
 
     The ids inherit the transaction's time, which --dedup-age requires.
     """
-    canonical, ms = _parse(transaction)
-    return [_stamp(sha256(f"{canonical}\n{index}".encode()).digest(), ms) for index in range(count)]
+    if _CANONICAL_UUID_V7.fullmatch(transaction):
+        canonical, prefix = transaction, transaction[:15]
+    else:
+        canonical, ms = _parse(transaction)
+        prefix = "" if ms is None else _time_prefix(ms)
+    return [_stamp(sha256(f"{canonical}\n{index}".encode()).hexdigest(), prefix) for index in range(count)]
 
 
-def _stamp(raw: bytes, ms: int | None) -> str:
+@lru_cache(maxsize=1)
+def _time_prefix(ms: int) -> str:
+    return f"{ms >> 16:08x}-{ms & 0xFFFF:04x}-7"
+
+
+def _stamp(digits: str, time_prefix: str) -> str:
     """Makes a UUID of version 7, or of version 8 if there is no time."""
-    digits = raw.hex()
-    head = digits[:12] + "8" if ms is None else f"{ms:012x}7"
-    return f"{head[:8]}-{head[8:12]}-{head[12]}{digits[13:16]}-{'89ab'[raw[8] >> 4 & 3]}{digits[17:20]}-{digits[20:32]}"
+    prefix = time_prefix or f"{digits[:8]}-{digits[8:12]}-8"
+    return f"{prefix}{digits[13:16]}-{_VARIANT_DIGITS[digits[16]]}{digits[17:20]}-{digits[20:32]}"
 
 
 def _parse(id: str) -> tuple[str, int | None]:

@@ -4,7 +4,7 @@ import enum
 from collections.abc import Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass
 from datetime import datetime, timedelta
-from typing import Final, TypedDict, Unpack
+from typing import Final, Literal, TypedDict, Unpack
 
 from ._values import Amount, amount_text, label_list, microseconds, milliseconds, optional_amount
 from .proto import ledger_pb2 as pb
@@ -18,6 +18,8 @@ UNLIMITED: Final = Unlimited.UNLIMITED
 """Removes a balance limit. `None` never does: it means that the limit is not specified."""
 
 Limit = Amount | Unlimited | None
+Freeze = Literal["none", "debits", "credits", "all"]
+Period = Literal["transaction", "day", "week", "month"]
 
 
 def limit_text(limit: Limit) -> str | None:
@@ -30,6 +32,32 @@ def limit_change(limit: Limit) -> pb.LimitChange:
     return pb.LIMIT_NONE if limit is UNLIMITED else pb.LIMIT_SET
 
 
+@dataclass(frozen=True, kw_only=True)
+class SpendingLimit:
+    """Limits the debits of an account. It needs an amount, a count or both."""
+
+    per: Period
+    amount: Amount | None = None
+    count: int | None = None
+    time_zone: str | None = None
+    """An IANA name, such as "Europe/Berlin". The default is UTC."""
+
+
+def spending_message(limits: Sequence[SpendingLimit] | Literal["default"] | None) -> pb.SpendingLimits | None:
+    if limits is None:
+        return None
+    if isinstance(limits, str):
+        if limits != "default":
+            raise ValueError(f'Spending limits must be a list or "default", not {limits!r}.')
+        return pb.SpendingLimits(from_chart=True)
+    message = pb.SpendingLimits()
+    for limit in limits:
+        message.limits.add(
+            per=limit.per, amount=optional_amount(limit.amount), count=limit.count, time_zone=limit.time_zone
+        )
+    return message
+
+
 @dataclass(frozen=True)
 class Condition:
     """Tests an account's version before a request, or its balance after it."""
@@ -38,6 +66,8 @@ class Condition:
     _: KW_ONLY
     version: int | None = None
     available_gte: Amount | None = None
+    """This always passes on an account without a minimum balance; use `posted_less_holds_gte` there."""
+    posted_less_holds_gte: Amount | None = None
     posted_gte: Amount | None = None
     posted_lte: Amount | None = None
 
@@ -47,6 +77,7 @@ def condition_message(condition: Condition) -> pb.Condition:
         account=condition.account,
         version=condition.version,
         available_gte=optional_amount(condition.available_gte),
+        posted_less_holds_gte=optional_amount(condition.posted_less_holds_gte),
         posted_gte=optional_amount(condition.posted_gte),
         posted_lte=optional_amount(condition.posted_lte),
     )
@@ -59,6 +90,8 @@ class Source:
     account: str
     _: KW_ONLY
     max: Amount | None = None
+    keep: Amount | None = None
+    """The source offers only what it has above this balance, after its holds."""
 
 
 @dataclass(frozen=True)
@@ -69,6 +102,8 @@ class Destination:
     _: KW_ONLY
     amount: Amount | None = None
     share: str | None = None
+    max: Amount | None = None
+    """The excess goes to "remaining". A destination with only a `max` is served before the shares."""
 
 
 class Details(TypedDict, total=False):
@@ -80,6 +115,10 @@ class Details(TypedDict, total=False):
     effective_time: datetime | None
     labels: Mapping[str, str]
     conditions: Sequence[Condition]
+    force: bool
+    """Ignores balance limits, spending limits and freezes. It needs the permission `force`."""
+    return_balances: bool
+    """Asks for `Receipt.balances`."""
 
 
 def add_details(message: pb.Transfer | pb.SendRequest | pb.FollowUpRequest, details: Details) -> None:
@@ -87,6 +126,8 @@ def add_details(message: pb.Transfer | pb.SendRequest | pb.FollowUpRequest, deta
         return
     if unknown := details.keys() - Details.__optional_keys__:
         raise TypeError(f"There is no argument named {min(unknown)!r}.")
+    message.force = details.get("force", False)
+    message.return_balances = details.get("return_balances", False)
     message.code = details.get("code", 0)
     message.user_data = details.get("user_data", 0)
     message.metadata = details.get("metadata", b"")
@@ -98,7 +139,7 @@ def add_details(message: pb.Transfer | pb.SendRequest | pb.FollowUpRequest, deta
 class Transfer:
     """One transfer of a transaction. The arguments are those of `AsyncClient.transfer`."""
 
-    __slots__ = ("message",)
+    __slots__ = ("_amount", "_credit_account", "_debit_account", "_options")
 
     def __init__(
         self,
@@ -113,11 +154,28 @@ class Transfer:
         balancing: bool = False,
         **details: Unpack[Details],
     ) -> None:
-        self.message = pb.Transfer(
-            id=id, debit_account=debit_account, credit_account=credit_account, amount=amount_text(amount), ledger=ledger
+        self._debit_account, self._credit_account, self._amount = debit_account, credit_account, amount_text(amount)
+        # Most transfers have no options, and save the cost of creating and copying a message.
+        self._options: pb.Transfer | None = None
+        if id is not None or ledger or pending or balancing or expires_in is not None or details:
+            kind, timeout_ms = pb.PENDING if pending else pb.PLAIN, milliseconds(expires_in)
+            self._options = pb.Transfer(id=id, ledger=ledger, kind=kind, timeout_ms=timeout_ms, balancing=balancing)
+            add_details(self._options, details)
+
+
+def transfers_request(
+    transfers: Sequence[Transfer], default_ids: Sequence[str], group: str
+) -> pb.CreateTransfersRequest:
+    request = pb.CreateTransfersRequest()
+    add = request.transfers.add
+    for index, t in enumerate(transfers):
+        message = add(
+            id=default_ids[index],
+            debit_account=t._debit_account,
+            credit_account=t._credit_account,
+            amount=t._amount,
+            group=group,
         )
-        if pending or balancing or expires_in is not None:
-            self.message.kind = pb.PENDING if pending else pb.PLAIN
-            self.message.timeout_ms = milliseconds(expires_in) or 0
-            self.message.balancing = balancing
-        add_details(self.message, details)
+        if t._options is not None:
+            message.MergeFrom(t._options)
+    return request

@@ -7,9 +7,18 @@ from typing import Unpack
 from ._caller import LEDGER, Caller, payment_result
 from ._errors import require_ok
 from ._ids import derived_ids, id_or_new
-from ._inputs import Condition, Destination, Details, Source, Transfer, add_details, condition_message
+from ._inputs import (
+    Condition,
+    Destination,
+    Details,
+    Source,
+    Transfer,
+    add_details,
+    condition_message,
+    transfers_request,
+)
 from ._values import Amount, amount_text, label_dict, label_list, milliseconds, optional_amount
-from ._views import Receipt, leg_of, receipt_of
+from ._views import Receipt
 from .proto import ledger_pb2 as pb
 
 
@@ -42,8 +51,10 @@ class MoneyCalls:
             pending=pending,
             expires_in=expires_in,
             balancing=balancing,
+            **details,
         )
-        return await self._single(transfer.message, id, details)
+        id = id_or_new(id)
+        return await self._create(transfers_request([transfer], [id], ""), id)
 
     async def post(
         self,
@@ -93,21 +104,27 @@ class MoneyCalls:
         id: str | None = None,
         labels: Mapping[str, str] | None = None,
         conditions: Sequence[Condition] = (),
+        force: bool = False,
+        return_balances: bool = False,
     ) -> Receipt:
         """Makes all of the transfers or none. Transfers without an id derive theirs from the transaction's."""
         id = id_or_new(id)
-        request = pb.CreateTransfersRequest(transfers=[transfer.message for transfer in transfers])
-        members = request.transfers[:]
+        members = list(transfers)
         if not members:
             raise ValueError("A transaction needs at least one transfer.")
-        for member, derived_id in zip(members, derived_ids(id, len(members)), strict=True):
-            member.id, member.group = member.id or derived_id, id
-            if labels:
+        request = transfers_request(members, derived_ids(id, len(members)), id)
+        if force:
+            for member in request.transfers:
+                member.force = force
+        if labels:
+            for member in request.transfers:
                 merged = {**labels, **label_dict(member.labels)}
                 del member.labels[:]
                 member.labels.extend(label_list(merged) or ())
+        if return_balances:
+            request.transfers[0].return_balances = return_balances
         if conditions:
-            members[0].group_conditions.extend(map(condition_message, conditions))
+            request.transfers[0].group_conditions.extend(map(condition_message, conditions))
         return await self._create(request, id)
 
     async def send(
@@ -132,9 +149,13 @@ class MoneyCalls:
             dry_run=dry_run,
         )
         for source in [Source(sources)] if isinstance(sources, str) else sources:
-            getattr(request, "from").add(account=source.account, max=optional_amount(source.max))
+            getattr(request, "from").add(
+                account=source.account, max=optional_amount(source.max), keep=optional_amount(source.keep)
+            )
         for to in [Destination(destinations)] if isinstance(destinations, str) else destinations:
-            request.to.add(account=to.account, amount=optional_amount(to.amount), share=to.share)
+            request.to.add(
+                account=to.account, amount=optional_amount(to.amount), share=to.share, max=optional_amount(to.max)
+            )
         return await self._transact("Send", request, id, details)
 
     async def post_transaction(
@@ -175,7 +196,7 @@ class MoneyCalls:
         item = payment_result(response)
         if item.result != "ok":
             require_ok(item, id, max(response.groups[0].failed, 0) if response.groups else 0)
-        return receipt_of(id, item, response.position, list(map(leg_of, request.transfers[:], response.results[:])))
+        return Receipt(id, item, response, request)
 
     async def _transact(
         self, name: str, request: pb.SendRequest | pb.FollowUpRequest, id: str | None, details: Details
@@ -184,5 +205,4 @@ class MoneyCalls:
         add_details(request, details)
         response = await self._caller.call(LEDGER + name, request, pb.TransactionResponse, "idempotent", id)
         require_ok(response.result, id)
-        legs = [leg_of(transfer, transfer.result) for transfer in response.transfers]
-        return receipt_of(id, response.result, response.position, legs)
+        return Receipt(id, response.result, response)

@@ -3,8 +3,10 @@
 from dataclasses import dataclass, field
 from datetime import datetime
 from decimal import Decimal
+from functools import cached_property
 from typing import Literal, cast
 
+from ._inputs import Freeze, Period
 from ._names import Result
 from ._values import label_dict, optional_decimal, time_of
 from .proto import ledger_pb2 as pb
@@ -46,12 +48,39 @@ def balance_of(m: pb.Balance) -> Balance:
 
 
 @dataclass(slots=True)
+class SpendingStatus:
+    """A spending limit, with what is left of it until `resets_at`."""
+
+    per: Period
+    amount: Decimal | None
+    count: int | None
+    time_zone: str
+    amount_left: Decimal | None
+    count_left: int | None
+    resets_at: datetime | None
+
+
+def _spending_of(m: pb.SpendingLimit) -> SpendingStatus:
+    return SpendingStatus(
+        per=cast(Period, m.per),
+        amount=optional_decimal(m.amount),
+        count=m.count if m.HasField("count") else None,
+        time_zone=m.time_zone,
+        amount_left=optional_decimal(m.amount_left),
+        count_left=m.count_left if m.HasField("count_left") else None,
+        resets_at=time_of(m.resets_at) if m.resets_at else None,
+    )
+
+
+@dataclass(slots=True)
 class Account:
     name: str
     ledger: str
     min_balance: Decimal | None
     max_balance: Decimal | None
     closed: bool
+    frozen: Freeze
+    spending_limits: list[SpendingStatus]
     labels: dict[str, str]
     opened_at: datetime
     balance: Balance
@@ -63,7 +92,10 @@ def account_of(response: pb.GetAccountResponse) -> Account:
     m = response.account
     limits = optional_decimal(m.min_balance), optional_decimal(m.max_balance)
     balance = balance_of(response.balance)
-    return Account(m.name, m.ledger, *limits, m.closed, label_dict(m.labels), time_of(m.opened_at), balance, m)
+    controls = cast(Freeze, m.frozen or "none"), [_spending_of(limit) for limit in m.spending_limits.limits]
+    return Account(
+        m.name, m.ledger, *limits, m.closed, *controls, label_dict(m.labels), time_of(m.opened_at), balance, m
+    )
 
 
 @dataclass(slots=True)
@@ -77,27 +109,64 @@ class Leg:
     amount_held: Decimal
 
 
-def leg_of(transfer: pb.Transfer | pb.TransactionLeg, result: pb.TransferResult) -> Leg:
+def _leg_of(transfer: pb.Transfer | pb.TransactionLeg, result: pb.TransferResult) -> Leg:
     moved, held = Decimal(result.amount_moved or _ZERO), Decimal(result.amount_held or _ZERO)
     return Leg(transfer.id, transfer.debit_account, transfer.credit_account, moved, held)
 
 
 @dataclass(slots=True)
+class ResultingBalance:
+    account: str
+    posted: Decimal
+    available: Decimal | None
+    """None if the account has no minimum balance."""
+
+
+@dataclass(repr=False)
 class Receipt:
-    """A transfer or transaction that the ledger has accepted."""
+    """A transfer or transaction that the ledger has accepted.
+
+    Its fields are converted when they are read, because converting all of them is a large part of a payment's cost.
+    """
 
     id: str
-    replayed: bool
-    """True if an earlier request or attempt with this id moved the money."""
-    offset: int
-    time: datetime
-    token: str
-    """Lets another program read this write; see `at_least`."""
-    legs: list[Leg]
+    _result: pb.ItemResult
+    _response: pb.CreateTransfersResponse | pb.TransactionResponse
+    _request: pb.CreateTransfersRequest | None = None
 
+    @property
+    def replayed(self) -> bool:
+        """True if an earlier request or attempt with this id moved the money."""
+        return self._result.replayed
 
-def receipt_of(id: str, item: pb.ItemResult, position: pb.ReadPosition, legs: list[Leg]) -> Receipt:
-    return Receipt(id, item.replayed, item.offset, time_of(item.timestamp), position.token, legs)
+    @property
+    def offset(self) -> int:
+        return self._result.offset
+
+    @property
+    def time(self) -> datetime:
+        return time_of(self._result.timestamp)
+
+    @property
+    def token(self) -> str:
+        """Lets another program read this write; see `at_least`."""
+        return self._response.position.token
+
+    @cached_property
+    def legs(self) -> list[Leg]:
+        if isinstance(self._response, pb.TransactionResponse):
+            return [_leg_of(transfer, transfer.result) for transfer in self._response.transfers]
+        assert self._request is not None
+        return list(map(_leg_of, self._request.transfers, self._response.results))
+
+    @cached_property
+    def balances(self) -> list[ResultingBalance]:
+        """With `return_balances` or `dry_run`: the balances as of this write that the caller may read."""
+        m = self._response if isinstance(self._response, pb.TransactionResponse) else self._response.results[-1]
+        return [ResultingBalance(b.account, Decimal(b.posted), optional_decimal(b.available)) for b in m.balances]
+
+    def __repr__(self) -> str:
+        return f"Receipt(id={self.id!r}, replayed={self.replayed}, legs={self.legs}, balances={self.balances})"
 
 
 @dataclass(slots=True)
@@ -122,6 +191,7 @@ class PastTransfer:
     time: datetime
     effective_time: datetime
     hold: Hold | None
+    force: bool
     change: Decimal | None
     """In the statement of an account: the signed change of its posted balance, and that balance afterwards."""
     balance: Decimal | None
@@ -148,6 +218,7 @@ def transfer_of(m: pb.TransferView, entry: pb.StatementEntry | None = None) -> P
         time=time_of(m.timestamp),
         effective_time=time_of(m.effective_time or m.timestamp),
         hold=hold,
+        force=m.force,
         change=optional_decimal(entry.change) if entry else None,
         balance=optional_decimal(entry.balance) if entry else None,
         message=m,
