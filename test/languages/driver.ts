@@ -22,13 +22,13 @@ export interface Driver {
 
 export async function goDriver(folder: string): Promise<Driver> {
   const program = join(folder, 'go-driver');
-  await run('go', ['build', '-o', program, './internal/driver'], { cwd: join(ROOT, 'clients', 'go') });
+  await run('go', ['build', '-ldflags=-s', '-o', program, './internal/driver'], { cwd: join(ROOT, 'clients', 'go') });
   return processDriver('go', program, []);
 }
 
 export async function pythonDriver(mode: 'asyncio' | 'blocking'): Promise<Driver> {
   // The first run installs packages, which must not count against the time of a scenario.
-  await run(CLIENTS_SCRIPT, ['python', '-c', 'import ledger_node']);
+  await run(CLIENTS_SCRIPT, ['python', '--version']);
   return processDriver(`python-${mode}`, CLIENTS_SCRIPT, [
     'python',
     join(ROOT, 'clients/python/tests/driver.py'),

@@ -5,19 +5,24 @@ import { ClientCredentials } from '../../src/client/credentials';
 import { clientDefinition } from '../../src/proto/load';
 import { AUDIENCE, ISSUER, TokenIssuer } from '../security/support/token-issuer';
 import { ClusterProcess, STEADY } from '../support/cluster-process';
+import { start as startPostgres, type TestPostgres } from '../support/postgres';
 import { WallClock } from '../support/wall-clock';
 import { ClientProxy } from './client-proxy';
 
 const TOKEN_SECONDS = 1800;
 const CALL_TIMEOUT_MS = 60_000;
+/** The scenarios create dozens of streams, whose heartbeats all pass through the proxies. */
+const FEW_HEARTBEATS = ['--heartbeat-interval', '500ms'];
 
 /** Three nodes behind proxies, with TLS, access tokens and a small quota. Only the second node has a projection. */
 export class ScenarioCluster {
   processes!: ClusterProcess;
   private issuer!: TokenIssuer;
+  private postgres!: TestPostgres;
   private observer!: Connection;
   private readonly clock = new WallClock();
   private readonly proxies = [new ClientProxy(), new ClientProxy(), new ClientProxy()];
+  private leaderSearch: Promise<number> | undefined;
   private secondsAhead = 0;
 
   /** The events that a scenario can cause. */
@@ -39,14 +44,23 @@ export class ScenarioCluster {
 
   async start(partitions: number): Promise<void> {
     this.issuer = await TokenIssuer.create();
+    this.postgres = await startPostgres();
     for (const proxy of this.proxies) await proxy.listen();
     const oidc = ['--oidc-issuer', ISSUER, '--oidc-audience', AUDIENCE, '--oidc-keys', this.issuer.keys];
     const environment = jest.replaceProperty(process, 'env', { ...process.env, ...this.clock.environment });
     this.processes = await ClusterProcess.start({
       nodes: 3,
       tls: true,
-      databases: ['off', 'embedded', 'off'],
-      flags: [...STEADY, ...oidc, '--partitions', String(partitions), '--max-calls-per-caller', '12'],
+      databases: ['off', this.postgres.url, 'off'],
+      flags: [
+        ...STEADY,
+        ...FEW_HEARTBEATS,
+        ...oidc,
+        '--partitions',
+        String(partitions),
+        '--max-calls-per-caller',
+        '12',
+      ],
       flagsOf: (i, rpc) => {
         this.proxies[i]!.targetPort = Number(rpc.split(':')[1]);
         return ['--advertise-rpc-addr', this.proxies[i]!.address];
@@ -59,7 +73,9 @@ export class ScenarioCluster {
 
   /** Returns the arguments of `connect`. A client gets one address, and has to discover the others. */
   async connectArguments(subject: string, { via = 'leader', credentials = 'token', ...rest }): Promise<object> {
-    const leader = await this.processes.leader();
+    // The clients connect at the same time, so they share one search.
+    this.leaderSearch ??= this.processes.leader().finally(() => (this.leaderSearch = undefined));
+    const leader = await this.leaderSearch;
     return {
       addresses: [via === 'leader' ? this.proxies[leader]!.address : this.processes.addresses[(leader + 1) % 3]],
       caFile: this.processes.credentials.caFile,
@@ -99,6 +115,7 @@ export class ScenarioCluster {
   async close(): Promise<void> {
     this.observer?.close();
     await this.processes?.close();
+    await this.postgres?.stop();
     for (const proxy of this.proxies) proxy.close();
     this.issuer.remove();
     this.clock.remove();

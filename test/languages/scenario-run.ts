@@ -6,7 +6,7 @@ import { type ScenarioCluster } from './scenario-cluster';
 export type Step = Record<string, any>;
 
 const WAIT_MS = 120_000;
-const REPEAT_PAUSE_MS = 20;
+const REPEAT_PAUSE_MS = 50;
 const MAX_REPEATS = 10_000;
 /** Calls that a repeating step makes after it is told to finish, so that some of them follow every fault. */
 const FINAL_REPEATS = 5;

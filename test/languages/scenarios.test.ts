@@ -2,16 +2,23 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parse } from 'yaml';
+import { GrpcTestServer } from '../support/api-servers';
 import { reportSkipped } from '../support/optional-tests';
+import { SingleNodePort } from '../support/single-node-port';
 import { type Driver, goDriver, pythonDriver } from './driver';
 import { ScenarioCluster } from './scenario-cluster';
 import { ScenarioRun, type Step } from './scenario-run';
 import { MISSING_GO, MISSING_PYTHON } from './toolchains';
 import { typescriptDriver } from './typescript-driver';
 
-const { setup, scenarios }: { setup: Step[]; scenarios: Record<string, Step[]> } = parse(
+type Script = Record<'connection' | 'setup' | 'controls', Step[]> & { scenarios: Record<string, Step[]> };
+
+const { connection, setup, scenarios, controls }: Script = parse(
   readFileSync(join(__dirname, 'scenarios.yaml'), 'utf8'),
 );
+const disturbsOthers = ([, steps]: [string, Step[]]): boolean =>
+  steps.some(({ event, call, times }) => event || call === 'connect' || times === 'over-quota');
+const [first, ...later] = Object.entries(scenarios);
 const drivers: Driver[] = [typescriptDriver()];
 let folder: string;
 
@@ -40,18 +47,58 @@ describe.each([1, 4])('every client, with %i ledger partitions,', (partitions) =
 
   afterAll(() => cluster.close());
 
-  test.each(Object.entries(scenarios))('%s', async (_title, steps) => {
+  function newRuns(): ScenarioRun[] {
     number += 1;
-    const runs = drivers.map((driver) => new ScenarioRun(cluster, driver, number));
-    try {
-      for (const step of [...setup, ...steps]) {
-        if (step.event) await cluster.events[step.event]!();
-        // The nodes count the refusals of all callers together.
-        else if (step.times === 'over-quota') for (const run of runs) await run.step(step);
-        else await Promise.all(runs.map((run) => run.step(step)));
-      }
-    } finally {
-      await Promise.all(runs.map((run) => run.close()));
+    return drivers.map((driver) => new ScenarioRun(cluster, driver, number));
+  }
+
+  async function take(runs: readonly ScenarioRun[], steps: readonly Step[]): Promise<void> {
+    for (const step of steps) {
+      if (step.event) await cluster.events[step.event]!();
+      // The nodes count the refusals of all callers together.
+      else if (step.times === 'over-quota') for (const run of runs) await run.step(step);
+      else await Promise.all(runs.map((run) => run.step(step)));
     }
+  }
+
+  function play(steps: readonly Step[]): Promise<void> {
+    const runs = newRuns();
+    return take(runs, steps).finally(() => Promise.all(runs.map((run) => run.close())));
+  }
+
+  test(first![0], () => play([...connection, ...setup, ...first![1]]));
+
+  describe('without faults,', () => {
+    let shared: ScenarioRun[];
+    beforeAll(() => take((shared = newRuns()), connection));
+    afterAll(() => Promise.all(shared.map((run) => run.close())));
+
+    test.concurrent.each(later.filter((each) => !disturbsOthers(each)))('%s', (_title, steps) =>
+      play([...setup, ...steps]),
+    );
   });
+
+  test.each(later.filter(disturbsOthers))('%s', (_title, steps) => play([...connection, ...setup, ...steps]));
+});
+
+test('every client sends the controls only after the rules have switched', async () => {
+  const port = new SingleNodePort(4);
+  port.createUsd({ autoOpen: true, noMinimum: true });
+  const server = await new GrpcTestServer(port).listen();
+  port.servers = () => [{ id: 'node-1', rpcAddr: server.address, isLeader: true }];
+  const answers = ({ call, ...step }: Step) =>
+    Promise.all(drivers.map((driver) => driver.call({ ...step, call, client: 'early' }, () => undefined)));
+  const expectAll = async (step: Step, answer: object): Promise<void> =>
+    expect([step, ...(await answers(step))]).toMatchObject([step, ...drivers.map(() => answer)]);
+  try {
+    await answers({ call: 'connect', addresses: [server.address], timeoutMs: 120_000, attemptTimeoutMs: 60_000 });
+    await answers({ call: 'open', ledger: 'USD', accounts: ['a', 'b', 'c'], unlimited: true });
+    await expectAll({ call: 'send', from: 'a', to: 'b', fee: 'c', amount: '1', force: false }, { replayed: false });
+    for (const step of controls)
+      await expectAll(step, { error: 'RULES_TOO_OLD', message: expect.stringContaining('not sent') });
+    port.switchRules(5);
+    await expectAll(controls[0]!, { replayed: false });
+  } finally {
+    await answers({ call: 'close' }).finally(() => server.close());
+  }
 });

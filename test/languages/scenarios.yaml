@@ -11,20 +11,36 @@
 #
 # `$` is a prefix for this client and scenario, <i> numbers the repeats, and <NAME> counts the calls of a step.
 
-setup:
+# Scenarios without an event, a burst or a further client run at the same time, and share these steps.
+connection:
   - event: connections are reset
   - event: tokens are renewed
   - { call: connect }
   - { call: createLedger, ledger: EUR }
+
+setup:
   - { call: open, ledger: EUR, accounts: [$bank], unlimited: true }
   - { call: open, ledger: EUR, accounts: [$shop, $fees] }
 
 scenarios:
+  # This scenario reads the whole log, so it comes first.
+  decodes the records of all partitions, and gets one event for each order, also after a lost connection:
+    - { call: join, consumer: $audit, as: records }
+    - { received: records, including: [$bank, $shop, $fees] }
+    - { call: watchEvents, account: $shop, as: watcher }
+    - { call: joinEvents, account: $shop, consumer: $mailer, as: member }
+    - { call: send, id: $order, from: $bank, to: $shop, fee: $fees, amount: '100', times: 2 }
+    - { received: watcher, atLeast: 1 }
+    - event: connections are reset
+    - { call: reverseTransaction, id: $refund, of: $order, amount: '10' }
+    - { received: watcher, exactly: [$order 90.00, $refund 9.00] }
+    - { received: member, including: [$order 90.00, $refund 9.00] }
+    - { call: listEvents, account: $fees, gives: { types: [transaction.posted, transaction.reversed] } }
+
   moves exact amounts and reports refusals:
     - { call: transfer, from: $shop, to: $bank, amount: '1', gives: { refused: insufficient_funds } }
     - { call: transfer, id: $a, from: $bank, to: $shop, amount: '123456789012345678901234567890.01' }
     - { call: balance, account: $shop, ownWrites: true, gives: { posted: '123456789012345678901234567890.01' } }
-    - { call: transfer, id: $a, from: $bank, to: $shop, amount: '2', gives: { refused: exists_with_different_amount } }
     - { call: transfer, from: $bank, to: $shop, amount: '0.00000001', gives: { refused: amount_precision } }
     - { call: open, ledger: EUR, accounts: [$new, $bank], gives: { refused: exists_with_different_limits, index: 1 } }
     - { call: closeAccount, account: $fees }
@@ -53,16 +69,70 @@ scenarios:
     - { call: reverseTransaction, of: $shipped, amount: '10' }
     - { call: balances, accounts: [$shop, $fees], gives: { posted: ['41.00', '4.00'] } }
 
-  gets one event for each order, also after a lost connection:
-    - { call: watchEvents, account: $shop, as: watcher }
-    - { call: joinEvents, account: $shop, consumer: $mailer, as: member }
-    - { call: send, id: $order, from: $bank, to: $shop, fee: $fees, amount: '100', times: 2 }
-    - { received: watcher, atLeast: 1 }
-    - event: connections are reset
-    - { call: reverseTransaction, id: $refund, of: $order, amount: '10' }
-    - { received: watcher, exactly: [$order 90.00, $refund 9.00] }
-    - { received: member, including: [$order 90.00, $refund 9.00] }
-    - { call: listEvents, account: $fees, gives: { types: [transaction.posted, transaction.reversed] } }
+  freezes an account, limits its spending, and forces payments:
+    - { call: open, ledger: EUR, accounts: [$card], dailyLimit: '50' }
+    - { call: transfer, from: $bank, to: $card, amount: '60' }
+    - { call: account, account: $card, gives: { left: [50.00 20 Europe/Berlin] } }
+    - { call: transfer, from: $card, to: $shop, amount: '51', gives: { refused: spending_limit_exceeded } }
+    - { call: transfer, id: $hold<i>, from: $card, to: $shop, amount: '5', pending: true, times: 3 }
+    - { call: update, account: $card, frozen: all, dailyLimit: none }
+    - { call: account, account: $card, gives: { frozen: all, left: [] } }
+    - { call: transfer, from: $card, to: $shop, amount: '1', gives: { refused: debit_account_frozen } }
+    - { call: transfer, from: $bank, to: $card, amount: '1', gives: { refused: credit_account_frozen } }
+    - { call: post, id: $tip, of: $hold1, amount: '70', force: true }
+    - { call: getTransfer, id: $tip, gives: { force: true } }
+    - { call: holds, account: $card, gives: { items: [$hold0, $hold2] } }
+    - { call: holds, account: $shop, gives: { items: [] } }
+    - { call: accounts, prefix: $, overdrawn: true, gives: { items: [$card] } }
+    - {
+        call: transaction,
+        id: $offline,
+        from: $card,
+        to: $shop,
+        fee: $fees,
+        amount: '9',
+        force: true,
+        returnBalances: true,
+        gives: { balances: { $card: -20.00 -30.00, $shop: 79.00 79.00, $fees: 1.00 1.00 } },
+      }
+    - { call: reverseTransaction, of: $offline, amount: '10', force: true }
+    - { call: update, account: $card, frozen: none, dailyLimit: default }
+    - { call: transfer, from: $bank, to: $card, amount: '1' }
+
+  bounds a send, labels it, and returns the balances as of a write:
+    - &deposit {
+        call: transfer,
+        id: $in,
+        from: $bank,
+        to: $shop,
+        amount: '30',
+        returnBalances: true,
+        gives: { balances: { $bank: -30.00 unlimited, $shop: 30.00 30.00 } },
+      }
+    - { call: transfer, from: $bank, to: $shop, amount: '1', floor: '-30', gives: { refused: condition_failed } }
+    - {
+        call: send,
+        from: $shop,
+        to: $fees,
+        fee: $bank,
+        amount: '21',
+        keep: '10',
+        gives: { refused: insufficient_funds },
+      }
+    - {
+        call: send,
+        id: $out,
+        from: $shop,
+        to: $fees,
+        fee: $bank,
+        amount: '20',
+        keep: '10',
+        max: '2.50',
+        returnBalances: true,
+        gives: { moved: ['2.50', '17.50'], balances: { $shop: 10.00 10.00 } },
+      }
+    - *deposit
+    - { call: labelTransaction, id: $out, labels: { status: shipped }, gives: { labels: { status: shipped } } }
 
   recognizes a transaction that another client has made:
     - { call: open, ledger: EUR, accounts: [a, b, c], unlimited: true }
@@ -73,10 +143,6 @@ scenarios:
     - { call: transaction, from: a, to: b, fee: c, amount: '2', id: 0ujtsYcgvSTl8PAuAdqWYSMnLOv }
     - { call: transaction, from: a, to: b, fee: c, amount: '2', id: zzzzzzzzzzzzzzzzzzzzzzzzzzz }
     - { call: balance, account: b, gives: { posted: '12.00' } }
-
-  decodes the ledger's records of all partitions:
-    - { call: join, consumer: $audit, as: records }
-    - { received: records, including: [$bank, $shop, $fees] }
 
   presents its certificate, and stays away from another cluster:
     - { call: connect, client: certified, credentials: certificate }
@@ -94,7 +160,8 @@ scenarios:
   applies nothing twice when responses are lost:
     - { call: createStream, stream: $log }
     - { call: produce, stream: $log, id: first, value: first }
-    - { call: transfer, from: $bank, to: $shop, amount: '1' }
+    - { call: transfer, id: $a, from: $bank, to: $shop, amount: '1' }
+    - { call: transfer, id: $a, from: $bank, to: $shop, amount: '2', gives: { refused: exists_with_different_amount } }
     - event: responses are lost
     - { call: transfer, from: $bank, to: $shop, amount: '1', as: transfer, gives: { replayed: true } }
     - { call: transaction, from: $bank, to: $shop, fee: $fees, amount: '10', as: order, gives: { replayed: true } }
@@ -210,3 +277,16 @@ scenarios:
     - { received: balances, last: <payments>.00 }
     - { received: reader, exactly: <produced> }
     - { received: member, including: <produced> }
+
+# Clients must not send these calls to a cluster with older rules, whose nodes may ignore a field.
+controls:
+  - { call: transfer, from: a, to: b, amount: '1', force: true }
+  - { call: transfer, from: a, to: b, amount: '1', floor: '0' }
+  - { call: transaction, from: a, to: b, fee: c, amount: '1', returnBalances: true }
+  - { call: send, from: a, to: b, fee: c, amount: '1', keep: '0' }
+  - { call: send, from: a, to: b, fee: c, amount: '1', max: '0' }
+  - { call: reverseTransaction, of: order, amount: '1', force: true }
+  - { call: open, ledger: USD, accounts: [d], dailyLimit: '1' }
+  - { call: update, account: a, dailyLimit: none }
+  - { call: update, account: a, frozen: all }
+  - { call: accounts, overdrawn: true }

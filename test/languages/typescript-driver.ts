@@ -1,5 +1,12 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { decodeLedgerRecord, LedgerClient, LedgerError, type RecordView } from '../../src/client';
+import {
+  decodeLedgerRecord,
+  LedgerClient,
+  LedgerError,
+  type RecordView,
+  type ResultingBalance,
+  type SpendingLimit,
+} from '../../src/client';
 import { type LedgerEvent } from '../../src/proto/event-types';
 import { type Answer, type Driver, type Request } from './driver';
 
@@ -10,13 +17,15 @@ interface Outcome {
   readonly replayed: boolean;
   readonly failed?: number | null;
   readonly amountMoved?: string;
+  readonly balances?: readonly ResultingBalance[];
   readonly transfers?: readonly { readonly amountMoved?: string }[];
 }
 
 function decided(outcome: Outcome): Answer {
   const { result, replayed, failed, transfers = [outcome] } = outcome;
   if (result !== 'ok') return { refused: result, index: failed ?? 0 };
-  return { replayed, moved: transfers.map((leg) => leg.amountMoved) };
+  const balances = (outcome.balances ?? []).map((b) => [b.account, `${b.posted} ${b.available ?? 'unlimited'}`]);
+  return { replayed, moved: transfers.map((leg) => leg.amountMoved), balances: Object.fromEntries(balances) };
 }
 
 function allDecided(outcomes: readonly Outcome[]): Answer {
@@ -29,6 +38,11 @@ function textOf({ type, value }: RecordView): string {
   return type === 0 ? value.toString() : String(decodeLedgerRecord(value).fields.name ?? '');
 }
 
+function limitsOf(amount: string | undefined): { spendingLimits?: SpendingLimit[] } {
+  if (amount === undefined) return {};
+  return { spendingLimits: amount === 'none' ? [] : [{ amount, count: 20, per: 'day', timeZone: 'Europe/Berlin' }] };
+}
+
 const transactionsOf = ({ account }: Request) => ({ accounts: [account], types: ['transaction.*'] as const });
 const eventText = ({ data }: LedgerEvent): string =>
   'transfers' in data ? `${data.id} ${data.transfers[0]!.amount_moved}` : '';
@@ -36,43 +50,66 @@ const eventText = ({ data }: LedgerEvent): string =>
 const CALLS: Record<string, Call> = {
   close: (c) => c.close(),
   createLedger: (c, r) => c.createLedgers([{ code: r.ledger, scale: 2 }]).then(allDecided),
-  open: (c, { accounts, ledger, unlimited }) =>
-    c.openAccounts(accounts.map((name) => ({ name, ledger, ...(unlimited && { minBalance: null }) }))).then(allDecided),
+  open: (c, { accounts, ledger, unlimited, dailyLimit }) =>
+    c
+      .openAccounts(
+        accounts.map((name) => ({ name, ledger, ...limitsOf(dailyLimit), ...(unlimited && { minBalance: null }) })),
+      )
+      .then(allDecided),
   closeAccount: (c, { account }) => c.updateAccounts([{ account, closed: true }]).then(allDecided),
-  transfer: (c, { id, from, to, amount, pending, labels }) =>
-    c[pending ? 'hold' : 'transfer']({ id, debitAccount: from, creditAccount: to, amount, labels }).then(decided),
-  post: (c, { of, id, amount }) => c.post(of, { id, amount }).then(decided),
+  update(c, { account, frozen, dailyLimit }) {
+    const limits = dailyLimit === 'default' ? { spendingLimits: dailyLimit } : limitsOf(dailyLimit);
+    return c.updateAccounts([{ account, frozen, ...limits }]).then(allDecided);
+  },
+  transfer(c, { id, from, to, amount, pending, labels, floor, force, returnBalances }) {
+    const details = { id, labels, force, returnBalances, if: floor && [{ account: from, postedLessHoldsGte: floor }] };
+    return c[pending ? 'hold' : 'transfer']({ debitAccount: from, creditAccount: to, amount, ...details }).then(
+      decided,
+    );
+  },
+  post: (c, { of, id, amount, force }) => c.post(of, { id, amount, force }).then(decided),
   adjust: (c, { of, amount }) => c.adjust(of, { amount }).then(decided),
   void: (c, { of }) => c.void(of).then(decided),
   reverse: (c, { of, amount }) => c.reverse(of, { amount }).then(decided),
-  transaction(c, { id, from, to, fee, amount }) {
+  transaction(c, { id, from, to, fee, amount, force, returnBalances }) {
     const transfers = [
       { debitAccount: from, creditAccount: to, amount },
       { debitAccount: from, creditAccount: fee, amount: '1' },
     ];
-    return c.transaction({ id, transfers }).then(decided);
+    return c.transaction({ id, transfers, force, returnBalances }).then(decided);
   },
-  send(c, { id, from, to, fee, amount, pending }) {
+  send(c, { id, from, to, fee, amount, pending, keep, max, force, returnBalances }) {
     const shares = [
-      { account: to, share: '90%' },
+      { account: to, share: '90%', max },
       { account: fee, share: 'remaining' },
     ];
-    return c.send({ id, amount, pending, from: [{ account: from }], to: shares }).then(decided);
+    return c
+      .send({ id, amount, pending, from: [{ account: from, keep }], to: shares, force, returnBalances })
+      .then(decided);
   },
   postTransaction: (c, { of, id, amount }) => c.postTransaction(of, { id, amount }).then(decided),
   voidTransaction: (c, { of, id, amount }) => c.voidTransaction(of, { id, amount }).then(decided),
-  reverseTransaction: (c, { of, id, amount }) => c.reverseTransaction(of, { id, amount }).then(decided),
+  reverseTransaction: (c, { of, id, amount, force, returnBalances }) =>
+    c.reverseTransaction(of, { id, amount, force, returnBalances }).then(decided),
   label: (c, r) => c.labelTransfer(r.id, r.labels),
+  labelTransaction: (c, r) => c.labelTransaction(r.id, r.labels),
   createStream: (c, { stream, partitions, retentionMs }) => c.createStream(stream, partitions, { retentionMs }),
   setRetention: (c, { stream, retentionMs }) => c.stream(stream).setRetention({ retentionMs }),
   produce: (c, r) => c.stream(r.stream).produce(r.value, { key: r.value, idempotencyKey: r.id }),
   balance: (c, r) => c.balance(r.account, r.ownWrites ? { consistency: 'at-least' } : {}),
   balances: async (c, r) => ({ posted: (await c.balances(r.accounts)).balances.map((balance) => balance?.posted) }),
-  account: async (c, r) => (await c.account(r.account)).account,
+  async account(c, r) {
+    const { closed, frozen, spendingLimits = [] } = (await c.account(r.account)).account;
+    return { closed, frozen, left: spendingLimits.map((l) => `${l.amountLeft} ${l.countLeft} ${l.timeZone}`) };
+  },
   getTransfer: (c, r) => c.getTransfer(r.id),
   getTransaction: (c, r) => c.getTransaction(r.id),
   async accounts(c, r, emit) {
-    for await (const { account } of c.iterateAccounts({ prefix: r.prefix, pageSize: 2 })) emit(account.name);
+    for await (const { account } of c.iterateAccounts({ prefix: r.prefix, overdrawn: r.overdrawn, pageSize: 2 }))
+      emit(account.name);
+  },
+  async holds(c, r, emit) {
+    for await (const { id } of c.iterateHolds(r.account, { side: 'debit', pageSize: 1 })) emit(id);
   },
   async statement(c, { account, labels }, emit) {
     for await (const { entry } of c.iterateTransfers({ account, labels, pageSize: 2 })) emit(entry!.change);

@@ -10,6 +10,7 @@ import { ACTIONS } from '../../../src/security/permissions/objects';
 import { fences, read, ROOT } from '../../docs/documents';
 import { ClusterProcess } from '../../support/cluster-process';
 import { missingProgram, testUnless } from '../../support/optional-tests';
+import { start as startPostgres, type TestPostgres } from '../../support/postgres';
 import { runProgram } from '../../support/run-program';
 
 const TOOLS = process.env['LEDGER_TEST_OPENAPI'] ?? '';
@@ -31,12 +32,18 @@ const FURTHER_CALLS = [
 ];
 
 let cluster: ClusterProcess;
-afterEach(() => cluster?.close());
+let postgres: TestPostgres;
+
+afterEach(async () => {
+  await cluster?.close();
+  await postgres?.stop();
+});
 
 /** Starts a node that demands an access key, and writes the inputs into its folder. Returns the program's variables. */
 async function startShop(partitions: number): Promise<Record<string, string>> {
   const flags = ['--partitions', String(partitions), '--placement-keys'];
-  cluster = await ClusterProcess.start({ nodes: 1, database: 'embedded', flags });
+  postgres = await startPostgres();
+  cluster = await ClusterProcess.start({ nodes: 1, database: postgres.url, flags });
   const options = { addresses: cluster.addresses, timeoutMs: 120_000 };
   const anonymous = await LedgerClient.connect(options);
   // This waits until the projection has started.
@@ -55,7 +62,13 @@ async function startShop(partitions: number): Promise<Record<string, string>> {
 }
 
 async function generate(language: string, ...options: string[]): Promise<void> {
-  const generator = ['-XX:TieredStopAtLevel=1', '-jar', join(TOOLS, 'openapi-generator-cli.jar'), 'generate'];
+  const generator = [
+    '-XX:TieredStopAtLevel=1',
+    '-XX:+UseSerialGC',
+    '-jar',
+    join(TOOLS, 'openapi-generator-cli.jar'),
+    'generate',
+  ];
   const onlyCode = '--global-property=apiDocs=false,modelDocs=false,apiTests=false,modelTests=false';
   const args = [...generator, '-i', 'openapi.json', '-g', language, '--package-name', 'ledger', onlyCode, ...options];
   const log = await runProgram('java', args, cluster.folder);
@@ -76,6 +89,11 @@ testUnless(missingGenerator ?? missingProgram('go'), 'a generated Go client runs
   await generate('go', '-o', 'ledger', '-p', 'withGoMod=false');
   cpSync(join(__dirname, 'marketplace.go'), join(cluster.folder, 'marketplace.go'));
   writeFileSync(join(cluster.folder, 'go.mod'), 'module shop\n\ngo 1.23\n');
-  const output = await runProgram('go', ['run', 'marketplace.go'], cluster.folder, shop);
+  const output = await runProgram(
+    'go',
+    ['run', '-gcflags=shop/...=-N -l -dwarf=false', 'marketplace.go'],
+    cluster.folder,
+    shop,
+  );
   expect(output.trim().split('\n')).toEqual([...MONTH, ...FURTHER_CALLS]);
 });

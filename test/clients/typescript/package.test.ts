@@ -123,9 +123,15 @@ test('the types compile in both kinds of module, and refuse a misspelt result or
   const files = { 'right.cts': right, 'right.mts': right, 'wrong.mts': typedProgram((name) => name.slice(1)) };
   for (const [name, text] of Object.entries(files)) writeFileSync(join(project, name), text);
   const compiler = join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc');
-  const output = await node(compiler, '--noEmit', '--strict', '--module', 'node16', ...Object.keys(files)).catch(
-    String,
-  );
+  const output = await node(
+    compiler,
+    '--noEmit',
+    '--strict',
+    '--skipDefaultLibCheck',
+    '--module',
+    'node16',
+    ...Object.keys(files),
+  ).catch(String);
   // The version of @types/node is not pinned, and a later one may need a later compiler.
   const places = [...output.matchAll(/^(?!node_modules\/(?:@types|undici-types))(\S+)\((\d+),\d+\): error/gm)];
   expect(places.map(([, file, line]) => `${file}:${line}`)).toEqual(TYPED_USES.map((_, i) => `wrong.mts:${i + 3}`));
