@@ -4,6 +4,7 @@ import { type LedgerEvent } from '../../src/proto/event-types';
 import { eventJson } from '../../src/proto/event-json';
 import { PageEvents } from '../../src/service/events/page-events';
 import { hasId } from '../partitions/races/kinds';
+import { type Call } from '../support/service-calls';
 import { EventLedger, byId, rebuiltBalances, transfersOf } from './event-ledger';
 import { SEED, accounts, calls, scenes } from './random-calls';
 
@@ -76,6 +77,26 @@ describe(`LEDGER_SEED=${SEED} npm test -- test/events/random-requests`, () => {
       group.readRecords = (from) => read(from, 1, 60_000);
     }
     expect(await four.events('', 3)).toEqual(events);
+  });
+
+  test('calls and retries that overlap a switch of the rules and new leaders give complete events', async () => {
+    const four = start(4, 4);
+    await four.run(...scenes.flatMap((scene) => scene.setup));
+    let finished = 0;
+    const run = async (call: Call): Promise<void> => {
+      await Promise.all([four.run(call), four.run(call)]);
+      if (++finished !== 5 * scenes.length) return;
+      for (const [partition, group] of four.groups.entries()) {
+        group.switchRules(RULES_VERSIONS.length);
+        four.takeOver(partition);
+      }
+    };
+    await Promise.all(
+      scenes.map(async (scene) => {
+        for (const call of scene.calls) await run(call);
+      }),
+    );
+    await expectCompleteEvents(four);
   });
 
   test.each([4, RULES_VERSIONS.length])(
