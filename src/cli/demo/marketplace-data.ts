@@ -51,12 +51,16 @@ function assertSucceeded(outcome: Outcome): void {
   if (outcome.result !== 'ok') throw new Error(`The demo data was refused with ${outcome.result}: ${outcome.message}`);
 }
 
+/** The writes of a step may depend on those of earlier steps, but not on each other. */
+const STEPS = ['payments', 'orders', 'afterOrders'] as const;
+
 class Marketplace {
   private seed = 20_240_229;
   private nextOrderNumber = FIRST_ORDER_NUMBER;
   private nextPaymentNumber = 1;
   /** What each customer can spend, in cents. */
   private readonly centsByCustomer = new Map<string, number>();
+  private readonly queue: { readonly step: (typeof STEPS)[number]; readonly write: () => Promise<unknown> }[] = [];
 
   constructor(private readonly client: LedgerClient) {}
 
@@ -72,15 +76,13 @@ class Marketplace {
     (
       await this.client.openAccounts(names.map((name) => ({ name, ledger: LEDGER, importedTime: toMicros(startMs) })))
     ).forEach(assertSucceeded);
-    await Promise.all(
-      CUSTOMERS.map((name) =>
-        this.pay('bonus', 'expenses:bonuses', bonusAccountOf(name), formatEuros(BONUS_CENTS), startMs),
-      ),
-    );
+    for (const name of CUSTOMERS)
+      this.pay('bonus', 'expenses:bonuses', bonusAccountOf(name), formatEuros(BONUS_CENTS), startMs);
+    await this.flush();
   }
 
   /**
-   * Writes one day of business. Orders are more frequent at the end of each week, and grow over time. Sellers are paid
+   * Queues one day of business. Orders are more frequent at the end of each week, and grow over time. Sellers are paid
    * once a week.
    */
   async trade(day: number, startMs: number): Promise<void> {
@@ -90,28 +92,25 @@ class Marketplace {
       cents: 490 + 100 * this.random(4 + this.random(180)),
       ms: startMs + Math.floor((DAY_MS * (i + 1)) / (count + 2)) + this.random(1_800_000),
     }));
-    if (day % 7 === 6) await Promise.all(SELLERS.map((seller) => this.payOut(seller, startMs)));
-    await Promise.all(orders.map(({ customer, cents, ms }) => this.topUp(customer, cents, ms - 120_000)));
+    if (day % 7 === 6) {
+      await this.flush();
+      await Promise.all(SELLERS.map((seller) => this.payOut(seller, startMs)));
+    }
+    for (const { customer, cents, ms } of orders) this.topUp(customer, cents, ms - 120_000);
     const firstOrderNumber = this.nextOrderNumber;
-    await Promise.all(orders.map(({ customer, cents, ms }) => this.order(customer, cents, ms)));
+    for (const { customer, cents, ms } of orders) this.order(customer, cents, ms);
     if (day % 4 === 3) {
       const refund = {
         id: `refund-${firstOrderNumber}`,
         effectiveTime: toMicros(startMs + DAY_MS - 600_000),
         ...(day % 8 === 3 && { amount: '3.00' }),
       };
-      await retryUntilComplete(() => this.client.reverseTransaction(`order-${firstOrderNumber}`, refund));
+      this.enqueue('afterOrders', () => this.client.reverseTransaction(`order-${firstOrderNumber}`, refund));
     }
     const redeemer = CUSTOMERS[day / 6];
     if (redeemer)
-      await this.pay(
-        'redemption',
-        bonusAccountOf(redeemer),
-        cashAccountOf(redeemer),
-        formatEuros(BONUS_CENTS),
-        startMs,
-      );
-    if (day % 5 === 0) await this.overdraw(startMs + DAY_MS / 2);
+      this.pay('redemption', bonusAccountOf(redeemer), cashAccountOf(redeemer), formatEuros(BONUS_CENTS), startMs);
+    if (day % 5 === 0) this.overdraw(startMs + DAY_MS / 2);
   }
 
   /**
@@ -119,7 +118,8 @@ class Marketplace {
    */
   async finish(): Promise<void> {
     const { client } = this;
-    await this.overdraw(Date.now());
+    this.overdraw(Date.now());
+    await this.flush();
     (await client.updateAccounts([{ account: bonusAccountOf('yusuf'), closed: true }])).forEach(assertSucceeded);
     await client.transfer({
       id: 'bonus-yusuf',
@@ -134,9 +134,10 @@ class Marketplace {
       ['chloe', 21_500],
       ['david', 12_990],
     ] as const) {
-      await this.topUp(customer, cents, Date.now());
-      await this.order(customer, cents, undefined);
+      this.topUp(customer, cents, Date.now());
+      this.order(customer, cents, undefined);
     }
+    await this.flush();
     await retryUntilComplete(() =>
       client.voidTransaction(`order-${firstOrderNumber}`, { id: `void-${firstOrderNumber}` }),
     );
@@ -145,11 +146,21 @@ class Marketplace {
     );
   }
 
+  private enqueue(step: (typeof STEPS)[number], write: () => Promise<Outcome>): void {
+    this.queue.push({ step, write: () => retryUntilComplete(write) });
+  }
+
+  /** Sends the queued writes, so that up to a week of business shares a few commits. */
+  private async flush(): Promise<void> {
+    const queued = this.queue.splice(0);
+    for (const step of STEPS) await Promise.all(queued.filter((one) => one.step === step).map(({ write }) => write()));
+  }
+
   /** Places an order. If `ms` is undefined, the order has not been shipped yet, so its money is only put on hold. */
-  private order(customer: string, cents: number, ms: number | undefined): Promise<void> {
+  private order(customer: string, cents: number, ms: number | undefined): void {
     const order = String(this.nextOrderNumber++);
     const seller = this.pick(SELLERS);
-    return retryUntilComplete(() =>
+    this.enqueue('orders', () =>
       this.client.send({
         id: `order-${order}`,
         amount: formatEuros(cents),
@@ -166,41 +177,35 @@ class Marketplace {
   }
 
   /** Deducts an order's price from the customer's tracked funds. If the funds are too low, makes a deposit first. */
-  private async topUp(customer: string, cents: number, ms: number): Promise<void> {
+  private topUp(customer: string, cents: number, ms: number): void {
     const remainingCents = (this.centsByCustomer.get(customer) ?? 0) - cents;
     const deposit = remainingCents < 0 ? 25_000 + 5_000 * this.random(4) : 0;
     this.centsByCustomer.set(customer, remainingCents + deposit);
-    if (deposit > 0) await this.pay('deposit', BANK_ACCOUNT, cashAccountOf(customer), formatEuros(deposit), ms);
+    if (deposit > 0) this.pay('deposit', BANK_ACCOUNT, cashAccountOf(customer), formatEuros(deposit), ms);
   }
 
   private async payOut(seller: string, ms: number): Promise<void> {
     const { posted } = await this.client.balance(payableAccountOf(seller));
     // Pay out only part of the balance, so that a reserve for refunds stays in the account.
     const cents = Math.floor(Number(posted.replace('.', '')) / 10_000) * 7_500;
-    if (cents > 0) await this.pay('payout', payableAccountOf(seller), BANK_ACCOUNT, formatEuros(cents), ms);
+    if (cents > 0) this.pay('payout', payableAccountOf(seller), BANK_ACCOUNT, formatEuros(cents), ms);
   }
 
   /** Makes a customer try to withdraw more money than any customer has. The ledger refuses the withdrawal. */
-  private async overdraw(ms: number): Promise<void> {
-    const id = `withdrawal-${this.nextPaymentNumber++}`;
-    await this.client.transfer({
-      id,
+  private overdraw(ms: number): void {
+    const withdrawal = {
+      id: `withdrawal-${this.nextPaymentNumber++}`,
       debitAccount: cashAccountOf(this.pick(CUSTOMERS)),
       creditAccount: BANK_ACCOUNT,
       amount: '950.00',
       effectiveTime: toMicros(ms),
-    });
+    };
+    this.queue.push({ step: 'afterOrders', write: () => this.client.transfer(withdrawal) });
   }
 
-  private async pay(
-    purpose: string,
-    debitAccount: string,
-    creditAccount: string,
-    amount: string,
-    ms: number,
-  ): Promise<void> {
+  private pay(purpose: string, debitAccount: string, creditAccount: string, amount: string, ms: number): void {
     const id = `${purpose}-${this.nextPaymentNumber++}`;
-    await retryUntilComplete(() =>
+    this.enqueue('payments', () =>
       this.client.transfer({ id, debitAccount, creditAccount, amount, effectiveTime: toMicros(ms) }),
     );
   }
