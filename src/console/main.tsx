@@ -8,6 +8,7 @@ import { type Access } from './api/types';
 import { AccessContext } from './api/use-access';
 import { useLoaded } from './api/use-loaded';
 import { BooksPage } from './books/books-page';
+import { EventsPage } from './events/events-page';
 import { HomePage } from './home/home-page';
 import { ClusterPage } from './operations/cluster-page';
 import { LogPage } from './operations/log-page';
@@ -45,6 +46,8 @@ function CurrentPage({ segments: [page = '', name, part] }: { segments: readonly
       return name === undefined ? <AccountsPage /> : <AccountPage name={name} />;
     case 'books':
       return <BooksPage tab={name} />;
+    case 'events':
+      return <EventsPage />;
     case 'cluster':
       return <ClusterPage />;
     case 'streams':

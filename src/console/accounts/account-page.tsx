@@ -1,22 +1,23 @@
 import { AccountActions } from '../actions/account-actions';
 import { NewPayment } from '../actions/new-payment';
 import { apiPath, downloadPages, type Parameters } from '../api/http';
-import { type Account, type Entry, type Statement, type TransferPage } from '../api/types';
+import { type Account, type Entry, type Statement } from '../api/types';
 import { useLoaded } from '../api/use-loaded';
 import { type Pages, usePages } from '../api/use-pages';
-import { isZero, negate, sum } from '../format/money';
-import { decodeBase64, sentenceCase } from '../format/text';
+import { isZero } from '../format/money';
+import { decodeBase64 } from '../format/text';
 import { dayAfter } from '../format/time';
 import { link, type Route, useRoute } from '../shell/router';
-import { TransactionTable } from '../transactions/transaction-table';
-import { KIND_NAMES } from '../transactions/transfer-groups';
-import { matchesOf, OPEN_HOLDS_FILTER, transfersPath } from '../transactions/transactions-page';
+import { kindName } from '../transactions/transfer-groups';
 import { Filter } from '../ui/fields';
 import { Card, type Fact, Facts, Page } from '../ui/layout';
 import { Empty, Loading, LoadMore, TaskButton } from '../ui/states';
 import { type Column, Table } from '../ui/table';
-import { AccountLink, Amount, Badge, CopyButton, Id, Labels, Time } from '../ui/values';
+import { AccountLink, Amount, CopyButton, Id, Labels, Time } from '../ui/values';
+import { AccountBadges } from './account-badges';
 import { BalanceChart } from './balance-chart';
+import { OpenHolds } from './open-holds';
+import { SpendingLimits } from './spending-limits';
 
 const PAGE_SIZE = 100;
 const REFRESH_MS = 5_000;
@@ -27,7 +28,6 @@ function entryLink({ request_id: id, transaction }: Entry) {
 }
 
 function statementColumns(ledger: string): Column<Entry>[] {
-  const kindOf = ({ kind }: Entry): string => KIND_NAMES[kind as keyof typeof KIND_NAMES] ?? sentenceCase(kind);
   const renderChange = (entry: Entry) =>
     isZero(entry.change) ? (
       <span class="muted">
@@ -43,7 +43,7 @@ function statementColumns(ledger: string): Column<Entry>[] {
       cell: (entry) => (
         <>
           {entryLink(entry)}
-          <small>{kindOf(entry)}</small>
+          <small>{kindName(entry)}</small>
           <small class="phone-only">
             <Time micros={entry.effective_time} />
           </small>
@@ -89,24 +89,6 @@ function factsOf({ ledger, balance, labels, min_balance: min, max_balance: max, 
   ];
 }
 
-function OpenHolds({ account: { name, balance } }: { account: Account }) {
-  const filters = { account: name, kind: OPEN_HOLDS_FILTER, result: 'ok' };
-  const pages = usePages(transfersPath(filters, PAGE_SIZE), (page: TransferPage) => matchesOf(filters, page));
-  const found = sum(pages.value?.items.map(({ hold }) => hold?.amount ?? '0') ?? []);
-  // Stop searching the account's history once the holds found so far add up to the account's pending totals.
-  const isComplete = isZero(sum([balance.debits_pending, balance.credits_pending, negate(found)]));
-  return (
-    <Card title="Open holds">
-      <Loading of={pages}>
-        {({ items }) => (
-          <TransactionTable label="Open holds" transfers={items} emptyState={<Empty title="No open holds" />} />
-        )}
-      </Loading>
-      <LoadMore loadMore={isComplete ? undefined : pages.loadMore} />
-    </Card>
-  );
-}
-
 function statementPath(name: string, { from, to = '' }: Route['query'], parameters: Parameters): string {
   return apiPath(['accounts', name, 'statement'], { by: 'effective', from, to: dayAfter(to), ...parameters });
 }
@@ -135,11 +117,13 @@ function AccountDetails({ account, pages }: { account: Account; pages: Pages<Sta
           <Facts facts={factsOf(account)} />
         </Card>
       </div>
+      <SpendingLimits account={account} />
       {!(isZero(balance.debits_pending) && isZero(balance.credits_pending)) && <OpenHolds account={account} />}
       <Card
         title="Statement"
         aside={
           <>
+            <a href={link(['events'], { account: name })}>View events</a>
             <a href={link(['books', 'reconcile'], { account: name })}>Reconcile</a>
             <TaskButton run={() => downloadPages(csvPath, `${name}.csv`)}>Export CSV</TaskButton>
           </>
@@ -181,7 +165,7 @@ export function AccountPage({ name }: { name: string }) {
       title={name}
       heading={
         <>
-          {name} {account?.closed && <Badge tone="neutral">Closed</Badge>}
+          {name} {account && <AccountBadges account={account} />}
         </>
       }
       above={

@@ -11,16 +11,17 @@ import { Filter, labelParameters } from '../ui/fields';
 import { Card } from '../ui/layout';
 import { Empty, Loading, LoadMore, Notice } from '../ui/states';
 import { type Column, Table } from '../ui/table';
-import { AccountLink, Amount, Badge, Labels } from '../ui/values';
+import { AccountLink, Amount, Labels } from '../ui/values';
+import { AccountBadges } from './account-badges';
 
 const PAGE_SIZE = 100;
 
 const LIST_COLUMNS: readonly Column<Account>[] = [
   {
     title: 'Account',
-    cell: ({ name, closed }) => (
+    cell: (account) => (
       <>
-        <AccountLink name={name} /> {closed && <Badge tone="neutral">Closed</Badge>}
+        <AccountLink name={account.name} /> <AccountBadges account={account} />
       </>
     ),
   },
@@ -53,9 +54,10 @@ export function AccountList({
   title?: string;
   pageSize?: number;
 }) {
-  const { prefix, label } = useRoute().query;
+  const { view, prefix, label } = useRoute().query;
+  const overdrawn = view === 'overdrawn' || undefined;
   const pages = usePages(
-    apiPath(['accounts'], { ledger, prefix, page_size: pageSize, ...labelParameters(label) }),
+    apiPath(['accounts'], { ledger, prefix, overdrawn, page_size: pageSize, ...labelParameters(label) }),
     (page: Accounts) => page.accounts,
   );
   return (
@@ -67,7 +69,7 @@ export function AccountList({
             columns={columnsFor(items)}
             rows={items}
             hasRowLinks
-            emptyState={<Empty title="No accounts found" />}
+            emptyState={<Empty title={overdrawn ? 'No overdrawn accounts found' : 'No accounts found'} />}
           />
         )}
       </Loading>
@@ -124,7 +126,8 @@ function AccountTree({ ledger }: { ledger: string }) {
 
 export function AccountsPage() {
   const { view, prefix, label } = useRoute().query;
-  const isList = view === 'list' || prefix !== undefined || label !== undefined;
+  const isOverdrawn = view === 'overdrawn';
+  const isList = view === 'list' || isOverdrawn || prefix !== undefined || label !== undefined;
   return (
     <LedgerPage title="Accounts" actions={(ledger) => <OpenAccount ledger={ledger} />}>
       {(ledger) => (
@@ -134,8 +137,11 @@ export function AccountsPage() {
               <button aria-pressed={!isList} onClick={() => setQuery({ view: '', prefix: '', label: '' })}>
                 Tree
               </button>
-              <button aria-pressed={isList} onClick={() => setQuery({ view: 'list' })}>
+              <button aria-pressed={isList && !isOverdrawn} onClick={() => setQuery({ view: 'list' })}>
                 List
+              </button>
+              <button aria-pressed={isOverdrawn} onClick={() => setQuery({ view: 'overdrawn' })}>
+                Overdrawn
               </button>
             </div>
             <Filter label="Name begins with" name="prefix" />

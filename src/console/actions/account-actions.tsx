@@ -1,4 +1,4 @@
-/** Opens, closes and reopens accounts, and changes their limits. */
+/** Opens, closes, reopens and freezes accounts, and changes their limits. */
 import { apiPath, write } from '../api/http';
 import { type Account } from '../api/types';
 import { useIsAllowed } from '../api/use-access';
@@ -6,6 +6,7 @@ import { reloadAll } from '../api/use-loaded';
 import { link } from '../shell/router';
 import { FormDialog, type FormValues, WithDialog } from '../ui/dialog';
 import { Field, parseLabels } from '../ui/fields';
+import { FreezeDialog, SpendingDialog } from './account-controls';
 
 export function OpenAccount({ ledger }: { ledger: string }) {
   const submit = async ({ name = '', min, max, unlimited, labels = '' }: FormValues): Promise<void> => {
@@ -27,7 +28,12 @@ export function OpenAccount({ ledger }: { ledger: string }) {
     <WithDialog label="Open account" isPrimary>
       {(close) => (
         <FormDialog title={`Open an account in ${ledger}`} action="Open" close={close} submit={submit}>
-          <Field label="Name" name="name" hint="Colons place it in the tree, as in sellers:anna:payable." required />
+          <Field
+            label="Name"
+            name="name"
+            hint="Colons place it in the tree, as in sellers:s42:payable. It can never be erased, so use no personal data."
+            required
+          />
           <div class="field-row">
             <Field label="Minimum balance" name="min" placeholder="Default" isAmount />
             <Field label="Maximum balance" name="max" placeholder="Default" isAmount />
@@ -42,11 +48,8 @@ export function OpenAccount({ ledger }: { ledger: string }) {
   );
 }
 
-export function AccountActions({
-  account: { name, closed, min_balance: min, max_balance: max },
-}: {
-  account: Account;
-}) {
+export function AccountActions({ account }: { account: Account }) {
+  const { name, closed, frozen, min_balance: min, max_balance: max } = account;
   const update = async (change: object, close: () => void): Promise<void> => {
     await write(apiPath(['accounts', name]), change, 'PATCH');
     close();
@@ -82,6 +85,12 @@ export function AccountActions({
             />
           </FormDialog>
         )}
+      </WithDialog>
+      <WithDialog label="Limit spending">
+        {(close) => <SpendingDialog account={account} close={close} update={update} />}
+      </WithDialog>
+      <WithDialog label={frozen === 'none' ? 'Freeze' : 'Change freeze'}>
+        {(close) => <FreezeDialog account={account} close={close} update={update} />}
       </WithDialog>
       <WithDialog label={`${verb} account`}>
         {(close) => (

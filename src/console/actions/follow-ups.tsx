@@ -1,14 +1,16 @@
-/** Captures, voids and refunds of a transfer or of a whole transaction. */
+/** Captures, voids, refunds and label changes of a transfer or of a whole transaction. */
 import { apiPath, get } from '../api/http';
 import { inParallel } from '../api/in-parallel';
 import { type Access, type Transfer } from '../api/types';
-import { useAccess } from '../api/use-access';
+import { useAccess, useIsAllowed } from '../api/use-access';
 import { useAsync } from '../api/use-loaded';
 import { formatAmount, halveAmount, isPositive } from '../format/money';
 import { type Payment, paymentTotals } from '../transactions/payment';
 import { distinct } from '../transactions/transfer-groups';
 import { type FormValues, WithDialog } from '../ui/dialog';
 import { Field } from '../ui/fields';
+import { ChangeLabels } from './change-labels';
+import { ForceField } from './force-field';
 import { MoneyDialog, type MoneyRequest } from './money-dialog';
 
 type Action = 'post' | 'void' | 'reverse';
@@ -19,8 +21,13 @@ function requestOf(
   values: FormValues,
   id: string,
 ): MoneyRequest {
-  const { amount = '', keep } = values;
-  const body = { request_id: id, ...(amount !== '' && { amount }), ...(keep !== undefined && { keep_rest: true }) };
+  const { amount = '', keep, force } = values;
+  const body = {
+    request_id: id,
+    ...(amount !== '' && { amount }),
+    ...(keep !== undefined && { keep_rest: true }),
+    ...(force !== undefined && { force: true }),
+  };
   const commit = [apiPath([isTransaction ? 'transactions' : 'transfers', target, action]), body] as const;
   if (isTransaction) return { dryRun: commit, commit };
   // Only transactions have dry runs, so a single transfer is tried as a transaction with one member.
@@ -53,17 +60,47 @@ function useMayTransfer(transfers: readonly Transfer[], isReversed: boolean): bo
  * The input field for the amount. `total` is undefined if the transfers are in several ledgers. In that case the action
  * can only apply to the full amount of each transfer.
  */
-function AmountField({ total, ledger }: { total: string | undefined; ledger: string | null | undefined }) {
+function AmountField({
+  total,
+  ledger,
+  mayExceed = false,
+}: {
+  total: string | undefined;
+  ledger: string | null | undefined;
+  mayExceed?: boolean;
+}) {
   if (total === undefined) return <p>This applies to the full amount of every transfer.</p>;
   return (
     <Field
       label={`Amount in ${ledger}`}
       name="amount"
       initial={total}
-      hint={`At most ${formatAmount(total)}. Half is ${formatAmount(halveAmount(total))}.`}
+      hint={`At most ${formatAmount(total)}${mayExceed ? ', unless you force it' : ''}. Half is ${formatAmount(halveAmount(total))}.`}
       isAmount
       required
     />
+  );
+}
+
+function dialogProps(payment: Payment, action: Action, title: string, close: () => void) {
+  return { title, close, requestOf: (values: FormValues, id: string) => requestOf(payment, action, values, id) };
+}
+
+/** Only a forced capture can follow the expiry of a hold. */
+function LateCapture({ payment }: { payment: Payment }) {
+  const expiredHolds = payment.transfers.filter(({ hold }) => hold?.status === 'expired');
+  const mayCapture = useMayTransfer(expiredHolds, false);
+  if (!useIsAllowed('force') || !mayCapture) return null;
+  const ledger = paymentTotals(payment)?.ledger;
+  return (
+    <WithDialog label="Capture late">
+      {(close) => (
+        <MoneyDialog {...dialogProps(payment, 'post', 'Capture the expired hold', close)}>
+          {ledger && <Field label={`Amount in ${ledger}`} name="amount" placeholder="All that expired" isAmount />}
+          <ForceField required />
+        </MoneyDialog>
+      )}
+    </WithDialog>
   );
 }
 
@@ -79,31 +116,31 @@ export function FollowUps({ payment }: { payment: Payment }) {
     false,
   );
   const mayRefund = useMayTransfer(refundableTransfers, true) && (!totals || isPositive(totals.refundable));
-  const dialogProps = (action: Action, title: string, close: () => void) => ({
-    title,
-    close,
-    requestOf: (values: FormValues, id: string) => requestOf(payment, action, values, id),
-  });
+  const mayForce = useIsAllowed('force');
+  const mayLabel = useMayTransfer(transfers, false) && payment.result === 'ok';
   return (
     <>
+      {mayLabel && <ChangeLabels payment={payment} />}
+      {!mayResolve && <LateCapture payment={payment} />}
       {mayResolve && (
         <>
           <WithDialog label="Void">
             {(close) => (
-              <MoneyDialog {...dialogProps('void', 'Void the hold', close)}>
+              <MoneyDialog {...dialogProps(payment, 'void', 'Void the hold', close)}>
                 <p>The money on hold becomes available to the payer again.</p>
               </MoneyDialog>
             )}
           </WithDialog>
           <WithDialog label="Capture" isPrimary>
             {(close) => (
-              <MoneyDialog {...dialogProps('post', 'Capture the hold', close)}>
-                <AmountField total={totals?.held} ledger={totals?.ledger} />
+              <MoneyDialog {...dialogProps(payment, 'post', 'Capture the hold', close)}>
+                <AmountField total={totals?.held} ledger={totals?.ledger} mayExceed={mayForce} />
                 {totals && (
                   <label class="check">
                     <input type="checkbox" name="keep" /> Keep the rest on hold
                   </label>
                 )}
+                <ForceField />
               </MoneyDialog>
             )}
           </WithDialog>
@@ -112,9 +149,10 @@ export function FollowUps({ payment }: { payment: Payment }) {
       {mayRefund && (
         <WithDialog label="Refund" isPrimary={!mayResolve}>
           {(close) => (
-            <MoneyDialog {...dialogProps('reverse', 'Refund', close)}>
+            <MoneyDialog {...dialogProps(payment, 'reverse', 'Refund', close)}>
               <AmountField total={totals?.refundable} ledger={totals?.ledger} />
               {refundableTransfers.length > 1 && <p class="muted">Each payee gives back its share of the amount.</p>}
+              <ForceField />
             </MoneyDialog>
           )}
         </WithDialog>

@@ -68,6 +68,7 @@ function Preview({ review: { dryRun, request } }: { review: Review }) {
         <strong>{sentenceCase(result)}.</strong> {message} Nothing was sent.
       </Notice>
     );
+  const overdrawn = balances.filter(({ available }) => available?.startsWith('-')).map(({ account }) => account);
   const legs = transfers.map((leg) => ({
     ...request.parties,
     ...leg,
@@ -91,6 +92,7 @@ function Preview({ review: { dryRun, request } }: { review: Review }) {
           ? 'Your earlier attempt succeeded. Confirming changes nothing.'
           : 'This is a dry run. Nothing changes until you confirm.'}
       </Notice>
+      {overdrawn.length > 0 && <Notice tone="warning">This leaves {overdrawn.join(', ')} overdrawn.</Notice>}
       <Table label="Transfers" columns={columns} rows={legs} />
       <Table label="Balances afterwards" columns={BALANCE_COLUMNS} rows={balances} />
     </>

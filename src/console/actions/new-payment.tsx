@@ -5,6 +5,7 @@ import { link } from '../shell/router';
 import { type FormValues, WithDialog } from '../ui/dialog';
 import { Field, parseLabels } from '../ui/fields';
 import { focusAfterRender } from '../ui/focus';
+import { ForceField } from './force-field';
 import { MoneyDialog, type MoneyRequest } from './money-dialog';
 
 /** Builds a destination. `part` is a share such as `85%` or `1/3`, a fixed amount, or empty for the remainder. */
@@ -25,6 +26,7 @@ function requestOf(values: FormValues, id: string, payees: number): MoneyRequest
     labels: parseLabels(fieldValue('labels')),
     send: { amount: fieldValue('amount'), from: [{ account: fieldValue('from') }], to },
     ...(values['hold'] !== undefined && { kind: 'pending' }),
+    ...(values['force'] !== undefined && { force: true }),
   };
   const call = [apiPath(['transactions']), body] as const;
   return { dryRun: call, commit: call, href: link(['transactions', id]) };
@@ -65,6 +67,7 @@ function PaymentDialog({ from, close }: { from: string; close: () => void }) {
       <label class="check">
         <input type="checkbox" name="hold" /> Put the amount on hold, to capture it later
       </label>
+      <ForceField />
     </MoneyDialog>
   );
 }

@@ -2,6 +2,7 @@
  * The types of the API responses, which are derived from the routes' schemas. The console may import only types from
  * the routes.
  */
+import type { EventSchema } from '../../api/http/event-schema';
 import type { AccountPageSchema } from '../../api/http/routes/accounts';
 import type * as cluster from '../../api/http/routes/cluster';
 import type * as history from '../../api/http/routes/history';
@@ -22,6 +23,8 @@ export type Health = Json<typeof cluster.HealthSchema>;
 export type Access = Json<typeof cluster.AccessSchema>;
 export type Accounts = Json<typeof AccountPageSchema>;
 export type Account = Accounts['accounts'][number];
+export type SpendingLimit = Account['spending_limits'][number];
+export type LedgerEvent = Json<typeof EventSchema>;
 export type Statement = Json<typeof history.StatementSchema>;
 export type Entry = Statement['entries'][number];
 export type Transfer = Omit<Json<typeof TransferViewSchema>, 'as_of'>;

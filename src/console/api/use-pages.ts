@@ -41,14 +41,24 @@ export function usePages<P extends Page, Item>(
   itemsOf: (page: P) => readonly Item[],
   variant = '',
 ): Pages<P, Item> {
+  return usePageSource(`${path} ${variant}`, (token) => getPage<P>(path, token), itemsOf, MAX_EMPTY_PAGES);
+}
+
+/** Like `usePages`, for any source of pages. `loadPage` gets an empty token for the first page. */
+export function usePageSource<P extends Page, Item>(
+  key: string,
+  loadPage: (token: string) => Promise<P>,
+  itemsOf: (page: P) => readonly Item[],
+  maxEmptyPages: number,
+): Pages<P, Item> {
   const loadItems = async (token: string): Promise<Items<P, Item>> => {
-    let last = await getPage<P>(path, token);
-    for (let i = 0; i < MAX_EMPTY_PAGES && itemsOf(last).length === 0 && last.next_page_token !== ''; i++) {
-      last = await getPage<P>(path, last.next_page_token);
+    let last = await loadPage(token);
+    for (let i = 0; i < maxEmptyPages && itemsOf(last).length === 0 && last.next_page_token !== ''; i++) {
+      last = await loadPage(last.next_page_token);
     }
     return { items: itemsOf(last), last };
   };
-  const first = useAsync(`${path} ${variant}`, () => loadItems(''));
+  const first = useAsync(key, () => loadItems(''));
   const [extended, setExtended] = useState<{ first: unknown; value: Items<P, Item> }>();
   const value = extended && extended.first === first.value ? extended.value : first.value;
   if (!value || value.last.next_page_token === '') return { value, error: first.error, loadMore: undefined };

@@ -19,6 +19,8 @@ export interface LogRecord {
 
 /** The flags of a transfer by bit, as in record.proto. */
 const FLAG_LABELS = ['Hold', 'Capture', 'Void', 'Balancing', 'Hold change', 'Keeping the rest'];
+/** What an update freezes, by its number in record.proto. */
+const FREEZE_LABELS = ['unchanged', 'nothing', 'debits', 'credits', 'debits and credits'];
 /** The names that the console shows for fields of record.proto. */
 const FIELD_LABELS: Readonly<Record<string, string>> = {
   text_id: 'id',
@@ -68,6 +70,7 @@ function valueText(name: string, value: unknown, ledger: unknown): string {
       .join(', ');
   if (value === true) return 'yes';
   const text = String(value);
+  if (name === 'frozen') return FREEZE_LABELS[Number(text)] ?? text;
   if (name === 'timeout_ms') return formatDuration(Number(text));
   if (TIME_FIELD_PATTERN.test(name) && /^\d+$/.test(text)) return formatTime(Number(text) / 1_000);
   if (name === 'amount_minor') return formatAmount(text);

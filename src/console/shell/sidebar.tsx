@@ -11,6 +11,7 @@ const MONEY_ITEMS: readonly Item[] = [
   ['transactions', 'Transactions'],
   ['accounts', 'Accounts'],
   ['books', 'Books'],
+  ['events', 'Events'],
 ];
 const OPERATIONS_ITEMS: readonly Item[] = [
   ['cluster', 'Cluster'],

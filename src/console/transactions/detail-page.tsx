@@ -146,7 +146,8 @@ export function DetailPage({ id, isTransaction }: { id: string; isTransaction: b
   const heading = payment && status && (
     <>
       {payment.transfers.length > 0 ? <Totals transfers={payment.transfers} /> : id}{' '}
-      <Badge tone={status.tone}>{status.text}</Badge>
+      <Badge tone={status.tone}>{status.text}</Badge>{' '}
+      {payment.transfers.some(({ force }) => force) && <Badge tone="warning">Forced</Badge>}
     </>
   );
   return (

@@ -1,5 +1,5 @@
 import { type Transfer } from '../api/types';
-import { Id, Time } from '../ui/values';
+import { Badge, Id, Time } from '../ui/values';
 import { type Payment } from './payment';
 import { Totals } from './transaction-table';
 import { groupTransfers, timeOf } from './transfer-groups';
@@ -28,6 +28,7 @@ export function Timeline({ payment: { id, transfers, holdEvents, refunds } }: { 
             <div>
               <strong>{first.result === 'ok' ? EVENT_LABELS[first.kind] : 'Refused'}</strong>{' '}
               {i > 0 && <Id id={group.id} href={group.href} />}
+              {group.transfers.some(({ force }) => force) && <Badge tone="warning">Forced</Badge>}
               <small>
                 <Time micros={timeOf(first)} />
                 {first.subject !== null && ` by ${first.subject}`}

@@ -5,13 +5,14 @@ import { Icon } from '../ui/icon';
 import { type Column, Table } from '../ui/table';
 import { AccountLink, Amount, Badge, Id, Time } from '../ui/values';
 import {
+  amountOf,
   distinct,
   groupTransfers,
   kindName,
   findRefusedTransfer,
   statusOf,
   timeOf,
-  totalsOf,
+  netTotals,
   type TransferGroup,
 } from './transfer-groups';
 
@@ -23,7 +24,7 @@ export function StatusBadge({ transfers }: { transfers: readonly Transfer[] }) {
 export function Totals({ transfers }: { transfers: readonly Transfer[] }) {
   return (
     <>
-      {totalsOf(transfers).map(({ ledger, amount }) => (
+      {netTotals(transfers, amountOf).map(({ ledger, amount }) => (
         <Amount key={ledger} value={amount} ledger={ledger} />
       ))}
     </>
@@ -40,6 +41,16 @@ function Parties({ names }: { names: readonly string[] }) {
           +{others.length}
         </span>
       )}
+    </span>
+  );
+}
+
+export function FromAndTo({ transfers }: { transfers: readonly Pick<Transfer, 'from' | 'to'>[] }) {
+  return (
+    <span class="parties">
+      <Parties names={transfers.map(({ from }) => from)} />
+      <Icon name="arrow" />
+      <Parties names={transfers.map(({ to }) => to)} />
     </span>
   );
 }
@@ -67,13 +78,7 @@ const COLUMNS: readonly Column<TransferGroup>[] = [
   {
     title: 'From and to',
     isOptional: true,
-    cell: ({ transfers }) => (
-      <span class="parties">
-        <Parties names={transfers.map(({ from }) => from)} />
-        <Icon name="arrow" />
-        <Parties names={transfers.map(({ to }) => to)} />
-      </span>
-    ),
+    cell: ({ transfers }) => <FromAndTo transfers={transfers} />,
   },
   {
     title: 'Date',

@@ -39,7 +39,7 @@ export function transfersPath(filters: Route['query'], pageSize: number): string
   });
 }
 
-export function matchesOf({ kind }: Route['query'], { transfers }: TransferPage): readonly Transfer[] {
+function matchesOf({ kind }: Route['query'], { transfers }: TransferPage): readonly Transfer[] {
   return kind === OPEN_HOLDS_FILTER ? transfers.filter(({ hold }) => hold?.status === 'pending') : transfers;
 }
 

@@ -25,6 +25,7 @@ const COLUMNS: Readonly<Record<string, (transfer: Transfer) => string | number |
   labels: ({ labels }) => JSON.stringify(labels),
   caller: ({ subject }) => subject,
   description: ({ metadata }) => decodeBase64(metadata),
+  force: ({ force }) => (force ? 'true' : null),
 };
 
 /** Saves all pages of a list as one file, with a line for each transfer. */

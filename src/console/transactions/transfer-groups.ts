@@ -1,6 +1,7 @@
 /** Groups transfers by transaction, and derives the summaries that lists and detail pages show. */
-import { type Transfer } from '../api/types';
+import { type Entry, type Transfer } from '../api/types';
 import { isPositive, negate, sum } from '../format/money';
+import { sentenceCase } from '../format/text';
 import { link } from '../shell/router';
 import { type Tone } from '../ui/values';
 
@@ -20,8 +21,9 @@ export const KIND_NAMES: Readonly<Record<Transfer['kind'], string>> = {
   expiry: 'Hold expiry',
 };
 
-export function kindName({ kind }: Transfer): string {
-  return KIND_NAMES[kind];
+export function kindName({ kind, force }: Pick<Entry, 'kind' | 'force'>): string {
+  const name = KIND_NAMES[kind as Transfer['kind']] ?? sentenceCase(kind);
+  return force ? `Forced ${name.toLowerCase()}` : name;
 }
 
 export function timeOf(transfer: Transfer): number {
@@ -65,16 +67,19 @@ export function amountOf({ amount, amount_moved: moved, hold, balancing }: Trans
 }
 
 /** Sums the amounts that the payers paid, by ledger. Money that only passes through an account counts once. */
-export function totalsOf(transfers: readonly Transfer[]): { ledger: string | null; amount: string }[] {
+export function netTotals<Leg extends Pick<Transfer, 'from' | 'to' | 'ledger'>>(
+  transfers: readonly Leg[],
+  valueOf: (transfer: Leg) => string,
+): { ledger: string | null; amount: string }[] {
   return distinct(transfers.map(({ ledger }) => ledger)).map((ledger) => {
     const ledgerTransfers = transfers.filter((transfer) => transfer.ledger === ledger);
     const netPaidByAccount = new Map<string, string>();
     for (const transfer of ledgerTransfers) {
-      netPaidByAccount.set(transfer.from, sum([netPaidByAccount.get(transfer.from) ?? '0', amountOf(transfer)]));
-      netPaidByAccount.set(transfer.to, sum([netPaidByAccount.get(transfer.to) ?? '0', negate(amountOf(transfer))]));
+      netPaidByAccount.set(transfer.from, sum([netPaidByAccount.get(transfer.from) ?? '0', valueOf(transfer)]));
+      netPaidByAccount.set(transfer.to, sum([netPaidByAccount.get(transfer.to) ?? '0', negate(valueOf(transfer))]));
     }
     const positiveNetAmounts = [...netPaidByAccount.values()].filter(isPositive);
-    return { ledger, amount: sum(positiveNetAmounts.length > 0 ? positiveNetAmounts : ledgerTransfers.map(amountOf)) };
+    return { ledger, amount: sum(positiveNetAmounts.length > 0 ? positiveNetAmounts : ledgerTransfers.map(valueOf)) };
   });
 }
 

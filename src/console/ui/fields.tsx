@@ -69,17 +69,22 @@ export function Field({
   );
 }
 
-interface SelectFieldProps extends Pick<FieldProps, 'label' | 'name' | 'hint'> {
-  /** The title of each option, by value. The first option is selected initially. */
+interface SelectFieldProps extends Pick<FieldProps, 'label' | 'name' | 'hint' | 'initial'> {
+  /** The title of each option, by value. Without `initial`, the first option is selected. */
   readonly options: Readonly<Record<string, string>>;
 }
 
-export function SelectField({ label, name, hint, options }: SelectFieldProps) {
+export function SelectField({ label, name, hint, initial, options }: SelectFieldProps) {
   const id = useId();
+  const select = useRef<HTMLSelectElement>(null);
+  // The value is set only once, so that a refresh of the page's data keeps what the user has chosen.
+  useLayoutEffect(() => {
+    if (initial !== undefined) select.current!.value = initial;
+  }, []);
   return (
     <div class="field">
       <label for={id}>{label}</label>
-      <select id={id} name={name} aria-describedby={hint && `${id}-hint`}>
+      <select ref={select} id={id} name={name} aria-describedby={hint && `${id}-hint`}>
         {Object.entries(options).map(([value, title]) => (
           <option key={value} value={value}>
             {title}

@@ -5,6 +5,7 @@ const ICON_PATHS = {
   transactions: 'M4 8h15m-4-4 4 4-4 4M20 16H5m4-4-4 4 4 4',
   accounts: 'M3 6h18v13H3zM3 10h18M7 15h4',
   books: 'M12 6v14M12 6C10 4 6 4 3 5v13c3-1 7-1 9 2 2-3 6-3 9-2V5c-3-1-7-1-9 1',
+  events: 'M4 17h16l-2-3v-4a6 6 0 0 0-12 0v4zM10 20h4',
   cluster: 'M4 4h16v7H4zM4 13h16v7H4zM8 7.5h.1M8 16.5h.1',
   streams: 'M3 8l9-4 9 4-9 4zM3 12l9 4 9-4M3 16l9 4 9-4',
   webhooks: 'M21 3 3 10l7 4 4 7zM21 3 10 14',

@@ -1,0 +1,94 @@
+/** The dialogs that freeze an account and limit its spending. */
+import { useState } from 'preact/hooks';
+import { type Account, type SpendingLimit } from '../api/types';
+import { FormDialog, type FormValues } from '../ui/dialog';
+import { Field, SelectField } from '../ui/fields';
+import { focusAfterRender } from '../ui/focus';
+
+const MAX_SPENDING_LIMITS = 8;
+const NEW_LIMIT: SpendingLimit = { per: 'day', time_zone: 'UTC' };
+const PERIODS = { transaction: 'Transaction', day: 'Day', week: 'Week', month: 'Month' };
+const FREEZES: Readonly<Record<Account['frozen'], string>> = {
+  debits: 'Debits',
+  credits: 'Credits',
+  all: 'Debits and credits',
+  none: 'Nothing',
+};
+
+interface ControlProps {
+  readonly account: Account;
+  readonly close: () => void;
+  readonly update: (change: object, close: () => void) => Promise<void>;
+}
+
+export function FreezeDialog({ account, close, update }: ControlProps) {
+  return (
+    <FormDialog
+      title={`Freeze ${account.name}`}
+      action="Save"
+      close={close}
+      submit={({ frozen }) => update({ frozen }, close)}
+    >
+      <SelectField
+        label="The account refuses"
+        name="frozen"
+        options={FREEZES}
+        initial={account.frozen === 'none' ? 'debits' : account.frozen}
+        hint="Existing holds can still be captured and voided, and forced transfers still pass."
+      />
+    </FormDialog>
+  );
+}
+
+/** Returns no limit for a row that has neither an amount nor a count. */
+function limitOfRow(values: FormValues, row: number): object[] {
+  const [amount, count, per, zone] = ['amount', 'count', 'per', 'zone'].map((name) => values[`${name}-${row}`]?.trim());
+  if (!amount && !count) return [];
+  if (count && !/^\d{1,10}$/.test(count)) throw new Error(`Payments ${row} must be a whole number, such as 20.`);
+  return [{ per, ...(amount && { amount }), ...(count && { count: Number(count) }), ...(zone && { time_zone: zone }) }];
+}
+
+function LimitFields({ limit, row }: { limit: SpendingLimit; row: number }) {
+  return (
+    <div class="limit-fields">
+      <Field label={`Amount ${row}`} name={`amount-${row}`} initial={limit.amount ?? ''} placeholder="Any" isAmount />
+      <Field label={`Payments ${row}`} name={`count-${row}`} initial={String(limit.count ?? '')} placeholder="Any" />
+      <SelectField label={`Period ${row}`} name={`per-${row}`} options={PERIODS} initial={limit.per} />
+      <Field label={`Time zone ${row}`} name={`zone-${row}`} initial={limit.time_zone} />
+    </div>
+  );
+}
+
+export function SpendingDialog({ account, close, update }: ControlProps) {
+  const [rows, setRows] = useState(account.spending_limits.length > 0 ? account.spending_limits : [NEW_LIMIT]);
+  const [usesChart, setUsesChart] = useState(account.spending_limits_from_chart === true);
+  const addRow = (): void => {
+    setRows([...rows, NEW_LIMIT]);
+    focusAfterRender(() => document.querySelector(`dialog [name="amount-${rows.length + 1}"]`));
+  };
+  const submit = (values: FormValues): Promise<void> =>
+    update({ spending_limits: usesChart ? 'default' : rows.flatMap((_, i) => limitOfRow(values, i + 1)) }, close);
+  return (
+    <FormDialog title="Limit spending" action="Save" close={close} submit={submit}>
+      {!usesChart && (
+        <div class="stack">
+          {rows.map((limit, i) => (
+            <LimitFields key={i} limit={limit} row={i + 1} />
+          ))}
+          <small>To remove a limit, empty its amount and payments. A new period or time zone starts from zero.</small>
+          {rows.length < MAX_SPENDING_LIMITS && (
+            <div class="actions">
+              <button type="button" class="plain" onClick={addRow}>
+                Add a limit
+              </button>
+            </div>
+          )}
+        </div>
+      )}
+      <label class="check">
+        <input type="checkbox" checked={usesChart} onChange={() => setUsesChart(!usesChart)} /> Use the limits of the
+        chart of accounts
+      </label>
+    </FormDialog>
+  );
+}
