@@ -8,11 +8,13 @@ import { formatAmount, halveAmount, sum } from '../../src/console/format/money';
 import { ledger } from '../cli/ledger/run-command';
 import { reportSkipped } from '../support/optional-tests';
 import { accessibilityViolations, CHROMIUM, rightEdge, untilLoaded } from './browser';
+import { accountControls, FORCE, forcedFollowUps, labelsAndEvents, loadAllEvents, WALLET } from './controls-tests';
 import { activate, enter, untilFocused } from './keyboard';
 import { checkDialog, keyboard } from './keyboard-tests';
 import { operations } from './operations-tests';
 import { monthEnd, reconciliation } from './reconciliation-tests';
 import {
+  BANK_PAGE,
   button,
   client,
   cluster,
@@ -23,6 +25,7 @@ import {
   MARKUP,
   page,
   posted,
+  reviewAndConfirm,
   row,
   startAll,
   stopAll,
@@ -36,12 +39,6 @@ const INPUTS: [string, (target: Locator) => Promise<void>][] = [
   ['mouse', (target) => target.click()],
   ['keyboard', activate],
 ];
-
-async function reviewAndConfirm(): Promise<void> {
-  await activate(button('Review'));
-  await activate(button('Confirm'));
-  await page.getByRole('dialog').waitFor({ state: 'detached' });
-}
 
 test('the console is smaller than 200 kB when gzipped', () => {
   const folder = join(__dirname, '..', '..', 'dist', 'console', 'assets');
@@ -187,7 +184,7 @@ function repeatedActions(): void {
       await button('Review').dblclick();
       await button('Confirm').waitFor();
     };
-    await visit('accounts/bank:eur');
+    await visit(BANK_PAGE);
     await review();
     expect(await posted('sellers:a:payable')).toBe('0.00');
     await page.route('**/api/v1/transactions', (route) => route.fetch().then(() => route.abort()), { times: 1 });
@@ -271,7 +268,8 @@ function lists(): void {
     const lines = (await download('Export CSV')).trimEnd().split('\n');
     expect(lines.length).toBeGreaterThan(1_001);
     expect(lines.filter((line) => line.includes(',bonus-'))).toHaveLength(21);
-    expect(lines.filter((line) => line.includes(`,'${MARKUP},`))).toHaveLength(2);
+    // The text is an id, the id that a refund refers to, and the description of a booked line.
+    expect(lines.filter((line) => line.includes(`,'${MARKUP},`))).toHaveLength(3);
     await page.getByLabel('Result').selectOption('Refused');
     await page.getByLabel('Max. amount').fill('5');
     await page.keyboard.press('Enter');
@@ -389,6 +387,8 @@ const PAGES = [
   'accounts',
   'accounts?view=list',
   'accounts/customers:chloe:cash',
+  `accounts/${WALLET}`,
+  `events?account=${WALLET}`,
   'books',
   'books/income',
   'books/trial-balance',
@@ -461,6 +461,9 @@ function slowNode(): void {
   });
 }
 
+const TENANT_POLICY = 'p, root, *, admin\np, b, account/EUR/sellers:b:*, read\n';
+let admin: LedgerClient;
+
 function failuresAndTenants(): void {
   test('the console continues on another node if its own is lost, even without a projection', async () => {
     const home = urlOf(1);
@@ -484,10 +487,9 @@ function failuresAndTenants(): void {
 
   test('a tenant signs in, finds only its own accounts and transfers, and is offered no actions', async () => {
     const accessToken = await client.createAccessKey('root');
-    const admin = await LedgerClient.connect({ addresses: cluster.addresses, accessToken, timeoutMs: TIMEOUT_MS });
+    admin = await LedgerClient.connect({ addresses: cluster.addresses, accessToken, timeoutMs: TIMEOUT_MS });
     const key = await admin.createAccessKey('b');
-    await admin.setAccessPolicy('p, root, *, admin\np, b, account/EUR/sellers:b:*, read\n');
-    await admin.close();
+    await admin.setAccessPolicy(TENANT_POLICY);
     const get = (path: string) => fetch(`${urlOf(0)}api/v1/${path}`, { headers: { authorization: `Bearer ${key}` } });
     await cluster
       .node(0)
@@ -517,13 +519,38 @@ function failuresAndTenants(): void {
   });
 }
 
+function tenantControls(): void {
+  test('a tenant sees only its own events, and is offered only the controls that it may use', async () => {
+    const offered = () => page.locator('.page-head .actions button').allTextContents();
+    await visit('events?type=transaction.posted');
+    await loadAllEvents();
+    expect(await page.locator('tbody tr').allInnerTexts()).toEqual([
+      expect.stringMatching(/bank:eur\s+sellers:b:payable\s[^+]*3.00 EUR/),
+    ]);
+    await table('Events').getByRole('link').first().click();
+    await heading('3.00 EUR Succeeded');
+    expect(await offered()).toEqual([]);
+    await admin.setAccessPolicy(`${TENANT_POLICY}p, b, debit/EUR/sellers:b:*, transfer\np, b, credit/*, transfer\n`);
+    await visit('accounts/sellers:b:payable');
+    await page.reload();
+    await button('New payment').waitFor();
+    expect(await offered()).toEqual(['New payment']);
+    await button('New payment').click();
+    await field('Labels').waitFor();
+    expect(await field(FORCE).count()).toBe(0);
+  });
+}
+
 if (CHROMIUM === undefined) reportSkipped('the console in a browser', 'there is no Chromium on PATH');
 else {
   describe('the console in a browser', () => {
     beforeAll(startAll);
+    afterAll(() => admin?.close());
     afterAll(stopAll);
     const work = [jobs, laggingNode, keyboard, actions, repeatedActions, administration, reconciliation, monthEnd];
-    for (const define of [...work, lists, navigation, operations, everyPage, manyRefunds, slowNode, failuresAndTenants])
+    const controls = [accountControls, forcedFollowUps, labelsAndEvents];
+    const failures = [slowNode, failuresAndTenants, tenantControls];
+    for (const define of [...work, lists, navigation, operations, ...controls, everyPage, manyRefunds, ...failures])
       define();
   });
 }

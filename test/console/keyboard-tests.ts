@@ -1,14 +1,17 @@
 /** The part of console.test.ts about the order, the return and the visibility of the focus. */
 import { accessibilityViolations } from './browser';
 import { activate, enter, tabTo, untilFocused } from './keyboard';
-import { button, field, link, page, table, visit } from './session';
+import { BANK_PAGE, button, field, link, page, table, visit } from './session';
 
 const DIALOGS = [
   ['accounts', 'Open account', 'name'],
-  ['accounts/bank:eur', 'New payment', 'amount'],
-  ['accounts/bank:eur', 'Change limits', 'min'],
-  ['accounts/bank:eur', 'Close account', 'H2'],
+  [BANK_PAGE, 'New payment', 'amount'],
+  [BANK_PAGE, 'Change limits', 'min'],
+  [BANK_PAGE, 'Limit spending', 'amount-1'],
+  [BANK_PAGE, 'Freeze', 'frozen'],
+  [BANK_PAGE, 'Close account', 'H2'],
   ['transactions/order-1234', 'Refund', 'amount'],
+  ['transactions/order-1234', 'Change labels', 'labels'],
   ['books/periods', 'Close a period', 'day'],
   ['cluster', 'Take a snapshot', 'H2'],
   ['cluster', 'Change the leader', 'node'],
@@ -33,11 +36,11 @@ export function keyboard(): void {
     await page.reload();
     await button('New payment').waitFor();
     const order = [];
-    for (let count = 0; count < 14; count++) {
+    for (let count = 0; count < 15; count++) {
       await page.keyboard.press('Tab');
       order.push(await page.evaluate('document.activeElement.ariaLabel ?? document.activeElement.textContent'));
     }
-    const pages = ['Home', 'Transactions', 'Accounts', 'Books', 'Cluster', 'Streams', 'Webhooks', 'Log'];
+    const pages = ['Home', 'Transactions', 'Accounts', 'Books', 'Events', 'Cluster', 'Streams', 'Webhooks', 'Log'];
     const health = expect.any(String);
     expect(order).toEqual([
       'Skip to the content',

@@ -7,10 +7,13 @@ import { writeMarketplaceData } from '../../src/cli/demo/marketplace-data';
 import { LedgerClient } from '../../src/client';
 import { ClusterProcess, STEADY } from '../support/cluster-process';
 import { start as startPostgres, type TestPostgres } from '../support/postgres';
-import { openBrowser, untilLoaded } from './browser';
+import { HEADLESS_SHELL, openBrowser, untilLoaded } from './browser';
+import { activate } from './keyboard';
 
 export const TIMEOUT_MS = 120_000;
 export const MARKUP = '=<img src=x onerror=alert(1)>';
+/** An account's page without entries. Each search by role and each check of a dialog reads the whole page. */
+export const BANK_PAGE = 'accounts/bank:eur?from=2100-01-01';
 
 export let cluster: ClusterProcess;
 export let client: LedgerClient;
@@ -34,6 +37,12 @@ export async function visit(route: string): Promise<void> {
   await untilLoaded(page);
 }
 
+export async function reviewAndConfirm(): Promise<void> {
+  await activate(button('Review'));
+  await activate(button('Confirm'));
+  await page.getByRole('dialog').waitFor({ state: 'detached' });
+}
+
 export async function download(label: string): Promise<string> {
   const [file] = await Promise.all([page.waitForEvent('download'), button(label).press('Enter')]);
   return readFileSync(await file.path(), 'utf8');
@@ -42,14 +51,17 @@ export async function download(label: string): Promise<string> {
 export async function startAll(): Promise<void> {
   postgres = await startPostgres();
   archive = mkdtempSync(join(tmpdir(), 'ledger-console-archive-'));
-  const flags = [...STEADY, '--partitions', '4', '--webhook-allow', '127.0.0.1', '--archive-url', archive];
+  // At the default rate of heartbeats, the idle cluster would use as much processor time as the browser.
+  const timing = [...STEADY, '--heartbeat-interval', '500ms'];
+  const flags = [...timing, '--partitions', '4', '--webhook-allow', '127.0.0.1', '--archive-url', archive];
   cluster = await ClusterProcess.start({ nodes: 3, databases: [postgres.url, 'off', 'off'], flags });
   client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS });
   await writeMarketplaceData(client, 36);
   await client.createStream('orders', 2);
-  browser = await openBrowser();
+  browser = await openBrowser([], HEADLESS_SHELL);
   // Without a GPU, the animation of the placeholders takes processor time from the nodes.
-  page = await browser.newPage({ reducedMotion: 'reduce' });
+  // The headless shell would report the locale POSIX as a language tag that `Intl` refuses.
+  page = await browser.newPage({ reducedMotion: 'reduce', locale: 'en-US' });
   page.setDefaultTimeout(TIMEOUT_MS);
   page.on('pageerror', (error) => errors.push(error.message));
   page.on('dialog', (dialog) => errors.push(`a native dialog: ${dialog.message()}`));
