@@ -8,6 +8,10 @@ const { join } = require('node:path');
 
 /** @type {Record<string, Record<string, number>>} */
 const SMALL_SIZES = {
+  'ids/id-run.ts': { BLOCKS_PER_READ: 4 },
+  'ids/index-merge.ts': { BLOCKS_PER_READ: 2 },
+  'ids/index-writer.ts': { BLOCKS_PER_WRITE: 2 },
+  'ids/run-writer.ts': { UNITS_PER_WRITE: 4 },
   'ledger/tables/account-table.ts': { HOT_PAGE_SHIFT: 6, COLD_PAGE_SHIFT: 6 },
   'ledger/tables/byte-arena.ts': { ARENA_PAGE_BYTES: 16_384 },
   'ledger/tables/extras-table.ts': { EXTRAS_PAGE_BYTES: 16_384, BLOCK_SHIFT: 7 },

@@ -23,6 +23,9 @@ type Method = MethodDefinition<object, object>;
 
 /** All clients in a simulation share one caller identity. */
 const CALLER = 'simulated';
+/** All processes share the definitions, because compiling their decoders is expensive. */
+const LOG = serverDefinition('log.v1.Log');
+const LEDGER = serverDefinition('ledger.v1.Ledger');
 
 /**
  * Runs the real gRPC services without a socket. Requests and responses still pass through the codecs of both sides as
@@ -33,8 +36,8 @@ export class SimServer {
 
   constructor(node: Backend, time: FeedClock, onUnexpected: (error: unknown) => void) {
     const api = new VirtualTimeServer(node, time, onUnexpected);
-    this.add('log.v1.Log', logService(api));
-    this.add('ledger.v1.Ledger', ledgerService(api));
+    this.add(LOG, logService(api));
+    this.add(LEDGER, ledgerService(api));
   }
 
   unary(path: string, request: Buffer, timeoutMs: number, back: (answer: Answer) => void): void {
@@ -68,8 +71,7 @@ export class SimServer {
     return stream;
   }
 
-  private add(name: 'log.v1.Log' | 'ledger.v1.Ledger', service: UntypedServiceImplementation): void {
-    const definitions = serverDefinition(name) as Readonly<Record<string, Method>>;
+  private add(definitions: Readonly<Record<string, Method>>, service: UntypedServiceImplementation): void {
     for (const [method, definition] of Object.entries(definitions)) {
       this.methods.set(definition.path, { definition, handler: service[method] });
     }
@@ -154,7 +156,9 @@ class VirtualTimeServer extends GrpcApi {
 
   /** Simulations have no access control. */
   override accessOf(): Access {
-    return fullAccess();
+    // A killed process never ends its streams, so a real timer that watches them would keep its cluster in memory.
+    const watch: Access['watch'] = () => ({ lost: new AbortController().signal, release: () => undefined });
+    return Object.assign(fullAccess(), { watch });
   }
 
   protected override defer(task: () => void): void {

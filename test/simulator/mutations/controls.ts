@@ -71,7 +71,6 @@ export const CONTROL_MUTATIONS: readonly Mutation[] = [
     name: 'snapshot-lacks-spending',
     source: SOURCE,
     breaks: 'A node that starts from a snapshot has forgotten what was spent.',
-    runs: RUNS,
     edits: [
       {
         file: 'src/ledger/snapshot/snapshot-writer.ts',
