@@ -80,7 +80,12 @@ export class ScenarioRun {
     const numbered = JSON.parse(JSON.stringify(step).replaceAll('<i>', String(activity.calls++)));
     const { call, client = 'main', gives, ...rest } = numbered;
     const args = call === 'connect' ? await this.cluster.connectArguments(this.driver.name, rest) : rest;
-    const answer = await this.driver.call({ ...args, call, client }, (item) => activity.items.push(item));
+    let answer = await this.driver.call({ ...args, call, client }, (item) => activity.items.push(item));
+    // A busy node ends a page of events early.
+    while (answer.hasMore) {
+      const page = await this.driver.call({ ...args, call, client, after: answer.next }, () => undefined);
+      answer = { ...page, types: [answer.types, page.types].flat() };
+    }
     if (call === 'connect' && !answer.error) this.clients.add(client);
     if (answer.error && !gives?.error) throw new Error(`${call} failed: ${JSON.stringify(answer)}`);
     expect({ call, refused: null, ...answer, items: activity.items }).toMatchObject({ call, refused: null, ...gives });

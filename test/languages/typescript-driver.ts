@@ -117,7 +117,10 @@ const CALLS: Record<string, Call> = {
   async watch(c, r, emit) {
     for await (const { balances } of c.watchBalances([r.account])) emit(balances[0]!.posted);
   },
-  listEvents: async (c, r) => ({ types: (await c.events.list(transactionsOf(r))).events.map(({ type }) => type) }),
+  async listEvents(c, r) {
+    const { events, nextCursor, hasMore } = await c.events.list({ ...transactionsOf(r), after: r.after });
+    return { types: events.map(({ type }) => type), next: nextCursor, hasMore };
+  },
   async watchEvents(c, r, emit) {
     for await (const event of c.events.watch(transactionsOf(r))) emit(eventText(event));
   },

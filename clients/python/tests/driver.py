@@ -36,6 +36,7 @@ class Request:
     retentionMs: int = 0
     partitions: int = 1
     id: str | None = None
+    after: str = ""
     of: str = ""
     payer: str = ""
     to: str = ""
@@ -148,7 +149,7 @@ def start(r: Request) -> object:
         "watch": lambda: c.watch_balances(r.account),
         "consume": lambda: c.consume(r.stream),
         "join": lambda: c.join(r.consumer, stream=r.stream, start=r.start),
-        "listEvents": lambda: c.list_events(accounts=r.account, types="transaction.*"),
+        "listEvents": lambda: c.list_events(r.after, accounts=r.account, types="transaction.*"),
         "watchEvents": lambda: c.watch_events(accounts=r.account, types="transaction.*"),
         "joinEvents": lambda: c.join_events(r.consumer, accounts=r.account, types="transaction.*"),
     }
@@ -178,7 +179,8 @@ def answer_of(value: object) -> dict[str, object]:
         case Stream():
             return {"retentionMs": value.retention_ms}
         case ledger.EventPage():
-            return {"types": [event.type for event in value.events]}
+            types = [event.type for event in value.events]
+            return {"types": types, "next": value.next_cursor, "hasMore": value.has_more}
     return {}
 
 

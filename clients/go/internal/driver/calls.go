@@ -150,12 +150,13 @@ func (r request) events(ctx context.Context, c *ledger.Client) (object, error) {
 	text := func(e *ledger.Event) string { return e.Transaction.Id + " " + e.Transaction.Transfers[0].AmountMoved }
 	switch r.Call {
 	case "listEvents":
+		wanted.After = r.After
 		page, err := c.ListEvents(ctx, wanted)
-		var types []string
+		types := []string{}
 		for _, event := range page.GetEvents() {
 			types = append(types, event.Type)
 		}
-		return object{"types": types}, err
+		return object{"types": types, "next": page.GetNextCursor(), "hasMore": page.GetHasMore()}, err
 	case "watchEvents":
 		return emit(r, c.WatchEvents(ctx, wanted), text)
 	case "joinEvents":

@@ -18,7 +18,7 @@ import (
 
 type request struct {
 	N                                               int
-	Call, Client                                    string
+	Call, Client, After                             string
 	Addresses                                       []string
 	CaFile, CertFile, KeyFile, TokenFile, ClusterID string
 	TimeoutMs, AttemptTimeoutMs, DelayMs            time.Duration
