@@ -28,11 +28,16 @@ export function membersOf({
   returnBalances,
 }: TransactionInput): readonly DryRunTransfer[] {
   if (labels === undefined && conditions === undefined && !force && !returnBalances) return transfers;
-  return transfers.map((transfer, i) => ({
-    ...fieldsOf(args.transfer, transfer),
-    labels: { ...labels, ...transfer.labels },
-    ...(force && { force }),
-    ...(returnBalances && { returnBalances }),
-    ...(i === 0 && conditions && { transactionIf: conditions }),
-  }));
+  return transfers.map((transfer, i) => {
+    // Properties that follow a spread would take longer than the rest of the call.
+    const member: { -readonly [Name in keyof DryRunTransfer]: DryRunTransfer[Name] } = fieldsOf(
+      args.transfer,
+      transfer,
+    );
+    member.labels = labels && !transfer.labels ? labels : { ...labels, ...transfer.labels };
+    if (force) member.force = force;
+    if (returnBalances) member.returnBalances = returnBalances;
+    if (i === 0 && conditions) member.transactionIf = conditions;
+    return member;
+  });
 }
