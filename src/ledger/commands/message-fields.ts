@@ -115,6 +115,7 @@ export class MessageFields {
   isText(...fields: number[]): boolean {
     for (const field of fields) {
       const at = this.find(field);
+      if (at < 0) continue;
       if (!isUtf8Range(this.source, this.startOrLowWord(at), this.startOrLowWord(at) + this.lengthOrHighWord(at)))
         return false;
     }

@@ -79,7 +79,8 @@ export class Posting {
     const c = (credit & HOT_MASK) * HOT_WORDS;
     if (
       debitPage[d + HotWord.LEDGER] !== creditPage[c + HotWord.LEDGER] ||
-      this.tables.spendingPolicies.isLimited(debit) ||
+      // An account's own limits are covered by the flags below.
+      (this.tables.accounting.mayLimitSpending && this.tables.spendingPolicies.isLimited(debit)) ||
       // Each flag stands for a rule that this path does not have.
       (word(debitPage, d + HotWord.FLAGS) | word(creditPage, c + HotWord.FLAGS)) !== 0
     ) {

@@ -49,7 +49,7 @@ export function encodeSplitNote({ digest, labels, offset, time, legs, result, co
     for (let i = 0; i < 4; i++) writeLittleEndian(bytes, at + 2 + 4 * i, word(amountWords, i), 4);
     at += LEG_BYTES;
   }
-  if (labels.length > 0) labels.copy(bytes, at);
+  if (labels.length > 0) bytes.set(labels, at);
   return bytes;
 }
 
@@ -64,7 +64,11 @@ export function placedSplitNote(bytes: Buffer, offset: number, time: number): Bu
 
 /** Writes a little-endian integer. The methods of Buffer are slower, because they validate their arguments. */
 function writeLittleEndian(bytes: Uint8Array, at: number, value: number, length: 2 | 4): void {
-  for (let i = 0; i < length; i++) bytes[at + i] = value >>> (8 * i);
+  bytes[at] = value;
+  bytes[at + 1] = value >>> 8;
+  if (length === 2) return;
+  bytes[at + 2] = value >>> 16;
+  bytes[at + 3] = value >>> 24;
 }
 
 export function decodeSplitNote(bytes: Buffer): SplitNote {

@@ -92,8 +92,8 @@ export class TransactionTable {
     const page = isNote ? this.current : this.rows.writablePageOf(row);
     const at = this.startOf(row);
     const { id, source } = transaction;
-    page.set(id.words, at + Word.ID);
-    page.set(transaction.digest, at + Word.DIGEST);
+    copy128(page, at + Word.ID, id.words, 0);
+    for (let i = 0; i < DIGEST_WORDS; i++) page[at + Word.DIGEST + i] = word(transaction.digest, i);
     page[at + Word.OFFSET] = lowWord(transaction.offset);
     page[at + Word.OFFSET + 1] = highWord(transaction.offset);
     page[at + Word.TIMESTAMP] = lowWord(transaction.time);
