@@ -12,7 +12,7 @@ import { ClientProxy } from './client-proxy';
 const TOKEN_SECONDS = 1800;
 const CALL_TIMEOUT_MS = 60_000;
 /** The scenarios create dozens of streams, whose heartbeats all pass through the proxies. */
-const FEW_HEARTBEATS = ['--heartbeat-interval', '500ms'];
+const FEW_HEARTBEATS = ['--heartbeat-interval', '250ms'];
 
 /** Three nodes behind proxies, with TLS, access tokens and a small quota. Only the second node has a projection. */
 export class ScenarioCluster {

@@ -69,13 +69,18 @@ describe.each([1, 4])('every client, with %i ledger partitions,', (partitions) =
   test(first![0], () => play([...connection, ...setup, ...first![1]]));
 
   describe('without faults,', () => {
-    let shared: ScenarioRun[];
-    beforeAll(() => take((shared = newRuns()), connection));
-    afterAll(() => Promise.all(shared.map((run) => run.close())));
+    const calm = later.filter((each) => !disturbsOthers(each));
+    const outcomes = new Map<string, Promise<void>>();
 
-    test.concurrent.each(later.filter((each) => !disturbsOthers(each)))('%s', (_title, steps) =>
-      play([...setup, ...steps]),
-    );
+    beforeAll(async () => {
+      const shared = newRuns();
+      await take(shared, connection);
+      for (const [title, steps] of calm) outcomes.set(title, play([...setup, ...steps]));
+      await Promise.allSettled(outcomes.values());
+      await Promise.all(shared.map((run) => run.close()));
+    });
+
+    test.each(calm)('%s', (title) => expect(outcomes.get(title)).resolves.toBeUndefined());
   });
 
   test.each(later.filter(disturbsOthers))('%s', (_title, steps) => play([...connection, ...setup, ...steps]));
