@@ -18,7 +18,6 @@ const ACCOUNTS = ['bank', 'anna', 'ben', 'cleo', 'dora'];
 
 /** Applies every batch to the state machine and to the model, and compares them. */
 class History {
-  readonly ledger = new LedgerUnderTest();
   readonly model = new Model();
   readonly drawer: FlowDrawer;
   readonly results = new Set<string>();
@@ -26,7 +25,10 @@ class History {
   private readonly made: TransferId[] = [];
   private readonly transactions: TransferId[] = [];
 
-  constructor(private readonly random: SeededRandom) {
+  constructor(
+    private readonly random: SeededRandom,
+    readonly ledger = new LedgerUnderTest(),
+  ) {
     this.drawer = new FlowDrawer(random, ACCOUNTS);
     this.do([
       createLedger('USD'),
@@ -149,13 +151,16 @@ describe(`random money flows (LEDGER_SEED=${SEED})`, () => {
     'have the same outcomes and lookups if rows are evicted, starting with rules version %i',
     (rules) => {
       for (let run = 0; run < testSize(1, 4); run++) {
-        const history = new History(new SeededRandom(SEED + run));
-        for (let step = 0; step < 200; step++) history.step();
+        const history = new History(new SeededRandom(SEED + run), new LedgerUnderTest(undefined, rules));
+        for (let step = 0; step < 90; step++) history.step();
+        const upgradeAt = history.ledger.batches.length;
+        history.ledger.state.switchRules(5);
+        for (let step = 0; step < 110; step++) history.step();
         let state = new EvictingState(true);
         state.switchRules(rules);
         state.ownTables.cleanup.stepRows = 3;
         for (const [i, { payload, outcomes, ...batch }] of history.ledger.batches.entries()) {
-          if (i === 90) state.switchRules(5);
+          if (i === upgradeAt) state.switchRules(5);
           if (state.isMigrating) state.apply({ ...batch, time: batch.time - 1, kind: 'system' }, Buffer.alloc(0));
           expect(state.apply(batch, payload).equals(outcomes)).toBe(true);
           if (i % 25 === 0) state = state.restarted();
