@@ -201,11 +201,13 @@ describe.each(KINDS)('a projection into %s', (kind) => {
         await locks('16');
         await place.server?.restart();
         try {
-          // The second rebuild has to drop as many table parts as the first one created.
-          for (let time = 0; time < 2; time++) await rebuildIt(CLUSTER, 8);
+          await rebuildIt(CLUSTER, 8);
           const parts = `SELECT count(*) FROM pg_inherits WHERE inhparent = 'ledger.transfers'::regclass`;
           const { rows } = await withDatabase((database) => database.query(parts));
           expect(Number(rows[0]?.['count'])).toBeGreaterThan(100);
+          expect(await differences()).toEqual([]);
+          // This rebuild has to drop all those parts.
+          await rebuildIt();
           const schemas = `SELECT nspname FROM pg_namespace WHERE nspname LIKE 'ledger%'`;
           expect((await withDatabase((database) => database.query(schemas))).rows).toEqual([{ nspname: 'ledger' }]);
           const statistics = script.mock.calls.filter(([sql]) => sql.includes('ANALYZE'));
