@@ -68,7 +68,7 @@ test(`searches find what a scan finds, while accounts are opened and relabelled 
   }
 });
 
-test.each([
+test.each<Omit<AccountFilter, 'ledger'>>([
   { prefix: 'nobody:', labels: {} },
   { prefix: '', labels: { owner: 'nobody' } },
   { prefix: '', labels: {}, scope: { exact: ['A/nobody'], prefixes: ['A/nobody:'] } },

@@ -45,7 +45,7 @@ class ShiftedHistory extends History {
   constructor(batches: number) {
     super();
     this.switchRules();
-    this.appendCommands(ledger('USD', 0, { autoOpen: true, defaultMinBalance: undefined }));
+    this.appendCommands(ledger('USD', 0, { autoOpen: true }));
     for (let i = 0; i < batches; i++) this.appendTransfers(i);
   }
 

@@ -35,7 +35,7 @@ function payOtherPartition(id: string, terms: object): void {
 beforeAll(() => {
   appendOthers(1_000);
   history.appendCommands(
-    ledger('EUR', 2, { autoOpen: true, defaultMinBalance: undefined }),
+    ledger('EUR', 2, { autoOpen: true }),
     ledger('GBP', 2, {}),
     { ...transfer('within', 'a:1', 'a:😀', '7'), ...DATED },
     { ...transfer('euro', 'a:euro', 'y', '7'), ledger: 'EUR', ...DATED },
