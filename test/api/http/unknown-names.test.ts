@@ -98,7 +98,7 @@ test('a parameter may appear only once, unless it is documented as a list', asyn
       }
     }
   }
-  expect(lists).toBe(18);
+  expect(lists).toBe(24);
 });
 
 test('every operation refuses undocumented fields and lists the valid ones', async () => {
