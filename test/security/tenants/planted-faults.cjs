@@ -5,7 +5,7 @@ const Module = require('node:module');
 
 /** @type {Record<string, [RegExp, string]>} */
 const FAULTS = {
-  'reused-id': [/return claimedParties \|\| debit \|\| credit \?/, 'return false ?'],
+  'reused-id': [/\(claimedParties \|\| debit \|\| credit \?/, '(false ?'],
   'joining-node': [/needsNoPolicy && isCertified \?/, 'true ?'],
   'open-stream': [
     /const grants = \(\) => (isRescue \? [^;]+);/,
