@@ -9,6 +9,7 @@ import { gzipSync } from 'node:zlib';
 import { LedgerClient } from '../../src/client';
 import { ledger } from '../cli/ledger/run-command';
 import { ClusterProcess, STEADY } from '../support/cluster-process';
+import { fetchHistory } from '../support/fetch-history';
 import { missingProgram, testUnless } from '../support/optional-tests';
 import { start, type TestPostgres } from '../support/postgres';
 import { SeededRandom } from '../support/seeded-random';
@@ -36,7 +37,7 @@ describe.each([
   };
   /** The last node is a follower, if there is one. */
   const http = async (path: string, body?: object, key?: string) => {
-    const response = await fetch(`http://${cluster.node(nodes - 1).addresses.http}/api/v1/${path}`, {
+    const response = await fetchHistory(`http://${cluster.node(nodes - 1).addresses.http}/api/v1/${path}`, {
       ...(body && { method: 'POST', body: JSON.stringify(body) }),
       headers: key ? { authorization: `Bearer ${key}` } : {},
     });
@@ -45,7 +46,7 @@ describe.each([
 
   const upload = async (path: string, body: string | Buffer) => {
     const url = `http://${cluster.node(nodes - 1).addresses.http}/api/v1/accounts/${path}`;
-    const response = await fetch(url, { method: 'POST', body: new Uint8Array(Buffer.from(body)) });
+    const response = await fetchHistory(url, { method: 'POST', body: new Uint8Array(Buffer.from(body)) });
     return { status: response.status, ...((await response.json()) as any) };
   };
 
@@ -195,7 +196,7 @@ describe.each([
     let text = '';
     for await (const part of client.accounting.journal('EUR', 'hledger', { to: MARCH })) text += part;
     expect(text).toMatch(/^decimal-mark[^]*\n2024-02-\d\d closing balances\n( .* = .*\n)+$/);
-    expect(await (await fetch(`${url}hledger`)).text()).toBe(text);
+    expect(await (await fetchHistory(`${url}hledger`)).text()).toBe(text);
     expect(await http('ledgers/EUR/journal?format=qif')).toMatchObject({ status: 400, code: 'filter_invalid' });
     await expect(client.accounting.journal('CHF', 'hledger').next()).rejects.toMatchObject({
       reason: 'LEDGER_NOT_FOUND',

@@ -5,6 +5,7 @@ import { type GetBalanceResponse, TimeBasis } from '../../src/proto/ledger-v1';
 import { clientDefinition } from '../../src/proto/load';
 import { ledger } from '../cli/ledger/run-command';
 import { ClusterProcess, STEADY } from '../support/cluster-process';
+import { fetchHistory } from '../support/fetch-history';
 import { type TestPostgres, start } from '../support/postgres';
 
 type Answered = GetBalanceResponse;
@@ -42,8 +43,12 @@ describe('history in a cluster of three nodes with an external, an embedded and 
       connection.close();
     }
   };
-  const get = async (node: number, path: string): Promise<{ status: number; body: Record<string, unknown> }> => {
-    const answer = await fetch(`http://${cluster.nodes[node]!.addresses.http}${path}`);
+  const get = async (
+    node: number,
+    path: string,
+    send = fetchHistory,
+  ): Promise<{ status: number; body: Record<string, unknown> }> => {
+    const answer = await send(`http://${cluster.nodes[node]!.addresses.http}${path}`);
     return { status: answer.status, body: (await answer.json()) as Record<string, unknown> };
   };
 
@@ -143,7 +148,7 @@ describe('history in a cluster of three nodes with an external, an embedded and 
       const other = client.listTransfers({ account: 'Alice', pageToken: pages[0]!.nextPageToken });
       await expect(other).rejects.toMatchObject({ reason: 'PAGE_TOKEN_INVALID' });
       const range = `from=${offsets[1]}&to=${offsets[3]}`;
-      const csv = await fetch(
+      const csv = await fetchHistory(
         `http://${cluster.nodes[0]!.addresses.http}/api/v1/accounts/Alice/statement?${range}&format=csv`,
       );
       const lines = (await csv.text()).trim().split('\r\n');
@@ -268,7 +273,7 @@ describe('history in a cluster of three nodes with an external, an embedded and 
     'a node without a projection or with a lost database says so, and never returns stale data',
     async () => {
       const reason = async (node: number): Promise<unknown> =>
-        (await get(node, '/api/v1/accounts/Alice/statement')).body['code'];
+        (await get(node, '/api/v1/accounts/Alice/statement', fetch)).body['code'];
       expect(await reason(2)).toBe('no_projection');
       await expect(balanceOf(2, { offset: 1 })).rejects.toMatchObject({ code: status.UNAVAILABLE });
       // A client that knows all nodes finds one that has the history.

@@ -4,6 +4,7 @@ import { resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { type FlowOutcome, LedgerClient, partitionOfKey, type SendInput } from '../../../src/client';
 import { ClusterProcess } from '../../support/cluster-process';
+import { fetchHistory } from '../../support/fetch-history';
 
 const DIST = resolve(__dirname, '../../../dist/cli');
 const run = promisify(execFile);
@@ -54,22 +55,15 @@ const AFTER = ['10.00', '120.00', '4.90', '80.84', '11.41', '2.85'];
 const LEGS = ['4.90', '15.10', '65.74', '11.41', '2.85'];
 const moved = ({ transfers }: FlowOutcome): string[] => transfers.map(({ amountMoved }) => amountMoved);
 
-/** On a busy machine the projection, which runs at low priority, may need several attempts to catch up. */
-const HISTORY_ATTEMPTS = 12;
-
 async function http(method: string, path: string, body?: object) {
-  for (let attempt = 1; ; attempt++) {
-    const response = await fetch(`http://${running.cluster.node(0).addresses.http}/api/v1${path}`, {
-      method,
-      headers: { 'content-type': 'application/json' },
-      ...(body && { body: JSON.stringify(body) }),
-    });
-    const text = await response.text();
-    if (response.status < 500) return { status: response.status, body: JSON.parse(text) as Record<string, never> };
-    if (!text.includes('"projection_behind"') || attempt === HISTORY_ATTEMPTS) {
-      throw new Error(`${method} ${path} answered ${response.status}: ${text}`);
-    }
-  }
+  const response = await fetchHistory(`http://${running.cluster.node(0).addresses.http}/api/v1${path}`, {
+    method,
+    headers: { 'content-type': 'application/json' },
+    ...(body && { body: JSON.stringify(body) }),
+  });
+  const text = await response.text();
+  if (response.status >= 500) throw new Error(`${method} ${path} answered ${response.status}: ${text}`);
+  return { status: response.status, body: JSON.parse(text) as Record<string, never> };
 }
 
 async function ledger(...args: string[]): Promise<string> {
