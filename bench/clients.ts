@@ -13,10 +13,8 @@ export const CLIENT_LINES = ['transaction', 'balance', 'produce'] as const;
 type ClientLine = (typeof CLIENT_LINES)[number];
 
 const ROOT = join(__dirname, '..');
-const GO_TARGET = 0.9;
-const PYTHON_TARGET = 3;
 const HEADER = [
-  `| 3 nodes | TypeScript | Go | ratio (target: ${GO_TARGET}) | Python, unary | Python | ratio (target: ${PYTHON_TARGET}) |`,
+  '| 3 nodes | TypeScript | Go | ratio | Python, unary | Python | ratio |',
   '| --- | ---: | ---: | ---: | ---: | ---: | ---: |',
 ];
 const run = promisify(execFile);
