@@ -154,7 +154,9 @@ export class ClusterHistory {
       const states = new Set(groups.map((one) => `${one.appliedIndex} ${one.stateHash}`));
       hash = groups[0]?.stateHash ?? '';
       const expiring = this.group(0).machine.reader.nextExpiry();
-      return groups.length === NODES && states.size === 1 && expiring === undefined;
+      // The last hold may have expired after the nodes computed their hashes.
+      const isCurrent = groups[0]?.appliedIndex === this.group(0).replica.appliedIndex;
+      return groups.length === NODES && states.size === 1 && isCurrent && expiring === undefined;
     });
     const [ended] = this.cluster.fatal;
     if (ended) throw new Error(`Node ${ended.n + 1} has ended.`, { cause: ended.error });
