@@ -35,7 +35,7 @@ const SIZES_BY_PATH = new Map(
 function withSmallSizes(path, text) {
   return Object.entries(SIZES_BY_PATH.get(path) ?? {}).reduce((changed, [name, value]) => {
     const definition = new RegExp(`(?<=const ${name} = )[^;]+`);
-    if (!definition.test(changed)) throw new Error(`${path} has no constant ${name}. Update ${__filename}.`);
+    if (!definition.test(changed)) throw new Error(`${path} has no constant ${name}. Update scripts/small-sizes.cjs.`);
     return changed.replace(definition, String(value));
   }, text);
 }

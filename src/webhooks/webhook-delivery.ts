@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Budget } from '../service/deadline';
-import { EventFilter } from '../service/events/event-filter';
+import type { EventFilter } from '../service/events/event-filter';
 import { type RecordFilter } from '../service/follow/record-filter';
 import { lostRecordsError } from '../service/streams/lost-records';
 import { type AssignedPartition, type ConsumerMembership } from '../group/node-port';

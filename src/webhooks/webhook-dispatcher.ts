@@ -1,6 +1,6 @@
 import { sleep } from '../platform/waiting';
-import { EventFilter, deliveryFilterOf } from '../service/events/event-filter';
-import { RecordFilter } from '../service/follow/record-filter';
+import { type EventFilter, deliveryFilterOf } from '../service/events/event-filter';
+import type { RecordFilter } from '../service/follow/record-filter';
 import { changeSystem } from '../service/cluster/system-changes';
 import { DEFAULT_LIMITS } from '../group/limits';
 import { NodeError } from '../errors/node-error';

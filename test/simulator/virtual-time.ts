@@ -72,6 +72,7 @@ export class VirtualTime {
           else if (--queued <= 0) for (queued = 0; queued < STEPS_PER_TURN; queued++) setImmediate(step);
         } catch (error) {
           isOver = true;
+          // eslint-disable-next-line @typescript-eslint/prefer-promise-reject-errors -- The caller needs the thrown value.
           reject(error);
         }
       };

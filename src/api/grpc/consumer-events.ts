@@ -8,7 +8,7 @@ import { invalid } from '../../service/errors';
 import { type EventFeedItem } from '../../service/events/event-feed';
 import { EventFilter, deliveryFilterOf } from '../../service/events/event-filter';
 import { confirmEvents } from '../../service/ledger/require-rules';
-import { GrpcApi } from './grpc-api';
+import type { GrpcApi } from './grpc-api';
 
 /** Resolves to undefined if the member has asked for records. */
 export async function consumerEventFilter(

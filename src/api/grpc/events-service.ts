@@ -5,7 +5,7 @@ import { EventFilter } from '../../service/events/event-filter';
 import { type EventPage, type EventQuery, listEvents, watchEvents } from '../../service/events/list-events';
 import { checkedPageSize } from '../../service/page-token';
 import { subscriptionStream, writeAndFlush } from './calls/subscription-stream';
-import { GrpcApi, type UnaryHandlers } from './grpc-api';
+import type { GrpcApi, UnaryHandlers } from './grpc-api';
 
 export function eventsService(api: GrpcApi): UntypedServiceImplementation {
   const queryOf = (request: EventsRequest): EventQuery => ({

@@ -14,7 +14,7 @@ import { streamObject } from '../../security/permissions/objects';
 import { type AssignedPartition, type ConsumerMembership } from '../../group/node-port';
 import { invalid } from '../../service/errors';
 import { eventFeed } from '../../service/events/event-feed';
-import { EventFilter } from '../../service/events/event-filter';
+import type { EventFilter } from '../../service/events/event-filter';
 import { recordFeed } from '../../service/follow/record-feed';
 import { startConsumer } from '../../service/streams/consumers';
 import { lostRecordsError } from '../../service/streams/lost-records';

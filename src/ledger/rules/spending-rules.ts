@@ -1,11 +1,11 @@
-import { TransferFields } from '../commands/transfer-fields';
+import type { TransferFields } from '../commands/transfer-fields';
 import { toBigInt128 } from '../commands/words';
 import { invariant } from '../invariant';
-import { Meter } from '../spending/spending-policy';
+import type { Meter } from '../spending/spending-policy';
 import { smaller } from '../splits/shares';
 import { type Usage, keyOfPeriod, usageIn } from '../tables/spending-table';
-import { Tables } from '../tables/tables';
-import { TransferPlan } from './transfer-plan';
+import type { Tables } from '../tables/tables';
+import type { TransferPlan } from './transfer-plan';
 
 /** All that one request takes from one account. It counts once, however many transfers it has. */
 interface Payment {

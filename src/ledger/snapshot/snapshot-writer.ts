@@ -23,8 +23,7 @@ import { KEY_DIGESTS_VERSION, type Tables } from '../tables/tables';
  * call `return()` on the iterator. Otherwise, copy-on-write stays active forever.
  */
 export function writeSnapshot(tables: Tables): Iterable<Buffer> {
-  const { accounts, limits, transfers, arena } = tables;
-  const { holds, reversals, transactions } = tables;
+  const { accounts, limits, transfers, arena, holds, reversals, transactions } = tables;
   const { archived } = transfers;
   const head = [frame(FrameKind.HEAD, encodeHead(tables, archived))];
   for (const ledger of tables.ledgers.all()) head.push(frame(FrameKind.LEDGER, encodeLedger(ledger)));

@@ -1,7 +1,7 @@
 /** Shows what is left of an account's spending limits. The state has no clock, so the caller supplies the time. */
 import { smaller } from '../splits/shares';
 import { type Usage, keyOfPeriod, usageIn } from '../tables/spending-table';
-import { Tables } from '../tables/tables';
+import type { Tables } from '../tables/tables';
 import { MICROS_PER_MINUTE, endOfPeriod, periodAt } from './calendar';
 import { type SpendingLimit } from './spending-limits';
 

@@ -1,10 +1,10 @@
-import { AccountingTable } from '../accounting/accounting-table';
+import type { AccountingTable } from '../accounting/accounting-table';
 import { type ChartEntry } from '../accounting/chart';
 import { invariant } from '../invariant';
-import { ACCOUNT_HAS_SPENDING_LIMITS, AccountTable } from '../tables/account-table';
-import { type LedgerEntry, LedgerTable } from '../tables/ledger-table';
+import { ACCOUNT_HAS_SPENDING_LIMITS, type AccountTable } from '../tables/account-table';
+import type { LedgerEntry, LedgerTable } from '../tables/ledger-table';
 import { noteKey } from '../tables/note-rows';
-import { NoteKind, NoteTable } from '../tables/note-table';
+import { NoteKind, type NoteTable } from '../tables/note-table';
 import { decodeSpendingSetting, encodeSpendingSetting } from './spending-codec';
 import { type SpendingSetting } from './spending-limits';
 import { NO_SPENDING_POLICY, type SpendingPolicy, spendingPolicyOf } from './spending-policy';

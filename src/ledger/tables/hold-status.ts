@@ -2,7 +2,7 @@
 import { HoldStatus } from './hold-table';
 import { noteKey } from './note-rows';
 import { NoteKind } from './note-table';
-import { Tables } from './tables';
+import type { Tables } from './tables';
 
 /** Returns the row of the transfer that posted or voided a hold, or -1. */
 export function resolverOfHold({ holds, notes }: Tables, hold: number): number {

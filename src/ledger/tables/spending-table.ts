@@ -1,6 +1,6 @@
 import { fromBigInt128, toBigInt128, word } from '../commands/words';
 import { HashIndex, hashWords } from './hash-index';
-import { Journal } from './journal';
+import type { Journal } from './journal';
 import { PagedRows } from './paged-rows';
 
 const SPENDING_WORDS = 9;

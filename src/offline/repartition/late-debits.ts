@@ -2,7 +2,7 @@ import { type AccountView } from '../../ledger/reader';
 import { allowancesOf } from '../../ledger/spending/allowances';
 import { MICROS_PER_MINUTE } from '../../ledger/spending/calendar';
 import { type SpendingLimit, type SpendingSetting } from '../../ledger/spending/spending-limits';
-import { NewLedger, add } from './new-ledger';
+import { type NewLedger, add } from './new-ledger';
 
 /**
  * Merging logs can delay a request from just before midnight into the next day. It would then use up that day's

@@ -3,7 +3,7 @@ import { type LogRecordView } from '../../group/node-port';
 import { type Ledger } from '../../partitions/ledger';
 import { type FeedOptions, recordPages } from '../follow/record-feed';
 import { EventCursors } from './event-cursor';
-import { EventFilter } from './event-filter';
+import type { EventFilter } from './event-filter';
 import { type EventMessage, PageEvents } from './page-events';
 
 export interface EventFeedItem {

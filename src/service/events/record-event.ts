@@ -25,8 +25,8 @@ import {
   transactionEvent,
   transferEvent,
 } from './event-content';
-import { type DecodedRecord, NearbyRecords } from './nearby-records';
-import { StoredRows, type StoredTransfer, storedId } from './stored-rows';
+import type { DecodedRecord, NearbyRecords } from './nearby-records';
+import { type StoredRows, type StoredTransfer, storedId } from './stored-rows';
 
 /** An event, or a function that completes it from the state. Undefined if the record has no event. */
 export type EventPlan = EventContent | undefined | ((rows: StoredRows) => EventContent | undefined);
@@ -144,7 +144,7 @@ function decisionFromRows(offset: number, rows: StoredRows): EventContent | unde
 function planLabels({ id, group, origin, change, seen }: LabelTransferCommand): EventPlan {
   if (origin || (group && group.index > 0)) return undefined;
   return (rows) => {
-    const views = group ? rows.members(formatId(group.id)) : [rows.expect(id)];
+    const views: readonly (StoredTransfer | undefined)[] = group ? rows.members(formatId(group.id)) : [rows.expect(id)];
     // The state has only the first and the newest labels, so those in the record replace the common first ones.
     const replaced = seen ? Object.keys(commonLabels(views.map((view) => view?.origin.labels ?? {}))) : [];
     const earlier = { ...Object.fromEntries(replaced.map((key) => [key, null])), ...seen };

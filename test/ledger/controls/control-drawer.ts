@@ -6,7 +6,7 @@ import { type SpendingLimit } from '../../../src/ledger/spending/spending-limits
 import { openAccount, createLedger, linked, update } from '../ledger-under-test';
 import { FlowDrawer, type MadeLeg, recordsOf } from '../money-flows/flow-drawer';
 import { type Command } from '../../../src/ledger/commands/commands';
-import { SeededRandom } from '../../support/seeded-random';
+import type { SeededRandom } from '../../support/seeded-random';
 
 export const ACCOUNTS = ['bank', 'card:a', 'card:b', 'card:c', 'shop'];
 /** Requests are whole steps apart and timeouts end between steps, so a few milliseconds never change a result. */

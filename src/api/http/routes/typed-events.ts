@@ -7,7 +7,7 @@ import { EventFilter } from '../../../service/events/event-filter';
 import { type EventQuery, listEvents, watchEvents } from '../../../service/events/list-events';
 import { checkedPageSize } from '../../../service/page-token';
 import { EventSchema } from '../event-schema';
-import { EventStream } from '../event-stream';
+import type { EventStream } from '../event-stream';
 import { parseTime } from '../history-query';
 import { PAGE_PARAMETERS, optionalList, optionalText, wholeNumber } from '../query';
 import { ok } from '../reply';

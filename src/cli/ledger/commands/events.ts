@@ -4,7 +4,7 @@ import { type ConsumerStart, type EventTypePattern, type LedgerClient, type Ledg
 import { UsageError } from '../../../errors/command-errors';
 import { collectRepeated } from '../arguments';
 import { startOption } from '../consumer-start';
-import { Session } from '../session';
+import type { Session } from '../session';
 
 interface EventFlags {
   readonly after?: string;
