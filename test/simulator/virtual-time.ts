@@ -61,7 +61,7 @@ export class VirtualTime {
    * @returns false if there are no more events
    */
   stepUntil(isDone: () => boolean): Promise<boolean> {
-    return new Promise((resolve, reject: (error: unknown) => void) => {
+    return new Promise((resolve, reject) => {
       let [queued, isOver] = [0, false];
       const step = (hasStepEnded = true): void => {
         if (isOver) return;
@@ -72,8 +72,7 @@ export class VirtualTime {
           else if (--queued <= 0) for (queued = 0; queued < STEPS_PER_TURN; queued++) setImmediate(step);
         } catch (error) {
           isOver = true;
-          // eslint-disable-next-line @typescript-eslint/prefer-promise-reject-errors -- The caller needs the thrown value.
-          reject(error);
+          reject(error instanceof Error ? error : new Error(String(error), { cause: error }));
         }
       };
       step(false);
