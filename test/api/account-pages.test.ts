@@ -16,7 +16,9 @@ test('a search that is out of time does not end its page at a match that the cal
     names.map((name) => encodeCommand(openAccount(name))),
   );
   await port.submit({ type: 1, kind: 'records', chunk, count: names.length, subject: '' }, 60_000);
-  const access = { grants: { allowsAll: () => false }, mayRead: ({ name }: AccountView) => name === 'shop:own' };
+  // A policy that does not match by prefix has no scope.
+  const grants = { allowsAll: () => false, readScope: () => undefined };
+  const access = { grants, mayRead: ({ name }: AccountView) => name === 'shop:own' };
   const context = { access, budget: { workMs: 0.001, timeoutMs: 60_000 } } as unknown as CallContext;
   const request = { size: 1, token: '', ledger: '', prefix: 'shop:' };
   const { value } = await readAccountPage(backendOf(port).ledger, DEFAULT_LIMITS, request, { level: 'STALE' }, context);
