@@ -38,6 +38,10 @@ describe('dump', () => {
       fields: { debit_account: 'funding', credit_account: 'Alice', amount: '1' },
       outcome: { result: 'ok', amount_moved: '1.00', ledger: 'USD', offset: '22' },
     });
+    // Earlier releases print the same text for this record, so a newer field appears only if it is set.
+    expect(Object.keys(transfer.fields).join(' ')).toBe(
+      'id text_id debit_account credit_account debit_handle credit_handle amount amount_minor ledger code user_data metadata flags',
+    );
     const configurations = entries(items).flatMap(({ configuration }) => configuration ?? []);
     expect(configurations.every(({ voters }) => voters.length === 1)).toBe(true);
   });

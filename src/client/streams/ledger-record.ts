@@ -69,7 +69,7 @@ export interface LedgerRecord {
   readonly outcome: Readonly<PlainFields & { result?: ResultName }> | undefined;
 }
 
-/** Fields that are empty for a plain transfer, and are omitted when empty. */
+/** Fields that are empty for a plain transfer or update, and are omitted when empty. */
 const OMITTED_WHEN_EMPTY = new Set([
   'timeout_ms',
   'pending_id',
@@ -81,6 +81,9 @@ const OMITTED_WHEN_EMPTY = new Set([
   'group_text_id',
   'group_index',
   'group_size',
+  'force',
+  'return_balances',
+  'frozen',
 ]);
 const ID_FIELDS = new Set(['id', 'pending_id', 'reverses', 'group_id']);
 
@@ -133,7 +136,8 @@ function plainFields(fields: WireFields): PlainFields {
     const plainValue = Buffer.isBuffer(value) ? formatBytesField(name, value) : value;
     if (typeof plainValue !== 'string' && typeof plainValue !== 'number' && typeof plainValue !== 'boolean') continue;
     // Within a transaction, 0 is the index of the first transfer, not an empty value.
-    const hasValue = plainValue !== '' && plainValue !== '0' && (plainValue !== 0 || isInTransaction);
+    const hasValue =
+      plainValue !== '' && plainValue !== false && plainValue !== '0' && (plainValue !== 0 || isInTransaction);
     if (hasValue || !OMITTED_WHEN_EMPTY.has(name)) convertedFields[name] = plainValue;
   }
   return convertedFields;
