@@ -20,9 +20,6 @@ const (
 	// A record takes so little work that sharing a commit saves more than that overlap.
 	maxBatchRecords = 256
 	maxBatchBytes   = 256 << 10
-	// With at least this many calls in flight, records may wait this long for a fuller batch; see awaitPartner.
-	minCallsToMerge = 64
-	maxMergeWait    = 10 * time.Millisecond
 	// A larger request would delay the calls behind it, so it is sent as a unary call.
 	maxBatchedRequestBytes = 64 << 10
 	// One periodic check of all deadlines is much cheaper than a timer for each call.
@@ -52,9 +49,9 @@ var batchedCalls = sync.Pool{New: func() any { return &batchedCall{result: make(
 
 // A batchStream carries concurrent calls to one node in the messages of one BatchCalls stream.
 type batchStream struct {
-	link           *link
-	wake, answered signal
-	replaceable    atomic.Bool
+	link        *link
+	wake        signal
+	replaceable atomic.Bool
 	// waking counts the callers that the latest response has woken, and that have not run yet.
 	waking atomic.Pointer[sync.WaitGroup]
 
@@ -70,7 +67,7 @@ type batchStream struct {
 }
 
 func openBatchStream(l *link) *batchStream {
-	b := &batchStream{link: l, wake: newSignal(), answered: newSignal(), pending: map[uint32]*batchedCall{}}
+	b := &batchStream{link: l, wake: newSignal(), pending: map[uint32]*batchedCall{}}
 	b.waking.Store(new(sync.WaitGroup))
 	go func() { b.end(b.run()) }()
 	return b
@@ -182,9 +179,8 @@ func (b *batchStream) deliver(results []*ledgerv1.BatchedResult) {
 		}
 	}
 	b.notReturned = uint32(len(results))
-	b.waking.Store(waking)
-	b.answered.notify()
 	b.mu.Unlock()
+	b.waking.Store(waking)
 	for i, call := range calls {
 		if call == nil {
 			continue
@@ -228,9 +224,6 @@ func (b *batchStream) send(ctx context.Context, stream ledgerv1.Ledger_BatchCall
 			return
 		}
 		b.gather()
-		if b.awaitPartner() {
-			b.gather()
-		}
 		if calls := b.takeBatch(); len(calls) > 0 && stream.Send(&ledgerv1.BatchCallsRequest{Calls: calls}) != nil {
 			return // Recv reports the error.
 		}
@@ -253,30 +246,6 @@ func (b *batchStream) gather() {
 	select {
 	case <-allReturned:
 	case <-time.After(time.Millisecond):
-	}
-}
-
-// awaitPartner waits for the next response if the queued records and the calls in flight would fit in one batch.
-// Busy producers that are split over two batches would otherwise alternate forever, and need twice as many commits.
-// It reports whether a response came.
-func (b *batchStream) awaitPartner() bool {
-	b.mu.Lock()
-	next, calls := b.pending[b.nextToSend], len(b.pending)
-	isSplit := next != nil && next.method == logv1.Log_Produce_FullMethodName &&
-		calls > int(b.nextID-b.nextToSend) && calls >= minCallsToMerge && calls <= maxBatchRecords
-	select {
-	case <-b.answered:
-	default:
-	}
-	b.mu.Unlock()
-	if !isSplit {
-		return false
-	}
-	select {
-	case <-b.answered:
-		return true
-	case <-time.After(maxMergeWait):
-		return false
 	}
 }
 
