@@ -6,7 +6,7 @@ import {
   type TransferCommand,
 } from '../../../src/ledger/commands/command-codec';
 import { readDecimal, toMinor } from './decimals';
-import { paymentOf, spend } from './spending';
+import { hasOwnLimits, paymentOf, spend } from './spending';
 import {
   BURNS,
   contentOf,
@@ -172,6 +172,8 @@ export class Model {
       return this.answer('ok');
     }
     if (![limitsWith(opening), limitsWith(known)].some(([min, max]) => old.min === min && old.max === max))
+      return this.answer('exists_with_different_limits');
+    if (command.spendingLimits && !hasOwnLimits(old, command.spendingLimits))
       return this.answer('exists_with_different_limits');
     if (old.userData !== command.userData) return this.answer('exists_with_different_user_data');
     if (old.metadata !== metadata) return this.answer('exists_with_different_metadata');

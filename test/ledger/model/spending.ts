@@ -21,6 +21,11 @@ function limitsOf({ spendingLimits, ledger, name }: Payer): readonly SpendingLim
   return spendingLimits ?? entryOf(ledger, name)?.spendingLimits ?? [];
 }
 
+export function hasOwnLimits({ spendingLimits }: Payer, limits: readonly SpendingLimit[]): boolean {
+  const textOf = ({ amount, count, per, zone }: SpendingLimit): string => `${amount} ${count} ${per} ${zone.name}`;
+  return spendingLimits?.map(textOf).join() === limits.map(textOf).join();
+}
+
 /** Returns the amount and the count that each limit has left for a payment. They are negative after forced debits. */
 export function leftOf(payer: Payer, time: number, payment = '') {
   const { spent = [] } = payer;
