@@ -121,7 +121,7 @@ function addCommands(program: Command, actionFor: ActionFactory): void {
     .action(actionFor(largeState));
   program
     .command('partitions')
-    .description('what partitions cost, compared with one partition on three nodes; takes about ten minutes')
+    .description('what partitions cost, compared with one partition on three nodes; takes about six minutes')
     .option('--partitions <n>', 'partitions on three nodes', '4')
     .option('--wide <n>', 'nodes and partitions of a larger cluster; 0 leaves it out', '9')
     .option('--wide-heartbeat <ms>', 'heartbeat interval of both clusters in that comparison', '75')

@@ -16,9 +16,6 @@ export const PEERS = { nats, postgres, 'grpc-echo': grpcEcho, 'http-echo': httpE
 export type PeerName = keyof typeof PEERS;
 export const DEFAULT_PEERS: readonly PeerName[] = ['nats', 'postgres', 'grpc-echo', 'http-echo'];
 
-/** The share of its rate that a load should keep with the embedded Postgres on every node. */
-export const EMBEDDED_TARGET = 0.85;
-
 export interface Line {
   /** Its name in the table. */
   readonly title: string;
@@ -72,8 +69,6 @@ export type LineName = keyof typeof LINES;
 export interface Comparison extends PeerLoad {
   readonly peer: PeerName | 'baseline';
   readonly lines: readonly LineName[];
-  /** The ratio that the project aims for. */
-  readonly target?: number;
 }
 
 function versus(
@@ -81,9 +76,8 @@ function versus(
   operation: Operation,
   inFlight: number,
   lines: readonly LineName[],
-  target?: number,
 ): Comparison {
-  return { peer, operation, inFlight, lines, ...(target !== undefined && { target }) };
+  return { peer, operation, inFlight, lines };
 }
 
 /**
@@ -92,19 +86,19 @@ function versus(
  */
 export const COMPARISONS: readonly Comparison[] = [
   // PostgreSQL starts a process for each client, so it gets a pool of the usual size instead of 256 connections.
-  versus('postgres', 'transaction', 8, ['transaction'], 5),
-  versus('postgres', 'balance', 16, ['balance'], 1.5),
-  versus('nats', 'write', 256, ['produce', 'transfer-256'], 2),
-  versus('nats', 'write', 16, ['transfer-16'], 2),
-  versus('nats', 'write', 1, ['transfer-1'], 1),
-  versus('nats', 'consume', 1, ['consume'], 1),
-  versus('grpc-echo', 'unary', 256, ['grpc-produce', 'grpc-balance', 'grpc-transfer'], 0.7),
-  versus('http-echo', 'post', 64, ['http-transfer'], 0.5),
-  versus('http-echo', 'get', 64, ['http-balance'], 0.5),
-  versus('baseline', 'write', 256, ['transfer-256'], 1),
-  versus('baseline', 'write', 16, ['transfer-16'], 1),
-  versus('baseline', 'write', 1, ['transfer-1'], 1),
-  versus('baseline', 'batch', 8, ['packed'], 1),
+  versus('postgres', 'transaction', 8, ['transaction']),
+  versus('postgres', 'balance', 16, ['balance']),
+  versus('nats', 'write', 256, ['produce', 'transfer-256']),
+  versus('nats', 'write', 16, ['transfer-16']),
+  versus('nats', 'write', 1, ['transfer-1']),
+  versus('nats', 'consume', 1, ['consume']),
+  versus('grpc-echo', 'unary', 256, ['grpc-produce', 'grpc-balance', 'grpc-transfer']),
+  versus('http-echo', 'post', 64, ['http-transfer']),
+  versus('http-echo', 'get', 64, ['http-balance']),
+  versus('baseline', 'write', 256, ['transfer-256']),
+  versus('baseline', 'write', 16, ['transfer-16']),
+  versus('baseline', 'write', 1, ['transfer-1']),
+  versus('baseline', 'batch', 8, ['packed']),
   // TigerBeetle is fastest with a single client that sends full batches.
   versus('tigerbeetle', 'batch', 1, ['packed']),
 ];

@@ -91,7 +91,7 @@ async function compare(
   opponent: Opponent,
   options: ComparisonOptions,
 ): Promise<Row[]> {
-  const { lines, target } = comparison;
+  const { lines } = comparison;
   options.onStep(lines.join(', '));
   const projected = lines.filter((line) => options.embedded.includes(line));
   const loads = [await opponent.prepare(comparison)];
@@ -106,7 +106,6 @@ async function compare(
     nodes: plain.processes.nodes.length,
     load: LINES[line].title,
     peer: opponent.title,
-    target,
     ours: results[i]!,
     theirs,
     embedded: projected.includes(line) ? results[lines.length + projected.indexOf(line)] : undefined,

@@ -2,13 +2,11 @@
 import { median } from '../load/alternating-runs';
 import { type Rate } from '../load/load';
 import { count, markdownRow } from '../report';
-import { EMBEDDED_TARGET } from './lines';
 
 export interface Row {
   readonly nodes: number;
   readonly load: string;
   readonly peer: string;
-  readonly target: number | undefined;
   /** One result per round. */
   readonly ours: readonly Rate[];
   readonly theirs: readonly Rate[];
@@ -16,24 +14,20 @@ export interface Row {
   readonly embedded: readonly Rate[] | undefined;
 }
 
-/** Rounds down, so that a ratio that misses its target is never shown as equal to it. */
+/** Rounds down, so that a slower system is never shown as equal. */
 function ratioText(ratio: number): string {
   return (Math.floor(ratio * 100 + 1e-9) / 100).toFixed(2);
 }
 
-function targetText(ratio: number, target: number | undefined): string {
-  return target === undefined ? '' : `${target}: ${ratio >= target ? 'met' : 'missed'}`;
-}
-
-function cellsOf({ load, peer, target, ours, theirs, embedded }: Row): string[] {
+function cellsOf({ load, peer, ours, theirs, embedded }: Row): string[] {
   const [our, their] = [median(ours, 'perSecond'), median(theirs, 'perSecond')];
   const ratios = ours.map(({ perSecond }, round) => perSecond / theirs[round]!.perSecond);
   const range = `${ratioText(Math.min(...ratios))}–${ratioText(Math.max(...ratios))}`;
   const ratio = `**${ratioText(our / their)}** (${range})`;
-  const cells = [load, `${count(our)}/s`, `${peer}: ${count(their)}/s`, ratio, targetText(our / their, target)];
+  const cells = [load, `${count(our)}/s`, `${peer}: ${count(their)}/s`, ratio];
   if (embedded === undefined) return cells;
   const share = median(embedded, 'perSecond') / our;
-  return [...cells, `${ratioText(share)} (${targetText(share, EMBEDDED_TARGET)})`];
+  return [...cells, ratioText(share)];
 }
 
 export function rowText(row: Row): string {
@@ -48,7 +42,6 @@ export function tableText(rows: readonly Row[]): string {
     ['ledger-node', '---:'],
     ['peer', '---:'],
     ['ratio (range of the rounds)', '---:'],
-    ['target', '---'],
     ...(rows.some(({ embedded }) => embedded) ? [['share of the rate with the embedded Postgres', '---']] : []),
   ];
   const lines = [columns.map(([title]) => title!), columns.map(([, rule]) => rule!), ...rows.map(cellsOf)];

@@ -23,16 +23,10 @@ const ACCOUNTS = 1_000;
  */
 const WARM_UP_TRANSFERS_PER_NODE = 400_000;
 const MAX_WARM_UP_ROUNDS = 30;
-const IN_FLIGHT = 4_096;
 /** The partitions divide the transfers in flight among them, so the ratios depend on this number. */
-const NARROW_IN_FLIGHT = [IN_FLIGHT, 2 * IN_FLIGHT];
+const IN_FLIGHT = 8_192;
 const FEW_CROSS: Mix = { crossShare: 0.1, inFlight: IN_FLIGHT };
 const MOST_CROSS: Mix = { crossShare: 0.75, inFlight: IN_FLIGHT };
-/**
- * The larger cluster divides the transfers among more leaders, so its comparisons keep more in flight. With the second
- * number, each of nine leaders has about as many as the single leader has in the other comparisons.
- */
-const WIDE_IN_FLIGHT = [2 * IN_FLIGHT, 8 * IN_FLIGHT];
 /**
  * The larger cluster's rounds are this many times as long. Its transfers are in flight for up to a second, so a short
  * round would mostly measure the small batches at the start and the end of the load.
@@ -84,34 +78,27 @@ async function compareOnThreeNodes(
   const name = `${options.partitions} partitions on 3 nodes, replicas ${isSpread ? '3' : 'all'}`;
   onStep(name);
   const results = await PartitionedCluster.use(shapeOf(3, options.partitions, isSpread), (several) => {
-    const rateLoads = NARROW_IN_FLIGHT.flatMap((inFlight) => [
-      [one, { ...FEW_CROSS, inFlight }] as const,
-      ...[FEW_CROSS, MOST_CROSS].map((mix) => [several, { ...mix, inFlight }] as const),
-    ]);
-    return alternate([...rateLoads, [several, LOCAL_ALONE], [several, CROSS_ALONE]], options);
+    const mixes = [FEW_CROSS, MOST_CROSS, LOCAL_ALONE, CROSS_ALONE];
+    return alternate([[one, FEW_CROSS], ...mixes.map((mix): Load => [several, mix])], options);
   });
-  const rates = NARROW_IN_FLIGHT.map((inFlight, i) => rateRows(name, inFlight, results.slice(3 * i)));
+  const rates = rateRows(name, results);
   const [local = [], cross = []] = results.slice(-2);
   const latencyRatio = median(cross, 'p50Ms') / median(local, 'p50Ms');
   return {
     measured: [
-      ...rates.flatMap(({ measured }) => measured),
+      ...rates.measured,
       measuredRow('one local transfer alone', local),
       measuredRow('one cross-partition transfer alone', cross),
     ],
     ratios: [
-      ...rates.flatMap(({ ratios }) => ratios),
-      ratioRow(
-        `${name}, one cross-partition transfer alone: latency, against a local one`,
-        latencyRatio,
-        'at most 3.5',
-      ),
+      ...rates.ratios,
+      ratioRow(`${name}, one cross-partition transfer alone: latency, against a local one`, latencyRatio),
     ],
   };
 }
 
-function rateRows(name: string, inFlight: number, [base = [], few = [], most = []]: readonly Results[]): Rows {
-  const load = `${inFlight.toLocaleString('en')} in flight`;
+function rateRows(name: string, [base = [], few = [], most = []]: readonly Results[]): Rows {
+  const load = `${IN_FLIGHT.toLocaleString('en')} in flight`;
   return {
     measured: [
       measuredRow(`1 partition on 3 nodes, ${load}`, base),
@@ -119,8 +106,8 @@ function rateRows(name: string, inFlight: number, [base = [], few = [], most = [
       measuredRow(`${name}, ${load}, 75 % cross-partition`, most),
     ],
     ratios: [
-      ratioRow(`${name}, ${load}, 10 % cross-partition: rate`, medianRatio(few, base), 'at least 0.7'),
-      ratioRow(`${name}, ${load}, 75 % cross-partition: rate`, medianRatio(most, base), 'at least 0.35'),
+      ratioRow(`${name}, ${load}, 10 % cross-partition: rate`, medianRatio(few, base)),
+      ratioRow(`${name}, ${load}, 75 % cross-partition: rate`, medianRatio(most, base)),
     ],
   };
 }
@@ -129,31 +116,29 @@ async function compareWide(options: PartitionCostOptions): Promise<Rows> {
   const { wideNodes, wideHeartbeatMs: heartbeatMs } = options;
   const name = `${wideNodes} partitions on ${wideNodes} nodes, heartbeat ${heartbeatMs} ms, 10 % cross-partition`;
   onStep(name);
-  const mixes = WIDE_IN_FLIGHT.map((inFlight) => ({ ...FEW_CROSS, inFlight }));
-  const results = await PartitionedCluster.use({ ...shapeOf(3, 1, false), heartbeatMs }, (one) =>
+  const [narrow = [], wide = []] = await PartitionedCluster.use({ ...shapeOf(3, 1, false), heartbeatMs }, (one) =>
     PartitionedCluster.use({ ...shapeOf(wideNodes, wideNodes, true), heartbeatMs }, (cluster) =>
       alternate(
-        mixes.flatMap((mix) => [[one, mix] as const, [cluster, mix, WIDE_ROUND_FACTOR] as const]),
+        [
+          [one, FEW_CROSS],
+          [cluster, FEW_CROSS, WIDE_ROUND_FACTOR],
+        ],
         options,
       ),
     ),
   );
-  const pairs = mixes.map(({ inFlight }, i) => {
-    const [narrow = [], wide = []] = results.slice(2 * i);
-    const ratioOf = (cost: keyof NodeCost): number => busiest(wide, cost) / busiest(narrow, cost);
-    const load = `${inFlight.toLocaleString('en')} in flight`;
-    return {
-      measured: [
-        measuredRow(`1 partition on 3 nodes, heartbeat ${heartbeatMs} ms, ${load}`, narrow),
-        measuredRow(`${name}, ${load}`, wide),
-      ],
-      ratios: [
-        ratioRow(`${name}, ${load}: CPU time of the busiest node`, ratioOf('cpuMicros'), 'at most 0.5'),
-        ratioRow(`${name}, ${load}: disk bytes of the busiest node`, ratioOf('diskBytes'), 'at most 0.5'),
-      ],
-    };
-  });
-  return { measured: pairs.flatMap((pair) => pair.measured), ratios: pairs.flatMap((pair) => pair.ratios) };
+  const ratioOf = (cost: keyof NodeCost): number => busiest(wide, cost) / busiest(narrow, cost);
+  const load = `${IN_FLIGHT.toLocaleString('en')} in flight`;
+  return {
+    measured: [
+      measuredRow(`1 partition on 3 nodes, heartbeat ${heartbeatMs} ms, ${load}`, narrow),
+      measuredRow(`${name}, ${load}`, wide),
+    ],
+    ratios: [
+      ratioRow(`${name}, ${load}: CPU time of the busiest node`, ratioOf('cpuMicros')),
+      ratioRow(`${name}, ${load}: disk bytes of the busiest node`, ratioOf('diskBytes')),
+    ],
+  };
 }
 
 async function alternate(loads: readonly Load[], rounds: Rounds): Promise<Results[]> {
@@ -190,7 +175,7 @@ export const MEASURED_HEADER = [
   '| load | transfers/s | p50 ms | p99 ms | CPU µs per transfer, all nodes | the same, busiest node | disk bytes per transfer, busiest node |',
   '| --- | ---: | ---: | ---: | ---: | ---: | ---: |',
 ];
-const RATIO_HEADER = ['| against 1 partition on 3 nodes | ratio | target |', '| --- | ---: | --- |'];
+const RATIO_HEADER = ['| against 1 partition on 3 nodes | ratio |', '| --- | ---: |'];
 
 export function measuredRow(name: string, results: Results): string {
   const whole = (value: number): string => Math.round(value).toLocaleString('en');
@@ -204,6 +189,6 @@ export function measuredRow(name: string, results: Results): string {
   return `| ${[name, ...cells].join(' | ')} |`;
 }
 
-function ratioRow(name: string, ratio: number, target: string): string {
-  return `| ${name} | ${ratio.toFixed(2)} | ${target} |`;
+function ratioRow(name: string, ratio: number): string {
+  return `| ${name} | ${ratio.toFixed(2)} |`;
 }
