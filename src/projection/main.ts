@@ -1,9 +1,11 @@
 /**
  * Entry point of the projection process, which the node starts through {@link ProjectionProcess}. The process
  * communicates only with the node and the database, and exits when the node is gone.
+ *
+ * It keeps the node's priority. Under a steady load, a node spends all free processor time on smaller batches, so a
+ * projection with a lower priority would fall behind even at a modest rate.
  */
 import { setMaxListeners } from 'node:events';
-import { constants } from 'node:os';
 import { Backoff } from '../platform/backoff';
 import { systemRandom } from '../platform/environment';
 import { type Database } from './database';
@@ -15,7 +17,6 @@ import { EmbeddedHistory } from './history/embedded-history';
 import { ServerHistory } from './history/server-history';
 import { exitWithNode } from './orphan-watch';
 import { PostgresDatabase } from './postgres-database';
-import { trySetPriority } from './process-priority';
 import { Projector } from './projector';
 import { ReadRefusedError } from './read-rows';
 import { EmbeddedReadService, type ReadService, ServerReadService } from './read-service';
@@ -90,17 +91,7 @@ async function projectAll(
   signal: AbortSignal,
 ): Promise<void> {
   const groups = projectedPartitions(config);
-  const startingGroups = new Set(groups);
-  // A low priority lets consensus come first on a busy machine. The start is exempt, because creating a database takes
-  // several seconds of processor time, and the first query would have to wait for minutes. A still lower priority would
-  // raise the rate of writes by up to a fifth, but leave history queries only a third of their processor time.
-  const onStarted = (group: number): void => {
-    const isLast = startingGroups.delete(group) && startingGroups.size === 0;
-    if (isLast && !signal.aborted) trySetPriority(process.pid, constants.priority.PRIORITY_BELOW_NORMAL);
-  };
-  const projections = new Map(
-    groups.map((group) => [group, partitionProjection({ ...config, group }, link, connect, () => onStarted(group))]),
-  );
+  const projections = new Map(groups.map((group) => [group, partitionProjection({ ...config, group }, link, connect)]));
   // Each projector listens for the signal while it waits.
   setMaxListeners(0, signal);
   link.setHistoryHandler((group, query, needs, deadlineMs) => {
@@ -120,15 +111,7 @@ interface PartitionProjection {
   readonly run: (signal: AbortSignal) => Promise<void>;
 }
 
-/**
- * @param onStarted called with each status that the projector reports after its start, whether that succeeded or not
- */
-function partitionProjection(
-  config: ProjectionConfig,
-  link: NodeLink,
-  connect: Connect,
-  onStarted: () => void,
-): PartitionProjection {
+function partitionProjection(config: ProjectionConfig, link: NodeLink, connect: Connect): PartitionProjection {
   const { group, partitions, target } = config;
   const schema = schemaOf(group, partitions);
   const embeddedHistory = new EmbeddedHistory();
@@ -147,7 +130,6 @@ function partitionProjection(
     onMigration: partitions > 1 ? unionViewSteps(connect, partitions) : undefined,
     source: sourceOf(link, group),
     onStatus: (status) => {
-      if (status.state !== 'starting') onStarted();
       link.updateStatus(group, status);
       service.onStatus(status);
     },

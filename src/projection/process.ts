@@ -1,6 +1,5 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { getPriority } from 'node:os';
 import { join } from 'node:path';
 import { type Writable } from 'node:stream';
 import { Backoff } from '../platform/backoff';
@@ -13,7 +12,6 @@ import { PendingHistoryQueries } from './history/pending-history-queries';
 import { HistoryRefusal } from './history/history-service';
 import { FetchPacer } from './pause';
 import { PendingReads } from './pending-reads';
-import { trySetPriority } from './process-priority';
 import {
   type FromChild,
   HEARTBEAT_INTERVAL_MS,
@@ -210,9 +208,8 @@ export class ProjectionProcess {
   }
 
   private async stopChild(child: ChildProcess): Promise<void> {
-    // A running statement, or a low priority on a busy machine, would keep the database from closing in time.
+    // A running statement would keep the database from closing in time.
     this.reads.failAll('The node is stopping.');
-    if (child.pid !== undefined) trySetPriority(child.pid, getPriority());
     this.send(child, { type: 'stop' });
     const canKill = !this.hasRowsToLose();
     if (canKill) stoppingChildren.add(child);

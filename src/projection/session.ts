@@ -225,6 +225,8 @@ export class ProjectionSession {
       changeSet = isFarBehind
         ? await this.bulkLoadPart(changeSet, supplier)
         : await this.writeInTransaction(changeSet, supplier);
+      // The embedded Postgres has one connection. Without this, each statement of a query would wait for a transaction.
+      await yieldToEventLoop();
     }
     await this.indexer?.waitUntilIdle();
   }

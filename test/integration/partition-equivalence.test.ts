@@ -39,7 +39,7 @@ class Ledger {
   ) {}
 
   static async on(cluster: ClusterProcess): Promise<Ledger> {
-    // The embedded Postgres runs at a low priority, and there is no other node that a slow query could go to.
+    // There is no other node that a slow query could go to.
     const timeouts = { timeoutMs: 120_000, attemptTimeoutMs: 60_000 };
     const client = await LedgerClient.connect({ addresses: cluster.addresses, ...timeouts });
     const ledger = new Ledger(client, `http://${cluster.node(0).addresses.http}/api/v1`);

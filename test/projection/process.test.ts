@@ -66,7 +66,7 @@ describe('the process of the projection', () => {
   afterAll(() => place.remove(), MINUTES);
 
   test(
-    'pulls batches at low priority, reports its progress, and can be restarted',
+    'pulls batches at the priority of its node, reports its progress, and can be restarted',
     async () => {
       const history = new RandomHistory(1);
       history.grow(30);
@@ -78,7 +78,7 @@ describe('the process of the projection', () => {
         why: '',
         checkpointOffset: history.state.nextOffset - 1,
       });
-      expect(getPriority(running.pid)).toBe(10);
+      expect(getPriority(running.pid)).toBe(getPriority());
       await running.stop();
       expect(running.pid).toBeUndefined();
       history.grow(10);
@@ -269,7 +269,6 @@ describe('a projection whose node ends', () => {
       process.kill(pid, 'SIGSTOP');
       await running.stop();
       expect(detached).toEqual([pid]);
-      if (process.getuid?.() === 0) expect(getPriority(pid)).toBe(getPriority());
       expect(await EmbeddedFolder.waitForRelease(target.dir, 0)).toBe(pid);
       process.kill(pid, 'SIGCONT');
       expect(await EmbeddedFolder.waitForRelease(target.dir, MINUTES)).toBeUndefined();
