@@ -6,6 +6,11 @@ export function testSize(usual: number, nightly: number): number {
   return isNightly() ? nightly : usual;
 }
 
+/** Returns further cases of a long test in `./scripts/nightly`, and none in normal runs. */
+export function nightlyCases<const T extends readonly unknown[]>(...cases: T): readonly T[number][] {
+  return isNightly() ? cases : [];
+}
+
 export function isNightly(): boolean {
   return process.env['LEDGER_TEST_NIGHTLY'] === '1';
 }

@@ -25,7 +25,10 @@ test.each([
   expect(races('--seed', seed, '--show', '1', ...flags.split(' '))).toMatch(/^\d+ races, 0 failed/m);
 });
 
-test.each(SERIAL_ORDER_MUTATIONS)('the races find the planted bug $name', ({ name, races: flags = [] }) => {
-  const text = races('--mutate', name, '--seeds', '3000', ...flags);
-  expect(text).toMatch(/^seed \d+: Violation: (serial|time|period-sum|label-copies)/m);
-});
+test.each(SERIAL_ORDER_MUTATIONS.slice(0, testSize(1, Infinity)))(
+  'the races find the planted bug $name',
+  ({ name, races: flags = [] }) => {
+    const text = races('--mutate', name, '--seeds', '3000', ...flags);
+    expect(text).toMatch(/^seed \d+: Violation: (serial|time|period-sum|label-copies)/m);
+  },
+);
