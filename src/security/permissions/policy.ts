@@ -28,6 +28,8 @@ export const ROLE_PREFIX = 'oidc-role:';
 const ACCOUNTS = 'account/';
 const ALLOW_LIST_EFFECT = 'some(where (p_eft == allow))';
 const FUNCTION_CALL_PATTERN = /\b\w+\([^()&|]*\)/g;
+/** Quotes, brackets, control characters and unpaired surrogates, which casbin's parser may treat specially. */
+const CSV_SYNTAX_PATTERN = /["()\p{Cc}\p{Cs}]/u;
 const ACCOUNT_OBJECT_PATTERN = /^(\*|account\/([^*/]*\*|[^*/]+\/[^*]*\*?))$/;
 const STREAM_OBJECT_PATTERN = /^(\*|stream\/[\w.-]*\*?)$/;
 /** The objects that are valid for each action in the built-in model. */
@@ -322,7 +324,7 @@ function readLines(text: string, model: Model, isBuiltInModel: boolean): void {
     const location = `Line ${at + 1} of the policy, ${JSON.stringify(line)}`;
     const lineCountsBefore = kinds.map(([, { policy }]) => policy.length);
     try {
-      Helper.loadPolicyLine(line, model);
+      loadLine(line, model);
     } catch (error) {
       throw new PolicyError(`${location}, cannot be read: ${clauseOf(error)}.`, { cause: error });
     }
@@ -337,6 +339,17 @@ function readLines(text: string, model: Model, isBuiltInModel: boolean): void {
     }
     if (isBuiltInModel && kind === 'p') checkPermissionLine(fields, location);
   }
+}
+
+/**
+ * Adds a line to the model. casbin creates a CSV parser for each line, which would block a node for about a second on
+ * the longest policy. It therefore gets only the lines that cannot simply be split at their commas.
+ */
+function loadLine(line: string, model: Model): void {
+  const [kind = '', ...fields] = line.split(',').map((field) => field.trim());
+  const assertion = CSV_SYNTAX_PATTERN.test(line) ? undefined : model.model.get(kind.charAt(0))?.get(kind);
+  if (assertion) assertion.policy.push(fields);
+  else Helper.loadPolicyLine(line, model);
 }
 
 function checkPermissionLine([, object = '', action = '']: readonly string[], location: string): void {

@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { newEnforcer, newModelFromString, StringAdapter } from 'casbin';
+import { Helper, newEnforcer, newModelFromString, StringAdapter } from 'casbin';
 import { MAX_LINES, BUILT_IN_MODEL, Policy, PolicyError } from '../../../src/security/permissions/policy';
 
 /** The casbin model that the Go ledger uses. */
@@ -127,6 +127,14 @@ test.each([
 test('refuses a policy beyond its limit', async () => {
   const lines = Array.from({ length: MAX_LINES + 1 }, (_, i) => `p, s${i}, *, read`).join('\n');
   await expect(Policy.read(lines)).rejects.toThrow(`A policy has at most ${MAX_LINES} lines`);
+});
+
+test("only lines with quotes or brackets need casbin's slow parser", () => {
+  const slowParser = jest.spyOn(Helper, 'loadPolicyLine');
+  const policy = Policy.parse(' p ,café 1 ,*, read \np, "a, b", *, read\np, f(c, d), *, read');
+  expect([...policy.subjects()]).toEqual(['café 1', 'a, b', 'f(c,d)']);
+  expect(slowParser).toHaveBeenCalledTimes(2);
+  slowParser.mockRestore();
 });
 
 test('decides as casbin does with all lines', async () => {
