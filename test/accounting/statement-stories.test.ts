@@ -2,6 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
 import { Reconciler } from '../../src/service/reconciliation/reconciler';
 import { camt, mt940, ofx } from '../cli/ledger/import/bank-files';
 
@@ -24,7 +25,7 @@ const statement = (text = 'Payment') => ({
   payments: [{ id: 'f', day: '2025-05-14', text, gross: 7000, fee: 0, isBooked: true, balance: 0 }],
 });
 
-async function reconcile(file: string, transfers: any[] = [], balance = 0n) {
+async function reconcile(file: string | Buffer, transfers: any[] = [], balance = 0n) {
   const own = mkdtempSync(join(folder, 'run-'));
   const [reconciler, path] = [new Reconciler(own), join(own, 'upload')];
   writeFileSync(path, file);
@@ -176,4 +177,9 @@ describe('OFX', () => {
     expect((await read(withSigned('PAYMENT'))).writes).toEqual([-300n, 1000n]);
     expect((await read(unsigned.replaceAll('STMTRS', 'CCSTMTRS'))).writes).toEqual([1000n]);
   });
+});
+
+test('zeros that pad a gzip file are ignored', async () => {
+  const file = csv('Payment,70.00');
+  expect(await reconcile(Buffer.concat([gzipSync(file), Buffer.alloc(1 << 20)]))).toEqual(await reconcile(file));
 });

@@ -1,7 +1,7 @@
 /**
  * Reads a statement with the same file readers and checks as `ledger import`, and keeps only the lines of one account.
  */
-import { createReadStream, createWriteStream, readFileSync } from 'node:fs';
+import { createWriteStream, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip } from 'node:zlib';
@@ -97,23 +97,21 @@ export async function readStatement(upload: Upload, folder: string): Promise<Sta
 async function decompress(path: string, folder: string): Promise<string> {
   const bytes = readFileSync(path);
   if (bytes.length < 2 || bytes.readUInt16BE(0) !== GZIP_MAGIC) return path;
-  let unpackedBytes = 0;
-  const sizeError = tooLargeError(`${MAX_STATEMENT_BYTES} bytes when it is unpacked`);
-  async function* limited(parts: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
-    for await (const part of parts) {
-      if ((unpackedBytes += part.length) > MAX_STATEMENT_BYTES) throw sizeError;
+  async function* unpacked(): AsyncGenerator<Buffer> {
+    let unpackedBytes = 0;
+    // The decompressor is no stage of the pipeline, which would fail if padding follows the compressed data.
+    for await (const part of createGunzip().end(bytes) as AsyncIterable<Buffer>) {
+      if ((unpackedBytes += part.length) > MAX_STATEMENT_BYTES)
+        throw tooLargeError(`${MAX_STATEMENT_BYTES} bytes when it is unpacked`);
       yield part;
     }
   }
   const target = join(folder, 'unpacked');
-  await pipeline(createReadStream(path), createGunzip(), limited, createWriteStream(target)).catch(
-    (error: NodeJS.ErrnoException) => {
-      if (unpackedBytes > MAX_STATEMENT_BYTES) throw sizeError;
-      throw error.code?.startsWith('Z_')
-        ? new UsageError(`the file cannot be unpacked with gzip: ${messageOf(error)}`)
-        : error;
-    },
-  );
+  await pipeline(unpacked(), createWriteStream(target)).catch((error: NodeJS.ErrnoException) => {
+    throw error.code?.startsWith('Z_')
+      ? new UsageError(`the file cannot be unpacked with gzip: ${messageOf(error)}`)
+      : error;
+  });
   return target;
 }
 
