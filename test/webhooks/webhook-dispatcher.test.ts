@@ -218,6 +218,7 @@ test('a URL that the nodes may not send to is refused', async () => {
   for (const odd of ['', 'shop', 'ftp://127.0.0.1/', 'http://me:you@127.0.0.1/']) {
     await expect(tried(odd)).rejects.toMatchObject({ reason: 'WEBHOOK_URL_INVALID' });
   }
+  await expect(tried(`${url}/`.padEnd(2001, 'x'))).rejects.toThrow('at most 2000 bytes');
   port.webhookTargets = undefined;
   await expect(tried(url)).rejects.toMatchObject({ reason: 'WEBHOOK_NOT_ALLOWED' });
 });

@@ -1,6 +1,6 @@
 /** The HTTP server: REST, health, metrics, the OpenAPI document and the console. */
 import { once, setMaxListeners } from 'node:events';
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import { createServer, type IncomingMessage, maxHeaderSize, type Server, type ServerResponse } from 'node:http';
 import { type AddressInfo, type Socket } from 'node:net';
 import { type Access } from '../../security/access';
 import { type Admission } from '../../security/admission';
@@ -427,7 +427,10 @@ function refuseConnection(error: NodeJS.ErrnoException, socket: Socket): void {
   }
   const line = CLIENT_ERROR_STATUS[error.code ?? ''] ?? '400 Bad Request';
   const body = JSON.stringify({
-    message: `The request is not valid HTTP/1.1, or came too slowly.`,
+    message:
+      error.code === 'HPE_HEADER_OVERFLOW'
+        ? `The URL and the headers of a request have at most ${maxHeaderSize} bytes together.`
+        : 'The request is not valid HTTP/1.1, or came too slowly.',
     code: 'http_invalid',
   });
   socket.end(

@@ -213,10 +213,12 @@ function checkName(name: string): void {
 function checkedUrl(node: Backend, text: string): string {
   const url = URL.canParse(text) ? new URL(text) : undefined;
   const isUsable = url && /^https?:$/.test(url.protocol) && url.username === '' && url.password === '';
-  if (!isUsable || Buffer.byteLength(url.href) > WEBHOOK_URL_MAX_BYTES) {
+  if (!isUsable) {
     const message = 'A webhook needs a URL that begins with https:// or http://, without a user name.';
     throw invalid('url', 'WEBHOOK_URL_INVALID', message);
   }
+  if (Buffer.byteLength(url.href) > WEBHOOK_URL_MAX_BYTES)
+    throw invalid('url', 'WEBHOOK_URL_INVALID', `The URL of a webhook has at most ${WEBHOOK_URL_MAX_BYTES} bytes.`);
   const host = url.hostname.replace(/^\[|\]$/g, '');
   if (new AllowedTargets(node.streams.webhookTargets ?? NO_TARGETS).mayAllow(host)) return url.href;
   const description = isIP(host) === 0 ? 'name' : 'address';

@@ -315,6 +315,7 @@ describe('connections', () => {
     await start();
     const answer = await rawRequest(server.port, 'GET', '/healthz', { 'X-Large': 'x'.repeat(20_000) });
     expect(answer.status).toBe(431);
+    expect(answer.body).toContain('at most 16384 bytes');
   });
 });
 
