@@ -13,7 +13,7 @@ export const DRY_RUN_REASONS = {
   ],
   DRY_RUN_TOO_WIDE: [
     'FAILED_PRECONDITION',
-    'The node lacks some partitions, and the dry run has more than 50 transfers or transactions that may cross partitions.',
+    'Before rules version 5, a node that lacks partitions dry-runs at most 50 transfers or transactions that may cross partitions.',
     'Use `DryRunStream`, as the client does if it is permitted to, or fewer transfers.',
   ],
   DRY_RUN_IDLE: [
