@@ -106,7 +106,8 @@ export class ProducerCheck implements AppendCheck {
     const { keys } = this.machine.reader.producers;
     const offset = keys.find(key, this.logMicros());
     if (offset !== undefined) return [0, digest].includes(keys.digestOf(key)) ? offset : keyReusedError(key, offset);
-    if (keys.count >= MAX_IDEMPOTENCY_KEYS) return tooManyKeysError();
+    // Only a new key evicts the expired ones, so refusing it would keep the table full forever.
+    if (keys.count >= MAX_IDEMPOTENCY_KEYS && !keys.canEvict(this.logMicros())) return tooManyKeysError();
     batchChanges.keys.set(key, digest);
     return this.unlessMemoryIsFull('new idempotency keys');
   }
@@ -114,6 +115,11 @@ export class ProducerCheck implements AppendCheck {
   private unlessMemoryIsFull(what: string): RecordDecision {
     const shortage = this.memoryShortage?.();
     return shortage ? refusal('MEMORY_FULL', memoryFullText(shortage, what)) : 'new';
+  }
+
+  private hasRoomForProducer(): boolean {
+    const { producers } = this.machine.reader;
+    return producers.count < MAX_PRODUCERS || producers.canEvict(this.logMicros());
   }
 
   private checkSequence({ id, epoch, sequence }: ProducerSequence, batchChanges: UnappliedChanges): RecordDecision {
@@ -125,7 +131,7 @@ export class ProducerCheck implements AppendCheck {
       ? { epoch: newestUnapplied.epoch, next: newestUnapplied.sequence + 1 }
       : appliedProducer;
     if (producerState && epoch < producerState.epoch) return producerFencedError(epoch, producerState.epoch);
-    if (!producerState && this.machine.reader.producers.count >= MAX_PRODUCERS) return tooManyProducersError();
+    if (!producerState && !this.hasRoomForProducer()) return tooManyProducersError();
     const expectedSequence = producerState?.epoch === epoch ? producerState.next : 0;
     if (sequence > expectedSequence)
       return producerState ? sequenceGapError(sequence, expectedSequence) : unknownProducerError(sequence);

@@ -248,9 +248,13 @@ export interface CatalogReader {
 /** Recent writes of producers to this log, used to detect duplicates. */
 export interface ProducerReader {
   readonly count: number;
+  /** Whether a producer's record at `time` would evict an idle producer. */
+  canEvict(time: number): boolean;
   find(id: bigint): ProducerState | undefined;
   readonly keys: {
     readonly count: number;
+    /** Whether a new key at `time` would evict expired keys. */
+    canEvict(time: number): boolean;
     /** Returns the offset of the record that was written with this key, unless the key has expired at `time`. */
     find(key: string, time: number): number | undefined;
     /** Returns the `recordDigest` of the record that was written with this key, or 0 if it is not known. */

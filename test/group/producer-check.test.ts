@@ -1,4 +1,4 @@
-import { MAX_PRODUCERS, ProducerCheck } from '../../src/group/producer-check';
+import { MAX_IDEMPOTENCY_KEYS, MAX_PRODUCERS, ProducerCheck } from '../../src/group/producer-check';
 import { LedgerState } from '../../src/ledger/state';
 import { PRODUCER_RETENTION_MICROS } from '../../src/ledger/metadata/producer-table';
 import { payloadOf, type BatchHeader } from '../../src/log/batch';
@@ -26,7 +26,7 @@ class Leader {
   appliedTerm = 1;
   private lastIndex = 0;
   private readonly log: { readonly payload: Buffer; readonly count: number }[] = [];
-  private readonly state = new LedgerState();
+  readonly state = new LedgerState();
   private readonly check = new ProducerCheck(this.state, () => this.time);
 
   constructor(rules = 3) {
@@ -156,6 +156,20 @@ test('there is a limit on producers', () => {
   leader.apply();
   expect(leader.append(numbered(0, 1, BigInt(MAX_PRODUCERS + 1)))).toBe('TOO_MANY_PRODUCERS');
   expect(leader.append(numbered(1, 1, 1n))).toBe('append');
+  leader.apply();
+  leader.time += PRODUCER_RETENTION_MICROS + 1;
+  expect(leader.append(numbered(0, 1, BigInt(MAX_PRODUCERS + 1)))).toBe('append');
+});
+
+test('a partition at its limit of idempotency keys takes new ones a day later', () => {
+  const leader = new Leader();
+  leader.append(keyed('old'));
+  leader.apply();
+  jest.spyOn(leader.state.reader.producers.keys, 'count', 'get').mockReturnValue(MAX_IDEMPOTENCY_KEYS);
+  expect(leader.append(keyed('new'))).toBe('TOO_MANY_IDEMPOTENCY_KEYS');
+  leader.time += PRODUCER_RETENTION_MICROS + 1;
+  expect(leader.append(keyed('new'))).toBe('append');
+  jest.restoreAllMocks();
 });
 
 /** A state machine that lists the writes, and makes its decisions with the real ledger state. */

@@ -65,9 +65,14 @@ export class IdempotencyKeyTable {
     return this.pageAt(address).digests.readUIntLE(digestPositionOfEntry(address % PAGE_BYTES), DIGEST_BYTES);
   }
 
+  canEvict(time: number): boolean {
+    const oldest = this.pages[0];
+    return oldest !== undefined && oldest.time < time - this.retentionMicros;
+  }
+
   /** Adds a key. Keys of more than 255 bytes are ignored, but the API never accepts such a key. */
   add(key: string, offset: number, time: number, digest: number): void {
-    while (this.pages[0] && this.pages[0].time < time - this.retentionMicros) this.drop(this.pages.shift()!);
+    while (this.canEvict(time)) this.drop(this.pages.shift()!);
     const keyBytes = Buffer.from(key, 'utf8');
     if (keyBytes.length > KEY_MAX_BYTES) return;
     const entry = Buffer.allocUnsafe(HEADER_BYTES + keyBytes.length);

@@ -40,6 +40,11 @@ export class ProducerTable {
     return this.byId.size;
   }
 
+  canEvict(time: number): boolean {
+    const [oldest] = this.byId.values();
+    return oldest !== undefined && oldest.time < time - PRODUCER_RETENTION_MICROS;
+  }
+
   find(id: bigint): ProducerState | undefined {
     return this.byId.get(id);
   }
