@@ -51,7 +51,9 @@ export async function download(label: string): Promise<string> {
 export async function startAll(): Promise<void> {
   postgres = await startPostgres();
   archive = mkdtempSync(join(tmpdir(), 'ledger-console-archive-'));
-  const flags = [...STEADY, '--partitions', '4', '--webhook-allow', '127.0.0.1', '--archive-url', archive];
+  // At the default rate of heartbeats, the idle cluster would use as much processor time as the browser.
+  const timing = [...STEADY, '--heartbeat-interval', '500ms'];
+  const flags = [...timing, '--partitions', '4', '--webhook-allow', '127.0.0.1', '--archive-url', archive];
   cluster = await ClusterProcess.start({ nodes: 3, databases: [postgres.url, 'off', 'off'], flags });
   client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS });
   await writeMarketplaceData(client, 36);

@@ -11,6 +11,8 @@ import { ClientProxy } from './client-proxy';
 
 const TOKEN_SECONDS = 1800;
 const CALL_TIMEOUT_MS = 60_000;
+/** The scenarios create dozens of streams, whose heartbeats all pass through the proxies. */
+const FEW_HEARTBEATS = ['--heartbeat-interval', '250ms'];
 
 /** Three nodes behind proxies, with TLS, access tokens and a small quota. Only the second node has a projection. */
 export class ScenarioCluster {
@@ -50,7 +52,15 @@ export class ScenarioCluster {
       nodes: 3,
       tls: true,
       databases: ['off', this.postgres.url, 'off'],
-      flags: [...STEADY, ...oidc, '--partitions', String(partitions), '--max-calls-per-caller', '12'],
+      flags: [
+        ...STEADY,
+        ...FEW_HEARTBEATS,
+        ...oidc,
+        '--partitions',
+        String(partitions),
+        '--max-calls-per-caller',
+        '12',
+      ],
       flagsOf: (i, rpc) => {
         this.proxies[i]!.targetPort = Number(rpc.split(':')[1]);
         return ['--advertise-rpc-addr', this.proxies[i]!.address];

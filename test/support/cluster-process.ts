@@ -3,6 +3,6 @@ export { ClusterProcess, type ClusterOptions } from '../../src/bench/cluster-pro
 
 /**
  * Flags that keep the leader stable however busy the machine is, for tests that must not have unplanned elections. A
- * leader whose process exits is still replaced within a few heartbeats. Fewer heartbeats save processor time.
+ * leader whose process exits is still replaced as quickly as with the default flags.
  */
-export const STEADY: readonly string[] = ['--election-timeout', '5s-10s', '--heartbeat-interval', '250ms'];
+export const STEADY: readonly string[] = ['--election-timeout', '5s-10s'];
