@@ -59,8 +59,10 @@ export class OrderRates {
       const results = await runAlternating(lines.map(reporting), options);
       const searches: string[][] = [];
       for (const [i, { setup, shop }] of lines.entries()) {
-        if (options.search && shop && shop.options.database !== 'off')
-          searches.push([SETUPS[setup], ...(await this.search(shop, median(results[i]!, 'perSecond') / 2))]);
+        if (!options.search || !shop || shop.options.database === 'off') continue;
+        const perSecond = median(results[i]!, 'perSecond') / 2;
+        sayResult(`warm-up: ${(await this.search(shop, perSecond, this.warmUpSeconds)).join(', ')}`);
+        searches.push([SETUPS[setup], ...(await this.search(shop, perSecond, options.seconds))]);
       }
       const header = ['search for the newest order', 'orders/s meanwhile', 'answered', 'p50, ms', 'p99, ms'];
       return [this.rateTable(results), ...(searches.length > 0 ? [markdownTable(header, searches)] : [])].join('\n\n');
@@ -118,8 +120,8 @@ export class OrderRates {
   }
 
   /** Searches through all nodes in turn, while orders arrive at a fixed rate. Resolves to the cells of a row. */
-  private async search(shop: Shop, perSecond: number): Promise<string[]> {
-    const { nodes, seconds, signal } = this.options;
+  private async search(shop: Shop, perSecond: number, seconds: number): Promise<string[]> {
+    const { nodes, signal } = this.options;
     onStep(`searching at ${figure(perSecond)} orders/s`);
     const isOver = (elapsed: number): boolean => elapsed >= seconds || signal.aborted;
     let answered = 0;
