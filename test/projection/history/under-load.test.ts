@@ -1,0 +1,52 @@
+/** Queries and the projector share the only connection of the embedded Postgres, and must not starve each other. */
+import { type Database } from '../../../src/projection/database';
+import { EmbeddedHistory } from '../../../src/projection/history/embedded-history';
+import { HistoryService } from '../../../src/projection/history/history-service';
+import { ProjectionSession } from '../../../src/projection/session';
+import { makeTestDatabase, type TestDatabase } from '../databases';
+import { RandomHistory } from '../random-history';
+import { PartFeed } from '../part-feed';
+import { CLUSTER } from '../running-projector';
+
+const IDENTITY = { clusterId: CLUSTER, group: 0, projector: 'one' };
+let place: TestDatabase;
+let database: Database;
+let session: ProjectionSession;
+
+beforeAll(async () => {
+  place = await makeTestDatabase('embedded');
+  database = await place.open();
+  session = (await ProjectionSession.open(database, IDENTITY, new AbortController().signal, () => undefined))!;
+});
+
+afterAll(async () => {
+  await session?.close();
+  await place.remove();
+});
+
+test('a query does not wait for a transaction before each of its statements', async () => {
+  const history = new RandomHistory(1);
+  history.pollTimeoutMs = 1;
+  history.grow(50);
+  const feed = new PartFeed(session, history, false);
+  const writing = session.write((await feed.next())!, feed);
+  for (let i = 0; i < 10; i++) await database.query('SELECT 1');
+  const commitsDuringQuery = feed.commits;
+  await writing;
+  expect(commitsDuringQuery).toBe(1);
+  expect(feed.commits).toBeGreaterThan(2);
+});
+
+test.each([
+  ['running', 0],
+  ['starting', 1],
+] as const)('while the projector is %s, ten waiting queries read the checkpoint %i times', async (state, reads) => {
+  const embedded = new EmbeddedHistory();
+  embedded.use(database);
+  const rows = jest.spyOn(embedded, 'rows');
+  const service = new HistoryService(embedded, IDENTITY, () => 0);
+  service.onStatus({ state, why: '', checkpointIndex: 0, checkpointOffset: -1, rowsPerSecond: 0 });
+  const ask = () => service.execute({ kind: 'transfers', by: 'posting', limit: 1 }, { index: 1e6, offset: -1 }, 0);
+  await Promise.all(Array.from({ length: 10 }, () => expect(ask()).rejects.toMatchObject({ reason: 'BEHIND' })));
+  expect(rows).toHaveBeenCalledTimes(reads);
+});
