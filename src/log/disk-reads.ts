@@ -32,11 +32,11 @@ export class DiskReads {
 
   /**
    * Creates the reader of a log's segments.
-   * @param onDamage called whenever corruption is found, in addition to the error being thrown
+   * @param onDamage awaited whenever corruption is found, before the error is thrown and may end the process
    */
   constructor(
     files: FileSystem,
-    private readonly onDamage: (error: LogDamageError) => void = () => undefined,
+    private readonly onDamage: (error: LogDamageError, segment: Segment) => Promise<void>,
   ) {
     this.openFiles = new OpenFiles(files, MAX_OPEN_FILES);
   }
@@ -143,7 +143,7 @@ export class DiskReads {
       if (activeRead.firstIndex > from) throw compactedError(from, activeRead.firstIndex, error);
       if (isMissing(error) && activeRead.lastIndex < Number.MAX_SAFE_INTEGER) throw truncatedError(from, error);
       const damage = asDamage(error, segment, from);
-      if (damage instanceof LogDamageError) this.onDamage(damage);
+      if (damage instanceof LogDamageError) await this.onDamage(damage, segment);
       throw damage;
     } finally {
       this.activeReads.delete(activeRead);

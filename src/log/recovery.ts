@@ -1,6 +1,6 @@
 /**
- * Opens the log in a folder: completes changes that a crash interrupted, verifies everything, and removes a torn tail.
- * Refuses to open a log with other damage.
+ * Opens the log in a folder: completes changes that a crash interrupted, verifies the segments that have no summary,
+ * and removes a torn tail. Refuses to open a log with other damage.
  */
 
 import { join } from 'node:path';
@@ -20,6 +20,7 @@ import {
   segmentName,
 } from './segment-header';
 import { type Scan, scanSegment } from './segment-scan';
+import { readSummary, SUMMARY_SUFFIX } from './segment-summary';
 import { analyzeTail, adjustForShortFile } from './tail-analysis';
 import { TermRuns } from './term-runs';
 import { keepCopy, keepCopyIfSpace } from './torn-files';
@@ -47,6 +48,8 @@ export interface LogRecovery {
 
 export interface OpenedLog {
   readonly segments: readonly Segment[];
+  /** The segments that were not read, because they have a summary. */
+  readonly summarized: Set<Segment>;
   readonly terms: TermRuns;
   readonly end: LogBoundary;
   readonly recovery: LogRecovery;
@@ -65,6 +68,8 @@ export async function recover(files: SegmentFiles, options: RecoveryOptions): Pr
 
 class Recovery {
   private readonly segments: Segment[] = [];
+  private readonly summarized = new Set<Segment>();
+  private names: ReadonlySet<string> = new Set();
   private terms: TermRuns | undefined;
   /** End of the segments that have been opened so far. */
   private end: LogBoundary | undefined;
@@ -78,6 +83,7 @@ class Recovery {
   async run(): Promise<OpenedLog> {
     await this.finishReset();
     const names = await this.removeLeftovers();
+    this.names = new Set(names);
     const firstIndexes = names.map(firstIndexOf).filter((index) => index !== undefined);
     if (firstIndexes.length === 0) firstIndexes.push(await this.createFirstSegment());
     for (let i = 0; i < firstIndexes.length; i++) {
@@ -87,6 +93,7 @@ class Recovery {
     const lostAcknowledged = recordedLoss(await this.files.files.list(this.files.directory));
     return {
       segments: this.segments,
+      summarized: this.summarized,
       terms: this.terms!,
       end: this.end ?? last.before,
       recovery: {
@@ -140,6 +147,7 @@ class Recovery {
       this.terms ??= new TermRuns(header.before.index, header.before.term);
       const segment = new Segment({ path, header, capacity: size });
       segment.isOnDisk = true;
+      if (newer > 1 && (await this.restoreFromSummary(segment, nextFirst! - 1))) return;
       const scan = await this.scan(segment, file, newer < this.options.hashedSegments);
       if (newer <= 1) await this.rewriteHeaderAndLastFlush(path, scan.lastMark);
       this.end = scan.end;
@@ -149,6 +157,21 @@ class Recovery {
       else await this.recoverTail(segment, file, scan);
       this.segments.push(segment);
     });
+  }
+
+  /** Adds a segment without reading its batches. Returns false if they have to be read. */
+  private async restoreFromSummary(segment: Segment, lastIndex: number): Promise<boolean> {
+    const isWhole = segment.file.capacity === segment.header.fileBytes;
+    if (!isWhole || !this.names.has(segmentName(segment.firstIndex) + SUMMARY_SUFFIX)) return false;
+    const summary = await readSummary(this.files.files, segment, lastIndex);
+    if (!summary) return false;
+    segment.restore(summary);
+    for (const { from, term } of summary.terms) this.terms!.append(from, term);
+    this.terms!.append(lastIndex, summary.end.term);
+    this.end = summary.end;
+    this.segments.push(segment);
+    this.summarized.add(segment);
+    return true;
   }
 
   /**

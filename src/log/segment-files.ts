@@ -34,6 +34,7 @@ import {
   SEGMENT_SUFFIX,
   segmentName,
 } from './segment-header';
+import { SUMMARY_SUFFIX } from './segment-summary';
 
 /**
  * Suffix of a file that is preallocated for the next segment. Leftover files with this suffix are deleted when the log
@@ -335,10 +336,11 @@ export class SegmentFiles {
   }
 }
 
-/** Whether a file contains the outcomes of a segment that no longer exists. */
+/** Whether a file contains the outcomes or the summary of a segment that no longer exists. */
 export function isOrphan(name: string, names: ReadonlySet<string>): boolean {
-  if (!name.endsWith(SEGMENT_SUFFIX + OUTCOMES_SUFFIX)) return false;
-  return !names.has(name.slice(0, -OUTCOMES_SUFFIX.length));
+  return [OUTCOMES_SUFFIX, SUMMARY_SUFFIX].some(
+    (suffix) => name.endsWith(SEGMENT_SUFFIX + suffix) && !names.has(name.slice(0, -suffix.length)),
+  );
 }
 
 function headerDamageError(file: string): LogDamageError {

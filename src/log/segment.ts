@@ -11,6 +11,16 @@ export interface SegmentFile {
   readonly capacity: number;
 }
 
+type IndexRow = readonly [index: number, baseOffset: number, position: number];
+
+/** What a segment knows about its batches. */
+export interface SegmentContents {
+  readonly end: LogBoundary;
+  readonly position: number;
+  readonly firstTime: number | undefined;
+  readonly index: readonly IndexRow[];
+}
+
 /**
  * The in-memory state of a segment. When a batch is appended, a segment is chosen for the batch and space is reserved
  * in that segment. The batch is written later. The reserved space is enough to flush the batch on its own. Flushing
@@ -144,6 +154,18 @@ export class Segment {
     this.endsWithMark = false;
   }
 
+  contents(): Omit<SegmentContents, 'end'> {
+    return { position: this.position, firstTime: this.firstTime, index: this.index.rows() };
+  }
+
+  /** Takes the place of reading a complete segment. */
+  restore({ end, position, firstTime, index: rows }: SegmentContents): void {
+    for (const [index, baseOffset, at] of rows) this.index.add({ index, baseOffset }, at);
+    this.position = position;
+    this.firstTime = firstTime;
+    this.truncateSuffix(end);
+  }
+
   /** Stops the segment from accepting more batches. */
   close(): void {
     this.closed = true;
@@ -168,7 +190,7 @@ export class Segment {
 const SPACING_BYTES = 64 * 1024;
 
 /**
- * The positions of some of a segment's batches. The index is not stored on disk, but is rebuilt when the log is opened.
+ * The positions of some of a segment's batches. When the log is opened, they come from the segment or its summary.
  * The index needs three numbers for every 64 KiB of log, or about 40 MB for 100 GB of log.
  */
 export class SparseIndex {
@@ -180,12 +202,16 @@ export class SparseIndex {
    * Adds a batch to the index if the batch is far enough from the last indexed batch. Batches must be passed in log
    * order.
    */
-  add(header: BatchHeader, position: number): void {
+  add(header: Pick<BatchHeader, 'index' | 'baseOffset'>, position: number): void {
     const last = this.positions.at(-1);
     if (last !== undefined && position - last < SPACING_BYTES) return;
     this.indexes.push(header.index);
     this.offsets.push(header.baseOffset);
     this.positions.push(position);
+  }
+
+  rows(): IndexRow[] {
+    return this.indexes.map((index, i) => [index, this.offsets[i]!, this.positions[i]!]);
   }
 
   /** Removes the batches from `from` on. */

@@ -14,6 +14,7 @@ import { SegmentFiles } from './segment-files';
 import { SEGMENT_HEADER_BYTES } from './segment-header';
 import { SegmentPlanner, SegmentList } from './segment-list';
 import { readBoundarySync } from './segment-reader';
+import { SegmentSummaries } from './segment-summary';
 import { TailCache } from './tail-cache';
 import type { TermRuns } from './term-runs';
 
@@ -47,6 +48,8 @@ export interface SegmentedLogOptions {
    * the CRCs and the hash chain are checked.
    */
   readonly hashedSegments?: number;
+  /** This much of the newest log gets no summaries, so it is read and verified whenever the log is opened. */
+  readonly scannedBytes?: number;
   /** If given, new segments wait while the disk is full. Otherwise a full disk is fatal, like any failed write. */
   readonly space?: FreeSpaceMonitor | undefined;
   /** Called when a write or fsync has failed. The process must exit. */
@@ -81,6 +84,7 @@ const DEFAULTS = {
   cacheBytes: 64 * MIB,
   segmentAge: Infinity,
   hashedSegments: 2,
+  scannedBytes: 256 * MIB,
 };
 
 export type CompleteLogOptions = Required<SegmentedLogOptions>;
@@ -117,6 +121,7 @@ export class SegmentedLog implements LogStore {
   private readonly writer: LogWriter;
   private readonly reads: DiskReads;
   private readonly planner: SegmentPlanner;
+  private readonly summaries: SegmentSummaries;
   private end: LogBoundary;
   private lastDurableIndex: number;
   private closing: Promise<void> | undefined;
@@ -132,7 +137,11 @@ export class SegmentedLog implements LogStore {
     this.end = opened.end;
     this.lastDurableIndex = opened.end.index;
     this.cache = new TailCache(options.cacheBytes, opened.end.index + 1);
-    this.reads = new DiskReads(options.files, (error) => this.damage.report(error));
+    this.summaries = new SegmentSummaries(options.files, this.segments, this.terms, opened.summarized);
+    this.reads = new DiskReads(options.files, (error, segment) => {
+      this.damage.report(error);
+      return this.summaries.onDamage(segment);
+    });
     this.planner = new SegmentPlanner(files, options);
     this.writer = new LogWriter(files, (segment) => this.planner.prepareAfter(segment), options.largeFlushBytes, {
       onDurable: (index) => this.onIndexDurable(index),
@@ -340,6 +349,11 @@ export class SegmentedLog implements LogStore {
         .all()
         .filter(({ firstIndex, lastIndex }) => firstIndex <= Math.min(lastIndex, this.lastDurableIndex));
     return new LogScrub({ segments, durableIndex: () => this.lastDurableIndex, reads: this.reads, busy, onFailed });
+  }
+
+  /** Updates the summaries of old segments. A call must end before the next one, and before the log is closed. */
+  summarize(): Promise<void> {
+    return this.summaries.update(this.options.scannedBytes);
   }
 
   /** Calls `onFatal` if the files of the log were deleted or replaced. Call this about once a second. */

@@ -1,6 +1,6 @@
 import { lastIndexWhere } from './binary-search';
 
-interface TermRun {
+export interface TermRun {
   readonly from: number;
   readonly term: number;
 }
@@ -37,6 +37,11 @@ export class TermRuns {
   termAt(index: number): number | undefined {
     if (index < this.boundary || index > this.lastIndex) return undefined;
     return this.runs[this.runAt(index)]!.term;
+  }
+
+  /** Returns the runs that begin with an entry from `first` to `last`. */
+  beginningIn(first: number, last: number): TermRun[] {
+    return this.runs.slice(this.runAt(first - 1) + 1, this.runAt(last) + 1);
   }
 
   /** Removes the entries at or after `from`. The entry at `boundary` is always kept. */

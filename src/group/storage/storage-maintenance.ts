@@ -37,12 +37,13 @@ const RESERVE_FILE_INTERVAL_MS = 1_000;
 const DIRECTORY_CHECK_INTERVAL_MS = 1_000;
 
 /**
- * Periodic storage maintenance: scrubbing, age-based retention, creating the reserve file, and retrying snapshots that
- * failed on a full disk.
+ * Periodic storage maintenance: scrubbing, age-based retention, summaries of segments, creating the reserve file, and
+ * retrying snapshots that failed on a full disk.
  */
 export class StorageMaintenance {
   private readonly scrub: LogScrub;
   private retentionRun: Promise<void> | undefined;
+  private summaryRun: Promise<void> | undefined;
   private reserveFileCreation: Promise<void> | undefined;
   private timerCancellers: (() => void)[] = [];
   /** The log's batch count at the last call of `isBusy`. */
@@ -67,7 +68,10 @@ export class StorageMaintenance {
     this.timerCancellers = [
       scheduler.every(SCRUB_INTERVAL_MS, () => this.scrub.tick()),
       scheduler.every(SNAPSHOT_RETRY_INTERVAL_MS, () => snapshotter.runMaintenance()),
-      scheduler.every(RETENTION_INTERVAL_MS, () => this.enforceRetention()),
+      scheduler.every(RETENTION_INTERVAL_MS, () => {
+        this.enforceRetention();
+        this.summarize();
+      }),
       scheduler.every(RESERVE_FILE_INTERVAL_MS, () => this.createReserveFile()),
       scheduler.every(DIRECTORY_CHECK_INTERVAL_MS, () => this.options.log.checkFileStillExists()),
     ];
@@ -78,6 +82,7 @@ export class StorageMaintenance {
     for (const stop of this.timerCancellers.splice(0)) stop();
     this.scrub.stop();
     await this.retentionRun;
+    await this.summaryRun;
     await this.reserveFileCreation;
   }
 
@@ -103,6 +108,15 @@ export class StorageMaintenance {
       .finally(() => {
         this.retentionRun = undefined;
       });
+  }
+
+  private summarize(): void {
+    const { log, space, events } = this.options;
+    if (this.summaryRun || space?.hasSpaceFor(0) === false) return;
+    this.summaryRun = log
+      .summarize()
+      .catch((error: unknown) => events.warn({ err: error }, 'old segments were not summarized; trying again'))
+      .finally(() => (this.summaryRun = undefined));
   }
 
   /**
