@@ -38,7 +38,7 @@ export class HistoryRefusal extends Error {
 const MAX_WAITING = 256;
 /** How often to check whether the projection has caught up, in case the projector does not report its progress. */
 const POLL_INTERVAL_MS = 25;
-/** A projector that writes reports at least this often, unless it is stuck and another node may have taken over. */
+/** How often to check while a running projector reports nothing. It may be stuck, and another node may have taken over. */
 const REPORT_TIMEOUT_MS = 1_000;
 /**
  * How long to wait for a paused projection before refusing queries. The wait is worthwhile because the projector's next
@@ -52,8 +52,9 @@ export class HistoryService {
   private projectedPosition: AsOf = { index: 0, offset: -1 };
   private pausedSince: number | undefined;
   private pauseReason = '';
-  /** Until this time, the projector's reports make it unnecessary to read the checkpoint. */
-  private reportedUntil = -Infinity;
+  private isProjectorRunning = false;
+  /** The checkpoint is not read before this time. */
+  private nextReadAt = -Infinity;
   private checkpointRead: Promise<void> | undefined;
   private readonly slots: SlotQueue;
   private readonly progressSignal = new ChangeSignal();
@@ -78,7 +79,8 @@ export class HistoryService {
   onStatus({ state, why: pauseReason, checkpointIndex, checkpointOffset }: ProjectionStatus): void {
     this.pauseReason = pauseReason;
     if (state === 'running') this.projectedPosition = { index: checkpointIndex, offset: checkpointOffset };
-    this.reportedUntil = state === 'running' ? this.monotonic() + REPORT_TIMEOUT_MS : -Infinity;
+    this.isProjectorRunning = state === 'running';
+    this.nextReadAt = this.isProjectorRunning ? this.monotonic() + REPORT_TIMEOUT_MS : -Infinity;
     if (state === 'paused' && pauseReason !== STANDBY_REASON) this.pausedSince ??= this.monotonic();
     else this.pausedSince = undefined;
     this.progressSignal.notify();
@@ -108,7 +110,7 @@ export class HistoryService {
       );
       if (queryResult) return queryResult as HistoryResultOf<Q>;
       this.projectedPosition = { index: 0, offset: -1 };
-      this.reportedUntil = -Infinity;
+      this.nextReadAt = -Infinity;
       if (this.monotonic() >= deadline) throw this.behindError(required);
       await this.progressSignal.next(POLL_INTERVAL_MS);
     }
@@ -132,7 +134,7 @@ export class HistoryService {
   private async waitFor(required: AsOf, deadline: number): Promise<void> {
     while (!covers(this.projectedPosition, required)) {
       // Waiting queries share one read, because their polling would slow down the projection that they wait for.
-      if (this.monotonic() >= this.reportedUntil)
+      if (this.monotonic() >= this.nextReadAt)
         await (this.checkpointRead ??= this.readCheckpoint().finally(() => (this.checkpointRead = undefined)));
       if (covers(this.projectedPosition, required)) return;
       const now = this.monotonic();
@@ -149,6 +151,7 @@ export class HistoryService {
 
   /** Reads the checkpoint from the database, because the projection may be written by another node. */
   private async readCheckpoint(): Promise<void> {
+    if (this.isProjectorRunning) this.nextReadAt = this.monotonic() + REPORT_TIMEOUT_MS;
     try {
       const reachedPosition = await readProjectedPosition(this.database, this.owner.group, this.owner.clusterId);
       if (reachedPosition) this.projectedPosition = reachedPosition;

@@ -38,15 +38,19 @@ test('a query does not wait for a transaction before each of its statements', as
 });
 
 test.each([
-  ['running', 0],
-  ['starting', 1],
-] as const)('while the projector is %s, ten waiting queries read the checkpoint %i times', async (state, reads) => {
+  ['running', 0, 0],
+  ['running', 5_000, 1],
+  ['starting', 0, 2],
+] as const)('after the status %s and %i ms, twenty queries read the checkpoint %i times', async (state, ms, reads) => {
+  let now = 0;
   const embedded = new EmbeddedHistory();
   embedded.use(database);
   const rows = jest.spyOn(embedded, 'rows');
-  const service = new HistoryService(embedded, IDENTITY, () => 0);
+  const service = new HistoryService(embedded, IDENTITY, () => now);
   service.onStatus({ state, why: '', checkpointIndex: 0, checkpointOffset: -1, rowsPerSecond: 0 });
+  now += ms;
   const ask = () => service.execute({ kind: 'transfers', by: 'posting', limit: 1 }, { index: 1e6, offset: -1 }, 0);
-  await Promise.all(Array.from({ length: 10 }, () => expect(ask()).rejects.toMatchObject({ reason: 'BEHIND' })));
+  for (let round = 0; round < 2; round++)
+    await Promise.all(Array.from({ length: 10 }, () => expect(ask()).rejects.toMatchObject({ reason: 'BEHIND' })));
   expect(rows).toHaveBeenCalledTimes(reads);
 });
