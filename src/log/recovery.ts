@@ -11,7 +11,7 @@ import { LogDamageError, LogVersionError } from './log-errors';
 import type { LogBoundary } from './log-store';
 import { recordedLoss, recordLoss } from './lost-entries';
 import { Segment } from './segment';
-import { isOrphan, RESET_MARKER_FILE, type SegmentFiles, SPARE_SUFFIX } from './segment-files';
+import { isOrphan, RESET_MARKER_FILE, type SegmentFiles, SPARE_SUFFIX, SUMMARY_SUFFIX } from './segment-files';
 import {
   decodeSegmentHeader,
   firstIndexOf,
@@ -20,7 +20,7 @@ import {
   segmentName,
 } from './segment-header';
 import { type Scan, scanSegment } from './segment-scan';
-import { readSummary, SUMMARY_SUFFIX } from './segment-summary';
+import { readSummary } from './segment-summary';
 import { analyzeTail, adjustForShortFile } from './tail-analysis';
 import { TermRuns } from './term-runs';
 import { keepCopy, keepCopyIfSpace } from './torn-files';

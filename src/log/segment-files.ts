@@ -34,7 +34,6 @@ import {
   SEGMENT_SUFFIX,
   segmentName,
 } from './segment-header';
-import { SUMMARY_SUFFIX } from './segment-summary';
 
 /**
  * Suffix of a file that is preallocated for the next segment. Leftover files with this suffix are deleted when the log
@@ -46,6 +45,7 @@ export const SPARE_SUFFIX = '.spare';
 export const RESET_MARKER_FILE = 'reset.pending';
 
 export const OUTCOMES_SUFFIX = '.outcomes';
+export const SUMMARY_SUFFIX = '.summary';
 
 interface Spare {
   readonly file: RandomAccessFile;

@@ -8,10 +8,10 @@ import { crc32 } from 'node:zlib';
 import { type FileSystem, FileSystemError, readBytes, unlinkIfExists, withFile } from '../platform/files';
 import type { LogBoundary } from './log-store';
 import type { Segment, SegmentContents } from './segment';
+import { SUMMARY_SUFFIX } from './segment-files';
 import type { SegmentList } from './segment-list';
 import type { TermRun, TermRuns } from './term-runs';
 
-export const SUMMARY_SUFFIX = '.summary';
 const VERSION = 1;
 const CRC_BYTES = 4;
 /** The summary of the largest segment has less than 1 MiB, unless it spans very many elections. */
