@@ -56,7 +56,7 @@ async function fromCommand({ addresses, credentials }) {
 }
 
 /**
- * Waits until the transfer appears in the projection. The databases start after the nodes and at low priority, which
+ * Waits until the transfer appears in the projection. The databases start after the nodes, which
  * can take minutes on a busy machine. Polling with a new process each time would use the CPU that they need.
  */
 async function untilRow(addresses, credentials) {
