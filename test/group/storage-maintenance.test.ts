@@ -230,3 +230,11 @@ describe('the scrub of a node', () => {
     expect(kit.files.openFiles).toBe(0);
   });
 });
+
+test('old segments are summarized regularly, also without retention', async () => {
+  const { kit, clock, maintenance } = await keep({});
+  const summarize = jest.spyOn(kit.storage.log, 'summarize');
+  for (let i = 0; i < 2; i++) await clock.pass(6_000, 1);
+  await maintenance.stop();
+  expect(summarize).toHaveBeenCalledTimes(2);
+});
