@@ -1,9 +1,8 @@
-import { readHeader } from '../log/batch';
-import { OUTCOME_ROW_BYTES } from '../ledger/commands/outcome-row';
 import { LogRangeError } from '../log/log-errors';
 import type { LogStore } from '../log/log-store';
 import type { FetchResult, FetchedBatch, ProjectionSource } from '../projection/source';
 import type { ChangeSignal } from '../platform/change-signal';
+import { withOutcomes } from './storage/batch-outcomes';
 import {
   firstMissingOutcome,
   type OutcomeDamageError,
@@ -55,16 +54,8 @@ export class ProjectionFeed implements ProjectionSource {
     const { log, appliedIndex, readOutcomes } = this.options;
     if (fromIndex < log.firstIndex || fromIndex > appliedIndex()) return [];
     const fetchedBatches: FetchedBatch[] = [];
-    for (const batch of await log.read(fromIndex, maxBytes)) {
-      const header = readHeader(batch);
-      if (header.index > appliedIndex()) break;
-      const outcomes =
-        header.count === 0 ? Buffer.alloc(0) : await readOutcomes(header.baseOffset, header.count, [batch]);
-      if (outcomes.length !== header.count * OUTCOME_ROW_BYTES) {
-        throw new Error(
-          `Batch ${header.index} has ${header.count} records, but ${outcomes.length} bytes of outcomes are stored for them.`,
-        );
-      }
+    const batches = (await log.read(fromIndex, maxBytes)).slice(0, appliedIndex() + 1 - fromIndex);
+    for await (const { batch, header, outcomes } of withOutcomes(batches, readOutcomes)) {
       const firstMissingOrdinal = header.count === 0 ? -1 : firstMissingOutcome(batch, outcomes);
       if (firstMissingOrdinal >= 0) throw this.options.damageAt(header.baseOffset + firstMissingOrdinal);
       fetchedBatches.push({ batch, outcomes });

@@ -92,7 +92,7 @@ describe('ProjectionFeed', () => {
   test('outcomes that do not match their batch never reach the projection', async () => {
     world.rowBytes = 63;
     await expect(world.feed.fetch(2, ALL)).rejects.toThrow(
-      'Batch 2 has 2 records, but 126 bytes of outcomes are stored',
+      '252 bytes of outcomes are stored for the 4 records from offset 0',
     );
   });
 });

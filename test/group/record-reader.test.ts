@@ -86,12 +86,12 @@ describe('RecordReader', () => {
   const page = (from: number, maxBytes = ALL): Promise<RecordPage> => world.reader.page(from, maxBytes, 1_000);
 
   test('ends a page early if reading is slow, and continues on the next page', async () => {
-    for (const value of ['a', 'b', 'c']) world.values([value]);
+    for (const value of ['a', 'b', 'c']) world.values(Array(1_000).fill(value));
     await world.apply();
     world.msPerRead = 300;
-    expect((await page(0)).records.map(({ offset }) => offset)).toEqual([0, 1]);
+    expect((await page(0)).records.map(({ offset }) => offset)).toEqual([...Array(2_000).keys()]);
     world.msPerRead = 10_000;
-    expect(seen(await page(2))).toEqual([[2, 'c']]);
+    expect(seen(await page(2_000))).toEqual(Array.from({ length: 1_000 }, (_, i) => [2_000 + i, 'c']));
   });
 
   test('returns consecutive offsets across batches and chunks, and omits records without an offset', async () => {

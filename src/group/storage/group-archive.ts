@@ -50,7 +50,7 @@ export function throwArchiveUnavailable(cause: unknown): never {
  * Returns a `RecordSource` for the archived entries that come before the local log. The source is meant for one read.
  */
 export function archivedRecords(history: GroupHistory, local: Pick<LogStore, 'firstIndex'>): RecordSource {
-  const outcomesByBatch = new Map<Buffer | undefined, Buffer>();
+  const outcomesByBatch = new Map<Buffer, Buffer>();
   return {
     log: {
       firstOffset: 0,
@@ -62,11 +62,13 @@ export function archivedRecords(history: GroupHistory, local: Pick<LogStore, 'fi
         return archivedBatches.map(({ batch }) => batch);
       },
     },
-    async readOutcomes(offset, count, [batch]) {
-      const outcomes = outcomesByBatch.get(batch);
-      if (!batch || !outcomes) throw new Error(`The batch with offset ${offset} was not read from the archive.`);
-      const from = (offset - readHeader(batch).baseOffset) * OUTCOME_ROW_BYTES;
-      return outcomes.subarray(from, from + count * OUTCOME_ROW_BYTES);
+    async readOutcomes(offset, count, batches) {
+      const parts = batches.map((batch) => {
+        const outcomes = outcomesByBatch.get(batch);
+        if (!outcomes) throw new Error(`The batches from offset ${offset} were not read from the archive.`);
+        return outcomes.subarray(Math.max(0, offset - readHeader(batch).baseOffset) * OUTCOME_ROW_BYTES);
+      });
+      return Buffer.concat(parts).subarray(0, count * OUTCOME_ROW_BYTES);
     },
   };
 }

@@ -32,15 +32,16 @@ export async function readWithRepair<T>(
   read: () => Promise<T>,
   repair: OutcomeManager['repair'],
 ): Promise<T | undefined> {
-  for (let repairedOffset = -1; ;) {
+  const repairedOffsets = new Set<number>();
+  for (;;) {
     try {
       return await read();
     } catch (error) {
       if (error instanceof LogDamageError) return undefined;
-      if (!(error instanceof OutcomeDamageError) || error.offset <= repairedOffset) throw error;
+      if (!(error instanceof OutcomeDamageError) || repairedOffsets.has(error.offset)) throw error;
       if (!(await repair(error))) return undefined;
-      // The next attempt may find more corrupt outcomes after this offset.
-      repairedOffset = error.offset;
+      // The next attempt may find more damage. Missing outcomes are noticed last, so it may lie before this offset.
+      repairedOffsets.add(error.offset);
     }
   }
 }

@@ -12,6 +12,7 @@ import {
   type HoldLookup,
   type LedgerCodeLookup,
 } from '../../ledger/commands/record-value';
+import { type BatchWithOutcomes, withOutcomes } from './batch-outcomes';
 import { archivedRecords, type GroupHistory, type RecordSource } from './group-archive';
 import { type OutcomeDamageError, readWithRepair } from './outcome-manager';
 import { decidedRecord } from '../../ledger/splits/leg-records';
@@ -42,10 +43,7 @@ interface RecordReaderOptions extends RecordSource {
  */
 const RECORD_OVERHEAD_BYTES = 32;
 const RETRY_AFTER_MS = 500;
-/**
- * A page ends after this time. Each batch costs a disk read, so on a busy node, a full page of small batches could miss
- * its deadline in every attempt.
- */
+/** A page ends after this time. Otherwise, on a busy node, a full page could miss its deadline in every attempt. */
 const MAX_PAGE_MS = 500;
 
 /** Reads committed records and their outcomes by offset. */
@@ -128,38 +126,33 @@ export class RecordReader {
     let bytes = 0;
     let offset = from;
     let index = from < log.firstOffset || from >= nextOffset ? undefined : await log.indexOfOffset(from);
-    while (index !== undefined && offset < nextOffset && (bytes < maxBytes || records.length === 0)) {
-      const batches = await log.read(index, Math.max(1, maxBytes - bytes));
+    while (index !== undefined && offset < nextOffset) {
+      const stored: readonly Buffer[] = await log.read(index, Math.max(1, maxBytes - bytes));
+      const batches = stored.filter((batch) => readHeader(batch).index <= this.options.appliedIndex());
       if (batches.length === 0) break;
-      for (const batch of batches) {
-        const header = readHeader(batch);
+      for await (const entry of withOutcomes(batches, source.readOutcomes, offset)) {
+        const { header } = entry;
         index = header.index + 1;
-        const isLate = records.length > 0 && now() >= endAt;
-        if (isLate || header.index > this.options.appliedIndex())
-          return { records, firstOffset: this.firstOffset, nextOffset };
         if (header.count === 0) continue;
-        bytes += await this.addRecords(source, batch, header, offset, maxBytes - bytes, records);
+        bytes += this.addRecords(entry, offset, maxBytes - bytes, records);
         offset = header.baseOffset + header.count;
-        if (bytes >= maxBytes) break;
+        if (bytes >= maxBytes || now() >= endAt) return { records, firstOffset: this.firstOffset, nextOffset };
       }
     }
     return { records, firstOffset: this.firstOffset, nextOffset };
   }
 
   /**
-   * Appends the records of one batch to `into`, starting at offset `from`, up to `remainingBytes`. Resolves to the
+   * Appends the records of one batch to `into`, starting at offset `from`, up to `remainingBytes`. Returns the
    * number of bytes added.
    */
-  private async addRecords(
-    source: RecordSource,
-    batch: Buffer,
-    header: BatchHeader,
+  private addRecords(
+    { batch, header, outcomes }: BatchWithOutcomes,
     from: number,
     remainingBytes: number,
     into: LogRecordView[],
-  ): Promise<number> {
+  ): number {
     const skippedCount = Math.max(0, from - header.baseOffset);
-    const outcomes = await source.readOutcomes(header.baseOffset + skippedCount, header.count - skippedCount, [batch]);
     let ordinal = 0;
     let bytes = 0;
     for (const chunk of chunksOf(batch, header)) {
