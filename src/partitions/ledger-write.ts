@@ -251,7 +251,7 @@ export class LedgerWrite {
         await partitions.reach(writer.positions, writer.remainingMs());
         rows = await read();
       }
-      writer.storeOutcomes(part.callIndexes, rows, committed, outcomes);
+      writer.storeOutcomes(part.callIndexes, withRetriesUnconfirmed(part, rows), committed, outcomes);
     };
     await awaitAllWrites(parts.map(write));
   }
@@ -302,6 +302,20 @@ export class LedgerWrite {
 
 function unfinishedOf(units: readonly Unit[], outcomes: readonly Outcome[]): Unit[] {
   return units.filter((unit) => outcomesOf(unit, outcomes).some(isUnfinished));
+}
+
+/**
+ * Leaves the retries of successful cross-partition transfers to the coordinator. The payer's partition knows neither
+ * whether a round has reached the payee yet, nor the payee's log position, which the consistency token needs.
+ */
+function withRetriesUnconfirmed({ crossTransfers }: DirectPart, rows: readonly OutcomeRow[]): readonly OutcomeRow[] {
+  const result = [...rows];
+  for (const { index } of crossTransfers) {
+    const row = rows[index] as OutcomeRow;
+    if (row.replayed && row.result === ResultCode.OK)
+      result[index] = { ...row, result: ResultCode.TRANSFER_UNDER_WAY, amount: 0n, amountMoved: 0n };
+  }
+  return result;
 }
 
 function partsOf(requests: readonly DirectRequest[]): DirectPart[] {

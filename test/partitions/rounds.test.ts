@@ -2,6 +2,7 @@
 import { uuidForPartition } from '../../src/client';
 import { type Command } from '../../src/ledger/commands/commands';
 import { normaliseId } from '../../src/ledger/commands/identifiers';
+import { decodePositions, type GroupPosition } from '../../src/placement/consistency-token';
 import {
   adjust,
   createLedger,
@@ -15,6 +16,7 @@ import {
   update,
   voids,
 } from '../ledger/ledger-under-test';
+import { until } from '../projection/until';
 import { encodePackedRows } from '../support/record-bytes';
 import { FundedPartitions, pay } from './funded-partitions';
 import { letRequestsAdvance, nameOf } from './in-memory-partitions';
@@ -77,6 +79,38 @@ test("a hold can be posted while its creation is on the way to the payee's parti
   let posted;
   await delayed(2, 'apply_round', linked('order', hold()), () => void (posted = partitions.results(postPart())));
   expect([await posted, await partitions.balances('a', 'c')]).toEqual([['ok'], ['9800/300/0', '10200/0/300']]);
+});
+
+test("the token of a repeated plain transfer covers the payee's partition", async () => {
+  const submit = async () => {
+    const { outcomes, token } = await partitions.ledger.submit([pay('x', 'd', 'c')], {
+      subject: '',
+      deadlineMs: 60_000,
+    });
+    const positions = decodePositions(partitions.source.clusterId, token) as GroupPosition[];
+    return { outcome: outcomes[0], index: positions.find(({ group }) => group === 2)?.index };
+  };
+  const [first, again] = [await submit(), await submit()];
+  expect(again.outcome).toMatchObject({ ...first.outcome, replayed: true });
+  expect(again.index).toBeGreaterThanOrEqual(first.index!);
+});
+
+test("a repeated plain transfer is not acknowledged before its round has reached the payee's partition", async () => {
+  const commit = partitions.holdBack(0, 'commit_round');
+  const locking = partitions.results(...linked(uuidForPartition(1), pay(uuidForPartition(1), 'd', 'b')));
+  await commit.arrived;
+  const payment = pay(uuidForPartition(1), 'd', 'c');
+  let again;
+  let early;
+  const first = delayed(2, 'apply_round', [payment], async () => {
+    await until('the payer has applied the round', () => !partitions.groups[1]!.reader.rounds.status().hasLocks);
+    again = partitions.results(payment);
+    early = await Promise.race([again, letRequestsAdvance()]);
+  });
+  await letRequestsAdvance();
+  commit.release();
+  expect([await locking, await first, await again]).toEqual([['ok'], ['ok'], [expect.stringMatching(/^ok./)]]);
+  expect(early).toBeUndefined();
 });
 
 test('reads show a new payer from the commit point of its first payment on', async () => {
