@@ -7,6 +7,7 @@ import type { StateMachine } from '../../src/raft/replica/state-machine';
 import { FrameType } from '../../src/raft/transport/frame';
 import { decodeMessage } from '../../src/raft/transport/message-decoder';
 import { encodeMessage } from '../../src/raft/transport/message-encoder';
+import { timeZoneOf } from '../../src/text/time-zones';
 import { SeededRandom } from '../support/seeded-random';
 import { Calls, type Callee } from './calls';
 import { ClientHistory, type RunReport } from './client-history';
@@ -140,6 +141,8 @@ export class Simulation implements SimWorld {
 
   /** Rejects with SimulationFailure. */
   async run(): Promise<SimulationReport> {
+    // A process loads a zone only once, in real turns of the event loop, so its first seed would differ from later ones.
+    timeZoneOf('Europe/Berlin', Date.now());
     try {
       await this.format();
       const scenario = this.partitions > 1 ? new PartitionedScenario(this) : new OnePartitionScenario(this);
