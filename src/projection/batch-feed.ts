@@ -20,6 +20,11 @@ export class BatchFeed {
     private readonly maxBytes: number,
   ) {}
 
+  /** Whether a request still waits for its response. */
+  get isWaiting(): boolean {
+    return this.inFlight;
+  }
+
   /**
    * Requests the batches starting at `fromIndex`. Does nothing if a request is in flight or its result is still unread.
    */

@@ -73,6 +73,8 @@ export interface Database extends Queries {
    * locks) cannot be relied on between transactions.
    */
   readonly isPooled: boolean;
+  /** Like `query`, for a SELECT whose plan is worth keeping. Each text needs a name of its own. */
+  prepared(name: string, sql: string, parameters: readonly (string | null)[]): Promise<QueryResult>;
   /**
    * Runs `work` in a transaction. Commits if `work` resolves, and rolls back if `work` rejects. Only one transaction
    * may run at a time.
@@ -86,6 +88,18 @@ export interface Database extends Queries {
   maintain(schema?: string): Promise<void>;
   close(): Promise<void>;
 }
+
+/**
+ * Settings for history statements. Planning has to consider every part of the transfers table, so each statement is
+ * planned only once. Executing the plan opens only the parts that can contain the parameter values. Sequential and
+ * bitmap scans are disabled because the planner prefers those scans on new tables, which have no statistics yet.
+ */
+export const PLAN_ONCE_SETTINGS = {
+  plan_cache_mode: 'force_generic_plan',
+  enable_seqscan: 'off',
+  enable_bitmapscan: 'off',
+  jit: 'off',
+} as const;
 
 /** Timeout for a statement that scans a whole table or table part, such as creating an index or altering a table. */
 export const FULL_SCAN_TIMEOUT_MS = 24 * 3600 * 1000;

@@ -41,12 +41,13 @@ export class MemoryLimit {
   };
 }
 
-/** The part of Emscripten's NODEFS through which Postgres changes existing files. */
+/** The part of Emscripten's NODEFS through which Postgres lists and changes existing files. */
 interface HostFileSystem {
   realPath(node: object): string;
   /** Turns an error of the host into one that Postgres sees. */
   tryFSOperation(operation: () => void): void;
   readonly node_ops: {
+    readdir: (node: object) => string[];
     setattr: (node: object, attributes: { readonly size?: number }) => void;
     rename: (node: object, newParent: object, newName: string) => void;
     unlink: (parent: object, name: string) => void;
@@ -83,14 +84,46 @@ export function beforeFileChanges(report: (path: string, start: number, end: num
       return write(stream, buffer, offset, length, at);
     };
   };
+  return beforeStart('file changes', install);
+}
+
+/**
+ * A start from a checkpoint looks like a crash to Postgres, which then empties each table whose init fork it finds in a
+ * directory listing (storage/file/reinit.c). The tables of a checkpoint are complete, so this extension hides those forks.
+ */
+export const KEEP_UNLOGGED_TABLES: Extension = beforeStart('unlogged tables', ({ FS }) => {
+  const operations = FS.filesystems.NODEFS.node_ops;
+  const { readdir } = operations;
+  operations.readdir = (node) => readdir(node).filter((name) => !/^\d+_init$/.test(name));
+});
+
+function beforeStart(name: string, install: PreRunHook): Extension {
   return {
-    name: 'file changes',
+    name,
     setup: (_database, options: { readonly preRun?: readonly PreRunHook[] }) =>
       Promise.resolve({ emscriptenOpts: { ...options, preRun: [...(options.preRun ?? []), install] } }),
   };
 }
 
-/** Whether Postgres has recorded a clean shutdown. Otherwise its next start would empty all unlogged tables. */
+/**
+ * Writes all changes to the files, without syncing them. CHECKPOINT alone skips the pages of unlogged tables. This needs
+ * the library of pg_buffercache, whose function is declared only for the moment, so that the schema stays as it is.
+ */
+export async function writeAllPages(pglite: PGlite): Promise<void> {
+  const results = await pglite.exec(`
+    BEGIN;
+    CREATE FUNCTION public.evict_pages(OUT evicted integer, OUT flushed integer, OUT skipped integer)
+      LANGUAGE C AS '$libdir/pg_buffercache', 'pg_buffercache_evict_all';
+    SELECT skipped::text FROM public.evict_pages();
+    ROLLBACK;
+    CHECKPOINT;
+    SELECT 'done'`);
+  // PGlite swallows WebAssembly failures, so the last row shows that all statements have run.
+  const [eviction, end] = results.flatMap(({ rows }) => rows);
+  if (eviction?.['skipped'] !== '0' || !end) throw new Error('Postgres did not write all pages.');
+}
+
+/** Whether Postgres has recorded a clean shutdown. Otherwise its unlogged tables may be incomplete. */
 export function isShutDown(dataDir: string): boolean {
   return readFileSync(join(dataDir, 'global', 'pg_control')).readInt32LE(CONTROL_FILE_STATE_AT) === STATE_SHUT_DOWN;
 }

@@ -16,8 +16,16 @@ import {
   type TextRow,
   type Transaction,
 } from './database';
-import { beforeFileChanges, EmbeddedBackend, isShutDown, MemoryLimit } from './embedded-backend';
+import {
+  beforeFileChanges,
+  EmbeddedBackend,
+  isShutDown,
+  KEEP_UNLOGGED_TABLES,
+  MemoryLimit,
+  writeAllPages,
+} from './embedded-backend';
 import { EmbeddedFolder } from './embedded-folder';
+import { EmbeddedPlans } from './embedded-plans';
 import { EmbeddedStatement, type StatementSupervisor } from './embedded-statement';
 
 /**
@@ -64,17 +72,20 @@ export class EmbeddedDatabase implements Database {
   readonly isPooled = false;
   private breakingError: Error | undefined;
   private allTypeParsers: typeof textParsers | undefined;
-  /** Settles when all earlier work has ended. PGlite has such a queue too, but a checkpoint replaces PGlite. */
+  /** Settles when all earlier work has ended. PGlite has such a queue too, but checkpoints and prepared statements need several calls. */
   private queueTail: Promise<unknown> = Promise.resolve();
   private sinceCheckpoint = { startedAt: performance.now(), workMs: 0 };
+  private plans: EmbeddedPlans | undefined;
   private hasFailedCheckpoint = false;
   private idleTimer: NodeJS.Timeout | undefined;
   readonly query: Queries['query'] = (sql, parameters) => this.inTurn((runner) => runner.query(sql, parameters));
   readonly table: Queries['table'] = (sql, parameters) => this.inTurn((runner) => runner.table(sql, parameters));
   readonly script: Queries['script'] = (sql) => this.inTurn((runner) => runner.script(sql));
+  readonly prepared: Database['prepared'] = (_name, sql, parameters) =>
+    this.inTurn(() => this.runStatement(() => this.runPrepared(sql, parameters)));
 
   private constructor(
-    private pglite: PGlite,
+    private readonly pglite: PGlite,
     private readonly folder: EmbeddedFolder,
     private readonly memory: MemoryLimit,
     private readonly supervisor: StatementSupervisor | undefined,
@@ -125,17 +136,12 @@ export class EmbeddedDatabase implements Database {
     this.idleTimer = timer.unref();
   }
 
-  /**
-   * Postgres writes unlogged tables completely only when it shuts down, so a checkpoint restarts it. The next statement
-   * reports a failure.
-   */
+  /** The next statement reports a failure. */
   private async saveCheckpoint(): Promise<void> {
     if (this.breakingError) return;
     try {
-      await this.pglite.close();
-      if (!isShutDown(this.folder.dataDir)) throw new Error('Postgres did not shut down. The disk may be full.');
+      await writeAllPages(this.pglite);
       this.folder.saveCheckpoint();
-      this.pglite = await startPglite(this.folder, this.memory);
     } catch (cause) {
       this.hasFailedCheckpoint = true;
       this.breakingError = new DatabaseBrokenError(`A checkpoint of the embedded Postgres failed: ${String(cause)}`, {
@@ -202,6 +208,11 @@ export class EmbeddedDatabase implements Database {
     };
   }
 
+  private async runPrepared(sql: string, parameters: readonly (string | null)[]): Promise<QueryResult> {
+    this.plans ??= new EmbeddedPlans(this.pglite, (await import('@electric-sql/pglite')).protocol.serialize);
+    return this.plans.run(sql, parameters);
+  }
+
   private async runBounded(statement: BoundedStatement): Promise<BoundedTable> {
     const { folder, memory, pglite, supervisor } = this;
     const { protocol } = await import('@electric-sql/pglite');
@@ -231,15 +242,23 @@ function hasSqlState(error: unknown): boolean {
   return error instanceof Error && 'code' in error && typeof error.code === 'string' && error.code.length === 5;
 }
 
-async function startPglite({ dataDir, preserve }: EmbeddedFolder, memory: MemoryLimit): Promise<PGlite> {
+async function startPglite({ dataDir, preserve, wasRolledBack }: EmbeddedFolder, memory: MemoryLimit): Promise<PGlite> {
   // Imported lazily, so that a projection into a Postgres server does not load PGlite.
   const { PGlite } = await import('@electric-sql/pglite');
+  const { pg_buffercache: bufferCache } = await import('@electric-sql/pglite/contrib/pg_buffercache');
   const isNew = !existsSync(dataDir);
+  // An older release may have marked such a directory as clean. It must not become a checkpoint.
+  if (!isNew && !wasRolledBack && !isShutDown(dataDir)) throw new Error('It was not shut down, and will be rebuilt.');
   const settings = Object.entries(SETTINGS).flatMap(([name, value]) => ['-c', `${name}=${value}`]);
   return PGlite.create({
     dataDir,
     startParams: [...PGlite.defaultStartParams, ...settings],
-    extensions: { memory: memory.extension, files: beforeFileChanges(preserve) },
+    extensions: {
+      memory: memory.extension,
+      files: beforeFileChanges(preserve),
+      bufferCache,
+      ...(wasRolledBack && { unlogged: KEEP_UNLOGGED_TABLES }),
+    },
     parsers: textParsers,
     serializers: textParsers,
     ...(isNew &&

@@ -41,6 +41,8 @@ export class EmbeddedFolder {
 
   /** The result of {@link collectFileStates} for `data`, from the last time that all its files were durable. */
   private syncedStates: ReadonlyMap<string, string> = new Map();
+  /** Whether opening has returned the data to a checkpoint. */
+  wasRolledBack = false;
   private undo: UndoFile | undefined;
   /** Postgres may fail because the undo file could not grow, as on a full disk. The checkpoint is then intact. */
   private hasRefusedWrite = false;
@@ -97,7 +99,8 @@ export class EmbeddedFolder {
     const { dataDir, dir } = this;
     const isClean = await EmbeddedFolder.isClean(dir);
     if (isClean) this.syncedStates = collectFileStates(dataDir);
-    if (isClean || rollBack(dataDir)) this.saveCheckpoint();
+    else this.wasRolledBack = rollBack(dataDir);
+    if (isClean || this.wasRolledBack) this.saveCheckpoint();
     else {
       removeUndoFile(dataDir);
       await rm(dataDir, { recursive: true, force: true });
@@ -106,7 +109,7 @@ export class EmbeddedFolder {
     syncPath(dir);
   }
 
-  /** Makes the data the state that a crash returns to. Call this only while Postgres is shut down. */
+  /** Makes the data the state that a crash returns to. Postgres must be idle and must have written all pages. */
   saveCheckpoint(): void {
     this.syncData();
     this.undo = new UndoFile(this.dataDir);

@@ -116,7 +116,10 @@ export class Projector {
       }
       behindSince = undefined;
       if (fetched.batches.length > 0) await this.writeBacklog(session, feed, fetched, signal);
-      else await session.checkWhileIdle();
+      else {
+        feed.request(session.checkpoint.index + 1);
+        await session.checkWhileIdle(() => feed.isWaiting && !signal.aborted);
+      }
       this.updateStatus({ state: 'running', why: '', ...this.measureThroughput(0) });
     }
   }
@@ -132,6 +135,7 @@ export class Projector {
     signal: AbortSignal,
   ): Promise<void> {
     let backlogRecords = 0;
+    let nextIndex = 0;
     const buildChangeSet = async (from: FetchResult): Promise<ChangeSet> => {
       const startedAt = this.options.monotonic();
       const changeSet = session.begin();
@@ -141,10 +145,11 @@ export class Projector {
         const collectMs = Math.min(changeSet.records * COLLECT_MS.perRecord, COLLECT_MS.max);
         const isCollecting = changeSet.records >= BUSY_RECORDS && this.options.monotonic() < startedAt + collectMs;
         if (isCollecting && fetched !== from && backlogRecords === 0) await sleep(COLLECT_PAUSE_MS, signal);
-        // Request the next batches now, so that the node responds while the database is writing.
-        feed.request(changeSet.lastIndex + 1);
+        nextIndex = changeSet.lastIndex + 1;
         const hasMore: boolean =
           (isCollecting || changeSet.lastIndex < fetched.commitIndex) && fetched.batches.length > 0;
+        // Request the next batches now, so that the node responds while the database is writing.
+        if (hasMore || session.writesInBackground) feed.request(nextIndex);
         fetched = hasMore && !session.isFull(changeSet) ? await feed.take(signal, BATCHING_WAIT_MS) : undefined;
       }
       return changeSet;
@@ -153,6 +158,7 @@ export class Projector {
       backlog: () => backlogRecords,
       next: async () => {
         if (signal.aborted) return undefined;
+        feed.request(nextIndex);
         const fetched = await feed.take(signal, backlogRecords > 0 ? BACKLOG_WAIT_MS : BATCHING_WAIT_MS);
         return fetched && fetched.batches.length > 0 ? buildChangeSet(fetched) : undefined;
       },

@@ -51,7 +51,7 @@ export interface ChangeSetSupplier {
   /** Approximate number of committed records that are not in a change set yet. */
   backlog(): number;
   /**
-   * Builds the next change set while the previous change set is being written. Returns undefined if no records are
+   * Builds the next change set, possibly while the previous one is being written. Returns undefined if no records are
    * waiting. This method is never called concurrently.
    */
   next(): Promise<ChangeSet | undefined>;
@@ -203,6 +203,14 @@ export class ProjectionSession {
     }
   }
 
+  /**
+   * False for the embedded Postgres, which blocks this thread. Collecting records ahead of it would save no time, and
+   * newer records would have to wait for one more transaction.
+   */
+  get writesInBackground(): boolean {
+    return this.database.persistence === 'LOGGED';
+  }
+
   /** Whether a change set should be ended before further batches are added. */
   isFull(changeSet: ChangeSet): boolean {
     return changeSet.isFull || this.needsPart(changeSet);
@@ -234,9 +242,13 @@ export class ProjectionSession {
   /**
    * Extends the index of amounts, rejects if the database has lost rows, and renews the projector's lease. Call this
    * every few seconds while there is nothing to write.
+   * @param isStillIdle returns false once this method should make way
    */
-  async checkWhileIdle(): Promise<void> {
-    if (this.indexer?.isBusy !== true) await this.amountBlocks.extend(this.checkpoint.offset);
+  async checkWhileIdle(isStillIdle: () => boolean): Promise<void> {
+    while (this.indexer?.isBusy !== true && (await this.amountBlocks.extend(this.checkpoint.offset))) {
+      await yieldToEventLoop();
+      if (!isStillIdle()) break;
+    }
     // The embedded database can lose rows only when this process ends.
     if (this.database.persistence === 'UNLOGGED' || performance.now() - this.renewedAt < RENEW_INTERVAL_MS) return;
     if (this.database.isPooled) await renewLease(this.database, this.group, this.epoch);
@@ -272,9 +284,12 @@ export class ProjectionSession {
       .then(async () => {
         await this.onCommitted(changeSet.records, supplier);
         // This reads the transfers by their primary key, which a part that is being indexed still lacks.
-        if (this.hasCaughtUp(supplier) && this.indexer?.isBusy !== true) await this.amountBlocks.extend(to.offset);
+        if (this.hasCaughtUp(supplier) && this.indexer?.isBusy !== true)
+          await this.amountBlocks.extend(to.offset, changeSet.records);
       });
-    return runDuringWrite(this.writing, () => supplier.next());
+    if (this.writesInBackground) return runDuringWrite(this.writing, () => supplier.next());
+    await this.writing;
+    return supplier.next();
   }
 
   /**

@@ -76,7 +76,12 @@ test(
     await database.close();
     const resumed = await EmbeddedDatabase.open(late);
     expect((await resumed.table('SELECT count(*), sum(n) FROM kept')).rows).toEqual([['1000', '-500500']]);
+    // The recovery of Postgres can be interrupted too.
+    const again = await EmbeddedDatabase.open(crashedCopy(late, 'again'));
     await resumed.close();
+    const throughIndex = await again.prepared('sum', 'SELECT sum(n) FROM kept WHERE n < $1::text::integer', ['0']);
+    expect(throughIndex.rows).toEqual([{ sum: '-500500' }]);
+    await again.close();
   },
   MINUTES,
 );

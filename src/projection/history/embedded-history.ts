@@ -1,4 +1,4 @@
-import { type Queries, type TextRow } from '../database';
+import { type Database, type QueryResult, type TextRow } from '../database';
 import { classifyError, type HistoryDatabase, HistoryNotReadyError, type HistoryStatement } from './history-database';
 
 /**
@@ -7,22 +7,26 @@ import { classifyError, type HistoryDatabase, HistoryNotReadyError, type History
  */
 export class EmbeddedHistory implements HistoryDatabase {
   readonly maxConcurrency = 1;
-  private database: Queries | undefined;
+  private database: Database | undefined;
 
   /** Sets the database to query. Call this each time the projector opens its database. */
-  use(database: Queries): void {
+  use(database: Database): void {
     this.database = database;
   }
 
-  rows({ sql }: HistoryStatement, parameters: readonly (string | null)[]): Promise<readonly TextRow[]> {
-    return this.scan(sql, parameters);
+  rows({ name, sql }: HistoryStatement, parameters: readonly (string | null)[]): Promise<readonly TextRow[]> {
+    return this.run((database) => database.prepared(name, sql, parameters));
   }
 
-  async scan(sql: string, parameters: readonly (string | null)[]): Promise<readonly TextRow[]> {
+  scan(sql: string, parameters: readonly (string | null)[]): Promise<readonly TextRow[]> {
+    return this.run((database) => database.query(sql, parameters));
+  }
+
+  private async run(statement: (database: Database) => Promise<QueryResult>): Promise<readonly TextRow[]> {
     const { database } = this;
     if (!database) throw new HistoryNotReadyError('the database is being opened');
     try {
-      return (await database.query(sql, parameters)).rows;
+      return (await statement(database)).rows;
     } catch (error) {
       const failure = classifyError(error);
       // An error without an SQLSTATE means that the database itself has failed. The projector will reopen the database.

@@ -1,4 +1,4 @@
-import { type TextRow } from '../database';
+import { PLAN_ONCE_SETTINGS, type TextRow } from '../database';
 import { type PostgresDatabase } from '../postgres-database';
 import { PostgresPool } from '../postgres-pool';
 import { inSchema } from '../schema/named-schema';
@@ -19,19 +19,7 @@ const CONNECT_TIMEOUT_MS = 2_000;
  */
 const STATEMENT_TIMEOUT_MS = 5_000;
 
-/**
- * Session settings for history statements. Planning has to consider every part of the transfers table, so each
- * statement is planned only once per session. Executing the plan opens only the parts that can contain the parameter
- * values. Sequential and bitmap scans are disabled because the planner prefers those scans on new tables, which have no
- * statistics yet.
- */
-const SETTINGS = {
-  plan_cache_mode: 'force_generic_plan',
-  enable_seqscan: 'off',
-  enable_bitmapscan: 'off',
-  jit: 'off',
-  statement_timeout: `${STATEMENT_TIMEOUT_MS}ms`,
-};
+const SETTINGS = { ...PLAN_ONCE_SETTINGS, statement_timeout: `${STATEMENT_TIMEOUT_MS}ms` };
 
 /** Postgres plans a statement with an empty name again each time. */
 const UNPREPARED = '';

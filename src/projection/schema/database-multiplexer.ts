@@ -27,6 +27,7 @@ export class DatabaseMultiplexer {
         persistence: database.persistence,
         isPooled: database.isPooled,
         query: (sql, parameters) => database.query(sql, parameters),
+        prepared: (name, sql, parameters) => database.prepared(name, sql, parameters),
         table: (sql, parameters) => database.table(sql, parameters),
         script: (sql, timeoutMs) => database.script(sql, timeoutMs),
         transaction: (work) => database.transaction(work),

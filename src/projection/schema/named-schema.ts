@@ -29,6 +29,10 @@ export class NamedSchema implements Database {
     return this.inner.query(this.rewrite(sql), parameters);
   }
 
+  prepared(...[name, sql, parameters]: Parameters<Database['prepared']>): ReturnType<Database['prepared']> {
+    return this.inner.prepared(`${this.name} ${name}`, this.rewrite(sql), parameters);
+  }
+
   table(...[sql, parameters]: Parameters<Queries['table']>): Promise<TableResult> {
     return this.inner.table(this.rewrite(sql), parameters);
   }

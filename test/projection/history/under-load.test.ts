@@ -54,3 +54,15 @@ test.each([
     await Promise.all(Array.from({ length: 10 }, () => expect(ask()).rejects.toMatchObject({ reason: 'BEHIND' })));
   expect(rows).toHaveBeenCalledTimes(reads);
 });
+
+test('prepared statements are kept in bounded number, survive an error, and leave the settings alone', async () => {
+  const sql = `SELECT 6 / $1::text::integer AS n, $2::text AS empty, current_setting('enable_seqscan') AS scans`;
+  await expect(database.prepared('divide', sql, ['0', null])).rejects.toMatchObject({ code: '22012' });
+  await expect(database.prepared('missing', 'SELECT FROM missing', [])).rejects.toMatchObject({ code: '42P01' });
+  for (let n = 0; n < 70; n++) {
+    expect((await database.prepared(`number ${n}`, `SELECT ${n} AS n`, [])).rows).toEqual([{ n: String(n) }]);
+    expect((await database.prepared('divide', sql, ['2', null])).rows).toEqual([{ n: '3', empty: null, scans: 'off' }]);
+  }
+  const after = `SELECT count(*) BETWEEN 1 AND 64, current_setting('enable_seqscan') FROM pg_prepared_statements`;
+  expect((await database.table(after)).rows).toEqual([['t', 'on']]);
+});
