@@ -54,7 +54,7 @@ export class AgeRetention {
     if ((store.list()[0]?.meta.index ?? 0) < lastIndexToDrop) {
       // The older snapshot would be useless without the log that follows it.
       if ((await store.newestValid()) !== newest) return;
-      await store.removeOld(1);
+      await store.removeOld(1, appliedIndex());
     }
     if (!this.options.isHeld()) await log.truncatePrefix(lastIndexToDrop);
   }

@@ -240,7 +240,7 @@ export class Snapshotter {
     this.replayBudget.clear(this.options.group);
     this.bytesSinceSnapshot = 0;
     this.attachedReplica.stateReplaced(stored.meta.index);
-    await store.removeOld();
+    await this.removeOld();
     events.info({ index: stored.meta.index, bytes: stored.bytes }, 'installed a snapshot from the leader');
   }
 
@@ -332,7 +332,7 @@ export class Snapshotter {
     if (isFull) await this.trimToNewest();
     if (this.end.index !== this.newestIndex) await this.writeNow();
     if (isFull) await this.trimToNewest();
-    await store.removeOld();
+    await this.removeOld();
     await this.trimLog(store.list()[0]?.meta.index);
     const { newest } = store;
     // Save the pointer last, because it may need the space that was just freed.
@@ -363,6 +363,10 @@ export class Snapshotter {
     }
   }
 
+  private removeOld(keep?: number): Promise<void> {
+    return this.options.store.removeOld(keep, this.end.index);
+  }
+
   private async savePointer({ index, term, configuration }: SnapshotFileMeta, file: string): Promise<void> {
     await this.options.stable.saveSnapshot(this.options.group, { index, term, file, configuration });
   }
@@ -385,7 +389,7 @@ export class Snapshotter {
     if (this.logHoldCount > 0 || this.lastDroppableIndex(this.newestIndex) === 0) return;
     const newest = await store.newestValid();
     if (!newest) return;
-    await store.removeOld(1);
+    await this.removeOld(1);
     await this.trimLog(newest.meta.index);
     events.info({ index: newest.meta.index }, 'the disk is full: dropped the log that the newest snapshot covers');
   }

@@ -194,10 +194,15 @@ export class SnapshotStore {
     }
   }
 
-  /** Removes all but the newest `keep` snapshots. A removed snapshot that is still open stays readable. */
-  async removeOld(keep = DEFAULT_KEEP_COUNT): Promise<void> {
+  /**
+   * Removes all but the newest `keep` snapshots. A removed snapshot that is still open stays readable.
+   * @param appliedIndex later snapshots are kept too, because they come from a leader and may await their installation
+   */
+  async removeOld(keep = DEFAULT_KEEP_COUNT, appliedIndex = Infinity): Promise<void> {
     if (!Number.isInteger(keep) || keep < 1) throw new RangeError(`At least one snapshot must be kept, not ${keep}.`);
-    const old = this.list().slice(0, -keep);
+    const old = this.list()
+      .slice(0, -keep)
+      .filter(({ meta }) => meta.index <= appliedIndex);
     for (const { file } of old) {
       this.snapshotsByFile.delete(file);
       await this.removeIfExists(this.pathOf(file));

@@ -285,6 +285,16 @@ describe('Snapshotter', () => {
       expect(group.stable.snapshot(0)).toMatchObject({ index: 40 });
     });
 
+    test('is kept until its installation, even if newer ones arrive meanwhile', async () => {
+      await open();
+      await group.write(3);
+      const indexes = [40, 50, 60, 70];
+      for (const index of indexes) await received(index, entries(index));
+      await group.snapshotter.take();
+      for (const index of indexes) await group.snapshotter.install({ index, term: 7, configuration: CONFIGURATION });
+      expect(snapshotFiles()).toEqual(['60-7.snap', '70-7.snap']);
+    });
+
     test('waits for one that is being taken', async () => {
       await open();
       await group.write(3);
