@@ -118,9 +118,11 @@ export class World {
       this.trace?.(`call ${call.method} ${show(call.request)}`);
       const answer = await (CLOCK_CALLS.has(call.method) ? this.runClockCall(call) : service(call, WORK_MS));
       this.trace?.(`answer to ${call.method} of ${startedAt / MILLISECOND} ms: ${show(answer)}`);
+      // A send that was refused has no transfers to label.
+      const dependsOnState =
+        call.method === 'ClosePeriod' || (call.method === 'LabelTransaction' && answer.error === 'LABELS_INVALID');
       // An invalid call would get the same answer everywhere, and test nothing.
-      if (answer.code === 'INVALID_ARGUMENT' && call.method !== 'ClosePeriod')
-        throw new Error(`${answer.error}: ${show(call)}`);
+      if (answer.code === 'INVALID_ARGUMENT' && !dependsOnState) throw new Error(`${answer.error}: ${show(call)}`);
       const [finality, times] = [finalityOf(answer), { startedAt, endedAt: time.now }];
       if (finality === 'final') return [...attempts, { call, answer, ...times }];
       if (finality === 'unknown') attempts.push({ call, answer: undefined, ...times });
