@@ -49,6 +49,10 @@ const INDEX_CONDITIONS: Record<Exclude<IndexScan['index'], 'labels'>, string> = 
   notPlain: `$2::text IS NULL AND t.${IS_NOT_PLAIN_SQL}`,
 };
 
+/** Looks up each id of $2 on its own. Without statistics, Postgres would rather read the whole range of offsets. */
+const ROWS_OF_IDS_SQL = `(SELECT t.* FROM (SELECT DISTINCT jsonb_array_elements_text($2::text::jsonb)) wanted (id),
+  LATERAL (SELECT * FROM ledger.transfers t WHERE t.id = wanted.id OFFSET 0) t)`;
+
 /** A post or reversal inherits labels, so its own match ends with its id; see `labelSuffix`. */
 const HAS_MATCH_SQL = `(t.labels ->> $20::text IS NOT NULL AND
   (t.refers_to IS NULL OR right(t.labels ->> $20::text, length(t.id) + 5) = ' for ' || t.id))`;
@@ -197,6 +201,9 @@ function statementOf(scan: IndexScan, restriction: Restriction): HistoryStatemen
   const condition = offsetsSql
     ? `t.log_offset = ANY (ARRAY(${offsetsSql}))`
     : `${indexSql} AND ${isWholeLog ? 'true' : restrictionSql('t')} AND ${windowSql}`;
+  // Without statistics, the partition looks selective, and Postgres would read every row through the primary key.
+  const partitionSql = `(t.partition = $1::text::integer)${hasEffectiveTime && !offsetsSql ? ' IS TRUE' : ''}`;
+  const tableSql = index === 'ids' ? ROWS_OF_IDS_SQL : 'ledger.transfers';
   const filtersSql = isWholeLog || sparse ? `${FILTERS_SQL} AND ${restrictionSql('t')}` : FILTERS_SQL;
   const indexName = `${sparse ?? index}${restriction === 'none' ? '' : ` of ${restriction}`}`;
   const coveredSql = `${indexSql} AND ${restrictionSql('t')}`;
@@ -207,7 +214,7 @@ function statementOf(scan: IndexScan, restriction: Restriction): HistoryStatemen
     name: `history transfers ${indexName}${hasEffectiveTime ? ' dated' : ''}${sortsShifted ? ' sorted' : ''}${newestFirst ? ' newest first' : ''}`,
     sql: `
 WITH w AS MATERIALIZED (
-  SELECT t.* FROM ${index === 'blocks' ? blockWindowSql(scan) : `ledger.transfers t WHERE t.partition = $1::text::integer AND ${condition}`})
+  SELECT t.* FROM ${index === 'blocks' ? blockWindowSql(scan) : `${tableSql} t WHERE ${partitionSql} AND ${condition}`})
 SELECT e.seen::text, ${microsSql('z.time')} AS seen_time, z.log_offset::text AS seen_offset, f.*
   FROM (SELECT count(*) AS seen FROM w) e
   LEFT JOIN LATERAL (SELECT w.log_offset, ${endTimeSql} AS time

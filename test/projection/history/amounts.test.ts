@@ -93,6 +93,23 @@ describe.each(KINDS)('lists by amount or ledger (%s)', (kind) => {
     MINUTES,
   );
 
+  test.each<Partial<PastTransfersQuery>>([{ ids: ['t12000'] }, { by: 'effective' }])(
+    '%j uses its index before the table has statistics',
+    async (filter) => {
+      const spy = jest.spyOn(queries, 'rows');
+      await queryTransfers(queries, 0, { kind: 'transfers', by: 'posting', limit: 3, ...filter }, () => false);
+      const calls = [...spy.mock.calls];
+      spy.mockRestore();
+      for (const [{ name, sql }, parameters] of calls) {
+        const plan = JSON.stringify(
+          await queries.rows({ name: `plan ${name}`, sql: `EXPLAIN ANALYZE ${sql}` }, parameters),
+        );
+        expect(plan).toContain('Execution Time');
+        expect(plan).not.toMatch(/Rows Removed by Filter: \d{4}/);
+      }
+    },
+  );
+
   test('the comparison finds a block that lacks an amount', async () => {
     await database.script(`UPDATE ledger.amount_blocks SET amounts = '{1,9}' WHERE first_offset = 1024`);
     const differences = new Differences();
