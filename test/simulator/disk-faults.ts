@@ -56,7 +56,8 @@ export class DiskFaults extends FaultInjector {
   /** Misdirects the next segment write to another position, in the same file or a different one. */
   misdirect(): void {
     const node = this.mayBeHurt();
-    if (!node?.life) return;
+    // Only one lost write is tracked. A write to another group's log must not count as revealing it.
+    if (!node?.life || node.lastWriteLost) return;
     node.disk.astray = (meant, bytes) => {
       if (!SEGMENT.test(meant.path)) return undefined;
       node.disk.astray = undefined;
