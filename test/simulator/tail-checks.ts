@@ -1,4 +1,4 @@
-import { BatchKind, readHeader } from '../../src/log/batch';
+import { BatchKind, payloadOf, readHeader } from '../../src/log/batch';
 import type { CoreStatus } from '../../src/raft/core';
 import type { GroupMember } from './group-member';
 import { violated } from './violation';
@@ -15,7 +15,9 @@ const ALL_BYTES = Number.MAX_SAFE_INTEGER;
 export function expectBoundedTail({ name, running }: GroupMember, status: CoreStatus, maxBytes: number): void {
   if (status.role !== 'leader' || status.uncommittedBytes <= maxBytes) return;
   const tail = running!.storage.log.cached(status.commit + 1, ALL_BYTES) ?? [];
+  // The limit counts payload bytes, so an empty batch may precede the single large one.
   const taken = tail
+    .filter((batch) => payloadOf(batch).length > 0)
     .map((batch) => readHeader(batch))
     .filter(({ term, kind }) => term === status.term && !CORE_BATCH_KINDS.has(kind));
   if (taken.length <= 1) return;
