@@ -82,9 +82,11 @@ export class DiskFaults extends FaultInjector {
     );
     this.report(node.name, 'write misdirected');
     node.lastWriteLost = true;
-    // Later writes to the same group's log reveal that this write is missing.
+    // The next write to the same group's log reveals that this one is missing, but only once it is durable. The log
+    // syncs a flush before it begins another.
+    let laterWrites = 0;
     node.disk.astray = ({ path }) => {
-      if (SEGMENT.test(path) && dirname(path) === dirname(meant.path)) {
+      if (SEGMENT.test(path) && dirname(path) === dirname(meant.path) && ++laterWrites === 2) {
         node.lastWriteLost = false;
         node.disk.astray = undefined;
       }
