@@ -42,6 +42,8 @@ interface Slot {
    * the partition.
    */
   state: 'free' | 'claimed' | 'held' | 'asked';
+  /** The last position that was accepted, which may not be committed yet. */
+  reached?: PartitionPosition;
 }
 
 interface Changes {
@@ -105,7 +107,8 @@ export class PartitionAssignor {
     member.seenAt = now;
     this.members.set(member.name, member);
     this.adopt(heartbeat.holds, member);
-    const done = [...heartbeat.holds, ...heartbeat.gaveBack].filter((position) => this.mayCommit(position, member));
+    const own = [...heartbeat.holds, ...heartbeat.gaveBack].filter((position) => this.mayCommit(position, member));
+    const done = own.filter((position) => this.advance(position));
     this.releaseRevoked(heartbeat, member);
     if (heartbeat.leaves) {
       this.remove(member);
@@ -202,6 +205,14 @@ export class PartitionAssignor {
   private mayCommit({ partition, epoch }: PartitionPosition, member: Member): boolean {
     const slot = this.slots[partition];
     return slot !== undefined && slot.epoch === epoch && (slot.owner === undefined || slot.owner === member);
+  }
+
+  /** Returns false for an outdated position. Once a member has left, its round no longer reveals a delayed heartbeat. */
+  private advance(position: PartitionPosition): boolean {
+    const slot = this.slots[position.partition] as Slot;
+    if (slot.reached?.epoch === position.epoch && position.nextOffset < slot.reached.nextOffset) return false;
+    slot.reached = position;
+    return true;
   }
 
   private releaseRevoked({ holds }: ConsumerHeartbeat, member: Member): void {

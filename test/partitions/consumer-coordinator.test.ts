@@ -376,3 +376,13 @@ test('the consumers of one stream leave positions for other streams, even if the
   expect(refused).toMatchObject(Array(2).fill({ reason: { reason: 'TOO_MANY_CONSUMERS' } }));
   expect(await world.shares(await world.join(0))).toEqual([[0, 1, 2, 3, 4]]);
 });
+
+test('a heartbeat that arrives after its member has left does not move the position back', () => {
+  const assignor = new PartitionAssignor([2], 0, 1_000);
+  const report = (round: number, nextOffset: number, leaves: boolean) => {
+    const gaveBack = [{ partition: 0, epoch: 2, nextOffset }];
+    const heartbeat = { consumer: 'c', stream: '', createdAt: 0, member: 'm', round, holds: [], gaveBack, leaves };
+    return assignor.handleHeartbeat(heartbeat, 0).done.map((position) => position.nextOffset);
+  };
+  expect([report(8, 265, true), report(8, 265, true), report(7, 245, false)]).toEqual([[265], [265], []]);
+});
