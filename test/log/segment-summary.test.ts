@@ -104,7 +104,7 @@ test(`summaries overlap truncations and survive power losses (LEDGER_SEED=${SEED
     for (let step = 0; step < 4; step++) {
       const summarizing = log.summarize();
       const [dice, index] = [random.next(), log.firstIndex + random.below(log.lastIndex - log.firstIndex + 2)];
-      driven.chain.term = log.lastTerm + random.below(2);
+      driven.chain.term = Math.max(1, log.lastTerm + random.below(2));
       if (dice < 0.2) await driven.truncateSuffix(index);
       else if (dice < 0.3) await driven.truncatePrefix(index - 1);
       else if (dice < 0.35) await driven.reset(index);
