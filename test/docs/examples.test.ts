@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process';
+import { nightlyCases } from '../support/test-size';
 import { DevNode } from './dev-node';
 import { ROOT, fences, read, type Fence } from './documents';
 
@@ -81,8 +82,10 @@ const PAGES: readonly (readonly [string, Example[]])[] = [
   ['docs/modelling.md', examples('docs/modelling.md')],
   ['docs/controls.md', examples('docs/controls.md')],
   ['docs/cards.md', examples('docs/cards.md')],
-  ['examples/README.md again, in reverse order', examples('examples/README.md').reverse()],
-  ['docs/getting-started.md again', examples('docs/getting-started.md').filter(({ output }) => output !== undefined)],
+  ...nightlyCases(
+    ['examples/README.md again, in reverse order', examples('examples/README.md').reverse()],
+    ['docs/getting-started.md again', examples('docs/getting-started.md').filter(({ output }) => output !== undefined)],
+  ),
 ];
 
 describe.each(PAGES)('the examples of %s', (_title, blocks) => {

@@ -2,16 +2,13 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { fences, read, ROOT } from '../docs/documents';
-import { isNightly } from '../support/test-size';
+import { isNightly, nightlyCases } from '../support/test-size';
 
 const run = promisify(execFile);
 const TIMEOUT_MS = 600_000;
 
-// Each kill costs the start of a node, so one partition gets them only at night.
-test.each([
-  [1, isNightly()],
-  [4, true],
-])(
+// Each kill costs the start of a node, so leaders are killed only at night.
+test.each<readonly [number, boolean]>([...nightlyCases([1, true]), [4, isNightly()]])(
   'with %d partitions, the month is the same as in the README (a leader is killed during every write: %s)',
   async (partitions, killsLeaders) => {
     const output = fences(read('examples/marketplace/README.md')).find(({ info }) => info === 'output');

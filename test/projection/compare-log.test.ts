@@ -2,13 +2,13 @@ import { type Command, type UpdateAccountCommand } from '../../src/ledger/comman
 import { COMPARISON_SETUP_SQL, OUTPUT_SETTINGS_SQL } from '../../src/projection/compare/text';
 import { type Database, type Transaction } from '../../src/projection/database';
 import { compared } from './compared';
-import { KINDS, makeWarmTestDatabase, type TestDatabase } from './databases';
+import { makeWarmTestDatabase, type TestDatabase, USUAL_KINDS } from './databases';
 import { eventsOf, isTransferRow } from './expected-transfers';
 import { DatedHistory } from './history/dated-history';
 import { account, uuid } from './random-history';
 import { RunningProjector } from './running-projector';
 import { testSeed } from '../support/test-seed';
-import { isNightly, testSize } from '../support/test-size';
+import { testSize } from '../support/test-size';
 
 const MINUTES = 600_000;
 const SEED = testSeed('LEDGER_TEST_SEED');
@@ -107,7 +107,7 @@ const OTHER: Record<string, string> = {
   'timestamp with time zone': `coalesce(%, timestamptz '2020-01-01') + interval '1 microsecond'`,
 };
 
-describe.each(KINDS)(`rows in %s against the log (${REPEAT})`, (kind) => {
+describe.each(USUAL_KINDS)(`rows in %s against the log (${REPEAT})`, (kind) => {
   let place: TestDatabase;
   let database: Database;
   const history = new DatedHistory(SEED);
@@ -176,10 +176,7 @@ describe.each(KINDS)(`rows in %s against the log (${REPEAT})`, (kind) => {
     MINUTES,
   );
 
-  // Each column needs a full comparison, and the comparison code is the same for both databases. Only the nightly run
-  // therefore tests all columns on the slower database.
-  const FEW = TABLES.filter(({ name }) => name === 'balances' || name === 'batches');
-  test.each(kind === 'postgres' || isNightly() ? TABLES : FEW)(
+  test.each(TABLES)(
     'every column of $name is compared, and changed or unexpected values are reported',
     async (table) => {
       const { at, key, leftOut, dropConstraints = '', name } = table;

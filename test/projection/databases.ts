@@ -10,6 +10,9 @@ import { isNightly } from '../support/test-size';
 /** The two kinds of database that the projection writes to, for suites that must pass on both. */
 export const KINDS: readonly ProjectionTarget['kind'][] = ['postgres', 'embedded'];
 
+/** For suites that run the same SQL on both kinds. They repeat on the slower, embedded database only at night. */
+export const USUAL_KINDS: typeof KINDS = isNightly() ? KINDS : ['postgres'];
+
 /** A projection database for the exclusive use of one test file. */
 export interface TestDatabase {
   readonly target: ProjectionTarget;

@@ -4,7 +4,13 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 
 const ROOT = join(__dirname, '..', '..');
-const COPIED = ['scripts/test', 'scripts/report-tests.mjs', 'test/support/quick-tier.cjs', 'test/support/tiers.cjs'];
+const COPIED = [
+  'scripts/test',
+  'scripts/report-tests.mjs',
+  'test/support/quick-tier.cjs',
+  'test/support/full-tier.cjs',
+  'test/support/tiers.cjs',
+];
 const project = mkdtempSync(join(tmpdir(), 'ledger-test-script-'));
 
 function write(path: string, text: string): void {
@@ -13,7 +19,8 @@ function write(path: string, text: string): void {
 }
 
 function run(...args: string[]): { status: number | null; stdout: string; last: string | undefined } {
-  const { status, stdout } = spawnSync('bash', ['scripts/test', ...args], { cwd: project, encoding: 'utf8' });
+  const env = { ...process.env, LEDGER_TEST_NIGHTLY: undefined };
+  const { status, stdout } = spawnSync('bash', ['scripts/test', ...args], { cwd: project, env, encoding: 'utf8' });
   return { status, stdout, last: stdout.trimEnd().split('\n').at(-1) };
 }
 
@@ -26,6 +33,8 @@ beforeAll(() => {
   symlinkSync(join(ROOT, 'node_modules', 'jest'), join(project, 'node_modules', 'jest'));
   write('scripts/build.mjs', '');
   write('test/support/slow-files.json', '["slow"]');
+  write('test/support/nightly-files.cjs', "module.exports = ['long'];");
+  write('test/long.test.ts', "test('passes', () => {}); if (process.env.LEDGER_TEST_NIGHTLY) test('too', () => {});");
   write('test/slow.test.ts', "test('passes', () => {});");
   write('test/unit.test.ts', "test('passes', () => {}); test.skip('needs a program', () => {});");
   write('test/integration/broken.test.ts', "throw new Error('It cannot be loaded.');");
@@ -48,6 +57,11 @@ test('as CI calls it, it adds up all runs, and counts a failed check, a broken f
     'failed: --fail-on-skip allows no skipped test',
   ]);
   expect(stdout).toMatch(/^first error in test\/integration\/broken.test.ts: It cannot be loaded\./m);
+});
+
+test('a nightly file runs with --nightly, or if it is named', () => {
+  expect(run('--all', '--nightly').last).toBe('4 passed, 2 failed, 1 skipped');
+  expect(run('test/long').last).toBe('1 passed, 0 failed, 0 skipped');
 });
 
 test('--record-slow-files lists no file if all fit into the quick tier', () => {

@@ -11,6 +11,11 @@ export function nightlyCases<const T extends readonly unknown[]>(...cases: T): r
   return isNightly() ? cases : [];
 }
 
+/** Defines a long test only in `./scripts/nightly`. The other tests of its file must not depend on it. */
+export function nightlyTest(title: string, run: () => unknown, timeoutMs?: number): void {
+  if (isNightly()) test(title, async () => void (await run()), timeoutMs);
+}
+
 export function isNightly(): boolean {
   return process.env['LEDGER_TEST_NIGHTLY'] === '1';
 }

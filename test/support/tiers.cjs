@@ -1,8 +1,9 @@
 'use strict';
 
-/** Decides which test files the quick tier runs. A new file needs no entry here. */
+/** Decides which test files each tier runs. A new file needs no entry here. */
 const { existsSync, readFileSync } = require('node:fs');
 const { dirname, join, relative, resolve, sep } = require('node:path');
+const NIGHTLY_FILES = require('./nightly-files.cjs');
 
 const TESTS = join(__dirname, '..');
 
@@ -49,8 +50,13 @@ function isUnitTest(path) {
   return !/^(integration|simulator)\//.test(nameOf(path)) && !importsMore(path);
 }
 
+function isNightlyFile(path) {
+  return NIGHTLY_FILES.includes(nameOf(path));
+}
+
 function isQuick(path) {
+  if (isNightlyFile(path)) return false;
   return END_TO_END.includes(nameOf(path)) || (isUnitTest(path) && !SLOW_FILES.includes(nameOf(path)));
 }
 
-module.exports = { END_TO_END, isQuick, isUnitTest, nameOf, SLOW_FILES };
+module.exports = { END_TO_END, isNightlyFile, isQuick, isUnitTest, nameOf, NIGHTLY_FILES, SLOW_FILES };

@@ -1,11 +1,11 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { END_TO_END, isQuick } from './tiers.cjs';
+import { END_TO_END, isQuick, NIGHTLY_FILES } from './tiers.cjs';
 
 const pathOf = (name: string): string => join(__dirname, '..', `${name}.test.ts`);
 
-test('the end-to-end tests of the quick tier exist', () => {
-  expect(END_TO_END.filter((name) => !existsSync(pathOf(name)))).toEqual([]);
+test('the files that the tiers list exist', () => {
+  expect([...END_TO_END, ...NIGHTLY_FILES].filter((name) => !existsSync(pathOf(name)))).toEqual([]);
 });
 
 test.each([
@@ -13,6 +13,7 @@ test.each([
   ['integration/history', true],
   ['api/http/transfers', true],
   ['archive/restore-source', false],
+  ['ids/run-crashes', false],
   ['integration/restarts', false],
   ['projection/guards', false],
   ['deploy/services', false],

@@ -13,10 +13,10 @@ function races(...argv: readonly string[]): string {
 }
 
 test.each([
-  ['calls of every kind match a serial order', `--seeds ${testSize(80, 200)}`],
+  ['calls of every kind match a serial order', `--seeds ${testSize(40, 200)}`],
   [
     'they still match with lost messages, restarts, lagging replicas and different clocks',
-    `--seeds ${testSize(40, 80)} --faults all`,
+    `--seeds ${testSize(20, 80)} --faults all`,
   ],
   ['a hold that expires is released on both accounts at once', '--seeds 50 --kinds expiry,post,read-balances'],
   ['no call starves on a busy account', '--seeds 11 --busy'],

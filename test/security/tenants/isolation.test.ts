@@ -7,7 +7,7 @@ import { START_TIMEOUT_MS, type Tenant, TenantCluster } from './tenant-cluster';
 
 const seed = testSeed('ISOLATION_SEED');
 const REPEAT = `ISOLATION_SEED=${seed} npm test -- test/security/tenants/isolation`;
-const ROUNDS = testSize(2, 20);
+const ROUNDS = testSize(1, 20);
 /** More than a list scans in one step. At night, it is also more than the tail of the log that a search reads. */
 const BULK = { accounts: 21_000, transfers: testSize(12_000, 120_000) };
 const [PENDING, EFFECTIVE] = [1, 1];

@@ -1,0 +1,51 @@
+name: nightly
+
+on:
+  schedule:
+    - cron: '17 1 * * *'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  tests:
+    runs-on: ubuntu-latest
+    timeout-minutes: 360
+    container:
+      image: node:20-bookworm
+      # The tests mount small disks, and wait until killed processes have been reaped.
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: apt-get update && apt-get install --yes maven postgresql python3-pip python3-venv
+      - uses: actions/setup-go@v6
+        with:
+          go-version: '1.26'
+          cache-dependency-path: clients/go/go.sum
+      - uses: mamba-org/setup-micromamba@v2
+      # Without CI, the random tests take new seeds.
+      - run: env -u CI .ci/run --nightly
+
+  searches:
+    runs-on: ubuntu-latest
+    timeout-minutes: 360
+    strategy:
+      fail-fast: false
+      matrix:
+        jobs:
+          - simulator simulated-upgrades
+          - races
+          - planted-bugs
+          - cross-transfer-crashes soak damage
+          - ledger-history projection-faults
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 20
+          cache: npm
+      - run: ./scripts/nightly ${{ matrix.jobs }}
