@@ -16,7 +16,6 @@ module.exports = {
   maxWorkers: availableParallelism() + 2,
   globalTeardown: '<rootDir>/test/support/exit-deadline.cjs',
   testSequencer: '<rootDir>/test/support/slowest-first.cjs',
-  // A worker keeps what its tests leave behind. V8 marks all of that after every 64 MB of new buffers, so it is cheaper
-  // to start a new worker than to keep a large one.
-  workerIdleMemoryLimit: '280MB',
+  // A worker keeps what its tests leave behind, and collects garbage among it all the time; the next one begins with none of it.
+  workerIdleMemoryLimit: '640MB',
 };
