@@ -40,6 +40,11 @@ export interface ReferenceAccess {
 export const LARGE_AMOUNT = 10n ** 30n;
 const LARGE_DECIMAL = /^\d{13}/;
 
+/** Whether an amount may reach LARGE_AMOUNT at some scale. */
+export function mayBeLarge(amount: AmountSpec): boolean {
+  return 'minor' in amount ? amount.minor >= LARGE_AMOUNT : LARGE_DECIMAL.test(amount.text);
+}
+
 export class AccessSet {
   readonly accounts: AccountAccess[] = [];
   /** The ids of the transfers that the request may store. */
@@ -104,8 +109,7 @@ export class AccessSet {
   }
 
   private noteAmount(amount: AmountSpec | undefined): void {
-    if (amount)
-      this.hasLargeAmount ||= 'minor' in amount ? amount.minor >= LARGE_AMOUNT : LARGE_DECIMAL.test(amount.text);
+    if (amount) this.hasLargeAmount ||= mayBeLarge(amount);
   }
 }
 

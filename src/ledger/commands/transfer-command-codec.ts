@@ -186,7 +186,7 @@ function accountRef(fields: TransferFields, account: AccountFields): AccountRef 
   return account.hasHandle ? { handle: Number(account.handle) } : undefined;
 }
 
-function amountOf(fields: TransferFields): AmountSpec | undefined {
+export function amountOf(fields: TransferFields): AmountSpec | undefined {
   if (fields.amountForm === AmountForm.NONE) return undefined;
   if (fields.amountForm === AmountForm.MINOR) return { minor: toBigInt128(fields.amount, 0) };
   return { text: fields.text(fields.amountStart, fields.amountLength) };

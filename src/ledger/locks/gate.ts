@@ -1,11 +1,11 @@
-import { AccessSet, LARGE_AMOUNT, Use, allIdsOf } from '../commands/access-set';
+import { AccessSet, LARGE_AMOUNT, Use, allIdsOf, mayBeLarge } from '../commands/access-set';
 import { minorFromText } from '../commands/amounts';
 import { type AccountRef, type AmountSpec } from '../commands/commands';
 import { accessOf } from '../commands/definitions';
 import { type TransferId } from '../commands/identifiers';
 import { OutcomeFlag } from '../commands/outcome-row';
 import { ResultCode } from '../commands/result-codes';
-import { commandOfFields } from '../commands/transfer-command-codec';
+import { amountOf, commandOfFields } from '../commands/transfer-command-codec';
 import { type AccountFields, type TransferFields, idFieldsOf } from '../commands/transfer-fields';
 import { type InFlightReader, isCrossTransactionId } from '../in-flight-reader';
 import { type ApplyContext } from '../rules/apply-context';
@@ -48,15 +48,14 @@ export class Gate {
     return this.tables.rounds.hasLocks || this.postponedKeys.size > 0;
   }
 
-  /** Like `admits`, but builds no access set for a simple transfer that is far from anything in flight. */
+  /** Like `admits`, but builds no access set for a simple transfer that nothing in flight can affect. */
   admitsTransfer(fields: TransferFields): boolean {
     const { crossTransfers, transfers } = this.tables;
     const { id } = fields;
     const isClear =
       !fields.hasReference &&
       fields.conditions.length === 0 &&
-      this.isIdle(fields, fields.debit) &&
-      this.isIdle(fields, fields.credit) &&
+      ((this.isIdle(fields, fields.debit) && this.isIdle(fields, fields.credit)) || this.canShareAccounts(fields)) &&
       fields.isIdValid(id) &&
       !crossTransfers.hasUndecided(transfers.hashOf(id.words, 0)) &&
       transfers.rowsWithKey(id.words).length === 0;
@@ -68,6 +67,8 @@ export class Gate {
   admitsCredit(fields: TransferFields, amount: bigint): boolean {
     const { credit } = fields;
     if (this.isIdle(fields, credit)) return true;
+    if (amount < LARGE_AMOUNT && credit.hasName && this.canShare(this.handleOf(fields, credit), Use.CREDIT))
+      return true;
     const access = new AccessSet();
     access.addAccount({ name: fields.text(credit.nameStart, credit.nameLength) }, Use.CREDIT);
     access.hasLargeAmount = amount >= LARGE_AMOUNT;
@@ -105,13 +106,39 @@ export class Gate {
     context.writeResult(ResultCode.PARTITION_UNAVAILABLE, OutcomeFlag.REPLAYED);
   }
 
-  private isIdle({ source }: TransferFields, account: AccountFields): boolean {
+  private isIdle(fields: TransferFields, account: AccountFields): boolean {
     const { accounts, crossTransfers } = this.tables;
     if (this.hasLocks) return false;
     if (!crossTransfers.hasOpen && crossTransfers.heldIncoming === 0) return true;
-    if (!account.hasName) return !accounts.hasHolds(accounts.findHandle(account.handleLow, account.handleHigh));
+    return !accounts.hasHolds(this.handleOf(fields, account));
+  }
+
+  private handleOf({ source }: TransferFields, account: AccountFields): number {
+    const { accounts } = this.tables;
+    if (!account.hasName) return accounts.findHandle(account.handleLow, account.handleHigh);
     account.handleOfName = accounts.findName(source, account.nameStart, account.nameLength);
-    return !accounts.hasHolds(account.handleOfName);
+    return account.handleOfName;
+  }
+
+  /**
+   * Under load, most accounts have a cross-partition transfer in flight, so few are idle. This recognizes the usual case
+   * in which `hasAccountConflict` finds no conflict. It must never accept a transfer that the full check would postpone.
+   */
+  private canShareAccounts(fields: TransferFields): boolean {
+    const amount = amountOf(fields);
+    if (amount === undefined || mayBeLarge(amount) || fields.returnsBalances) return false;
+    return (
+      this.canShare(this.handleOf(fields, fields.debit), Use.DEBIT, amount) &&
+      this.canShare(this.handleOf(fields, fields.credit), Use.CREDIT)
+    );
+  }
+
+  private canShare(handle: number, use: number, debit?: AmountSpec): boolean {
+    if (handle === 0 || this.hasLocks || hasLegacyInFlight(this.tables)) return false;
+    const { balanceUses, isInFlight, isLarge } = sharingOf(this.tables, handle);
+    if (isLarge) return false;
+    if (!isInFlight || (use & balanceUses) === 0) return true;
+    return use === Use.DEBIT && this.isCovered({ handle, use, debits: [debit] });
   }
 
   /** A transaction that this partition has decided alone is answered from rows that never change. */
