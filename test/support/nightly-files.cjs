@@ -42,7 +42,7 @@ module.exports = [
   'integration/full-heap',
   'integration/oversized-input',
 
-  // These repeat a scenario of CI in another set-up.
+  // These install packages or generate clients, or repeat a scenario of CI in another set-up.
   'clients/generated/marketplace',
   'console/quickstart',
   'embedded/installed-package',
