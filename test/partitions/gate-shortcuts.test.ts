@@ -67,3 +67,20 @@ test.each<[string, string, Command, Command[]]>([
   expect(decision).toBe(expected);
   expect(decisions).not.toContain('wrongly admitted');
 });
+
+test('a covered debit is postponed while a transfer of rules version 4 is in flight', async () => {
+  const partitions = await FundedPartitions.start(4);
+  await partitions.untilIdle();
+  const reservation = partitions.holdBack(2, 'reserve_crossing');
+  const first = partitions.results(pay('first', 'a', 'c', '60'));
+  await reservation.arrived;
+  for (const group of partitions.groups) group.switchRules(5);
+
+  const decisions = watchGates();
+  const second = partitions.results(pay('x', 'a', 'e'));
+  await letRequestsAdvance();
+  reservation.release();
+  expect(await Promise.all([first, second])).toEqual([['ok'], ['ok']]);
+  partitions.finish();
+  expect(decisions[0]).toBe('postponed');
+});
