@@ -187,6 +187,27 @@ describe('calls in one message', () => {
     expect(await together(LEDGER.CreateTransfers, requests)).toEqual(expected);
   });
 
+  test.each([false, true])("a payer cannot store the payee's match (return_balances: %s)", async (return_balances) => {
+    const options = { labels: [{ key: 'reconciled:bank', value: 'x' }], return_balances };
+    const send = { id: 's', amount: '1', from: [{ account: 'shop:1' }], to: [{ account: 'bank' }], ...options };
+    for (const [method, request] of [
+      [LEDGER.CreateTransfers, { transfers: [pay('a', 'shop:1', 'bank', options)] }],
+      [LEDGER.Send, send],
+    ] as const)
+      await expect(shop(method, request)).rejects.toThrow('PERMISSION_DENIED');
+  });
+
+  test("a payee can store its own match on another tenant's payment, and no other label", async () => {
+    await root(LEDGER.CreateTransfers, { transfers: [pay('in', 'alice', 'shop:1')] });
+    const labels = [{ key: 'reconciled:shop:1', value: 'line-1' }];
+    const { transfer } = await shop(LEDGER.LabelTransfer, { id: 'in', labels });
+    expect(JSON.stringify(transfer)).toContain('line-1');
+    for (const key of ['reconciled:alice', 'reconciled:', 'order'])
+      await expect(shop(LEDGER.LabelTransfer, { id: 'in', labels, delete_labels: [key] })).rejects.toThrow(
+        'PERMISSION_DENIED',
+      );
+  });
+
   test('a batch of transfers names the condition that failed', async () => {
     const stream = openStream(clients.shop!, LEDGER.SubmitBatches as AnyMethod);
     stream.call.end({

@@ -2,13 +2,12 @@
  * Finds the accounts whose reconciliation a write changes through its labels. To reconcile an account, a caller must be
  * allowed to read it, so the permission to pay into it is not enough for such a write.
  */
-import { Use } from '../../ledger/commands/access-set';
 import { type AccountRef, type Command } from '../../ledger/commands/commands';
-import { accessOf } from '../../ledger/commands/definitions';
 import { type LabelChange } from '../../ledger/labels/labels';
 import { type LedgerReader } from '../../ledger/reader';
 import { NO_PARTS } from '../../ledger/transfer-parts';
 import { bankDaysLabel, DISTANT_LABEL, isMatchLabel, reconciledLabel } from './reconciled-label';
+import { namedPartiesOf } from './named-parties';
 
 export interface MatchChange {
   readonly account: AccountRef;
@@ -36,16 +35,26 @@ export function matchChangesOf(command: Command, reader: LedgerReader): readonly
     .map((account) => ({ account, ledger }));
 }
 
+/** Whether a change stores or removes a match of this account, and does nothing else. */
+export function changesOnlyMatchOf(account: string, change: LabelChange): boolean {
+  const ownKeys = [reconciledLabel(account), bankDaysLabel(account)];
+  return (
+    ownKeys.some((key) => Object.hasOwn(change, key)) &&
+    Object.entries(change).every(
+      ([key, value]) => ownKeys.includes(key) || (key === DISTANT_LABEL.key && value === DISTANT_LABEL.value),
+    )
+  );
+}
+
 function labelsOf(command: Command): LabelChange | undefined {
   if (command.kind === 'transfer' || command.kind === 'refer') return command.labels;
   if (command.kind === 'split') return command.request?.labels;
   return command.kind === 'label_transfer' ? command.change : undefined;
 }
 
-function accountsOf(command: Command, reader: LedgerReader): AccountRef[] | undefined {
-  const { accounts, references } = accessOf([command]);
-  const parties = accounts.filter(({ use }) => use !== Use.EXCLUSIVE).map(({ account }) => account);
-  if (!references[0] || parties.length >= 2 * references.length) return parties;
-  const view = reader.transferById(references[0].id, NO_PARTS);
+function accountsOf(command: Command, reader: LedgerReader): readonly AccountRef[] | undefined {
+  const { accounts, inheritedFrom } = namedPartiesOf(command);
+  if (inheritedFrom === undefined) return accounts;
+  const view = reader.transferById(inheritedFrom, NO_PARTS);
   return view && [{ handle: view.debitHandle }, { handle: view.creditHandle }];
 }
