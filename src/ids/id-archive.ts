@@ -59,8 +59,6 @@ export class IdArchive implements RowArchive {
   private readonly pendingReads = new Set<Promise<unknown>>();
   /** Hash buffers that are reused for each lookup. */
   private readonly hashes: IdHashes;
-  /** Indexes that have been replaced, but that lookups in progress may still be reading. */
-  private replaced: IdIndex[] = [];
   private isClosed = false;
 
   constructor(
@@ -96,8 +94,8 @@ export class IdArchive implements RowArchive {
 
   append(run: IdRun, index: IdIndex): void {
     invariant(run.header.chainBefore.equals(this.chain), 'A run does not continue the hash of the rows before it.');
-    assertContiguous([...this.runs, run]);
-    assertContiguous([...this.indexes, index]);
+    assertContiguous([run], this.rows);
+    assertContiguous([index], this.rows);
     this.runs.push(run);
     this.indexes = [...this.indexes, index];
   }
@@ -113,8 +111,9 @@ export class IdArchive implements RowArchive {
     assertContiguous(updatedIndexes);
     invariant(from >= 0 && endOf(updatedIndexes) === this.rows, 'The indexes of an archive must cover all its rows.');
     this.indexes = updatedIndexes;
-    this.replaced.push(...oldIndexes);
-    await this.closeReplacedIndexes();
+    // The caller deletes the old files next, and a lookup in progress may have to open them again.
+    await Promise.all(this.pendingReads);
+    for (const index of oldIndexes) await index.close();
   }
 
   /**
@@ -152,15 +151,11 @@ export class IdArchive implements RowArchive {
     });
   }
 
-  /**
-   * Waits for the lookups in progress, and then closes the files. Without the wait, the OS could reuse a closed
-   * descriptor for another file while a lookup still uses that descriptor.
-   */
+  /** Waits for the lookups in progress, and then closes the files. */
   async close(): Promise<void> {
     this.isClosed = true;
     await Promise.all(this.pendingReads);
-    for (const file of [...this.runs, ...this.indexes, ...this.replaced]) await file.close();
-    this.replaced = [];
+    for (const file of [...this.runs, ...this.indexes]) await file.close();
   }
 
   private withDamageReporting<T>(read: () => T): T {
@@ -233,7 +228,6 @@ export class IdArchive implements RowArchive {
     this.pendingReads.add(pendingReads);
     const results = await pendingReads;
     this.pendingReads.delete(pendingReads);
-    await this.closeReplacedIndexes();
     for (const result of results) if (result.status === 'rejected') throw result.reason;
     this.counts.found += found.length;
     return found;
@@ -298,13 +292,6 @@ export class IdArchive implements RowArchive {
     return block;
   }
 
-  private async closeReplacedIndexes(): Promise<void> {
-    if (this.pendingReads.size > 0) return;
-    const { replaced } = this;
-    this.replaced = [];
-    for (const index of replaced) await index.close();
-  }
-
   private runOf(row: number): IdRun {
     const run = this.runs[lastIndexWhere(this.runs, ({ name }) => name.first <= row)];
     invariant(run !== undefined && row < this.rows, `Row ${row} is not in the archive, which has ${this.rows} rows.`);
@@ -312,8 +299,8 @@ export class IdArchive implements RowArchive {
   }
 }
 
-function assertContiguous(parts: readonly { readonly name: RunName }[]): void {
-  let next = 0;
+function assertContiguous(parts: readonly { readonly name: RunName }[], first = 0): void {
+  let next = first;
   for (const { name } of parts) {
     invariant(name.first === next, `A run or an index begins with row ${name.first} instead of row ${next}.`);
     next += name.count;

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
-import { type FileSystem, type RandomAccessFile, readBytes } from '../platform/files';
+import { type FileSystem, readBytes } from '../platform/files';
+import { cachedFile, type ReadableFile } from './cached-file';
 import { FilterBuilder, type IdFilter } from './id-filter';
 import type { IdHashes } from './id-hashes';
 import {
@@ -54,7 +55,7 @@ export function indexInMemory(name: RunName, hashes: IdHashes, rows?: Uint32Arra
 export class FileIndex implements IdIndex {
   private constructor(
     private readonly files: FileSystem,
-    private readonly file: RandomAccessFile,
+    private readonly file: ReadableFile,
     readonly name: RunName,
     readonly filter: IdFilter,
   ) {}
@@ -70,7 +71,7 @@ export class FileIndex implements IdIndex {
   ): Promise<FileIndex | undefined> {
     const path = join(directory, indexFile(name));
     if (!(await files.exists(path))) return undefined;
-    const file = await files.open(path, 'read');
+    const file = cachedFile(files, path);
     const filter = knownFilter ?? (await readFilter(file, name, seed));
     if (filter) return new FileIndex(files, file, name, filter);
     await file.close();
@@ -136,7 +137,7 @@ export class FileIndex implements IdIndex {
   }
 }
 
-async function readFilter(file: RandomAccessFile, name: RunName, seed: number): Promise<IdFilter | undefined> {
+async function readFilter(file: ReadableFile, name: RunName, seed: number): Promise<IdFilter | undefined> {
   const header = decodeIndexHeader(await readBytes(file, 0, INDEX_HEADER_BYTES));
   if (header?.rows !== name.count || header.seed !== seed >>> 0 || (await file.size()) !== indexBytes(header)) {
     return undefined;

@@ -1,8 +1,9 @@
 import { join } from 'node:path';
-import { type FileSystem, FileSystemError, isMissing, type RandomAccessFile, readBytes } from '../platform/files';
+import { type FileSystem, FileSystemError, isMissing, readBytes } from '../platform/files';
 import { CHAIN_ROWS, extendChain } from '../ledger/tables/row-chain';
 import { extrasBytes, TRANSFER_WORDS } from '../ledger/tables/transfer-row';
 import { bufferOf } from '../platform/values';
+import { cachedFile, type ReadableFile } from './cached-file';
 import { IdHashes } from './id-hashes';
 import {
   BLOCK_BYTES,
@@ -45,12 +46,12 @@ export class IdRun {
     private readonly files: FileSystem,
     readonly name: RunName,
     readonly header: RunHeader,
-    private readonly file: RandomAccessFile,
+    private readonly file: ReadableFile,
   ) {}
 
   /** Opens a run and checks only its header and length. Rejects with IdFileDamageError or FileSystemError. */
   static async open({ files, directory }: RunFolder, name: RunName): Promise<IdRun> {
-    const file = await files.open(join(directory, runFile(name)), 'read');
+    const file = cachedFile(files, join(directory, runFile(name)));
     try {
       return new IdRun(files, name, await checkedHeader(file, name), file);
     } catch (error) {
@@ -170,7 +171,7 @@ export class IdRun {
  * @param onUnit called with the words of CHAIN_ROWS rows at a time; the words are valid only until the next call
  */
 export async function verifyRun(
-  file: RandomAccessFile,
+  file: ReadableFile,
   name: RunName,
   onUnit: (unit: Uint32Array) => void = () => undefined,
 ): Promise<RunHeader> {
@@ -195,7 +196,7 @@ export async function verifyRun(
 }
 
 /** Verifies all checksums of a run, but not the hash of its rows. Rejects with IdFileDamageError. */
-export async function verifyChecksums(file: RandomAccessFile, name: RunName): Promise<void> {
+export async function verifyChecksums(file: ReadableFile, name: RunName): Promise<void> {
   const { lengthsFrom } = await checkedHeader(file, name);
   const readBuffer = Buffer.allocUnsafe(BLOCKS_PER_READ * BLOCK_BYTES);
   for (let rowInRun = 0; rowInRun < name.count; rowInRun += ROWS_PER_READ) {
@@ -208,7 +209,7 @@ export async function verifyChecksums(file: RandomAccessFile, name: RunName): Pr
   }
 }
 
-async function extrasIn(file: RandomAccessFile, location: ExtrasLocation): Promise<Buffer> {
+async function extrasIn(file: ReadableFile, location: ExtrasLocation): Promise<Buffer> {
   return checkedExtras(
     file.path,
     location,
@@ -227,7 +228,7 @@ function checkedExtras(file: string, { first, position, bytes }: ExtrasLocation,
   throw new IdFileDamageError(file, position, `the checksum of the extras of the rows from ${first} on does not match`);
 }
 
-async function checkedHeader(file: RandomAccessFile, name: RunName): Promise<RunHeader> {
+async function checkedHeader(file: ReadableFile, name: RunName): Promise<RunHeader> {
   const header = decodeRunHeader(file.path, await readBytes(file, 0, RUN_HEADER_BYTES), name);
   const [size, expected] = [await file.size(), runBytes(name)];
   if (size === expected) return header;
@@ -268,7 +269,7 @@ interface LoadedUnit {
 }
 
 /** Reads the rows of a run, CHAIN_ROWS at a time. Throws IdFileDamageError. */
-async function* readUnits(file: RandomAccessFile, name: RunName): AsyncGenerator<LoadedUnit, void, undefined> {
+async function* readUnits(file: ReadableFile, name: RunName): AsyncGenerator<LoadedUnit, void, undefined> {
   const readBuffer = Buffer.alloc(BLOCKS_PER_READ * BLOCK_BYTES);
   const words = new Uint32Array(CHAIN_ROWS * TRANSFER_WORDS);
   const bytes = new Uint8Array(words.buffer);

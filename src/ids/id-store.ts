@@ -27,7 +27,7 @@ const KEPT_ROWS = 1 << 21;
 /** A run ends early once the extras (variable-length fields) of its rows have this many bytes. */
 const RUN_EXTRAS_BYTES = 16 << 20;
 /**
- * Small runs keep snapshots small, but each run is an open file and an entry in the header of a snapshot. From this row
+ * Small runs keep snapshots small, but each run is a file and an entry in the header of a snapshot. From this row
  * on, a run therefore takes more extras.
  */
 const LONG_HISTORY = { rows: 1 << 27, extrasFactor: 4 };

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { unlinkIfExists } from '../platform/files';
+import { isDiskFull, unlinkIfExists } from '../platform/files';
 import type { EventLog } from '../platform/environment';
 import type { IdArchive } from './id-archive';
 import { FileIndex, indexInMemory, type IdIndex } from './id-index';
@@ -11,6 +11,12 @@ import { IdFileDamageError, type RunName } from './run-format';
 import type { WrittenIndex, RunMaker } from './run-maker';
 import type { RunFolder } from './run-writer';
 import type { WantedIds } from './wanted-ids';
+
+/**
+ * Every lookup probes every index, and each run from a peer or a backup starts with an index of its own. Beyond this
+ * number, indexes are therefore merged while they are opened, and not in the background.
+ */
+const MAX_UNMERGED_INDEXES = 256;
 
 /** Opens, merges and repairs indexes. Indexes are derived data, so a damaged index is rebuilt from the rows. */
 export class IndexManager {
@@ -25,18 +31,15 @@ export class IndexManager {
    * the rows.
    */
   async open(runs: readonly IdRun[]): Promise<IdIndex[]> {
-    const indexes: IdIndex[] = [];
-    const { files, directory } = this.folder;
-    const existingIndexNames = (await files.list(directory))
-      .map(parseIndexFileName)
-      .filter((name) => name !== undefined);
+    const indexes: FileIndex[] = [];
+    const runsByEnd = new Map(runs.map((run) => [endOf(run.name), run]));
+    const storedNames = await this.storedNames(runsByEnd);
     try {
-      for (let nextRunIndex = 0; nextRunIndex < runs.length;) {
-        const index =
-          (await this.openLargestIndex(existingIndexNames, runs, nextRunIndex)) ??
-          (await this.rebuild(runs[nextRunIndex] as IdRun));
-        indexes.push(index);
-        nextRunIndex = runs.findIndex(({ name }) => name.first + name.count === endOf(index.name)) + 1;
+      for (const run of runs) {
+        const last = indexes.at(-1);
+        if (last && run.name.first < endOf(last.name)) continue;
+        indexes.push((await this.openLargestIndex(storedNames.get(run.name.first) ?? [])) ?? (await this.rebuild(run)));
+        if (indexes.length > MAX_UNMERGED_INDEXES) await this.mergeOpened(indexes);
       }
       return indexes;
     } catch (error) {
@@ -101,15 +104,35 @@ export class IndexManager {
     return true;
   }
 
-  private async openLargestIndex(
-    existingIndexNames: readonly RunName[],
-    runs: readonly IdRun[],
-    nextRunIndex: number,
-  ): Promise<FileIndex | undefined> {
-    const { first } = (runs[nextRunIndex] as IdRun).name;
-    const candidates = existingIndexNames.filter(
-      (name) => name.first === first && runs.some((run) => endsAtSameRow(name, run.name)),
-    );
+  /** Makes one merge, in place. If that fails, the indexes stay as they are, and `mergeAll` later repairs or reports it. */
+  private async mergeOpened(indexes: FileIndex[]): Promise<void> {
+    const sources = nextMerge(indexes.slice(-MAX_UNMERGED_INDEXES));
+    if (!sources) return;
+    try {
+      const merged = await this.openWritten(await this.maker.merge(sources));
+      indexes.splice(indexes.lastIndexOf(sources[0] as FileIndex), sources.length, merged);
+    } catch (error) {
+      if (error instanceof IdFileDamageError || isDiskFull(error)) return;
+      throw error;
+    }
+    for (const index of sources) {
+      await index.close();
+      await this.remove(index.name);
+    }
+  }
+
+  /** Returns the names of the index files that belong to these runs, by their first row. */
+  private async storedNames(runsByEnd: ReadonlyMap<number, IdRun>): Promise<Map<number, RunName[]>> {
+    const names = new Map<number, RunName[]>();
+    for (const name of (await this.folder.files.list(this.folder.directory)).map(parseIndexFileName)) {
+      // If the chain hashes are equal, then all rows up to the end of the run are identical.
+      if (name && runsByEnd.get(endOf(name))?.name.chain === name.chain)
+        names.set(name.first, [...(names.get(name.first) ?? []), name]);
+    }
+    return names;
+  }
+
+  private async openLargestIndex(candidates: RunName[]): Promise<FileIndex | undefined> {
     for (const name of candidates.sort((a, b) => b.count - a.count)) {
       const index = await FileIndex.open(this.folder, name);
       if (index) return index;
@@ -128,12 +151,4 @@ function fileIndexesOf(archive: IdArchive): readonly FileIndex[] {
 
 function endOf({ first, count }: RunName): number {
   return first + count;
-}
-
-/**
- * Whether `run` is the last run that `index` covers. If the two chain hashes are equal, then all rows up to the end of
- * the run are identical.
- */
-function endsAtSameRow(index: RunName, run: RunName): boolean {
-  return endOf(index) === endOf(run) && index.chain === run.chain;
 }

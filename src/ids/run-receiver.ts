@@ -23,6 +23,8 @@ export class RunReceiver implements AttachmentStore {
   private existingBytes = 0;
   /** Name of the run whose transfer was started most recently. */
   private currentName = '';
+  /** The partial files that may exist. They are remembered, because listing a long history for each run is slow. */
+  private partialFiles: readonly string[] | undefined;
   private queue: Promise<unknown> = Promise.resolve();
 
   constructor(
@@ -154,9 +156,9 @@ export class RunReceiver implements AttachmentStore {
   }
 
   private async removeOtherPartialFiles(kept: string): Promise<void> {
-    for (const file of await this.files.list(this.directory)) {
-      if (file.endsWith(PARTIAL_SUFFIX) && file !== kept) await this.files.unlink(this.pathOf(file));
-    }
+    this.partialFiles ??= (await this.files.list(this.directory)).filter((file) => file.endsWith(PARTIAL_SUFFIX));
+    for (const file of this.partialFiles) if (file !== kept) await unlinkIfExists(this.files, this.pathOf(file));
+    this.partialFiles = [kept];
   }
 
   private pathOf(file: string): string {

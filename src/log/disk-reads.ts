@@ -1,4 +1,5 @@
 import { type FileSystem, FileSystemError, isMissing, type RandomAccessFile } from '../platform/files';
+import { OpenFiles } from '../platform/open-files';
 import type { BatchHeader } from './batch';
 import { type LogDamage, LogDamageError, LogRangeError } from './log-errors';
 import type { Segment } from './segment';
@@ -7,9 +8,6 @@ import { SegmentReader } from './segment-reader';
 import { type Scan, scanSegment } from './segment-scan';
 
 const MAX_OPEN_FILES = 16;
-/** While all logs together have more files open for reading, each log keeps only one unused file open. */
-const MAX_SHARED_OPEN_FILES = 64;
-const openCounts = new WeakMap<FileSystem, number>();
 
 /** Maximum size of a single read. */
 const MAX_READ_BYTES = 16 * 1024 * 1024;
@@ -180,91 +178,6 @@ export function compactedError(from: number, firstIndex: number, cause?: unknown
 
 function truncatedError(from: number, cause?: unknown): LogRangeError {
   return new LogRangeError('truncated', `Entry ${from} was truncated while it was read.`, { cause });
-}
-
-interface OpenFileEntry {
-  readonly file: Promise<RandomAccessFile>;
-  users: number;
-  dropped: boolean;
-}
-
-/**
- * Keeps segment files open for reading. The number of unused open files is limited. A file that is dropped during a
- * read is closed when the last read has finished.
- */
-export class OpenFiles {
-  /** The open files, least recently used first. */
-  private readonly openFiles = new Map<Segment, OpenFileEntry>();
-
-  constructor(
-    private readonly files: FileSystem,
-    private readonly maxIdle: number,
-  ) {}
-
-  /**
-   * Calls `use` with the segment's file.
-   * @throws FileSystemError with code ENOENT if the file does not exist
-   */
-  async use<T>(segment: Segment, use: (file: RandomAccessFile) => Promise<T>): Promise<T> {
-    const entry = this.openFiles.get(segment) ?? {
-      file: this.files.open(segment.path, 'read'),
-      users: 0,
-      dropped: false,
-    };
-    if (!this.openFiles.delete(segment)) this.addToOpenCount(1);
-    this.openFiles.set(segment, entry);
-    entry.users += 1;
-    try {
-      return await use(await entry.file);
-    } catch (error) {
-      // Forget the file after any error. A failed open must not be cached, and after other errors it is safer to open
-      // the file again.
-      this.forget(segment, entry);
-      throw error;
-    } finally {
-      entry.users -= 1;
-      await this.closeIfUnused(entry);
-      await this.closeIdle();
-    }
-  }
-
-  /** Closes the segment's file as soon as no read is using it. */
-  async drop(segment: Segment): Promise<void> {
-    const entry = this.openFiles.get(segment);
-    if (!entry) return;
-    this.forget(segment, entry);
-    await this.closeIfUnused(entry);
-  }
-
-  async dropAll(): Promise<void> {
-    for (const segment of [...this.openFiles.keys()]) await this.drop(segment);
-  }
-
-  private async closeIdle(): Promise<void> {
-    const maxIdle = (openCounts.get(this.files) ?? 0) > MAX_SHARED_OPEN_FILES ? 1 : this.maxIdle;
-    const excessFileCount = this.openFiles.size - maxIdle;
-    if (excessFileCount <= 0) return;
-    const idleFiles = [...this.openFiles].filter(([, entry]) => entry.users === 0).slice(0, excessFileCount);
-    for (const [segment] of idleFiles) await this.drop(segment);
-  }
-
-  private forget(segment: Segment, entry: OpenFileEntry): void {
-    entry.dropped = true;
-    if (this.openFiles.get(segment) !== entry) return;
-    this.openFiles.delete(segment);
-    this.addToOpenCount(-1);
-  }
-
-  private addToOpenCount(change: number): void {
-    openCounts.set(this.files, (openCounts.get(this.files) ?? 0) + change);
-  }
-
-  private async closeIfUnused(entry: OpenFileEntry): Promise<void> {
-    if (!entry.dropped || entry.users > 0) return;
-    // If opening the file failed, there is nothing to close, and the caller has already received the error.
-    const file = await entry.file.catch(() => undefined);
-    await file?.close();
-  }
 }
 
 /**

@@ -12,7 +12,7 @@ const MAX_PENDING_SOCKETS = 512;
  * also contains the established connections.
  */
 const PENDING_POOLS = 7;
-/** Descriptors for Node.js, LevelDB, child processes, snapshots, cached log segments and outgoing connections. */
+/** Descriptors for Node.js, LevelDB, child processes, snapshots, outgoing connections and the caches of OpenFiles. */
 const FIXED_FILES = 128;
 /** An idle partition keeps two files open. A partition in use also opens files for reading. */
 const FILES_PER_PARTITION = 6;

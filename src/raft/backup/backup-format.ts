@@ -24,15 +24,16 @@ import { HASH_BYTES } from '../../log/batch';
 import type { LogBoundary } from '../../log/log-store';
 import { readU64, writeU64 } from '../../platform/u64';
 import { isAttachment, type Attachment } from '../snapshot';
+import { MAX_HEADER_BYTES } from '../snapshot/snapshot-format';
 import { type Configuration, ConfigurationFormatError, decodeConfiguration } from '../core';
 
 export const BACKUP_PREFACE_BYTES = 8;
 export const FRAME_HEADER_BYTES = 16;
 /**
- * The maximum frame length. The limit is large enough for the largest batch, and keeps a corrupt length field from
- * causing a huge allocation.
+ * The maximum frame length, which keeps a corrupt length field from causing a huge allocation. The longest frame is the
+ * header, because it lists the same attachments as the header of the snapshot.
  */
-export const MAX_FRAME_BYTES = 16 * 1024 * 1024;
+export const MAX_FRAME_BYTES = MAX_HEADER_BYTES;
 export const END_FRAME_DATA_BYTES = 16 + HASH_BYTES;
 
 export const FrameType = { HEADER: 1, SNAPSHOT: 2, LOG: 3, OUTCOMES: 4, END: 5 } as const;
@@ -119,6 +120,8 @@ export function checkPreface(preface: Buffer): void {
 }
 
 export function encodeFrameHeader(type: number, data: Buffer): Buffer {
+  if (data.length > MAX_FRAME_BYTES)
+    throw new RangeError(`A part of a backup has ${data.length} bytes; at most ${MAX_FRAME_BYTES} are allowed.`);
   const header = Buffer.alloc(FRAME_HEADER_BYTES);
   header.writeUInt32LE(type, 0);
   header.writeUInt32LE(data.length, 4);

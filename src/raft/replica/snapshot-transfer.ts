@@ -87,8 +87,11 @@ export class SnapshotTransfer {
           await this.sendChunk(to, this.options.calls.chunk, at, bytes);
           at += bytes.length;
         }
-        for (const attachment of newest.meta.attachments ?? []) await this.sendAttachment(to, attachment);
-        await this.callPeer(to, this.options.calls.finish, encodeU64s(term), newest.bytes);
+        const { attachments = [] } = newest.meta;
+        for (const attachment of attachments) await this.sendAttachment(to, attachment);
+        // The peer also looks for each attachment, which is given a millisecond.
+        const bytesToVerify = newest.bytes + attachments.length * VERIFIED_BYTES_PER_MS;
+        await this.callPeer(to, this.options.calls.finish, encodeU64s(term), bytesToVerify);
       } finally {
         await reader.close();
       }

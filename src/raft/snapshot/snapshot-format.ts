@@ -49,7 +49,8 @@ export const TRAILER_BYTES = 56;
  * field from causing a huge allocation.
  */
 export const MAX_CHUNK_BYTES = 16 * 1024 * 1024;
-const MAX_HEADER_BYTES = 1024 * 1024;
+/** The list of attachments makes a header long. This is twice what the 290,000 runs of the largest partition need. */
+export const MAX_HEADER_BYTES = 64 * 1024 * 1024;
 
 const MAGIC = 0x53534e4c;
 const CRC_AT = 12;
@@ -73,6 +74,8 @@ export function encodeHeader(owner: SnapshotOwner, meta: SnapshotFileMeta): Buff
   const configuration = encodeConfiguration(meta.configuration);
   const attachments = encodeAttachments(meta.attachments ?? []);
   const length = HEADER_FIXED_BYTES + configuration.length + attachments.length;
+  if (length > MAX_HEADER_BYTES)
+    throw new RangeError(`A snapshot header has ${length} bytes; at most ${MAX_HEADER_BYTES} are allowed.`);
   const header = Buffer.alloc(Math.ceil(length / 8) * 8);
   header.writeUInt32LE(MAGIC, 0);
   header.writeUInt16LE(attachments.length > 0 ? SNAPSHOT_FORMAT_VERSION : VERSION_WITHOUT_ATTACHMENTS, 4);

@@ -38,9 +38,10 @@ export class SnapshotReader {
     try {
       file = await files.open(path, 'read');
       const fixedHeader = await readBytes(file, 0, HEADER_FIXED_BYTES);
-      const header = await readBytes(file, 0, headerLength(fixedHeader));
+      const bytes = await file.size();
+      const header = await readBytes(file, 0, Math.min(bytes, headerLength(fixedHeader)));
       const { owner, meta } = decodeHeader(header);
-      return new SnapshotReader(file, header, owner, meta, await file.size());
+      return new SnapshotReader(file, header, owner, meta, bytes);
     } catch (error) {
       await file?.close();
       throw asSnapshotError(error);

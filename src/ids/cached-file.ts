@@ -1,0 +1,47 @@
+/** Opens runs and indexes on demand, because a long history has far more of them than a process may keep open. */
+import { type FileSystem, isMissing, type RandomAccessFile } from '../platform/files';
+import { OpenFiles } from '../platform/open-files';
+import { IdFileDamageError } from './run-format';
+
+/** These limits apply to all partitions of a node together. */
+const MAX_IDLE_FILES = 32;
+const MAX_CONCURRENT_READS = 16;
+
+export type ReadableFile = Pick<RandomAccessFile, 'path' | 'read' | 'size' | 'close'>;
+
+const caches = new WeakMap<FileSystem, OpenFiles>();
+
+/**
+ * Returns a file that has a descriptor only while it is among the recently read ones. After `close`, the next read opens
+ * the path again. A read rejects with IdFileDamageError if the file is missing.
+ */
+export function cachedFile(files: FileSystem, path: string): ReadableFile {
+  const cache = caches.get(files) ?? new OpenFiles(files, MAX_IDLE_FILES, MAX_CONCURRENT_READS);
+  caches.set(files, cache);
+  return new CachedFile(cache, path);
+}
+
+class CachedFile implements ReadableFile {
+  constructor(
+    private readonly cache: OpenFiles,
+    readonly path: string,
+  ) {}
+
+  read(into: Buffer, position: number): Promise<number> {
+    return this.use(position, (file) => file.read(into, position));
+  }
+
+  size(): Promise<number> {
+    return this.use(0, (file) => file.size());
+  }
+
+  close(): Promise<void> {
+    return this.cache.drop(this);
+  }
+
+  private use<T>(position: number, work: (file: RandomAccessFile) => Promise<T>): Promise<T> {
+    return this.cache.use(this, work).catch((error: unknown) => {
+      throw isMissing(error) ? new IdFileDamageError(this.path, position, 'the file no longer exists') : error;
+    });
+  }
+}
