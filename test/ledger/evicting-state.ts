@@ -59,6 +59,8 @@ function keyOf(words: Uint32Array, at: number): string {
 export class EvictingState extends LedgerState {
   /** The number of keys that the last batch has prefetched. */
   prefetchedKeys = 0;
+  /** This many of the newest rows stay in memory although they are archived, as they do in a node. */
+  keptRows = 0;
 
   /**
    * @param pads fills the last unit with unused rows after each batch of rules version 5, so that no row at all stays in
@@ -82,7 +84,7 @@ export class EvictingState extends LedgerState {
     const outcomes = super.apply(batch, payload);
     if (this.pads && this.ownTables.noteRows.isActive()) this.pad();
     archive.take(transfers);
-    transfers.dropArchived(0, 0);
+    transfers.dropArchived(this.keptRows, this.keptRows === 0 ? 0 : Infinity);
     return outcomes;
   }
 

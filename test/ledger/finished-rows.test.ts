@@ -178,6 +178,17 @@ test('a send whose notes need several rows can be retried', () => {
   expect(ledger.evicting.reader.counts().replayed).toBe(250);
 });
 
+test('an ended hold is found at every age: in memory, on disk and in both places', () => {
+  const ledger = new Pair();
+  ledger.evicting.keptRows = 256;
+  ledger.trade(0, 60);
+  const { archived, rows } = ledger.evicting.transfers;
+  expect(rows.first).toBeGreaterThan(0);
+  expect(archived).toBeGreaterThan(rows.first);
+  for (let n = 59; n >= 0; n--) expect(ledger.results(post({ id: `post-${n}`, to: `hold-${n}` }))).toEqual(['ok']);
+  for (let n = 59; n >= 0; n--) ledger.expectRemembered(n);
+});
+
 test('a dry run sees evicted rows and changes nothing', () => {
   const ledger = new Pair();
   ledger.trade(0, 39);

@@ -180,7 +180,7 @@ export class NoteRows {
 
   /** Returns the rows of the newest version, and sets `set.versions`. */
   private newestRows(set: NoteSet): number[] {
-    let row = this.count === 0 ? -1 : this.rowOf(set, 0, 0, set.owner === NoteOwner.TRANSFER ? set.key[2] : 0);
+    let row = this.count === 0 ? -1 : this.firstRowOf(set);
     if (row < 0) return [];
     let newest = 0;
     for (let absent = set.owner >= NoteOwner.HOLD_BLOCK ? 1 : Infinity; absent > newest + 1;) {
@@ -194,6 +194,14 @@ export class NoteRows {
     const length = this.transfers.wordOf(row, Word.LENGTH);
     for (let part = 1; part * PART_BYTES < length; part++) rows.push(this.rowOf(set, newest, part, row));
     return rows;
+  }
+
+  private firstRowOf(set: NoteSet): number {
+    if (set.owner === NoteOwner.TRANSFER) return this.rowOf(set, 0, 0, set.key[2]);
+    if (set.owner === NoteOwner.TRANSACTION) return this.rowOf(set, 0, 0, 0);
+    // A block that is still in memory is not prefetched, so the archive must not be asked for its second copy.
+    const inMemory = this.rowOf(set, 0, 0, this.transfers.rows.first);
+    return inMemory >= 0 ? inMemory : this.rowOf(set, 0, 0, 0);
   }
 
   /** @param from the row cannot be older than this one, which often rules out the archive */
