@@ -68,6 +68,7 @@ export class IdArchive implements RowArchive {
     private indexes: IdIndex[],
     /** Called when a synchronous read finds corruption. Returns the error to throw to the caller of that read. */
     private readonly onDamage: (error: IdFileDamageError) => Error = (error) => error,
+    readonly onPrefetchMiss: () => void = () => undefined,
   ) {
     assertContiguous(runs);
     assertContiguous(indexes);

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { FileSystemError, isDiskFull, isMissing } from '../platform/files';
+import { invariant } from '../ledger/invariant';
 import { CHAIN_ROWS, chainStart } from '../ledger/tables/row-chain';
 import type { ArchivedRow } from '../ledger/tables/row-archive';
 import { type CapturedRows } from '../ledger/tables/paged-rows';
@@ -35,6 +36,8 @@ const LONG_HISTORY = { rows: 1 << 27, extrasFactor: 4 };
 const KEPT_EXTRAS_BYTES = 32 << 20;
 /** After a failed write, the write is retried once the table has grown by another 1/16 of the rows in a run. */
 const RETRY_ROWS_DIVISOR = 16;
+/** The tests set this environment variable to 1, so that a missed prefetch fails them instead of only being slow. */
+const STRICT_PREFETCH_VARIABLE = 'LEDGER_TEST_STRICT_PREFETCH';
 
 export interface IdStoreOptions extends RunFolder {
   readonly events: EventLog;
@@ -49,6 +52,8 @@ export interface IdStoreOptions extends RunFolder {
   readonly keptRows?: number | undefined;
   readonly runExtras?: number | undefined;
   readonly keptExtras?: number | undefined;
+  /** Makes a missed prefetch an error. By default, STRICT_PREFETCH_VARIABLE decides. */
+  readonly isPrefetchStrict?: boolean | undefined;
   /** Creates the object that writes runs and indexes. By default, they are written in the calling thread. */
   readonly maker?: ((folder: RunFolder) => RunMaker) | undefined;
   /** For offline tools that know in advance which ids they will look up in a snapshot's runs: the set of those ids. */
@@ -60,6 +65,8 @@ export interface IdStoreOptions extends RunFolder {
  * waits for this.
  */
 export class IdStore {
+  /** How often a batch had to read the disk while it was applied. */
+  prefetchMisses = 0;
   private idArchive: IdArchive;
   private runningWrite: Promise<void> | undefined;
   private runningRepair: Promise<void> | undefined;
@@ -213,7 +220,19 @@ export class IdStore {
   }
 
   private archiveOf(runs: IdRun[], indexes: IdIndex[]): IdArchive {
-    return new IdArchive(this.options.seed, runs, indexes, (error) => this.onDamage(error));
+    return new IdArchive(
+      this.options.seed,
+      runs,
+      indexes,
+      (error) => this.onDamage(error),
+      () => this.onPrefetchMiss(),
+    );
+  }
+
+  private onPrefetchMiss(): void {
+    this.prefetchMisses += 1;
+    const { isPrefetchStrict = process.env[STRICT_PREFETCH_VARIABLE] === '1' } = this.options;
+    invariant(!isPrefetchStrict, 'A batch needs an archived row that was not prefetched.');
   }
 
   /** Starts a repair in the background, and returns the error for the synchronous read that found the damage. */

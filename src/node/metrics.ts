@@ -61,6 +61,7 @@ export interface GroupMetrics {
   readonly damage: number;
   readonly diverged: number;
   readonly comparedIndex: number;
+  readonly prefetchMisses: number;
   readonly idsInMemory: number;
   readonly extrasInMemory: number;
 }
@@ -87,6 +88,11 @@ const GROUP_METRICS: readonly [field: GroupMetricName, name: string, help: strin
   ['batches', 'ledger_log_batches_total', 'Batches appended to the log.'],
   ['bytes', 'ledger_log_bytes_total', 'Bytes of batches appended to the log.'],
   ['damage', 'ledger_log_damage_total', 'Corrupt ranges found in the log since the node started.'],
+  [
+    'prefetchMisses',
+    'ledger_prefetch_misses_total',
+    'Reads of old rows that blocked a batch, because they were not prefetched.',
+  ],
   ['segments', 'ledger_log_segments', 'Segment files of the log.'],
   ['term', 'ledger_raft_term', 'Current Raft term.'],
   ['isLeader', 'ledger_raft_is_leader', '1 on the leader.'],

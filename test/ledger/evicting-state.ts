@@ -13,6 +13,10 @@ class InstantArchive implements RowArchive {
   private readonly stored: ArchivedRow[] = [];
   private readonly byKey = new Map<string, ArchivedRow[]>();
 
+  onPrefetchMiss = (): void => {
+    throw new Error('A batch needs an archived row that was not prefetched.');
+  };
+
   get rows(): number {
     return this.stored.length;
   }

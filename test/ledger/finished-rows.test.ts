@@ -203,13 +203,26 @@ test('a dry run sees evicted rows and changes nothing', () => {
 test.each([
   ['transaction', linked('order-0', transfer(payment('new')))],
   ['transfer', [transfer(payment('post-0'))]],
-])('a %s that was not prefetched stops the state machine', (_, commands) => {
+])('a %s that was not prefetched fails a test', (_, commands) => {
   const ledger = new Pair();
   ledger.trade(0, 20);
   const { evicting } = ledger;
   runPrefetchSync(evicting.prefetch(payloadOf(order(1))), (keys) => evicting.archive.lookUp(keys));
   const batch = { time: ledger.time + 1, baseOffset: ledger.offset, kind: 'records' } as const;
   expect(() => LedgerState.prototype.apply.call(evicting, batch, payloadOf(commands))).toThrow('not prefetched');
+});
+
+test('batches give the same outcomes and state if nothing at all is prefetched', () => {
+  const ledger = new Pair();
+  ledger.trade(0, 40);
+  const { evicting } = ledger;
+  let misses = 0;
+  evicting.archive.onPrefetchMiss = () => void (misses += 1);
+  const prefetch = evicting.prefetch.bind(evicting);
+  evicting.prefetch = () => prefetch(payloadOf([openAccount('nobody')]));
+  for (const n of [0, 17, 39]) ledger.expectRemembered(n);
+  expect(misses).toBeGreaterThan(0);
+  ledger.restart();
 });
 
 test("an account's old labels and limits are freed, also while a snapshot is being written", () => {

@@ -11,6 +11,8 @@ delayWasmOptimization();
 shareCompiledModules();
 const preload = `--require ${JSON.stringify(require.resolve('./short-lived-programs.cjs'))}`;
 process.env.NODE_OPTIONS = `${process.env.NODE_OPTIONS ?? ''} ${preload}`.trim();
+// A node tolerates a missed prefetch, but no test does. Nodes that a test starts inherit the variable.
+process.env.LEDGER_TEST_STRICT_PREFETCH = '1';
 
 // With this variable, Node.js parses all its certificates at every start. Only tests that install packages need it.
 if (process.env.NODE_EXTRA_CA_CERTS !== undefined) {

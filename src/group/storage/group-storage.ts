@@ -31,7 +31,9 @@ export interface GroupStorageOptions extends GroupRecoveryOptions {
   /** The versions of the ledger rules that this program can apply. Only tests replace the default. */
   readonly rules?: Rules | undefined;
   /** Options of the id store. Tests use smaller runs. Tests on a simulated disk also use no worker thread. */
-  readonly ids?: Pick<IdStoreOptions, 'runRows' | 'keptRows' | 'runExtras' | 'keptExtras' | 'maker'> | undefined;
+  readonly ids?:
+    | Pick<IdStoreOptions, 'runRows' | 'keptRows' | 'runExtras' | 'keptExtras' | 'maker' | 'isPrefetchStrict'>
+    | undefined;
   /** Schedules the outcome store's periodic work. See OutcomeStoreOptions. */
   readonly scheduler?: Pick<Scheduler, 'every'> | undefined;
 }

@@ -10,8 +10,8 @@ export interface RowArchive {
   /** The chained hash of all these rows, see RowChain. `rows` is a multiple of CHAIN_ROWS. */
   readonly chain: Uint8Array;
   /**
-   * Reads the words of a row. This method and the ones below block on disk I/O, so they are not used while a batch is
-   * applied.
+   * Reads the words of a row. This method and the ones below block on disk I/O, so a batch uses them only for what its
+   * prefetch has missed.
    */
   readRow(row: number): Uint32Array;
   /** Reads the extras of a row. The row must be one that stores the length of its extras; see RowExtras. */
@@ -23,6 +23,8 @@ export interface RowArchive {
    * row.
    */
   scan?(): Iterable<Uint32Array>;
+  /** Called before a batch reads a row that was not prefetched. Such a read is slow, but gives the same result. */
+  onPrefetchMiss?(): void;
 }
 
 /** A row that was found in the archive. */
@@ -99,16 +101,17 @@ export class ArchivedRowCache {
   }
 
   /**
-   * Returns the words of an archived row, or undefined if the row is not available.
-   * @param mayRead whether the row may be read from the archive if it was not preloaded
+   * Returns the words of an archived row.
+   * @param mayRead false if the row should have been prefetched
    */
-  row(row: number, mayRead: boolean): Uint32Array | undefined {
-    const cached = this.rows.get(row)?.words;
-    if (cached || !mayRead || !this.archive) return cached;
+  row(row: number, mayRead: boolean): Uint32Array {
+    const prefetched = this.rows.get(row)?.words;
+    if (prefetched) return prefetched;
+    const archive = this.archiveFor(mayRead);
     let words = this.cached.get(row);
     if (!words) {
       if (this.cached.size >= MAX_CACHED_ROWS) this.cached.clear();
-      words = this.archive.readRow(row);
+      words = archive.readRow(row);
       this.cached.set(row, words);
     }
     return words;
@@ -116,17 +119,21 @@ export class ArchivedRowCache {
 
   /**
    * Returns the extras of an archived row.
-   * @param mayRead whether the extras may be read from the archive if they were not preloaded
+   * @param mayRead false if the row should have been prefetched
    */
   extras(row: number, mayRead: boolean): Uint8Array {
-    const cached = this.rows.get(row)?.extras ?? (mayRead ? this.archive?.readExtras(row) : undefined);
-    invariant(cached !== undefined, 'The extras of archived rows must be looked up before a batch that needs them.');
-    return cached;
+    return this.rows.get(row)?.extras ?? this.archiveFor(mayRead).readExtras(row);
+  }
+
+  private archiveFor(mayRead: boolean): RowArchive {
+    invariant(this.archive !== undefined, 'A row that has left memory must be in the archive.');
+    if (!mayRead) this.archive.onPrefetchMiss?.();
+    return this.archive;
   }
 
   /**
    * Returns the archived rows that may have the key at `words[at]`.
-   * @param mayRead false if a key that is in the archive must have been prefetched
+   * @param mayRead false if a key that is in the archive should have been prefetched
    */
   find(hash: number, words: Uint32Array, at: number, mayRead: boolean): readonly number[] {
     const { misses } = this;
@@ -137,7 +144,7 @@ export class ArchivedRowCache {
       return NO_ROWS;
     }
     const rows = this.archive?.findRows(words, at) ?? NO_ROWS;
-    invariant(mayRead || rows.length === 0, 'A batch needs an archived row that was not prefetched.');
+    if (!mayRead && rows.length > 0) this.archive?.onPrefetchMiss?.();
     return rows;
   }
 }

@@ -1,6 +1,5 @@
 import { type ByteArena } from './byte-arena';
 import { HashIndex, hashWords } from './hash-index';
-import { invariant } from '../invariant';
 import { PagedRows } from './paged-rows';
 import { ArchivedRowCache, type RowArchive } from './row-archive';
 import { RowChain } from './row-chain';
@@ -55,7 +54,7 @@ export class TransferTable {
   readonly archiveCache: ArchivedRowCache;
   readonly extras: RowExtras;
   readonly chain: RowChain;
-  /** True while a batch is being applied. During that time, nothing is read from the archive. */
+  /** True while a batch is being applied. During that time, a read from the archive is a missed prefetch. */
   isApplying = false;
   private readonly index = new HashIndex();
   /** The consecutive rows that `append` has not added to the index yet. */
@@ -195,10 +194,7 @@ export class TransferTable {
 
   /** The page that contains a row, for reading. An archived row is a page of its own. */
   pageOf(row: number): Uint32Array {
-    if (row >= this.rows.first) return this.rows.pageOf(row);
-    const words = this.archiveCache.row(row, !this.isApplying);
-    invariant(words !== undefined, 'The archived rows that a batch needs must be looked up before it is applied.');
-    return words;
+    return row >= this.rows.first ? this.rows.pageOf(row) : this.archiveCache.row(row, !this.isApplying);
   }
 
   /** Index of the row's first word in `pageOf`. */
