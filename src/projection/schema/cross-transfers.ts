@@ -2,8 +2,6 @@
  * Schema migration 11: adds cross-partition transfers. The views show each of them as one transfer. The migration also
  * adds support for waiting for a consistency token that covers several partitions.
  */
-import { HISTORY_WITH_SUBJECT_SQL, STATEMENT_WITH_SUBJECT_SQL } from './callers';
-import { waitForOffsetSql } from './transfer-kind-views';
 
 /**
  * Returns SQL for the name of the debit or credit account of `row` if that account is in another partition. The value
@@ -14,39 +12,6 @@ export function remoteAccountNameSql(row: string, side: 'debit' | 'credit'): str
   return `(CASE WHEN right(${row}.kind, 6) <> 'expiry' THEN ${row}.unknown_${side} ELSE (
           SELECT m.unknown_${side} FROM ledger.holds g JOIN ledger.transfers m ON m.partition = g.partition AND m.log_offset = g.log_offset
            WHERE g.partition = ${row}.partition AND g.number = ${row}.hold) END)`;
-}
-
-/** The transfer history view. A cross-partition transfer appears only in the history of its payer's partition. */
-export const HISTORY_VIEW_SQL = `${HISTORY_WITH_SUBJECT_SQL.trimEnd().replace(/;$/, '')}
- WHERE t.kind <> 'crossing' AND NOT starts_with(t.kind, 'arrival_');`
-  .replace('coalesce(d.name, t.unknown_debit)', `coalesce(${remoteAccountNameSql('t', 'debit')}, d.name)`)
-  .replace('coalesce(c.name, t.unknown_credit)', `coalesce(${remoteAccountNameSql('t', 'credit')}, c.name)`);
-
-export const STATEMENT_VIEW_SQL = STATEMENT_WITH_SUBJECT_SQL.replace(
-  '       e.kind,',
-  `       replace(e.kind, 'arrival_', '') AS kind,`,
-)
-  .replace('o.name AS other_account', 'coalesce(e.remote COLLATE "C", o.name) AS other_account')
-  .replace(
-    `credit_account AS other, 'debit'`,
-    `credit_account AS other, ${remoteAccountNameSql('t', 'credit')} AS remote, 'debit'`,
-  )
-  .replace(
-    `credit_account, debit_account, 'credit'`,
-    `credit_account, debit_account, ${remoteAccountNameSql('t', 'debit')}, 'credit'`,
-  )
-  .replaceAll('FROM ledger.transfers\n        UNION', 'FROM ledger.transfers t\n        UNION')
-  .replace('FROM ledger.transfers) e', 'FROM ledger.transfers t) e')
-  .replace(`WHERE e.result = 'ok'`, `WHERE e.result = 'ok' AND e.kind <> 'crossing'`);
-
-/**
- * Returns SQL that rejects a partition number if the ledger has no such partition. Any partition other than the first
- * exists if its schema exists; see union-schema.ts.
- */
-function requirePartitionSql(partition: string): string {
-  return `IF ${partition} IS NULL OR ${partition} < 0 OR ${partition} > 0 AND to_regnamespace(format('ledger_%s', ${partition})) IS NULL THEN
-    RAISE EXCEPTION 'the ledger has no partition %', ${partition} USING ERRCODE = 'invalid_parameter_value';
-  END IF;`;
 }
 
 export const CROSS_TRANSFERS_MIGRATION = `
@@ -76,8 +41,84 @@ COMMENT ON TABLE ledger.crossings IS 'This partition''s side of each cross-parti
 COMMENT ON COLUMN ledger.crossings.start_offset IS 'The offset of the record in the payer''s partition that started the transfer.';
 COMMENT ON COLUMN ledger.crossings.command IS 'Null once this side has ended.';
 
-${HISTORY_VIEW_SQL}
-${STATEMENT_VIEW_SQL}
+CREATE OR REPLACE VIEW ledger.transfer_history AS
+SELECT t.partition,
+       t.log_offset,
+       t.time,
+       t.id,
+       t.kind,
+       coalesce((CASE WHEN right(t.kind, 6) <> 'expiry' THEN t.unknown_debit ELSE (
+          SELECT m.unknown_debit FROM ledger.holds g JOIN ledger.transfers m ON m.partition = g.partition AND m.log_offset = g.log_offset
+           WHERE g.partition = t.partition AND g.number = t.hold) END), d.name) AS debit_account,
+       coalesce((CASE WHEN right(t.kind, 6) <> 'expiry' THEN t.unknown_credit ELSE (
+          SELECT m.unknown_credit FROM ledger.holds g JOIN ledger.transfers m ON m.partition = g.partition AND m.log_offset = g.log_offset
+           WHERE g.partition = t.partition AND g.number = t.hold) END), c.name) AS credit_account,
+       t.ledger,
+       t.amount,
+       t.amount_moved,
+       t.result,
+       t.code,
+       t.user_data,
+       t.metadata,
+       coalesce(t.effective_time, t.time) AS effective_time,
+       t.imported_time,
+       t.balancing,
+       t.refers_to,
+       t.hold,
+       t.amount_held,
+       t.amount_released,
+       h.status AS hold_status,
+       t.expires_at,
+       t.group_id,
+       t.group_index,
+       t.group_size,
+       (SELECT CASE WHEN w.first_offset <= t.log_offset THEN w.subject END FROM ledger.callers w
+         WHERE w.partition = t.partition AND w.last_offset >= t.log_offset ORDER BY w.last_offset LIMIT 1) AS subject
+  FROM ledger.transfers t
+  LEFT JOIN ledger.accounts d ON d.handle = t.debit_account
+  LEFT JOIN ledger.accounts c ON c.handle = t.credit_account
+  LEFT JOIN ledger.holds h ON h.partition = t.partition AND h.number = t.hold
+ WHERE t.kind <> 'crossing' AND NOT starts_with(t.kind, 'arrival_');
+CREATE OR REPLACE VIEW ledger.account_statement AS
+SELECT a.name AS account,
+       a.ledger,
+       e.partition,
+       e.log_offset,
+       e.time,
+       coalesce(e.effective_time, e.time) AS effective_time,
+       e.id,
+       replace(e.kind, 'arrival_', '') AS kind,
+       e.side,
+       coalesce(e.remote COLLATE "C", o.name) AS other_account,
+       e.change,
+       e.pending_change,
+       e.credits - e.debits AS balance_after,
+       coalesce(e.debits_pending, 0) AS debits_pending_after,
+       coalesce(e.credits_pending, 0) AS credits_pending_after,
+       e.code,
+       e.user_data,
+       (SELECT CASE WHEN w.first_offset <= e.log_offset THEN w.subject END FROM ledger.callers w
+         WHERE w.partition = e.partition AND w.last_offset >= e.log_offset ORDER BY w.last_offset LIMIT 1) AS subject
+  FROM (SELECT debit_account AS account, credit_account AS other, (CASE WHEN right(t.kind, 6) <> 'expiry' THEN t.unknown_credit ELSE (
+          SELECT m.unknown_credit FROM ledger.holds g JOIN ledger.transfers m ON m.partition = g.partition AND m.log_offset = g.log_offset
+           WHERE g.partition = t.partition AND g.number = t.hold) END) AS remote, 'debit' AS side, -amount_moved AS change,
+               coalesce(amount_held, 0) - coalesce(amount_released, 0) AS pending_change,
+               payer_debits AS debits, payer_credits AS credits, payer_debits_pending AS debits_pending,
+               payer_credits_pending AS credits_pending,
+               partition, log_offset, time, effective_time, id, kind, code, user_data, result
+          FROM ledger.transfers t
+        UNION ALL
+        SELECT credit_account, debit_account, (CASE WHEN right(t.kind, 6) <> 'expiry' THEN t.unknown_debit ELSE (
+          SELECT m.unknown_debit FROM ledger.holds g JOIN ledger.transfers m ON m.partition = g.partition AND m.log_offset = g.log_offset
+           WHERE g.partition = t.partition AND g.number = t.hold) END), 'credit', amount_moved,
+               coalesce(amount_held, 0) - coalesce(amount_released, 0),
+               payee_debits, payee_credits, payee_debits_pending, payee_credits_pending,
+               partition, log_offset, time, effective_time, id, kind, code, user_data, result
+          FROM ledger.transfers t) e
+  JOIN ledger.accounts a ON a.handle = e.account
+  JOIN ledger.accounts o ON o.handle = e.other
+ WHERE e.result = 'ok' AND e.kind <> 'crossing';
+
 
 -- A consistency token is base64url of: u8 1, the group in 3 bytes (the highest byte, then a u16), the u64 Raft index
 -- and the first 8 bytes of the cluster id, all little-endian. A token for several partitions has u8 2, those 8 bytes,
@@ -125,7 +166,9 @@ BEGIN
     RAISE EXCEPTION 'the token is not one that a node of this software gave' USING ERRCODE = 'invalid_parameter_value';
   END IF;
   FOR n IN 1..cardinality(partitions) LOOP
-    ${requirePartitionSql('partitions[n]')}
+    IF partitions[n] IS NULL OR partitions[n] < 0 OR partitions[n] > 0 AND to_regnamespace(format('ledger_%s', partitions[n])) IS NULL THEN
+    RAISE EXCEPTION 'the ledger has no partition %', partitions[n] USING ERRCODE = 'invalid_parameter_value';
+  END IF;
   END LOOP;
   LOOP
     IF EXISTS (SELECT FROM ledger.checkpoint c WHERE left(c.cluster_id, 16) <> cluster) THEN
@@ -147,7 +190,27 @@ BEGIN
 END
 $procedure$;
 
-CREATE OR REPLACE ${waitForOffsetSql(`  ${requirePartitionSql('of_partition')}\n`)}
+CREATE OR REPLACE PROCEDURE ledger.wait_for_offset(wanted bigint, timeout interval DEFAULT '5 seconds', of_partition integer DEFAULT 0)
+LANGUAGE plpgsql AS $procedure$
+DECLARE
+  give_up_at timestamptz := clock_timestamp() + timeout;
+  reached bigint;
+BEGIN
+  IF of_partition IS NULL OR of_partition < 0 OR of_partition > 0 AND to_regnamespace(format('ledger_%s', of_partition)) IS NULL THEN
+    RAISE EXCEPTION 'the ledger has no partition %', of_partition USING ERRCODE = 'invalid_parameter_value';
+  END IF;
+  LOOP
+    SELECT log_offset INTO reached FROM ledger.checkpoint WHERE partition = of_partition;
+    EXIT WHEN reached >= wanted;
+    IF clock_timestamp() >= give_up_at THEN
+      RAISE EXCEPTION 'the projection has come to offset %, % was asked for', coalesce(reached, -1), wanted
+        USING ERRCODE = 'query_canceled', HINT = 'Try again later, or with a longer timeout.';
+    END IF;
+    COMMIT;
+    PERFORM pg_sleep(0.01);
+  END LOOP;
+END
+$procedure$;
 `;
 
 /** Schema migration 15. Adding a column with a constant default does not rewrite the table. */

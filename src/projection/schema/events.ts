@@ -66,5 +66,3 @@ COMMENT ON VIEW ledger.events IS 'The events of transfers, transactions and new 
 COMMENT ON COLUMN ledger.events.labels IS 'The current labels of the account or of the first transfer.';
 `;
 }
-
-export const EVENTS_MIGRATION = eventsViewSql('(SELECT min(partition) FROM ledger.checkpoint)');

@@ -1,6 +1,7 @@
 /**
  * The projection's schema, as numbered migrations. When a projector opens a database, it applies the migrations that
- * are missing. A released migration is never changed, so every change needs a new migration.
+ * are missing. A released migration is never changed, so every change needs a new migration. current.sql shows the
+ * result of all migrations.
  */
 import { type Database } from '../database';
 import { ACCOUNT_PATHS_MIGRATION } from './account-paths';
@@ -10,7 +11,7 @@ import { CONTROLS_MIGRATION } from './controls';
 import { CROSS_TRANSFERS_MIGRATION, HIDDEN_CHANGES_MIGRATION, HIDDEN_SIDES_MIGRATION } from './cross-transfers';
 import { DATED_TOTALS_BY_SIDE_MIGRATION } from './dated-totals-by-side';
 import { EFFECTIVE_BALANCES_MIGRATION } from './effective-balances';
-import { EVENTS_MIGRATION } from './events';
+import { FIRST_EVENTS_VIEW_MIGRATION } from './first-events-view';
 import { TRANSFER_KIND_TABLES_SQL } from './transfer-kind-tables';
 import { TRANSFER_KIND_VIEWS_SQL } from './transfer-kind-views';
 import { TRANSFER_PARTS_MIGRATION } from './transfer-parts-tables';
@@ -187,7 +188,7 @@ export function schemaSteps(persistence: Database['persistence']): readonly Sche
     { name: 'one time for a request in all partitions', sql: SHIFTED_RECORDS_MIGRATION },
     { name: 'an index of amounts and ledgers', sql: AMOUNT_BLOCKS_MIGRATION },
     { name: 'forced transfers, freezes and spending limits', sql: CONTROLS_MIGRATION },
-    { name: 'a view of events', sql: EVENTS_MIGRATION },
+    { name: 'a view of events', sql: FIRST_EVENTS_VIEW_MIGRATION },
     { name: 'an index of the accounts of a policy', sql: ACCOUNT_PATHS_MIGRATION },
   ];
   if (persistence === 'LOGGED') return steps;

@@ -1,7 +1,24 @@
-import { ACCOUNT_BALANCES_SQL } from './views';
+/** Schema migration 4: views for people and reports, with names instead of handles and with derived values. */
+export const TRANSFER_KIND_VIEWS_SQL = `
+CREATE VIEW ledger.account_balances AS
+SELECT a.name AS account,
+       a.ledger,
+       b.posted,
+       b.posted - b.debits_pending - a.min_balance AS available,
+       b.debits_posted,
+       b.credits_posted,
+       b.debits_pending,
+       b.credits_pending,
+       a.min_balance,
+       a.max_balance,
+       a.closed,
+       b.version,
+       b.as_of_offset,
+       a.handle
+  FROM ledger.accounts a
+  JOIN ledger.balances b ON b.account = a.handle;
+COMMENT ON COLUMN ledger.account_balances.available IS 'The amount that can still be debited. Null if there is no lower limit.';
 
-/** The transfer history view. This view and the next view are exported so that later migrations can recreate them. */
-export const TRANSFER_HISTORY_SQL = `\
 CREATE VIEW ledger.transfer_history AS
 SELECT t.partition,
        t.log_offset,
@@ -33,9 +50,10 @@ SELECT t.partition,
   LEFT JOIN ledger.accounts d ON d.handle = t.debit_account
   LEFT JOIN ledger.accounts c ON c.handle = t.credit_account
   LEFT JOIN ledger.holds h ON h.partition = t.partition AND h.number = t.hold;
-`;
+COMMENT ON VIEW ledger.transfer_history IS 'Transfers with account names, including refused transfers (amount_moved 0) and expiries of holds.';
+COMMENT ON COLUMN ledger.transfer_history.hold_status IS 'The current status of the hold that the transfer created or refers to.';
 
-export const ACCOUNT_STATEMENT_SQL = `\
+-- The two halves have no conditions of their own, so that each can use its index.
 CREATE VIEW ledger.account_statement AS
 SELECT a.name AS account,
        a.ledger,
@@ -69,39 +87,7 @@ SELECT a.name AS account,
   JOIN ledger.accounts a ON a.handle = e.account
   JOIN ledger.accounts o ON o.handle = e.other
  WHERE e.result = 'ok';
-`;
-
-/** @param checks lines of PL/pgSQL that run before the procedure waits */
-export function waitForOffsetSql(checks = ''): string {
-  return `PROCEDURE ledger.wait_for_offset(wanted bigint, timeout interval DEFAULT '5 seconds', of_partition integer DEFAULT 0)
-LANGUAGE plpgsql AS $procedure$
-DECLARE
-  give_up_at timestamptz := clock_timestamp() + timeout;
-  reached bigint;
-BEGIN
-${checks}  LOOP
-    SELECT log_offset INTO reached FROM ledger.checkpoint WHERE partition = of_partition;
-    EXIT WHEN reached >= wanted;
-    IF clock_timestamp() >= give_up_at THEN
-      RAISE EXCEPTION 'the projection has come to offset %, % was asked for', coalesce(reached, -1), wanted
-        USING ERRCODE = 'query_canceled', HINT = 'Try again later, or with a longer timeout.';
-    END IF;
-    COMMIT;
-    PERFORM pg_sleep(0.01);
-  END LOOP;
-END
-$procedure$;`;
-}
-
-/** Schema migration 4: views for people and reports, with names instead of handles and with derived values. */
-export const TRANSFER_KIND_VIEWS_SQL = `
-${ACCOUNT_BALANCES_SQL}COMMENT ON COLUMN ledger.account_balances.available IS 'The amount that can still be debited. Null if there is no lower limit.';
-
-${TRANSFER_HISTORY_SQL}COMMENT ON VIEW ledger.transfer_history IS 'Transfers with account names, including refused transfers (amount_moved 0) and expiries of holds.';
-COMMENT ON COLUMN ledger.transfer_history.hold_status IS 'The current status of the hold that the transfer created or refers to.';
-
--- The two halves have no conditions of their own, so that each can use its index.
-${ACCOUNT_STATEMENT_SQL}COMMENT ON VIEW ledger.account_statement IS 'The movements and holds of an account, with the balance after each. Always filter by account.';
+COMMENT ON VIEW ledger.account_statement IS 'The movements and holds of an account, with the balance after each. Always filter by account.';
 COMMENT ON COLUMN ledger.account_statement.pending_change IS 'The change in pending debits (side debit) or pending credits (side credit).';
 
 CREATE FUNCTION ledger.offset_at(moment timestamptz, of_partition integer DEFAULT 0) RETURNS bigint
@@ -135,7 +121,24 @@ COMMENT ON FUNCTION ledger.balance_at_offset(bigint, bigint) IS
   'The totals of an account (by its handle) after the record at an offset.';
 
 -- The same as waiting for a consistency token, for callers that have an offset instead.
-CREATE ${waitForOffsetSql()}
+CREATE PROCEDURE ledger.wait_for_offset(wanted bigint, timeout interval DEFAULT '5 seconds', of_partition integer DEFAULT 0)
+LANGUAGE plpgsql AS $procedure$
+DECLARE
+  give_up_at timestamptz := clock_timestamp() + timeout;
+  reached bigint;
+BEGIN
+  LOOP
+    SELECT log_offset INTO reached FROM ledger.checkpoint WHERE partition = of_partition;
+    EXIT WHEN reached >= wanted;
+    IF clock_timestamp() >= give_up_at THEN
+      RAISE EXCEPTION 'the projection has come to offset %, % was asked for', coalesce(reached, -1), wanted
+        USING ERRCODE = 'query_canceled', HINT = 'Try again later, or with a longer timeout.';
+    END IF;
+    COMMIT;
+    PERFORM pg_sleep(0.01);
+  END LOOP;
+END
+$procedure$;
 COMMENT ON PROCEDURE ledger.wait_for_offset(bigint, interval, integer) IS
   'Waits until the record at an offset has been projected. Call it outside a transaction.';
 

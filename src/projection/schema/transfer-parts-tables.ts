@@ -3,8 +3,6 @@
  * part, so no row is rewritten. The migration fails if a user's view depends on the table, because that view would then
  * see only the first part.
  */
-import { ACCOUNT_STATEMENT_SQL, TRANSFER_HISTORY_SQL } from './transfer-kind-views';
-
 export const TRANSFER_PARTS_MIGRATION = `
 DO $check$
 DECLARE
@@ -63,6 +61,70 @@ BEGIN
 END
 $carry$;
 
-${TRANSFER_HISTORY_SQL.replace('CREATE VIEW', 'CREATE OR REPLACE VIEW')}
-${ACCOUNT_STATEMENT_SQL.replace('CREATE VIEW', 'CREATE OR REPLACE VIEW')}
+CREATE OR REPLACE VIEW ledger.transfer_history AS
+SELECT t.partition,
+       t.log_offset,
+       t.time,
+       t.id,
+       t.kind,
+       coalesce(d.name, t.unknown_debit) AS debit_account,
+       coalesce(c.name, t.unknown_credit) AS credit_account,
+       t.ledger,
+       t.amount,
+       t.amount_moved,
+       t.result,
+       t.code,
+       t.user_data,
+       t.metadata,
+       coalesce(t.effective_time, t.time) AS effective_time,
+       t.imported_time,
+       t.balancing,
+       t.refers_to,
+       t.hold,
+       t.amount_held,
+       t.amount_released,
+       h.status AS hold_status,
+       t.expires_at,
+       t.group_id,
+       t.group_index,
+       t.group_size
+  FROM ledger.transfers t
+  LEFT JOIN ledger.accounts d ON d.handle = t.debit_account
+  LEFT JOIN ledger.accounts c ON c.handle = t.credit_account
+  LEFT JOIN ledger.holds h ON h.partition = t.partition AND h.number = t.hold;
+
+CREATE OR REPLACE VIEW ledger.account_statement AS
+SELECT a.name AS account,
+       a.ledger,
+       e.partition,
+       e.log_offset,
+       e.time,
+       coalesce(e.effective_time, e.time) AS effective_time,
+       e.id,
+       e.kind,
+       e.side,
+       o.name AS other_account,
+       e.change,
+       e.pending_change,
+       e.credits - e.debits AS balance_after,
+       coalesce(e.debits_pending, 0) AS debits_pending_after,
+       coalesce(e.credits_pending, 0) AS credits_pending_after,
+       e.code,
+       e.user_data
+  FROM (SELECT debit_account AS account, credit_account AS other, 'debit' AS side, -amount_moved AS change,
+               coalesce(amount_held, 0) - coalesce(amount_released, 0) AS pending_change,
+               payer_debits AS debits, payer_credits AS credits, payer_debits_pending AS debits_pending,
+               payer_credits_pending AS credits_pending,
+               partition, log_offset, time, effective_time, id, kind, code, user_data, result
+          FROM ledger.transfers
+        UNION ALL
+        SELECT credit_account, debit_account, 'credit', amount_moved,
+               coalesce(amount_held, 0) - coalesce(amount_released, 0),
+               payee_debits, payee_credits, payee_debits_pending, payee_credits_pending,
+               partition, log_offset, time, effective_time, id, kind, code, user_data, result
+          FROM ledger.transfers) e
+  JOIN ledger.accounts a ON a.handle = e.account
+  JOIN ledger.accounts o ON o.handle = e.other
+ WHERE e.result = 'ok';
+
 `;

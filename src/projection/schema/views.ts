@@ -1,5 +1,5 @@
-/** Later migrations recreate this view. */
-export const ACCOUNT_BALANCES_SQL = `\
+/** Schema migration 2: views for people and reports, with names instead of handles and with derived values. */
+export const VIEWS_SQL = `
 CREATE VIEW ledger.account_balances AS
 SELECT a.name AS account,
        a.ledger,
@@ -17,11 +17,7 @@ SELECT a.name AS account,
        a.handle
   FROM ledger.accounts a
   JOIN ledger.balances b ON b.account = a.handle;
-`;
-
-/** Schema migration 2: views for people and reports, with names instead of handles and with derived values. */
-export const VIEWS_SQL = `
-${ACCOUNT_BALANCES_SQL}COMMENT ON COLUMN ledger.account_balances.available IS 'The amount that can still be debited. Null if there is no lower limit.';
+COMMENT ON COLUMN ledger.account_balances.available IS 'The amount that can still be debited. Null if there is no lower limit.';
 
 CREATE VIEW ledger.transfer_history AS
 SELECT t.partition,
