@@ -26,6 +26,7 @@ const PROGRAMS = {
   damage: { entry: 'test/damage/main.ts' },
   'ledger-history': { entry: 'test/ledger/long-history/main.ts', needsBuild: true },
   races: { entry: 'scripts/bundled-races.cjs' },
+  'record-rules': { entry: 'test/ledger/recordings/main.ts' },
   simulate: { entry: 'scripts/bundled-simulator.cjs' },
   soak: { entry: 'test/soak/main.ts', needsBuild: true },
 };

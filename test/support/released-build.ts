@@ -12,15 +12,23 @@ export function missingCommit(commit: string): string | undefined {
   return status === 0 ? undefined : `the git history lacks commit ${commit}`;
 }
 
+/** Writes the sources of a release into a folder, and links the installed dependencies to it. */
+export function extractRelease(commit: string, folder: string, otherPaths: readonly string[] = []): void {
+  mkdirSync(folder, { recursive: true });
+  const archive = join(folder, 'sources.tar');
+  execFileSync('git', ['archive', '--output', archive, commit, 'src', 'proto', 'package.json', ...otherPaths], {
+    cwd: ROOT,
+  });
+  execFileSync('tar', ['-xf', archive], { cwd: folder });
+  symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
+}
+
 /**
  * Compiles the release without its console and its embedded Postgres, which takes only seconds.
  * @returns the path of its `ledger-node` program
  */
 export function buildRelease(commit: string, folder: string): string {
-  const archive = join(folder, 'sources.tar');
-  execFileSync('git', ['archive', '--output', archive, commit, 'src', 'proto', 'package.json'], { cwd: ROOT });
-  execFileSync('tar', ['-xf', archive], { cwd: folder });
-  symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
+  extractRelease(commit, folder);
   for (const path of readdirSync(join(folder, 'src'), { recursive: true, encoding: 'utf8' })) {
     if (!path.endsWith('.ts') || path.endsWith('.d.ts') || path.startsWith('console')) continue;
     const { code } = transformSync(readFileSync(join(folder, 'src', path), 'utf8'), {

@@ -330,7 +330,11 @@ export class World {
           return { appliedIndex: index, offset: state.nextOffset - 1, token: tokenFor(index) };
         },
         tokenFor,
-        readRecords: () => Promise.reject(new Error('A race has no consumers.')),
+        // The log looks as if retention had deleted all records.
+        readRecords: async () => {
+          const { nextOffset } = replica().state;
+          return { records: [], firstOffset: nextOffset, nextOffset };
+        },
         waitForOffset: (offset) => replica().until(() => replica().state.nextOffset > offset),
         leaderOffset: () => barrier({ level: 'LINEARIZABLE' }).then(() => replica().state.nextOffset),
         leaderId: () => 'leader',

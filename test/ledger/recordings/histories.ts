@@ -1,0 +1,151 @@
+/** Generates the logs of a recording. */
+import fc from 'fast-check';
+import { MAX_CLOSED_PERIODS } from '../../../src/ledger/accounting/accounting-rules';
+import { type Command, encodeCommand, type TransferCommand } from '../../../src/ledger/commands/command-codec';
+import { CONTROLS_VERSION } from '../../../src/ledger/commands/controls';
+import { definitionOf } from '../../../src/ledger/commands/definitions';
+import { ResultCode } from '../../../src/ledger/commands/result-codes';
+import { ACCESS_CONTROL_VERSION } from '../../../src/ledger/tables/tables';
+import { encodeValues, RecordType, withSubject } from '../../../src/log/chunk';
+import { newPartitions, play } from '../../partitions/races/race';
+import { PHASE, planRace, RACES_PER_BLOCK } from '../../partitions/races/race-plan';
+import { World } from '../../partitions/races/world';
+import { SeededRandom } from '../../support/seeded-random';
+import { STEP_MS } from '../controls/control-drawer';
+import { LedgerUnderTest, linked, packed, pending, post, reversal, transfer, voids } from '../ledger-under-test';
+import { histories } from '../random-histories';
+import { type History, type LogEntry } from './recording';
+import { FLAWS, RequestDrawer, START_TIME } from './request-drawer';
+
+const BATCHES = 200;
+
+function entryOf({ time, kind }: Pick<LogEntry, 'time' | 'kind'>, payload: Buffer, rules: number): LogEntry {
+  return { rules, time, kind, payload: payload.toString('hex') };
+}
+
+function historyOf(title: string, ledger: LedgerUnderTest): History {
+  const log = ledger.batches.map((batch) => entryOf(batch, batch.payload, ledger.state.rulesVersion));
+  return { title, logs: [log], hasEvents: false };
+}
+
+/** Truncates a record, repeats it, or changes one of its bits. */
+function damaged(record: Buffer, random: SeededRandom): Buffer {
+  const [copy, at] = [Buffer.from(record), random.below(record.length)];
+  copy[at]! ^= 1 << random.below(8);
+  return [record.subarray(0, at), Buffer.concat([record, record])][random.below(8)] ?? copy;
+}
+
+function requests(title: string, seed: number, [first, last]: readonly [number, number], damage = 0): History {
+  const [random, ledger] = [new SeededRandom(seed), new LedgerUnderTest(undefined, first)];
+  const drawer = new RequestDrawer(random, ledger.state);
+  ledger.time = START_TIME;
+  ledger.do(...drawer.setup());
+  for (let i = 1; i < BATCHES; i++) {
+    if (i === BATCHES / 2) ledger.state.switchRules(last);
+    ledger.wait(random.below(5) * STEP_MS * 1000);
+    if (random.chance(0.04)) {
+      const some = (below: number): number => 1 + random.below(below);
+      ledger.rows([0, 0, 0, 1, 8].map((flags) => packed(some(60), some(8), some(8), BigInt(some(3)), { flags })));
+      continue;
+    }
+    const records = Array.from({ length: 1 + random.below(7) }, () => drawer.next(ledger.time))
+      .flat()
+      .map(encodeCommand)
+      .map((record) => (random.chance(damage) ? damaged(record, random) : record));
+    const chunk = encodeValues(RecordType.Ledger, records);
+    const hasSubject = ledger.state.rulesVersion >= ACCESS_CONTROL_VERSION && random.chance(0.2);
+    ledger.apply(hasSubject ? withSubject(chunk, 'zoë') : chunk);
+  }
+  const log = ledger.batches.map((batch, i) => entryOf(batch, batch.payload, i < BATCHES / 2 ? first : last));
+  return { title, logs: [log], hasEvents: damage === 0 };
+}
+
+/** Pins the order of the checks: each pair of flaws, and each flaw in a reference to each state of a transfer. */
+function brokenRules(version: number): History {
+  const ledger = new LedgerUnderTest(undefined, version);
+  const drawer = new RequestDrawer(new SeededRandom(1), ledger.state);
+  ledger.time = START_TIME;
+  ledger.do(...drawer.setup());
+  let ids = 0;
+  const payment = (id = `t${ids++}`) => ({ id, from: 'bank', to: 'shop', amount: '2' });
+  for (const [i, flaw] of [{}, ...FLAWS].entries()) {
+    const [plain, open, posted, voided] = [`plain${i}`, `open${i}`, `posted${i}`, `voided${i}`];
+    const originals = [
+      transfer(payment(plain)),
+      ...[open, posted, voided].map((id) => pending(payment(id))),
+      post({ id: `t${ids++}`, to: posted }),
+      voids({ id: `t${ids++}`, to: voided }),
+      reversal({ id: `t${ids++}`, to: plain, amount: '1' }),
+    ];
+    const flawed = [
+      ...originals,
+      ...linked(`g${i}`, originals[0]!),
+      ...[plain, open, posted, voided].flatMap((to) =>
+        [reversal, post, voids].map((refer) => refer({ id: `t${ids++}`, to })),
+      ),
+      ...FLAWS.slice(i).flatMap((other) => [payment(), payment(plain)].map((one) => ({ ...transfer(one), ...other }))),
+    ];
+    ledger.do(...originals, ...drawer.supported(flawed.map((command) => ({ ...command, ...flaw }))));
+  }
+  return historyOf('requests that break two rules', ledger);
+}
+
+function extremeValues(version: number, seed: number): History {
+  const ledger = new LedgerUnderTest(undefined, version);
+  for (const batch of fc.sample(histories, { seed, numRuns: 20 }).flat()) ledger.do(...batch);
+  return historyOf(`extreme values ${seed}`, ledger);
+}
+
+/** Reaches the results that need a setting or a very long history. */
+function limits(version: number): History {
+  const ledger = new LedgerUnderTest(undefined, version);
+  ledger.time = START_TIME;
+  ledger.apply(encodeValues(RecordType.Ledger, [encodeCommand({ kind: 'set_dedup_age', ageMs: 60_000 })]), 'system');
+  ledger.do(...new RequestDrawer(new SeededRandom(1), ledger.state).setup());
+  const idAt = (ms: number): string =>
+    `${ms.toString(16).padStart(12, '0').replace(/.{8}/, '$&-')}-7000-8000-000000000001`;
+  const ids = ['no time', ...[0, 59_000, 61_000, -61_000].map((age) => idAt(START_TIME / 1000 - age))];
+  for (let round = 0; round < 3; round++, ledger.wait(40_000_000))
+    ledger.do(...ids.map((id) => transfer({ id, from: 'bank', to: 'shop', amount: '1' })));
+  const close = (before: number): Command => ({ kind: 'close_period', ledger: 'USD', before, salt: Buffer.alloc(32) });
+  if (version >= definitionOf('close_period').since)
+    ledger.do(...Array.from({ length: MAX_CLOSED_PERIODS + 1 }, (_, i) => close(i + 1)));
+  return historyOf('the age of ids and the number of periods', ledger);
+}
+
+function silentPayee(version: number): History {
+  const ledger = LedgerUnderTest.underRules(version);
+  const payment = transfer({ id: 'payment', from: 'bank', to: 'elsewhere', amount: '1' }) as TransferCommand;
+  for (const result of [ResultCode.PARTITION_UNAVAILABLE, ResultCode.OK]) {
+    const start = ledger.offset;
+    ledger.do({ kind: 'start_crossing', transfer: payment, from: 0, to: 1 });
+    ledger.do({ kind: 'decide_crossing', start, result }, { kind: 'finish_crossings', starts: [start] });
+  }
+  return historyOf("a payee's partition that does not answer", ledger);
+}
+
+async function races(rulesVersion: number, block: number): Promise<History> {
+  const partitions = newPartitions({ rulesVersion });
+  const hasControls = rulesVersion >= CONTROLS_VERSION;
+  for (let seed = block * RACES_PER_BLOCK; seed < (block + 1) * RACES_PER_BLOCK; seed++) {
+    const plan = planRace(seed, undefined, hasControls);
+    await play(new World(partitions, plan.startTime - PHASE, seed), plan, block % 2 === 0 ? [] : ['lose', 'restart']);
+  }
+  const logs = partitions.map(({ log }) => log.map(({ batch, payload }) => entryOf(batch, payload, rulesVersion)));
+  return { title: `races on four partitions ${block}`, logs, hasEvents: true };
+}
+
+export async function historiesOf(version: number): Promise<History[]> {
+  const seed = 100 * version;
+  const hasPartitions = version >= definitionOf('start_crossing').since;
+  return [
+    requests('random requests', seed, [version, version]),
+    requests('an upgrade', seed + 1, [Math.max(1, version - 1), version]),
+    brokenRules(version),
+    requests('some damaged records', seed + 3, [version, version], 0.05),
+    requests('many damaged records', seed + 4, [version, version], 0.3),
+    ...[1, 2].map((number) => extremeValues(version, seed + number)),
+    limits(version),
+    ...(hasPartitions ? [silentPayee(version), await races(version, seed), await races(version, seed + 1)] : []),
+  ];
+}
