@@ -1,7 +1,6 @@
 /** `cluster.v1.Cluster.Backup`: streams the node's data, with back-pressure. */
 import { type ServerWritableStream } from '@grpc/grpc-js';
 import { type BackupChunkOut } from '../../proto/cluster-v1';
-import { withTimeout } from '../../service/deadline';
 import { shuttingDownError } from '../../service/errors';
 import { requireDecoded, type GrpcApi, failStream } from './grpc-api';
 import { waitForDrain, lifetimeOf, StreamEnded } from './calls/stream-writer';
@@ -30,8 +29,8 @@ export function backupStream(api: GrpcApi): (call: Call) => void {
 
 async function sendBackup(api: GrpcApi, call: Call, signal: AbortSignal): Promise<void> {
   requireDecoded(call.request);
-  const budget = api.stepBudget(call);
-  const backup = await withTimeout(api.node.cluster.backup(budget.workMs), budget.timeoutMs, 'read');
+  // The start has no timeout as a whole, because it verifies the snapshots, which can have any size.
+  const backup = await api.node.cluster.backup(api.stepBudget(call).workMs);
   try {
     call.sendMetadata(api.leaderMetadata());
     let expectedBytesToAnnounce = backup.expectedBytes;

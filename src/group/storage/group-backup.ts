@@ -131,18 +131,17 @@ export class GroupBackup {
   private async newestSnapshot(): Promise<SnapshotReader | undefined> {
     const { snapshots } = this.options;
     const newestValidSnapshot = await snapshots.newestValid();
-    for (const { name } of newestValidSnapshot?.meta.attachments ?? []) await this.checkAttachment(name);
     return newestValidSnapshot && snapshots.read(newestValidSnapshot.meta.index);
   }
+}
 
-  private async checkAttachment(name: string): Promise<void> {
-    try {
-      await this.options.attachments.check(name);
-    } catch (cause) {
-      if (!(cause instanceof SnapshotError)) throw cause;
-      const message = `${cause.message} Make the backup on another node; this one is repaired at its next start.`;
-      throw new NodeError('NOT_READY', message, { retryAfterMs: RETRY_AFTER_MS, cause });
-    }
+async function checkAttachment(attachments: GroupBackupOptions['attachments'], name: string): Promise<void> {
+  try {
+    await attachments.check(name);
+  } catch (cause) {
+    if (!(cause instanceof SnapshotError)) throw cause;
+    const message = `${cause.message} Make the backup on another node, or after this one has repaired the file.`;
+    throw new NodeError('NOT_READY', message, { retryAfterMs: RETRY_AFTER_MS, cause });
   }
 }
 
@@ -179,6 +178,8 @@ class LiveBackupSource implements BackupSource {
     }
     const { attachments } = this.options;
     for (const { name, bytes } of this.header.snapshot?.attachments ?? []) {
+      // Checking all files before the backup begins would take longer than any caller waits.
+      await checkAttachment(attachments, name);
       for (let at = 0; at < bytes; at += PART_BYTES) {
         yield await attachments.read(name, at, Math.min(PART_BYTES, bytes - at));
       }

@@ -3,12 +3,14 @@ import { type CallReplica, type LogEnd } from '../queries/call-replica';
 import { type PreparedBackup } from './group-backup';
 
 const CALL_TIMEOUT_MS = 30_000;
+/** The replica verifies its snapshot, which is as large as its accounts and holds. */
+const PREPARE_TIMEOUT_MS = 600_000;
 const KEEP_ALIVE_INTERVAL_MS = 15_000;
 
 /** Prepares the backup of a ledger partition on another node. Rejects with a NodeError. */
 export async function prepareRemoteBackup(call: CallReplica, deadlineMs: number): Promise<PreparedBackup> {
   const expectedBytes = await call('backupBytes', [], deadlineMs);
-  const backupNumber = await call('prepareBackup', [], deadlineMs);
+  const backupNumber = await call('prepareBackup', [], PREPARE_TIMEOUT_MS);
   const notifyLeader = (name: 'keepBackup' | 'endBackup'): Promise<void> =>
     call(name, [backupNumber], CALL_TIMEOUT_MS).catch((error: unknown) => {
       // A failed call can be ignored. The replica ends an idle backup by itself, and the next read then reports that
