@@ -34,6 +34,10 @@ export function isInRange(index: number, range: ExpiredRange | undefined): boole
 
 const PART_BYTES = 4 << 20;
 
+export function partCount({ bytes }: Attachment): number {
+  return Math.ceil(bytes / PART_BYTES);
+}
+
 /**
  * The snapshots of one group in the archive. Files are stored in parts. Attachments never change, so a later snapshot
  * reuses the attachments of earlier snapshots. All methods reject with ArchiveError.
@@ -56,12 +60,17 @@ export class ArchivedSnapshots {
 
   /** Returns the newest snapshot that is not after `lastIndex`. */
   async newest(lastIndex = Infinity): Promise<SnapshotManifest | undefined> {
+    const index = await this.newestIndex(lastIndex);
+    return index === undefined ? undefined : this.manifest(index);
+  }
+
+  async newestIndex(lastIndex = Infinity): Promise<number | undefined> {
     let newest: number | undefined;
     for await (const index of this.indexes()) {
       if (index > lastIndex) break;
       newest = index;
     }
-    return newest === undefined ? undefined : this.manifest(newest);
+    return newest;
   }
 
   /**
@@ -121,6 +130,14 @@ export class ArchivedSnapshots {
   writeManifest(manifest: SnapshotManifest): Promise<number> {
     const json = JSON.stringify(z.encode(MANIFEST_SCHEMA, manifest));
     return this.log.archive.write(this.manifestKey(manifest.last.index), [Buffer.from(json)]);
+  }
+
+  /** Yields the name of a file once for each of its stored parts. */
+  async *fileOfEachPart(): AsyncGenerator<string, void, undefined> {
+    for await (const name of this.log.archive.names(`${this.log.folder}files/`)) {
+      const file = /^(.+)\.\d+$/.exec(name)?.[1];
+      if (file !== undefined) yield file;
+    }
   }
 
   async *readFile({ name, bytes }: Attachment): AsyncGenerator<Buffer, void, undefined> {

@@ -1,6 +1,8 @@
 import { type GroupRuntime } from '../group/group-runtime';
 import { FIRST_STREAM_GROUP } from '../ledger/metadata/catalog-table';
+import { type EventLog } from '../platform/environment';
 import { sleep } from '../platform/waiting';
+import { ArchiveAuditor } from './archive-auditor';
 import { type Head } from './archived-heads';
 import { type ArchivedLog } from './archived-log';
 import { GroupUploader, LOG_OBJECT_BYTES, type Uploader } from './group-uploader';
@@ -12,23 +14,28 @@ export interface GroupArchiverOptions {
   readonly hasRetention: boolean;
   /** A monotonic clock, in milliseconds. */
   readonly now: () => number;
+  readonly events: EventLog;
 }
 
 /**
- * The leader runs `log` and `snapshot` jobs, which upload, and `copy` jobs, which replace the copy of the head. A
- * follower runs `head` jobs, which check how far the leader has uploaded.
+ * The leader runs `log` and `snapshot` jobs, which upload, `copy` jobs, which replace the copy of the head, and `audit`
+ * jobs, which look for lost objects. A follower runs `head` jobs, which check how far the leader has uploaded.
  */
-export type ArchiveJob = 'log' | 'snapshot' | 'copy' | 'head';
+export type ArchiveJob = 'log' | 'snapshot' | 'copy' | 'audit' | 'head';
 
 const BARRIER_TIMEOUT_MS = 10_000;
 /** Cloudflare R2 and Google Cloud Storage allow one write per second to a key. */
 const COPY_PAUSE_MS = 1_050;
+/** The intervals between two searches for missing objects. Streams wait longer, because there can be thousands. */
+const LISTING_PAUSES = { ledger: 10, stream: 2_880 };
 
 /** Decides which archive jobs are due for one group on this node, and tracks how far the group's log is archived. */
 export class GroupArchiver {
   /** The last entry that is known to be in the archive. */
   archivedIndex = 0;
   private readonly uploader: GroupUploader;
+  private readonly auditor: ArchiveAuditor;
+  private auditedAt = -Infinity;
   /** The time at which the last successful upload of the log began, or at which this node became the leader. */
   private upToDateAt: number;
   private uploadedAt = -Infinity;
@@ -56,6 +63,17 @@ export class GroupArchiver {
     const source = { firstAvailableIndex, read, streams, snapshots, attachments, regularSnapshotIndex };
     this.uploader = new GroupUploader(log, source, options.uploader);
     this.upToDateAt = options.now();
+    this.auditor = new ArchiveAuditor(log, this.uploader, {
+      listingPauseMs: options.intervalMs * LISTING_PAUSES[group.id < FIRST_STREAM_GROUP ? 'ledger' : 'stream'],
+      now: options.now,
+      onHeadLost: () => void (this.archivedIndex = 0),
+      onRepaired: (why) => options.events.warn({ group: group.id, why }, 'uploaded a lost part of the archive again'),
+    });
+  }
+
+  /** Describes an object that the archive has lost and that this leader cannot upload again. */
+  get loss(): string | undefined {
+    return this.isLeader ? this.auditor.loss : undefined;
   }
 
   /**
@@ -101,18 +119,25 @@ export class GroupArchiver {
     // entries, and the members that do have the entries could leave the group.
     const isBeforeSnapshot = this.archivedIndex < (snapshots.newest?.meta.index ?? 0);
     const hasSnapshot = this.archivedIndex > 0 && this.uploader.hasNewSnapshot;
+    // An upload shows that the archive has this cluster's history, which must be certain before anything is replaced.
+    const mayAudit = this.uploadedAt > -Infinity || (id >= FIRST_STREAM_GROUP && !this.isBehind);
     return [
       ...(isIntervalOver || hasFullObject || isBeforeSnapshot ? (['log'] as const) : []),
       ...(hasSnapshot ? (['snapshot'] as const) : []),
       ...(this.log.heads.isCopyStale && now() - this.copiedAt >= COPY_PAUSE_MS ? (['copy'] as const) : []),
+      ...(mayAudit && this.auditor.isDue && now() - this.auditedAt >= intervalMs ? (['audit'] as const) : []),
     ];
   }
 
   async run(job: ArchiveJob): Promise<void> {
     if (job === 'copy') return this.copyHead();
     await this.options.uploader.assertPresent();
-    if (job === 'snapshot') return this.uploader.uploadSnapshot();
+    if (job === 'snapshot') return this.uploader.uploadSnapshot().then(() => this.auditor.onSnapshot());
     const startedAt = this.options.now();
+    if (job === 'audit') {
+      this.auditedAt = startedAt;
+      return this.auditor.runRound();
+    }
     if (job === 'head') {
       this.archivedIndex = (await this.log.heads.recent())?.last.index ?? 0;
       this.checkedAt = startedAt;

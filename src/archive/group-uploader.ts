@@ -4,10 +4,11 @@ import { type BatchHeader, readHeader } from '../log/batch';
 import { boundaryAfter, continuityViolation } from '../log/continuity';
 import { dependentEntry } from '../partitions/consistent-cut';
 import { type Attachment, type AttachmentStore, type SnapshotStore } from '../raft/snapshot';
+import { ArchiveError, returnObjectError } from './archive-error';
 import { type Head } from './archived-heads';
 import { type ArchivedLog } from './archived-log';
 import { ArchivedSnapshots, type PartReader } from './archived-snapshots';
-import { encodeEntry, encodeLogObjectStart } from './log-object';
+import { encodeEntry, encodeLogObjectStart, type LogObjectName } from './log-object';
 
 /** The log and snapshots of a local group, as the uploader reads them. */
 export interface UploadSource {
@@ -47,6 +48,8 @@ export class GroupUploader {
   private readonly snapshots: ArchivedSnapshots;
   /** Index of the newest snapshot that is known to be archived. */
   private snapshotIndex = 0;
+  /** Index of an archived snapshot that has lost an object. */
+  private brokenIndex: number | undefined;
   private hasSeenHead = false;
   private readonly archivedAttachments = new Set<string>();
 
@@ -58,7 +61,12 @@ export class GroupUploader {
     this.snapshots = new ArchivedSnapshots(log);
   }
 
+  get archivedSnapshotIndex(): number {
+    return this.snapshotIndex;
+  }
+
   get hasNewSnapshot(): boolean {
+    if (this.brokenIndex !== undefined) return true;
     const regularIndex = this.snapshotIndex > 0 ? this.source.regularSnapshotIndex?.() : undefined;
     return (regularIndex ?? this.source.snapshots.newest?.meta.index ?? 0) > this.snapshotIndex;
   }
@@ -105,34 +113,86 @@ export class GroupUploader {
 
   /** Uploads the newest snapshot, and any of its attachments that are not in the archive yet. */
   async uploadSnapshot(): Promise<void> {
-    const { snapshots, attachments } = this.source;
-    const archived = await this.snapshots.newest();
-    if ((archived?.last.index ?? 0) < this.snapshotIndex) this.forgetSnapshots();
-    for (const { name } of archived?.attachments ?? []) this.archivedAttachments.add(name);
-    this.snapshotIndex = archived?.last.index ?? 0;
+    const { snapshots } = this.source;
+    await this.readNewestManifest();
     const newest = this.hasNewSnapshot ? await snapshots.newestValid() : undefined;
     if (!newest) return;
     const reader = await snapshots.read(newest.meta.index);
     try {
       const { index, term, nextOffset, time, hash, attachments: needed = [] } = reader.meta;
-      for (const attachment of needed.filter(({ name }) => !this.archivedAttachments.has(name))) {
-        // Later snapshots reuse this upload, so the file is verified first.
-        await attachments.checkChecksums(attachment.name);
-        await this.uploadFile(attachment, (...part) => attachments.read(attachment.name, ...part));
-        this.archivedAttachments.add(attachment.name);
+      for (const attachment of needed) {
+        if (!this.archivedAttachments.has(attachment.name)) await this.uploadAttachment(attachment);
       }
       // The name includes the node's id, so that parts are never mixed if two nodes upload a snapshot with the same
       // index.
       const file = { name: `${index}-${this.uploader.nodeId}.snap`, bytes: reader.bytes };
       await this.uploadFile(file, (...part) => reader.read(...part));
       const last = { index, term, nextOffset, time, hash };
-      const manifest = { last, file, attachments: [...needed], previous: this.snapshotIndex };
+      const previous = index > this.snapshotIndex ? this.snapshotIndex : await this.snapshots.newestIndex(index - 1);
+      const manifest = { last, file, attachments: [...needed], previous: previous ?? 0 };
       this.uploader.onStored(await this.snapshots.writeManifest(manifest));
       await this.uploader.assertPresent();
       this.snapshotIndex = index;
+      this.brokenIndex = undefined;
     } finally {
       await reader.close();
     }
+  }
+
+  /** Makes the next `uploadSnapshot` replace the archived snapshot at `index`, unless a newer one is archived by then. */
+  replaceSnapshot(index: number): void {
+    this.brokenIndex = index;
+  }
+
+  /** Rejects with SnapshotError if this node has no intact copy. */
+  async uploadAttachment(attachment: Attachment): Promise<void> {
+    const { attachments } = this.source;
+    // Later snapshots reuse this upload, so the file is verified first.
+    await attachments.checkChecksums(attachment.name);
+    await this.uploadFile(attachment, (...part) => attachments.read(attachment.name, ...part));
+    this.archivedAttachments.add(attachment.name);
+  }
+
+  /** Uploads entries that the archive has lost. The head stays as it is. */
+  async uploadGap(firstIndex: number, lastIndex: number): Promise<void> {
+    let head = await this.uploadObject(await this.endBefore(firstIndex), firstIndex, lastIndex);
+    while (head.last.index < lastIndex) {
+      this.uploader.signal.throwIfAborted();
+      head = await this.uploadObject(head, head.last.index + 1, lastIndex);
+    }
+  }
+
+  /** Overwrites a damaged log object. The same entries give the same name. */
+  async replaceObject({ firstIndex, lastIndex }: LogObjectName): Promise<void> {
+    await this.uploadObject(await this.endBefore(firstIndex), firstIndex, lastIndex, Infinity);
+  }
+
+  /** Returns what an object that begins with the entry at `index` must continue. */
+  private async endBefore(index: number): Promise<Partial<Head>> {
+    await this.uploader.assertPresent();
+    if (index === (await this.log.heads.recent())?.first.index) return {};
+    const { earlierDependencies, entries } = await this.log.load(await this.log.objectWith(index - 1));
+    const earlier = entries.filter(({ header }) => header.index < index);
+    const seen = earlier.flatMap(({ batch }) => this.dependenciesOf(batch));
+    return { last: boundaryAfter(earlier.at(-1)!.header), needed: mergeDependencies([...earlierDependencies], seen) };
+  }
+
+  private dependenciesOf(batch: Buffer): readonly SeenOffset[] {
+    return this.uploader.partitions > 1 ? (dependentEntry(batch)?.seen ?? []) : [];
+  }
+
+  /** Learns what is archived. Rejects if the newest snapshot there is broken, and this node has none to replace it. */
+  private async readNewestManifest(): Promise<void> {
+    const index = (await this.snapshots.newestIndex()) ?? 0;
+    const manifest = index > 0 ? await this.snapshots.manifest(index).catch(returnObjectError) : undefined;
+    if (index < this.snapshotIndex) this.forgetSnapshots();
+    this.snapshotIndex = index;
+    const isDamaged = manifest instanceof ArchiveError;
+    if (!isDamaged) for (const { name } of manifest?.attachments ?? []) this.archivedAttachments.add(name);
+    this.brokenIndex = isDamaged || this.brokenIndex === index ? index : undefined;
+    if (this.brokenIndex === undefined || (this.source.snapshots.newest?.meta.index ?? 0) >= index) return;
+    const advice = 'This node replaces it with its next snapshot, which "ledger snapshot" takes now';
+    throw this.log.archive.error(this.snapshots.manifestKey(index), `is damaged or has lost a file. ${advice}`);
   }
 
   /** Forgets which snapshots are archived. Called if the archive is new or was emptied. */
@@ -160,11 +220,16 @@ export class GroupUploader {
     return this.log.archive.error(this.log.heads.copyKey, `does not match this node's log: ${problem}. ${advice}`);
   }
 
-  private async uploadObject(head: Head | undefined, firstIndex: number, lastIndex: number): Promise<Head> {
+  private async uploadObject(
+    head: Partial<Head> | undefined,
+    firstIndex: number,
+    lastIndex: number,
+    targetBytes = LOG_OBJECT_BYTES,
+  ): Promise<Head> {
     const parts = encodeLogObjectStart(head?.needed ?? []);
     let { first, last, needed = [] } = head ?? {};
     let bytes = 0;
-    for (let next = firstIndex; next <= lastIndex && bytes < LOG_OBJECT_BYTES;) {
+    for (let next = firstIndex; next <= lastIndex && bytes < targetBytes;) {
       const read = await this.source.read(next, READ_CHUNK_BYTES);
       if (read.length === 0) throw new Error(`Entry ${next} is not applied on this node.`);
       for (const entry of read.slice(0, lastIndex + 1 - next)) {
@@ -173,7 +238,7 @@ export class GroupUploader {
         if (problem) throw this.historyMismatchError(problem);
         first ??= logStartOf(header);
         last = boundaryAfter(header);
-        if (this.uploader.partitions > 1) needed = mergeDependencies(needed, dependentEntry(entry.batch)?.seen ?? []);
+        needed = mergeDependencies(needed, this.dependenciesOf(entry.batch));
         for (const part of encodeEntry(entry)) {
           parts.push(part);
           bytes += part.length;

@@ -24,7 +24,8 @@ export async function planExpiry(log: ArchivedLog, before: number): Promise<Expi
   const leftovers: SnapshotManifest[] = [];
   const old: SnapshotManifest[] = [];
   for await (const index of store.storedIndexes()) {
-    const manifest = await store.manifest(index);
+    // Thousands of manifests that each list every run would not fit into memory.
+    const manifest = { ...(await store.manifest(index)), attachments: [] };
     if (isInRange(index, earlierRange)) leftovers.push(manifest);
     // A snapshot can be uploaded before the log that leads to it, and a restore cannot use it until then.
     else if (manifest.last.time >= before || index > head.last.index) break;
@@ -35,8 +36,8 @@ export async function planExpiry(log: ArchivedLog, before: number): Promise<Expi
   const successor = old.pop();
   if (!successor || old.length === 0) return { log, before, range: undefined, snapshots: leftovers };
   // The older snapshots are the fallback for a damaged one, so they are deleted only if their successor is intact.
-  for (const file of [successor.file, ...successor.attachments])
-    for await (const part of store.readFile(file)) void part;
+  const { attachments } = await store.manifest(successor.last.index);
+  for (const file of [successor.file, ...attachments]) for await (const part of store.readFile(file)) void part;
   await assertNoGap(log, head.first.index, successor.last.index);
   const range = { after: earlierRange?.after ?? base?.last.index ?? 0, before: successor.last.index };
   // If the original base is lost, the range would cover the snapshot that has taken its place.

@@ -10,7 +10,7 @@ import {
 } from '@aws-sdk/client-s3';
 import { errorText } from '../../platform/error-text';
 import { copyInto } from '../../platform/tuning/rarely-counted-memory';
-import { yieldToEventLoop } from '../../platform/waiting';
+import { sleep, yieldToEventLoop } from '../../platform/waiting';
 import { ArchiveUnavailableError } from '../archive-error';
 import { type BucketLocation, describeLocation } from './archive-url';
 import { LIST_PAGE_SIZE, type ObjectStore } from './object-store';
@@ -25,6 +25,8 @@ export interface BucketAccess {
 /** Timeout of a request. It includes the retries and the transfer of the body, which can be a few MiB. */
 const REQUEST_TIMEOUT_MS = 60_000;
 const CONNECT_TIMEOUT_MS = 5_000;
+const DOWNLOAD_ATTEMPTS = 5;
+const RETRY_STEP_MS = 200;
 /**
  * Request bodies in this size range are assembled in reused buffers, because allocating a new buffer for each body
  * causes garbage collections.
@@ -33,10 +35,17 @@ const POOLED_BODY_SIZE_RANGE = { min: 256 << 10, max: 6 << 20 };
 /** Hashing this many bytes blocks the event loop for about a millisecond. */
 const HASH_STEP_BYTES = 512 << 10;
 
+class BrokenDownloadError extends Error {}
+
+function throwBrokenDownload(cause?: unknown): never {
+  throw new BrokenDownloadError('the connection ended within the object', { cause });
+}
+
 /** Stores objects in an S3-compatible bucket. */
 export class S3Store implements ObjectStore {
   private readonly client: S3Client;
   private readonly requests = new Set<AbortController>();
+  private readonly closed = new AbortController();
   private readonly freeBuffers: Buffer[] = [];
 
   constructor(
@@ -77,20 +86,32 @@ export class S3Store implements ObjectStore {
     });
   }
 
-  get(key: string): Promise<Buffer | undefined> {
-    return this.request(key, 'read', async (abortSignal) => {
+  /** The SDK retries a request only until the headers of its response arrive, so a broken body is retried here. */
+  async get(key: string): Promise<Buffer | undefined> {
+    for (let attempt = 1; ; attempt++) {
       try {
-        const { Body, ContentLength = 0 } = await this.client.send(new GetObjectCommand(this.objectLocation(key)), {
-          abortSignal,
-        });
-        const bytes = (await Body?.transformToByteArray()) ?? new Uint8Array();
-        if (bytes.length < ContentLength) throw new Error('the connection ended within the object');
-        return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+        return await this.request(key, 'read', (abortSignal) => this.download(key, abortSignal));
       } catch (error) {
-        if (error instanceof NoSuchKey) return undefined;
-        throw error;
+        const isBroken = error instanceof ArchiveUnavailableError && error.cause instanceof BrokenDownloadError;
+        if (!isBroken || attempt === DOWNLOAD_ATTEMPTS) throw error;
+        await sleep(attempt * RETRY_STEP_MS, this.closed.signal);
+        if (this.closed.signal.aborted) throw error;
       }
-    });
+    }
+  }
+
+  private async download(key: string, abortSignal: AbortSignal): Promise<Buffer | undefined> {
+    try {
+      const { Body, ContentLength = 0 } = await this.client.send(new GetObjectCommand(this.objectLocation(key)), {
+        abortSignal,
+      });
+      const bytes = (await Body?.transformToByteArray().catch(throwBrokenDownload)) ?? new Uint8Array();
+      if (bytes.length < ContentLength) throwBrokenDownload();
+      return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+    } catch (error) {
+      if (error instanceof NoSuchKey) return undefined;
+      throw error;
+    }
   }
 
   async list(folder: string, after: string): Promise<readonly string[]> {
@@ -114,6 +135,7 @@ export class S3Store implements ObjectStore {
   }
 
   close(): void {
+    this.closed.abort();
     for (const request of this.requests) request.abort();
     this.client.destroy();
   }

@@ -1,0 +1,35 @@
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { type AddressInfo } from 'node:net';
+import { ArchiveUnavailableError } from '../../src/archive/archive-error';
+import { S3Store } from '../../src/archive/store/s3-store';
+
+const OBJECT = Buffer.alloc(10_000, 'ledger');
+
+/** Reads an object from a server that cuts off its first responses. */
+async function download(breaks: number): Promise<Buffer | undefined> {
+  let requests = 0;
+  const server = createServer((_request, response) => {
+    response.writeHead(200, { 'content-length': OBJECT.length });
+    if (requests++ < breaks) response.write(OBJECT.subarray(0, 50), () => response.socket?.end());
+    else response.end(OBJECT);
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const store = new S3Store(
+    { kind: 's3', bucket: 'books', prefix: '', endpoint, region: undefined },
+    { accessKeyId: 'id', secretAccessKey: 'secret', sessionToken: undefined, region: 'us-east-1' },
+  );
+  return store.get('object').finally(() => {
+    store.close();
+    server.close().closeAllConnections();
+  });
+}
+
+test('a download that breaks off is repeated', async () => {
+  expect(await download(2)).toEqual(OBJECT);
+}, 60_000);
+
+test('a download that always breaks off is an outage and not damage', async () => {
+  await expect(download(Infinity)).rejects.toThrow(ArchiveUnavailableError);
+}, 60_000);
