@@ -31,7 +31,7 @@ export class Keyring {
   /** Parses the text of a key file. Throws `KeyringError` if it is invalid. */
   static parse(text: string): Keyring {
     const keys: Buffer[] = [];
-    for (const [at, line] of text.split(/\r?\n/).entries()) {
+    for (const [at, line] of text.split(/\r\n?|\n/).entries()) {
       const encoded = line.trim();
       if (encoded === '' || encoded.startsWith('#')) continue;
       const key = Buffer.from(encoded, 'base64');

@@ -33,11 +33,11 @@ export async function readBytes(terminal: Terminal, command: string, file: strin
   return Buffer.concat(parts);
 }
 
-/** Like `readBytes`, for a small text such as JSON or YAML. */
+/** Like `readBytes`, for a small text such as JSON or YAML. A lone carriage return ends a line. */
 export async function readDocument(terminal: Terminal, command: string, file: string): Promise<string> {
   const bytes = await readBytes(terminal, command, file, MAX_BYTES);
   try {
-    return decodeJson(bytes);
+    return decodeJson(bytes).replace(/\r(?!\n)/g, '\n');
   } catch (error) {
     throw new UsageError(`${command}: ${reasonOf(error)}`);
   }

@@ -29,13 +29,25 @@ export class ClusterPolicy {
     return this.currentPermissions;
   }
 
+  /** Version 0.3 did not check what follows a lone carriage return, and a mistake there must not lock everybody out. */
+  private parse(text: string): Policy {
+    try {
+      return Policy.parse(text);
+    } catch (error) {
+      if (!(error instanceof PolicyError) || !/\r(?!\n)/.test(text)) throw error;
+      this.events.warn({}, `${error.message} Lines after a carriage return are ignored until the policy is set again.`);
+      const checkedLines = text.split('\n').map((line) => line.trimStart().split('\r', 1)[0]);
+      return Policy.parse(checkedLines.join('\n'));
+    }
+  }
+
   /**
    * Parses a new policy. The policy was validated when it was set, but parsing can still fail, because another version
    * of the program may have done the validation.
    */
   private load(text: string): void {
     try {
-      this.currentPermissions = text === '' ? undefined : new Permissions(Policy.parse(text));
+      this.currentPermissions = text === '' ? undefined : new Permissions(this.parse(text));
       this.invalidPolicyError = undefined;
       this.events.info({}, text === '' ? 'the cluster has no policy any more' : 'loaded the new policy of the cluster');
     } catch (error) {

@@ -295,7 +295,7 @@ export class SubjectPolicy {
 function parseModel(text: string): Model {
   let model: Model;
   try {
-    model = newModelFromString(text);
+    model = newModelFromString(text.replace(/\r\n?/g, '\n'));
   } catch (error) {
     throw new PolicyError(`The model cannot be read: ${clauseOf(error)}.`, { cause: error });
   }
@@ -317,7 +317,7 @@ function parseModel(text: string): Model {
  */
 function readLines(text: string, model: Model, isBuiltInModel: boolean): void {
   const kinds = ['p', 'g'].flatMap((section) => [...(model.model.get(section)?.entries() ?? [])]);
-  const lines = text.split(/\r?\n/);
+  const lines = text.split(/\r\n?|\n/);
   if (lines.length > MAX_LINES) throw new PolicyError(`A policy has at most ${MAX_LINES} lines, not ${lines.length}.`);
   for (const [at, line] of lines.entries()) {
     if (/^\s*(#|$)/.test(line)) continue;
