@@ -1,4 +1,5 @@
 import { CommandRefusedError } from '../errors/command-errors';
+import { Calendar } from '../text/calendar';
 import { type ImportFile } from './import-input';
 import { type ImportRow } from './import-row';
 import { type InputRecord } from './input-records';
@@ -15,6 +16,8 @@ export interface PassControl {
 /** Reads a file from the start as many times as the checks need, and shows the progress of each pass. */
 export class FilePasses {
   readonly reader: ReaderOptions;
+  /** The calendar of `--time-zone`. */
+  readonly calendar: Calendar;
 
   constructor(
     private readonly control: PassControl,
@@ -22,6 +25,7 @@ export class FilePasses {
     private readonly defaults: Defaults,
   ) {
     const { format, hasExactIds = false, records, table } = file;
+    this.calendar = table?.dates.zone ?? new Calendar();
     this.reader = { ...defaults, format, hasExactIds, records, ...(table ? { table } : {}) };
   }
 

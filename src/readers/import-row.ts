@@ -52,6 +52,8 @@ export interface RowOrigin {
   readonly contentKey?: string | undefined;
   /** Position among the rows with identical content, starting at 1. */
   readonly occurrence: number | undefined;
+  /** Returns the cells that can contain a reference. */
+  readonly textCells?: () => string[];
 }
 
 /** A parsed row: a transfer, an account, or an error. */

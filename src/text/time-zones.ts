@@ -12,6 +12,7 @@ import {
   yearOf,
 } from '../ledger/spending/calendar';
 import { isZoneName } from '../ledger/spending/spending-limits';
+import { type OffsetLookup, parseZone } from './zone-names';
 
 /** Weekdays repeat after 28 years, so this shows a yearly change on every date that it can have. */
 const SCANNED_YEARS = 32;
@@ -32,7 +33,7 @@ const MAX_UNKNOWN_KEYS = 4_096;
 let lastLoad = Promise.resolve();
 
 /**
- * Returns the offsets of an IANA time zone from FIRST_YEAR on, or undefined if the name is unknown. The first call for
+ * Returns the offsets of an IANA time zone from FIRST_YEAR on, or undefined if the name is refused. The first call for
  * a zone takes about 15 ms, unless `loadTimeZone` has prepared it.
  */
 export function timeZoneOf(name: string, nowMs: number): TimeZone | undefined {
@@ -69,39 +70,29 @@ function needsLoading(name: string, nowMs: number): boolean {
 }
 
 function* loadingSteps(name: string, nowMs: number): Generator<void> {
-  const format = formatOf(name);
+  const zone = parseZone(name);
   if (unknownKeys.size >= MAX_UNKNOWN_KEYS) unknownKeys.clear();
-  if (format) scannedZones.set(keyOf(name, nowMs), yield* scan(format, endYearAt(nowMs)));
+  if (zone) scannedZones.set(keyOf(name, nowMs), yield* scan(zone, endYearAt(nowMs)));
   else unknownKeys.add(keyOf(name, nowMs));
 }
 
-function formatOf(timeZone: string): Intl.DateTimeFormat | undefined {
-  try {
-    return new Intl.DateTimeFormat('en-US', { timeZone, timeZoneName: 'longOffset', year: 'numeric' });
-  } catch (error) {
-    if (error instanceof RangeError) return undefined;
-    throw error;
-  }
-}
-
-function offsetIn(format: Intl.DateTimeFormat, time: number): number {
-  const [, sign, hours = 0, minutes = 0] = /GMT(\D)(\d\d):(\d\d)/.exec(format.format(time * MS_PER_MINUTE)) ?? [];
-  return (sign === undefined || sign === '+' ? 1 : -1) * (60 * Number(hours) + Number(minutes));
+function offsetIn(zone: OffsetLookup, time: number): number {
+  return zone(time * MS_PER_MINUTE) / 60;
 }
 
 /** The occurrences of a change so far. Their minutes of the year are between `minuteOfYear` and `latest`. */
 type Series = Writable<OffsetChange> & { latest: number };
 
-function* scan(format: Intl.DateTimeFormat, endYear: number): Generator<void, Omit<TimeZone, 'name'>> {
-  const firstOffset = offsetIn(format, startOfYear(FIRST_YEAR));
+function* scan(zone: OffsetLookup, endYear: number): Generator<void, Omit<TimeZone, 'name'>> {
+  const firstOffset = offsetIn(zone, startOfYear(FIRST_YEAR));
   const series: Series[] = [];
   for (let time = startOfYear(FIRST_YEAR), offset = firstOffset; time < startOfYear(endYear); time += PROBE_MINUTES) {
     if (yearOf(time) !== yearOf(time + PROBE_MINUTES)) yield;
-    const next = offsetIn(format, time + PROBE_MINUTES);
+    const next = offsetIn(zone, time + PROBE_MINUTES);
     if (next === offset) continue;
     addChange(
       series,
-      firstMinute(time, time + PROBE_MINUTES, (at) => offsetIn(format, at) === next),
+      firstMinute(time, time + PROBE_MINUTES, (at) => offsetIn(zone, at) === next),
       next,
     );
     offset = next;

@@ -1,4 +1,5 @@
 import { checkedZone, fiscalYearStart } from '../../src/service/accounting/calendar';
+import { timeZoneOf } from '../../src/text/time-zones';
 
 const time = (text: string): number => Date.parse(text) * 1000;
 
@@ -25,3 +26,34 @@ test('a range that ends exactly at the start of a fiscal year belongs to the yea
 test.each(['02-29', '13-01', '4', '2024-04-01'])('a fiscal year cannot start on %s', (firstDay) => {
   expect(() => fiscalYearStart(time('2024-06-01'), firstDay, checkedZone(''))).toThrow('such as 04-01');
 });
+
+test.each([
+  ['BST', 'Europe/London'],
+  ['ist', 'Europe/Dublin'],
+  ['CST', 'Asia/Shanghai'],
+  ['AST', 'America/Halifax'],
+])('reports and spending limits refuse %s, and %s is suggested', (name, suggestion) => {
+  expect(() => checkedZone(name)).toThrow(suggestion);
+  expect(timeZoneOf(name, Date.now())).toBeUndefined();
+});
+
+test.each(['UTC', 'GMT', 'CET', 'JST', 'Singapore', 'UTC-3', 'Asia/Kathmandu'])(
+  'reports and spending limits agree on %s',
+  (name) => {
+    const newYear = time('2023-01-01');
+    expect((checkedZone(name).localTime(newYear) - newYear) / 60e6).toBe(timeZoneOf(name, Date.now())!.firstOffset);
+  },
+);
+
+test.each(['America/Santiago', 'America/Havana', 'Asia/Beirut', 'Australia/Lord_Howe'])(
+  'every day of a year in %s begins where Intl says',
+  (timeZone) => {
+    const [calendar, format] = [checkedZone(timeZone), new Intl.DateTimeFormat('sv', { timeZone })];
+    for (let day = 1; day <= 366; day++) {
+      const date = new Date(Date.UTC(2024, 0, day)).toISOString().slice(0, 10);
+      const start = calendar.readTime(date) as number;
+      expect([format.format(start / 1000), calendar.dateAt(start)]).toEqual([date, date]);
+      expect([format.format(start / 1000 - 1), calendar.dateAt(start - 1)]).not.toContain(date);
+    }
+  },
+);

@@ -25,19 +25,19 @@ const statement = (text = 'Payment') => ({
   payments: [{ id: 'f', day: '2025-05-14', text, gross: 7000, fee: 0, isBooked: true, balance: 0 }],
 });
 
-async function reconcile(file: string | Buffer, transfers: any[] = [], balance = 0n) {
+async function reconcile(file: string | Buffer, transfers: any[] = [], balance = 0n, options = '') {
   const own = mkdtempSync(join(folder, 'run-'));
   const [reconciler, path] = [new Reconciler(own), join(own, 'upload')];
   writeFileSync(path, file);
-  const reading = { profile: '', options: '', format: '', sheet: '', deriveIds: '' };
+  const reading = { profile: '', options, format: '', sheet: '', deriveIds: '' };
   await reconciler.read({ path, days: 3, account: { name: 'bank', ledger: 'USD', scale: 2 }, reading });
   reconciler.addTransfers(transfers);
-  const { balances } = reconciler.compare({ days: 3, sides: ['credit'], balance });
+  const { balances, report } = reconciler.compare({ days: 3, sides: ['credit'], balance });
   reconciler.planWrites(true);
   const writes = reconciler.takeWrites(100).map((write) => ('transfer' in write ? write.transfer : write.amount));
   const lists: Record<string, any[]> = {};
   for (let part; (part = reconciler.nextPart());) lists[part.list] = part.rows;
-  return { ...lists, balances, writes };
+  return { ...lists, balances, report, writes };
 }
 
 test.each([
@@ -182,4 +182,40 @@ describe('OFX', () => {
 test('zeros that pad a gzip file are ignored', async () => {
   const file = csv('Payment,70.00');
   expect(await reconcile(Buffer.concat([gzipSync(file), Buffer.alloc(1 << 20)]))).toEqual(await reconcile(file));
+});
+
+test.each([
+  ['coffee', [-500n]],
+  ['Pinterest', [-500n]],
+  ['recharge', [-500n]],
+  ['a7fee3', [-500n]],
+  ['wireFee', []],
+  ['Mahngebühr', []],
+])('only a whole word is taken for a fee: %s', async (note, writes) => {
+  expect(await reconcile(csv('Account fee,-5'), [paid('x', -900, '05-04', { labels: { note } })])).toMatchObject({
+    writes,
+  });
+});
+
+test.each(['USD', 'subscription', '2025', '1', '7000', '170', '2025-05-01'])(
+  '%s is in a line by chance',
+  async (note) => {
+    const file =
+      'Date,Description,Amount,Currency,Balance\n2025-05-14,Subscription 1 of 2025 from 2025-05-01 70.00 USD,70,USD,170';
+    const transfers = [paid('old', 70, '03-25', { labels: { note } }), paid('new', 70, '05-14')];
+    expect((await reconcile(file, transfers)).writes).toEqual(['new']);
+  },
+);
+
+test.each([
+  ['Europe/Berlin', '+02:00'],
+  ['America/Los_Angeles', '-07:00'],
+])('a statement covers whole days in %s', async (zone, offset) => {
+  const times = ['13T23:59', '14T00:00', '14T23:59', '15T00:00'];
+  const transfers = times.map((time) => paid(time, -30, `05-${time}${offset}`));
+  expect(await reconcile(csv('Gift,5'), transfers, 0n, `time-zone: ${zone}`)).toMatchObject({
+    report: { first_day: '2025-05-14', last_day: '2025-05-14' },
+    only_at_bank: [{ date: '2025-05-14' }],
+    only_in_ledger: times.slice(1, 3).map((transfer) => ({ transfer, date: '2025-05-14' })),
+  });
 });

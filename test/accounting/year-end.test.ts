@@ -131,6 +131,43 @@ describe.each([...nightlyCases({ partitions: 1, nodes: 1 }), { partitions: 4, no
       },
     );
 
+    for (const [zoneName, hoursAhead, firstDay] of [
+      ['Asia/Tokyo', 9, '04-01'],
+      ['America/Los_Angeles', -8, '01-01'],
+    ] as const) {
+      testUnless(
+        missingProgram('hledger'),
+        `the journal of each single year in ${zoneName} has our reports`,
+        async () => {
+          await setChart();
+          const random = new SeededRandom(seed);
+          const years = [2021, 2022, 2023, 2024].map((year) => `${year}-${firstDay}`);
+          const legs = years
+            .flatMap((date) => [-1, 0, random.below(8000) * HOUR].map((shift) => day(date) - hoursAhead * HOUR + shift))
+            .flatMap((time) =>
+              ACCOUNT_TYPES.map((type) => leg('asset:0', `${type}:1`, decimal(1 + random.below(100_000)), time)),
+            );
+          for (const { result } of await client.transfers(legs)) expect(result).toBe('ok');
+          await print(`period close --before=${years[2]} --time-zone=${zoneName}`);
+          for (const [i, from] of years.slice(0, 3).entries()) {
+            const end = `--to=${years[i + 1]} --time-zone=${zoneName}`;
+            const journal = await print(`export --format=hledger --from=${from} ${end}`);
+            expect(journal).not.toContain('Balances changed');
+            const theirs = (args: string) => amountsOf(hledger(journal, `${args} --strict --flat -O csv`));
+            const ours = (args: string) => print(`report ${args} ${end} --output=csv`);
+            const { 'Net:': netIncome, ...income } = theirs('incomestatement');
+            expect(amountsOf(await ours(`income --from=${from}`))).toEqual(income);
+            expect(amountsOf(await ours(`balance-sheet --fiscal-year-start=${firstDay}`))).toEqual({
+              ...theirs('balancesheetequity --no-total'),
+              'net income': netIncome,
+            });
+            const closingBalances = (await ours(`trial-balance --fiscal-year-start=${firstDay}`)).replace(/,.*,/g, ',');
+            expect(amountsOf(closingBalances)).toEqual(theirs('balance --invert'));
+          }
+        },
+      );
+    }
+
     test('a balance sheet separates the years, and leaves out the future', async () => {
       await setChart();
       await earn('400', '2023-06-01');

@@ -1,5 +1,5 @@
 /** Time options that depend on `--time-zone`, and can therefore be read only after all options are known. */
-import { TimeZone } from '../../readers/formats/time-zone';
+import { Calendar } from '../../text/calendar';
 import { UsageError } from './terminal';
 
 export const TIME_ZONE_OPTION = [
@@ -15,7 +15,7 @@ export interface ZonedRangeFlags {
 
 /** Reads the value of the option `name` as microseconds since the Unix epoch. */
 export function zonedTime(name: string, text: string, timeZone = '+00:00'): number {
-  const micros = new TimeZone(timeZone).readTime(text);
+  const micros = new Calendar(timeZone).readTime(text);
   if (typeof micros === 'string') throw new UsageError(`${name}: ${micros}`);
   return micros;
 }

@@ -133,7 +133,7 @@ export interface Report {
    * servers return neither this field nor `earnings`.
    */
   readonly uncovered?: { readonly accounts: number; readonly names: readonly string[] };
-  /** In a balance sheet, the parts of `netIncome` from before the fiscal year and from within it. */
+  /** In a report with a fiscal year, the net income from before that year and from within it. */
   readonly earnings?: { readonly yearStart: number; readonly retained: string; readonly currentYear: string };
 }
 

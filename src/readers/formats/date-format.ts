@@ -2,7 +2,8 @@
 import { calendarMicros, readTime } from '../../text/time-text';
 import { UsageError } from '../../errors/command-errors';
 import { monthNumberOf } from './month-names';
-import { splitZone, type TimeZone } from './time-zone';
+import { type Calendar } from '../../text/calendar';
+import { splitZone } from './time-zone';
 
 export const DATE_ORDERS = ['ymd', 'dmy', 'mdy'] as const;
 export type DateOrder = (typeof DATE_ORDERS)[number];
@@ -45,7 +46,7 @@ export class DateFormat {
    */
   constructor(
     private order: DateOrder | undefined,
-    private readonly zone: TimeZone | undefined,
+    readonly zone: Calendar | undefined,
     private readonly acceptsCompactDates: boolean,
   ) {}
 
@@ -99,7 +100,7 @@ export class DateFormat {
       return `${JSON.stringify(dateText)} has the zone ${name}, which is unknown or ambiguous: add --time-zone, such as Europe/London`;
     }
     const iso = this.iso(text) ?? text;
-    return readTime(zone?.withOffset(iso) ?? iso);
+    return zone ? zone.readTime(iso) : readTime(iso);
   }
 
   /** Returns the wall-clock time in the text, ignoring `--time-zone`, or 0 if the text is not a valid time. */

@@ -10,7 +10,7 @@ import { ACCOUNT_COLUMNS, TRANSFER_COLUMNS } from '../row-columns';
 import { ColumnSurvey } from '../statement/column-survey';
 import { StatementAmounts } from '../statement/row-amounts';
 import { type StatementRules, type TableLayout, type TableOptions } from './table-options';
-import { TimeZone } from './time-zone';
+import { Calendar } from '../../text/calendar';
 
 const SEPARATORS = [',', ';', '\t', '|'];
 /** Number of lines searched for the header. */
@@ -51,7 +51,7 @@ export function tableOptions(head: string, profile: ImportProfile, isBankFile: b
     amounts,
     dates: new DateFormat(
       profile.dates ?? (dates as DateOrder | undefined),
-      zone === undefined ? undefined : new TimeZone(zone),
+      zone === undefined ? undefined : new Calendar(zone),
       isStatement,
     ),
     hasQuotes: profile.quotes !== 'none',

@@ -49,7 +49,7 @@ const NEVER_GUESSED_FIELDS = new Set(['amount', 'debit', 'credit', 'fee', 'net',
  */
 const MONEY_FIELDS = new Set(['amount', 'debit', 'credit', 'balance', 'owed']);
 const CURRENCY_SUFFIX_PATTERN = /^(.+?)(?:_(?:in_|en_)?|_?[([])([a-z]{3}|[$€£¥]|euros?)[)\]]?$/;
-const CURRENCIES: ReadonlySet<string> = new Set(Intl.supportedValuesOf('currency'));
+export const CURRENCIES: ReadonlySet<string> = new Set(Intl.supportedValuesOf('currency'));
 const OCCURRENCE_PATTERN = / \(occurrence (\d+)\)$/;
 /**
  * Columns that are prepended to a row in the file of refused rows. They are prepended again each time the row is
@@ -156,6 +156,12 @@ export class HeaderMapping {
     return [...this.names.keys()]
       .filter((index) => index >= this.firstColumn && !usedColumns.has(index))
       .map((index) => ({ index, title: this.given[index]?.trim() || String(this.numberOf(index)) }));
+  }
+
+  /** Returns the cells of a row, except those of the given fields. */
+  cellsExcept(fields: readonly string[], cells: readonly string[]): string[] {
+    const columns = fields.map((field) => this.columnOf(field));
+    return cells.filter((_, column) => column >= this.firstColumn && !columns.includes(column));
   }
 
   /** Returns the 1-based number by which users refer to a column. */

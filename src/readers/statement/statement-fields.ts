@@ -9,6 +9,20 @@ export type FieldTexts = ReadonlyMap<string, string>;
 export const MONEY_FIELDS = ['amount', 'debit', 'credit', 'fee', 'net'] as const;
 export type MoneyField = (typeof MONEY_FIELDS)[number];
 
+/** Fields whose values unrelated payments share, so that they never identify one. */
+export const NON_REFERENCE_FIELDS = [
+  ...MONEY_FIELDS,
+  'balance',
+  'owed',
+  'currency',
+  'effective_time',
+  'direction',
+  'status',
+  'balance_impact',
+  'bank_account',
+  'row_type',
+];
+
 /** Fields that the statement reader interprets itself. They are not copied into the transfer. */
 export const INTERPRETED_FIELDS: ReadonlySet<string> = new Set([
   ...MONEY_FIELDS,

@@ -1,8 +1,7 @@
 /** Derives ids for statement rows. A row gets the same id in every export that contains it. */
 import { hashedId } from '../ids/derived-ids';
 import { SeenTexts } from '../ids/seen-texts';
-
-const DAY_MICROS = 86_400_000_000;
+import { DAY_MICROS } from '../../text/calendar';
 
 export interface RowContent {
   readonly account: string;

@@ -11,7 +11,7 @@ import { RowError } from '../row-values';
 import { type StatementRules, type TableOptions } from '../formats/table-options';
 import { type RowAmounts } from './row-amounts';
 import { isBooked, isInBalance } from './row-status';
-import { type FieldTexts, INTERPRETED_FIELDS, MONEY_FIELDS } from './statement-fields';
+import { type FieldTexts, INTERPRETED_FIELDS, MONEY_FIELDS, NON_REFERENCE_FIELDS } from './statement-fields';
 import { ContentIds } from './statement-ids';
 import { labelOf, type SummaryKind } from './summary-labels';
 import { balanceOfRow, soleFigure, summaryKindOf, type SummaryRow, type TableRow, totalsOfRow } from './summary-rows';
@@ -246,7 +246,15 @@ export class StatementReader {
     values['id'] = id;
     const party = hasContentId && this.partyColumn !== undefined ? partyName(cells[this.partyColumn]) : '';
     if (party !== '') values['labels'] = { ...transfer.labels, [PARTY_LABEL]: party };
-    const origin = { ownAccount, occurrence, hasContentId, hasBankId, contentKey: hasContentId ? key : undefined };
+    const textCells = (): string[] => header.cellsExcept(NON_REFERENCE_FIELDS, cells);
+    const origin = {
+      ownAccount,
+      textCells,
+      occurrence,
+      hasContentId,
+      hasBankId,
+      contentKey: hasContentId ? key : undefined,
+    };
     const transaction = texts.get('transaction') ?? '';
     if (!payment || !fee) return { record, line, transfer, transaction, origin };
     return { record, line, transfer, fee: feeOf(transfer, fee), transaction: transaction || id, origin };

@@ -16,6 +16,7 @@ import { checkedZone, endOfPresent, fiscalYearStart } from './calendar';
 import { existingLedger } from './ledger-lookup';
 import { addSums, closingOf, isInTransit, type AccountSums, NO_SUMS, partitionSums, type Sums } from './partition-sums';
 import { authorizeNames } from './readable-names';
+import { isIncomeOrExpense, RETAINED_EARNINGS } from './retained-earnings';
 import { typeSums } from './type-sums';
 
 export const REPORT_KINDS = ['trial-balance', 'balance-sheet', 'income'] as const;
@@ -40,7 +41,10 @@ export interface ReportRequest {
   /** Number of name segments by which accounts are grouped into rows. With 0, each account has its own row. */
   readonly depth: number;
   readonly prefix: string;
-  /** The month and day on which a balance sheet's fiscal year begins in `timeZone`. Default: 01-01 in UTC. */
+  /**
+   * The month and day on which the fiscal year begins in `timeZone`. A balance sheet defaults to 01-01, and a trial
+   * balance to no fiscal years.
+   */
   readonly fiscalYearStart?: string;
   readonly timeZone?: string;
 }
@@ -64,7 +68,7 @@ export interface Report {
   readonly closed: boolean;
   /** How many accounts with postings match no entry of the chart, and the names of their first rows. */
   readonly uncovered: { readonly accounts: number; readonly names: string[] };
-  /** In a balance sheet, the parts of `net_income` from before the fiscal year and from within it. */
+  /** In a report with a fiscal year, the net income from before that year and from within it. */
   readonly earnings?: { readonly year_start: number; readonly retained: string; readonly current_year: string };
 }
 
@@ -79,7 +83,7 @@ export async function readReport(
   consistency: Consistency,
   { access, budget, quotaOwner }: CallContext,
 ): Promise<Read<Report>> {
-  const { kind, from, by, depth } = request;
+  const { kind, by, depth } = request;
   const prefix = checkedPrefix(request);
   authorizeNames(access, request.ledger, prefix);
   const { value, position } = await readAt(ledger, consistency, budget, (reader) => ({
@@ -87,7 +91,7 @@ export async function readReport(
     books: reader.books(request.ledger),
   }));
   const { chart, closed } = chartOfRange(value.books, request.to);
-  const { to, yearStart } = timesOf(request);
+  const { from, to, yearStart } = timesOf(request);
   const query = {
     ledger: request.ledger,
     by,
@@ -95,43 +99,60 @@ export async function readReport(
     chart: chart?.entries.map(({ pattern }) => pattern) ?? [],
     withPostings: true,
     limit: MAX_REPORT_ROWS + 1,
-    ...definedFields({ from, to }),
     ...(depth > 0 && { depth }),
   };
-  const partitionResults = await withTimeout(
-    partitionSums(ledger, { ...query, caller: quotaOwner }, value.scale, budget.workMs),
-    budget.timeoutMs,
-    'read',
-  );
-  const sums = typedSums(ledger, partitionResults.flat(), chart);
-  if (sums.length > MAX_REPORT_ROWS || partitionResults.some((part) => part.length > MAX_REPORT_ROWS)) {
+  const { scale } = value;
+  const sumsIn = async (range: { from?: number; to?: number }): Promise<TypedSums[]> => {
+    const read = partitionSums(ledger, { ...query, ...range, caller: quotaOwner }, scale, budget.workMs);
+    const parts = await withTimeout(read, budget.timeoutMs, 'read');
+    const rows = typedSums(ledger, parts.flat(), chart);
+    if ([rows, ...parts].every(({ length }) => length <= MAX_REPORT_ROWS)) return rows;
     const message = `The report would have more than ${MAX_REPORT_ROWS} rows. Give a smaller depth, or a prefix.`;
     throw invalid('depth', 'REPORT_TOO_LARGE', message);
+  };
+  let sums = await sumsIn(definedFields({ from, to }));
+  if (yearStart === undefined) return { value: { ...buildReport(kind, sums, scale), closed }, position };
+  const allEarnings = earningsOf(sums);
+  let retained: bigint;
+  if (kind === 'trial-balance') {
+    const earlier = await sumsIn({ to: yearStart });
+    retained = earningsOf(earlier);
+    sums = withRetainedEarnings(sums, earlier);
+  } else {
+    const earlierYears = { ledger: request.ledger, by, prefix, to: yearStart, chart, scale };
+    const sumsOf = await typeSums(ledger, earlierYears, { budget, quotaOwner });
+    retained = closingOf(addSums(sumsOf('income'), sumsOf('expense')));
   }
-  const { scale } = value;
-  const report = { ...buildReport(kind, sums, scale), closed };
-  if (yearStart === undefined) return { value: report, position };
-  const earlierYears = { ledger: request.ledger, by, prefix, to: yearStart, chart, scale };
-  const sumsOf = await typeSums(ledger, earlierYears, { budget, quotaOwner });
-  const retained = closingOf(addSums(sumsOf('income'), sumsOf('expense')));
-  // The year's part is a difference, so that the sheet balances even if a transfer is made between the two queries.
-  const currentYear = netIncomeOf(sums) - retained;
   const earnings = {
     year_start: yearStart,
     retained: formatMinor(retained, scale),
-    current_year: formatMinor(currentYear, scale),
+    // The year's part is a difference, so that the sheet balances even if a transfer is made between the two queries.
+    current_year: formatMinor(allEarnings - retained, scale),
   };
-  return { value: { ...report, earnings }, position };
+  return { value: { ...buildReport(kind, sums, scale), closed, earnings }, position };
 }
 
-/** Returns the end of a report's range and, for a balance sheet, the start of the fiscal year. */
-function timesOf(request: ReportRequest): { to: number | undefined; yearStart?: number } {
+/** Returns a report's range and, if the report has a fiscal year, the start of that year. */
+function timesOf(request: ReportRequest): Pick<ReportRequest, 'from' | 'to'> & { yearStart?: number } {
+  const { kind, from, to, fiscalYearStart: firstDay = '' } = request;
   const zone = checkedZone(request.timeZone ?? '');
-  if (request.kind !== 'balance-sheet') return { to: request.to };
-  const end = request.to ?? endOfPresent();
+  if (kind === 'income' || (kind === 'trial-balance' && firstDay === '')) return { from, to };
+  const end = to ?? endOfPresent();
+  const yearStart = fiscalYearStart(from === undefined ? end : from + 1, firstDay, zone);
+  if (kind === 'trial-balance') return { from: from ?? yearStart, to, yearStart };
   // Only effective times can lie in the future.
-  const to = request.by === 'effective' ? end : request.to;
-  return { to, yearStart: fiscalYearStart(end, request.fiscalYearStart ?? '', zone) };
+  return { from, to: request.by === 'effective' ? end : to, yearStart };
+}
+
+/** Moves the income and expenses of earlier years from the opening balances to a row of equity. */
+function withRetainedEarnings(sums: readonly TypedSums[], earlier: readonly TypedSums[]): TypedSums[] {
+  const moved = earlier.filter(isIncomeOrExpense).map((row) => ({ ...row, ...NO_SUMS, opening: -closingOf(row) }));
+  const retained: TypedSums = { ...NO_SUMS, name: RETAINED_EARNINGS, type: 'equity', opening: earningsOf(earlier) };
+  return mergeRows([...sums, ...moved, retained], ({ name, type }) => `${type} ${name}`);
+}
+
+function earningsOf(sums: readonly TypedSums[]): bigint {
+  return closingOf(sums.filter(isIncomeOrExpense).reduce(addSums, NO_SUMS));
 }
 
 function checkedPrefix({ kind, from, to, depth, prefix }: ReportRequest): string {
@@ -197,10 +218,6 @@ function mergeRows(rows: readonly TypedSums[], keyOf: (row: TypedSums) => string
 
 function typeOrder({ type }: TypedSums): number {
   return type ? ACCOUNT_TYPES.indexOf(type) : ACCOUNT_TYPES.length;
-}
-
-function isIncomeOrExpense({ type }: TypedSums): boolean {
-  return type === 'income' || type === 'expense';
 }
 
 function netIncomeOf(sums: readonly TypedSums[]): bigint {

@@ -6,13 +6,14 @@ import { type AccountType } from '../../ledger/accounting/chart';
 import { PatternList } from '../../ledger/accounting/name-pattern';
 import { type PastTransfer } from '../../ledger/history';
 import { parseMinorUnits } from '../../projection/history/number-parsing';
-import { type TimeZone } from '../../readers/formats/time-zone';
+import { type Calendar } from '../../text/calendar';
 import { descriptionOf } from '../../text/description';
 import { checkedZone } from '../accounting/calendar';
+import { isIncomeOrExpense, RETAINED_EARNINGS } from '../accounting/retained-earnings';
 import { BeancountFormat } from './beancount';
 import { EntryQueue } from './entry-queue';
 import { HledgerFormat } from './hledger';
-import { type JournalEntry, type JournalFormat, type JournalFormatName } from './journal-format';
+import { type JournalEntry, type JournalFormat, type JournalFormatName, type JournalLedger } from './journal-format';
 
 const FORMATS = { hledger: HledgerFormat, beancount: BeancountFormat };
 const ASSERTIONS_PER_PART = 1_000;
@@ -34,21 +35,36 @@ export class JournalWriter {
   private format!: JournalFormat;
   private scale = 0;
   private readonly balances = new Map<string, bigint>();
-  private zone!: TimeZone;
+  /** What the opening entry has moved from each account to retained earnings. */
+  private readonly retained = new Map<string, bigint>();
+  private typeOf!: JournalLedger['typeOf'];
+  private zone!: Calendar;
   private readonly queue = new EntryQueue();
   private lastDate: string | undefined;
   private remainingLines: Iterator<string> | undefined;
 
   begin({ format, code, scale, chart, timeZone }: JournalSetup): string {
     const patterns = new PatternList(chart.map(({ pattern }) => pattern));
-    this.format = new FORMATS[format]({ code, scale, typeOf: (account) => chart[patterns.indexOf(account)]?.type });
+    this.typeOf = (account) => (account === RETAINED_EARNINGS ? 'equity' : chart[patterns.indexOf(account)]?.type);
+    this.format = new FORMATS[format]({ code, scale, typeOf: this.typeOf });
     this.scale = scale;
     this.zone = checkedZone(timeZone);
     return this.format.header();
   }
 
+  /** Income and expenses open at zero, because the journal's reader would count their balances as new profit. */
   openingBalances({ time, rows }: { readonly time: number; readonly rows: ClosingBalances }): string {
-    const postings = rows.map(({ name, closing }) => [name, -parseMinorUnits(closing, this.scale), {}] as const);
+    const postings: JournalEntry['postings'][number][] = [];
+    for (const { name, closing } of rows) {
+      const balance = -parseMinorUnits(closing, this.scale);
+      if (isIncomeOrExpense({ type: this.typeOf(name) })) this.retained.set(name, balance);
+      else postings.push([name, balance, {}]);
+    }
+    if (this.retained.size > 0) {
+      const earnings = [...this.retained.values()].reduce((sum, balance) => sum + balance);
+      postings.push([RETAINED_EARNINGS, earnings, {}]);
+      this.retained.set(RETAINED_EARNINGS, -earnings);
+    }
     return rows.length === 0
       ? ''
       : this.write({ date: this.zone.dateAt(time), title: 'opening balances', description: '', labels: {}, postings });
@@ -79,8 +95,8 @@ export class JournalWriter {
 
   /** Returns an account whose exported transfers do not add up to its closing balance, if there is one. */
   differingAccount(rows: ClosingBalances): string | undefined {
-    return rows.find(({ name, closing }) => -parseMinorUnits(closing, this.scale) !== (this.balances.get(name) ?? 0n))
-      ?.name;
+    const sumOf = (name: string): bigint => (this.balances.get(name) ?? 0n) + (this.retained.get(name) ?? 0n);
+    return rows.find(({ name, closing }) => -parseMinorUnits(closing, this.scale) !== sumOf(name))?.name;
   }
 
   /** Returns the next part of the balance assertions, or an empty string when none are left. */

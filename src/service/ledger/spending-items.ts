@@ -12,6 +12,7 @@ import {
 import { definedFields } from '../../platform/values';
 import { type SpendingLimit as LimitMessage, type SpendingLimits } from '../../proto/ledger-v1';
 import { loadTimeZone, timeZoneOf } from '../../text/time-zones';
+import { zoneProblem } from '../../text/zone-names';
 import { invalid } from '../errors';
 import { ItemError, namedItemError } from './item-error';
 
@@ -75,8 +76,7 @@ function limitOf(spec: SpendingLimitSpec, scale: number | undefined, field: stri
   const minor = scale === undefined ? 0n : minorFromLimit(amount, 'max', scale);
   if (typeof minor === 'string') return namedItemError(minor, `${field}.amount`);
   const zone = timeZoneOf(spec.time_zone || UTC.name, Date.now());
-  if (zone === undefined)
-    return limitError(`${field}.time_zone`, 'The time zone is unknown. Use an IANA name, such as Europe/Berlin.');
+  if (zone === undefined) return limitError(`${field}.time_zone`, `The time zone ${zoneProblem(spec.time_zone)}.`);
   return { amount: text === undefined ? undefined : amount, count, per, zone };
 }
 

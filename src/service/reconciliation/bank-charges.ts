@@ -9,9 +9,12 @@ const CHARGE =
 const QUALIFIER =
   'bank|account|card|wire|overdraft|service|maintenance|monthly|credit|debit|debet|paid|earned|sepa|konto|haben|soll|' +
   'bancaires|for|q';
-const MENTION = new RegExp(`(?:${CHARGE})(?!\\p{L})`, 'iu');
+const CHARGE_WORD = new RegExp(`^(?:${CHARGE}|${QUALIFIER}|sur|late)?(?:${CHARGE})\\d*$`, 'iu');
+/** Any German or Dutch compound with one of these endings is a charge. */
+const COMPOUND_ENDING = /(?:zinsen|kosten|geb(?:ü|ue)hr(?:en)?|entgelte?)\d*$/iu;
 /** A random id can contain the letters of "fee". */
 const HEX_ID = /[\da-f]{8}(?:-?[\da-f]{4}){6}/gi;
+const WORD_BOUNDARY = /[^\p{L}\p{N}]+|(?<=\p{Ll})(?=\p{Lu}\p{Ll})/u;
 /** German and Dutch join two words into one. */
 const BANK_WORD = new RegExp(`^(?:${CHARGE}|${QUALIFIER}){1,2}$`, 'iu');
 /** Nobody agrees on many instalments of less than this many minor units. */
@@ -19,7 +22,8 @@ const PETTY_AMOUNT = 100n;
 const MAX_PETTY_INSTALMENTS = 5;
 
 export function mentionsCharge(text: string): boolean {
-  return MENTION.test(text.replace(HEX_ID, ''));
+  const words = text.replace(HEX_ID, '').split(WORD_BOUNDARY);
+  return words.some((word) => CHARGE_WORD.test(word) || COMPOUND_ENDING.test(word));
 }
 
 /** A line with any other word may pay somebody else's fee, such as a school's. */

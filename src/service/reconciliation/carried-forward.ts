@@ -1,6 +1,7 @@
 /** Finds the transfers from before a statement that had not reached the bank when it began. */
 import { groupsBySum } from './combinations';
-import { dayOf, groupByKeys, sumOf } from './items';
+import { midnightOf } from '../../text/calendar';
+import { groupByKeys, sumOf } from './items';
 import { type LedgerTransfer } from './ledger-transfers';
 
 /**
@@ -15,7 +16,9 @@ export function carriedForward(
   gap: bigint | undefined,
 ): readonly LedgerTransfer[] {
   const open = withoutReversed(earlier).sort((a, b) => a.time - b.time);
-  const sinceFirstMatch = open.filter(({ time, isUndone }) => isUndone || dayOf(time) >= dayOf(firstMatchTime));
+  const sinceFirstMatch = open.filter(
+    ({ time, isUndone }) => isUndone || midnightOf(time) >= midnightOf(firstMatchTime),
+  );
   if (gap === undefined || sumOf(sinceFirstMatch) === gap) return sinceFirstMatch;
   if (gap === 0n) return [];
   for (let first = open.length - 1, sum = 0n; first >= 0; first--) {

@@ -3,7 +3,8 @@
  * combinations is tried, besides the groups that banks usually form.
  */
 import { lastIndexWhere } from '../../log/binary-search';
-import { dayOf, groupByKeys, type Item, sumOf } from './items';
+import { midnightOf } from '../../text/calendar';
+import { groupByKeys, type Item, sumOf } from './items';
 
 /** Enough for all combinations of 12 items, the triples of 29, or the pairs of 90. */
 const MAX_COMBINATIONS = 4096;
@@ -17,7 +18,7 @@ export function groupsBySum<T extends Item>(
   tagsOf: (item: T) => readonly string[],
 ): Map<bigint, T[][]> {
   const usualGroups = groupByKeys(items, (item) => {
-    const day = dayOf(item.time ?? 0);
+    const day = midnightOf(item.time ?? 0);
     const direction = item.amount > 0n ? '+' : '-';
     return ['*', direction, `@${day}`, `${direction}@${day}`, `=${item.amount}`, ...tagsOf(item)];
   });

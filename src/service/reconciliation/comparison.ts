@@ -6,7 +6,8 @@ import { formatMinor } from '../../ledger/commands/amounts';
 import { dateText } from '../../text/time-text';
 import { carriedForward } from './carried-forward';
 import { findDoubts, type Review } from './doubts';
-import { DAY_MICROS, type StatementLine, sumOf } from './items';
+import { DAY_MICROS } from '../../text/calendar';
+import { type StatementLine, sumOf } from './items';
 import { type LedgerTransfer } from './ledger-transfers';
 import { match, type Matching } from './matching';
 import { type BankLine, type Statement } from './read-statement';
@@ -60,7 +61,7 @@ export function compare(
   options: CompareOptions,
 ): Comparison {
   const scanner = new ReferenceScanner(transfers.flatMap(({ references }) => references));
-  const lines = statement.lines.map((line) => ({ ...line, references: scanner.scan([line.id, line.text, line.row]) }));
+  const lines = statement.lines.map((line) => ({ ...line, references: scanner.scan([line.id, ...line.texts]) }));
   const result = compareLines({ ...statement, lines }, transfers, options, true);
   const usesOtherExport = [...result.matches].some(
     ([line, one]) => one.by === 'earlier' && one.transfers[0]!.reconciledWith !== line.id,

@@ -1,9 +1,9 @@
 /** Finds the unmatched lines that the ledger may already contain. Such a line is listed for review and never booked. */
 import { hasSizeOfInstalment, isBankCharge } from './bank-charges';
 import { groupsBySum, ItemsBySize } from './combinations';
+import { DAY_MICROS } from '../../text/calendar';
 import {
   createAmountFinder,
-  DAY_MICROS,
   groupByKeys,
   isWithin,
   type LedgerItem,

@@ -1,14 +1,16 @@
-/** The lines and transfers that are compared. Amounts are in minor units, and positive for money that the bank received. */
+/**
+ * The lines and transfers that are compared. Amounts are in minor units, and positive for money that the bank received.
+ * All times are local times of the statement's calendar.
+ */
 import { lastIndexWhere } from '../../log/binary-search';
 
-export const DAY_MICROS = 86_400_000_000;
 /** All transfers within this many days of a statement are read. Beyond that, only the unmatched ones are. */
 export const NEARBY_DAYS = 60;
 
 export interface Item {
   readonly id: string;
   readonly amount: bigint;
-  /** The time in microseconds since the Unix epoch. Undefined for a statement line without a date. */
+  /** Undefined for a statement line without a date. */
   readonly time: number | undefined;
   /** The distinct normalized ids and label values that a transfer has, or that a line contains. */
   readonly references: readonly string[];
@@ -41,10 +43,6 @@ export interface Period {
 
 export function isWithin(time: number, { start, end }: Period): boolean {
   return time >= start && time < end;
-}
-
-export function dayOf(time: number): number {
-  return Math.floor(time / DAY_MICROS);
 }
 
 export function sizeOf(amount: bigint): bigint {

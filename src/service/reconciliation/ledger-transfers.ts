@@ -5,11 +5,12 @@ import { parseMinorUnits } from '../../projection/history/number-parsing';
 import { isDerivedId, provenSide } from '../../readers/statement/money-in';
 import { PARTY_LABEL } from '../../readers/statement/party';
 import { openingId } from '../../readers/statement/statement-ids';
+import { type Calendar } from '../../text/calendar';
 import { mentionsCharge } from './bank-charges';
 import { type LedgerItem, sumOf } from './items';
 import { decodeMatches } from './match-labels';
 import { type ReconciledAccount } from './reconciliation-types';
-import { normaliseReference } from './references';
+import { canNamePayment, normaliseReference } from './references';
 
 export interface LedgerTransfer extends LedgerItem {
   readonly labelSuffix: string;
@@ -23,7 +24,10 @@ export class LedgerTransfers {
   /** A posted hold stays here until its post is added, because the post may be dated outside the range that is read. */
   private readonly holds = new Map<string, { item: LedgerTransfer; resolvedBy: string | undefined }>();
 
-  constructor(private readonly account: ReconciledAccount) {}
+  constructor(
+    private readonly account: ReconciledAccount,
+    private readonly calendar: Calendar,
+  ) {}
 
   get size(): number {
     return this.transfers.length + this.holds.size;
@@ -47,14 +51,15 @@ export class LedgerTransfers {
   }
 
   private itemOf(transfer: PastTransfer): LedgerTransfer {
-    const { name, scale } = this.account;
+    const { name, scale, ledger } = this.account;
     const { id, group, refersTo, hold, labels = {}, creditAccount, moved, effectiveTime, timestamp } = transfer;
     const amount = parseMinorUnits(hold?.amount ?? moved, scale);
     const values = Object.entries(labels).flatMap(([key, value]) =>
       isMatchLabel(key) || key === PARTY_LABEL ? [] : [value],
     );
     const groupOfHold = this.holds.get(refersTo ?? '')?.item.transaction;
-    const references = [id, group, refersTo, groupOfHold, ...values].map((one) => normaliseReference(one ?? ''));
+    const names = values.filter((value) => value !== ledger && canNamePayment(value));
+    const references = [id, group, refersTo, groupOfHold, ...names].map((one) => normaliseReference(one ?? ''));
     const otherAccount = creditAccount === name ? transfer.debitAccount : creditAccount;
     const description = transfer.metadata && Buffer.from(transfer.metadata, 'hex').toString('utf8');
     return {
@@ -62,7 +67,7 @@ export class LedgerTransfers {
       labelSuffix: labelSuffix(transfer),
       reverses: transfer.kind === 'reversal' ? refersTo : undefined,
       amount: creditAccount === name ? amount : -amount,
-      time: effectiveTime || timestamp,
+      time: this.calendar.localTime(effectiveTime || timestamp),
       references: [...new Set(references)].filter(Boolean),
       reconciledWith: undefined,
       clearedAt: undefined,
@@ -77,7 +82,8 @@ export class LedgerTransfers {
   private splitByLine(item: LedgerTransfer, transfer: PastTransfer): LedgerTransfer[] {
     const { name } = this.account;
     const { parts, isUndone } = decodeMatches(name, item, transfer.labels ?? {});
-    if (parts.length === 0 && !isUndone) return [isImported(name, transfer) ? { ...item, clearedAt: item.time } : item];
+    if (parts.length === 0 && !isUndone)
+      return [isImported(name, transfer, item.time) ? { ...item, clearedAt: item.time } : item];
     const matched = parts.map(({ id, amount, time }) => ({ ...item, amount, reconciledWith: id, clearedAt: time }));
     const rest = item.amount - sumOf(parts);
     return rest === 0n ? matched : [...matched, { ...item, amount: rest, isUndone, mayIncludeCharges: true }];
@@ -87,10 +93,14 @@ export class LedgerTransfers {
 function isImported(
   account: string,
   { id, creditAccount, moved: amount, effectiveTime = 0, metadata }: PastTransfer,
+  localTime: number,
 ): boolean {
   if (!isDerivedId(id)) return false;
   const text = Buffer.from(metadata, 'hex').toString('utf8');
   return (
-    id === openingId(account) || provenSide(account, { id, creditAccount, amount, effectiveTime, text }) !== undefined
+    id === openingId(account) ||
+    [effectiveTime, localTime].some((time) =>
+      provenSide(account, { id, creditAccount, amount, effectiveTime: time, text }),
+    )
   );
 }

@@ -5,7 +5,8 @@
 import { type Labels } from '../../ledger/labels/labels';
 import { bankDaysLabel, DISTANT_LABEL, reconciledLabel } from '../../security/permissions/reconciled-label';
 import { dateText } from '../../text/time-text';
-import { DAY_MICROS, dayOf, type Item, NEARBY_DAYS, sizeOf, sumOf } from './items';
+import { DAY_MICROS, midnightOf } from '../../text/calendar';
+import { type Item, NEARBY_DAYS, sizeOf, sumOf } from './items';
 
 /** A statement line, with the part of the transfer's amount that it paid. */
 export type Part = Pick<Item, 'id' | 'amount' | 'time'>;
@@ -49,7 +50,8 @@ export function encodeMatches(
   if (!isComplete || parts.some((part) => Math.abs((part.time ?? Infinity) - time) >= NEARBY_DAYS * DAY_MICROS))
     labels.push(DISTANT_LABEL);
   const times = parts.map((part) => part.time ?? time);
-  if (times.every((one) => dayOf(one) === dayOf(time))) return { labels, delete_labels: [bankDaysLabel(account)] };
+  if (times.every((one) => midnightOf(one) === midnightOf(time)))
+    return { labels, delete_labels: [bankDaysLabel(account)] };
   labels.push({ key: bankDaysLabel(account), value: times.map((one) => dateText(one)).join(' ') + labelSuffix });
   return { labels, delete_labels: [] };
 }

@@ -41,7 +41,11 @@ export function match<Line extends StatementLine, Transfer extends LedgerItem>(
   const matcher = new Matcher(lines, transfers, coverage);
   for (let round = 0, hasMatched = true; hasMatched && round < MAX_ROUNDS; round++)
     hasMatched =
-      matcher.byReference() || matcher.byGroup() || matcher.byInstalments() || matcher.byAmount(coverage.windowMicros);
+      matcher.byName() ||
+      matcher.byWord(coverage.windowMicros) ||
+      matcher.byGroup() ||
+      matcher.byInstalments() ||
+      matcher.byAmount(coverage.windowMicros);
   return { matches: matcher.matches, ranks: matcher.ranks, possiblyStored: matcher.possiblyStored };
 }
 
@@ -72,15 +76,27 @@ class Matcher<Line extends StatementLine, Transfer extends LedgerItem> {
     this.lines = this.lines.filter((line) => !possible.has(line));
   }
 
-  byReference(): boolean {
+  byName(): boolean {
+    const namesOf = (item: Item): string[] => this.ranks.namesOf(item);
+    return this.matchPairs(
+      'reference',
+      (items) => createReferenceFinder(items, namesOf),
+      () => true,
+    );
+  }
+
+  /** A word can be in a line by chance, so it only chooses among transfers that fit anyway. */
+  byWord(windowMicros: number): boolean {
     const { ranks } = this;
     return this.matchPairs(
       'reference',
-      (items) => createReferenceFinder(items, ranks),
+      (items) => createReferenceFinder(items, (item) => ranks.distinctiveOf(item)),
       (line, transfer) => {
         const names = ranks.namesOf(line);
-        if (names.length === 0) return !hasOtherNumber(line, transfer);
-        return names.some((name) => transfer.references.includes(name));
+        if (names.length > 0) return names.some((name) => transfer.references.includes(name));
+        return (
+          Math.abs((line.time ?? transfer.time) - transfer.time) <= windowMicros && !hasOtherNumber(line, transfer)
+        );
       },
     );
   }
@@ -178,8 +194,8 @@ function hasOtherNumber({ text }: StatementLine, { references }: LedgerItem): bo
   return references.some((reference) => namesOtherNumber(text, reference));
 }
 
-function createReferenceFinder<T extends Item>(items: readonly T[], ranks: ReferenceRanks): Finder<T> {
-  const keysOf = (item: Item): string[] => ranks.distinctiveOf(item).map((reference) => `${item.amount} ${reference}`);
+function createReferenceFinder<T extends Item>(items: readonly T[], referencesOf: (item: Item) => string[]): Finder<T> {
+  const keysOf = (item: Item): string[] => referencesOf(item).map((reference) => `${item.amount} ${reference}`);
   const groups = groupByKeys(items, keysOf);
   return (item) => {
     const found = keysOf(item).map((key) => groups.get(key) ?? []);

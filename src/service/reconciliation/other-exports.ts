@@ -1,8 +1,7 @@
 /** Recognizes lines that were reconciled under another id, because they came in another format or with other words. */
+import { DAY_MICROS, midnightOf } from '../../text/calendar';
 import {
   createAmountFinder,
-  DAY_MICROS,
-  dayOf,
   groupByKeys,
   isWithin,
   type Item,
@@ -46,7 +45,7 @@ export function findInOtherExports<Line extends StatementLine, Transfer extends 
   for (const namesOf of [(item: Item) => ranks.namesOf(item), () => ['']]) {
     const keysOf = (item: Item): string[] =>
       item.time !== undefined && isWithin(item.time, wholeDays)
-        ? namesOf(item).map((name) => `${dayOf(item.time!)} ${item.amount} ${name}`)
+        ? namesOf(item).map((name) => `${midnightOf(item.time!)} ${item.amount} ${name}`)
         : [];
     const othersByKey = groupByKeys([...others], keysOf);
     for (const [key, group] of groupByKeys(lines, keysOf)) {

@@ -22,9 +22,10 @@ import { statedDaysOf } from '../../readers/sources/bank/bank-table';
 import { type StatedPeriods } from '../../readers/sources/bank/stated-periods';
 import { tableOf } from '../../readers/sources/opened-input';
 import { type IdleAccount } from '../../readers/statement/statement-audit';
-import { DAY_MICROS, groupByKeys, type Period, type StatementLine } from './items';
+import { type Calendar, DAY_MICROS } from '../../text/calendar';
+import { groupByKeys, type Period, type StatementLine } from './items';
 import { type ReadingOptions, type ReconciledAccount } from './reconciliation-types';
-import { withoutDatesAndAmounts } from './references';
+import { withoutAmount, withoutDatesAndAmounts } from './references';
 
 /** Maximum number of rows in a statement. The limit is needed because all of them are kept in memory. */
 const MAX_ROWS = 200_000;
@@ -48,13 +49,17 @@ export interface BankLine extends Omit<StatementLine, 'references'> {
   readonly line: number;
   /** The line number, followed by a position such as `.2` if that line of the file has several payments. */
   readonly key: string;
-  /** The cells of the row, because banks put a reference into all kinds of columns. */
+  /** The row as the file has it. */
   readonly row: string;
+  /** The description and the other cells that can have a reference. Banks put one into all kinds of columns. */
+  readonly texts: readonly string[];
+  readonly effectiveTime: number | undefined;
 }
 
 export interface Statement {
   readonly lines: readonly BankLine[];
-  /** The whole UTC days that the statement covers. Unbounded if any line has no date. */
+  readonly calendar: Calendar;
+  /** The whole local days that the statement covers. Unbounded if any line has no date. */
   readonly period: Period;
   /** The closing balance. Undefined if the file does not state it. */
   readonly closing: bigint | undefined;
@@ -185,9 +190,15 @@ async function readWithProfile(
   if (list !== '') throw statementError(`The file has rows that cannot be read.${list}`);
   const [own, other] = figures.filter((one) => normaliseName(one.account) === account.name);
   const closing = other ? undefined : own?.closing;
-  const lines = await linesOf(passes.rows(), account);
-  if (lines.length === 0) return withoutLines(idleAccounts, file.periods, account);
-  return { lines, period: periodOf(lines, file.periods), closing: closing && minorUnits(closing.toFixed(), account) };
+  const { calendar } = passes;
+  const lines = await linesOf(passes, account);
+  if (lines.length === 0) return { ...withoutLines(idleAccounts, file.periods, account), calendar };
+  return {
+    lines,
+    calendar,
+    period: periodOf(lines, file.periods),
+    closing: closing && minorUnits(closing.toFixed(), account),
+  };
 }
 
 /** Without a stated day, every transfer would be reported as missing at the bank, so such a file is refused. */
@@ -195,7 +206,7 @@ function withoutLines(
   idle: readonly IdleAccount[],
   periods: StatedPeriods | undefined,
   account: ReconciledAccount,
-): Statement {
+): Omit<Statement, 'calendar'> {
   const { name, ledger } = account;
   const [own, other] = idle.filter(({ texts }) => normaliseName(texts.get('own_account') ?? '') === name);
   if (other)
@@ -229,14 +240,14 @@ function tooLargeError(limit: string): NodeError {
   return new NodeError('STATEMENT_TOO_LARGE', `The statement has more than ${limit}. Split it.`, { field: 'file' });
 }
 
-async function linesOf(pages: AsyncIterable<readonly ImportRow[]>, account: ReconciledAccount): Promise<BankLine[]> {
+async function linesOf(passes: FilePasses, account: ReconciledAccount): Promise<BankLine[]> {
   const lines: Omit<BankLine, 'key'>[] = [];
   const ids = new Set<string>();
-  for await (const rows of pages) {
+  for await (const rows of passes.rows()) {
     for (const row of rows) {
       if (row.parseError !== undefined) throw statementError(`line ${row.line}: ${row.parseError}`);
       for (const transfer of transfersOf(row)) {
-        const line = lineOf(transfer, row, account);
+        const line = lineOf(transfer, row, account, passes.calendar);
         // An import books a repeated row only once, so the reconciliation also counts the row only once.
         if (line && !ids.has(line.id)) lines.push(line);
         ids.add(transfer.id);
@@ -250,8 +261,9 @@ async function linesOf(pages: AsyncIterable<readonly ImportRow[]>, account: Reco
 
 function lineOf(
   transfer: NamedTransfer,
-  { line, record }: ImportRow,
+  { line, record, origin }: ImportRow,
   account: ReconciledAccount,
+  calendar: Calendar,
 ): Omit<BankLine, 'key'> | undefined {
   const { id, debitAccount = '', creditAccount = '', amount = '', ledger = account.ledger, kind = 'plain' } = transfer;
   const sign =
@@ -261,8 +273,13 @@ function lineOf(
     throw statementError(`line ${line}: the row is not a plain payment in ${account.ledger}`);
   }
   const text = Buffer.from(transfer.metadata ?? []).toString('utf8');
-  const row = withoutDatesAndAmounts(record.bytes.toString('utf8'));
-  return { id, line, text, row, amount: sign * minorUnits(amount, account), time: transfer.effectiveTime };
+  const row = record.bytes.toString('utf8');
+  const texts = [text, ...(origin?.textCells?.() ?? [row]).map(withoutDatesAndAmounts)].map((one) =>
+    withoutAmount(one, amount),
+  );
+  const { effectiveTime } = transfer;
+  const time = effectiveTime && calendar.localTime(effectiveTime);
+  return { id, line, text, texts, row, amount: sign * minorUnits(amount, account), time, effectiveTime };
 }
 
 function minorUnits(decimal: string, { ledger, scale }: ReconciledAccount): bigint {

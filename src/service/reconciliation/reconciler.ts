@@ -8,7 +8,8 @@ import { formatMinor } from '../../ledger/commands/amounts';
 import { type PastTransfer } from '../../ledger/history';
 import { compare, type CompareOptions, type Comparison, explainBalances, reportOf } from './comparison';
 import { DecisionPlanner } from './decisions';
-import { DAY_MICROS, NEARBY_DAYS } from './items';
+import { DAY_MICROS } from '../../text/calendar';
+import { NEARBY_DAYS } from './items';
 import { LedgerTransfers } from './ledger-transfers';
 import { partsOf } from './list-parts';
 import { type BankLine, readStatement, type Statement, type Upload } from './read-statement';
@@ -52,12 +53,13 @@ export class Reconciler {
     ...upload
   }: Upload & { readonly days: number }): Promise<StatementRange & { showsDebt: boolean }> {
     this.account = upload.account;
-    this.transfers = new LedgerTransfers(this.account);
     this.statement = await readStatement(upload, this.folder);
+    const { calendar } = this.statement;
+    this.transfers = new LedgerTransfers(this.account, calendar);
     const { start, end } = this.statement.period;
     const marginMicros = Math.max(days, NEARBY_DAYS) * DAY_MICROS;
     const toTimeBound = (time: number): number | undefined =>
-      time > NEARBY_DAYS * DAY_MICROS && time < Infinity ? time : undefined;
+      time > NEARBY_DAYS * DAY_MICROS && time < Infinity ? calendar.timeAt(time) : undefined;
     const { closing, lines } = this.statement;
     const net = lines.reduce((sum, { amount }) => sum + amount, 0n);
     return {
@@ -84,8 +86,10 @@ export class Reconciler {
 
   /** Compares the statement with the transfers that were added since the last comparison. */
   compare(options: CompareOptions): Figures {
-    this.comparison = compare(this.statement, this.transfers.all(), options);
-    this.transfers = new LedgerTransfers(this.account);
+    const { calendar } = this.statement;
+    const firstMatchTime = options.firstMatchTime && calendar.localTime(options.firstMatchTime);
+    this.comparison = compare(this.statement, this.transfers.all(), { ...options, firstMatchTime });
+    this.transfers = new LedgerTransfers(this.account, calendar);
     return {
       money_in: this.comparison.moneyIn,
       report: reportOf(this.statement, this.comparison, this.account.scale),

@@ -1,10 +1,12 @@
 /** Decides how much it means that a line and a transfer have a reference in common. */
+import { dateText } from '../../text/time-text';
 import { groupByKeys, type Item, type LedgerItem } from './items';
 import { normaliseReference } from './references';
 
 /** An invoice may be paid in a few parts. A number that more payments share identifies none of them. */
 const MAX_PAYMENTS_PER_NUMBER = 3;
 const MIN_NAME_LENGTH = 3;
+const PLAIN_WORD = /^\p{L}{1,15}$/u;
 
 export class ReferenceRanks {
   private readonly distinctive = new Set<string>();
@@ -17,9 +19,7 @@ export class ReferenceRanks {
     const mentioned = new Set(lines.flatMap(({ references }) => references));
     const owners = groupByKeys(transfers, ({ references }) => references.filter((one) => mentioned.has(one)));
     for (const [reference, group] of owners) {
-      const isIdentifier =
-        /\d/.test(reference) ||
-        group.some(({ id, transaction = '' }) => [id, transaction].map(normaliseReference).includes(reference));
+      const isIdentifier = group.some((transfer) => identifies(reference, transfer));
       const [paidIn, paidOut] = [countPayments(group, true), countPayments(group, false)];
       if (Math.max(paidIn, paidOut) <= (isIdentifier ? MAX_PAYMENTS_PER_NUMBER : 1)) this.distinctive.add(reference);
       if (isIdentifier && reference.length >= MIN_NAME_LENGTH) this.identifiers.add(reference);
@@ -28,7 +28,7 @@ export class ReferenceRanks {
     }
   }
 
-  /** Returns the references that few payments have. Together with an equal amount, one of them makes a match. */
+  /** Returns the references that few payments have. They include words that a line can contain by chance. */
   distinctiveOf({ references }: Item): string[] {
     return references.filter((reference) => this.distinctive.has(reference));
   }
@@ -43,6 +43,13 @@ export class ReferenceRanks {
     const sameDirection = item.amount > 0n ? this.incoming : this.outgoing;
     return this.distinctiveOf(item).filter((one) => this.identifiers.has(one) && sameDirection.has(one));
   }
+}
+
+/** Whether a reference is a number or an id. A plain word or a current year can be in any line by chance. */
+function identifies(reference: string, { id, transaction = '', time }: LedgerItem): boolean {
+  if (/^\d{4}$/.test(reference)) return Math.abs(Number(reference) - Number(dateText(time).slice(0, 4))) > 1;
+  if (/\d/.test(reference) || normaliseReference(transaction) === reference) return true;
+  return normaliseReference(id) === reference && !PLAIN_WORD.test(id);
 }
 
 function countPayments(transfers: readonly LedgerItem[], isIncoming: boolean): number {

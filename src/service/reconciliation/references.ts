@@ -1,4 +1,7 @@
 /** Extracts and normalizes the references by which a bank statement and the ledger can identify the same payment. */
+import { CURRENCIES } from '../../readers/profiles/column-mapping';
+import { parseExact } from '../../readers/statement/exact';
+import { calendarMicros } from '../../text/time-text';
 
 /** Normalizes a reference for comparison, because banks change its letter case and some drop its punctuation. */
 export function normaliseReference(reference: string): string {
@@ -24,6 +27,18 @@ const DATE_OR_AMOUNT_CELL =
 /** Removes the cells of a row whose digits would otherwise be taken for a numeric id. */
 export function withoutDatesAndAmounts(row: string): string {
   return row.replace(DATE_OR_AMOUNT_CELL, '');
+}
+
+/** Removes a line's own amount from its text, so that `49.00` names neither 49 nor 4900. */
+export function withoutAmount(text: string, amount: string): string {
+  return text.replace(/(?<![\w./-])\d+[.,]\d\d(?![\w/-])/g, (number) =>
+    parseExact(number.replace(',', '.'))?.equals(parseExact(amount) ?? 0) ? ';' : number,
+  );
+}
+
+/** Whether a label's value can be a reference. Unrelated payments have the same currency or date. */
+export function canNamePayment(value: string): boolean {
+  return !CURRENCIES.has(value.trim().toUpperCase()) && calendarMicros(value) === undefined;
 }
 
 /** Finds known references in a bank's text, even if the bank has divided them by spaces, slashes or line breaks. */

@@ -60,7 +60,7 @@ export class WritePlan {
         transfer,
         update: encodeMatches(account, this.transfer(transfer)!, parts, isUndone),
       })),
-      ...this.bookings.map(({ line, id, amount, time, text }) => ({ line, id, amount, time, text })),
+      ...this.bookings.map(({ line, id, amount, effectiveTime: time, text }) => ({ line, id, amount, time, text })),
     ];
   }
 }

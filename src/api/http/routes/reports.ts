@@ -56,7 +56,7 @@ export const ReportSchema = namedSchema(
     earnings: z
       .object({ year_start: Microseconds, retained: Decimal, current_year: Decimal })
       .optional()
-      .describe('In a balance sheet, the parts of `net_income` from before the fiscal year and from within it.'),
+      .describe('In a report with a fiscal year, the net income from before that year and from within it.'),
     ...POSITION_FIELDS,
   }),
 );
@@ -82,7 +82,15 @@ function reportRoute(kind: ReportKind, id: string, summary: string): Route {
             ...END_TIME_PARAMETERS,
             fiscal_year_start: optionalText('The month and day on which the fiscal year begins. Default: 01-01.'),
           }
-        : { ...END_TIME_PARAMETERS, from: optionalText('Start of the range: a date or a time.') },
+        : {
+            ...END_TIME_PARAMETERS,
+            from: optionalText('Start of the range: a date or a time.'),
+            ...(kind === 'trial-balance' && {
+              fiscal_year_start: optionalText(
+                'A month and day, such as 01-01. Earlier years become retained earnings.',
+              ),
+            }),
+          },
     responses: { 200: ['The report.', ReportSchema], 404: 'There is no such ledger.' },
     async handle(request, { node }) {
       const { query } = request;

@@ -63,6 +63,8 @@ export function addReportCommands(program: Command, session: () => Session): voi
       .option(...LEDGER_OPTION);
     if (name !== 'balance-sheet') command.option('--from <time>', 'start of the range');
     else command.option('--fiscal-year-start <MM-DD>', 'first day of the fiscal year (default: 01-01)');
+    if (name === 'trial-balance')
+      command.option('--fiscal-year-start <MM-DD>', 'show the income of earlier fiscal years as retained earnings');
     command
       .option('--to <time>', 'time before which the range ends')
       .option(...TIME_ZONE_OPTION)

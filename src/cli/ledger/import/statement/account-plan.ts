@@ -14,10 +14,9 @@ import { type AccountRows, MAX_COMPARED } from './file-rows';
 import { identicalRows } from './identical-rows';
 import { openingRow } from './opening-balance';
 import { rowsOfOtherParties } from './other-parties';
+import { DAY_MICROS, midnightOf } from '../../../../text/calendar';
 import {
   type Comparison,
-  DAY,
-  dayOf,
   type FileRow,
   findOverlap,
   MARGIN,
@@ -58,7 +57,7 @@ export class AccountPlan {
   ) {
     this.name = account.balance.account;
     this.rows = [...account.rows.values()].sort((a, b) => a.time - b.time);
-    this.period = { start: dayOf(this.rows[0]!.time), end: dayOf(this.rows.at(-1)!.time) + DAY };
+    this.period = { start: midnightOf(this.rows[0]!.time), end: midnightOf(this.rows.at(-1)!.time) + DAY_MICROS };
   }
 
   async compute(): Promise<void> {
@@ -171,7 +170,7 @@ export class AccountPlan {
   ): readonly FileRow[] {
     const { rows, period, options } = this;
     // Only the first and the last day can be divided between two exports.
-    const onEdges = rows.filter(({ time }) => time < period.start + DAY || time >= period.end - DAY);
+    const onEdges = rows.filter(({ time }) => time < period.start + DAY_MICROS || time >= period.end - DAY_MICROS);
     const others = rowsOfOtherParties(onEdges, history);
     const namedKeys = new Set(others.map(({ contentKey }) => contentKey));
     const { onSplitDays, onWholeDays } = identicalRows(comparison);

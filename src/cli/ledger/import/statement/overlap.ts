@@ -1,15 +1,15 @@
 /**
  * Compares the rows of a statement with an account's transfers, to find payments that their ids do not identify. All
- * amounts have the sign of the statement, and times are in microseconds.
+ * amounts have the sign of the statement, and times are local times of its calendar.
  */
 import { type Decimal } from 'decimal.js';
 import { formatDecimal, ZERO } from '../../../../readers/statement/exact';
+import { DAY_MICROS, midnightOf } from '../../../../text/calendar';
 import { dateText } from '../../../../text/time-text';
 
-export const DAY = 86_400_000_000;
 /** The differences in days at which a transfer can be the same payment as a row, most likely first. */
 const DAY_SHIFTS = [0, -1, 1, -2, 2, -3, 3, -4, 4];
-export const MARGIN = 4 * DAY;
+export const MARGIN = 4 * DAY_MICROS;
 export const OVERLAP_CHOICES = ['skip', 'take'] as const;
 export type OverlapChoice = (typeof OVERLAP_CHOICES)[number];
 
@@ -35,7 +35,7 @@ export interface OtherTransfer extends Payment {
   readonly isMove: boolean;
 }
 
-/** From the start of the first row's day to the end of the last row's day, in UTC. */
+/** From the start of the first row's day to the end of the last row's day. */
 export interface Period {
   readonly start: number;
   readonly end: number;
@@ -73,10 +73,6 @@ export interface Overlap {
   readonly difference?: Decimal | undefined;
 }
 
-export function dayOf(time: number): number {
-  return Math.floor(time / DAY) * DAY;
-}
-
 export function netOf(rows: readonly FileRow[]): Decimal {
   return rows.reduce((sum, { net }) => sum.plus(net), ZERO);
 }
@@ -102,7 +98,7 @@ export function findOverlap(comparison: Comparison, choice: OverlapChoice | unde
   if (choice === 'take' || newRows.length === 0) return { difference };
   if (choice === 'skip') return { skipped: likely, difference: differenceOf(comparison, likely) };
   const moves = new Set(sameDay.filter(({ transfer }) => transfer.isMove));
-  const filesOverlap = newRows.length < rows.length || new Set(sameDay.map(({ row }) => dayOf(row.time))).size > 1;
+  const filesOverlap = newRows.length < rows.length || new Set(sameDay.map(({ row }) => midnightOf(row.time))).size > 1;
   const doubts = likely.filter(
     (twin) =>
       !moves.has(twin) && (difference !== undefined || filesOverlap || isListable(twin) || haveSimilarText(twin)),
@@ -123,7 +119,7 @@ export function findOverlap(comparison: Comparison, choice: OverlapChoice | unde
 
 /** Whether the file must list a payment of this date. An export can start or end in the middle of a day. */
 function isInside({ time }: Payment, { start, end }: Period): boolean {
-  return time >= start + DAY && time < end - DAY;
+  return time >= start + DAY_MICROS && time < end - DAY_MICROS;
 }
 
 /** Pairs rows with transfers of the same amount: those of the same time or day, and then those a few days apart. */
@@ -131,7 +127,7 @@ function twinsOf(rows: readonly FileRow[], transfers: readonly OtherTransfer[]):
   const paired = new Set<Payment>();
   const pair = (timeOf: (time: number) => number, shifts: readonly number[]): Twin[] => {
     const keyOf = ({ amount, time }: Payment, days: number): string =>
-      `${amount.toFixed()} ${timeOf(time) + days * DAY}`;
+      `${amount.toFixed()} ${timeOf(time) + days * DAY_MICROS}`;
     const byKey = new Map<string, OtherTransfer[]>();
     for (const transfer of transfers.filter((each) => !paired.has(each))) {
       const key = keyOf(transfer, 0);
@@ -147,10 +143,10 @@ function twinsOf(rows: readonly FileRow[], transfers: readonly OtherTransfer[]):
       }),
     );
   };
-  const twins = [...pair((time) => time, [0]), ...pair(dayOf, DAY_SHIFTS)];
+  const twins = [...pair((time) => time, [0]), ...pair(midnightOf, DAY_SHIFTS)];
   // Two different times of day mean two payments, whereas midnight stands for the whole day.
   const isSameDay = ({ row: { time: a }, transfer: { time: b } }: Twin): boolean =>
-    a === b || a === dayOf(b) || b === dayOf(a);
+    a === b || a === midnightOf(b) || b === midnightOf(a);
   return [twins.filter(isSameDay), twins.filter((twin) => !isSameDay(twin))];
 }
 
@@ -170,7 +166,7 @@ function differenceOf(
   let rest = difference;
   for (const transfer of [...others].reverse()) {
     const { time, isMove, amount } = transfer;
-    if (matched.has(transfer) || time >= end || time < end - (isMove ? MARGIN : DAY)) continue;
+    if (matched.has(transfer) || time >= end || time < end - (isMove ? MARGIN : DAY_MICROS)) continue;
     rest = rest.plus(amount);
     if (rest.isZero()) return ZERO;
   }
@@ -180,7 +176,7 @@ function differenceOf(
 /** Returns the rows that seem paid, if the balance shows that the file continues a day that an earlier file began. */
 function repeatedRows({ rows, start }: Comparison, difference: Decimal | undefined): FileRow[] {
   const paidRows = rows.filter(({ isPaid }) => isPaid);
-  const continuesDay = paidRows.every(({ time, contentKey }) => contentKey !== undefined && dayOf(time) === start);
+  const continuesDay = paidRows.every(({ time, contentKey }) => contentKey !== undefined && midnightOf(time) === start);
   return continuesDay && difference?.equals(netOf(paidRows)) ? paidRows : [];
 }
 

@@ -1,0 +1,79 @@
+/**
+ * The days and fiscal years of a time zone. Reports, journals, closes, imports and reconciliation all compute them here.
+ * Times are microseconds since the Unix epoch. A *local time* is what the zone's clocks show, counted as if it were UTC,
+ * so that every local day has the same length.
+ */
+import { UsageError } from '../errors/command-errors';
+import { calendarMicros, dateText, readTime } from './time-text';
+import { type OffsetLookup, parseZone, zoneProblem } from './zone-names';
+
+const SECOND_MICROS = 1_000_000;
+export const DAY_MICROS = 86_400 * SECOND_MICROS;
+const MAX_CACHED_DAYS = 4_096;
+
+/** Returns the local time at which the day of a local time begins. */
+export function midnightOf(localTime: number): number {
+  return Math.floor(localTime / DAY_MICROS) * DAY_MICROS;
+}
+
+export class Calendar {
+  private readonly lookUpOffset: OffsetLookup;
+  /** The offset at the start of each UTC day. Intl is too slow to be asked for every transfer. */
+  private readonly offsets = new Map<number, number>();
+
+  /** Throws a UsageError if the zone is unknown or ambiguous. */
+  constructor(zone = '+00:00') {
+    const lookUpOffset = parseZone(zone);
+    if (!lookUpOffset) throw new UsageError(`--time-zone: "${zone}" ${zoneProblem(zone)}`);
+    this.lookUpOffset = lookUpOffset;
+  }
+
+  localTime(time: number): number {
+    return time + this.offsetAt(time);
+  }
+
+  /** Returns the local date of a time, as in `2026-12-31`. */
+  dateAt(time: number): string {
+    return dateText(this.localTime(time));
+  }
+
+  /** Reverses `localTime`. Midnight means the first moment of its day, even where clocks skip or repeat it. */
+  timeAt(localTime: number): number {
+    // Near a change of the offset, the first lookup may be on the wrong side of the change.
+    if (localTime !== midnightOf(localTime)) return localTime - this.offsetAt(localTime - this.offsetAt(localTime));
+    const candidates = [-DAY_MICROS, DAY_MICROS].map((shift) => localTime - this.offsetAt(localTime + shift));
+    const earlier = Math.min(...candidates);
+    return this.localTime(earlier) >= localTime ? earlier : Math.max(...candidates);
+  }
+
+  /** Like the function `readTime`, except that a day or time without an offset is in this zone. */
+  readTime(text: string): number | string {
+    const asUtc = readTime(text);
+    const hasOffset = calendarMicros(text.trim(), () => 1) === calendarMicros(text.trim());
+    return typeof asUtc === 'string' || hasOffset ? asUtc : this.timeAt(asUtc);
+  }
+
+  /**
+   * Returns the start of the fiscal year that contains a time.
+   * @param firstDay the month and day on which each year begins, such as `04-01`
+   */
+  yearStart(time: number, firstDay: string): number {
+    const date = this.dateAt(time);
+    const year = Number(date.slice(0, 4)) - (date.slice(5) < firstDay ? 1 : 0);
+    return Math.max(0, this.timeAt(Date.parse(`${year}-${firstDay}`) * 1000));
+  }
+
+  private offsetAt(time: number): number {
+    const day = midnightOf(time);
+    const offset = this.offsetAtStartOf(day);
+    const isSteady = offset === this.offsetAtStartOf(day + DAY_MICROS);
+    return (isSteady ? offset : this.lookUpOffset(Math.floor(time / 1000))) * SECOND_MICROS;
+  }
+
+  private offsetAtStartOf(day: number): number {
+    if (this.offsets.size >= MAX_CACHED_DAYS) this.offsets.clear();
+    let offset = this.offsets.get(day);
+    if (offset === undefined) this.offsets.set(day, (offset = this.lookUpOffset(day / 1000)));
+    return offset;
+  }
+}
