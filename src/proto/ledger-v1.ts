@@ -362,6 +362,7 @@ export interface ChartEntrySpec<N = string> {
   min_balance?: string;
   max_balance?: string;
   spending_limits: SpendingLimit<N>[];
+  locked?: boolean;
 }
 
 export interface ChartEntrySpecOut {
@@ -371,6 +372,7 @@ export interface ChartEntrySpecOut {
   min_balance?: string;
   max_balance?: string;
   spending_limits?: SpendingLimitOut[];
+  locked?: boolean;
 }
 
 export interface ChartResponse<N = string> {

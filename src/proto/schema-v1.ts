@@ -2014,6 +2014,9 @@ export const SCHEMA: object = {
                 _max_balance: {
                   oneof: ["max_balance"],
                 },
+                _locked: {
+                  oneof: ["locked"],
+                },
               },
               fields: {
                 pattern: {"type":"string","id":1},
@@ -2022,6 +2025,7 @@ export const SCHEMA: object = {
                 min_balance: {"type":"string","id":4,"options":{"proto3_optional":true}},
                 max_balance: {"type":"string","id":5,"options":{"proto3_optional":true}},
                 spending_limits: {"rule":"repeated","type":"SpendingLimit","id":6},
+                locked: {"type":"bool","id":20,"options":{"proto3_optional":true}},
               },
             },
             SetChartRequest: {
