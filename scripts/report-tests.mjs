@@ -1,5 +1,5 @@
 /**
- * node scripts/report-tests.mjs [--fail-on-skip] [--record-slow-files] FOLDER
+ * node scripts/report-tests.mjs [--fail-on-skip] [--record-durations] FOLDER
  *
  * Prints the summary of ./scripts/test, which ends with `N passed, N failed, N skipped`, and exits with 1 if anything failed.
  * FOLDER has `failed-steps`, with one name per line, and two files for each run of jest: NAME.status, with its exit status and
@@ -8,12 +8,10 @@
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { parseArgs, stripVTControlCharacters } from 'node:util';
-import { isUnitTest, nameOf } from '../test/support/tiers.cjs';
+import { nameOf } from '../test/support/tiers.cjs';
 
 const SLOWEST_SHOWN = 10;
 const MAX_CAUSE_LENGTH = 400;
-/** Maximum total duration of the unit tests in the quick tier. With four workers, they take two minutes. */
-const QUICK_BUDGET_SECONDS = 450;
 
 /**
  * @typedef {{ name: string, status: string, message: string, startTime: number, endTime: number,
@@ -37,23 +35,40 @@ function readRuns(folder) {
   });
 }
 
-/** @param {Run} run */
+/**
+ * Each outcome has an id, which is the same in all runs of a test, and a text for people.
+ * @param {Run} run
+ */
 function outcomesOf({ title, status, files }) {
-  /** @type {{ passed: string[], failed: string[], skipped: string[] }} */
-  const outcomes = { passed: [], failed: [], skipped: [] };
+  /** @type {{ id: string, kind: string, text: string }[]} */
+  const outcomes = [];
   for (const file of files) {
     const where = `${relative('.', file.name)} (${title})`;
-    for (const test of file.assertionResults) {
+    // The position identifies a test, because titles may repeat or contain a random seed.
+    for (const [position, test] of file.assertionResults.entries()) {
       const kind = test.status === 'passed' || test.status === 'failed' ? test.status : 'skipped';
-      outcomes[kind].push(`${where}: ${test.fullName}`);
+      outcomes.push({ id: `${file.name} ${position}`, kind, text: `${where}: ${test.fullName}` });
     }
     // The file could not be loaded, or failed outside of its tests.
     if (file.status === 'failed' && !file.assertionResults.some((test) => test.status === 'failed')) {
-      outcomes.failed.push(where);
+      outcomes.push({ id: file.name, kind: 'failed', text: where });
     }
   }
-  if (status !== 0 && outcomes.failed.length === 0) outcomes.failed.push(`${title}: jest ended with status ${status}`);
+  if (status !== 0 && !outcomes.some(({ kind }) => kind === 'failed'))
+    outcomes.push({ id: title, kind: 'failed', text: `${title}: jest ended with status ${status}` });
   return outcomes;
+}
+
+/**
+ * Lists each test once, under the worst outcome of its runs.
+ * @param {Run[]} runs
+ */
+function worstOutcomes(runs) {
+  const [outcomes, counted] = [runs.flatMap(outcomesOf), new Set()];
+  /** @param {string} wanted */
+  const take = (wanted) =>
+    outcomes.filter(({ id, kind }) => kind === wanted && !counted.has(id) && counted.add(id)).map(({ text }) => text);
+  return { failed: take('failed'), skipped: take('skipped'), passed: take('passed') };
 }
 
 /**
@@ -85,35 +100,34 @@ function printSlowest(files) {
   }
 }
 
-/** @param {FileResult[]} files */
-function recordSlowFiles(files) {
-  const slow = slowestFirst(files);
-  for (let left = QUICK_BUDGET_SECONDS; left > 0;) {
-    const fastest = slow.pop();
-    if (fastest === undefined) break;
-    if (isUnitTest(fastest.name)) left -= fastest.seconds;
-  }
-  const names = slow.map(({ name }) => nameOf(name));
-  writeFileSync(new URL('../test/support/slow-files.json', import.meta.url), `${JSON.stringify(names, null, 2)}\n`);
+/**
+ * Updates the durations of the files whose tests all ran and passed, and forgets the files that no longer exist.
+ * @param {FileResult[]} files
+ */
+function recordDurations(files) {
+  const path = new URL('../test/support/durations.json', import.meta.url);
+  const durations = JSON.parse(readFileSync(path, 'utf8'));
+  const complete = files.filter((file) => [file, ...file.assertionResults].every(({ status }) => status === 'passed'));
+  for (const { name, seconds } of slowestFirst(complete)) durations[nameOf(name)] = Math.ceil(seconds * 10) / 10;
+  const names = Object.keys(durations).filter((name) => existsSync(new URL(`../${name}.test.ts`, path)));
+  writeFileSync(path, `${JSON.stringify(durations, names.sort(), 2)}\n`);
 }
 
 const { values, positionals } = parseArgs({
-  options: { 'fail-on-skip': { type: 'boolean' }, 'record-slow-files': { type: 'boolean' } },
+  options: { 'fail-on-skip': { type: 'boolean' }, 'record-durations': { type: 'boolean' } },
   allowPositionals: true,
 });
 const [folder] = positionals;
 if (folder === undefined) throw new Error('report-tests: the folder with the results is missing.');
 
 const runs = readRuns(folder);
-const outcomes = runs.map(outcomesOf);
 const steps = readOrEmpty(join(folder, 'failed-steps')).split('\n').filter(Boolean);
-const passed = outcomes.flatMap((run) => run.passed);
-const skipped = outcomes.flatMap((run) => run.skipped);
-const failed = [...outcomes.flatMap((run) => run.failed), ...steps.map((step) => `the step "${step}"`)];
+const { passed, skipped, failed } = worstOutcomes(runs);
+failed.push(...steps.map((step) => `the step "${step}"`));
 if (values['fail-on-skip'] && skipped.length > 0) failed.push('--fail-on-skip allows no skipped test');
 
 printSlowest(runs[0]?.files ?? []);
-if (values['record-slow-files'] && runs[0]?.files.length) recordSlowFiles(runs[0].files);
+if (values['record-durations']) recordDurations(runs[0]?.files ?? []);
 for (const test of skipped) console.log(`skipped: ${test}`);
 for (const test of failed) console.log(`failed: ${test}`);
 printCauses(runs.flatMap((run) => run.files));

@@ -12,6 +12,10 @@ jobs:
   tests:
     runs-on: ubuntu-latest
     timeout-minutes: 360
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [1, 2, 3]
     container:
       image: node:20-bookworm
       # The tests mount small disks, and wait until killed processes have been reaped.
@@ -28,7 +32,7 @@ jobs:
           cache-dependency-path: clients/go/go.sum
       - uses: mamba-org/setup-micromamba@v2
       # Without CI, the random tests take new seeds.
-      - run: env -u CI .ci/run --nightly
+      - run: env -u CI .ci/run ${{ matrix.shard }} --nightly
 
   searches:
     runs-on: ubuntu-latest

@@ -15,28 +15,35 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        include:
-          - { node: 20, options: --all }
-          - { node: 22, options: '' }
-          - { node: 24, options: '' }
+        shard: [1, 2, 3]
+    container:
+      image: node:20-bookworm
+      # The tests mount small disks, and wait until killed processes have been reaped.
+      options: --privileged --init
     steps:
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: apt-get update && apt-get install --yes maven postgresql python3-pip python3-venv
+      - uses: actions/setup-go@v6
+        with:
+          go-version: '1.26'
+          cache-dependency-path: clients/go/go.sum
+      - uses: mamba-org/setup-micromamba@v2
+      - run: .ci/run ${{ matrix.shard }}
+
+  quickstart:
+    runs-on: ubuntu-latest
+    timeout-minutes: 20
+    strategy:
+      fail-fast: false
+      matrix:
+        node: [20, 22, 24]
+    steps:
+      - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
           node-version: ${{ matrix.node }}
           cache: npm
       - run: ./scripts/quickstart --exit
-      - if: matrix.options == '--all'
-        uses: actions/setup-python@v6
-        with:
-          python-version: '3.11'
-      - if: matrix.options == '--all'
-        uses: actions/setup-go@v6
-        with:
-          go-version: '1.26'
-          cache-dependency-path: clients/go/go.sum
-      - if: matrix.options == '--all'
-        run: ./scripts/clients install
-      - run: ./scripts/test ${{ matrix.options }}

@@ -4,13 +4,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 
 const ROOT = join(__dirname, '..', '..');
-const COPIED = [
-  'scripts/test',
-  'scripts/report-tests.mjs',
-  'test/support/quick-tier.cjs',
-  'test/support/full-tier.cjs',
-  'test/support/tiers.cjs',
-];
+const COPIED = ['scripts/test', 'scripts/report-tests.mjs', 'test/support/tier-filter.cjs', 'test/support/tiers.cjs'];
 const project = mkdtempSync(join(tmpdir(), 'ledger-test-script-'));
 
 function write(path: string, text: string): void {
@@ -32,8 +26,9 @@ beforeAll(() => {
   write('node_modules/.package-lock.json', '');
   symlinkSync(join(ROOT, 'node_modules', 'jest'), join(project, 'node_modules', 'jest'));
   write('scripts/build.mjs', '');
-  write('test/support/slow-files.json', '["slow"]');
-  write('test/support/nightly-files.cjs', "module.exports = ['long'];");
+  write('test/support/durations.json', JSON.stringify({ core: 500, deleted: 1, long: 600, slow: 700 }));
+  write('test/support/core-files.cjs', "module.exports = ['core'];");
+  write('test/core.test.ts', "test('passes', () => {});");
   write('test/long.test.ts', "test('passes', () => {}); if (process.env.LEDGER_TEST_NIGHTLY) test('too', () => {});");
   write('test/slow.test.ts', "test('passes', () => {});");
   write('test/unit.test.ts', "test('passes', () => {}); test.skip('needs a program', () => {});");
@@ -48,9 +43,9 @@ test('the quick tier passes with a skipped test, and names it', () => {
   expect(stdout).toMatch(/^skipped: test\/unit.test.ts .*: needs a program$/m);
 });
 
-test('as CI calls it, it adds up all runs, and counts a failed check, a broken file and skips as failures', () => {
+test('as CI calls it, it counts each test once, and counts a failed check, a broken file and skips as failures', () => {
   const { status, stdout, last } = run('--all', '--fail-on-skip', '--also-node', dirname(process.execPath));
-  expect({ status, last }).toEqual({ status: 1, last: '3 passed, 3 failed, 2 skipped' });
+  expect({ status, last }).toEqual({ status: 1, last: '4 passed, 3 failed, 1 skipped' });
   expect(stdout.match(/^failed: .*/gm)).toEqual([
     expect.stringContaining('test/integration/broken.test.ts'),
     'failed: the step "lint"',
@@ -59,15 +54,27 @@ test('as CI calls it, it adds up all runs, and counts a failed check, a broken f
   expect(stdout).toMatch(/^first error in test\/integration\/broken.test.ts: It cannot be loaded\./m);
 });
 
-test('a nightly file runs with --nightly, or if it is named', () => {
-  expect(run('--all', '--nightly').last).toBe('4 passed, 2 failed, 1 skipped');
-  expect(run('test/long').last).toBe('1 passed, 0 failed, 0 skipped');
+test('each shard has the quick tier, the core and its part of the other files', () => {
+  expect(run('--all', '--shard', '1/2').last).toBe('3 passed, 1 failed, 1 skipped');
+  expect(run('--all', '--shard=2/2', '--nightly').last).toBe('4 passed, 2 failed, 1 skipped');
 });
 
-test('--record-slow-files lists no file if all fit into the quick tier', () => {
-  expect(run('--record-slow-files').status).toBe(2);
-  run('--all', '--record-slow-files');
-  expect(readFileSync(join(project, 'test/support/slow-files.json'), 'utf8')).toBe('[]\n');
+test.each(['--all --shard', '--all --shard 3/2', '--all --shard 0/2', '--shard 1/2', '--all --shard 1/2 test/long'])(
+  'it refuses %s',
+  (args) => expect(run(...args.split(' ')).status).toBe(2),
+);
+
+test('--record-durations updates the files that passed completely, and keeps the others', () => {
+  run('--record-durations', 'test/long', 'test/unit', 'test/integration');
+  const { long, ...others } = JSON.parse(readFileSync(join(project, 'test/support/durations.json'), 'utf8'));
+  expect(long).toBeLessThan(600);
+  expect(others).toEqual({ core: 500, slow: 700 });
+});
+
+test('a test that fails on only one Node.js counts once, as failed', () => {
+  write('test/unit.test.ts', "test('differs', () => expect(process.env.LEDGER_TEST_TIER).toBe('all'));");
+  const result = run('test/unit', '--also-node', dirname(process.execPath));
+  expect(result).toMatchObject({ status: 1, last: '0 passed, 1 failed, 0 skipped' });
 });
 
 test('a failed build ends the run', () => {

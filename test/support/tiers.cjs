@@ -1,9 +1,9 @@
 'use strict';
 
-/** Decides which test files each tier runs. A new file needs no entry here. */
+/** Decides which test files the quick tier and each shard run. A new file needs no entry here. */
 const { existsSync, readFileSync } = require('node:fs');
 const { dirname, join, relative, resolve, sep } = require('node:path');
-const NIGHTLY_FILES = require('./nightly-files.cjs');
+const CORE = require('./core-files.cjs');
 
 const TESTS = join(__dirname, '..');
 
@@ -18,11 +18,13 @@ const END_TO_END = [
   'platform/other-platforms',
 ];
 
-/**
- * Files that start first, the slowest at the top. The quick tier leaves them out, even if they are unit tests.
- * `./scripts/test --all --record-slow-files` rewrites the list.
- */
-const SLOW_FILES = require('./slow-files.json');
+/** The seconds that each file took. `./scripts/test --record-durations` updates them. */
+const DURATIONS = require('./durations.json');
+/** The durations that are assumed for files without a recorded one. */
+const NEW_UNIT_TEST_SECONDS = 1;
+const NEW_OTHER_TEST_SECONDS = 30;
+/** Maximum total duration of the unit tests in the quick tier. With four workers, they take two minutes. */
+const QUICK_BUDGET_SECONDS = 450;
 
 /** A unit test starts no process and no database, and is never skipped. So it imports none of these. */
 const NOT_IN_UNIT_TESTS =
@@ -46,17 +48,41 @@ function nameOf(path) {
     .replace(/\.test\.ts$/, '');
 }
 
+const unitTests = new Map();
+
 function isUnitTest(path) {
-  return !/^(integration|simulator)\//.test(nameOf(path)) && !importsMore(path);
+  if (!unitTests.has(path)) unitTests.set(path, !/^(integration|simulator)\//.test(nameOf(path)) && !importsMore(path));
+  return unitTests.get(path);
 }
 
-function isNightlyFile(path) {
-  return NIGHTLY_FILES.includes(nameOf(path));
+function secondsOf(path) {
+  return DURATIONS[nameOf(path)] ?? (isUnitTest(path) ? NEW_UNIT_TEST_SECONDS : NEW_OTHER_TEST_SECONDS);
 }
 
-function isQuick(path) {
-  if (isNightlyFile(path)) return false;
-  return END_TO_END.includes(nameOf(path)) || (isUnitTest(path) && !SLOW_FILES.includes(nameOf(path)));
+/** Ties go by name, because each shard may be computed on another machine. */
+function slowestFirst(paths) {
+  const seconds = new Map(paths.map((path) => [path, secondsOf(path)]));
+  return paths.toSorted((a, b) => seconds.get(b) - seconds.get(a) || (a < b ? -1 : 1));
 }
 
-module.exports = { END_TO_END, isNightlyFile, isQuick, isUnitTest, nameOf, NIGHTLY_FILES, SLOW_FILES };
+/** Selects the end-to-end tests, and as many of the fastest unit tests as the budget allows. */
+function quickFiles(paths) {
+  let left = QUICK_BUDGET_SECONDS;
+  return slowestFirst(paths)
+    .reverse()
+    .filter((path) => END_TO_END.includes(nameOf(path)) || (isUnitTest(path) && (left -= secondsOf(path)) >= 0));
+}
+
+/** Selects the quick tier, the core, and one of `count` equally long parts of the rest. Parts are numbered from 1. */
+function shardFiles(paths, number, count) {
+  const quick = new Set(quickFiles(paths));
+  const totals = new Array(count).fill(0);
+  return slowestFirst(paths).filter((path) => {
+    if (quick.has(path) || CORE.includes(nameOf(path))) return true;
+    const shortest = totals.indexOf(Math.min(...totals));
+    totals[shortest] += secondsOf(path);
+    return shortest + 1 === number;
+  });
+}
+
+module.exports = { CORE, END_TO_END, nameOf, quickFiles, secondsOf, shardFiles };

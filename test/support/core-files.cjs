@@ -1,0 +1,47 @@
+'use strict';
+
+/** The test files that protect money and data. Every shard runs them. */
+module.exports = [
+  // Replay and upgrade
+  'ledger/recordings/recordings',
+  'partitions/rules-4-replay',
+  'partitions/retry-after-upgrade',
+  'projection/released-migrations',
+  'integration/upgrade/from-rules-4',
+
+  // The rules against the model, rows on disk, and events
+  'ledger/controls/random-controls',
+  'ledger/money-flows/random-flows',
+  'ledger/state-histories',
+  'ledger/finished-rows',
+  'ids/histories-with-runs',
+  'ids/id-archive',
+  'events/event-content',
+  'events/random-requests',
+
+  // Serial order
+  'partitions/against-model',
+  'partitions/every-kind',
+  'partitions/rounds',
+  'partitions/races/command',
+  'partitions/races/serial-order',
+
+  // Tenants
+  'api/account-permissions',
+  'api/call-permissions',
+  'security/tenants/isolation',
+  'security/tenants/sends',
+
+  // Crashes and damage of storage
+  'group/group-storage-crashes',
+  'ids/id-damage',
+  'ids/run-crashes',
+  'log/power-loss',
+  'raft/snapshot/snapshot-crashes',
+  'raft/stable/vote-power-loss',
+
+  // Kills under load
+  'integration/leader-killed',
+  'integration/money-flows/killed-node',
+  'integration/partitions-under-faults',
+];
