@@ -141,7 +141,7 @@ test('every call requires a permission, and every permission is used by a call',
   );
   const standard = Object.keys(CALL_PERMISSIONS).filter((call) => call.startsWith('grpc.'));
   const pages = ['GET /', 'GET /assets/{file}', 'GET /reach', 'GET /openapi.json'];
-  const there = [...GRPC_CALLS.map(([call]) => call), ...standard, ...routes, ...pages];
+  const there = [...GRPC_CALLS.map(([call]) => call), ...standard, ...routes, ...pages, 'POST /api/v1/dev/clock'];
   expect([...Object.keys(CALL_PERMISSIONS), ...HTTP_CALLS].sort()).toEqual([...new Set(there)].sort());
 });
 

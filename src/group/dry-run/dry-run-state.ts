@@ -3,10 +3,9 @@ import type { LedgerReader } from '../../ledger/reader';
 import { Rules } from '../../ledger/rules-versions';
 import { LedgerState } from '../../ledger/state';
 import type { Tables } from '../../ledger/tables/tables';
+import { systemClock } from '../../platform/environment';
 import { expiryRecords } from '../hold-expiry';
 import type { RemoteArchive } from './remote-archive';
-
-const MICROS_PER_MILLI = 1_000;
 
 /**
  * A copy of a partition's state. The copy applies batches like the original does, but writes nothing to disk and
@@ -55,6 +54,6 @@ export class DryRunState {
    * batch.
    */
   private time(): number {
-    return Math.max(Date.now() * MICROS_PER_MILLI, this.tables.lastTime + 1);
+    return Math.max(systemClock.wallMicros(), this.tables.lastTime + 1);
   }
 }

@@ -1,5 +1,6 @@
 /** All routes of the HTTP server. */
 import { CHART_ROUTES } from './charts';
+import { DEV_CLOCK_ROUTES } from './dev-clock';
 import { PERIOD_ROUTES } from './periods';
 import { RECONCILIATION_ROUTES } from './reconciliation';
 import { REPORT_ROUTES } from './reports';
@@ -65,6 +66,7 @@ const GROUPS: readonly RouteGroup[] = [
 export const ROUTES: readonly Route[] = [
   ...GROUPS.flatMap(({ routes }) => routes),
   ...CONSOLE_ROUTES,
+  ...DEV_CLOCK_ROUTES,
   route('GET /openapi.json', {
     summary: 'Get the OpenAPI document, which is the same on every cluster',
     permission: NEEDS_NOTHING,
