@@ -2,6 +2,7 @@
 
 import inspect
 import pickle
+import re
 import socket
 import unittest
 from collections.abc import Callable
@@ -52,6 +53,26 @@ class ClientTest(unittest.TestCase):
         self.assertRaises(ValueError, self.client.update_account, "a", spending_limits="")
         self.assertRaises(TypeError, self.client.transaction, [Transfer("a", "b", 1)], force="false")
         self.assertRaisesRegex(TypeError, "pendng", self.client.transfer, "a", "b", 1, pendng=True)
+
+    def test_a_wrong_type_names_its_argument(self) -> None:
+        c = self.client
+        cases: list[tuple[str, Callable[..., object], list[object], dict[str, object]]] = [
+            ("credit_account must be a str, not the int 42", c.transfer, ["a", 42, 1], {}),
+            ("debit_account must", Transfer, [None, "b", 1], {}),
+            ("id must be a str or a UUID", c.transfer, ["a", "b", 1], {"id": 7}),
+            ("labels['order'] must be a str", c.send, ["a", "b", 1], {"labels": {"order": 7}}),
+            ("destinations[0].share must", c.send, ["a", [Destination("b", share=cast(str, 1))], 1], {}),
+            ("transfers[0] must be a Transfer", c.transaction, [[("a", "b", 1)]], {}),
+            ("pending must be a bool", c.transfer, ["a", "b", 1], {"pending": "false"}),
+            ("expires_in must be a timedelta", c.hold, ["a", "b", 1], {"expires_in": 60}),
+            ("timeout must be a float", c.hold, ["a", "b", 1], {"timeout": timedelta(days=7)}),
+            ("at must be a datetime or a date", c.balance, ["a"], {"at": "2024-01-01"}),
+            ("frozen must be 'none', 'debits'", c.update_account, ["a"], {"frozen": True}),
+            ("parameters[0] must", c.sql, ["SELECT $1", [0.1]], {}),
+            ("account must", list, [c.transfers(cast(str, 42))], {}),
+        ]
+        for message, call, args, kwargs in cases:
+            self.assertRaisesRegex(TypeError, re.escape(f"The argument {message}"), call, *args, **kwargs)
 
     def test_values_keep_their_meaning(self) -> None:
         self.assertEqual(amount_text(Decimal("1E+3")), "1000")

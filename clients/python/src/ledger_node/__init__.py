@@ -5,16 +5,18 @@ same id, and resume streams on another node. A call raises `Refused` if the ledg
 if there was no decision.
 """
 
+from ._accounting import Report, ReportRow, Totals
 from ._async_client import AsyncClient
 from ._client import Client
 from ._consistency import at_least, stale
 from ._credentials import Tls, token_file
 from ._errors import CallFailed, LedgerError, OutcomeUnknown, Refused
 from ._events import Event, EventPage, EventTransfer
-from ._ids import new_id
+from ._ids import Id, new_id
 from ._inputs import UNLIMITED, Condition, Destination, Source, SpendingLimit, Transfer
 from ._names import Reason, Result
-from ._values import Amount
+from ._sql import SqlRows
+from ._values import Amount, Time
 from ._views import (
     Account,
     Balance,
@@ -45,6 +47,7 @@ __all__ = [
     "EventPage",
     "EventTransfer",
     "Hold",
+    "Id",
     "LedgerError",
     "Leg",
     "OutcomeUnknown",
@@ -55,12 +58,17 @@ __all__ = [
     "Record",
     "RecordFilter",
     "Refused",
+    "Report",
+    "ReportRow",
     "Result",
     "ResultingBalance",
     "Source",
     "SpendingLimit",
     "SpendingStatus",
+    "SqlRows",
+    "Time",
     "Tls",
+    "Totals",
     "Transfer",
     "at_least",
     "new_id",

@@ -2,18 +2,19 @@
 
 from collections.abc import AsyncGenerator, Iterable, Mapping, Sequence
 from contextlib import aclosing
-from datetime import datetime
 from typing import Literal
 
+from ._arguments import names_wrong_arguments
 from ._caller import LEDGER, Caller
 from ._consistency import at_least
 from ._errors import require_ok
-from ._inputs import UNLIMITED, Freeze, Limit, SpendingLimit, limit_change, limit_text, spending_message
-from ._values import Amount, label_list, microseconds, names, optional_amount
+from ._inputs import UNLIMITED, Freeze, Limit, SpendingLimit, limit_change, limit_text, point_in_time, spending_message
+from ._values import Amount, Time, label_list, names, optional_amount
 from ._views import Account, Balance, account_of, balance_of
 from .proto import ledger_pb2 as pb
 
 
+@names_wrong_arguments
 class AccountCalls:
     _caller: Caller
 
@@ -26,6 +27,7 @@ class AccountCalls:
         rounding: Literal["reject", "half_up"] = "reject",
         default_min_balance: Limit = None,
         default_max_balance: Amount | None = None,
+        timeout: float | None = None,
     ) -> None:
         """Creates a ledger whose amounts have `scale` decimal places. It also succeeds if an identical one exists."""
         spec = pb.LedgerSpec(
@@ -38,7 +40,9 @@ class AccountCalls:
             default_max_balance=optional_amount(default_max_balance),
         )
         request = pb.CreateLedgersRequest(ledgers=[spec])
-        response = await self._caller.call(LEDGER + "CreateLedgers", request, pb.CreateLedgersResponse, "idempotent")
+        response = await self._caller.call(
+            LEDGER + "CreateLedgers", request, pb.CreateLedgersResponse, "idempotent", timeout
+        )
         require_ok(response.results[0], code)
 
     async def open_accounts(
@@ -52,6 +56,7 @@ class AccountCalls:
         labels: Mapping[str, str] | None = None,
         user_data: int = 0,
         metadata: bytes = b"",
+        timeout: float | None = None,
     ) -> None:
         """Opens each account unless an identical one exists. Raises the first refusal, but opens the other accounts."""
         request, spending = pb.OpenAccountsRequest(), spending_message(spending_limits)
@@ -67,7 +72,9 @@ class AccountCalls:
                 user_data=user_data,
                 metadata=metadata,
             )
-        response = await self._caller.call(LEDGER + "OpenAccounts", request, pb.OpenAccountsResponse, "idempotent")
+        response = await self._caller.call(
+            LEDGER + "OpenAccounts", request, pb.OpenAccountsResponse, "idempotent", timeout
+        )
         for index, opened in enumerate(response.results):
             require_ok(opened.result, request.accounts[index].name, index)
 
@@ -82,6 +89,7 @@ class AccountCalls:
         spending_limits: Sequence[SpendingLimit] | Literal["default"] | None = None,
         labels: Mapping[str, str] | None = None,
         delete_labels: Iterable[str] = (),
+        timeout: float | None = None,
     ) -> None:
         """Changes the given settings. After a lost response it is not retried, which could undo a later change.
 
@@ -101,13 +109,19 @@ class AccountCalls:
         if closed is not None:
             update.closed = closed
         request = pb.UpdateAccountsRequest(accounts=[update])
-        response = await self._caller.call(LEDGER + "UpdateAccounts", request, pb.UpdateAccountsResponse, "once")
+        response = await self._caller.call(
+            LEDGER + "UpdateAccounts", request, pb.UpdateAccountsResponse, "once", timeout
+        )
         require_ok(response.results[0], account)
 
-    async def account(self, name: str, *, consistency: pb.Consistency | None = None) -> Account:
+    async def account(
+        self, name: str, *, consistency: pb.Consistency | None = None, timeout: float | None = None
+    ) -> Account:
         """Returns an account with its balance."""
         request = pb.GetAccountRequest(name=name, consistency=consistency)
-        return account_of(await self._caller.call(LEDGER + "GetAccount", request, pb.GetAccountResponse, "read"))
+        return account_of(
+            await self._caller.call(LEDGER + "GetAccount", request, pb.GetAccountResponse, "read", timeout)
+        )
 
     async def accounts(
         self,
@@ -118,6 +132,7 @@ class AccountCalls:
         labels: Mapping[str, str] | None = None,
         page_size: int = 1000,
         consistency: pb.Consistency | None = None,
+        timeout: float | None = None,
     ) -> AsyncGenerator[Account, None]:
         """Yields the matching accounts of all pages."""
         request = pb.ListAccountsRequest(
@@ -129,7 +144,7 @@ class AccountCalls:
             consistency=consistency,
         )
         while True:
-            page = await self._caller.call(LEDGER + "ListAccounts", request, pb.ListAccountsResponse, "read")
+            page = await self._caller.call(LEDGER + "ListAccounts", request, pb.ListAccountsResponse, "read", timeout)
             for account in page.accounts:
                 yield account_of(account)
             if not page.next_page_token:
@@ -140,24 +155,24 @@ class AccountCalls:
         self,
         account: str,
         *,
-        at: datetime | None = None,
+        at: Time | None = None,
         by_effective_time: bool = False,
         consistency: pb.Consistency | None = None,
+        timeout: float | None = None,
     ) -> Balance:
         """Returns the current balance, or with `at`, a past one from a node that has a projection."""
-        request = pb.GetBalanceRequest(account=account, consistency=consistency)
-        if at is not None or by_effective_time:
-            by = pb.BY_EFFECT if by_effective_time else pb.BY_POSTING
-            request.at.CopyFrom(pb.PointInTime(time=microseconds(at), by=by))
-        response = await self._caller.call(LEDGER + "GetBalance", request, pb.GetBalanceResponse, "read")
+        request = pb.GetBalanceRequest(
+            account=account, at=point_in_time(at, by_effective_time), consistency=consistency
+        )
+        response = await self._caller.call(LEDGER + "GetBalance", request, pb.GetBalanceResponse, "read", timeout)
         return balance_of(response.balance)
 
     async def balances(
-        self, accounts: Iterable[str], *, consistency: pb.Consistency | None = None
+        self, accounts: Iterable[str], *, consistency: pb.Consistency | None = None, timeout: float | None = None
     ) -> list[Balance | None]:
         """Returns several balances from one state, with None for an unknown account."""
         request = pb.GetBalancesRequest(accounts=names(accounts), consistency=consistency)
-        response = await self._caller.call(LEDGER + "GetBalances", request, pb.GetBalancesResponse, "read")
+        response = await self._caller.call(LEDGER + "GetBalances", request, pb.GetBalancesResponse, "read", timeout)
         return [balance_of(balance) if balance.ledger else None for balance in response.balances]
 
     async def watch_balances(self, accounts: Iterable[str]) -> AsyncGenerator[list[Balance], None]:

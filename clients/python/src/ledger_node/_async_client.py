@@ -3,24 +3,31 @@
 import asyncio
 import math
 import re
-from collections.abc import Callable, Iterable
+from collections.abc import AsyncGenerator, Callable, Iterable
 from time import monotonic
 from typing import Self
 
 from google.protobuf.message import Message
 
+from ._accounting import AccountingCalls
 from ._accounts import AccountCalls
+from ._arguments import names_wrong_arguments
 from ._caller import Caller, Kind, M
 from ._credentials import Tls, TokenCache
 from ._directory import Directory
 from ._events import EventCalls
 from ._history import HistoryCalls
 from ._money import MoneyCalls
+from ._session import Session
+from ._sql import SqlCalls
 from ._values import names
 
 
-class AsyncClient(AccountCalls, MoneyCalls, HistoryCalls, EventCalls):
+@names_wrong_arguments
+class AsyncClient(AccountCalls, MoneyCalls, HistoryCalls, EventCalls, AccountingCalls, SqlCalls):
     """Share one client among the tasks of one event loop, so that it can batch their calls.
+
+    Until that loop has ended, a call from another loop raises a RuntimeError and sends nothing.
 
     Args:
         addresses: The host:port of one or more nodes, or of a proxy. The client discovers the other nodes.
@@ -28,7 +35,8 @@ class AsyncClient(AccountCalls, MoneyCalls, HistoryCalls, EventCalls):
         access_token: An access key or a JWT, or a function that returns the current one. The function runs in a thread,
             up to once a second and after a node has rejected the token, so it should cache an expensive token.
         cluster_id: Restricts the client to one cluster. By default, it stays with the one that it first connects to.
-        timeout: Seconds for a call with all its retries, and for a stream's search for a node.
+        timeout: Seconds for a call with all its retries, and for a stream's search for a node. A call's own
+            `timeout` replaces it. In a call that yields the items of a list, it applies to each page.
         attempt_timeout: Seconds that a call waits for one node before it tries another.
     """
 
@@ -47,7 +55,8 @@ class AsyncClient(AccountCalls, MoneyCalls, HistoryCalls, EventCalls):
             raise ValueError(f"Give one or more addresses of the form host:port, not {addresses!r}.")
         if not (0 < timeout < math.inf and attempt_timeout > 0):
             raise ValueError("A timeout must be a positive number of seconds.")
-        self._caller = Caller(Directory(seeds, cluster_id, tls, TokenCache(access_token)), timeout, attempt_timeout)
+        session = Session(lambda cluster: Directory(seeds, cluster, tls, TokenCache(access_token)), cluster_id)
+        self._caller = Caller(session, timeout, attempt_timeout)
         self._members = set()
 
     @property
@@ -55,25 +64,49 @@ class AsyncClient(AccountCalls, MoneyCalls, HistoryCalls, EventCalls):
         """Covers everything that this client has read from or written to the ledger; see `at_least`."""
         return self._caller.seen.token()
 
-    async def call(self, method: str, request: Message, response_type: type[M], *, kind: Kind = "once") -> M:
+    async def call(
+        self,
+        method: str,
+        request: Message,
+        response_type: type[M],
+        *,
+        kind: Kind = "once",
+        timeout: float | None = None,
+    ) -> M:
         """Makes any unary call, such as "/log.v1.Log/ListStreams", with the messages of `ledger_node.proto`.
 
         After a lost response, it is retried only if `kind` is "read" or "idempotent".
         """
-        return await self._caller.call(method, request, response_type, kind)
+        return await self._caller.call(method, request, response_type, kind, timeout)
+
+    def call_stream(
+        self,
+        method: str,
+        request: Message,
+        response_type: type[M],
+        *,
+        kind: Kind = "once",
+        timeout: float | None = None,
+    ) -> AsyncGenerator[M, None]:
+        """Like `call`, for a call with a stream of responses, such as "/cluster.v1.Cluster/Backup".
+
+        It is not retried after its first response. Without a `timeout`, it may take any time.
+        """
+        return self._caller.stream(method, request, response_type, kind, timeout)
 
     async def close(self) -> None:
         """Commits the positions of consumers and ends all streams. Writes in flight raise `OutcomeUnknown`."""
         try:
             await asyncio.gather(*(member.leave() for member in self._members))
         finally:
-            await self._caller.directory.close()
+            await self._caller.session.close()
 
     async def __aenter__(self) -> Self:
         """Waits until a node has answered. Without `async with`, the first call connects."""
+        directory = self._caller.session.directory()
         try:
-            await self._caller.directory.tokens.metadata(self._caller.timeout)
-            await self._caller.directory.pick(monotonic() + self._caller.timeout, wants_leader=True)
+            await directory.tokens.metadata(self._caller.timeout)
+            await directory.pick(monotonic() + self._caller.timeout, wants_leader=True)
         except BaseException:
             await self.close()
             raise

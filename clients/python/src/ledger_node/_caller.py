@@ -1,6 +1,7 @@
 """Retries calls, and resumes streams on another node."""
 
 import asyncio
+import math
 from collections.abc import AsyncGenerator, Callable
 from contextlib import aclosing
 from time import monotonic
@@ -15,6 +16,8 @@ from ._controls import RULES_WITH_CONTROLS, has_controls
 from ._directory import Directory, backoff
 from ._errors import CallFailed
 from ._link import Link
+from ._session import Session
+from ._values import seconds
 from .proto.ledger_pb2 import CreateTransfersResponse, ItemResult, ReadPosition, TransactionResponse
 from .proto.log_pb2 import GetServersRequest, GetServersResponse
 
@@ -30,8 +33,6 @@ _BATCHED_WRITES = "CreateTransfers", "Send", "PostTransaction", "VoidTransaction
 _BATCHED = {LOG + "Produce", LOG + "Consume"} | {LEDGER + name for name in _BATCHED_READS + _BATCHED_WRITES}
 # A larger request would delay the calls behind it, so it is sent as a unary call.
 _MAX_BATCHED_BYTES = 64 << 10
-# The limit applies separately to reads and writes, so that writes that wait for a leader do not hold up reads.
-_MAX_IN_FLIGHT = 2048
 # An attempt with less time than this would only turn a definite error into an unknown outcome.
 _MIN_ATTEMPT = 0.1
 
@@ -65,56 +66,115 @@ def _undecided(response: Message) -> CallFailed | None:
     return errors.unavailable("PARTITION_UNAVAILABLE", item.message) if item.result == "partition_unavailable" else None
 
 
+def _raise_if_unknown(error: Exception, may_have_been_applied: bool, id: str | None) -> None:
+    """Whatever has gone wrong, the caller must learn the id, and that a write may have been applied."""
+    if may_have_been_applied:
+        raise errors.outcome_unknown(error, id) from error
+    if isinstance(error, CallFailed):
+        error.id = id
+
+
+async def _wait_for_slot(slots: asyncio.Semaphore, deadline: float) -> None:
+    try:
+        async with asyncio.timeout(deadline - monotonic()):
+            await slots.acquire()
+    except TimeoutError:
+        raise errors.timed_out() from None
+
+
 class Caller:
-    def __init__(self, directory: Directory, timeout: float, attempt_timeout: float) -> None:
-        self.directory = directory
+    def __init__(self, session: Session, timeout: float, attempt_timeout: float) -> None:
+        self.session = session
         self.timeout = timeout
         self.seen = SeenPositions()
         self._attempt_timeout = attempt_timeout
-        self._read_slots = asyncio.Semaphore(_MAX_IN_FLIGHT)
-        self._write_slots = asyncio.Semaphore(_MAX_IN_FLIGHT)
 
-    async def call(self, method: str, request: Message, response_type: type[M], kind: Kind, id: str | None = None) -> M:
+    async def call(
+        self,
+        method: str,
+        request: Message,
+        response_type: type[M],
+        kind: Kind,
+        timeout: float | None,
+        id: str | None = None,
+    ) -> M:
         """Makes attempts until one succeeds, the error is permanent or the time is up. Only payments have an `id`."""
-        encoded, state = request.SerializeToString(), Attempts()
-        deadline = monotonic() + self.timeout
-        if self.directory.rules_version < RULES_WITH_CONTROLS and has_controls(request):
-            await self._confirm_controls(id)
-        slots = self._read_slots if kind == "read" else self._write_slots
-        # This needs no timer, because all calls ahead have earlier deadlines.
-        await slots.acquire()
+        encoded, decode, state = request.SerializeToString(), response_type.FromString, Attempts()
+        deadline = monotonic() + (self.timeout if timeout is None else seconds(timeout))
+        is_write, is_unanswered, held = kind != "read", False, None
         try:
+            directory = self.session.directory()
+            if directory.rules_version < RULES_WITH_CONTROLS and has_controls(request):
+                await self._confirm_controls(directory, timeout)
+            slots = directory.write_slots if is_write else directory.read_slots
+            await (_wait_for_slot(slots, deadline) if slots.locked() else slots.acquire())
+            held = slots
             while True:
-                link = None if kind == "read" or state.avoid else self.directory.ready_leader()
-                link = link or await self.directory.pick(deadline, kind != "read", state.avoid)
+                link = directory.ready_leader() if is_write and not state.avoid else None
+                link = link or await directory.pick(deadline, is_write, state.avoid)
                 if (now := monotonic()) >= deadline:
                     raise errors.timed_out()
                 # Each timeout doubles the next attempt's time, because a slow query would otherwise never finish.
-                limit = self.timeout if kind == "once" else self._attempt_timeout * (1 << min(state.timeouts, 8))
-                answer, end = None, min(deadline, now + limit)
+                limit = math.inf if kind == "once" else self._attempt_timeout * (1 << min(state.timeouts, 8))
+                answer, end, is_unanswered = None, min(deadline, now + limit), is_write
                 if method in _BATCHED and len(encoded) <= _MAX_BATCHED_BYTES:
-                    answer = await self.directory.batcher(link).call(method, encoded, end)
+                    answer = await directory.batcher(link).call(method, encoded, end)
                 if answer is None:
                     answer = await self._unary(link, method, encoded, end)
                 if isinstance(answer, bytes):
-                    response = response_type.FromString(answer)
+                    response = decode(answer)
                     if id is None or (error := _undecided(response)) is None:
-                        if isinstance(position := getattr(response, "position", None), ReadPosition):
-                            self.seen.observe(position.token)
-                        return response
+                        return self._observed(response)
                 elif errors.blames_node(error := answer):
-                    self.directory.failed(link)
-                state.may_have_been_applied |= kind != "read" and errors.may_have_been_applied(error)
+                    self._blame(directory, link, now, end)
+                state.may_have_been_applied |= is_write and errors.may_have_been_applied(error)
+                is_unanswered = False
                 if kind == "once" and state.may_have_been_applied:
                     raise error
-                await self._prepare_retry(state, link, error, deadline)
-        except CallFailed as last:
-            if state.may_have_been_applied:
-                raise errors.outcome_unknown(last, id) from last
-            last.id = id
+                await self._prepare_retry(directory, state, link, error, deadline)
+        except asyncio.CancelledError as cancellation:
+            # asyncio needs to see this very exception, so it cannot become an OutcomeUnknown.
+            if is_unanswered or state.may_have_been_applied:
+                cancellation.add_note(errors.unknown_advice(id))
+            raise
+        except Exception as last:
+            _raise_if_unknown(last, is_unanswered or state.may_have_been_applied, id)
             raise
         finally:
-            slots.release()
+            if held:
+                held.release()
+
+    async def stream(
+        self, method: str, request: Message, response_type: type[M], kind: Kind, timeout: float | None
+    ) -> AsyncGenerator[M, None]:
+        """Yields the responses of a server stream until it ends. It is retried only before its first response.
+
+        Such a call can take minutes, so without a `timeout`, only the search for a node is limited.
+        """
+        encoded, decode, state = request.SerializeToString(), response_type.FromString, Attempts()
+        deadline = monotonic() + (self.timeout if timeout is None else seconds(timeout))
+        is_write, directory = kind != "read", self.session.directory()
+        try:
+            while True:
+                link, stream = await directory.pick(deadline, is_write, state.avoid), None
+                try:
+                    stream = await link.stream(method, encoded, timeout and deadline - monotonic())
+                    while (answer := await stream.read_or_end()) is not None:
+                        state.was_accepted, state.may_have_been_applied = True, is_write
+                        yield self._observed(decode(answer))
+                    return
+                except CallFailed as error:
+                    state.may_have_been_applied |= is_write and errors.may_have_been_applied(error)
+                    if state.was_accepted or (kind == "once" and state.may_have_been_applied):
+                        raise
+                    directory.probe_all()
+                    await self._prepare_retry(directory, state, link, error, deadline)
+                finally:
+                    if stream:
+                        stream.cancel()
+        except Exception as last:
+            _raise_if_unknown(last, state.may_have_been_applied, None)
+            raise
 
     async def resume(self, session: Callable[[Link, Attempts], AsyncGenerator[T, None]]) -> AsyncGenerator[T, None]:
         """Runs `session` on one node after another, until it returns or the client is closed.
@@ -123,8 +183,9 @@ class Caller:
         """
         state, deadline = Attempts(), monotonic() + self.timeout
         try:
+            directory = self.session.directory()
             while True:
-                link = await self.directory.pick(deadline, False, state.avoid)
+                link = await directory.pick(deadline, False, state.avoid)
                 try:
                     async with aclosing(session(link, state)) as items:
                         async for item in items:
@@ -134,10 +195,10 @@ class Caller:
                     if state.was_accepted:
                         state, deadline = Attempts(), monotonic() + self.timeout
                     if errors.blames_node(error):
-                        self.directory.failed(link)
-                    await self._prepare_retry(state, link, error, deadline)
+                        directory.failed(link)
+                    await self._prepare_retry(directory, state, link, error, deadline)
         except CallFailed:
-            if not self.directory.is_closed:
+            if not self.session.is_closed:
                 raise
 
     def follow(self, method: str, request: Message, response_type: type[M]) -> AsyncGenerator[M, None]:
@@ -156,18 +217,27 @@ class Caller:
 
         return self.resume(session)
 
-    async def _confirm_controls(self, id: str | None) -> None:
-        try:
-            response = await self.call(
-                LOG + "GetServers", GetServersRequest(confirm_rules=True), GetServersResponse, "read"
-            )
-        except CallFailed as error:
-            error.id = id
-            raise
+    def _observed(self, response: M) -> M:
+        if isinstance(position := getattr(response, "position", None), ReadPosition):
+            self.seen.observe(position.token)
+        return response
+
+    def _blame(self, directory: Directory, link: Link, start: float, end: float) -> None:
+        """One caller's short timeout says nothing about the node, so a probe decides in that case."""
+        was_short = end < start + min(self._attempt_timeout, self.timeout / 2)
+        # The server gives up somewhat before the deadline, with various reasons.
+        if was_short and monotonic() > (start + end) / 2:
+            directory.probe_all()
+        else:
+            directory.failed(link)
+
+    async def _confirm_controls(self, directory: Directory, timeout: float | None) -> None:
+        request = GetServersRequest(confirm_rules=True)
+        response = await self.call(LOG + "GetServers", request, GetServersResponse, "read", timeout)
         if response.rules_version < RULES_WITH_CONTROLS:
             message = "Older nodes would ignore the controls in this request, so it was not sent. Upgrade all nodes."
-            raise CallFailed(StatusCode.FAILED_PRECONDITION, "RULES_TOO_OLD", message, id=id)
-        self.directory.rules_version = response.rules_version
+            raise CallFailed(StatusCode.FAILED_PRECONDITION, "RULES_TOO_OLD", message)
+        directory.rules_version = response.rules_version
 
     async def _unary(self, link: Link, method: str, request: bytes, end: float) -> bytes | CallFailed:
         try:
@@ -175,20 +245,18 @@ class Caller:
         except CallFailed as error:
             return error
 
-    async def _prepare_retry(self, state: Attempts, link: Link, error: CallFailed, deadline: float) -> None:
+    async def _prepare_retry(
+        self, directory: Directory, state: Attempts, link: Link, error: CallFailed, deadline: float
+    ) -> None:
         """Waits until the next attempt is due, or raises the error."""
         if error.reason == "CREDENTIALS_INVALID" and not state.has_renewed_token:
             state.has_renewed_token = True
-            self.directory.tokens.rejected()
+            directory.tokens.rejected()
             return
         state.timeouts += error.reason in ("DEADLINE", "PROJECTION_BEHIND")
         # An avoided node is picked only when all usable nodes have been tried.
         has_tried_all = link in state.avoid
-        if (
-            has_tried_all
-            and errors.node_cannot_answer(error)
-            and not (state.timeouts or self.directory.is_discovering())
-        ):
+        if has_tried_all and errors.node_cannot_answer(error) and not (state.timeouts or directory.is_discovering()):
             raise error
         is_quota = error.code == StatusCode.RESOURCE_EXHAUSTED
         if not is_quota:

@@ -9,6 +9,7 @@ from typing import Concatenate, ParamSpec, Self, TypeVar
 
 from ._async_client import AsyncClient
 from ._credentials import Tls
+from ._process import forked, require_threads
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -36,9 +37,10 @@ class _BackgroundLoop:
 
     def _running_loop(self) -> asyncio.AbstractEventLoop:
         if self._pid not in (0, os.getpid()):
-            raise RuntimeError("gRPC does not survive a fork. Make the first call after forking, or spawn the process.")
+            raise forked()
         with self._lock:
             if self._loop is None:
+                require_threads()
                 self._loop, self._pid = asyncio.new_event_loop(), os.getpid()
                 threading.Thread(target=self._loop.run_forever, name="ledger-node", daemon=True).start()
             return self._loop
@@ -109,6 +111,7 @@ class Client:
     balance = _blocking(AsyncClient.balance)
     balances = _blocking(AsyncClient.balances)
     transfer = _blocking(AsyncClient.transfer)
+    hold = _blocking(AsyncClient.hold)
     post = _blocking(AsyncClient.post)
     void = _blocking(AsyncClient.void)
     adjust = _blocking(AsyncClient.adjust)
@@ -127,12 +130,18 @@ class Client:
     describe_stream = _blocking(AsyncClient.describe_stream)
     produce = _blocking(AsyncClient.produce)
     list_events = _blocking(AsyncClient.list_events)
+    totals = _blocking(AsyncClient.totals)
+    report = _blocking(AsyncClient.report)
+    reconcile = _blocking(AsyncClient.reconcile)
+    sql = _blocking(AsyncClient.sql)
     call = _blocking(AsyncClient.call)
     close = _blocking(AsyncClient.close)
     accounts = _iterating(AsyncClient.accounts)
     watch_balances = _iterating(AsyncClient.watch_balances)
     transfers = _iterating(AsyncClient.transfers)
     holds = _iterating(AsyncClient.holds)
+    journal = _iterating(AsyncClient.journal)
+    call_stream = _iterating(AsyncClient.call_stream)
     consume = _iterating(AsyncClient.consume)
     join = _iterating(AsyncClient.join)
     watch_events = _iterating(AsyncClient.watch_events)

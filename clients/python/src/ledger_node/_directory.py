@@ -26,6 +26,8 @@ _FIRST_PROBE_WAIT = 0.25
 # A node that drains its connections still answers the calls in flight.
 _DRAIN_TIME = 3
 _MAX_NODES = 64
+# The limit applies separately to reads and writes, so that writes that wait for a leader do not hold up reads.
+_MAX_IN_FLIGHT = 2048
 
 
 def backoff(failures: int) -> float:
@@ -53,6 +55,8 @@ class Directory:
         self.tokens = tokens
         self.is_closed = False
         self.rules_version = 0
+        self.read_slots = asyncio.Semaphore(_MAX_IN_FLIGHT)
+        self.write_slots = asyncio.Semaphore(_MAX_IN_FLIGHT)
         self._seeds = seeds
         self._tls = tls
         self._cluster_id = cluster_id
@@ -91,6 +95,9 @@ class Directory:
                     return link
         return None
 
+    def certain_cluster_id(self) -> str | None:
+        return self._cluster_id if self._is_cluster_certain else None
+
     def is_discovering(self) -> bool:
         """Whether the first probe of an address is still running."""
         return not all(node.probed_at for node in self._nodes.values())
@@ -105,8 +112,11 @@ class Directory:
         """Takes a node out of use until it answers a probe, and asks all nodes for the leader."""
         if link in self._usable:
             self._usable.remove(link)
-            for node in self._nodes.values():
-                node.wake.set()
+            self.probe_all()
+
+    def probe_all(self) -> None:
+        for node in self._nodes.values():
+            node.wake.set()
 
     async def close(self) -> None:
         self.is_closed = True
@@ -117,6 +127,7 @@ class Directory:
         if self._tasks:
             await asyncio.wait(self._tasks)
         await asyncio.gather(*(self._close_link(link, 0) for link in self._links))
+        self._nodes.clear()
 
     def _leader_named(self, name: str) -> None:
         self._leader = name
@@ -222,4 +233,4 @@ class Directory:
         await asyncio.sleep(delay)
         await link.close()
         if batcher := self._links.pop(link, None):
-            await batcher.task
+            await asyncio.wait([batcher.task])

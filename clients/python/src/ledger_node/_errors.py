@@ -95,9 +95,13 @@ def client_closed() -> CallFailed:
     return CallFailed(StatusCode.CANCELLED, "CLIENT_CLOSED", "This client is closed; create a new one.")
 
 
-def outcome_unknown(last: CallFailed, id: str | None) -> OutcomeUnknown:
+def unknown_advice(id: str | None) -> str:
     advice = f" Send it again with the id {id}: it is not done twice." if id else ""
-    message = f"It is not known whether this was done.{advice} The last error was {last}"
+    return f"It is not known whether this was done.{advice}"
+
+
+def outcome_unknown(last: Exception, id: str | None) -> OutcomeUnknown:
+    message = f"{unknown_advice(id)} The last error was {last if isinstance(last, CallFailed) else repr(last)}"
     return OutcomeUnknown(StatusCode.UNAVAILABLE, "OUTCOME_UNKNOWN", message, id=id)
 
 

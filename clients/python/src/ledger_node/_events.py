@@ -7,10 +7,11 @@ from datetime import datetime, timedelta
 from decimal import Decimal
 from typing import Literal, cast
 
+from ._arguments import names_wrong_arguments
 from ._errors import too_old
 from ._names import Result
 from ._streams import StreamCalls
-from ._values import label_dict, microseconds, names, time_of
+from ._values import Time, label_dict, microseconds, names, time_of
 from .proto import events_pb2 as pb
 from .proto.log_pb2 import RecordFilter
 
@@ -79,7 +80,7 @@ def _event_of(m: pb.Event) -> Event:
 
 
 def _request(
-    after: str | datetime, types: Iterable[str], accounts: Iterable[str], ledgers: Iterable[str]
+    after: str | Time, types: Iterable[str], accounts: Iterable[str], ledgers: Iterable[str]
 ) -> pb.EventsRequest:
     return pb.EventsRequest(
         after=after if isinstance(after, str) else None,
@@ -90,25 +91,27 @@ def _request(
     )
 
 
+@names_wrong_arguments
 class EventCalls(StreamCalls):
     async def list_events(
         self,
-        after: str | datetime = "",
+        after: str | Time = "",
         *,
         types: Iterable[str] = (),
         accounts: Iterable[str] = (),
         ledgers: Iterable[str] = (),
         page_size: int = 100,
+        timeout: float | None = None,
     ) -> EventPage:
         """Returns the next events, oldest first. `after` is a cursor, a time, "latest", or empty for all events."""
         request = _request(after, types, accounts, ledgers)
         request.page_size = page_size
-        page = await self._caller.call(_EVENTS + "ListEvents", request, pb.EventsResponse, "read")
+        page = await self._caller.call(_EVENTS + "ListEvents", request, pb.EventsResponse, "read", timeout)
         return EventPage([_event_of(event) for event in page.events], page.next_cursor, page.has_more)
 
     async def watch_events(
         self,
-        after: str | datetime = "",
+        after: str | Time = "",
         *,
         types: Iterable[str] = (),
         accounts: Iterable[str] = (),
@@ -130,7 +133,7 @@ class EventCalls(StreamCalls):
         types: Iterable[str] = (),
         accounts: Iterable[str] = (),
         ledgers: Iterable[str] = (),
-        start: Literal["earliest", "latest"] | datetime = "earliest",
+        start: Literal["earliest", "latest"] | Time = "earliest",
         processing_timeout: timedelta | None = None,
     ) -> AsyncGenerator[Event, None]:
         """Like `join`, for the ledger's events. All members of the consumer must use the same filter."""

@@ -1,44 +1,64 @@
 """The calls for past transfers."""
 
 from collections.abc import AsyncGenerator, Iterable, Mapping
-from datetime import datetime
 from typing import Literal
 
+from ._arguments import names_wrong_arguments
 from ._caller import LEDGER, Caller
-from ._values import Amount, label_list, microseconds, names, optional_amount
+from ._ids import Id, id_text
+from ._values import Amount, Time, label_list, microseconds, names, optional_amount
 from ._views import PastTransaction, PastTransfer, transaction_of, transfer_of
 from .proto import ledger_pb2 as pb
 
 
+@names_wrong_arguments
 class HistoryCalls:
     _caller: Caller
 
-    async def get_transfer(self, id: str, *, consistency: pb.Consistency | None = None) -> PastTransfer:
+    async def get_transfer(
+        self, id: Id, *, consistency: pb.Consistency | None = None, timeout: float | None = None
+    ) -> PastTransfer:
         """Returns the transfer with this id."""
-        request = pb.GetTransferRequest(id=id, consistency=consistency)
-        response = await self._caller.call(LEDGER + "GetTransfer", request, pb.GetTransferResponse, "read")
+        request = pb.GetTransferRequest(id=id_text(id), consistency=consistency)
+        response = await self._caller.call(LEDGER + "GetTransfer", request, pb.GetTransferResponse, "read", timeout)
         return transfer_of(response.transfer)
 
-    async def get_transaction(self, id: str, *, consistency: pb.Consistency | None = None) -> PastTransaction:
+    async def get_transaction(
+        self, id: Id, *, consistency: pb.Consistency | None = None, timeout: float | None = None
+    ) -> PastTransaction:
         """Returns the transfers of a transaction, and how much is on hold, posted and reversed."""
-        request = pb.GetTransactionRequest(id=id, consistency=consistency)
-        response = await self._caller.call(LEDGER + "GetTransaction", request, pb.GetTransactionResponse, "read")
+        request = pb.GetTransactionRequest(id=id_text(id), consistency=consistency)
+        response = await self._caller.call(
+            LEDGER + "GetTransaction", request, pb.GetTransactionResponse, "read", timeout
+        )
         return transaction_of(response)
 
     async def label_transfer(
-        self, id: str, labels: Mapping[str, str] | None = None, *, delete_labels: Iterable[str] = ()
+        self,
+        id: Id,
+        labels: Mapping[str, str] | None = None,
+        *,
+        delete_labels: Iterable[str] = (),
+        timeout: float | None = None,
     ) -> PastTransfer:
         """Sets and deletes labels. After a lost response it is not retried, which could undo a later change."""
-        request = pb.LabelTransferRequest(id=id, labels=label_list(labels), delete_labels=names(delete_labels))
-        response = await self._caller.call(LEDGER + "LabelTransfer", request, pb.GetTransferResponse, "once")
+        request = pb.LabelTransferRequest(id=id_text(id), labels=label_list(labels), delete_labels=names(delete_labels))
+        response = await self._caller.call(LEDGER + "LabelTransfer", request, pb.GetTransferResponse, "once", timeout)
         return transfer_of(response.transfer)
 
     async def label_transaction(
-        self, id: str, labels: Mapping[str, str] | None = None, *, delete_labels: Iterable[str] = ()
+        self,
+        id: Id,
+        labels: Mapping[str, str] | None = None,
+        *,
+        delete_labels: Iterable[str] = (),
+        timeout: float | None = None,
     ) -> PastTransaction:
         """Like `label_transfer`, for all transfers of a transaction at once."""
-        request = pb.LabelTransferRequest(id=id, labels=label_list(labels), delete_labels=names(delete_labels))
-        response = await self._caller.call(LEDGER + "LabelTransaction", request, pb.GetTransactionResponse, "once")
+        request = pb.LabelTransferRequest(id=id_text(id), labels=label_list(labels), delete_labels=names(delete_labels))
+        response = await self._caller.call(
+            LEDGER + "LabelTransaction", request, pb.GetTransactionResponse, "once", timeout
+        )
         return transaction_of(response)
 
     async def holds(
@@ -48,13 +68,14 @@ class HistoryCalls:
         side: Literal["any", "debit", "credit"] = "any",
         page_size: int = 1000,
         consistency: pb.Consistency | None = None,
+        timeout: float | None = None,
     ) -> AsyncGenerator[PastTransfer, None]:
         """Yields the open holds of an account, oldest first."""
         request = pb.ListHoldsRequest(
             account=account, side=f"SIDE_{side.upper()}", page_size=page_size, consistency=consistency
         )
         while True:
-            page = await self._caller.call(LEDGER + "ListHolds", request, pb.ListHoldsResponse, "read")
+            page = await self._caller.call(LEDGER + "ListHolds", request, pb.ListHoldsResponse, "read", timeout)
             for transfer in page.transfers:
                 yield transfer_of(transfer)
             if not page.next_page_token:
@@ -72,12 +93,13 @@ class HistoryCalls:
         codes: Iterable[int] = (),
         min_amount: Amount | None = None,
         max_amount: Amount | None = None,
-        since: datetime | None = None,
-        before: datetime | None = None,
+        since: Time | None = None,
+        before: Time | None = None,
         by_effective_time: bool = False,
         newest_first: bool = False,
         page_size: int = 1000,
         consistency: pb.Consistency | None = None,
+        timeout: float | None = None,
     ) -> AsyncGenerator[PastTransfer, None]:
         """Yields the matching transfers of all pages, or an account's statement, from a node that has a projection."""
         request = pb.ListTransfersRequest(
@@ -97,7 +119,7 @@ class HistoryCalls:
             consistency=consistency,
         )
         while True:
-            page = await self._caller.call(LEDGER + "ListTransfers", request, pb.ListTransfersResponse, "read")
+            page = await self._caller.call(LEDGER + "ListTransfers", request, pb.ListTransfersResponse, "read", timeout)
             for listed in page.transfers:
                 yield transfer_of(listed.transfer, listed.entry)
             if not page.next_page_token:

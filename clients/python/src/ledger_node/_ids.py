@@ -6,6 +6,9 @@ import string
 import time
 from functools import lru_cache
 from hashlib import sha256
+from uuid import UUID
+
+Id = str | UUID
 
 _UUID = re.compile(r"[0-9a-f]{32}|[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}")
 _CANONICAL_UUID_V7 = re.compile(r"[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}")
@@ -20,10 +23,18 @@ def new_id() -> str:
     return _stamp(os.urandom(16).hex(), _time_prefix(time.time_ns() // 1_000_000))
 
 
-def id_or_new(id: str | None) -> str:
+def id_text(id: Id) -> str:
+    if isinstance(id, str):
+        return id
+    if isinstance(id, UUID):
+        return str(id)
+    raise TypeError(f"An id must be a str or a UUID, not {id!r}.")
+
+
+def id_or_new(id: Id | None) -> str:
     if id == "":
         raise ValueError("An id must not be empty. Leave it out to have one generated.")
-    return new_id() if id is None else id
+    return new_id() if id is None else id_text(id)
 
 
 def derived_ids(transaction: str, count: int) -> list[str]:

@@ -3,10 +3,12 @@
 import enum
 from collections.abc import Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass
-from datetime import datetime, timedelta
+from datetime import timedelta
 from typing import Final, Literal, TypedDict, Unpack
 
-from ._values import Amount, amount_text, label_list, microseconds, milliseconds, optional_amount
+from ._arguments import names_wrong_arguments
+from ._ids import Id, id_text
+from ._values import Amount, Time, amount_text, label_list, microseconds, milliseconds, optional_amount
 from .proto import ledger_pb2 as pb
 
 
@@ -30,6 +32,12 @@ def limit_change(limit: Limit) -> pb.LimitChange:
     if limit is None:
         return pb.LIMIT_KEEP
     return pb.LIMIT_NONE if limit is UNLIMITED else pb.LIMIT_SET
+
+
+def point_in_time(at: Time | None, by_effective_time: bool) -> pb.PointInTime | None:
+    if at is None and not by_effective_time:
+        return None
+    return pb.PointInTime(time=microseconds(at), by=pb.BY_EFFECT if by_effective_time else pb.BY_POSTING)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -112,7 +120,7 @@ class Details(TypedDict, total=False):
     code: int
     user_data: int
     metadata: bytes
-    effective_time: datetime | None
+    effective_time: Time | None
     labels: Mapping[str, str]
     conditions: Sequence[Condition]
     force: bool
@@ -136,6 +144,7 @@ def add_details(message: pb.Transfer | pb.SendRequest | pb.FollowUpRequest, deta
     message.conditions.extend(map(condition_message, details.get("conditions", ())))
 
 
+@names_wrong_arguments
 class Transfer:
     """One transfer of a transaction. The arguments are those of `AsyncClient.transfer`."""
 
@@ -147,19 +156,28 @@ class Transfer:
         credit_account: str,
         amount: Amount,
         *,
-        id: str | None = None,
+        id: Id | None = None,
         ledger: str | None = None,
         pending: bool = False,
         expires_in: timedelta | None = None,
         balancing: bool = False,
         **details: Unpack[Details],
     ) -> None:
+        # protobuf sees the accounts only later, and never sees `pending`, so that "false" would place a hold.
+        if not (isinstance(debit_account, str) and isinstance(credit_account, str)) or isinstance(pending, str):
+            raise TypeError("The accounts must be names, and pending must be a bool.")
         self._debit_account, self._credit_account, self._amount = debit_account, credit_account, amount_text(amount)
         # Most transfers have no options, and save the cost of creating and copying a message.
         self._options: pb.Transfer | None = None
         if id is not None or ledger or pending or balancing or expires_in is not None or details:
             kind, timeout_ms = pb.PENDING if pending else pb.PLAIN, milliseconds(expires_in)
-            self._options = pb.Transfer(id=id, ledger=ledger, kind=kind, timeout_ms=timeout_ms, balancing=balancing)
+            self._options = pb.Transfer(
+                id=None if id is None else id_text(id),
+                ledger=ledger,
+                kind=kind,
+                timeout_ms=timeout_ms,
+                balancing=balancing,
+            )
             add_details(self._options, details)
 
 

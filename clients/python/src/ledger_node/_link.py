@@ -9,6 +9,7 @@ from grpc import aio
 
 from ._credentials import Tls, TokenCache, channel_credentials
 from ._errors import from_grpc, unavailable
+from ._process import grpc_objects
 from .proto.cluster_pb2 import StatusResponse
 
 T = TypeVar("T")
@@ -47,14 +48,19 @@ async def _translated(operation: Awaitable[T]) -> T:
 class Stream:
     def __init__(self, call: "aio.StreamStreamCall[bytes, bytes] | aio.UnaryStreamCall[bytes, bytes]") -> None:
         self._call = call
+        grpc_objects.add(call)
 
     async def is_accepted(self) -> bool:
         """Whether the node sent headers. It refuses a stream without them."""
         return bool(await _translated(self._call.initial_metadata()))
 
-    async def read(self) -> bytes:
+    async def read_or_end(self) -> bytes | None:
+        """Returns None if the server has ended the stream with the status OK."""
         response = await _translated(self._call.read())
-        if not isinstance(response, bytes):
+        return response if isinstance(response, bytes) else None
+
+    async def read(self) -> bytes:
+        if (response := await self.read_or_end()) is None:
             raise unavailable("CONNECTION_LOST", "The server ended the stream.")
         return response
 
@@ -73,6 +79,7 @@ class Link:
                 self._channel = aio.secure_channel(address, channel_credentials(tls), _OPTIONS)
             except OSError as error:
                 raise unavailable("NOT_CONNECTED", f"A TLS file cannot be read: {error}.") from error
+        grpc_objects.add(self._channel)
         self._tokens = tokens
         self._is_lost = False
         self.name = ""
@@ -92,12 +99,13 @@ class Link:
     async def unary(self, method: str, request: bytes, timeout: float) -> bytes:
         metadata = await self._prepare(timeout)
         call = self._channel.unary_unary(method, _raw, _raw)(request, timeout=timeout, metadata=metadata)
+        grpc_objects.add(call)
         return await _translated(call)
 
-    async def stream(self, method: str, requests: bytes | AsyncIterator[bytes]) -> Stream:
+    async def stream(self, method: str, requests: bytes | AsyncIterator[bytes], timeout: float | None = None) -> Stream:
         metadata = await self._prepare(PROBE_TIMEOUT)
         if isinstance(requests, bytes):
-            return Stream(self._channel.unary_stream(method, _raw, _raw)(requests, metadata=metadata))
+            return Stream(self._channel.unary_stream(method, _raw, _raw)(requests, timeout=timeout, metadata=metadata))
         return Stream(self._channel.stream_stream(method, _raw, _raw)(requests, metadata=metadata))
 
     async def close(self) -> None:

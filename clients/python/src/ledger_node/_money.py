@@ -4,9 +4,10 @@ from collections.abc import Iterable, Mapping, Sequence
 from datetime import timedelta
 from typing import Unpack
 
+from ._arguments import names_wrong_arguments
 from ._caller import LEDGER, Caller, payment_result
 from ._errors import require_ok
-from ._ids import derived_ids, id_or_new
+from ._ids import Id, derived_ids, id_or_new, id_text
 from ._inputs import (
     Condition,
     Destination,
@@ -22,6 +23,7 @@ from ._views import Receipt
 from .proto import ledger_pb2 as pb
 
 
+@names_wrong_arguments
 class MoneyCalls:
     _caller: Caller
 
@@ -31,11 +33,12 @@ class MoneyCalls:
         credit_account: str,
         amount: Amount,
         *,
-        id: str | None = None,
+        id: Id | None = None,
         ledger: str | None = None,
         pending: bool = False,
         expires_in: timedelta | None = None,
         balancing: bool = False,
+        timeout: float | None = None,
         **details: Unpack[Details],
     ) -> Receipt:
         """Moves an amount, or with `pending`, puts it on hold. With `balancing`, it moves as much as is available.
@@ -54,58 +57,106 @@ class MoneyCalls:
             **details,
         )
         id = id_or_new(id)
-        return await self._create(transfers_request([transfer], [id], ""), id)
+        return await self._create(transfers_request([transfer], [id], ""), id, timeout)
+
+    async def hold(
+        self,
+        debit_account: str,
+        credit_account: str,
+        amount: Amount,
+        *,
+        id: Id | None = None,
+        ledger: str | None = None,
+        expires_in: timedelta | None = None,
+        balancing: bool = False,
+        timeout: float | None = None,
+        **details: Unpack[Details],
+    ) -> Receipt:
+        """Reserves an amount until it is posted or voided, or until `expires_in` has passed."""
+        return await self.transfer(
+            debit_account,
+            credit_account,
+            amount,
+            id=id,
+            ledger=ledger,
+            pending=True,
+            expires_in=expires_in,
+            balancing=balancing,
+            timeout=timeout,
+            **details,
+        )
 
     async def post(
         self,
-        hold: str,
+        hold: Id,
         amount: Amount | None = None,
         *,
-        id: str | None = None,
+        id: Id | None = None,
         keep_rest: bool = False,
+        timeout: float | None = None,
         **details: Unpack[Details],
     ) -> Receipt:
         """Posts all or part of a hold, and releases the rest unless `keep_rest` is set."""
-        message = pb.Transfer(kind=pb.POST, pending_id=hold, amount=optional_amount(amount), keep_rest=keep_rest)
-        return await self._single(message, id, details)
+        message = pb.Transfer(
+            kind=pb.POST, pending_id=id_text(hold), amount=optional_amount(amount), keep_rest=keep_rest
+        )
+        return await self._single(message, id, details, timeout)
 
     async def void(
-        self, hold: str, amount: Amount | None = None, *, id: str | None = None, **details: Unpack[Details]
+        self,
+        hold: Id,
+        amount: Amount | None = None,
+        *,
+        id: Id | None = None,
+        timeout: float | None = None,
+        **details: Unpack[Details],
     ) -> Receipt:
         """Releases all or part of a hold."""
         is_part = amount is not None
-        message = pb.Transfer(kind=pb.VOID, pending_id=hold, amount=optional_amount(amount), keep_rest=is_part)
-        return await self._single(message, id, details)
+        message = pb.Transfer(kind=pb.VOID, pending_id=id_text(hold), amount=optional_amount(amount), keep_rest=is_part)
+        return await self._single(message, id, details, timeout)
 
     async def adjust(
         self,
-        hold: str,
+        hold: Id,
         amount: Amount | None = None,
         *,
-        id: str | None = None,
+        id: Id | None = None,
         expires_in: timedelta | None = None,
+        timeout: float | None = None,
         **details: Unpack[Details],
     ) -> Receipt:
         """Gives a hold a new amount or a new expiry."""
         timeout_ms = milliseconds(expires_in)
-        message = pb.Transfer(kind=pb.ADJUST, pending_id=hold, amount=optional_amount(amount), timeout_ms=timeout_ms)
-        return await self._single(message, id, details)
+        message = pb.Transfer(
+            kind=pb.ADJUST, pending_id=id_text(hold), amount=optional_amount(amount), timeout_ms=timeout_ms
+        )
+        return await self._single(message, id, details, timeout)
 
     async def reverse(
-        self, transfer: str, amount: Amount | None = None, *, id: str | None = None, **details: Unpack[Details]
+        self,
+        transfer: Id,
+        amount: Amount | None = None,
+        *,
+        id: Id | None = None,
+        timeout: float | None = None,
+        **details: Unpack[Details],
     ) -> Receipt:
         """Refunds all or part of a transfer."""
-        return await self._single(pb.Transfer(reverses=transfer, amount=optional_amount(amount)), id, details)
+        return await self._single(
+            pb.Transfer(reverses=id_text(transfer), amount=optional_amount(amount)), id, details, timeout
+        )
 
     async def transaction(
         self,
         transfers: Iterable[Transfer],
         *,
-        id: str | None = None,
+        id: Id | None = None,
         labels: Mapping[str, str] | None = None,
         conditions: Sequence[Condition] = (),
         force: bool = False,
         return_balances: bool = False,
+        timeout: float | None = None,
     ) -> Receipt:
         """Makes all of the transfers or none. Transfers without an id derive theirs from the transaction's."""
         id = id_or_new(id)
@@ -125,7 +176,7 @@ class MoneyCalls:
             request.transfers[0].return_balances = return_balances
         if conditions:
             request.transfers[0].group_conditions.extend(map(condition_message, conditions))
-        return await self._create(request, id)
+        return await self._create(request, id, timeout)
 
     async def send(
         self,
@@ -133,11 +184,12 @@ class MoneyCalls:
         destinations: str | Sequence[Destination],
         amount: Amount,
         *,
-        id: str | None = None,
+        id: Id | None = None,
         ledger: str | None = None,
         pending: bool = False,
         expires_in: timedelta | None = None,
         dry_run: bool = False,
+        timeout: float | None = None,
         **details: Unpack[Details],
     ) -> Receipt:
         """Moves an amount, or "all", from the sources in their order to the destinations, all or nothing."""
@@ -156,53 +208,73 @@ class MoneyCalls:
             request.to.add(
                 account=to.account, amount=optional_amount(to.amount), share=to.share, max=optional_amount(to.max)
             )
-        return await self._transact("Send", request, id, details)
+        return await self._transact("Send", request, id, details, timeout)
 
     async def post_transaction(
         self,
-        transaction: str,
+        transaction: Id,
         amount: Amount | None = None,
         *,
-        id: str | None = None,
+        id: Id | None = None,
         keep_rest: bool = False,
+        timeout: float | None = None,
         **details: Unpack[Details],
     ) -> Receipt:
         """Posts the holds of a transaction, in full or in part."""
-        request = pb.FollowUpRequest(transaction=transaction, amount=optional_amount(amount), keep_rest=keep_rest)
-        return await self._transact("PostTransaction", request, id, details)
+        request = pb.FollowUpRequest(
+            transaction=id_text(transaction), amount=optional_amount(amount), keep_rest=keep_rest
+        )
+        return await self._transact("PostTransaction", request, id, details, timeout)
 
     async def void_transaction(
-        self, transaction: str, amount: Amount | None = None, *, id: str | None = None, **details: Unpack[Details]
+        self,
+        transaction: Id,
+        amount: Amount | None = None,
+        *,
+        id: Id | None = None,
+        timeout: float | None = None,
+        **details: Unpack[Details],
     ) -> Receipt:
         """Releases the holds of a transaction, in full or in part."""
-        request = pb.FollowUpRequest(transaction=transaction, amount=optional_amount(amount))
-        return await self._transact("VoidTransaction", request, id, details)
+        request = pb.FollowUpRequest(transaction=id_text(transaction), amount=optional_amount(amount))
+        return await self._transact("VoidTransaction", request, id, details, timeout)
 
     async def reverse_transaction(
-        self, transaction: str, amount: Amount | None = None, *, id: str | None = None, **details: Unpack[Details]
+        self,
+        transaction: Id,
+        amount: Amount | None = None,
+        *,
+        id: Id | None = None,
+        timeout: float | None = None,
+        **details: Unpack[Details],
     ) -> Receipt:
         """Refunds a transaction, in full or in part."""
-        request = pb.FollowUpRequest(transaction=transaction, amount=optional_amount(amount))
-        return await self._transact("ReverseTransaction", request, id, details)
+        request = pb.FollowUpRequest(transaction=id_text(transaction), amount=optional_amount(amount))
+        return await self._transact("ReverseTransaction", request, id, details, timeout)
 
-    async def _single(self, transfer: pb.Transfer, id: str | None, details: Details) -> Receipt:
+    async def _single(self, transfer: pb.Transfer, id: Id | None, details: Details, timeout: float | None) -> Receipt:
         transfer.id = id = id_or_new(id)
         add_details(transfer, details)
-        return await self._create(pb.CreateTransfersRequest(transfers=[transfer]), id)
+        return await self._create(pb.CreateTransfersRequest(transfers=[transfer]), id, timeout)
 
-    async def _create(self, request: pb.CreateTransfersRequest, id: str) -> Receipt:
+    async def _create(self, request: pb.CreateTransfersRequest, id: str, timeout: float | None) -> Receipt:
         method = LEDGER + "CreateTransfers"
-        response = await self._caller.call(method, request, pb.CreateTransfersResponse, "idempotent", id)
+        response = await self._caller.call(method, request, pb.CreateTransfersResponse, "idempotent", timeout, id)
         item = payment_result(response)
         if item.result != "ok":
             require_ok(item, id, max(response.groups[0].failed, 0) if response.groups else 0)
         return Receipt(id, item, response, request)
 
     async def _transact(
-        self, name: str, request: pb.SendRequest | pb.FollowUpRequest, id: str | None, details: Details
+        self,
+        name: str,
+        request: pb.SendRequest | pb.FollowUpRequest,
+        id: Id | None,
+        details: Details,
+        timeout: float | None,
     ) -> Receipt:
         request.id = id = id_or_new(id)
         add_details(request, details)
-        response = await self._caller.call(LEDGER + name, request, pb.TransactionResponse, "idempotent", id)
+        response = await self._caller.call(LEDGER + name, request, pb.TransactionResponse, "idempotent", timeout, id)
         require_ok(response.result, id)
         return Receipt(id, response.result, response)

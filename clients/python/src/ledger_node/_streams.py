@@ -3,16 +3,17 @@
 import logging
 from collections.abc import AsyncGenerator
 from contextlib import aclosing
-from datetime import datetime, timedelta
+from datetime import timedelta
 from typing import Literal
 
 from grpc import StatusCode
 
+from ._arguments import names_wrong_arguments
 from ._caller import LOG, Attempts, Caller, Kind
 from ._errors import CallFailed, too_old
 from ._link import Link
 from ._member import Member
-from ._values import microseconds, milliseconds, to_bytes
+from ._values import Time, microseconds, milliseconds, to_bytes
 from ._views import Record, record_of
 from .proto import log_pb2 as pb
 
@@ -20,36 +21,50 @@ _DEFAULT_PROCESSING_TIMEOUT_MS = 30_000
 _MAX_PROCESSING_TIMEOUT_MS = 86_400_000
 
 
+@names_wrong_arguments
 class StreamCalls:
     _caller: Caller
     _members: set[Member]
 
     async def create_stream(
-        self, name: str, *, partitions: int = 1, retention_bytes: int = 0, retention_age: timedelta | None = None
+        self,
+        name: str,
+        *,
+        partitions: int = 1,
+        retention_bytes: int = 0,
+        retention_age: timedelta | None = None,
+        timeout: float | None = None,
     ) -> pb.Stream:
         """Creates a stream. It also succeeds if an identical one exists."""
         request = pb.CreateStreamRequest(
             name=name, partitions=partitions, retention_bytes=retention_bytes, retention_ms=milliseconds(retention_age)
         )
-        stream = (await self._caller.call(LOG + "CreateStream", request, pb.CreateStreamResponse, "idempotent")).stream
+        stream = (
+            await self._caller.call(LOG + "CreateStream", request, pb.CreateStreamResponse, "idempotent", timeout)
+        ).stream
         if (retention_bytes or retention_age) and not (stream.retention_bytes or stream.retention_ms):
             raise too_old("the retention, and created the stream without it")
         return stream
 
     async def set_retention(
-        self, name: str, *, retention_bytes: int = 0, retention_age: timedelta | None = None
+        self,
+        name: str,
+        *,
+        retention_bytes: int = 0,
+        retention_age: timedelta | None = None,
+        timeout: float | None = None,
     ) -> pb.Stream:
         """Replaces both limits of a stream. Without a limit, the stream follows the retention flags of the nodes."""
         request = pb.SetStreamRetentionRequest(
             name=name, retention_bytes=retention_bytes, retention_ms=milliseconds(retention_age)
         )
         method = LOG + "SetStreamRetention"
-        return (await self._caller.call(method, request, pb.SetStreamRetentionResponse, "idempotent")).stream
+        return (await self._caller.call(method, request, pb.SetStreamRetentionResponse, "idempotent", timeout)).stream
 
-    async def describe_stream(self, name: str = "") -> pb.DescribeStreamResponse:
+    async def describe_stream(self, name: str = "", *, timeout: float | None = None) -> pb.DescribeStreamResponse:
         """Returns the partitions of a stream and the positions of its consumers."""
         request = pb.DescribeStreamRequest(name=name)
-        return await self._caller.call(LOG + "DescribeStream", request, pb.DescribeStreamResponse, "read")
+        return await self._caller.call(LOG + "DescribeStream", request, pb.DescribeStreamResponse, "read", timeout)
 
     async def produce(
         self,
@@ -59,13 +74,14 @@ class StreamCalls:
         key: bytes | str = b"",
         partition: int | None = None,
         idempotency_key: str = "",
+        timeout: float | None = None,
     ) -> pb.ProduceResponse:
         """Appends a record. Without an idempotency key, a lost response raises `OutcomeUnknown`."""
         request = pb.ProduceRequest(stream=stream, partition=partition, idempotency_key=idempotency_key)
         record = request.record
         record.value, record.key = to_bytes(value), to_bytes(key)
         kind: Kind = "idempotent" if idempotency_key else "once"
-        return await self._caller.call(LOG + "Produce", request, pb.ProduceResponse, kind)
+        return await self._caller.call(LOG + "Produce", request, pb.ProduceResponse, kind, timeout)
 
     async def consume(
         self, stream: str = "", *, partition: int = 0, offset: int = 0, filter: pb.RecordFilter | None = None
@@ -87,7 +103,7 @@ class StreamCalls:
         consumer: str,
         *,
         stream: str = "",
-        start: Literal["earliest", "latest"] | datetime = "earliest",
+        start: Literal["earliest", "latest"] | Time = "earliest",
         processing_timeout: timedelta | None = None,
     ) -> AsyncGenerator[Record, None]:
         """Joins a named consumer, whose members share the partitions. `start` applies only to a new consumer.
@@ -101,7 +117,7 @@ class StreamCalls:
         self,
         consumer: str,
         stream: str,
-        start: str | datetime,
+        start: str | Time,
         processing_timeout: timedelta | None,
         filter: pb.RecordFilter | None,
     ) -> AsyncGenerator[Record, None]:

@@ -1,13 +1,17 @@
 """Exact conversions between Python's values and those of the API."""
 
+import math
 from collections.abc import Iterable, Mapping
-from datetime import UTC, datetime, timedelta
+from datetime import UTC, date, datetime, timedelta, tzinfo
 from decimal import Decimal
+from zoneinfo import ZoneInfo
 
 from .proto.record_pb2 import Label
 
 Amount = Decimal | int | str
 """An amount in the ledger's unit: `5` is five dollars, not five cents."""
+Time = datetime | date
+"""A `datetime` needs a time zone. A `date` means the start of that day in UTC."""
 
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 _MICROSECOND = timedelta(microseconds=1)
@@ -36,12 +40,30 @@ def optional_decimal(text: str) -> Decimal | None:
     return Decimal(text) if text else None
 
 
-def microseconds(time: datetime | None) -> int | None:
+def microseconds(time: Time | None, zone: str = "") -> int | None:
     if time is None:
         return None
+    if not isinstance(time, datetime):
+        time = datetime.combine(time, datetime.min.time(), _zone_named(zone))
+    require_zone(time)
+    return (time - _EPOCH) // _MICROSECOND
+
+
+def require_zone(time: datetime) -> None:
     if time.utcoffset() is None:
         raise ValueError(f"The time {time} has no time zone. Give it one, such as tzinfo=datetime.UTC.")
-    return (time - _EPOCH) // _MICROSECOND
+
+
+def _zone_named(name: str) -> tzinfo | None:
+    if name.startswith(("+", "-")):
+        return datetime.strptime(name, "%z").tzinfo
+    return ZoneInfo(name) if name else UTC
+
+
+def seconds(timeout: float) -> float:
+    if not 0 < timeout < math.inf:
+        raise ValueError("A timeout must be a positive number of seconds.")
+    return timeout
 
 
 def time_of(microseconds: int) -> datetime:

@@ -1,0 +1,77 @@
+"""Ties a client's connections to one event loop, and closes them when the loop or the client is gone."""
+
+import asyncio
+import os
+import threading
+import weakref
+from collections.abc import Callable
+from contextlib import suppress
+
+from ._directory import Directory
+from ._errors import client_closed
+from ._process import require_poller, require_threads
+
+
+class Session:
+    def __init__(self, new_directory: Callable[[str | None], Directory], cluster_id: str | None) -> None:
+        self.is_closed = False
+        self._new_directory = new_directory
+        self._directory = new_directory(cluster_id)
+        self._lock = threading.Lock()
+        self._loop: asyncio.AbstractEventLoop | None = None
+        self._closer: asyncio.Task[None] | None = None
+        self._release: Callable[[], object] = lambda: None
+
+    def directory(self) -> Directory:
+        """Returns the connections for the running loop. Every call begins here, before it queues anything."""
+        require_poller()
+        loop = asyncio.get_running_loop()
+        if loop is not self._loop or self.is_closed or self._directory.is_closed:
+            self._move_to(loop)
+        return self._directory
+
+    def _is_connected(self) -> bool:
+        return bool(self._loop and not (self._loop.is_closed() or self._directory.is_closed))
+
+    async def close(self) -> None:
+        self.is_closed = True
+        self._release()
+        if self._closer and self._loop is asyncio.get_running_loop():
+            require_poller()
+            await asyncio.wait([self._closer])
+
+    def _move_to(self, loop: asyncio.AbstractEventLoop) -> None:
+        if self.is_closed:
+            raise client_closed()
+        require_threads()
+        with self._lock:
+            if self._is_connected():
+                raise _other_loop()
+            self._release()
+            self._directory = self._new_directory(self._directory.certain_cluster_id())
+            self._loop = loop
+            self._closer = loop.create_task(_close_when_cancelled(self._directory))
+            self._release = release = weakref.finalize(self, _cancel, self._closer, os.getpid())
+            release.atexit = False
+
+
+def _other_loop() -> RuntimeError:
+    return RuntimeError(
+        "This AsyncClient is in use on another event loop, so nothing was sent. "
+        "In threads, share a blocking Client instead, or create an AsyncClient for each loop."
+    )
+
+
+async def _close_when_cancelled(directory: Directory) -> None:
+    """`asyncio.run` also cancels this task, before it closes its loop."""
+    try:
+        await asyncio.Event().wait()
+    finally:
+        await directory.close()
+
+
+def _cancel(task: asyncio.Task[None], pid: int) -> None:
+    # The garbage collector may call this in any thread. The error means that the loop is already closed.
+    with suppress(RuntimeError):
+        if pid == os.getpid():
+            task.get_loop().call_soon_threadsafe(task.cancel)
