@@ -185,8 +185,14 @@ func (d *directory) isDiscovering() bool {
 // failed takes a node out of use until it answers a probe, and asks all nodes for the leader.
 func (d *directory) failed(l *link) {
 	d.mu.Lock()
-	defer d.mu.Unlock()
 	l.usable.Store(false)
+	d.mu.Unlock()
+	d.probeAll()
+}
+
+func (d *directory) probeAll() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
 	for _, n := range d.nodes {
 		n.wake.notify()
 	}

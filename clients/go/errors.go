@@ -58,6 +58,8 @@ type Error struct {
 
 	cause      error
 	fromServer bool
+	// status is the server's own, with its details.
+	status *status.Status
 }
 
 func (e *Error) Error() string { return fmt.Sprintf("%s: %s", e.Reason, e.Message) }
@@ -70,6 +72,14 @@ func (e *Error) Is(target error) bool {
 
 // Unwrap returns the cause, such as [context.Canceled].
 func (e *Error) Unwrap() error { return e.cause }
+
+// GRPCStatus lets [status.Code] and [status.FromError] read this error.
+func (e *Error) GRPCStatus() *status.Status {
+	if e.status != nil {
+		return e.status
+	}
+	return status.New(e.Code, e.Error())
+}
 
 func (e *Error) mayHaveBeenApplied() bool {
 	switch e.Code {
@@ -145,6 +155,7 @@ func fromGRPC(err error) *Error {
 	}
 	switch {
 	case e.fromServer:
+		e.status = s
 	case e.Code == codes.DeadlineExceeded:
 		return contextError(context.DeadlineExceeded)
 	case e.Code == codes.Unavailable || e.mayHaveBeenApplied():

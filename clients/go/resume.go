@@ -24,6 +24,10 @@ func (c *Client) resume(ctx context.Context, session func(*link) (wasAccepted bo
 		if ctx.Err() != nil {
 			return contextError(ctx.Err())
 		}
+		// The server can report the caller's deadline before the context does.
+		if end, ok := ctx.Deadline(); ok && time.Until(end) < minAttempt && fromGRPC(err).blamesNode() {
+			return contextError(context.DeadlineExceeded)
+		}
 		if wasAccepted {
 			state, deadline = attempts{}, time.Now().Add(c.config.Timeout)
 		}

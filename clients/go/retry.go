@@ -62,16 +62,21 @@ func (c *Client) invoke(ctx context.Context, p plan, request, response proto.Mes
 		}
 		return nil
 	}
+	return state.finalError(last, p.id)
+}
+
+// finalError returns what the caller gets after the last attempt has failed.
+func (state *attempts) finalError(last *Error, id string) *Error {
 	err := *last // Several calls may share the original.
 	if state.mayHaveBeenApplied {
 		// The last reason is not wrapped, because a caller who finds it would conclude that nothing was done.
-		err.Code, err.Reason = codes.Unavailable, ReasonOutcomeUnknown
+		err.Code, err.Reason, err.status = codes.Unavailable, ReasonOutcomeUnknown, nil
 		err.Message = "It is not known whether this was done. The last error was " + last.Error()
-		if p.id != "" {
-			err.Message += " Send it again with the id " + p.id + ": it is not done twice."
+		if id != "" {
+			err.Message += " Send it again with the id " + id + ": it is not done twice."
 		}
 	}
-	err.ID = p.id
+	err.ID = id
 	return &err
 }
 
@@ -96,9 +101,9 @@ func (c *Client) retry(ctx context.Context, p plan, state *attempts, request, re
 		if err != nil {
 			return err
 		}
-		end := deadline
+		start, end := time.Now(), deadline
 		// Each timeout doubles the next attempt's time, because a slow query would otherwise never finish.
-		if spare := time.Until(deadline) - c.config.AttemptTimeout<<min(state.timeouts, 8); spare > 0 && p.kind != once {
+		if spare := deadline.Sub(start) - c.config.AttemptTimeout<<min(state.timeouts, 8); spare > 0 && p.kind != once {
 			end = deadline.Add(-spare)
 		}
 		if err = attempt(ctx, l, p, end, encoded, request, response); err == nil {
@@ -106,7 +111,7 @@ func (c *Client) retry(ctx context.Context, p plan, state *attempts, request, re
 				return nil
 			}
 		} else if err.blamesNode() {
-			c.nodes.failed(l)
+			c.blame(l, start, end)
 		}
 		if p.kind != read && err.mayHaveBeenApplied() {
 			state.mayHaveBeenApplied = true
@@ -119,6 +124,17 @@ func (c *Client) retry(ctx context.Context, p plan, state *attempts, request, re
 		}
 	}
 	return contextError(ctx.Err())
+}
+
+// blame takes a node out of use. One caller's short deadline says nothing about the node, so a probe decides in that case.
+func (c *Client) blame(l *link, start, end time.Time) {
+	allowed := end.Sub(start)
+	// The server gives up somewhat before the deadline, with various reasons.
+	if allowed < min(c.config.AttemptTimeout, c.config.Timeout/2) && time.Since(start) > allowed/2 {
+		c.nodes.probeAll()
+	} else {
+		c.nodes.failed(l)
+	}
 }
 
 // prepareRetry waits until the next attempt is due, or returns the error to give up with.

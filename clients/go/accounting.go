@@ -1,0 +1,64 @@
+package ledger
+
+import (
+	"context"
+	"io"
+
+	"google.golang.org/protobuf/proto"
+
+	"ledger-node/clients/go/ledgerv1"
+)
+
+// Totals sums the balances of the accounts that match a pattern, such as "wallets:*". It needs a projection.
+func (c *Client) Totals(ctx context.Context, request *ledgerv1.GetTotalsRequest) (*ledgerv1.GetTotalsResponse, error) {
+	return call[ledgerv1.GetTotalsResponse](ctx, c, plan{method: ledgerv1.Accounting_GetTotals_FullMethodName}, request)
+}
+
+// Report returns a trial balance, a balance sheet or an income statement. It needs a projection.
+func (c *Client) Report(ctx context.Context, request *ledgerv1.GetReportRequest) (*ledgerv1.GetReportResponse, error) {
+	report, err := call[ledgerv1.GetReportResponse](ctx, c, plan{method: ledgerv1.Accounting_GetReport_FullMethodName}, request)
+	if err == nil && request.Kind == ledgerv1.ReportKind_BALANCE_SHEET && request.FiscalYearStart != "" && report.Earnings == nil {
+		return nil, tooOld("the start of the fiscal year")
+	}
+	return report, err
+}
+
+// Journal writes the transfers of a ledger for hledger or Beancount. The text is complete only if the error is nil.
+// It needs a projection, and only the context limits its time.
+func (c *Client) Journal(ctx context.Context, request *ledgerv1.ExportJournalRequest, out io.Writer) error {
+	open := func(ctx context.Context, l *link) (ledgerv1.Accounting_ExportJournalClient, error) {
+		return ledgerv1.NewAccountingClient(l).ExportJournal(ctx, request)
+	}
+	return receiveAll(ctx, c, read, open, func(chunk *ledgerv1.JournalChunk) error {
+		if request.TimeZone != "" && chunk.TimeZone == "" {
+			return tooOld("the time zone")
+		}
+		_, err := out.Write(chunk.Data)
+		return err
+	})
+}
+
+// Reconcile matches a bank statement to the transfers of an account, and returns all parts of the response as one.
+// It needs a projection, and only the context limits its time.
+func (c *Client) Reconcile(ctx context.Context, request *ledgerv1.ReconcileRequest) (*ledgerv1.ReconcileResponse, error) {
+	decides := len(request.Confirm)+len(request.Match)+len(request.Unmatch)+len(request.BookLines) > 0
+	kind, whole := read, new(ledgerv1.ReconcileResponse)
+	if decides || request.Apply {
+		kind = idempotent
+	}
+	open := func(ctx context.Context, l *link) (ledgerv1.Accounting_ReconcileClient, error) {
+		return ledgerv1.NewAccountingClient(l).Reconcile(ctx, request)
+	}
+	err := receiveAll(ctx, c, kind, open, func(part *ledgerv1.ReconcileResponse) error {
+		proto.Merge(whole, part)
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	if decides && whole.Summary.GetApplied() == nil {
+		return nil, tooOld("the decisions")
+	}
+	c.seen.observe(whole.Position.GetToken())
+	return whole, nil
+}

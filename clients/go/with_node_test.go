@@ -1,0 +1,94 @@
+package ledger_test
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net"
+	"sync"
+	"testing"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	ledger "ledger-node/clients/go"
+	"ledger-node/clients/go/ledgertest"
+	"ledger-node/clients/go/ledgerv1"
+)
+
+// A gatedWriter holds back what is written while its gate is locked.
+type gatedWriter struct {
+	io.Writer
+	gate *sync.Mutex
+}
+
+func (w gatedWriter) Write(bytes []byte) (int, error) {
+	w.gate.Lock()
+	defer w.gate.Unlock()
+	return w.Writer.Write(bytes)
+}
+
+// connectThroughGate returns a client whose writes reach a new node through a proxy, and the gate of the responses.
+func connectThroughGate(t *testing.T) (*ledger.Client, *sync.Mutex) {
+	proxy, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { proxy.Close() })
+	node, gate := ledgertest.Start(t, "--database-url=off"), new(sync.Mutex)
+	go func() {
+		for near, err := proxy.Accept(); err == nil; near, err = proxy.Accept() {
+			if far, err := net.Dial("tcp", node.Address); err == nil {
+				go func() { io.Copy(far, near); far.Close() }()
+				go io.Copy(gatedWriter{near, gate}, far)
+			}
+		}
+	}()
+	config := ledger.Config{Addresses: []string{proxy.Addr().String()}, Timeout: time.Minute, AttemptTimeout: time.Minute}
+	client, err := ledger.Connect(t.Context(), config)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(client.Close)
+	return client, gate
+}
+
+func TestWithANode(t *testing.T) {
+	client, gate := connectThroughGate(t)
+
+	t.Run("one caller's deadline leaves the node in use", func(t *testing.T) {
+		gate.Lock()
+		defer gate.Unlock()
+		// If the first call took the proxy out of use, the second would succeed at the node's own address.
+		for range 2 {
+			ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
+			_, err := client.Transfer(ctx, &ledger.Transfer{DebitAccount: "a", CreditAccount: "b", Amount: "1", Ledger: "USD"})
+			cancel()
+			var failure *ledger.Error
+			if !errors.As(err, &failure) || !errors.Is(err, context.DeadlineExceeded) || failure.ID == "" {
+				t.Fatal(err)
+			}
+		}
+	})
+
+	t.Run("a generated stub sees the status", func(t *testing.T) {
+		_, err := ledgerv1.NewLedgerClient(client.Conn()).GetAccount(t.Context(), &ledgerv1.GetAccountRequest{Name: "nobody"})
+		if status.Code(err) != codes.NotFound || len(status.Convert(err).Details()) == 0 || !errors.Is(err, ledger.ResultAccountNotFound) {
+			t.Error(err)
+		}
+	})
+
+	t.Run("a journal needs a projection", func(t *testing.T) {
+		err := client.Journal(t.Context(), &ledgerv1.ExportJournalRequest{Ledger: "USD", Format: "hledger"}, io.Discard)
+		if !errors.Is(err, ledger.ReasonNoProjection) {
+			t.Error(err)
+		}
+	})
+
+	t.Run("a float is no SQL parameter", func(t *testing.T) {
+		if _, err := client.SQL(t.Context(), "SELECT $1", []float64{0.1}); !errors.Is(err, ledger.ReasonInvalidArgument) {
+			t.Error(err)
+		}
+	})
+}
