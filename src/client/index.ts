@@ -25,6 +25,7 @@ export {
   verifyConsistency,
 } from '../proof/consistency-proof';
 export type { SignedHead } from '../proof/signed-head';
+export { startTemporaryNode, type TemporaryNode, type TemporaryNodeOptions } from './temporary-node';
 export { newKsuid } from './ksuid';
 export { uuidForPartition } from './transfer-ids';
 export { uuidV7 } from './uuid-v7';

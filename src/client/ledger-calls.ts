@@ -68,6 +68,7 @@ import {
 import { flowOutcome, followUpToWire, sendToWire, transactionView } from './flows/flow-messages';
 import { type FlowOutcome, type FollowUpInput, type SendInput, type TransactionView } from './flows/flow-types';
 import { labelChangeToWire, labelsToWire } from './flows/label-messages';
+import { printable } from './printable';
 
 const LEDGER_SERVICE = clientDefinition('ledger.v1.Ledger');
 
@@ -170,7 +171,7 @@ export class LedgerCalls {
   ): Promise<TransferView & { readonly position: ReadPosition }> {
     const request = LEDGER_SERVICE.LabelTransfer.requestSerialize({ id, ...labelChangeToWire(change) });
     const response = await this.batchedWrite(options, LEDGER_SERVICE.LabelTransfer, request);
-    return { ...transferView(response.transfer), position: this.recordPosition(response.position) };
+    return printable({ ...transferView(response.transfer), position: this.recordPosition(response.position) });
   }
 
   async labelTransaction(id: string, change: LabelChange, options: Timed<CallOptions>): Promise<TransactionView> {
@@ -245,7 +246,7 @@ export class LedgerCalls {
   ): Promise<TransferView & { readonly position: ReadPosition }> {
     const request = { id, consistency: this.consistency(options), ...pageToWire(options) };
     const response = await this.batchedRead(options, LEDGER_SERVICE.GetTransfer, request);
-    return { ...transferView(response.transfer), position: this.recordPosition(response.position) };
+    return printable({ ...transferView(response.transfer), position: this.recordPosition(response.position) });
   }
 
   async listTransfers(options: Timed<ListTransfersOptions>): Promise<TransferPage> {

@@ -32,6 +32,7 @@ import {
 } from './types';
 import { attributesByKey, attributesByName } from '../ledger/commands/transfer-attributes';
 import { conditionsToWire, labelChangeToWire, labelsFromWire, labelsToWire } from './flows/label-messages';
+import { printable } from './printable';
 
 export type OutgoingConsistency = Partial<wire.Consistency<Int64>>;
 
@@ -150,7 +151,7 @@ export function itemOutcome(result: wire.ItemResult | null): ItemOutcome {
 }
 
 export function openAccountOutcome(result: wire.OpenAccountResult): OpenAccountOutcome {
-  return { ...itemOutcome(result.result), handle: BigInt(result.handle) };
+  return printable({ ...itemOutcome(result.result), handle: BigInt(result.handle) });
 }
 
 export function positionOf(position: wire.ReadPosition | null): ReadPosition {
@@ -161,7 +162,7 @@ export function positionOf(position: wire.ReadPosition | null): ReadPosition {
 export function accountView(account: wire.Account | null): AccountView {
   const { name, handle, ledger, min_balance, max_balance, closed, user_data, metadata, opened_at, imported_time } =
     requireField(account, 'account');
-  return {
+  return printable({
     name,
     handle: BigInt(handle),
     ledger,
@@ -178,7 +179,7 @@ export function accountView(account: wire.Account | null): AccountView {
       spendingLimits: account.spending_limits.limits.map(spendingLimitView),
       spendingLimitsFromChart: account.spending_limits.from_chart,
     }),
-  };
+  });
 }
 
 export function balanceView(balance: wire.Balance | null): BalanceView {
@@ -205,7 +206,7 @@ export function accountHandle(balance: wire.Balance, name: string): AccountHandl
   if (handle === 0n) return [];
   // The scale can be derived from the balance, because amounts are always formatted with all their decimal places.
   const scale = balance.posted.includes('.') ? balance.posted.length - 1 - balance.posted.indexOf('.') : 0;
-  return [{ name, handle, ledger: balance.ledger, scale }];
+  return [printable({ name, handle, ledger: balance.ledger, scale })];
 }
 
 /** Omits the fields that are not used, because a server of an older release refuses them. */
@@ -218,7 +219,7 @@ export function pageToWire({ pageSize = 0, pageToken = '' }: GetTransferOptions)
 
 export function transferView(transfer: wire.TransferView | null): TransferView {
   const t = requireField(transfer, 'transfer');
-  return {
+  return printable({
     id: t.id,
     debitAccount: t.debit_account,
     creditAccount: t.credit_account,
@@ -244,7 +245,7 @@ export function transferView(transfer: wire.TransferView | null): TransferView {
     hold: t.hold === null ? undefined : holdView(t.hold),
     ...(t.subject !== '' && { subject: t.subject }),
     ...(t.labels.length > 0 && { labels: labelsFromWire(t.labels) }),
-  };
+  });
 }
 
 const KIND_NAMES = ['plain', 'pending', 'post', 'void', 'expiry', 'adjust'] as const;
@@ -319,7 +320,7 @@ function listedTransfer({
   after_expiry: afterExpiry,
 }: wire.ListedTransfer): ListedTransfer {
   const view = transferView(transfer);
-  return {
+  return printable({
     ...view,
     ...(held !== '' && { amountHeld: held }),
     ...(hold && { changedHold: holdView(hold) }),
@@ -334,7 +335,7 @@ function listedTransfer({
             pendingChange: entry.pending_change,
             balance: entry.balance,
           },
-  };
+  });
 }
 
 export function sideToWire(side: 'debit' | 'credit' | undefined): number {

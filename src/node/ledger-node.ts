@@ -255,7 +255,7 @@ export class LedgerNode {
       {
         rpc: this.rpcAddr,
         gossip: gossip.gossipAddr,
-        http: config.httpAddr ? formatAddress(config.httpAddr) : 'off',
+        http: this.httpAddr ?? 'off',
         cluster: data.clusterId,
         ...(config.clusterName && { clusterName: config.clusterName }),
         nodeId: data.nodeId,

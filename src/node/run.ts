@@ -1,6 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { makeSystemClockMovable } from '../platform/environment';
 import { disablePretenuring, reduceFullCollections } from '../platform/tuning/heap-settings';
 import type { NodeConfig } from './config/node-config';
 import { nodeLogger } from './event-log';
@@ -22,6 +23,7 @@ export async function runNode(initialConfig: NodeConfig, fillDemo?: FillDemo): P
   const config = initialConfig.dev
     ? { ...initialConfig, dataDir: await mkdtemp(join(tmpdir(), 'ledger-node-dev-')) }
     : initialConfig;
+  if (config.dev) makeSystemClockMovable();
   const log = nodeLogger(config);
   const fatal = (error: unknown): void => {
     log.fatal(

@@ -11,6 +11,7 @@ import {
   type TransactionView,
 } from './flow-types';
 import { conditionsToWire, labelsFromWire, labelsToWire } from './label-messages';
+import { printable } from '../printable';
 
 const NO_METADATA = Buffer.alloc(0);
 
@@ -70,10 +71,12 @@ export function transactionView(response: wire.GetTransactionResponse): Transact
     offset: Number(response.offset),
     timestamp: Number(response.timestamp),
     ...(response.totals ?? NO_TOTALS),
-    transfers: response.transfers.map(({ transfer, totals }) => ({
-      ...transferView(transfer),
-      ...(totals ?? NO_TOTALS),
-    })),
+    transfers: response.transfers.map(({ transfer, totals }) =>
+      printable({
+        ...transferView(transfer),
+        ...(totals ?? NO_TOTALS),
+      }),
+    ),
     position: positionOf(response.position),
   };
 }

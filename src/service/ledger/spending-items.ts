@@ -9,6 +9,7 @@ import {
   type SpendingLimit,
   type SpendingSetting,
 } from '../../ledger/spending/spending-limits';
+import { systemClock } from '../../platform/environment';
 import { definedFields } from '../../platform/values';
 import { type SpendingLimit as LimitMessage, type SpendingLimits } from '../../proto/ledger-v1';
 import { loadTimeZone, timeZoneOf } from '../../text/time-zones';
@@ -96,7 +97,7 @@ export function spendingLimitSpec({ amount, count, per, zone }: SpendingLimit, s
 /** Returns the limits of an account, with what is left of them by this node's clock. */
 export function currentSpendingLimits(account: AccountView): LimitMessage<number>[] {
   const { scale } = account.ledger;
-  return allowancesOf(account, Date.now() * 1000).map(({ limit, amountLeft, countLeft, resetsAt }) => ({
+  return allowancesOf(account, systemClock.wallMicros()).map(({ limit, amountLeft, countLeft, resetsAt }) => ({
     ...spendingLimitSpec(limit, scale),
     ...definedFields({
       amount_left: amountLeft === undefined ? undefined : formatMinor(amountLeft, scale),
