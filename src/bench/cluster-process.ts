@@ -9,7 +9,7 @@ import { ClientCredentials } from '../client/credentials';
 import { type MembersResponse } from '../proto/cluster-v1';
 import { clientDefinition } from '../proto/load';
 import { CertificateFolder } from '../security/certificate-folder';
-import { MAX_VOTERS } from '../group/limits';
+import { wantedVoterCount } from '../node/membership/membership-policy';
 import { freePorts } from './free-ports';
 import { NodeProcess, type ExitStatus } from './node-process';
 
@@ -78,7 +78,9 @@ export class ClusterProcess {
       const nodesToStart = nodes.slice(0, nodes.length - (options.spares ?? 0));
       for (const node of nodesToStart.slice(1)) node.start();
       await Promise.all(nodesToStart.map((node) => node.untilReady(cluster.startTimeoutMs)));
-      await cluster.untilVoters(Math.min(nodesToStart.length, nodes.length - (options.nonVoters ?? 0), MAX_VOTERS));
+      const eligible = nodesToStart.slice(0, nodes.length - (options.nonVoters ?? 0)).map((_, i) => `${i}`);
+      const zones = new Map(Object.entries(options.zones ?? []));
+      await cluster.untilVoters(Math.min(eligible.length, wantedVoterCount({ zones, failed: new Set() }, eligible)));
       await cluster.untilSettled();
       return cluster;
     } catch (error) {

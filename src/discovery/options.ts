@@ -31,8 +31,9 @@ export interface GossipIntervals {
 
 const DEFAULT_INTERVALS: GossipIntervals = {
   probeMs: 500,
-  probeTimeoutMs: 150,
-  indirectProbeTimeoutMs: 300,
+  // A late answer is ignored, so this must cover a round trip between continents.
+  probeTimeoutMs: 350,
+  indirectProbeTimeoutMs: 450,
   suspectMs: 800,
   resyncMs: 1_000,
   joinRetryMinMs: 250,

@@ -1,3 +1,4 @@
+import { performance } from 'node:perf_hooks';
 import {
   systemClock,
   systemRandom,
@@ -20,6 +21,8 @@ export interface GroupEnvironment {
   readonly maintenance: Pick<Scheduler, 'every'>;
   readonly after: ScheduleOnce;
   readonly random: Random;
+  /** The total time for which the event loop has been working instead of waiting. */
+  readonly busyMs?: () => number;
 }
 
 export const systemEnvironment: GroupEnvironment = {
@@ -28,4 +31,5 @@ export const systemEnvironment: GroupEnvironment = {
   maintenance: maintenanceTimers,
   after: systemScheduleOnce,
   random: systemRandom,
+  busyMs: () => performance.eventLoopUtilization().active,
 };

@@ -17,7 +17,8 @@ import type { UnreadLog } from '../raft/replica/unread-log';
 import type { CallHandler, IncomingCall, PeerTransport } from '../raft/transport';
 import { ChangeSignal } from '../platform/change-signal';
 import { RowMigration } from './row-migration';
-import { DiskHandover } from './storage/disk-handover';
+import { LeaderHandover } from './handover/leader-handover';
+import { PeerMonitor } from './handover/peer-monitor';
 import { throwArchiveUnavailable, type GroupArchive } from './storage/group-archive';
 import { GroupBackup, type GroupBackupOptions, startOf } from './storage/group-backup';
 import { type GroupEnvironment, systemEnvironment } from './group-environment';
@@ -75,6 +76,8 @@ export interface GroupOptions extends Omit<GroupStorageOptions, 'space'> {
   readonly disk?: WatchedDisk | undefined;
   /** The node's sync monitor, if there is one already. Otherwise the group creates one and runs its checks. */
   readonly syncs?: SyncMonitor | undefined;
+  /** The node's peer monitor, if there is one already. Otherwise the group creates one and runs its steps. */
+  readonly peerMonitor?: PeerMonitor | undefined;
   readonly memoryShortage?: FindShortage | undefined;
   /** Wraps the leader's write function. A ledger partition uses this to complete its cross-partition transfers. */
   readonly wrapWrite?: ((write: LeaderWrite) => LeaderWrite) | undefined;
@@ -106,8 +109,8 @@ const HANDOVER_POLL_MS = 10;
 /** Timeout of small queries to a member. A query that times out is retried later. */
 const QUERY_TIMEOUT_MS = 2_000;
 /**
- * How often to compare this node's state with the states of its peers. A leader whose disk is unusable or whose state has
- * diverged also tries to transfer leadership at this interval.
+ * How often to compare this node's state with the states of its peers. A leader that should give way
+ * also tries to transfer leadership at this interval.
  */
 const MAINTENANCE_INTERVAL_MS = 1_000;
 /** Maximum interval between maintenance runs of a quiescent group. */
@@ -140,7 +143,8 @@ export class GroupRuntime {
   readonly outcomes: OutcomeManager;
   readonly calls: ReplicaCalls;
   readonly syncs: SyncMonitor;
-  readonly diskHandover: DiskHandover;
+  readonly handover: LeaderHandover;
+  readonly peerMonitor: PeerMonitor;
   isStopped = false;
   private readonly environment: GroupEnvironment;
   private readonly archive: GroupArchive | undefined;
@@ -163,6 +167,7 @@ export class GroupRuntime {
     this.leaderSignal = new ChangeSignal(environment.after);
     this.id = group;
     this.syncs = options.syncs ?? new SyncMonitor(environment.clock, events);
+    this.peerMonitor = options.peerMonitor ?? this.makePeerMonitor();
     this.log = log;
     this.machine = machine;
     machine.isOnlyPartition = () => data.clusterId !== '' && data.partitions === 1;
@@ -180,11 +185,11 @@ export class GroupRuntime {
     const write = wrapWrite?.(plainWrite) ?? plainWrite;
     this.write = write;
     this.writes = new WriteForwarding({ replica, write, call, nameOf, now, rulesVersion, leaderChange, resumeTraces });
-    this.barrier = new ReadBarrier(replica, group, () => data.clusterId);
+    this.barrier = new ReadBarrier(replica, group, () => data.clusterId, this.peerMonitor);
     this.leadership = new Leadership({ replica, call });
     this.memberChanges = this.makeMemberChanges(call);
     this.rulesUpgrade = this.makeRulesUpgrade();
-    this.diskHandover = this.makeDiskHandover();
+    this.handover = this.makeHandover();
     this.maintenance = this.makeMaintenance();
     this.stateMonitor = this.makeStateMonitor();
     this.holdExpiry = new HoldExpiry({ replica, reader: () => machine.reader, events, environment });
@@ -262,7 +267,8 @@ export class GroupRuntime {
         let msUntilQuiescentRun = 0;
         return maintenance.every(ms, () => {
           msUntilQuiescentRun -= ms;
-          if (msUntilQuiescentRun > 0 && this.id !== 0 && this.replica.isQuiescent && !this.syncs.stalled) return;
+          const isUrgent = this.syncs.stalled || this.handover.reason !== undefined;
+          if (msUntilQuiescentRun > 0 && this.id !== 0 && this.replica.isQuiescent && !isUrgent) return;
           msUntilQuiescentRun = QUIESCENT_MAINTENANCE_INTERVAL_MS;
           task();
         });
@@ -345,6 +351,7 @@ export class GroupRuntime {
     this.calls.endSessions();
     this.appliedSignal.notify();
     this.stopMaintenance?.();
+    this.peerMonitor.ledgerReplicas.delete(this.replica);
     const pendingStops = [this.maintenance.stop(), this.holdExpiry.stop(), this.replica.stop()];
     // Close the disk monitor now. The replica waits for its writes when it stops, and on a full disk those writes would
     // otherwise block forever.
@@ -357,11 +364,14 @@ export class GroupRuntime {
 
   private startMaintenance(): void {
     this.maintenance.start();
+    if (this.id < FIRST_STREAM_GROUP) this.peerMonitor.ledgerReplicas.add(this.replica);
     const migration = new RowMigration(this.replica, this.machine, this.options.events);
     this.stopMaintenance = this.maintenanceScheduler.every(MAINTENANCE_INTERVAL_MS, () => {
       if (!this.options.syncs) this.syncs.check(this.space.full);
       if (this.syncs.stalled && !this.replica.isLeader) this.replica.abandonWaitingCalls();
-      void this.diskHandover.step();
+      // The probes wait until the other maintenance tasks have run, which would otherwise count as part of a round trip.
+      if (!this.options.peerMonitor) this.scheduler.defer(() => void this.peerMonitor.step().catch(this.options.fatal));
+      void this.handover.step();
       void this.stateMonitor.step();
       void migration.run();
     });
@@ -393,7 +403,7 @@ export class GroupRuntime {
     handle(PEER_CALLS.changeMember, (call) => this.memberChanges.serve(call.body));
     handle(PEER_CALLS.transferLeadership, (call) => this.leadership.serve(call.body));
     handle(PEER_CALLS.entries, (call) => serveEntries(this.log, this.replica.status().commit, call.body));
-    handle(PEER_CALLS.disk, async () => this.diskHandover.serve());
+    handle(PEER_CALLS.fitness, async () => this.handover.serve());
     serveSnapshots(handle, this.snapshotTransfer);
   }
 
@@ -416,6 +426,7 @@ export class GroupRuntime {
       appendCheck: new ProducerCheck(storage.machine, () => this.replica.logMicros(), this.options.memoryShortage),
       send: (to, message) => transport.send(to, group, message),
       isLinked: (peer) => transport.isLinked(peer),
+      roundTripMs: () => this.peerMonitor.longestRoundTripMs,
       snapshots: {
         send: async (to, term) =>
           this.quarantine.reason === undefined ? this.snapshotTransfer.send(to, term) : undefined,
@@ -498,9 +509,29 @@ export class GroupRuntime {
     });
   }
 
-  private makeDiskHandover(): DiskHandover {
-    const { nameOf, events } = this.options;
-    return new DiskHandover({
+  private makePeerMonitor(): PeerMonitor {
+    const { data, transport } = this.options;
+    return new PeerMonitor({
+      self: data.nodeId,
+      configuration: () => this.replica.status().configuration,
+      isLinked: (peer) => transport.isLinked(peer),
+      ask: (peer) => this.handover.fitnessOf(peer),
+      syncTimes: this.syncs.times,
+      now: () => this.now(),
+      busyMs: this.environment.busyMs ?? (() => 0),
+    });
+  }
+
+  private makeHandover(): LeaderHandover {
+    const { data, memoryShortage, nameOf, events } = this.options;
+    return new LeaderHandover({
+      memory: () => {
+        const shortage = memoryShortage?.();
+        if (shortage === undefined || shortage.node !== data.nodeName || shortage.isOutOfRows) return 'enough';
+        return shortage.isExhausted ? 'exhausted' : 'full';
+      },
+      hasDiverged: () => this.quarantine.reason !== undefined,
+      monitor: this.peerMonitor,
       syncs: this.syncs,
       space: this.space,
       replica: this.replica,

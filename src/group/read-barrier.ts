@@ -5,8 +5,10 @@ import type { Replica } from '../raft/replica/replica';
 import { decodeToken, invalidTokenError } from '../placement/consistency-token';
 import { nodeErrorOf } from './write-forwarding';
 
-/** Maximum time that a stale read waits for the leader when this node's state is older than the read allows. */
+/** Maximum time that a stale read waits for a nearby leader when this node's state is older than the read allows. */
 const REFRESH_TIMEOUT_MS = 500;
+/** A follower asks the leader, which asks a majority. The follower may then still lack the newest entries. */
+const REFRESH_ROUND_TRIPS = 3;
 
 /** Waits until this node's applied state is as recent as a read requires. */
 export class ReadBarrier {
@@ -14,6 +16,7 @@ export class ReadBarrier {
     private readonly replica: Pick<Replica, 'linearizable' | 'waitApplied' | 'staleness'>,
     private readonly group: number,
     private readonly clusterId: () => string,
+    private readonly network: { readonly longestRoundTripMs: number } = { longestRoundTripMs: 0 },
   ) {}
 
   /** Resolves when the applied state satisfies the consistency level. Rejects with NodeError. */
@@ -59,7 +62,8 @@ export class ReadBarrier {
   private async stale(maxStalenessMs: number, deadlineMs: number): Promise<void> {
     if (maxStalenessMs <= 0 || this.replica.staleness() <= maxStalenessMs) return;
     try {
-      await this.replica.linearizable(Math.min(deadlineMs, REFRESH_TIMEOUT_MS));
+      const refreshMs = REFRESH_TIMEOUT_MS + REFRESH_ROUND_TRIPS * this.network.longestRoundTripMs;
+      await this.replica.linearizable(Math.min(deadlineMs, refreshMs));
     } catch (error) {
       if (!(error instanceof ReplicaError)) throw error;
       const age = this.replica.staleness();

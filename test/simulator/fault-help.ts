@@ -7,6 +7,8 @@ const DESCRIPTIONS: Record<FaultKind, string> = {
   bounce: 'A node crashes and restarts immediately.',
   'one-way': 'A link fails in one direction.',
   'slow-link': 'A link delays its messages.',
+  distance: 'Round trips take up to 200 ms.',
+  lasting: 'The faults of a minority never end, and the majority must serve every request (one seed in 13).',
   kill: 'A process is killed.',
   power: 'A machine loses power.',
   'power-everywhere': 'All machines lose power.',

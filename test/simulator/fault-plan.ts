@@ -58,13 +58,22 @@ const RANDOM_KINDS = [
   'full-disk',
   'late-steps',
   'hung-disk',
+  'distance',
 ] as const;
 type RandomKind = (typeof RANDOM_KINDS)[number];
 
 /**
- * All kinds of faults that a run can be told to skip. The last four are separate phases that follow the random faults.
+ * All kinds of faults that a run can be told to skip. Those that are not random are separate phases that follow the
+ * random faults, except that runs with `lasting` faults have no others.
  */
-export const FAULT_KINDS = [...RANDOM_KINDS, 'half-connected', 'overslept', 'leaderless', 'hung-leader'] as const;
+export const FAULT_KINDS = [
+  ...RANDOM_KINDS,
+  'half-connected',
+  'overslept',
+  'leaderless',
+  'hung-leader',
+  'lasting',
+] as const;
 export type FaultKind = (typeof FAULT_KINDS)[number];
 
 /** These faults write directly to one log, without the routing that a partitioned ledger needs. */
@@ -157,6 +166,7 @@ export class FaultPlan extends FaultInjector {
       bounce: [5, () => machines.bounce()],
       'one-way': [3, () => network.cutOneWay()],
       'slow-link': [1, () => network.slowLink()],
+      distance: [2, () => network.addDistance()],
       kill: [5, () => machines.killProcess()],
       power: [5, () => machines.losePower()],
       'power-everywhere': [0.5, () => machines.losePowerEverywhere()],

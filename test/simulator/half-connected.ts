@@ -17,9 +17,10 @@ export const STEADY_SECONDS = 2;
  */
 export class HalfConnected {
   private readonly core: readonly SimNode[];
-  /** True if the leader has two-way links to a majority, in which case it must remain leader throughout. */
+  /** True if the leader has two-way links to a majority, in which case no election may depose it. */
   private readonly leaderInCore: boolean;
   private settledTerm: number;
+  private settledLeader: SimNode | undefined;
 
   constructor(
     private readonly targets: PhaseTargets,
@@ -55,12 +56,15 @@ export class HalfConnected {
 
   /** After {@link SETTLING_SECONDS}. */
   settled(): void {
+    this.settledLeader = this.targets.nodes.find(({ running }) => running?.replica.isLeader);
     if (!this.leaderInCore) this.settledTerm = this.newestTerm();
   }
 
   /** After {@link STEADY_SECONDS} more. */
   expectSteady(): void {
     const term = this.newestTerm();
+    // A leader with a broken link may be handing over to a better connected node by now.
+    if (term === this.settledTerm + 1 && this.settledLeader?.running?.first.peerMonitor.betterLeaders.length) return;
     if (term !== this.settledTerm) {
       violated('a stable leader', `half-connected nodes drove the others from term ${this.settledTerm} to ${term}`);
     }

@@ -144,7 +144,7 @@ export class LibraryClient {
 
 const GIVEN_UP = new Set(['UNAVAILABLE', 'DEADLINE_EXCEEDED', 'RESOURCE_EXHAUSTED', 'ABORTED']);
 
-function environmentIn(world: ConnectionWorld): ClientEnvironment {
+export function environmentIn(world: ConnectionWorld): ClientEnvironment {
   const { time, random } = world;
   const every = (ms: number, task: () => void): (() => void) => repeat(time, ms, task);
   return {

@@ -1,5 +1,5 @@
 import { FaultInjector } from './fault-injector';
-import { drawNetworkConditions, FAIR_WEATHER } from './network';
+import { drawNetworkConditions, FAIR_WEATHER, MAX_ROUND_TRIP_MS } from './network';
 import type { SimNode } from './sim-node';
 import { MILLISECOND } from './virtual-time';
 
@@ -74,6 +74,15 @@ export class NetworkFaults extends FaultInjector {
     const to = this.any(this.inService)!;
     this.targets.network.slowLink(from.name, to.name, this.random.below(300 * MILLISECOND));
     this.report(`${from.name}>${to.name}`, 'slow link');
+  }
+
+  /** Moves one node away from the others, or all nodes away from each other. */
+  addDistance(): void {
+    const nodes = this.inService;
+    const roundTripMs = this.random.below(MAX_ROUND_TRIP_MS + 1);
+    for (const one of this.random.chance(0.5) ? nodes : [this.any(nodes)!])
+      for (const other of nodes) this.targets.network.setRoundTrip(one.name, other.name, roundTripMs);
+    this.report('world', 'long round trips');
   }
 
   changeWeather(): void {

@@ -13,6 +13,9 @@ export interface NetworkConditions {
   readonly lateMicros: number;
 }
 
+/** The longest round trip at which a cluster with default settings must work. */
+export const MAX_ROUND_TRIP_MS = 200;
+
 export const FAIR_WEATHER: NetworkConditions = {
   delay: [100, 600],
   loss: 0,
@@ -55,6 +58,11 @@ export class Network {
   slowLink(from: string, to: string, micros: number): void {
     this.expectFaults(from, to);
     this.slow.set(linkOf(from, to), micros);
+  }
+
+  setRoundTrip(one: string, other: string, ms: number): void {
+    this.slowLink(one, other, (ms * MILLISECOND) / 2);
+    this.slowLink(other, one, (ms * MILLISECOND) / 2);
   }
 
   /** Restores all links. */

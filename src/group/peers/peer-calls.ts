@@ -40,8 +40,8 @@ export const PEER_CALLS = {
   snapshotFinish: 10,
   /** Gets log entries, committed or not, for a node that repairs its log. */
   entries: 11,
-  /** Asks whether the disk is full. */
-  disk: 12,
+  /** Asks how well a node could lead; see handover/fitness.ts. */
+  fitness: 12,
   /** Asks the leader to add or remove a member. */
   changeMember: 13,
   /** Tells a node that it was removed from the cluster. */

@@ -1,6 +1,7 @@
 import { ChangeSignal } from '../../platform/change-signal';
 import type { GroupEnvironment } from '../../group/group-environment';
 import type { GroupRuntime } from '../../group/group-runtime';
+import { canWrite } from '../../group/handover/leader-handover';
 import { NodeError } from '../../errors/node-error';
 import type { CatalogReader } from '../../ledger/reader';
 import { FIRST_STREAM_GROUP } from '../../ledger/metadata/catalog-table';
@@ -143,13 +144,16 @@ export class LedGroups {
       this.preferredCacheKey = { catalog: currentCatalog, revision, votersKey };
     }
     let remainingHandovers = MAX_HANDOVERS_PER_STEP;
-    const hasUsableDisk = new Map<NodeId, boolean>();
+    const isFit = new Map<NodeId, boolean>();
     for (const group of this.groupsLedByThisNode()) {
       const to = this.preferredLeaderByGroup.get(group.id);
       if (to === undefined || to === self || remainingHandovers === 0 || !canLead(group, to)) continue;
-      // The preferred leader may have given this group away because its disk is full or stalled.
-      if (!hasUsableDisk.has(to)) hasUsableDisk.set(to, await group.diskHandover.hasUsableDisk(to));
-      if (!hasUsableDisk.get(to) || !canLead(group, to)) continue;
+      // The preferred leader may have given this group away; see LeaderHandover.
+      if (!isFit.has(to)) isFit.set(to, await group.handover.isFit(to));
+      // A leader that has to give up its vote takes even a slow successor, which can pass the group on.
+      const mayTakeOver =
+        isFit.get(to) || (!this.mayVote(group.id, self) && canWrite(await group.handover.fitnessOf(to)));
+      if (!mayTakeOver || !canLead(group, to)) continue;
       remainingHandovers -= 1;
       events.debug({ group: group.id, to }, 'handing a group to the member that should lead it');
       await handOver(group, to, this.options.environment.clock);

@@ -399,6 +399,7 @@ export class NodeGroups {
       events: eventsOf(group, options.events),
       disk: this.options.first.space,
       syncs: this.options.first.syncs,
+      peerMonitor: this.options.first.peerMonitor,
       maintenance: this.maintenanceTimers,
     });
     this.partitions.onOpen(openedGroup);

@@ -52,6 +52,7 @@ export class ClusterHealth {
       return decodeBody(REPORT_SCHEMA, body);
     } catch (error) {
       if (!(error instanceof CallError)) throw error;
+      if (this.node.groups()[0]!.peerMonitor.brokenLinks.includes(nodeId)) return 'unreachable';
       return error.reason === 'METHOD_UNKNOWN' ? 'unchecked' : 'down';
     }
   }

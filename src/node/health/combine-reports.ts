@@ -14,8 +14,11 @@ export type NodeReport = z.infer<typeof REPORT_SCHEMA>;
 export interface MemberAnswer {
   readonly nodeId: string;
   readonly name: string;
-  /** A node is `unchecked` if it runs but has no health checks, because it is starting or has an older version. */
-  readonly report: NodeReport | 'down' | 'unchecked';
+  /**
+   * A node is `unchecked` if it runs but has no health checks, because it is starting or has an older version. It is
+   * `unreachable` if only other members are connected to it.
+   */
+  readonly report: NodeReport | 'down' | 'unchecked' | 'unreachable';
   /** Whether a node that is down still has a process. */
   readonly isFrozen?: boolean;
 }
@@ -32,6 +35,7 @@ export function combineReports(
     [...spareVoters].flatMap(([group, spare]) => (test(spare) ? [group] : []));
   const problems = answers.flatMap(({ nodeId, name, report, isFrozen = false }): HealthProblem[] => {
     if (report === 'unchecked') return [uncheckedNode(name)];
+    if (report === 'unreachable') return [unreachableNode(name)];
     if (report !== 'down') return report.problems.filter(({ node }) => !down.has(node));
     const atRisk = groupsWith((spare) => spare === 0).filter((group) => placement.get(group)?.includes(nodeId));
     return [downNode(name, isFrozen, groupsText(atRisk, ledgerPartitions))];
@@ -48,16 +52,16 @@ function spareVotersByGroup(
   const reports = new Map(answers.map(({ nodeId, report }) => [nodeId, report]));
   const spareOf = (voters: readonly string[]): number =>
     voters.filter((id) => (reports.get(id) ?? 'down') !== 'down').length - (Math.floor(voters.length / 2) + 1);
+  const runsUnchecked = (id: string): boolean => reports.get(id) === 'unchecked' || reports.get(id) === 'unreachable';
   const reported = new Map<number, number>();
   for (const [nodeId, report] of reports) {
     for (const { group, leader, voters } of typeof report === 'string' ? [] : report.groups) {
       // The followers of an idle group may still name a leader that has stopped, so only the leader's word counts.
-      const hasLeader = leader === nodeId || reports.get(leader) === 'unchecked';
+      const hasLeader = leader === nodeId || runsUnchecked(leader);
       reported.set(group, Math.max(reported.get(group) ?? -1, hasLeader ? spareOf(voters) : -1));
     }
   }
-  const unreported = (members: readonly string[]): number =>
-    members.some((id) => reports.get(id) === 'unchecked') ? spareOf(members) : -1;
+  const unreported = (members: readonly string[]): number => (members.some(runsUnchecked) ? spareOf(members) : -1);
   return new Map([...placement].map(([group, members]) => [group, reported.get(group) ?? unreported(members)]));
 }
 
@@ -79,6 +83,12 @@ function downNode(node: string, isFrozen: boolean, groupsAtRisk: string): Health
   }
   const advice = `Start it or repair its network. If it is gone for good, replace it or run "ledger member remove ${node}".`;
   return { check: 'replicas', cause: 'node_down', node, message: `The node does not answer.${risk}`, advice };
+}
+
+function unreachableNode(node: string): HealthProblem {
+  const message = 'The node is running, but the node that ran the checks has no connection to it.';
+  const advice = 'Repair that link, or run the checks on another node.';
+  return { check: 'replicas', cause: 'node_unchecked', node, message, advice };
 }
 
 function uncheckedNode(node: string): HealthProblem {

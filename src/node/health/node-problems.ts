@@ -7,6 +7,7 @@ import { STUCK_AFTER_MS } from '../groups/stuck-partitions';
 import type { RatedUse } from '../memory/memory-monitor';
 import { checkConsumers } from './consumer-checks';
 import { type Finding, groupsText } from './finding';
+import { checkLinks, checkZones } from './network-checks';
 import { checkReplicas } from './replica-checks';
 import { checkArchive, checkCertificates, checkDisk, checkMemory, checkProjection, checkRows } from './resource-checks';
 
@@ -29,10 +30,16 @@ export function nodeProblems(node: CheckedNode): HealthProblem[] {
   const { config, cluster, ledgerPartitions } = node;
   const groups = node.groups();
   const status = cluster.status();
+  const members = cluster.members();
   const findings: Record<HealthCheck, Iterable<Finding>> = {
     // Only the reports of all members together show whether a group has a majority.
     quorum: checkProgress(node.stuckPartitions(), ledgerPartitions),
-    replicas: [...checkReadiness(cluster), ...checkReplicas(groups, ledgerPartitions)],
+    replicas: [
+      ...checkReadiness(cluster),
+      ...checkReplicas(groups, ledgerPartitions),
+      ...checkLinks(groups[0]!.peerMonitor, members, config.electionTimeout[0]),
+      ...checkZones(groups, members, ledgerPartitions),
+    ],
     disks: checkDisk(groups, config.segmentBytes),
     memory: [
       ...checkMemory(node.memory()),

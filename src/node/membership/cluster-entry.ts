@@ -37,7 +37,8 @@ export interface ClusterEntryOptions {
 }
 
 const CLUSTER_ID_BYTES = 16;
-const CALL_TIMEOUT_MS = 1_000;
+/** Each call opens a connection, so with TLS it takes four round trips. */
+const CALL_TIMEOUT_MS = 2_000;
 /**
  * How long to search for a cluster on loopback. Members on the same machine try to reach a lost member four times a
  * second.

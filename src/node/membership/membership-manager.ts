@@ -69,11 +69,13 @@ export class MembershipManager {
     const status = replica.status();
     const peer = (id: string): CoreStatus['peers'][number] | undefined => status.peers.find((known) => known.id === id);
     for (const [id, at] of this.retryAt) if (at <= now()) this.retryAt.delete(id);
+    const topology = this.options.topology?.();
     return nextMembershipAction({
       self: replica.id,
       clusterId,
       configuration: status.configuration,
-      topology: this.options.topology?.(),
+      topology,
+      awaitsZones: this.options.topology !== undefined && topology === undefined,
       candidates: currentMembers(members())
         .map(candidateOf)
         .filter((candidate) => !this.retryAt.has(candidate.nodeId)),
@@ -108,6 +110,10 @@ export class MembershipManager {
         return this.notifyRemovedNode(action.candidate);
       case 'promote':
         return this.promote(action.id, action.replaces);
+      case 'demote': {
+        const voters = this.options.replica.status().configuration.voters.filter((id) => id !== action.id);
+        return this.change({ type: 'setVoters', voters }, { demoted: action.id });
+      }
       case 'update_address': {
         const server = this.options.replica.status().configuration.servers.find((known) => known.id === action.id);
         if (!server) return;

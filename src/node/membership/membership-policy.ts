@@ -21,6 +21,8 @@ export interface MembershipView {
   readonly configuration: Configuration;
   readonly candidates: readonly Candidate[];
   readonly topology?: Topology | undefined;
+  /** True while a member has yet to report its zone, which decides whether it should vote. */
+  readonly awaitsZones?: boolean;
   /** Returns true if a learner has responded recently and has nearly all committed entries. */
   readonly caughtUp: (id: NodeId) => boolean;
   /** Returns true if a member has recently responded to this leader, regardless of what gossip reports. */
@@ -32,6 +34,8 @@ export type MembershipAction =
   | { readonly kind: 'add'; readonly candidate: Candidate; readonly replaces: NodeId | undefined }
   /** Make a learner a voter. `replaces` is a voter that becomes a learner in the same change. */
   | { readonly kind: 'promote'; readonly id: NodeId; readonly replaces?: NodeId }
+  /** Make a voter a learner, because its zone has too many votes. */
+  | { readonly kind: 'demote'; readonly id: NodeId }
   | { readonly kind: 'update_address'; readonly id: NodeId; readonly rpcAddr: string }
   /** Tell a node that it was removed, because the node may not know yet. */
   | { readonly kind: 'tell_removed'; readonly candidate: Candidate }
@@ -65,7 +69,7 @@ export function nextMembershipAction(view: MembershipView): MembershipAction | u
     const action = actionForNewNode(view, candidate);
     if (action) return action;
   }
-  return nextPromotion(view);
+  return view.awaitsZones === true ? undefined : nextVoterChange(view);
 }
 
 function actionForNewNode(view: MembershipView, candidate: Candidate): MembershipAction | undefined {
@@ -87,22 +91,36 @@ function actionForNewNode(view: MembershipView, candidate: Candidate): Membershi
   return { kind: 'add', candidate, replaces: nameOwner.id };
 }
 
-function nextPromotion(view: MembershipView): MembershipAction | undefined {
+function nextVoterChange(view: MembershipView): MembershipAction | undefined {
   const { configuration, topology = PLAIN_TOPOLOGY } = view;
   const { voters } = configuration;
   const learners = configuration.learners
     .filter((id) => mayVote(view, id))
     .sort((a, b) => othersInZone(topology, a, voters) - othersInZone(topology, b, voters));
   const [best] = learners;
-  if (best === undefined) return undefined;
-  if (voters.length < MAX_VOTERS) return { kind: 'promote', id: best };
+  const wanted = wantedVoterCount(topology, [...voters, ...learners]);
+  if (best !== undefined && voters.length < wanted) return { kind: 'promote', id: best };
   const otherVoters = voters.filter((id) => id !== view.self);
   const failedVoter = otherVoters.find((id) => topology.failed.has(id));
-  if (failedVoter !== undefined) return { kind: 'promote', id: best, replaces: failedVoter };
+  if (best !== undefined && failedVoter !== undefined) return { kind: 'promote', id: best, replaces: failedVoter };
   // Group 0 is on all nodes, so it survives the loss of a zone only if its votes are spread over the zones.
   if (!otherVoters.every(view.respondedRecently)) return undefined;
-  const replaces = otherVoters.find((id) => zoneGain(topology, voters, id, best) > 0);
-  return replaces === undefined ? undefined : { kind: 'promote', id: best, replaces };
+  const [crowded] = otherVoters.sort((a, b) => othersInZone(topology, b, voters) - othersInZone(topology, a, voters));
+  if (crowded === undefined) return undefined;
+  if (best !== undefined && zoneGain(topology, voters, crowded, best) > 0)
+    return { kind: 'promote', id: best, replaces: crowded };
+  return wanted < Math.min(voters.length, MAX_VOTERS) ? { kind: 'demote', id: crowded } : undefined;
+}
+
+/**
+ * Returns the largest number of these nodes that can vote while every zone has less than half of the votes. If there is no
+ * such number, as many nodes as possible should vote.
+ */
+export function wantedVoterCount(topology: Topology, nodes: readonly NodeId[]): number {
+  const placesInZone = nodes.map((id, i) => 1 + othersInZone(topology, id, nodes.slice(0, i)));
+  for (let count = MAX_VOTERS; count > 0; count--)
+    if (placesInZone.filter((place) => 2 * place < count).length >= count) return count;
+  return MAX_VOTERS;
 }
 
 function mayVote(view: MembershipView, learner: NodeId): boolean {

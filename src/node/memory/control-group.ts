@@ -12,10 +12,12 @@ export interface Gauge {
   readonly limit: number;
 }
 
+const V1_MEMBERSHIP = /^\d+:memory:(.*)$/m;
+
 /** The counted lines leave out the page cache, which the kernel reclaims before it kills a process. */
 const VERSIONS = [
   {
-    membership: /^\d+:memory:(.*)$/m,
+    membership: V1_MEMBERSHIP,
     mount: 'sys/fs/cgroup/memory',
     limit: 'memory.limit_in_bytes',
     counted: /^total_(?:rss|shmem) (\d+)$/gm,
@@ -43,6 +45,16 @@ export function controlGroupMemory(root = '/'): Gauge | undefined {
     }
   }
   return undefined;
+}
+
+/**
+ * Returns the number of bytes at which the kernel kills or throttles this process, or Infinity.
+ * @param reported what Node.js reports. Without a limit, that is 0, undefined or 2^64, depending on its version.
+ */
+export function enforcedLimit(root = '/', reported: number | undefined = process.constrainedMemory()): number {
+  // Under cgroup v1, Node.js also reports the soft limit, which is a reservation that a process may exceed.
+  const isV1 = V1_MEMBERSHIP.test(readIfAvailable(join(root, 'proc/self/cgroup')));
+  return (isV1 ? controlGroupMemory(root)?.limit : reported) || Infinity;
 }
 
 function readIfAvailable(path: string): string {

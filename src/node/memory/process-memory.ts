@@ -2,7 +2,7 @@ import { totalmem } from 'node:os';
 import { type NodeGCPerformanceDetail, PerformanceObserver, constants } from 'node:perf_hooks';
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
 import { collectGarbage } from '../../platform/tuning/collect-garbage';
-import { type Gauge, controlGroupMemory } from './control-group';
+import { type Gauge, controlGroupMemory, enforcedLimit } from './control-group';
 
 export interface MemoryUse extends Gauge {
   /** `process` is all resident memory, including the tables outside the heap. */
@@ -19,8 +19,7 @@ export class ProcessMemory {
   private observer: PerformanceObserver | undefined;
 
   constructor(maxBytes = Infinity) {
-    // Without a container limit, Node.js reports 0, undefined or 2^64, depending on its version.
-    this.limit = Math.min(maxBytes, process.constrainedMemory() || Infinity, totalmem());
+    this.limit = Math.min(maxBytes, enforcedLimit(), totalmem());
   }
 
   start(onCollection: () => void): void {

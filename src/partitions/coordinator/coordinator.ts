@@ -12,7 +12,7 @@ import { type Call, RequestQueue } from './request-queue';
 import { ScratchLedger } from './scratch-ledger';
 
 const POLL_INTERVAL_MS = 250;
-const CHECK_TIMEOUT_MS = 1_000;
+const CHECK_TIMEOUT_MS = 2_000;
 /** A new leader looks this many times for what its predecessor has left, because that node's records may arrive late. */
 const CLEAN_POLLS = 120;
 /** A call is answered this long before its deadline, so that the answer still reaches the caller. */
@@ -110,7 +110,7 @@ export class Coordinator {
   private async prepareClaims(): Promise<void> {
     const { events, partitions } = this.options;
     try {
-      if (partitions.hasCoordinator && !partitions.hasOnlyClaimedIds) await this.claims.prepare(() => POLL_INTERVAL_MS);
+      if (partitions.hasCoordinator && !partitions.hasOnlyClaimedIds) await this.claims.prepare(() => CHECK_TIMEOUT_MS);
     } catch (error) {
       events[error instanceof NodeError ? 'debug' : 'error'](
         { err: error },

@@ -47,6 +47,11 @@ export interface CoreOptions {
   readonly electionTicks: readonly [min: number, max: number];
   readonly heartbeatTicks: number;
   /**
+   * The round trip to the farthest peer. It extends the time for a leadership transfer, and for the early campaigns after
+   * a leader's process has exited. The default is 0.
+   */
+  readonly roundTripTicks?: () => number;
+  /**
    * The conditions under which an idle group becomes quiescent. If this option is omitted, the group never becomes
    * quiescent.
    */

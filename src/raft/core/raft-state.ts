@@ -104,6 +104,11 @@ export class RaftState {
     return this.role === 'leader';
   }
 
+  /** The two round trips of a pre-vote and a vote, or of a successor's last entries and its request for votes. */
+  get campaignTicks(): number {
+    return 2 * (this.options.roundTripTicks?.() ?? 0);
+  }
+
   /** The minimum election timeout. A leader that has been silent for a shorter time must not be deposed. */
   get minElectionTicks(): number {
     return this.options.electionTicks[0];

@@ -7,8 +7,8 @@ import { NO_NODE, type NodeId, type TransferRefusal } from './types';
 
 /**
  * Transfers leadership (3.10): the leader refuses proposals, brings the target's log up to date, and then tells the
- * target to campaign at once. The leader gives up after the minimum election timeout. A second request replaces the
- * first.
+ * target to campaign at once. The leader gives up after the minimum election timeout plus two round trips. A second
+ * request replaces the first.
  */
 export function transferLeadership(r: RaftState, to: NodeId): TransferRefusal | undefined {
   if (!r.isLeader) return 'not_leader';
@@ -30,7 +30,7 @@ export function transferLeadership(r: RaftState, to: NodeId): TransferRefusal | 
 export function tickLeadershipTransfer(r: RaftState): void {
   if (r.transferee === NO_NODE) return;
   r.transferElapsed += 1;
-  if (r.transferElapsed >= r.minElectionTicks) r.transferee = NO_NODE;
+  if (r.transferElapsed >= r.minElectionTicks + r.campaignTicks) r.transferee = NO_NODE;
 }
 
 /**

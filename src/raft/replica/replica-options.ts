@@ -105,6 +105,8 @@ export interface ReplicaOptions {
    * Whether this node can currently exchange messages with the peer. Call `linkChanged` whenever the answer changes.
    */
   readonly isLinked?: (peer: NodeId) => boolean;
+  /** The measured round trip to the farthest peer; see CoreOptions.roundTripTicks. */
+  readonly roundTripMs?: () => number;
   readonly snapshots: SnapshotHandler;
   readonly clock: Clock;
   readonly scheduler: Scheduler;

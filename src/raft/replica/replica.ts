@@ -364,6 +364,7 @@ function createCore(options: ReplicaOptions, logTime: LogTime): RaftCore {
     configurations: options.configurations,
     electionTicks: timing.electionTicks,
     heartbeatTicks: timing.heartbeatTicks,
+    roundTripTicks: () => Math.floor((options.roundTripMs?.() ?? 0) / timing.tickMs),
     random: options.random,
     maxInflightMessages: limits.inflightMessages,
     maxInflightBytes: limits.inflightBytes,

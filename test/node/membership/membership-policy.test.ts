@@ -184,3 +184,38 @@ describe('a learner in a cluster with five voters', () => {
     expect(actionFor('', [4], { candidates: [candidate(6, { nonVoter: true })] })).toBeUndefined();
   });
 });
+
+describe.each([
+  ['abca', 'abc'],
+  ['aaabc', 'abc'],
+  ['abcab', 'aabbc'],
+  ['aabcd', 'aabcd'],
+  ['aaabbbc', 'aabbc'],
+  ['aabb', 'aabb'],
+])('nodes in the zones %s end up with voters in %s', (zones, expected) => {
+  test.each([1, 3, 5])('if up to %i of them vote at first', (first) => {
+    const all = [...zones].map((_, i) => i + 1);
+    const topology = { zones: new Map(all.map((n) => [idOf(n), zones[n - 1]!])), failed: new Set<string>() };
+    let voters = all.slice(0, first);
+    for (let steps = 0; ; steps++) {
+      expect(steps).toBeLessThan(10);
+      const configuration = configurationOf(
+        voters,
+        all.filter((n) => !voters.includes(n)),
+      );
+      const candidates = all.map((n) => candidate(n));
+      const action: any = nextMembershipAction(
+        view({ configuration, candidates, topology, respondedRecently: () => true }),
+      );
+      if (!action) break;
+      const [added, dropped] = action.kind === 'promote' ? [action.id, action.replaces] : [undefined, action.id];
+      voters = all.filter((n) => idOf(n) === added || (voters.includes(n) && idOf(n) !== dropped));
+    }
+    expect(
+      voters
+        .map((n) => zones[n - 1])
+        .sort()
+        .join(''),
+    ).toBe(expected);
+  });
+});

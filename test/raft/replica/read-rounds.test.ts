@@ -78,18 +78,18 @@ describe('ReadRounds', () => {
     expect([first.ending, second.ending]).toEqual([7, 7]);
   });
 
-  test('the response to an abandoned round is ignored, because later reads arrived after it', async () => {
+  test('a late response confirms only the reads that arrived before its round began', async () => {
     const first = world.read();
     world.now = RETRY_MS;
     const second = world.read();
     world.rounds.tick();
     world.rounds.confirmed(1, 42);
     await world.seen();
-    expect([first.ending, second.ending]).toEqual([undefined, undefined]);
+    expect([first.ending, second.ending]).toEqual([42, undefined]);
     world.rounds.confirmed(2, 43);
     world.rounds.confirmed(2, 99);
     await world.seen();
-    expect([first.ending, second.ending]).toEqual([43, 43]);
+    expect([first.ending, second.ending]).toEqual([42, 43]);
   });
 
   test('no read waits beyond its deadline, in a round or before it', async () => {

@@ -149,9 +149,9 @@ export const DISK_MUTATIONS: readonly Mutation[] = [
     runs: ['--only', 'hung-leader', '--seconds', '1'],
     edits: [
       {
-        file: 'src/group/storage/disk-handover.ts',
-        original: `return (space.full || syncs.stalled) && replica.isLeader;`,
-        replacement: `return space.full && replica.isLeader;`,
+        file: 'src/group/handover/leader-handover.ts',
+        original: `if (syncs.stalled) return 'the disk is stalled';`,
+        replacement: ``,
       },
     ],
   },

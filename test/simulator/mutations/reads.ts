@@ -55,8 +55,8 @@ export const READ_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: ROUNDS,
-        original: `      this.waitingReads.push({ deadlineAt, resolve, reject });`,
-        replacement: `      (this.round?.readers ?? this.waitingReads).push({ deadlineAt, resolve, reject });`,
+        original: `      this.waitingReads.push({ deadlineAt, firstContext: this.lastContext + 1, resolve, reject });`,
+        replacement: `      (this.round?.readers ?? this.waitingReads).push({ deadlineAt, firstContext: this.lastContext, resolve, reject });`,
       },
     ],
   },
@@ -85,8 +85,8 @@ export const READ_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: ROUNDS,
-        original: `if (this.round?.context !== context) return;`,
-        replacement: `if (!this.round) return;`,
+        original: `if (reader.firstContext <= context) reader.resolve(index);`,
+        replacement: `if (reader) reader.resolve(index);`,
       },
     ],
   },

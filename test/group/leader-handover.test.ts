@@ -1,4 +1,4 @@
-import { DiskHandover } from '../../src/group/storage/disk-handover';
+import { LeaderHandover } from '../../src/group/handover/leader-handover';
 import { PEER_CALLS, decodeJson, encodeJson } from '../../src/group/peers/peer-calls';
 import { LedGroups } from '../../src/node/groups/led-groups';
 import type { CoreStatus, NodeId } from '../../src/raft/core';
@@ -10,6 +10,8 @@ class World {
   full = true;
   stalled = false;
   readonly stalledOthers = new Set<NodeId>();
+  memory: 'enough' | 'exhausted' = 'enough';
+  readonly exhaustedOthers = new Set<NodeId>();
   isLeader = true;
   /** Other nodes whose disks are also full. */
   others = new Set<NodeId>();
@@ -20,16 +22,23 @@ class World {
   onAsked: () => void = () => undefined;
   readonly events = recordedEvents();
 
-  readonly disk = new DiskHandover({
+  readonly disk = new LeaderHandover({
     space: this,
     syncs: this,
     replica: this,
+    memory: () => this.memory,
+    hasDiverged: () => false,
+    monitor: { betterLeaders: [], ownConnectivity: () => ({ reached: [], leaders: [] }), wouldKeepLeading: () => true },
     call: async (to, method) => {
-      expect(method).toBe(PEER_CALLS.disk);
+      expect(method).toBe(PEER_CALLS.fitness);
       this.asked.push(to);
       this.onAsked();
       if (this.deaf.has(to)) throw new CallError('UNAVAILABLE', 'METHOD_UNKNOWN', 'no such call', { sent: true });
-      return encodeJson({ full: this.others.has(to), ...(this.stalledOthers.has(to) && { stalled: true }) });
+      return encodeJson({
+        full: this.others.has(to),
+        memory: this.exhaustedOthers.has(to) ? 'exhausted' : 'enough',
+        ...(this.stalledOthers.has(to) && { stalled: true }),
+      });
     },
     handOver: async (to) => void this.handedTo.push(to),
     nameOf: (id) => id,
@@ -87,7 +96,7 @@ describe('a leader whose disk is full', () => {
   });
 
   test('tells its peers', () => {
-    expect(decodeJson(world.disk.serve())).toEqual({ full: true, stalled: false });
+    expect(decodeJson(world.disk.serve())).toMatchObject({ full: true, stalled: false });
   });
 });
 
@@ -101,7 +110,18 @@ test('a leader whose disk is stalled hands over only if a majority can store vot
   expect(world.handedTo).toEqual([idOf(2)]);
 });
 
+test('a leader whose memory is exhausted hands over only to a voter that takes payments', async () => {
+  const world = Object.assign(new World(), { full: false, memory: 'exhausted' as const });
+  world.exhaustedOthers.add(idOf(2)).add(idOf(3));
+  await world.disk.step();
+  expect(world.handedTo).toEqual([]);
+  world.exhaustedOthers.delete(idOf(3));
+  await world.disk.step();
+  expect(world.handedTo).toEqual([idOf(3)]);
+});
+
 test.each([
+  ['has no memory left', 'exhaustedOthers'],
   ['has a full disk', 'others'],
   ['has a hung disk', 'stalledOthers'],
   ['does not answer', 'deaf'],
@@ -120,7 +140,7 @@ test.each([
       {
         id: 1,
         replica: Object.assign(world, { leaderId: idOf(1) }),
-        diskHandover: world.disk,
+        handover: world.disk,
         leadership: { handOver },
       },
     ],
