@@ -17,6 +17,7 @@ import { FaultCounts } from './fault-counts';
 import { FaultPlan, type FaultKind, kindsNotFor } from './fault-plan';
 import { GroupChecks } from './group-checks';
 import { type GroupMember, nameInGroup } from './group-member';
+import { hasLastingFaults, LastingFaults, withDefaultReplicas } from './lasting-faults';
 import { LateSteps } from './late-steps';
 import { describeMessage, Network } from './network';
 import { OnePartitionScenario } from './one-partition-scenario';
@@ -115,6 +116,7 @@ export class Simulation implements SimWorld {
   constructor(readonly options: SimulationOptions) {
     this.trace = new Trace(() => this.time.now, options.everyLine);
     this.settings = drawSettings(this.random('settings'));
+    if (hasLastingFaults(options)) this.settings = withDefaultReplicas(this.settings);
     this.oldRules = rulesUpTo(options.rules);
     this.partitions = options.partitions ?? 1;
     this.history = new ClientHistory(this.partitions > 1);
@@ -145,7 +147,8 @@ export class Simulation implements SimWorld {
     timeZoneOf('Europe/Berlin', Date.now());
     try {
       await this.format();
-      const scenario = this.partitions > 1 ? new PartitionedScenario(this) : new OnePartitionScenario(this);
+      const PassingFaults = this.partitions > 1 ? PartitionedScenario : OnePartitionScenario;
+      const scenario = hasLastingFaults(this.options) ? new LastingFaults(this) : new PassingFaults(this);
       const history = await scenario.run();
       const total = (count: (group: GroupChecks) => number): number =>
         this.groups.reduce((sum, group) => sum + count(group), 0);
