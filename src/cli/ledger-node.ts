@@ -116,8 +116,8 @@ async function main(): Promise<void> {
     optimiseEarly();
     // From here on, the running node reports uncaught errors in its own log.
     stopReporting();
-    const fillDemo = async (address: string): Promise<void> =>
-      (await import('./demo/fill-demo.js')).fillDemo(address, config.database.kind !== 'off');
+    const fillDemo = async (address: string, folder: string): Promise<{ statement?: string }> =>
+      (await import('./demo/fill-demo.js')).fillDemo(address, folder, config.database.kind !== 'off');
     process.exitCode = await runNode(config, config.demo ? fillDemo : undefined);
   });
   try {

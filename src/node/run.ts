@@ -10,8 +10,8 @@ import { LedgerNode } from './ledger-node';
 /** Time limit for a shutdown. The next start recovers anything that was not closed by then. */
 const STOP_TIMEOUT_MS = 9_500;
 
-/** Writes the data of `--demo` to the node at a gRPC address. */
-type FillDemo = (address: string) => Promise<void>;
+/** Writes the data of `--demo` to the node at a gRPC address, and a bank statement to the folder. */
+type FillDemo = (address: string, folder: string) => Promise<{ readonly statement?: string }>;
 
 /**
  * Runs a node until a signal stops it. The node stays a member of its cluster.
@@ -37,7 +37,7 @@ export async function runNode(initialConfig: NodeConfig, fillDemo?: FillDemo): P
   process.on('unhandledRejection', fatal);
   try {
     const node = new LedgerNode(config, log, fatal, { environment: process.env, isTemporary: config.dev });
-    return await runUntilStopped(node, log, fillDemo);
+    return await runUntilStopped(node, log, fillDemo && (() => fillDemo(node.addresses.rpc, config.dataDir)));
   } finally {
     if (config.dev) await rm(config.dataDir, { recursive: true, force: true });
   }
@@ -46,15 +46,18 @@ export async function runNode(initialConfig: NodeConfig, fillDemo?: FillDemo): P
 async function runUntilStopped(
   node: LedgerNode,
   log: ReturnType<typeof nodeLogger>,
-  fillDemo?: FillDemo,
+  fillDemo?: () => ReturnType<FillDemo>,
 ): Promise<number> {
   const stopped = Promise.race([stopOnSignals(node, log), stopWhenRemoved(node, log)]);
   try {
     await node.start();
     if (fillDemo) {
-      await Promise.race([fillDemo(node.addresses.rpc), stopped]);
+      const files = await Promise.race([fillDemo(), stopped.then(() => ({}))]);
       if (!node.isStopping)
-        log.info({ http: node.addresses.http }, 'the demo data is ready; open the console at the HTTP address');
+        log.info(
+          { http: node.addresses.http, ...files },
+          'the demo data is ready; open the console at the HTTP address',
+        );
     }
   } catch (error) {
     if (node.isStopping) return stopped;

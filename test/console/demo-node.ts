@@ -6,7 +6,7 @@ import { freePorts } from '../../src/bench/free-ports';
 const PROGRAM = join(__dirname, '..', '..', 'dist', 'cli', 'ledger-node.js');
 
 /** Runs `ledger-node --dev --demo` on free ports, and resolves once it reports that its data is ready. */
-export async function startDemo(): Promise<{ url: string; stop: () => Promise<void> }> {
+export async function startDemo(): Promise<{ url: string; rpc: string; statement: string; stop: () => Promise<void> }> {
   const [rpc, gossip, http] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`) as [string, string, string];
   const flags = ['--dev', '--demo', '--rpc-addr', rpc, '--bind-addr', gossip, '--http-addr', http];
   const node = spawn(process.execPath, [PROGRAM, ...flags], { stdio: ['ignore', 'pipe', 'pipe'] });
@@ -20,5 +20,5 @@ export async function startDemo(): Promise<{ url: string; stop: () => Promise<vo
   const stop = async (): Promise<void> => {
     if (node.kill('SIGTERM')) await once(node, 'exit');
   };
-  return { url: `http://${http}/`, stop };
+  return { url: `http://${http}/`, rpc, statement: /"statement":"(.*?)"/.exec(output)![1]!, stop };
 }

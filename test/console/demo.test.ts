@@ -1,12 +1,30 @@
 import { spawnSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
+import { readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
+import { LedgerClient } from '../../src/client';
 import { startDemo } from './demo-node';
 
 const MAX_TRIES = 600;
 
+async function checkControlsAndStatement(rpc: string, statement: string): Promise<void> {
+  const client = await LedgerClient.connect({ addresses: [rpc], timeoutMs: 120_000 });
+  try {
+    expect((await client.account('customers:felix:cash')).account.frozen).toBe('debits');
+    expect((await client.account('customers:greta:cash')).account.spendingLimits).toMatchObject([{ amount: '200.00' }]);
+    expect((await client.balance('customers:hugo:cash')).available).toBe('-40.00');
+    expect(await client.accounting.reconcile('bank:eur', readFileSync(statement))).toMatchObject({
+      onlyAtBank: [{ amount: '-9.50' }],
+      onlyInLedger: [{ transfer: 'withdrawal-greta' }],
+      balances: { unexplained: '0.00' },
+    });
+  } finally {
+    await client.close();
+  }
+}
+
 test('--dev --demo starts with three months of orders, and serves their summary and its own metrics', async () => {
-  const { stop, url } = await startDemo();
+  const { stop, url, rpc, statement } = await startDemo();
   const get = async (path: string) => (await fetch(`${url}api/v1/${path}`)).json() as Promise<any>;
   try {
     const { days, ...activity } = await get('ledgers/EUR/activity');
@@ -25,6 +43,7 @@ test('--dev --demo starts with three months of orders, and serves their summary 
     expect((await get('search?q=order%3D1234')).transfers[0].transaction).toBe('order-1234');
     expect(await get('search?q=%25')).toEqual({ accounts: [], transfers: [] });
     expect((await get('search?q=%00')).code).toBe('filter_invalid');
+    await checkControlsAndStatement(rpc, statement);
     const hasWrites = (sample): boolean => sample.records_per_second > 0 && sample.write_p99_ms > 0;
     // On a fast machine, the demo data is complete before the first sample.
     const body = JSON.stringify({ from: 'Alice', to: 'Bob', amount: '1', ledger: 'USD' });

@@ -1,15 +1,30 @@
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { LedgerClient } from '../../client';
-import { writeMarketplaceData } from './marketplace-data';
+import { bankStatement } from './bank-statement';
+import { addControls, writeMarketplaceData } from './marketplace-data';
 
 const TIMEOUT_MS = 300_000;
 
-/** Writes the demo data through the public API of the node at this gRPC address. */
-export async function fillDemo(address: string, hasProjection: boolean): Promise<void> {
+/**
+ * Writes the demo data through the public API of the node at this gRPC address.
+ * @returns the path of a bank statement in the folder, if the node has the projection that reconciling needs
+ */
+export async function fillDemo(
+  address: string,
+  folder: string,
+  hasProjection: boolean,
+): Promise<{ statement?: string }> {
   const client = await LedgerClient.connect({ addresses: [address], timeoutMs: TIMEOUT_MS });
   try {
     await writeMarketplaceData(client);
+    await addControls(client);
+    if (!hasProjection) return {};
     // The console needs the projection, so the demo is ready only once the projection has caught up.
-    if (hasProjection) await client.accounting.trialBalance('EUR', { depth: 1 });
+    await client.accounting.trialBalance('EUR', { depth: 1 });
+    const statement = join(folder, 'bank-statement.csv');
+    await writeFile(statement, await bankStatement(client));
+    return { statement };
   } finally {
     await client.close();
   }

@@ -4,7 +4,7 @@ import { type LedgerClient } from '../../client';
 import { formatMinor } from '../../ledger/commands/amounts';
 
 const LEDGER = 'EUR';
-const BANK_ACCOUNT = 'bank:eur';
+export const BANK_ACCOUNT = 'bank:eur';
 const DAYS = 91;
 const DAY_MS = 86_400_000;
 const MAX_WRITE_MS = 120_000;
@@ -227,4 +227,22 @@ export async function writeMarketplaceData(client: LedgerClient, days = DAYS): P
   await marketplace.open(startMs);
   for (let day = 0; day < days; day++) await marketplace.trade(day, startMs + day * DAY_MS);
   await marketplace.finish();
+}
+
+/** Freezes one customer, limits another who then withdraws money, and overdraws a third with a chargeback. */
+export async function addControls(client: LedgerClient): Promise<void> {
+  const [frozen, limited, overdrawn] = [cashAccountOf('felix'), cashAccountOf('greta'), cashAccountOf('hugo')];
+  const updates = await client.updateAccounts([
+    { account: frozen, frozen: 'debits' },
+    { account: limited, spendingLimits: [{ per: 'day', amount: '200.00', count: 10 }] },
+  ]);
+  updates.forEach(assertSucceeded);
+  const { posted } = await client.balance(overdrawn);
+  const chargeback = formatMinor(BigInt(posted.replace('.', '')) + 4_000n, 2);
+  for (const transfer of [
+    { id: 'chargeback-hugo', debitAccount: overdrawn, creditAccount: BANK_ACCOUNT, amount: chargeback, force: true },
+    { id: 'deposit-greta', debitAccount: BANK_ACCOUNT, creditAccount: limited, amount: '100.00' },
+    { id: 'withdrawal-greta', debitAccount: limited, creditAccount: BANK_ACCOUNT, amount: '60.00' },
+  ])
+    await retryUntilComplete(() => client.transfer(transfer));
 }
