@@ -328,6 +328,7 @@ export const accountChanges = listOf(
       closed: flag,
       labels: labelChange,
       frozen: oneOf('none', 'debits', 'credits', 'all'),
+      locked: flag,
       spendingLimits: (given) => (given === 'default' ? undefined : spendingLimits(given)),
     },
     { hints: { name: 'account' }, isReturned: isFieldOfReturnedAccount },

@@ -1,8 +1,9 @@
 /** Makes unary calls: chooses a server and retries until the call times out. */
+import { randomUUID } from 'node:crypto';
 import { CallBatcher, MAX_BATCH_CALLS, type Method } from './batching/call-batcher';
 import { CallWindow } from './batching/call-window';
 import { type UnaryMethod } from './connection';
-import { RULES_WITH_CONTROLS, hasControlFields } from './control-fields';
+import { NEWEST_REQUIRED_RULES, requiredRulesOf } from './control-fields';
 import { type Directory, GET_SERVERS_METHOD } from './directory';
 import { sleep, type ServerConnection, type Timers, unlessAborted } from './environment';
 import {
@@ -110,15 +111,16 @@ export class Caller {
 
   /** Whether `input` has fields that some servers may ignore. If so, it may be sent only after `confirmControls`. */
   mustConfirm(input: unknown): boolean {
-    return this.options.directory.rulesVersion < RULES_WITH_CONTROLS && hasControlFields(input);
+    const { rulesVersion } = this.options.directory;
+    return rulesVersion < NEWEST_REQUIRED_RULES && rulesVersion < requiredRulesOf(input);
   }
 
-  /** Rejects with RULES_TOO_OLD unless all nodes know the controls. */
-  async confirmControls({ signal, timeoutMs }: CallLimits): Promise<void> {
+  /** Rejects with RULES_TOO_OLD unless all nodes know the fields of `input`. */
+  async confirmControls({ signal, timeoutMs }: CallLimits, input: unknown): Promise<void> {
     const plan = { target: 'leader', kind: 'read', signal, timeoutMs } as const;
     const { rules_version: version } = await this.unary(plan, GET_SERVERS_METHOD, { confirm_rules: true });
-    if (version < RULES_WITH_CONTROLS) {
-      const message = 'Older nodes would ignore the controls in this request, so it was not sent. Upgrade all nodes.';
+    if (version < requiredRulesOf(input)) {
+      const message = 'Older nodes would ignore some fields of this request, so it was not sent. Upgrade all nodes.';
       throw new LedgerError('FAILED_PRECONDITION', 'RULES_TOO_OLD', message);
     }
     this.options.directory.rulesVersion = version;
@@ -130,7 +132,9 @@ export class Caller {
     method: UnaryMethod<Request, Response>,
     request: Request,
   ): Promise<Response> {
-    return this.call(plan, (server, timeoutMs) => server.unary(method, request, timeoutMs));
+    // All attempts share a key, so that a delayed one cannot undo a later change.
+    const key = plan.kind === 'idempotent' ? randomUUID() : undefined;
+    return this.call(plan, (server, timeoutMs) => server.unary(method, request, timeoutMs, undefined, key));
   }
 
   /**

@@ -88,18 +88,17 @@ export class Connection {
     request: Request,
     timeoutMs: number,
     signal?: AbortSignal,
+    idempotencyKey?: string,
   ): Promise<Response> {
     const deadline = Date.now() + timeoutMs;
     const { client } = await this.admittedLink(timeoutMs);
     const noteLeader = (metadata: Metadata): void => this.noteLeader(metadata);
     const span = startSpan(method.path.slice(1));
-    if (span === undefined) return unary(client, this.address, method, request, { deadline, signal }, noteLeader);
-    const requestMetadata = new Metadata();
-    requestMetadata.set('traceparent', span.traceparent);
-    return inSpan(
-      span,
-      unary(client, this.address, method, request, { deadline, signal }, noteLeader, requestMetadata),
-    );
+    const metadata = new Metadata();
+    if (span) metadata.set('traceparent', span.traceparent);
+    if (idempotencyKey !== undefined) metadata.set('idempotency-key', idempotencyKey);
+    const response = unary(client, this.address, method, request, { deadline, signal }, noteLeader, metadata);
+    return span ? inSpan(span, response) : response;
   }
 
   /**

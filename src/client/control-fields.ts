@@ -1,14 +1,27 @@
-/** Recognizes the arguments that a server from before the controls would silently ignore. */
+/** Recognizes the arguments that a server of an older release would silently ignore. */
 import { isObject } from '../platform/values';
 
 /** The first rules version with the controls. All nodes support a version before it becomes active. */
-export const RULES_WITH_CONTROLS = 5;
+const RULES_WITH_CONTROLS = 5;
+export const NEWEST_REQUIRED_RULES = 6;
 
 const CONTROLS = ['force', 'returnBalances', 'frozen', 'spendingLimits', 'overdrawn', 'keep', 'postedLessHoldsGte'];
 const NESTED_LISTS = ['accounts', 'transfers', 'from', 'if', 'transactionIf'];
 
-/** @param input a validated argument of any call */
-export function hasControlFields(input: unknown): boolean {
+/** Returns the rules version that a validated argument of any call needs, or 0. */
+export function requiredRulesOf(input: unknown): number {
+  if (hasFieldsOfRules6(input)) return NEWEST_REQUIRED_RULES;
+  return hasControlFields(input) ? RULES_WITH_CONTROLS : 0;
+}
+
+function hasFieldsOfRules6(input: unknown): boolean {
+  if (Array.isArray(input)) return input.some(hasFieldsOfRules6);
+  if (!isObject(input)) return false;
+  const { share, locked, divide, accounts } = input;
+  return (share ?? locked) !== undefined || divide === 'in_order' || hasFieldsOfRules6(accounts);
+}
+
+function hasControlFields(input: unknown): boolean {
   if (Array.isArray(input)) return input.some(hasControlFields);
   if (!isObject(input)) return false;
   const { to } = input;

@@ -169,8 +169,7 @@ export class LedgerCalls {
     change: LabelChange,
     options: Timed<CallOptions>,
   ): Promise<TransferView & { readonly position: ReadPosition }> {
-    const request = LEDGER_SERVICE.LabelTransfer.requestSerialize({ id, ...labelChangeToWire(change) });
-    const response = await this.batchedWrite(options, LEDGER_SERVICE.LabelTransfer, request);
+    const response = await this.write(options, LEDGER_SERVICE.LabelTransfer, { id, ...labelChangeToWire(change) });
     return printable({ ...transferView(response.transfer), position: this.recordPosition(response.position) });
   }
 
@@ -257,7 +256,7 @@ export class LedgerCalls {
   }
 
   async listAccounts(options: Timed<ListOptions>): Promise<AccountPage> {
-    if (this.caller.mustConfirm(options)) await this.caller.confirmControls(options);
+    if (this.caller.mustConfirm(options)) await this.caller.confirmControls(options, options);
     const { ledger = '', pageSize = 0, pageToken = '', prefix = '' } = options;
     const consistency = this.consistency(options);
     const request = {

@@ -48,10 +48,12 @@ const AMBIGUOUS_FIELDS: ReadonlySet<string> = new Set([
 
 const RETURNED_ACCOUNT_FIELDS: ReadonlySet<string> = new Set([
   'closed',
+  'freezeLocked',
   'frozen',
   'handle',
   'importedTime',
   'ledger',
+  'limitsLocked',
   'metadata',
   'name',
   'openedAt',

@@ -404,6 +404,8 @@ export interface AccountChange {
   /** `true` closes the account, `false` reopens it. */
   readonly closed?: boolean;
   readonly frozen?: Freeze;
+  /** For administrators: locks or unlocks the freeze and the limits that this change names, or both if it names neither. */
+  readonly locked?: boolean;
   /** Replaces all spending limits. `[]` means none, and `'default'` means those of the chart. */
   readonly spendingLimits?: readonly SpendingLimit[] | 'default';
   readonly labels?: LabelChange;
@@ -472,6 +474,9 @@ export interface AccountView {
   readonly closed: boolean;
   /** Omitted if nothing is frozen. */
   readonly frozen?: Freeze;
+  /** Set if only an administrator can change the freeze, or the limits. The chart can lock the limits as well. */
+  readonly freezeLocked?: true;
+  readonly limitsLocked?: true;
   /** These two are omitted if neither the account nor its chart entry states any limits. */
   readonly spendingLimits?: readonly SpendingLimitView[];
   readonly spendingLimitsFromChart?: boolean;

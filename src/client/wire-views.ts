@@ -99,6 +99,7 @@ export function accountUpdateToWire(change: AccountChange): wire.AccountUpdateOu
     ...(closed === undefined ? {} : { closed }),
     ...labelChangeToWire(change.labels),
     ...(change.frozen && { frozen: change.frozen }),
+    ...(change.locked !== undefined && { locked: change.locked }),
     spending_limits: spendingSettingToWire(change.spendingLimits),
   };
 }
@@ -175,6 +176,8 @@ export function accountView(account: wire.Account | null): AccountView {
     importedTime: Number(imported_time),
     ...(account?.labels.length && { labels: labelsFromWire(account.labels) }),
     ...(account?.frozen && { frozen: account.frozen as Freeze }),
+    ...(account?.freeze_locked && { freezeLocked: true }),
+    ...(account?.limits_locked && { limitsLocked: true }),
     ...(account?.spending_limits && {
       spendingLimits: account.spending_limits.limits.map(spendingLimitView),
       spendingLimitsFromChart: account.spending_limits.from_chart,

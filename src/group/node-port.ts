@@ -411,6 +411,8 @@ export interface ConsumerChange {
   readonly stream: string;
   /** The consumer's new positions in some partitions, its first positions, or `delete` to delete the consumer. */
   readonly to: readonly Omit<AssignedPartition, 'epoch'>[] | FirstPositions | 'delete';
+  /** See `ChangeGuard.key`. */
+  readonly key?: string | undefined;
 }
 
 /** Where a consumer starts. They are ignored if the consumer exists. */

@@ -20,6 +20,7 @@ import { type ApplyContext } from './rules/apply-context';
 import { MoneyRules } from './rules/money-rules';
 import { NoteKind, noteKey } from './tables/note-table';
 import { COORDINATOR_VERSION, type Tables } from './tables/tables';
+import { applyOnce } from './rules/change-keys';
 
 /** All rules of one state. */
 export class RuleSet {
@@ -58,7 +59,7 @@ export class RuleSet {
   /** Applies a command that takes one record. Returns false, without an outcome, if it is malformed. */
   apply(command: Exclude<Command, MetadataCommand>): boolean {
     const rule = RULES[command.kind] as Rule<Command>;
-    return rule(command, this, this.context) !== false;
+    return applyOnce(this.tables, command, this.context, () => rule(command, this, this.context));
   }
 
   /** Like `apply`, for a step whose transfer is still encoded. */

@@ -39,6 +39,12 @@ export const RULES_VERSIONS: readonly RulesVersion[] = [
       'one decision and one time for a cross-partition request, retention limits of streams, forced transfers, freezes and spending limits',
     apply: (state, batch, payload) => state.apply(batch, payload),
   },
+  {
+    version: 6,
+    description:
+      'net amounts and shares of whole transactions, forced posts without an open hold, locked settings, idempotency keys for changes',
+    apply: (state, batch, payload) => state.apply(batch, payload),
+  },
 ];
 
 /**

@@ -1,9 +1,10 @@
 /**
- * Finds the parts of a transfer: the changes that left its hold open, or its reversals. A hold cannot be reversed, so
- * no transfer has both. Each part's row refers to the previous part, and their number is unlimited.
+ * Finds the parts of a transfer: the changes and posts that did not end its hold, or its reversals. A hold cannot be
+ * reversed, so no transfer has both. Each part's row refers to the previous part, and their number is unlimited.
  */
 import { type Tables } from './tables/tables';
 import { TransferExtras } from './tables/transfer-extras';
+import { newestPartOfHold } from './tables/hold-status';
 
 /** Selects the newest `limit` parts, or the newest ones that precede the part with the canonical id `before`. */
 export interface PartsPage {
@@ -66,10 +67,10 @@ export class PostFinder {
   }
 
   private oldestOfHold(hold: number, limit: number): Uint32Array {
-    const { holds, transfers } = this.tables;
+    const { transfers } = this.tables;
     const remembered = this.searches.get(hold);
     const earlier = remembered?.limit === limit ? remembered : undefined;
-    const newest = earlier?.posts.length === limit ? earlier.newest : holds.lastChange(hold);
+    const newest = earlier?.posts.length === limit ? earlier.newest : newestPartOfHold(this.tables, hold);
     const added: number[] = [];
     let visited = 0;
     for (let row = newest; row > (earlier?.newest ?? -1); row = previousPart(transfers, row), visited++)

@@ -110,6 +110,9 @@ export const ResultCode = {
   DEBIT_ACCOUNT_FROZEN: 80,
   CREDIT_ACCOUNT_FROZEN: 81,
   SPENDING_LIMIT_EXCEEDED: 82,
+  AMOUNT_NOT_DIVISIBLE: 83,
+  SETTING_LOCKED: 84,
+  EXISTS_WITH_DIFFERENT_CHANGE: 85,
 } as const;
 
 export const Rounding = {
@@ -151,6 +154,8 @@ export interface Account<N = string> {
   labels: Label[];
   frozen?: string;
   spending_limits: SpendingLimits<N> | null;
+  freeze_locked?: boolean;
+  limits_locked?: boolean;
 }
 
 export interface AccountOut {
@@ -167,6 +172,8 @@ export interface AccountOut {
   labels?: LabelOut[];
   frozen?: string;
   spending_limits?: SpendingLimitsOut | null;
+  freeze_locked?: boolean;
+  limits_locked?: boolean;
 }
 
 export interface AccountSpec<N = string> {
@@ -207,6 +214,7 @@ export interface AccountUpdate<N = string> {
   delete_labels: string[];
   frozen?: string;
   spending_limits: SpendingLimits<N> | null;
+  locked?: boolean;
 }
 
 export interface AccountUpdateOut {
@@ -221,6 +229,7 @@ export interface AccountUpdateOut {
   delete_labels?: string[];
   frozen?: string;
   spending_limits?: SpendingLimitsOut | null;
+  locked?: boolean;
 }
 
 export interface AppliedCounts {
@@ -337,6 +346,16 @@ export interface BatchedResultOut {
   status?: Buffer;
 }
 
+export interface ChangeGuard {
+  key: Buffer;
+  obeys_locks: boolean;
+}
+
+export interface ChangeGuardOut {
+  key?: Buffer;
+  obeys_locks?: boolean;
+}
+
 export interface ChartEntry<N = string> {
   pattern: string;
   type: number;
@@ -344,6 +363,7 @@ export interface ChartEntry<N = string> {
   default_min_balance: Buffer;
   default_max_balance: Buffer;
   spending_limits: LoggedSpendingLimit<N>[];
+  locked: boolean;
 }
 
 export interface ChartEntryOut {
@@ -353,6 +373,7 @@ export interface ChartEntryOut {
   default_min_balance?: Buffer;
   default_max_balance?: Buffer;
   spending_limits?: LoggedSpendingLimitOut[];
+  locked?: boolean;
 }
 
 export interface ChartEntrySpec<N = string> {
@@ -495,12 +516,14 @@ export interface CommitPositions<N = string> {
   consumer: string;
   stream: string;
   positions: ConsumerPosition<N>[];
+  guard: ChangeGuard | null;
 }
 
 export interface CommitPositionsOut {
   consumer?: string;
   stream?: string;
   positions?: ConsumerPositionOut[];
+  guard?: ChangeGuardOut | null;
 }
 
 export interface CommitRound<N = string> {
@@ -567,12 +590,14 @@ export interface CreateAccessKey {
   name: string;
   hash: Buffer;
   created_by: string;
+  guard: ChangeGuard | null;
 }
 
 export interface CreateAccessKeyOut {
   name?: string;
   hash?: Buffer;
   created_by?: string;
+  guard?: ChangeGuardOut | null;
 }
 
 export interface CreateLedger {
@@ -617,6 +642,7 @@ export interface CreateStream<N = string> {
   retention_bytes: N;
   retention_ms: N;
   is_update: boolean;
+  guard: ChangeGuard | null;
 }
 
 export interface CreateStreamOut {
@@ -625,6 +651,7 @@ export interface CreateStreamOut {
   retention_bytes?: Int64;
   retention_ms?: Int64;
   is_update?: boolean;
+  guard?: ChangeGuardOut | null;
 }
 
 export interface CreateTransfersRequest<N = string> {
@@ -655,6 +682,7 @@ export interface CreateWebhook<N = string> {
   from: N;
   created_by: string;
   others: N[];
+  guard: ChangeGuard | null;
 }
 
 export interface CreateWebhookOut {
@@ -665,6 +693,7 @@ export interface CreateWebhookOut {
   from?: Int64;
   created_by?: string;
   others?: Int64[];
+  guard?: ChangeGuardOut | null;
 }
 
 export interface DecideCrossing<N = string> {
@@ -690,27 +719,33 @@ export interface DecideCrossingOut {
 export interface DeleteConsumer {
   consumer: string;
   stream: string;
+  guard: ChangeGuard | null;
 }
 
 export interface DeleteConsumerOut {
   consumer?: string;
   stream?: string;
+  guard?: ChangeGuardOut | null;
 }
 
 export interface DeleteStream {
   name: string;
+  guard: ChangeGuard | null;
 }
 
 export interface DeleteStreamOut {
   name?: string;
+  guard?: ChangeGuardOut | null;
 }
 
 export interface DeleteWebhook {
   name: string;
+  guard: ChangeGuard | null;
 }
 
 export interface DeleteWebhookOut {
   name?: string;
+  guard?: ChangeGuardOut | null;
 }
 
 export interface DryRunRequest<N = string> {
@@ -982,6 +1017,8 @@ export interface FollowUpRequest<N = string> {
   id: string;
   amount?: string;
   keep_rest: boolean;
+  share?: string;
+  divide?: string;
   code: number;
   user_data: N;
   metadata: Buffer;
@@ -998,6 +1035,8 @@ export interface FollowUpRequestOut {
   id?: string;
   amount?: string;
   keep_rest?: boolean;
+  share?: string;
+  divide?: string;
   code?: number;
   user_data?: Int64;
   metadata?: Buffer;
@@ -1292,6 +1331,7 @@ export interface GetTransactionResponse<N = string> {
   transfers: TransactionMember<N>[];
   totals: TransactionTotals | null;
   position: ReadPosition<N> | null;
+  net_totals: TransactionTotals | null;
 }
 
 export interface GetTransactionResponseOut {
@@ -1303,6 +1343,7 @@ export interface GetTransactionResponseOut {
   transfers?: TransactionMemberOut[];
   totals?: TransactionTotalsOut | null;
   position?: ReadPositionOut | null;
+  net_totals?: TransactionTotalsOut | null;
 }
 
 export interface GetTransferRequest<N = string> {
@@ -1420,6 +1461,7 @@ export interface LabelTransfer<N = string> {
   index: number;
   size: number;
   seen: Labels | null;
+  guard: ChangeGuard | null;
 }
 
 export interface LabelTransferOut {
@@ -1433,6 +1475,7 @@ export interface LabelTransferOut {
   index?: number;
   size?: number;
   seen?: LabelsOut | null;
+  guard?: ChangeGuardOut | null;
 }
 
 export interface LabelTransferRequest {
@@ -1913,6 +1956,7 @@ export interface OpenAccount<N = string> {
   imported_time: N;
   spending_limits: LoggedSpendingLimits<N> | null;
   labels: Labels | null;
+  guard: ChangeGuard | null;
 }
 
 export interface OpenAccountOut {
@@ -1927,6 +1971,7 @@ export interface OpenAccountOut {
   imported_time?: Int64;
   spending_limits?: LoggedSpendingLimitsOut | null;
   labels?: LabelsOut | null;
+  guard?: ChangeGuardOut | null;
 }
 
 export interface OpenAccountResult<N = string> {
@@ -2195,12 +2240,14 @@ export interface ReportWebhook {
   name: string;
   state: number;
   reason: string;
+  guard: ChangeGuard | null;
 }
 
 export interface ReportWebhookOut {
   name?: string;
   state?: number;
   reason?: string;
+  guard?: ChangeGuardOut | null;
 }
 
 export interface ReserveCrossing<N = string> {
@@ -2257,22 +2304,26 @@ export interface ResolveCrossingOut {
 
 export interface RevokeAccessKey {
   name: string;
+  guard: ChangeGuard | null;
 }
 
 export interface RevokeAccessKeyOut {
   name?: string;
+  guard?: ChangeGuardOut | null;
 }
 
 export interface RotateWebhookSecret<N = string> {
   name: string;
   secret: Buffer;
   overlap_ms: N;
+  guard: ChangeGuard | null;
 }
 
 export interface RotateWebhookSecretOut {
   name?: string;
   secret?: Buffer;
   overlap_ms?: Int64;
+  guard?: ChangeGuardOut | null;
 }
 
 export interface RoundDelivery<N = string> {
@@ -2469,10 +2520,12 @@ export interface SendSourceOut {
 
 export interface SetAccessPolicy {
   policy: string;
+  guard: ChangeGuard | null;
 }
 
 export interface SetAccessPolicyOut {
   policy?: string;
+  guard?: ChangeGuardOut | null;
 }
 
 export interface SetChart<N = string> {
@@ -2480,6 +2533,7 @@ export interface SetChart<N = string> {
   strict: boolean;
   entries: ChartEntry<N>[];
   revision: N;
+  guard: ChangeGuard | null;
 }
 
 export interface SetChartOut {
@@ -2487,6 +2541,7 @@ export interface SetChartOut {
   strict?: boolean;
   entries?: ChartEntryOut[];
   revision?: Int64;
+  guard?: ChangeGuardOut | null;
 }
 
 export interface SetChartRequest<N = string> {
@@ -2512,11 +2567,13 @@ export interface SetDedupAgeOut {
 export interface SetReplication {
   replicas: number;
   cluster_id: string;
+  guard: ChangeGuard | null;
 }
 
 export interface SetReplicationOut {
   replicas?: number;
   cluster_id?: string;
+  guard?: ChangeGuardOut | null;
 }
 
 export interface SettleCrossing<N = string> {
@@ -2643,6 +2700,16 @@ export interface SplitDestinationOut {
   max?: string;
 }
 
+export interface SplitListedHold<N = string> {
+  id: string;
+  post_count: N;
+}
+
+export interface SplitListedHoldOut {
+  id?: string;
+  post_count?: Int64;
+}
+
 export interface SplitOpenHold {
   id: string;
   amount: string;
@@ -2676,6 +2743,9 @@ export interface SplitRequest<N = string> {
   force: boolean;
   return_balances: boolean;
   unforced_accounts: string[];
+  share: string;
+  in_order: boolean;
+  listed_holds: SplitListedHold<N>[];
   may_wait: boolean;
   lists_refusal: boolean;
   result_without_legs: number;
@@ -2704,6 +2774,9 @@ export interface SplitRequestOut {
   force?: boolean;
   return_balances?: boolean;
   unforced_accounts?: string[];
+  share?: string;
+  in_order?: boolean;
+  listed_holds?: SplitListedHoldOut[];
   may_wait?: boolean;
   lists_refusal?: boolean;
   result_without_legs?: number;
@@ -3141,7 +3214,10 @@ export interface UpdateAccount<N = string> {
   closed: number;
   frozen: number;
   spending_limits: LoggedSpendingLimits<N> | null;
+  freeze_locked: number;
+  limits_locked: number;
   labels: LabelChange | null;
+  guard: ChangeGuard | null;
 }
 
 export interface UpdateAccountOut {
@@ -3154,7 +3230,10 @@ export interface UpdateAccountOut {
   closed?: number;
   frozen?: number;
   spending_limits?: LoggedSpendingLimitsOut | null;
+  freeze_locked?: number;
+  limits_locked?: number;
   labels?: LabelChangeOut | null;
+  guard?: ChangeGuardOut | null;
 }
 
 export interface UpdateAccountsRequest<N = string> {
@@ -3260,6 +3339,7 @@ export interface Messages {
   'ledger.v1.BatchError': MessageTypeDefinition<BatchErrorOut, BatchError>;
   'ledger.v1.BatchedCall': MessageTypeDefinition<BatchedCallOut, BatchedCall>;
   'ledger.v1.BatchedResult': MessageTypeDefinition<BatchedResultOut, BatchedResult>;
+  'ledger.v1.ChangeGuard': MessageTypeDefinition<ChangeGuardOut, ChangeGuard>;
   'ledger.v1.ChartEntry': MessageTypeDefinition<ChartEntryOut, ChartEntry>;
   'ledger.v1.ChartEntrySpec': MessageTypeDefinition<ChartEntrySpecOut, ChartEntrySpec>;
   'ledger.v1.ChartResponse': MessageTypeDefinition<ChartResponseOut, ChartResponse>;
@@ -3405,6 +3485,7 @@ export interface Messages {
   'ledger.v1.SpendingLimits': MessageTypeDefinition<SpendingLimitsOut, SpendingLimits>;
   'ledger.v1.Split': MessageTypeDefinition<SplitOut, Split>;
   'ledger.v1.SplitDestination': MessageTypeDefinition<SplitDestinationOut, SplitDestination>;
+  'ledger.v1.SplitListedHold': MessageTypeDefinition<SplitListedHoldOut, SplitListedHold>;
   'ledger.v1.SplitOpenHold': MessageTypeDefinition<SplitOpenHoldOut, SplitOpenHold>;
   'ledger.v1.SplitRequest': MessageTypeDefinition<SplitRequestOut, SplitRequest>;
   'ledger.v1.SplitSource': MessageTypeDefinition<SplitSourceOut, SplitSource>;

@@ -537,6 +537,9 @@ export const SCHEMA: object = {
                 _frozen: {
                   oneof: ["frozen"],
                 },
+                _locked: {
+                  oneof: ["locked"],
+                },
               },
               fields: {
                 account: {"type":"string","id":1},
@@ -550,6 +553,7 @@ export const SCHEMA: object = {
                 delete_labels: {"rule":"repeated","type":"string","id":41},
                 frozen: {"type":"string","id":42,"options":{"proto3_optional":true}},
                 spending_limits: {"type":"SpendingLimits","id":43},
+                locked: {"type":"bool","id":44,"options":{"proto3_optional":true}},
               },
             },
             UpdateAccountsRequest: {
@@ -667,6 +671,12 @@ export const SCHEMA: object = {
                 _frozen: {
                   oneof: ["frozen"],
                 },
+                _freeze_locked: {
+                  oneof: ["freeze_locked"],
+                },
+                _limits_locked: {
+                  oneof: ["limits_locked"],
+                },
               },
               fields: {
                 name: {"type":"string","id":1},
@@ -682,6 +692,8 @@ export const SCHEMA: object = {
                 labels: {"rule":"repeated","type":"Label","id":40},
                 frozen: {"type":"string","id":41,"options":{"proto3_optional":true}},
                 spending_limits: {"type":"SpendingLimits","id":42},
+                freeze_locked: {"type":"bool","id":43,"options":{"proto3_optional":true}},
+                limits_locked: {"type":"bool","id":44,"options":{"proto3_optional":true}},
               },
             },
             Balance: {
@@ -1183,12 +1195,20 @@ export const SCHEMA: object = {
                 _amount: {
                   oneof: ["amount"],
                 },
+                _share: {
+                  oneof: ["share"],
+                },
+                _divide: {
+                  oneof: ["divide"],
+                },
               },
               fields: {
                 transaction: {"type":"string","id":1},
                 id: {"type":"string","id":2},
                 amount: {"type":"string","id":3,"options":{"proto3_optional":true}},
                 keep_rest: {"type":"bool","id":4},
+                share: {"type":"string","id":5,"options":{"proto3_optional":true}},
+                divide: {"type":"string","id":6,"options":{"proto3_optional":true}},
                 code: {"type":"uint32","id":10},
                 user_data: {"type":"uint64","id":11},
                 metadata: {"type":"bytes","id":12},
@@ -1234,6 +1254,7 @@ export const SCHEMA: object = {
                 transfers: {"rule":"repeated","type":"TransactionMember","id":6},
                 totals: {"type":"TransactionTotals","id":7},
                 position: {"type":"ReadPosition","id":8},
+                net_totals: {"type":"TransactionTotals","id":9},
               },
             },
             TransactionMember: {
@@ -1339,6 +1360,9 @@ export const SCHEMA: object = {
                 DEBIT_ACCOUNT_FROZEN: 80,
                 CREDIT_ACCOUNT_FROZEN: 81,
                 SPENDING_LIMIT_EXCEEDED: 82,
+                AMOUNT_NOT_DIVISIBLE: 83,
+                SETTING_LOCKED: 84,
+                EXISTS_WITH_DIFFERENT_CHANGE: 85,
               },
             },
             LogRecord: {
@@ -1418,6 +1442,7 @@ export const SCHEMA: object = {
                 imported_time: {"type":"uint64","id":9},
                 spending_limits: {"type":"LoggedSpendingLimits","id":10},
                 labels: {"type":"Labels","id":40},
+                guard: {"type":"ChangeGuard","id":99},
               },
             },
             UpdateAccount: {
@@ -1431,7 +1456,10 @@ export const SCHEMA: object = {
                 closed: {"type":"uint32","id":7},
                 frozen: {"type":"uint32","id":8},
                 spending_limits: {"type":"LoggedSpendingLimits","id":9},
+                freeze_locked: {"type":"uint32","id":10},
+                limits_locked: {"type":"uint32","id":11},
                 labels: {"type":"LabelChange","id":40},
+                guard: {"type":"ChangeGuard","id":99},
               },
             },
             LoggedSpendingLimits: {
@@ -1476,6 +1504,7 @@ export const SCHEMA: object = {
               fields: {
                 replicas: {"type":"uint32","id":1},
                 cluster_id: {"type":"string","id":2},
+                guard: {"type":"ChangeGuard","id":99},
               },
             },
             SetDedupAge: {
@@ -1488,16 +1517,19 @@ export const SCHEMA: object = {
                 name: {"type":"string","id":1},
                 hash: {"type":"bytes","id":2},
                 created_by: {"type":"string","id":3},
+                guard: {"type":"ChangeGuard","id":99},
               },
             },
             RevokeAccessKey: {
               fields: {
                 name: {"type":"string","id":1},
+                guard: {"type":"ChangeGuard","id":99},
               },
             },
             SetAccessPolicy: {
               fields: {
                 policy: {"type":"string","id":1},
+                guard: {"type":"ChangeGuard","id":99},
               },
             },
             CreateStream: {
@@ -1507,11 +1539,13 @@ export const SCHEMA: object = {
                 retention_bytes: {"type":"uint64","id":3},
                 retention_ms: {"type":"uint64","id":4},
                 is_update: {"type":"bool","id":5},
+                guard: {"type":"ChangeGuard","id":99},
               },
             },
             DeleteStream: {
               fields: {
                 name: {"type":"string","id":1},
+                guard: {"type":"ChangeGuard","id":99},
               },
             },
             PlaceGroup: {
@@ -1525,6 +1559,7 @@ export const SCHEMA: object = {
                 consumer: {"type":"string","id":1},
                 stream: {"type":"string","id":2},
                 positions: {"rule":"repeated","type":"ConsumerPosition","id":3},
+                guard: {"type":"ChangeGuard","id":99},
               },
             },
             ConsumerPosition: {
@@ -1538,6 +1573,7 @@ export const SCHEMA: object = {
               fields: {
                 consumer: {"type":"string","id":1},
                 stream: {"type":"string","id":2},
+                guard: {"type":"ChangeGuard","id":99},
               },
             },
             CreateWebhook: {
@@ -1549,11 +1585,13 @@ export const SCHEMA: object = {
                 from: {"type":"uint64","id":5},
                 created_by: {"type":"string","id":6},
                 others: {"rule":"repeated","type":"fixed64","id":7},
+                guard: {"type":"ChangeGuard","id":99},
               },
             },
             DeleteWebhook: {
               fields: {
                 name: {"type":"string","id":1},
+                guard: {"type":"ChangeGuard","id":99},
               },
             },
             ReportWebhook: {
@@ -1561,6 +1599,7 @@ export const SCHEMA: object = {
                 name: {"type":"string","id":1},
                 state: {"type":"uint32","id":2},
                 reason: {"type":"string","id":3},
+                guard: {"type":"ChangeGuard","id":99},
               },
             },
             RotateWebhookSecret: {
@@ -1568,6 +1607,7 @@ export const SCHEMA: object = {
                 name: {"type":"string","id":1},
                 secret: {"type":"bytes","id":2},
                 overlap_ms: {"type":"uint64","id":3},
+                guard: {"type":"ChangeGuard","id":99},
               },
             },
             StartCrossing: {
@@ -1747,6 +1787,7 @@ export const SCHEMA: object = {
                 index: {"type":"uint32","id":8},
                 size: {"type":"uint32","id":9},
                 seen: {"type":"Labels","id":10},
+                guard: {"type":"ChangeGuard","id":99},
               },
             },
             Conditions: {
@@ -1795,6 +1836,9 @@ export const SCHEMA: object = {
                 force: {"type":"bool","id":20},
                 return_balances: {"type":"bool","id":21},
                 unforced_accounts: {"rule":"repeated","type":"string","id":22},
+                share: {"type":"string","id":23},
+                in_order: {"type":"bool","id":24},
+                listed_holds: {"rule":"repeated","type":"SplitListedHold","id":25},
                 may_wait: {"type":"bool","id":100},
                 lists_refusal: {"type":"bool","id":105},
                 result_without_legs: {"type":"uint32","id":107},
@@ -1805,6 +1849,12 @@ export const SCHEMA: object = {
               fields: {
                 id: {"type":"string","id":1},
                 amount: {"type":"string","id":2},
+              },
+            },
+            SplitListedHold: {
+              fields: {
+                id: {"type":"string","id":1},
+                post_count: {"type":"uint64","id":2},
               },
             },
             SplitSource: {
@@ -1874,6 +1924,7 @@ export const SCHEMA: object = {
                 strict: {"type":"bool","id":2},
                 entries: {"rule":"repeated","type":"ChartEntry","id":3},
                 revision: {"type":"uint64","id":4},
+                guard: {"type":"ChangeGuard","id":99},
               },
             },
             ChartEntry: {
@@ -1884,6 +1935,7 @@ export const SCHEMA: object = {
                 default_min_balance: {"type":"bytes","id":4},
                 default_max_balance: {"type":"bytes","id":5},
                 spending_limits: {"rule":"repeated","type":"LoggedSpendingLimit","id":6},
+                locked: {"type":"bool","id":7},
               },
             },
             ClosePeriod: {
@@ -1954,6 +2006,12 @@ export const SCHEMA: object = {
                 id: {"type":"string","id":1},
                 transaction: {"type":"bool","id":2},
                 to: {"type":"uint32","id":3},
+              },
+            },
+            ChangeGuard: {
+              fields: {
+                key: {"type":"bytes","id":1},
+                obeys_locks: {"type":"bool","id":2},
               },
             },
             Accounting: {

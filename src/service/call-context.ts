@@ -6,6 +6,10 @@ import { type Budget } from './deadline';
 /** Per-call information that a handler receives along with the request. */
 export interface CallContext {
   readonly caller: Caller;
+  /** Identifies all attempts of a change that has no id of its own; see ledger/repeated-changes.ts. */
+  readonly idempotencyKey?: string | undefined;
+  /** Whether the caller has stopped waiting. Undefined if the API cannot tell. */
+  readonly isCancelled?: (() => boolean) | undefined;
   /** The caller's permissions. */
   readonly access: Access;
   /**

@@ -44,6 +44,7 @@ const CHANGE_SCHEMA = z.object({
     .literal('delete')
     .or(z.array(OFFSET_SCHEMA))
     .or(z.object({ start: z.array(OFFSET_SCHEMA), createdAt: z.int() })),
+  key: z.string().optional(),
 });
 const HEARTBEAT_SCHEMA = z.object({
   consumer: z.string(),

@@ -123,6 +123,8 @@ const OF_OTHERS = [
 const NEVER = ['malformed_record', 'transfer_under_way', 'partition_unavailable'];
 /** No API shows the first one. test/ledger/money-flows has all three. */
 const OF_SENDS = ['record_unused', 'source_unlimited', 'send_amounts_mismatch'];
+/** whole-transactions.test.ts and guarded-changes.test.ts have these. */
+const OF_CHANGES = ['amount_not_divisible', 'setting_locked', 'exists_with_different_change'];
 /** test/accounting has these, because they need a chart or a closed period. */
 const OF_ACCOUNTING = ['account_not_in_chart', 'period_closed', 'close_time_in_future', 'too_many_closed_periods'];
 
@@ -170,7 +172,15 @@ async function stop(): Promise<void> {
 
 test('these tests cover every ledger result', () => {
   const codes = Object.values(ResultCode).filter((code) => typeof code === 'number');
-  const met = ['ok', ...OF_TRANSFERS.map(([name]) => name), ...OF_OTHERS, ...OF_SENDS, ...OF_ACCOUNTING, ...NEVER];
+  const met = [
+    'ok',
+    ...OF_TRANSFERS.map(([name]) => name),
+    ...OF_OTHERS,
+    ...OF_SENDS,
+    ...OF_CHANGES,
+    ...OF_ACCOUNTING,
+    ...NEVER,
+  ];
   expect(met.toSorted()).toEqual(codes.map((code) => resultInfo(code).name).toSorted());
 });
 

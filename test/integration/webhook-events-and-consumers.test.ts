@@ -166,8 +166,7 @@ async function idempotencyKeys(): Promise<void> {
   expect(await http('POST', 'transactions', { ...transaction, id: 'other' }, 'k')).toMatchObject(invalid);
   for (const [method, path] of [
     ['POST', 'accounts'],
-    ['PATCH', `accounts/${payer}`],
-    ['DELETE', 'streams/orders'],
+    ['POST', 'cluster/snapshots'],
   ] as const) {
     expect(await http(method, path, {}, 'k')).toMatchObject({ status: 400, code: 'idempotency_key_not_supported' });
   }

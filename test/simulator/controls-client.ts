@@ -39,7 +39,8 @@ export class ControlsClient {
     let isPrepared = false;
     while (!stopped()) {
       await time.sleep(this.random.below(60 * MILLISECOND));
-      if (committed.newestState().rulesVersion() < CONTROLS_VERSION) continue;
+      this.drawer.rulesVersion = committed.newestState().rulesVersion();
+      if (this.drawer.rulesVersion < CONTROLS_VERSION) continue;
       const commands: Command[] = isPrepared ? this.draw() : this.drawer.setup().map(inOwnLedger);
       const answer = await this.writer.write(commands, () => undefined);
       if (!answer) continue;

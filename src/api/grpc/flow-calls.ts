@@ -44,13 +44,13 @@ export function flowCalls(api: GrpcApi): UnaryHandlers<'partial'> {
 }
 
 function transactionToWire({ value, position }: Read<TransactionState>): GetTransactionResponseOut {
-  const { id, offset, timestamp, totals = null } = value;
+  const { id, offset, timestamp, totals = null, netTotals: net_totals = null } = value;
   const transfers = value.transfers.map((leg) => ({
     transfer: transferToWire(leg.transfer),
     totals: leg.totals ?? null,
   }));
   const labels = labelList(value.labels);
-  return { id, result: resultName(value.result), labels, offset, timestamp, transfers, totals, position };
+  return { id, result: resultName(value.result), labels, offset, timestamp, transfers, totals, net_totals, position };
 }
 
 export function flowToWire({ id, outcome, legs, balances, position }: FlowResult): TransactionResponseOut {

@@ -104,6 +104,8 @@ export function accountToWire({ account }: AccountState): Account<Int64> {
     imported_time: account.importedTime ?? 0,
     labels: labelList(account.labels),
     ...(account.frozen && { frozen: account.frozen }),
+    ...(account.freezeLocked && { freeze_locked: true }),
+    ...(account.limitsLocked && { limits_locked: true }),
     spending_limits: account.spending
       ? { limits: currentSpendingLimits(account), from_chart: account.spending.isFromChart }
       : null,

@@ -3,7 +3,7 @@ import { type UntypedServiceImplementation } from '@grpc/grpc-js';
 import { normaliseName } from '../../ledger/commands/identifiers';
 import { type CreateTransfersResponse } from '../../proto/ledger-v1';
 import { type Int64 } from '../../proto/log-v1';
-import { createLedgerCommand, openAccountCommand, updateAccountCommand } from '../../service/ledger/account-item';
+import { createLedgerCommand, openAccountCommand } from '../../service/ledger/account-item';
 import { readAccountPage } from '../../service/ledger/account-pages';
 import { type CallContext } from '../../service/call-context';
 import { dryRun } from '../../service/ledger/dry-run';
@@ -40,6 +40,7 @@ import { watchBalancesStream } from './watch-balances';
 import { labelFilterOf } from '../../service/ledger/label-items';
 import { flowCalls } from './flow-calls';
 import { requestedPage, transferWithParts } from '../../service/ledger/part-pages';
+import { accountUpdateItems } from '../../service/ledger/account-updates';
 
 export function ledgerService(api: GrpcApi): UntypedServiceImplementation {
   api.groupHandlers.set('CreateTransfers', new TransferGroup(api));
@@ -86,10 +87,7 @@ function writeHandlers(api: GrpcApi): UnaryHandlers {
 
     async UpdateAccounts(request, context) {
       checkCount(request.accounts.length, limits, 'accounts');
-      await loadTimeZonesOf(request.accounts);
-      const commands = await ledger.lookUp(context.budget.workMs, (reader) =>
-        request.accounts.map((update) => updateAccountCommand(update, reader)),
-      );
+      const commands = await accountUpdateItems(ledger, request.accounts, context);
       const { outcomes, position } = await submitItems(ledger, limits, commands, 'accounts', context);
       return { results: outcomes.map(itemResult), position };
     },

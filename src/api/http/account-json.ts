@@ -75,6 +75,17 @@ export const ACCOUNT_VIEW = view<AccountState>()({
   max_balance: [Limit, ({ account }) => formatLimit(account.maxBalance, account.ledger)],
   closed: [z.boolean(), ({ account }) => account.closed],
   frozen: [z.enum(FREEZES), ({ account }) => account.frozen ?? 'none'],
+  freeze_locked: [
+    z.boolean().optional().describe('Present if only an administrator can change the freeze.'),
+    ({ account }) => account.freezeLocked,
+  ],
+  limits_locked: [
+    z
+      .boolean()
+      .optional()
+      .describe('Present if only an administrator can change the limits. The chart can lock them as well.'),
+    ({ account }) => account.limitsLocked,
+  ],
   spending_limits: [z.array(SpendingLimitSchema), ({ account }) => currentSpendingLimits(account)],
   spending_limits_from_chart: [
     z.boolean().optional().describe('Present if the spending limits are those of the chart.'),

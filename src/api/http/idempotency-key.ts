@@ -16,8 +16,8 @@ const IDEMPOTENCY_HEADER = 'Idempotency-Key';
  */
 export function idempotencyKeyOf(request: IncomingMessage, route: Route): string | undefined {
   if (request.headers['idempotency-key'] === undefined || route.method === 'GET') return undefined;
-  if (route.idempotencyKey === undefined) {
-    const message = `Only transfers, transactions and records take the header ${IDEMPOTENCY_HEADER}. Send this request without it.`;
+  if (route.idempotencyKey === undefined && !route.isChange) {
+    const message = `This request does not take the header ${IDEMPOTENCY_HEADER}. Send it without the header.`;
     throw invalid(IDEMPOTENCY_HEADER, 'IDEMPOTENCY_KEY_NOT_SUPPORTED', message);
   }
   const [value = '', ...more] = request.headersDistinct['idempotency-key'] ?? [];

@@ -172,10 +172,11 @@ function queryParameters({ query = {} }: Route): object[] {
   });
 }
 
-function headerParameters({ idempotencyKey, responses }: Route): object[] {
+function headerParameters({ idempotencyKey, isChange, responses }: Route): object[] {
   const header = (name: string, description: string): object[] => [
     { name, in: 'header', description, schema: STRING_SCHEMA },
   ];
+  if (isChange) return header('Idempotency-Key', 'Requests with the same key take effect at most once.');
   if (idempotencyKey) return header('Idempotency-Key', `Another way to give \`${idempotencyKey}\`.`);
   if (!responses[200]?.includes('text/event-stream')) return [];
   return header('Last-Event-ID', 'The id of the last event received. The stream resumes after it.');

@@ -24,6 +24,7 @@ const CHART_SCHEMA = z.strictObject({
       min_balance: limitSchema.optional(),
       max_balance: limitSchema.optional(),
       spending_limits: z.array(SPENDING_LIMIT_SCHEMA).optional(),
+      locked: booleanSchema.optional(),
     }),
   ),
 });
@@ -45,7 +46,7 @@ export function parseChart(
     throw new UsageError(`${file}: ${problems.slice(0, 5).join('; ')}`);
   }
   const { ledger, strict = false, accounts } = parsed.data;
-  const entries = accounts.map(({ pattern, type, auto_open, min_balance, max_balance, spending_limits }) => ({
+  const entries = accounts.map(({ pattern, type, auto_open, min_balance, max_balance, spending_limits, locked }) => ({
     pattern,
     type,
     ...definedFields({
@@ -53,6 +54,7 @@ export function parseChart(
       minBalance: min_balance,
       maxBalance: max_balance,
       spendingLimits: spending_limits,
+      locked,
     }),
   }));
   return { ledger, chart: { strict, accounts: entries } };
@@ -80,13 +82,14 @@ function parseYaml(file: string, text: string): unknown {
 
 /** Formats a chart as YAML that can be edited and set again. */
 export function chartYaml(ledger: string, { strict, accounts }: ChartView): string {
-  const entries = accounts.map(({ pattern, type, autoOpen, minBalance, maxBalance, spendingLimits }) => ({
+  const entries = accounts.map(({ pattern, type, autoOpen, minBalance, maxBalance, spendingLimits, locked }) => ({
     pattern,
     type,
     auto_open: autoOpen,
     min_balance: minBalance ?? NO_LIMIT,
     max_balance: maxBalance ?? NO_LIMIT,
     spending_limits: spendingLimits?.map(({ timeZone, ...limit }) => ({ ...limit, time_zone: timeZone })),
+    locked,
   }));
   return stringify({ ledger, strict, accounts: entries });
 }

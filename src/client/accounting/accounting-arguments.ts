@@ -37,6 +37,7 @@ const chartEntry = objectOf<ChartEntryInput>(
     minBalance: limit,
     maxBalance: limit,
     spendingLimits,
+    locked: flag,
   },
   { required: ['pattern', 'type'] },
 );

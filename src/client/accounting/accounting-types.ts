@@ -45,6 +45,8 @@ export interface ChartEntryInput {
   readonly maxBalance?: string | null;
   /** For all matching accounts without spending limits of their own, including those that are already open. */
   readonly spendingLimits?: readonly SpendingLimit[];
+  /** Only an administrator can give these accounts other limits, or change the chart. */
+  readonly locked?: boolean;
 }
 
 export interface ChartInput {
@@ -56,7 +58,7 @@ export interface ChartInput {
 
 export interface ChartView {
   readonly strict: boolean;
-  readonly accounts: readonly (ChartEntryInput & Required<Omit<ChartEntryInput, 'spendingLimits'>>)[];
+  readonly accounts: readonly (ChartEntryInput & Required<Omit<ChartEntryInput, 'spendingLimits' | 'locked'>>)[];
 }
 
 export interface ChartOptions extends ReadOptions {

@@ -1,6 +1,6 @@
 /** Validators for the arguments of sends and of whole transactions. */
 import { amount, flag, name, TRANSFER_FIELDS } from '../arguments';
-import { type Fields, listOf, objectOf } from '../shape';
+import { type Fields, listOf, objectOf, oneOf } from '../shape';
 import {
   type FlowInput,
   type FollowUpInput,
@@ -50,6 +50,6 @@ export const sendInput = objectOf<SendInput>(
 
 export const followUpInput = objectOf<FollowUpInput>(
   'a post, void or reversal',
-  { ...FLOW_FIELDS, amount, keepRest: flag },
+  { ...FLOW_FIELDS, amount, share: name, divide: oneOf('proportional', 'in_order'), keepRest: flag },
   { hints },
 );

@@ -12,6 +12,7 @@ import {
 } from './flow-types';
 import { conditionsToWire, labelsFromWire, labelsToWire } from './label-messages';
 import { printable } from '../printable';
+import { definedFields } from '../../platform/values';
 
 const NO_METADATA = Buffer.alloc(0);
 
@@ -43,8 +44,8 @@ export function sendToWire(id: string, input: SendInput): wire.SendRequestOut {
 }
 
 export function followUpToWire(id: string, transaction: string, input: FollowUpInput): wire.FollowUpRequestOut {
-  const { amount, keepRest = false } = input;
-  return { ...flowToWire(id, input), transaction, keep_rest: keepRest, ...(amount !== undefined && { amount }) };
+  const { amount, share, divide, keepRest = false } = input;
+  return { ...flowToWire(id, input), transaction, keep_rest: keepRest, ...definedFields({ amount, share, divide }) };
 }
 
 export function flowOutcome(response: wire.TransactionResponse): FlowOutcome {
@@ -71,6 +72,7 @@ export function transactionView(response: wire.GetTransactionResponse): Transact
     offset: Number(response.offset),
     timestamp: Number(response.timestamp),
     ...(response.totals ?? NO_TOTALS),
+    ...(response.net_totals && { netTotals: response.net_totals }),
     transfers: response.transfers.map(({ transfer, totals }) =>
       printable({
         ...transferView(transfer),

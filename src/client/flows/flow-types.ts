@@ -58,11 +58,12 @@ export interface SendDestination {
 
 /** Posts, voids or reverses a transaction. This makes a new transaction, whose id is `id`. */
 export interface FollowUpInput extends FlowInput {
-  /**
-   * The total amount. It is divided among the transaction's transfers in proportion to their remaining amounts.
-   * Default: the whole remaining amount.
-   */
+  /** What the net payers pay or get back. Default: everything that is left. */
   readonly amount?: string;
+  /** In place of an amount: a part of what is left in each ledger, such as `50%` or `1/3`. */
+  readonly share?: string;
+  /** With `in_order`, a post uses up the payers from first to last, and a void or reversal from last to first. */
+  readonly divide?: 'proportional' | 'in_order';
   /** If true, a post of a partial amount leaves the rest on hold. */
   readonly keepRest?: boolean;
 }
@@ -101,6 +102,8 @@ export interface TransactionView extends TransactionTotals {
   readonly labels: Labels;
   readonly offset: number;
   readonly timestamp: number;
+  /** The totals of the net payers alone. The amount of a post, void or reversal is a part of these. */
+  readonly netTotals?: TransactionTotals;
   /** The transfers that the caller may read. */
   readonly transfers: readonly (TransferView & TransactionTotals)[];
   readonly position: ReadPosition;

@@ -84,6 +84,10 @@ const OMITTED_WHEN_EMPTY = new Set([
   'force',
   'return_balances',
   'frozen',
+  'freeze_locked',
+  'limits_locked',
+  'share',
+  'in_order',
 ]);
 const ID_FIELDS = new Set(['id', 'pending_id', 'reverses', 'group_id']);
 

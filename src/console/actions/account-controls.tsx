@@ -4,6 +4,7 @@ import { type Account, type SpendingLimit } from '../api/types';
 import { FormDialog, type FormValues } from '../ui/dialog';
 import { Field, SelectField } from '../ui/fields';
 import { focusAfterRender } from '../ui/focus';
+import { useAccess } from '../api/use-access';
 
 const MAX_SPENDING_LIMITS = 8;
 const NEW_LIMIT: SpendingLimit = { per: 'day', time_zone: 'UTC' };
@@ -21,13 +22,25 @@ interface ControlProps {
   readonly update: (change: object, close: () => void) => Promise<void>;
 }
 
+/** Returns an administrator's checkbox for a lock, and the field to send if it was changed. */
+function useLock(wasLocked = false) {
+  const [locked, setLocked] = useState(wasLocked);
+  const field = useAccess()?.everywhere.includes('admin') && (
+    <label class="check">
+      <input type="checkbox" checked={locked} onChange={() => setLocked(!locked)} /> Only administrators can change this
+    </label>
+  );
+  return { field, change: locked === wasLocked ? {} : { locked } };
+}
+
 export function FreezeDialog({ account, close, update }: ControlProps) {
+  const lock = useLock(account.freeze_locked);
   return (
     <FormDialog
       title={`Freeze ${account.name}`}
       action="Save"
       close={close}
-      submit={({ frozen }) => update({ frozen }, close)}
+      submit={({ frozen }) => update({ frozen, ...lock.change }, close)}
     >
       <SelectField
         label="The account refuses"
@@ -36,6 +49,7 @@ export function FreezeDialog({ account, close, update }: ControlProps) {
         initial={account.frozen === 'none' ? 'debits' : account.frozen}
         hint="Existing holds can still be captured and voided, and forced transfers still pass."
       />
+      {lock.field}
     </FormDialog>
   );
 }
@@ -60,6 +74,7 @@ function LimitFields({ limit, row }: { limit: SpendingLimit; row: number }) {
 }
 
 export function SpendingDialog({ account, close, update }: ControlProps) {
+  const lock = useLock(account.limits_locked);
   const [rows, setRows] = useState(account.spending_limits.length > 0 ? account.spending_limits : [NEW_LIMIT]);
   const [usesChart, setUsesChart] = useState(account.spending_limits_from_chart === true);
   const addRow = (): void => {
@@ -67,7 +82,10 @@ export function SpendingDialog({ account, close, update }: ControlProps) {
     focusAfterRender(() => document.querySelector(`dialog [name="amount-${rows.length + 1}"]`));
   };
   const submit = (values: FormValues): Promise<void> =>
-    update({ spending_limits: usesChart ? 'default' : rows.flatMap((_, i) => limitOfRow(values, i + 1)) }, close);
+    update(
+      { spending_limits: usesChart ? 'default' : rows.flatMap((_, i) => limitOfRow(values, i + 1)), ...lock.change },
+      close,
+    );
   return (
     <FormDialog title="Limit spending" action="Save" close={close} submit={submit}>
       {!usesChart && (
@@ -75,7 +93,7 @@ export function SpendingDialog({ account, close, update }: ControlProps) {
           {rows.map((limit, i) => (
             <LimitFields key={i} limit={limit} row={i + 1} />
           ))}
-          <small>To remove a limit, empty its amount and payments. A new period or time zone starts from zero.</small>
+          <small>To remove a limit, empty its amount and payments. A new period starts from zero.</small>
           {rows.length < MAX_SPENDING_LIMITS && (
             <div class="actions">
               <button type="button" class="plain" onClick={addRow}>
@@ -89,6 +107,7 @@ export function SpendingDialog({ account, close, update }: ControlProps) {
         <input type="checkbox" checked={usesChart} onChange={() => setUsesChart(!usesChart)} /> Use the limits of the
         chart of accounts
       </label>
+      {lock.field}
     </FormDialog>
   );
 }

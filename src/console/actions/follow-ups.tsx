@@ -21,10 +21,12 @@ function requestOf(
   values: FormValues,
   id: string,
 ): MoneyRequest {
-  const { amount = '', keep, force } = values;
+  const { amount = '', share = '', order, keep, force } = values;
   const body = {
     request_id: id,
     ...(amount !== '' && { amount }),
+    ...(share !== '' && { share }),
+    ...(order !== undefined && { divide: 'in_order' }),
     ...(keep !== undefined && { keep_rest: true }),
     ...(force !== undefined && { force: true }),
   };
@@ -58,7 +60,7 @@ function useMayTransfer(transfers: readonly Transfer[], isReversed: boolean): bo
 
 /**
  * The input field for the amount. `total` is undefined if the transfers are in several ledgers. In that case the action
- * can only apply to the full amount of each transfer.
+ * takes a share instead.
  */
 function AmountField({
   total,
@@ -69,7 +71,15 @@ function AmountField({
   ledger: string | null | undefined;
   mayExceed?: boolean;
 }) {
-  if (total === undefined) return <p>This applies to the full amount of every transfer.</p>;
+  if (total === undefined)
+    return (
+      <Field
+        label="Share"
+        name="share"
+        placeholder="100%"
+        hint="A part of what is left in each currency, such as 50% or 1/3."
+      />
+    );
   return (
     <Field
       label={`Amount in ${ledger}`}
@@ -79,6 +89,18 @@ function AmountField({
       isAmount
       required
     />
+  );
+}
+
+/** Offers `divide: in_order` if several accounts have paid, and none of them passes money on. */
+function OrderField({ payment: { transfers }, label }: { payment: Payment; label: string }) {
+  const payers = distinct(transfers.map(({ from }) => from));
+  const ledgers = distinct(transfers.map(({ ledger }) => ledger));
+  if (payers.length <= ledgers.length || transfers.some(({ to }) => payers.includes(to))) return null;
+  return (
+    <label class="check">
+      <input type="checkbox" name="order" /> {label}
+    </label>
   );
 }
 
@@ -140,6 +162,7 @@ export function FollowUps({ payment }: { payment: Payment }) {
                     <input type="checkbox" name="keep" /> Keep the rest on hold
                   </label>
                 )}
+                <OrderField payment={payment} label="Use up the first payer first" />
                 <ForceField />
               </MoneyDialog>
             )}
@@ -152,6 +175,7 @@ export function FollowUps({ payment }: { payment: Payment }) {
             <MoneyDialog {...dialogProps(payment, 'reverse', 'Refund', close)}>
               <AmountField total={totals?.refundable} ledger={totals?.ledger} />
               {refundableTransfers.length > 1 && <p class="muted">Each payee gives back its share of the amount.</p>}
+              <OrderField payment={payment} label="Pay back the last payer first" />
               <ForceField />
             </MoneyDialog>
           )}

@@ -4,7 +4,7 @@ import { apiPath, CallError, get, getIfExists } from '../api/http';
 import { inParallel } from '../api/in-parallel';
 import { type Transfer, type TransferPage } from '../api/types';
 import { isPositive, negate, sum } from '../format/money';
-import { amountOf, distinct, type Status, statusOf } from './transfer-groups';
+import { amountOf, distinct, type Status, statusOf, netPaidBy, netPayersOf, netTotals } from './transfer-groups';
 
 export interface Payment {
   readonly id: string;
@@ -131,17 +131,22 @@ export interface PaymentTotals {
 }
 
 /**
- * Returns the totals of a payment. Returns undefined if the payment's transfers are in several ledgers, because amounts
- * in different ledgers cannot be added.
+ * Returns the totals of a payment's net payers, to which the amount of a capture or refund refers. Returns undefined if
+ * the transfers are in several ledgers, because their amounts cannot be added.
  */
 export function paymentTotals({ transfers, holdEvents, refunds }: Payment): PaymentTotals | undefined {
   const [ledger, ...others] = distinct(transfers.map((transfer) => transfer.ledger));
   if (ledger === undefined || others.length > 0) return undefined;
   const zeroAmount = transfers[0]!.amount.replace(/^\d+/, '0').replaceAll(/\d/g, '0');
-  const totalMoved = (list: readonly Transfer[]): string =>
-    sum([zeroAmount, ...list.map((transfer) => transfer.amount_moved ?? zeroAmount)]);
-  const [paid, refunded] = [totalMoved([...transfers, ...holdEvents]), totalMoved(refunds)];
-  const held = sum(transfers.map(({ hold }) => (hold?.status === 'pending' ? hold.amount : zeroAmount)));
+  const payments = [...new Map([...transfers, ...holdEvents].map((one) => [one.request_id, one])).values()];
+  const holds = transfers.filter(({ hold }) => hold);
+  const movedBy = (transfer: Transfer): string => transfer.amount_moved ?? zeroAmount;
+  const heldBy = ({ hold }: Transfer): string => (hold?.status === 'pending' ? hold.amount : zeroAmount);
+  const payers = netPayersOf(payments, movedBy);
+  const refundedLegs = refunds.map((refund) => ({ ...refund, from: refund.to, to: refund.from }));
+  const paid = sum([zeroAmount, netPaidBy(payers, payments, movedBy)]);
+  const refunded = sum([zeroAmount, netPaidBy(payers, refundedLegs, movedBy)]);
+  const held = sum([zeroAmount, netPaidBy(netPayersOf(holds, amountOf), holds, heldBy)]);
   return { ledger, held, paid, refunded, refundable: sum([paid, negate(refunded)]) };
 }
 
@@ -151,7 +156,10 @@ export function paymentStatus(payment: Payment): Status {
   if (!totals || isPositive(totals.held)) return statusOf(payment.transfers);
   if (isPositive(totals.refunded))
     return { tone: 'info', text: isPositive(totals.refundable) ? 'Partly refunded' : 'Refunded' };
-  const releasedAmount = sum([...payment.transfers.map(amountOf), negate(totals.paid)]);
+  const releasedAmount = sum([
+    ...netTotals(payment.transfers, amountOf).map(({ amount }) => amount),
+    negate(totals.paid),
+  ]);
   return isPositive(totals.paid) && isPositive(releasedAmount)
     ? { tone: 'info', text: 'Partly captured' }
     : statusOf(payment.transfers);

@@ -73,14 +73,32 @@ export function netTotals<Leg extends Pick<Transfer, 'from' | 'to' | 'ledger'>>(
 ): { ledger: string | null; amount: string }[] {
   return distinct(transfers.map(({ ledger }) => ledger)).map((ledger) => {
     const ledgerTransfers = transfers.filter((transfer) => transfer.ledger === ledger);
-    const netPaidByAccount = new Map<string, string>();
-    for (const transfer of ledgerTransfers) {
-      netPaidByAccount.set(transfer.from, sum([netPaidByAccount.get(transfer.from) ?? '0', valueOf(transfer)]));
-      netPaidByAccount.set(transfer.to, sum([netPaidByAccount.get(transfer.to) ?? '0', negate(valueOf(transfer))]));
-    }
-    const positiveNetAmounts = [...netPaidByAccount.values()].filter(isPositive);
-    return { ledger, amount: sum(positiveNetAmounts.length > 0 ? positiveNetAmounts : ledgerTransfers.map(valueOf)) };
+    return { ledger, amount: netPaidBy(netPayersOf(ledgerTransfers, valueOf), ledgerTransfers, valueOf) };
   });
+}
+
+/** Returns the accounts that pay more than they receive. */
+export function netPayersOf<Leg extends Pick<Transfer, 'from' | 'to'>>(
+  transfers: readonly Leg[],
+  valueOf: (transfer: Leg) => string,
+): Set<string> {
+  const paid = new Map<string, string>();
+  for (const transfer of transfers) {
+    paid.set(transfer.from, sum([paid.get(transfer.from) ?? '0', valueOf(transfer)]));
+    paid.set(transfer.to, sum([paid.get(transfer.to) ?? '0', negate(valueOf(transfer))]));
+  }
+  return new Set([...paid].filter(([, amount]) => isPositive(amount)).map(([account]) => account));
+}
+
+/** Returns what the payers pay, less what they receive. Money that goes in a circle has no payers, and all of it counts. */
+export function netPaidBy<Leg extends Pick<Transfer, 'from' | 'to'>>(
+  payers: ReadonlySet<string>,
+  transfers: readonly Leg[],
+  valueOf: (transfer: Leg) => string,
+): string {
+  const paid = transfers.filter(({ from }) => payers.size === 0 || payers.has(from)).map(valueOf);
+  const received = transfers.filter(({ to }) => payers.has(to)).map(valueOf);
+  return sum([...paid, ...received.map(negate)]);
 }
 
 export function distinct<T>(values: readonly T[]): T[] {

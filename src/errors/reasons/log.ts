@@ -7,8 +7,8 @@ export const LOG_REASONS = {
   IDEMPOTENCY_KEY_TOO_LONG: ['INVALID_ARGUMENT', 'The idempotency key exceeds 64 bytes.', 'Use a shorter key.'],
   IDEMPOTENCY_KEY_REUSED: [
     'ALREADY_EXISTS',
-    'The partition already has a record with this idempotency key, but with a different value or record key.',
-    'Use a new idempotency key for the new record.',
+    'The partition already has a record with this idempotency key, but with a different value or record key. Or the key has already created a secret, which is shown only once.',
+    'Use a new idempotency key for the new record or secret.',
   ],
   IDEMPOTENCY_KEY_INVALID: [
     'INVALID_ARGUMENT',
@@ -17,7 +17,7 @@ export const LOG_REASONS = {
   ],
   IDEMPOTENCY_KEY_NOT_SUPPORTED: [
     'INVALID_ARGUMENT',
-    'Only transfers, transactions and records accept the `Idempotency-Key` header.',
+    'This route does not accept the `Idempotency-Key` header.',
     'Send the request without the header.',
   ],
   RECORD_TYPE_RESERVED: ['INVALID_ARGUMENT', 'Producers can only write records of type 0.', FIX_REQUEST_ADVICE],

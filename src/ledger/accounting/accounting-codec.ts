@@ -12,6 +12,7 @@ import {
   text,
   texts,
   uint,
+  optionalFlag,
 } from '../commands/message-codec';
 import { spendingLimitsField } from '../spending/spending-codec';
 import { ACCOUNT_TYPES, type ChartEntry } from './chart';
@@ -33,6 +34,7 @@ const CHART_ENTRY_CODEC = messageCodec<ChartEntry>({
     (limits) => limits ?? [],
     (limits) => (limits.length > 0 ? limits : undefined),
   ),
+  locked: optionalFlag(7),
 });
 
 export const SET_CHART_CODEC = commandCodec('set_chart', 60, {

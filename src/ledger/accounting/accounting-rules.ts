@@ -13,6 +13,7 @@ import {
 } from './accounting-commands';
 import { type ClosedPeriod, StoredChart } from './accounting-table';
 import { ACCOUNT_TYPES, isValidChart } from './chart';
+import { type Guarded } from '../commands/commands';
 
 export const MAX_CLOSED_PERIODS = 10_000;
 export const SALT_BYTES = 32;
@@ -37,7 +38,7 @@ export class AccountingRules {
     return command.kind === 'close_period' ? this.close(command, context) : this.seal(command);
   }
 
-  private setChart(command: SetChartCommand, ledger: LedgerEntry, time: number): Decision {
+  private setChart(command: SetChartCommand & Guarded, ledger: LedgerEntry, time: number): Decision {
     if (!isValidChart(command)) return ResultCode.MALFORMED_RECORD;
     const scaleResult = checkSpendingScale(
       command.entries.flatMap(({ spendingLimits = [] }) => spendingLimits),
@@ -48,6 +49,9 @@ export class AccountingRules {
     const { chart } = accounting.of(ledger.code);
     const isCopy = command.revision !== 0;
     if (chart && (isCopy ? command.revision <= chart.revision : isSameChart(command, chart))) return 'replayed';
+    // Any change counts, because a new entry could take accounts away from a locked one.
+    if (command.guard?.obeysLocks && [...command.entries, ...(chart?.entries ?? [])].some(({ locked }) => locked))
+      return ResultCode.SETTING_LOCKED;
     // Rows of the limit table are never freed, so reuse them where possible. A new entry reuses a row with equal limits
     // from the ledger's defaults or from the previous chart.
     const rows = new Set([ledger.defaultLimits, ...(chart?.limitRows ?? [])]);

@@ -22,6 +22,8 @@ export interface ChartEntry {
   readonly defaultMaxBalance: bigint | undefined;
   /** These apply to all matching accounts without spending limits of their own, including those that are already open. */
   readonly spendingLimits?: readonly SpendingLimit[] | undefined;
+  /** Set if only an administrator may give matching accounts other limits, or change the chart. */
+  readonly locked?: boolean | undefined;
 }
 
 export interface ChartDefinition {

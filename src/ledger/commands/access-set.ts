@@ -5,6 +5,7 @@ import {
   type ReferringCommand,
   type TransferCommand,
   type TransferControls,
+  type UpdateAccountCommand,
 } from './commands';
 import { type Condition } from './conditions';
 import { type TransferId } from './identifiers';
@@ -34,6 +35,20 @@ export interface ReferenceAccess {
   readonly id: TransferId;
   readonly payerUse: number;
   readonly payeeUse: number;
+  /** For a forced post that names both accounts: the ones that it uses if the hold is unknown. */
+  readonly parties?: readonly [AccountRef, AccountRef] | undefined;
+  /** The account whose maximum balance the request checks, if any, and the most that the account receives. */
+  readonly credited?: 'debit' | 'credit' | undefined;
+  readonly amount?: AmountSpec | undefined;
+}
+
+/** A check whose result depends on the amounts that are on hold for an account. */
+export interface CreditCheck {
+  readonly account: AccountRef;
+  /** For a check of the maximum balance: the most that the account receives, if the command states it. */
+  readonly amount?: AmountSpec | undefined;
+  /** Set if the holds matter even if the account has no maximum. */
+  readonly isExact?: true;
 }
 
 /** Below this many minor units, amounts cannot add up to the limit of 38 digits while requests overlap. */
@@ -51,6 +66,7 @@ export class AccessSet {
   readonly ids: TransferId[] = [];
   transaction: TransferId | undefined;
   readonly references: ReferenceAccess[] = [];
+  readonly creditChecks: CreditCheck[] = [];
   /** Whether the request changes the rules for every account of a ledger. */
   isGlobal = false;
   /** Whether an amount may reach LARGE_AMOUNT at some scale. */
@@ -65,10 +81,11 @@ export class AccessSet {
     this.ids.push(command.id);
     this.transaction = command.group?.id;
     this.noteAmount(amount);
-    if (command.kind === 'refer') this.addReference(accessOfAction(command.action, command), command.to, debit, credit);
+    if (command.kind === 'refer') this.addChange(command, command, command.to, amount);
     else {
       this.addAccount(debit, command.returnBalances ? Use.EXCLUSIVE : Use.DEBIT, amount);
       this.addAccount(credit, command.returnBalances ? Use.EXCLUSIVE : Use.CREDIT);
+      this.creditChecks.push({ account: command.credit, amount });
     }
     this.addConditions(command.conditions ?? []);
   }
@@ -86,26 +103,48 @@ export class AccessSet {
         this.noteAmount(most);
         this.addAccount({ name }, request.returnBalances || keep !== undefined ? Use.EXCLUSIVE : Use.DEBIT, most);
       }
-      for (const { account: name } of order.destinations)
+      for (const { account: name } of order.destinations) {
         this.addAccount({ name }, request.returnBalances ? Use.EXCLUSIVE : Use.CREDIT);
+        this.creditChecks.push({ account: { name }, amount });
+      }
     } else {
       for (const { id: target, debit, credit } of order.targets)
-        this.addReference(accessOfAction(order.action, request), target, { name: debit }, { name: credit });
-      for (const hold of order.openHolds ?? []) this.addReference('post', hold.id);
+        this.addChange({ action: order.action, debit: { name: debit }, credit: { name: credit } }, request, target);
+      for (const hold of [...(order.openHolds ?? []), ...(order.listedHolds ?? [])]) this.addReference('post', hold.id);
     }
     this.addConditions(request.conditions);
   }
 
-  addReference(action: keyof typeof REFERENCE_USES, id: TransferId, debit?: AccountRef, credit?: AccountRef): void {
+  addUpdate({ account, max }: UpdateAccountCommand): void {
+    this.addAccount(account, Use.EXCLUSIVE);
+    if (max && max.kind !== 'none') this.creditChecks.push({ account, isExact: true });
+  }
+
+  addReference(action: keyof typeof REFERENCE_USES, id: TransferId): void {
     const [payerUse, payeeUse] = REFERENCE_USES[action];
     this.references.push({ id, payerUse, payeeUse });
+  }
+
+  private addChange(
+    { action, debit, credit }: Pick<ReferringCommand, 'action' | 'debit' | 'credit'>,
+    controls: TransferControls,
+    id: TransferId,
+    amount?: AmountSpec,
+  ): void {
+    const [payerUse, payeeUse] = REFERENCE_USES[accessOfAction(action, controls)];
+    const parties = action === 'post' && controls.force && debit && credit ? ([debit, credit] as const) : undefined;
+    const credited = action === 'reverse' ? 'debit' : action === 'adjust' ? 'credit' : undefined;
+    this.references.push({ id, payerUse, payeeUse, parties, credited, amount });
     // These accounts are only compared with those of the referenced transfer.
     this.addAccount(debit, Use.UNCHECKED);
     this.addAccount(credit, Use.UNCHECKED);
   }
 
   private addConditions(conditions: readonly Condition[]): void {
-    for (const { account: name } of conditions) this.addAccount({ name }, Use.EXCLUSIVE);
+    for (const { account: name, test } of conditions) {
+      this.addAccount({ name }, Use.EXCLUSIVE);
+      if (test === 'version') this.creditChecks.push({ account: { name }, isExact: true });
+    }
   }
 
   private noteAmount(amount: AmountSpec | undefined): void {

@@ -14,6 +14,9 @@ const LIMIT_KINDS = ['default', 'none', 'given'] as const;
  */
 const CHANGE_KINDS = ['keep', 'none', 'given', 'default'] as const;
 
+/** The new state of a lock, indexed by wire value. */
+const LOCK_CHANGES = [undefined, true, false];
+
 const CLOSE_ACCOUNT = 1;
 
 const REOPEN_ACCOUNT = 2;
@@ -41,6 +44,8 @@ export function encodeUpdateAccount({
   closed,
   frozen,
   spendingLimits,
+  freezeLocked,
+  limitsLocked,
   labels,
 }: UpdateAccountCommand): Buffer {
   const out = new WireWriter();
@@ -53,6 +58,8 @@ export function encodeUpdateAccount({
   if (closed !== undefined) out.uint(7, closed ? CLOSE_ACCOUNT : REOPEN_ACCOUNT);
   if (frozen !== undefined) out.uint(8, FREEZES.indexOf(frozen) + 1);
   if (spendingLimits) out.message(9, encodeSpendingSetting(spendingLimits));
+  out.uint(10, LOCK_CHANGES.indexOf(freezeLocked));
+  out.uint(11, LOCK_CHANGES.indexOf(limitsLocked));
   if (labels !== undefined) out.bytes(FIELD_ADDED_IN_RULES_4, encodeLabelChange(labels));
   return out.finish();
 }
@@ -87,6 +94,9 @@ export function decodeUpdateAccount(message: MessageFields): UpdateAccountComman
   const frozen = FREEZES[message.number(8) - 1];
   const spendingLimits = message.has(9) && decodeSpendingSetting(message.bytes(9));
   if ((message.has(8) && frozen === undefined) || spendingLimits === undefined) return undefined;
+  const [freezeLocked, limitsLocked] = [LOCK_CHANGES[message.number(10)], LOCK_CHANGES[message.number(11)]];
+  if ((message.has(10) && freezeLocked === undefined) || (message.has(11) && limitsLocked === undefined))
+    return undefined;
   const [name, handle] = [message.text(1), message.number(2)];
   if (!message.isText(1, 5, 6) || min === undefined || max === undefined || closeAction > REOPEN_ACCOUNT)
     return undefined;
@@ -100,6 +110,8 @@ export function decodeUpdateAccount(message: MessageFields): UpdateAccountComman
     max: max.kind === 'keep' ? undefined : max,
     closed: closeAction === 0 ? undefined : closeAction === CLOSE_ACCOUNT,
     ...(frozen && { frozen }),
+    ...(freezeLocked !== undefined && { freezeLocked }),
+    ...(limitsLocked !== undefined && { limitsLocked }),
     ...(spendingLimits && { spendingLimits }),
     ...(hasLabels(labels) && { labels }),
   };

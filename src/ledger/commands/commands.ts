@@ -13,6 +13,19 @@ import { type SplitCommand } from './split-command';
 import { type TransferAttributes } from './transfer-attributes';
 import { type ResultCode } from './result-codes';
 
+/** Says when a command without an id must not be applied. Requires rules version 6. */
+export interface ChangeGuard {
+  /** Base64 text: 16 bytes that all attempts of the change share, followed by 8 bytes of a digest of its content. */
+  readonly key?: string | undefined;
+  /** Set if the caller is not an administrator. */
+  readonly obeysLocks?: boolean | undefined;
+}
+
+export interface Guarded {
+  /** Only the commands that are `guarded` in definitions.ts store this field. */
+  readonly guard?: ChangeGuard | undefined;
+}
+
 export interface CreateLedgerCommand {
   readonly kind: 'create_ledger';
   readonly code: string;
@@ -32,7 +45,7 @@ export interface CreateLedgerCommand {
 export type LimitSpec =
   { readonly kind: 'default' } | { readonly kind: 'none' } | { readonly kind: 'given'; readonly text: string };
 
-export interface OpenAccountCommand {
+export interface OpenAccountCommand extends Guarded {
   readonly kind: 'open_account';
   readonly name: string;
   readonly ledger: string;
@@ -52,7 +65,7 @@ export interface OpenAccountCommand {
 export type AccountRef = { readonly name: string } | { readonly handle: number };
 
 /** Changes an account. Undefined fields stay as they are. Either all changes are made or none. */
-export interface UpdateAccountCommand {
+export interface UpdateAccountCommand extends Guarded {
   readonly kind: 'update_account';
   readonly account: AccountRef;
   readonly min: LimitSpec | undefined;
@@ -61,11 +74,14 @@ export interface UpdateAccountCommand {
   readonly closed: boolean | undefined;
   readonly frozen?: Freeze | undefined;
   readonly spendingLimits?: SpendingSetting | undefined;
+  /** Whether only an administrator may change the freeze, or the balance and spending limits. */
+  readonly freezeLocked?: boolean | undefined;
+  readonly limitsLocked?: boolean | undefined;
   readonly labels?: LabelChange | undefined;
 }
 
 /** Sets and deletes labels of a stored transfer. Requires rules version 4. */
-export interface LabelTransferCommand {
+export interface LabelTransferCommand extends Guarded {
   readonly kind: 'label_transfer';
   readonly id: TransferId;
   /** Offset of the transfer's record in this partition. Readers of the log use this offset to find the transfer. */
@@ -97,7 +113,7 @@ export interface TransactionPosition {
 
 /** The options that transfers and splits share. */
 export interface TransferControls {
-  /** Ignores balance limits, spending limits and freezes. A forced post may exceed its hold, or follow its expiry. */
+  /** Ignores balance limits, spending limits and freezes. A forced post may exceed its hold, or follow its end. */
   readonly force?: boolean | undefined;
   /** Stores the resulting balances with the transfer; see resulting-balances.ts. A retry need not repeat this. */
   readonly returnBalances?: boolean | undefined;
@@ -221,7 +237,7 @@ export interface PlaceGroupCommand {
 }
 
 /** Stores a named consumer's positions in the partitions of a stream. */
-export interface CommitPositionsCommand {
+export interface CommitPositionsCommand extends Guarded {
   readonly kind: 'commit_positions';
   readonly consumer: string;
   /** Empty for the default stream. */
@@ -241,7 +257,7 @@ export interface PartitionPosition {
 }
 
 /** Removes the positions of a named consumer in a stream. Requires rules version 4. */
-export interface DeleteConsumerCommand {
+export interface DeleteConsumerCommand extends Guarded {
   readonly kind: 'delete_consumer';
   readonly consumer: string;
   /** Empty for the default stream. */
@@ -558,21 +574,23 @@ export type EncodedStep = Encoded<StartCrossTransferCommand> | Encoded<ReserveCr
 export type CrossTransferStep =
   Exclude<CrossTransferCommand, StartCrossTransferCommand | ReserveCrossTransferCommand> | EncodedStep;
 
-export type Command =
-  | AccountingCommand
-  | CreateLedgerCommand
-  | OpenAccountCommand
-  | UpdateAccountCommand
-  | TransferCommand
-  | ReferringCommand
-  | LabelTransferCommand
-  | SplitCommand
-  | ExpireHoldCommand
-  | SetDedupAgeCommand
-  | UsePlacementKeysCommand
-  | ClaimIdCommand
-  | AccessCommand
-  | CatalogCommand
-  | WebhookCommand
-  | RoundCommand
-  | CrossTransferCommand;
+export type Command = Guarded &
+  (
+    | AccountingCommand
+    | CreateLedgerCommand
+    | OpenAccountCommand
+    | UpdateAccountCommand
+    | TransferCommand
+    | ReferringCommand
+    | LabelTransferCommand
+    | SplitCommand
+    | ExpireHoldCommand
+    | SetDedupAgeCommand
+    | UsePlacementKeysCommand
+    | ClaimIdCommand
+    | AccessCommand
+    | CatalogCommand
+    | WebhookCommand
+    | RoundCommand
+    | CrossTransferCommand
+  );

@@ -26,6 +26,7 @@ import {
 } from './step-codec';
 import { decodeTransferCommand, writeTransfer } from './transfer-command-codec';
 import { type WireWriter } from './wire';
+import { readGuard, writeGuard } from './guard-codec';
 
 type Kind = Command['kind'];
 export type CommandOf<K extends Kind> = Extract<Command, { readonly kind: K }>;
@@ -67,6 +68,22 @@ function generic<K extends Kind>({ field, encode, decode }: CommandCodec<K>): Fo
   return encoded(field, encode, (bytes, start, end) => decode(bytes.subarray(start, end)));
 }
 
+/** Adds the field `guard` to a format. */
+function guarded<C extends Command>({ field, write, decode }: Format<C>): Format<C> {
+  return {
+    field,
+    write: (out, command) => {
+      writeGuard(out, command.guard);
+      write(out, command);
+    },
+    decode: (bytes, start, end) => {
+      const found = readGuard(bytes, start, end);
+      const command = decode(bytes, found?.next ?? start, end);
+      return command && found ? { ...command, guard: found.guard } : command;
+    },
+  };
+}
+
 function fromFields(types: string, decode: (message: MessageFields) => Command | undefined): Format<Command>['decode'] {
   return (bytes, start, end) => {
     const message = new MessageFields();
@@ -98,30 +115,34 @@ const DEFINITIONS: { readonly [K in Kind]: Definition<CommandOf<K>> } = {
     set.addSplit(split),
   ),
   label_transfer: define(
-    encoded(LogRecordField.LABEL_TRANSFER, encodeLabelTransfer, decodeLabelTransfer),
+    guarded(encoded(LogRecordField.LABEL_TRANSFER, encodeLabelTransfer, decodeLabelTransfer)),
     4,
     'any',
     ({ id }, set) => set.addReference('label', id),
   ),
   open_account: define(
-    encoded(
-      LogRecordField.OPEN_ACCOUNT,
-      encodeOpenAccount,
-      fromFields(withAddedField('bbnnbbnbnb', 'b'), decodeOpenAccount),
+    guarded(
+      encoded(
+        LogRecordField.OPEN_ACCOUNT,
+        encodeOpenAccount,
+        fromFields(withAddedField('bbnnbbnbnb', 'b'), decodeOpenAccount),
+      ),
     ),
     1,
     'any',
     ({ name }, set) => set.addAccount({ name }, Use.EXCLUSIVE),
   ),
   update_account: define(
-    encoded(
-      LogRecordField.UPDATE_ACCOUNT,
-      encodeUpdateAccount,
-      fromFields(withAddedField('bnnnbbnnb', 'b'), decodeUpdateAccount),
+    guarded(
+      encoded(
+        LogRecordField.UPDATE_ACCOUNT,
+        encodeUpdateAccount,
+        fromFields(withAddedField('bnnnbbnnbnn', 'b'), decodeUpdateAccount),
+      ),
     ),
     1,
     'any',
-    ({ account }, set) => set.addAccount(account, Use.EXCLUSIVE),
+    (update, set) => set.addUpdate(update),
   ),
   // The state chooses the hold, and skips holds that are locked.
   expire_hold: define(generic(commandCodec('expire_hold', 5, {})), 1, 'any'),
@@ -149,7 +170,7 @@ const DEFINITIONS: { readonly [K in Kind]: Definition<CommandOf<K>> } = {
   use_placement_keys: define(generic(commandCodec('use_placement_keys', 70, {})), 4, 'system'),
 
   // The projection needs the outcomes of these commands.
-  set_chart: define<CommandOf<'set_chart'>>(generic(SET_CHART_CODEC), 4, 'records', accessEverything),
+  set_chart: define<CommandOf<'set_chart'>>(guarded(generic(SET_CHART_CODEC)), 4, 'records', accessEverything),
   close_period: define<CommandOf<'close_period'>>(generic(CLOSE_PERIOD_CODEC), 4, 'records', accessEverything),
   seal_period: define(generic(SEAL_PERIOD_CODEC), 4, 'records'),
 
@@ -184,19 +205,19 @@ const DEFINITIONS: { readonly [K in Kind]: Definition<CommandOf<K>> } = {
   finish_crossings: define(generic(FINISH_CROSSINGS_CODEC), 3, 'records'),
   check_crossing: define(generic(CHECK_CROSSING_CODEC), 4, 'records'),
 
-  create_access_key: define(generic(METADATA_CODECS.create_access_key), 3, 'system'),
-  revoke_access_key: define(generic(METADATA_CODECS.revoke_access_key), 3, 'system'),
-  set_access_policy: define(generic(METADATA_CODECS.set_access_policy), 3, 'system'),
-  create_stream: define(generic(METADATA_CODECS.create_stream), 3, 'system'),
-  delete_stream: define(generic(METADATA_CODECS.delete_stream), 3, 'system'),
+  create_access_key: define(guarded(generic(METADATA_CODECS.create_access_key)), 3, 'system'),
+  revoke_access_key: define(guarded(generic(METADATA_CODECS.revoke_access_key)), 3, 'system'),
+  set_access_policy: define(guarded(generic(METADATA_CODECS.set_access_policy)), 3, 'system'),
+  create_stream: define(guarded(generic(METADATA_CODECS.create_stream)), 3, 'system'),
+  delete_stream: define(guarded(generic(METADATA_CODECS.delete_stream)), 3, 'system'),
   place_group: define(generic(METADATA_CODECS.place_group), 3, 'system'),
-  commit_positions: define(generic(METADATA_CODECS.commit_positions), 3, 'system'),
-  create_webhook: define(generic(METADATA_CODECS.create_webhook), 3, 'system'),
-  delete_webhook: define(generic(METADATA_CODECS.delete_webhook), 3, 'system'),
-  report_webhook: define(generic(METADATA_CODECS.report_webhook), 3, 'system'),
-  rotate_webhook_secret: define(generic(METADATA_CODECS.rotate_webhook_secret), 4, 'system'),
-  delete_consumer: define(generic(METADATA_CODECS.delete_consumer), 4, 'system'),
-  set_replication: define(generic(METADATA_CODECS.set_replication), 4, 'system'),
+  commit_positions: define(guarded(generic(METADATA_CODECS.commit_positions)), 3, 'system'),
+  create_webhook: define(guarded(generic(METADATA_CODECS.create_webhook)), 3, 'system'),
+  delete_webhook: define(guarded(generic(METADATA_CODECS.delete_webhook)), 3, 'system'),
+  report_webhook: define(guarded(generic(METADATA_CODECS.report_webhook)), 3, 'system'),
+  rotate_webhook_secret: define(guarded(generic(METADATA_CODECS.rotate_webhook_secret)), 4, 'system'),
+  delete_consumer: define(guarded(generic(METADATA_CODECS.delete_consumer)), 4, 'system'),
+  set_replication: define(guarded(generic(METADATA_CODECS.set_replication)), 4, 'system'),
 };
 
 export const COMMAND_KINDS = Object.keys(DEFINITIONS) as readonly Kind[];

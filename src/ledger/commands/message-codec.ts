@@ -57,7 +57,7 @@ export interface CommandCodec<Kind extends Command['kind']> extends MessageCodec
 export function commandCodec<Kind extends Command['kind']>(
   kind: Kind,
   field: number,
-  fields: FieldsOf<Omit<Extract<Command, { kind: Kind }>, 'kind'>>,
+  fields: FieldsOf<Omit<Extract<Command, { kind: Kind }>, 'kind' | 'guard'>>,
 ): CommandCodec<Kind> {
   return { kind, field, ...messageCodec(fields, { kind }) } as unknown as CommandCodec<Kind>;
 }
@@ -138,6 +138,15 @@ export function safeUint(number: number): MessageField<number> {
 
 export function bool(number: number): MessageField<boolean> {
   return convertedField(uint(number), Number, (value) => value !== 0);
+}
+
+/** A flag that is either absent or true. A stored false would hide the field from the check of the rules version. */
+export function optionalFlag(number: number): MessageField<boolean | undefined> {
+  return fieldType<boolean | undefined>(
+    'n',
+    (out, _, value) => out.bool(number, value === true),
+    (message) => (message.has(number) ? message.number(number) === 1 || MALFORMED : undefined),
+  )(number);
 }
 
 /** An optional signed integer of 16 bytes. */

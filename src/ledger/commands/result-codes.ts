@@ -177,6 +177,9 @@ export enum ResultCode {
   DEBIT_ACCOUNT_FROZEN = 80,
   CREDIT_ACCOUNT_FROZEN = 81,
   SPENDING_LIMIT_EXCEEDED = 82,
+  AMOUNT_NOT_DIVISIBLE = 83,
+  SETTING_LOCKED = 84,
+  EXISTS_WITH_DIFFERENT_CHANGE = 85,
 }
 
 /**
@@ -284,6 +287,16 @@ const RESULT_DETAILS: Record<ResultCode, ResultDetails> = {
   [ResultCode.DEBIT_ACCOUNT_FROZEN]: burningRefusal('The debit account is frozen for debits.'),
   [ResultCode.CREDIT_ACCOUNT_FROZEN]: burningRefusal('The credit account is frozen for credits.'),
   [ResultCode.SPENDING_LIMIT_EXCEEDED]: burningRefusal('The debit account would exceed one of its spending limits.'),
+  [ResultCode.AMOUNT_NOT_DIVISIBLE]: refusalDetails(
+    'This part cannot be divided among the transfers: no account is a net payer, the share is less than one unit, or in_order was given for several payers whose money passes through an account.',
+  ),
+  [ResultCode.SETTING_LOCKED]: refusalDetails(
+    'The freeze or the limits are locked, so only an administrator can change them.',
+  ),
+  [ResultCode.EXISTS_WITH_DIFFERENT_CHANGE]: {
+    ...conflictDetails(''),
+    message: 'The idempotency key was used for another change; nothing was changed.',
+  },
 };
 
 const INFO_BY_CODE = Object.fromEntries(

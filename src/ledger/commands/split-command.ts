@@ -56,6 +56,12 @@ export interface OpenHold {
   readonly amount: bigint;
 }
 
+export interface ListedHold {
+  readonly id: TransferId;
+  /** See `postCountOfHold`. */
+  readonly postCount: number;
+}
+
 export interface FollowUp {
   readonly action: 'post' | 'void' | 'reverse';
   readonly transaction: TransferId;
@@ -65,8 +71,14 @@ export interface FollowUp {
    */
   readonly targets: readonly Target[];
   readonly keepRest: boolean;
-  /** For a reversal: the holds whose further posts would be missing from `targets`. They must not have changed. */
+  /** For a reversal under rules version 5: the holds that were open. They must not have changed. */
   readonly openHolds?: readonly OpenHold[];
+  /** For a reversal: all holds of the transaction. A further post of one would be missing from `targets`. */
+  readonly listedHolds?: readonly ListedHold[];
+  /** In place of an amount: a ratio of what is left, in lowest terms and above zero. */
+  readonly share?: string;
+  /** Whether the payers are used up one after the other, and not in proportion. */
+  readonly inOrder?: true;
 }
 
 export interface SplitRequest {

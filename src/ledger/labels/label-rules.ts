@@ -9,6 +9,7 @@ import { NoteKind } from '../tables/note-table';
 import { type Tables } from '../tables/tables';
 import { TransferExtras } from '../tables/transfer-extras';
 import { changedLabels, labelsOfTransfer, storeLabels, transactionLabelsOf } from './stored-labels';
+import { applyOnce } from '../rules/change-keys';
 
 /**
  * Sets and deletes labels of a stored transfer. A retry changes nothing and succeeds again.
@@ -48,7 +49,7 @@ export function labelTransaction(tables: Tables, commands: readonly Command[], c
   for (const [i, command] of commands.entries()) {
     const isMember =
       command.kind === 'label_transfer' && command.group?.index === i && command.group.size === commands.length;
-    const isValid = isMember && labelTransfer(tables, command, context);
+    const isValid = isMember && applyOnce(tables, command, context, () => labelTransfer(tables, command, context));
     const { result } = context;
     context.nextRecord();
     if (isValid && result === ResultCode.OK) continue;

@@ -22,7 +22,7 @@ import { HoldStatus } from '../tables/hold-table';
 import { findIncomingTransfer } from '../tables/incoming-transfer';
 import { NoteKind, noteKey } from '../tables/note-table';
 import { type Tables } from '../tables/tables';
-import { LATE_POST_DETAIL } from '../tables/transfer-extras';
+import { LATE_POST_DETAIL, UNHELD_POST_DETAIL } from '../tables/transfer-extras';
 import { encodeMember } from '../transaction-views';
 import { type SideRules } from './side-rules';
 import { TRANSACTION_NOTE_CODEC } from './transaction-note';
@@ -150,6 +150,8 @@ export class DeliveryRules {
       step && fields.reverses.isGiven
         ? findIncomingTransfer(transfers, step.to, step.reversed ?? 0, Buffer.from(fields.canonical(reference)))
         : transfers.find(transfers.hashOf(reference.words, 0), source, reference);
+    if (row >= 0 && transfers.result(row) === 0) plan.referenced = row;
+    if (plan.detail === UNHELD_POST_DETAIL) return true;
     if (row < 0) return false;
     if (!fields.reverses.isGiven) return this.planHold(transfers.hold(row));
     reversals.link(row, plan);
@@ -176,7 +178,8 @@ export class DeliveryRules {
     context: ApplyContext,
   ): boolean {
     const { side } = this;
-    if (!side.decodeIncoming(transfer, from, start) || (side.fields.flags & RESOLVING_FLAGS) !== 0) return false;
+    if (!side.decodeIncoming(transfer, from, start)) return false;
+    if ((side.fields.flags & RESOLVING_FLAGS) !== 0 && effect.detail !== UNHELD_POST_DETAIL) return false;
     side.planDecided(effect);
     side.plan.amount.set(side.plan.moved);
     if (!side.planRemote(to, { isDebit: true, partition: from, start }, context)) return false;

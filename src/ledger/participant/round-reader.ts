@@ -16,6 +16,9 @@ import { membersOf } from '../transaction-views';
 import { type DeliveredChanges, changesOf } from './delivered-changes';
 import { type AccountCopy, type TransferCopy, copyAccount, copyTransfer } from './row-copies';
 import { TRANSACTION_NOTE_CODEC, type TransactionNote, noteOfTransaction } from './transaction-note';
+import { incomingHoldsOf } from '../locks/held-credits';
+import { findChange } from '../rules/change-keys';
+import { RULES_6 } from '../commands/rules-6';
 
 export interface RoundStatus
   extends
@@ -24,7 +27,7 @@ export interface RoundStatus
   /** The time of the last batch, in microseconds. */
   readonly time: number;
   readonly nextOffset: number;
-  /** Equal in two partitions if they have the same ledgers, charts and closed periods. */
+  /** Equal in two partitions if they have the same rules, ledgers, charts and closed periods. */
   readonly setup: string;
   readonly hasTransfersInFlight: boolean;
   readonly hasLegacyInFlight: boolean;
@@ -96,6 +99,20 @@ export class RoundReader {
     return handle === 0 ? undefined : copyAccount(this.tables, handle, 'name' in ref ? ref.name : undefined);
   }
 
+  /** See `findChange`. This query and the next two require rules version 6. */
+  change(key: string): string | undefined {
+    return findChange(this.tables, key);
+  }
+
+  incomingHolds(handle: number): ReadonlyMap<number, readonly number[]> {
+    return incomingHoldsOf(this.tables, handle);
+  }
+
+  /** Whether the payer's side of each of these cross-partition holds is open. */
+  areHoldsOpen(starts: readonly number[]): boolean {
+    return starts.every((start) => this.tables.crossTransfers.hasPayerHold(start));
+  }
+
   transfer(transferId: TransferId): IdState<TransferCopy> {
     const { transfers } = this.tables;
     const { source, id } = idFieldsOf(transferId);
@@ -142,13 +159,14 @@ export class RoundReader {
 
   /** Ledgers, revisions and periods only ever grow, so sums are enough to compare them. */
   private setupText(): string {
-    const { accounting, ledgers } = this.tables;
-    const changes = accounting.changes + ledgers.count;
+    const { accounting, ledgers, rulesVersion } = this.tables;
+    const changes = accounting.changes + ledgers.count + rulesVersion;
     if (changes === this.setup.changes) return this.setup.text;
     const books = accounting
       .all()
       .reduce((sum, [, { chart, periods }]) => sum + BigInt(chart?.revision ?? 0) + BigInt(periods.length), 0n);
-    this.setup = { changes, text: `${ledgers.count} ${books}` };
+    // A partition cannot apply what newer rules have decided. Older releases compare the text without a version.
+    this.setup = { changes, text: `${ledgers.count} ${books}${rulesVersion < RULES_6 ? '' : ` ${rulesVersion}`}` };
     return this.setup.text;
   }
 }

@@ -10,7 +10,7 @@ import { joinWords, toBigInt64 } from '../commands/words';
 import { decodeLabels } from '../labels/labels';
 import { type Sharing, sharingOf } from '../locks/conflicts';
 import { ColdWord, HotWord } from '../tables/account-table';
-import { statusOfHold } from '../tables/hold-status';
+import { statusOfHold, furtherPostsOf } from '../tables/hold-status';
 import { type HoldStatus } from '../tables/hold-table';
 import { NoteKind, noteKey } from '../tables/note-table';
 import { type PagedRows } from '../tables/paged-rows';
@@ -19,6 +19,7 @@ import { type Tables } from '../tables/tables';
 import { REMOTE_LOCATION_BYTES, RefKind, TransferExtras } from '../tables/transfer-extras';
 import { Row, RowFlag } from '../tables/transfer-row';
 import { type Decision } from './side-rules';
+import { type HeldCredits, heldCreditsOf } from '../locks/held-credits';
 
 export interface AccountCopy extends Sharing {
   readonly handle: number;
@@ -28,6 +29,7 @@ export interface AccountCopy extends Sharing {
   readonly cold: Uint32Array;
   readonly minimum: bigint | undefined;
   readonly maximum: bigint | undefined;
+  readonly heldCredits: HeldCredits | undefined;
   readonly metadata: Buffer | undefined;
   /** The encoded notes FIRST_ACCOUNT_LABELS and ACCOUNT_LABELS. */
   readonly firstLabels: Buffer | undefined;
@@ -59,6 +61,8 @@ export interface HoldCopy {
   readonly expiresAt: number;
   /** Whether the copied transfer has ended the hold. */
   readonly isResolver: boolean;
+  /** `FurtherPosts.count`, if the copied transfer has created the hold. Older releases omit it. */
+  readonly furtherPosts?: number;
   /** The number of the payment in SpendingTable, or 0, and its rows. */
   readonly payment: number;
   readonly spending: readonly KeyedUsage[];
@@ -80,6 +84,7 @@ export function copyAccount(tables: Tables, handle: number, name = tables.accoun
     cold: wordsIn(accounts.cold),
     minimum: limits.minimum(limit),
     maximum: limits.maximum(limit),
+    heldCredits: heldCreditsOf(tables, handle),
     metadata: metadata === 0 ? undefined : arena.copyOf(metadata),
     firstLabels: notes.find(NoteKind.FIRST_ACCOUNT_LABELS, key),
     labels: notes.find(NoteKind.ACCOUNT_LABELS, key),
@@ -132,6 +137,7 @@ export function copyTransfer(tables: Tables, row: number): TransferCopy {
             status: statusOfHold(tables, number),
             expiresAt: holds.expiresAt(number),
             isResolver: holds.resolver(number) === row,
+            furtherPosts: furtherPostsOf(tables, row).count,
             payment,
             spending: payment === 0 ? [] : tables.spending.all(debit, payment),
           },

@@ -19,6 +19,7 @@ import { type ApplyContext } from './apply-context';
 import { encodeLabels } from '../labels/labels';
 import { changedLabels, labelsOfAccount, storeLabels } from '../labels/stored-labels';
 import { NoteKind, noteKey } from '../tables/note-table';
+import { areLimitsLocked, isFreezeLocked, isLockedByChart, setLocks } from '../tables/locked-settings';
 
 export const METADATA_MAX_BYTES = 1024;
 
@@ -95,6 +96,9 @@ export class AccountRules {
     }
     const scaleResult = checkSpendingScale(command.spendingLimits, ledger.scale);
     if (scaleResult !== ResultCode.OK) return context.write(scaleResult, 0, 0, 0, ledger);
+    const hasOwnLimits = command.spendingLimits !== undefined || !this.equalsRow(limits, policy.limits);
+    if (hasOwnLimits && command.guard?.obeysLocks && isLockedByChart(this.tables, ledger.code, command.name))
+      return context.write(ResultCode.SETTING_LOCKED, 0, 0, 0, ledger);
     const opened = this.open(name, 0, name.length, ledger, this.limitRow(limits, defaults), context, command);
     if (command.spendingLimits) this.tables.spendingPolicies.set(opened, command.spendingLimits);
     if (command.labels)
@@ -128,8 +132,9 @@ export class AccountRules {
       context.write(requestedLimits, 0, 0, handle, ledger);
       return;
     }
-    const isChanged =
-      requestedLimits.min !== limits.minimum(currentLimits) || requestedLimits.max !== limits.maximum(currentLimits);
+    const isChanged = !this.equalsRow(requestedLimits, currentLimits);
+    if (command.guard?.obeysLocks && this.breaksLock(handle, ledger, command, isChanged))
+      return context.write(ResultCode.SETTING_LOCKED, 0, 0, handle, ledger);
     if (isChanged && !this.isWithinLimits(handle, requestedLimits)) {
       context.write(ResultCode.LIMIT_VIOLATED, 0, 0, handle, ledger);
       return;
@@ -147,15 +152,33 @@ export class AccountRules {
       accounts.setLimits(handle, limits.replace(currentLimits, requestedLimits.min, requestedLimits.max));
     else if (isChanged) accounts.setLimits(handle, this.limitRow(requestedLimits, ledger));
     if (command.closed !== undefined) accounts.setClosed(handle, command.closed);
+    // A lock ends with its freeze, so that the owner can freeze the account again.
+    const liftsFreeze = command.frozen === 'none' && accounts.freezeOf(handle) !== 'none';
+    setLocks(this.tables, handle, command.freezeLocked ?? (liftsFreeze ? false : undefined), command.limitsLocked);
     if (command.frozen !== undefined) accounts.setFreeze(handle, command.frozen);
     if (command.spendingLimits) this.tables.spendingPolicies.set(handle, command.spendingLimits);
     this.tables.accountsChangedAt = Math.max(context.offset, this.tables.nextOffset) + 1;
     context.write(ResultCode.OK, isRepeated ? OutcomeFlag.UNCHANGED : 0, 0, handle, ledger);
   }
 
-  private hasSettings(handle: number, { closed, frozen, spendingLimits }: UpdateAccountCommand): boolean {
+  private breaksLock(
+    handle: number,
+    ledger: LedgerEntry,
+    { frozen, spendingLimits }: UpdateAccountCommand,
+    changesBalanceLimits: boolean,
+  ): boolean {
+    const { tables } = this;
+    if (isFreezeLocked(tables, handle) && !this.hasSettings(handle, { frozen })) return true;
+    if (!changesBalanceLimits && this.hasSettings(handle, { spendingLimits })) return false;
+    return areLimitsLocked(tables, handle) || isLockedByChart(tables, ledger.code, tables.accounts.name(handle));
+  }
+
+  private hasSettings(handle: number, settings: Partial<UpdateAccountCommand>): boolean {
+    const { closed, frozen, spendingLimits, freezeLocked, limitsLocked } = settings;
     const { accounts, spendingPolicies } = this.tables;
     return (
+      (freezeLocked === undefined || freezeLocked === isFreezeLocked(this.tables, handle)) &&
+      (limitsLocked === undefined || limitsLocked === areLimitsLocked(this.tables, handle)) &&
       (closed === undefined || closed === accounts.isClosed(handle)) &&
       (frozen === undefined || frozen === accounts.freezeOf(handle)) &&
       (spendingLimits === undefined || isSameSpendingSetting(spendingLimits, spendingPolicies.settingOf(handle)))
@@ -293,12 +316,15 @@ export class AccountRules {
     return firstLabels === undefined ? labels === undefined : firstLabels.equals(encodeLabels(labels));
   }
 
-  private limitRow(requestedLimits: Limits, ledger: LedgerEntry): number {
+  private limitRow(requested: Limits, { defaultLimits }: LedgerEntry): number {
+    return this.equalsRow(requested, defaultLimits)
+      ? defaultLimits
+      : this.tables.limits.add(requested.min, requested.max);
+  }
+
+  private equalsRow({ min, max }: Limits, row: number): boolean {
     const { limits } = this.tables;
-    const defaults = ledger.defaultLimits;
-    const isDefault =
-      requestedLimits.min === limits.minimum(defaults) && requestedLimits.max === limits.maximum(defaults);
-    return isDefault ? defaults : limits.add(requestedLimits.min, requestedLimits.max);
+    return min === limits.minimum(row) && max === limits.maximum(row);
   }
 }
 

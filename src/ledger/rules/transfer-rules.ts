@@ -19,7 +19,13 @@ import { ACCOUNT_CREDITS_FROZEN, ACCOUNT_DEBITS_FROZEN } from '../tables/account
 import { storeLatePost } from '../tables/hold-status';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type Tables } from '../tables/tables';
-import { HOLD_DECREASE_DETAIL, storeExtras, TransferExtras, LATE_POST_DETAIL } from '../tables/transfer-extras';
+import {
+  HOLD_DECREASE_DETAIL,
+  storeExtras,
+  TransferExtras,
+  LATE_POST_DETAIL,
+  UNHELD_POST_DETAIL,
+} from '../tables/transfer-extras';
 import { Row, ROW_TRANSFER_FLAGS_SHIFT, RowFlag } from '../tables/transfer-row';
 import { type AccountRules } from './account-rules';
 import { type ApplyContext } from './apply-context';
@@ -333,6 +339,7 @@ export class TransferRules {
       return OutcomeFlag.HOLDS;
     }
     if (plan.detail === LATE_POST_DETAIL && plan.hold !== 0) storeLatePost(tables, plan.hold, row);
+    else if (plan.detail === UNHELD_POST_DETAIL) holds.linkUnheldPost(row, plan);
     else if ((fields.flags & RESOLVING_FLAGS) !== 0) {
       const flags = holds.apply(row, fields, plan, context);
       if (fields.timeout !== 0 && fields.groupSize === 0) tables.queueExpiry(plan.hold);

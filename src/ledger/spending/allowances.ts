@@ -24,7 +24,7 @@ export interface Allowance {
 
 /** Returns undefined if neither the account nor its chart entry states any limits. */
 export function spendingViewOf({ spending, spendingPolicies }: Tables, handle: number): SpendingView | undefined {
-  const { limits } = spendingPolicies.of(handle);
+  const { limits } = spendingPolicies.metered(handle);
   const isFromChart = !spendingPolicies.hasOwn(handle);
   if (isFromChart && limits.length === 0) return undefined;
   const states = limits.map(({ amount, meter }) => ({

@@ -74,6 +74,12 @@ export function periodAt(per: CalendarPeriod, zone: TimeZone, time: number): num
   return 12 * year + Math.floor((5 * dayOfYear + 2) / 153);
 }
 
+/** Tells the kind of a period from its number. The ranges of the three kinds don't meet before the year 8,000. */
+export function kindOfPeriod(period: number): CalendarPeriod {
+  if (period >= 700_000) return 'day';
+  return period >= 100_000 ? 'week' : 'month';
+}
+
 /** Returns the start of the next period. This is a search, because some days have no midnight and others have two. */
 export function endOfPeriod(per: CalendarPeriod, zone: TimeZone, time: number): number {
   const period = periodAt(per, zone, time);

@@ -7,16 +7,14 @@ import { type SpendingLimit } from './spending-limits';
 
 /** Counts an account's debits per period. Limits with the same period and zone share it, so a changed limit goes on. */
 export class Meter {
-  /** The key of the meter's rows in SpendingTable. It is even and not 0. */
-  readonly key: number;
   private last = { minute: -1, period: 0 };
 
+  /** @param key the key of the meter's rows in SpendingTable. It is even and not 0. */
   constructor(
-    private readonly per: CalendarPeriod,
-    private readonly zone: TimeZone,
-  ) {
-    this.key = 2 + 2 * (hash('sha256', `${per} ${zone.name.toLowerCase()}`, 'buffer').readUInt32LE(0) >>> 3);
-  }
+    readonly per: CalendarPeriod,
+    readonly zone: TimeZone,
+    readonly key = 2 + 2 * (hash('sha256', `${per} ${zone.name.toLowerCase()}`, 'buffer').readUInt32LE(0) >>> 3),
+  ) {}
 
   /** @param time microseconds since the Unix epoch */
   periodAt(time: number): number {

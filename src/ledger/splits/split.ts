@@ -166,6 +166,6 @@ interface TargetChange {
 /** @param requested the amount of the whole request */
 export function targetChangeOf(order: FollowUp, requested: string | undefined, selector: number): TargetChange {
   const action = selector % 2 === 1 ? 'void' : order.action;
-  const voidsAll = action === 'void' && (order.action === 'post' || requested === undefined);
+  const voidsAll = action === 'void' && (order.action === 'post' || (requested ?? order.share) === undefined);
   return { action, hasAmount: !voidsAll, keepRest: !voidsAll && (action === 'void' || order.keepRest) };
 }

@@ -40,6 +40,9 @@ const ACCOUNT_FROZEN = ACCOUNT_DEBITS_FROZEN | ACCOUNT_CREDITS_FROZEN;
 export const ACCOUNT_HAS_SPENDING_LIMITS = 64;
 /** Set once a forced transfer has taken the account outside its balance limits. */
 export const ACCOUNT_WAS_FORCED = 128;
+/** Set if only an administrator may change the freeze, or the balance and spending limits. */
+export const ACCOUNT_FREEZE_LOCKED = 256;
+export const ACCOUNT_LIMITS_LOCKED = 512;
 
 /** Words per row of the cold table, which has the fields that few transfers need. */
 const COLD_WORDS = 16;

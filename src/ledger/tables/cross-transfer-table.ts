@@ -162,6 +162,8 @@ export class CrossTransferTable {
   /** Pending holds by hold number, and the numbers of incoming holds by origin (partition and start offset). */
   private readonly holds = new Map<number, CrossTransferHold>();
   private readonly incomingHolds = new Map<string, number>();
+  /** The numbers of the holds whose payer is in this partition, by start. */
+  private readonly payerHolds = new Map<number, number>();
   /** Total amount of the undecided reversals of each transfer, keyed by the row of the reversed transfer. */
   private readonly undecidedReversals = new Map<number, bigint>();
   /** The open transfers that created a hold or are changing a hold, keyed by hold number. */
@@ -314,9 +316,18 @@ export class CrossTransferTable {
     return this.incomingHolds.get(`${partition} ${start}`) ?? 0;
   }
 
+  get hasIncomingHolds(): boolean {
+    return this.incomingHolds.size > 0;
+  }
+
+  hasPayerHold(start: number): boolean {
+    return this.payerHolds.has(start);
+  }
+
   putHold(hold: CrossTransferHold): void {
     this.holds.set(hold.hold, hold);
     if (!hold.isPayerSide) this.incomingHolds.set(`${hold.partition} ${hold.start}`, hold.hold);
+    else this.payerHolds.set(hold.start, hold.hold);
   }
 
   /** Removes a hold after it has been posted or released. */
@@ -324,6 +335,7 @@ export class CrossTransferTable {
     const hold = this.holds.get(number);
     this.holds.delete(number);
     if (hold?.isPayerSide === false) this.incomingHolds.delete(`${hold.partition} ${hold.start}`);
+    else if (hold) this.payerHolds.delete(hold.start);
   }
 
   /** Removes a transfer that has been decided. */
@@ -376,12 +388,14 @@ export class CrossTransferTable {
     const [savedHolds, savedIncomingHolds, savedReversals] = [[...holds], [...incomingHolds], [...undecidedReversals]];
     const [open, savedUndecided, finished] = [[...openByStart], [...undecided], [...finishedBefore]];
     const { heldIncoming } = this;
+    const savedPayerHolds = [...this.payerHolds];
     const restoreProposals = this.proposals.checkpoint();
     const incoming = [...incomingByPartition].map(([from, rows]) => [from, new IntegerMap(rows)] as const);
     return () => {
       refill(openByStart, open);
       refill(undecided, savedUndecided);
       refill(holds, savedHolds);
+      refill(this.payerHolds, savedPayerHolds);
       refill(incomingHolds, savedIncomingHolds);
       refill(undecidedReversals, savedReversals);
       refill(finishedBefore, finished);

@@ -1,4 +1,4 @@
-/** How a hold has ended. Its row never changes after its expiry, so a forced post that follows is stored as a note. */
+/** How a hold has ended. Its row never changes after its end, so the forced posts that follow are stored as notes. */
 import { HoldStatus } from './hold-table';
 import { noteKey } from './note-rows';
 import { NoteKind } from './note-table';
@@ -17,4 +17,33 @@ export function statusOfHold(tables: Tables, hold: number): HoldStatus {
 
 export function storeLatePost({ holds, notes }: Tables, hold: number, row: number): void {
   notes.add(NoteKind.LATE_POST, noteKey(holds.transfer(hold)), Buffer.from(String(row)));
+}
+
+/** The posts of a hold, from rules version 6 on, that left it open or that followed its resolver. */
+export interface FurtherPosts {
+  readonly count: number;
+  /** The row of the newest one, or -1. */
+  readonly newest: number;
+}
+
+/** @param pending the row of the pending transfer */
+export function furtherPostsOf({ notes }: Tables, pending: number): FurtherPosts {
+  const [count = 0, newest = -1] =
+    notes.find(NoteKind.FURTHER_POSTS, noteKey(pending))?.toString().split(' ').map(Number) ?? [];
+  return { count, newest };
+}
+
+export function storeFurtherPosts({ notes }: Tables, pending: number, { count, newest }: FurtherPosts): void {
+  notes.add(NoteKind.FURTHER_POSTS, noteKey(pending), Buffer.from(`${count} ${newest}`));
+}
+
+/** Returns a number that grows with every post of a hold, and with nothing else. */
+export function postCountOfHold(tables: Tables, hold: number, pending = tables.holds.transfer(hold)): number {
+  const { count } = furtherPostsOf(tables, pending);
+  return count + Number(statusOfHold(tables, hold) === HoldStatus.POSTED);
+}
+
+/** Returns the row of the newest part of a hold, or -1; see transfer-parts.ts. */
+export function newestPartOfHold(tables: Tables, hold: number): number {
+  return Math.max(tables.holds.lastChange(hold), furtherPostsOf(tables, tables.holds.transfer(hold)).newest);
 }

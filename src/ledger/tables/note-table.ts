@@ -22,6 +22,8 @@ export const NoteKind = {
   LATE_POST: 7,
   /** A transfer's own labels after the changes of its whole transaction. The key is its row. */
   TRANSACTION_LABELS: 8,
+  /** The posts that did not end a hold; see hold-status.ts. The key is the pending transfer's row. */
+  FURTHER_POSTS: 9,
   /** How the ledger's partitions are replicated, see metadata/replication.ts. The key is 0. */
   REPLICATION: 20,
   /** See `hasOnlyClaimedIds` in metadata/replication.ts. The key is 0, and the value is a cluster id or empty. */
@@ -40,6 +42,8 @@ export const NoteKind = {
   TEXT_TRANSACTION: 41,
   /** An entry of ReversalTable. The key is the row of the reversed transfer. */
   REVERSALS: 42,
+  /** The whole `ChangeGuard.key` of a change that was made. The key is its first 16 bytes. */
+  CHANGE: 43,
   /** Present if accounts are placed by their placement keys. The key is 0, and the value is empty. */
   PLACEMENT_KEYS: 70,
 } as const;
@@ -59,8 +63,10 @@ const OWNERS: Readonly<Record<NoteKind, NoteOwner | undefined>> = {
   [NoteKind.TRANSACTION_OF_TRANSFER]: NoteOwner.TRANSFER,
   [NoteKind.REVERSALS]: NoteOwner.TRANSFER,
   [NoteKind.LATE_POST]: NoteOwner.TRANSFER,
+  [NoteKind.FURTHER_POSTS]: NoteOwner.TRANSFER,
   [NoteKind.TRANSACTION_LABELS]: NoteOwner.TRANSFER,
   [NoteKind.SPLIT]: NoteOwner.TRANSACTION,
+  [NoteKind.CHANGE]: NoteOwner.TRANSACTION,
   [NoteKind.TRANSACTION_MEMBER]: NoteOwner.TRANSACTION,
   [NoteKind.TRANSACTION_REFUSAL]: NoteOwner.TRANSACTION,
   [NoteKind.DECIDED_TRANSACTION]: NoteOwner.TRANSACTION,

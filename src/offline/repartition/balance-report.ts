@@ -59,7 +59,13 @@ function fingerprint(account: AccountView, balance: BalanceView): string {
   const { name, ledger, minBalance, maxBalance, closed, userData, metadata, importedTime } = account;
   const { debitsPosted, creditsPosted, debitsPending, creditsPending } = balance;
   const amounts = [minBalance, maxBalance, debitsPosted, creditsPosted, debitsPending, creditsPending, userData];
-  const controls = [account.frozen, account.spending?.isFromChart, account.spending?.limits];
+  const controls = [
+    account.frozen,
+    account.freezeLocked,
+    account.limitsLocked,
+    account.spending?.isFromChart,
+    account.spending?.limits,
+  ];
   return JSON.stringify([
     name,
     ledger.code,

@@ -69,6 +69,7 @@ export class LedgerReplay {
     for (;;) {
       const next = this.nextPartition();
       const round = this.takeRound(next?.header?.time ?? Infinity);
+      this.ledger.followRules((round ?? next)?.rulesVersion ?? 0);
       if (round) this.replayRound(round);
       else if (next) this.replayReadyRecords(next);
       else break;
@@ -223,15 +224,17 @@ export class LedgerReplay {
   private replayAccountCommand(command: Command, subject: string, outcome: OldOutcome): boolean {
     const { ledger } = this;
     ledger.flushQueue();
+    // The locks allowed the command at the time, and a chart may now be replayed slightly earlier.
+    const guard = command.guard?.key === undefined ? undefined : { key: command.guard.key };
     switch (command.kind) {
       case 'open_account':
         assertNotReserved(command.name);
-        add(ledger.partitionOf(command.name), command, subject);
+        add(ledger.partitionOf(command.name), { ...command, guard }, subject);
         return true;
       case 'update_account': {
         const name =
           'name' in command.account ? command.account.name : this.nameOf(outcome.creditHandle || outcome.debitHandle);
-        add(ledger.partitionOf(name), { ...command, account: { name } }, subject);
+        add(ledger.partitionOf(name), { ...command, guard, account: { name } }, subject);
         return true;
       }
       case 'label_transfer':

@@ -72,6 +72,13 @@ export class NewLedger {
     this.time = Math.max(time, this.time);
   }
 
+  /** Newer rules could refuse a payment of the old log, so they take effect only where they did in that log. */
+  followRules(version: number): void {
+    if (version <= this.at(0).reader.rulesVersion()) return;
+    this.flush();
+    for (const partition of this.partitions) partition.switchRules(version);
+  }
+
   flush(): void {
     const { queue, splitNotes } = this;
     this.queue = [];
@@ -166,13 +173,13 @@ export class NewLedger {
   }
 
   /** Changes the labels of a transfer. A cross-partition transfer is changed in both partitions. */
-  label({ id, change, group, seen }: LabelTransferCommand, subject: string): void {
+  label({ id, change, group, seen, guard }: LabelTransferCommand, subject: string): void {
     this.flush();
     const [number] = this.reader.partitionsWith(id);
     const transfer = number === undefined ? undefined : this.reader.transferIn(number, id);
     if (number === undefined || !transfer) throw new Error(`The new partitions do not have transfer ${formatId(id)}.`);
     if (
-      this.labelled.push({ kind: 'label_transfer', id, change, group, seen, offset: transfer.offset }) <
+      this.labelled.push({ kind: 'label_transfer', id, change, group, seen, guard, offset: transfer.offset }) <
       (group?.size ?? 1)
     )
       return;

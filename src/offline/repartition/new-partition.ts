@@ -11,6 +11,7 @@ import type { BackupHeader, BackupSource } from '../../raft/backup';
 import { EMPTY_CONFIGURATION } from '../../raft/core';
 import { scratchMachine } from '../scratch-machine';
 import { SpooledLog } from './spooled-log';
+import { COORDINATOR_VERSION } from '../../ledger/tables/tables';
 
 interface NewRecord {
   readonly type: number;
@@ -40,8 +41,13 @@ export class NewPartition {
     const machine = scratchMachine(files, join(folder, 'none', 'snapshots'), number);
     const log = await SpooledLog.open(join(folder, String(number)));
     const partition = new NewPartition(number, machine, log);
-    partition.append(BatchKind.Version, 0, 1, [encodeRulesVersion(machine.rules.newest)]);
+    partition.switchRules(COORDINATOR_VERSION);
     return partition;
+  }
+
+  /** Does nothing unless the version is newer. No records may be buffered. */
+  switchRules(version: number): void {
+    if (version > this.reader.rulesVersion()) this.append(BatchKind.Version, 0, 1, [encodeRulesVersion(version)]);
   }
 
   get reader(): LedgerMachine['reader'] {
@@ -99,6 +105,7 @@ export class NewPartition {
 
   /** Returns the whole log as a backup source, from which the new data directory is created. */
   toBackupSource(oldHeader: BackupHeader, partitions: number): Promise<BackupSource> {
+    this.switchRules(this.machine.rules.newest);
     this.machine.assertInvariants();
     const { index: lastIndex, nextOffset } = this.end;
     const groupFields = { group: this.number, partitions, before: INITIAL_BOUNDARY, snapshot: undefined };

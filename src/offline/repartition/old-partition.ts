@@ -27,6 +27,7 @@ export interface OldRecord {
 
 export interface OldRound extends CommittedRound {
   /** The records that the round was decided after. */
+  readonly rulesVersion: number;
   readonly seen: readonly SeenOffset[];
 }
 
@@ -43,9 +44,15 @@ export class OldPartition {
   header: BatchHeader | undefined;
   private records: readonly OldRecord[] = [];
   private takenRecordCount = 0;
-  private readonly ahead: { readonly header: BatchHeader; readonly records: OldRecord[]; readonly bytes: number }[] =
-    [];
+  private readonly ahead: {
+    readonly header: BatchHeader;
+    readonly records: OldRecord[];
+    readonly bytes: number;
+    readonly rulesVersion: number;
+  }[] = [];
   private bytesAhead = 0;
+  /** The rules that decided the current batch. The machine may have read further. */
+  rulesVersion = 0;
   /** The rounds that have been read and not replayed, in order. Only partition 0 has any. */
   readonly rounds: OldRound[] = [];
 
@@ -81,6 +88,7 @@ export class OldPartition {
       if (!batch) return;
       this.bytesAhead -= batch.bytes;
       this.records = batch.records;
+      this.rulesVersion = batch.rulesVersion;
       this.takenRecordCount = 0;
     }
   }
@@ -101,13 +109,14 @@ export class OldPartition {
     const header = readHeader(step.value);
     await this.machine.prepare(step.value, header);
     const outcomes = this.machine.apply(step.value, header);
+    const rulesVersion = this.machine.reader.rulesVersion();
     const hasRecords = header.kind === BatchKind.Records || header.kind === BatchKind.System;
     const records = hasRecords ? recordsOf(chunksIfValid(payloadOf(step.value)), outcomes) : [];
     for (const { command, outcome, bytes } of records) {
       const round = committedRound(command, outcome);
-      if (round) this.rounds.push({ ...round, seen: readSeenOffsets(bytes) });
+      if (round) this.rounds.push({ ...round, rulesVersion, seen: readSeenOffsets(bytes) });
     }
-    this.ahead.push({ header, records, bytes: step.value.length });
+    this.ahead.push({ header, records, rulesVersion, bytes: step.value.length });
     this.bytesAhead += step.value.length;
     return true;
   }

@@ -97,7 +97,12 @@ function holdFields(row: TextRow, scale: number): Pick<PastTransfer, 'hold' | 'h
   const hold = holdOf(row, scale);
   if (row['kind'] === 'pending') return { hold, held: formatAtScale(row['amount_held'], scale) };
   if (row['result'] !== 'ok') return {};
-  const afterExpiry = row['force'] === 'true' && row['kind'] === 'post' && !/[1-9]/.test(row['amount_released'] ?? '');
+  // A post has no hold of its own if that hold was unknown, voided or already posted.
+  const afterExpiry =
+    hold !== undefined &&
+    row['force'] === 'true' &&
+    row['kind'] === 'post' &&
+    !/[1-9]/.test(row['amount_released'] ?? '');
   return { changedHold: hold, ...(afterExpiry && { afterExpiry }) };
 }
 

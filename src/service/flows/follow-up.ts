@@ -1,7 +1,6 @@
 /** Posts, voids or reverses a whole transaction (docs/money-flows.md). */
 import { normaliseId, type TransferId } from '../../ledger/commands/identifiers';
 import { ResultCode } from '../../ledger/commands/result-codes';
-import { type OpenHold } from '../../ledger/commands/split-command';
 import { type LedgerReader, type TransactionView, type TransferView } from '../../ledger/reader';
 import { type FollowUp, MAX_TARGETS, type Target } from '../../ledger/splits/split';
 import { type FollowUpRequest } from '../../proto/ledger-v1';
@@ -18,6 +17,10 @@ import { fieldError, positiveDecimalOf, sharedFieldsOf } from './split-request';
 import { paymentsOf, transactionNotFound } from './transaction-state';
 import { NO_PARTS } from '../../ledger/transfer-parts';
 import { readAt } from '../ledger/reads';
+import { RULES_6 } from '../../ledger/commands/rules-6';
+import { parseShare } from '../../ledger/splits/shares';
+import { confirmRules6 } from '../ledger/require-rules';
+import { NodeError } from '../../errors/node-error';
 
 type Action = FollowUp['action'];
 
@@ -29,11 +32,13 @@ interface TargetTransfer {
 
 interface FoundTargets {
   readonly candidates: readonly TargetTransfer[];
-  readonly openHolds: OpenHold[];
+  readonly holds: Pick<FollowUp, 'openHolds' | 'listedHolds'>;
 }
 
-/** A reversal starts again at most this often because a hold has changed. It then reverses the posts that it has seen. */
-const MAX_RESTARTS = 8;
+type Division = Pick<FollowUp, 'share' | 'inOrder'>;
+
+/** A reversal starts again at most this often because a hold was posted meanwhile. */
+const MAX_RESTARTS = 32;
 
 export async function followUp(
   services: FlowServices,
@@ -41,11 +46,25 @@ export async function followUp(
   request: FollowUpRequest,
   context: CallContext,
 ): Promise<FlowResult> {
-  for (let restarts = 0; ; restarts++) {
-    const checksHolds = action === 'reverse' && restarts < MAX_RESTARTS && hasCoordinator(services.ledger);
-    const result = await attempt(services, action, request, context, checksHolds);
-    if (!checksHolds || infoOf(result.outcome).name !== 'pending_transfer_already_posted') return result;
+  const division = divisionOf(request);
+  if (division.share ?? division.inOrder) await confirmRules6(services.ledger, context.budget, 'share and divide');
+  for (let restarts = 0; restarts <= MAX_RESTARTS; restarts++) {
+    const result = await attempt(services, action, request, context, division);
+    if (action !== 'reverse' || infoOf(result.outcome).name !== 'pending_transfer_already_posted') return result;
   }
+  const message = 'The holds of the transaction are being posted without a pause. Nothing was refunded; try again.';
+  throw new NodeError('OVERLOADED', message, { retryAfterMs: 200 });
+}
+
+function divisionOf({ amount, share: text, divide = 'proportional' }: FollowUpRequest): Division {
+  if (divide !== 'proportional' && divide !== 'in_order')
+    throw fieldError('flags_invalid', 'divide', 'The value must be proportional or in_order.');
+  const share = text === undefined ? undefined : parseShare(text);
+  if (text !== undefined && !share?.numerator)
+    throw fieldError('amount_invalid', 'share', 'A share is above zero and at most 100%, such as 50% or 1/3.');
+  if (share && amount !== undefined)
+    throw fieldError('amount_invalid', 'share', 'Give an amount or a share, not both.');
+  return { ...(share && { share: share.text }), ...(divide === 'in_order' && { inOrder: true }) };
 }
 
 async function attempt(
@@ -53,34 +72,39 @@ async function attempt(
   action: Action,
   request: FollowUpRequest,
   context: CallContext,
-  checksHolds: boolean,
+  division: Division,
 ): Promise<FlowResult> {
   const { ledger } = services;
   const sharedFields = sharedFieldsOf(request, ledger.reader);
   const transaction = normaliseId(request.transaction);
   if (transaction === undefined) throw fieldError('id_invalid', 'transaction');
   if (request.amount !== undefined) positiveDecimalOf(request.amount, 'amount', undefined);
-  if (request.keep_rest && (action === 'reverse' || request.amount === undefined))
+  if (request.keep_rest && (action === 'reverse' || (request.amount ?? request.share) === undefined))
     throw fieldError('keep_rest_invalid', 'keep_rest');
   // A reversal must see every post of the transaction's holds, in all partitions. A post or void needs only the list of
   // holds, and that list never changes once the transaction is known.
   const { access, budget } = context;
-  const findIn = (reader: LedgerReader): FoundTargets | undefined =>
+  const findIn = (reader: LedgerReader, isCurrent: boolean): FoundTargets | undefined =>
     retained(budget.memory, () => {
       ledger.prefetch(() => touchAccountsOf(reader, transaction));
       const stored = reader.transactionById(transaction, NO_PARTS);
       if (stored === undefined) return undefined;
-      requireUsable(reader, access, action, stored);
+      const isUsable = mayUse(reader, access, action, stored);
+      // This node may lack an account, a newer attempt or a newer policy, so only a linearizable read leads to a refusal.
+      if (!isCurrent && (!isUsable || stored.result !== ResultCode.OK)) return undefined;
+      if (!isUsable) throw refusalOf(reader, access, stored);
       const needsPosts = action === 'reverse' && stored.members.some(({ transfer }) => transfer.hold);
       const listed = needsPosts ? reader.transactionById(transaction, { oldestPosts: MAX_TARGETS + 1 }) : stored;
-      return (
-        listed && { candidates: targetsOf(reader, action, listed), openHolds: checksHolds ? openHoldsOf(listed) : [] }
-      );
+      if (listed === undefined) return undefined;
+      const holds = needsPosts && hasCoordinator(ledger) ? holdsToCheck(reader, listed) : {};
+      return { candidates: targetsOf(reader, action, listed), holds };
     });
-  const known = action === 'reverse' ? undefined : await ledger.lookUp(budget.workMs, findIn);
-  const current = known ?? (await readAt(ledger, { level: 'LINEARIZABLE' }, budget, findIn)).value;
+  const known =
+    action === 'reverse' ? undefined : await ledger.lookUp(budget.workMs, (reader) => findIn(reader, false));
+  const current =
+    known ?? (await readAt(ledger, { level: 'LINEARIZABLE' }, budget, (reader) => findIn(reader, true))).value;
   if (current === undefined) throw transactionNotFound();
-  const { candidates, openHolds } = current;
+  const { candidates, holds } = current;
   const found =
     candidates.length > MAX_TARGETS
       ? await targetsOfRetry(services, action, sharedFields.id, candidates, context)
@@ -99,7 +123,8 @@ async function attempt(
     // A void of an amount always keeps the rest.
     keepRest: request.keep_rest && action === 'post',
     targets: found.map((one) => targetOf(action, one)),
-    openHolds,
+    ...holds,
+    ...division,
   };
   const split = { ...sharedFields, order, amount, ledger: '' };
   const reversesAcross = action === 'reverse' && found.some(({ transfer }) => transfer.crossTransfer);
@@ -111,41 +136,51 @@ function touchAccountsOf(reader: LedgerReader, transaction: TransferId): void {
     for (const handle of [transfer.debitHandle, transfer.creditHandle]) reader.accountByHandle(handle);
 }
 
-/**
- * Checks that the caller is allowed to make every transfer in a transaction. The error does not name
- * an account, because the request did not name any. Another tenant's transaction is reported as if it did not exist.
- */
-function requireUsable(reader: LedgerReader, access: Access, action: Action, { members }: TransactionView): void {
-  const { grants } = access;
-  if (grants.allowsAll('transfer')) return;
-  const transfers = members.map(({ transfer }) => transfer);
-  const allows = (side: 'debit' | 'credit', handle: number): boolean => {
-    const account = reader.accountByHandle(handle);
-    return account !== undefined && grants.allowsAccount(side, account);
+function allows(reader: LedgerReader, { grants }: Access, side: 'debit' | 'credit', handle: number): boolean {
+  const account = reader.accountByHandle(handle);
+  return account !== undefined && grants.allowsAccount(side, account);
+}
+
+/** Whether the caller is allowed to post, void or reverse every transfer of a transaction. */
+function mayUse(reader: LedgerReader, access: Access, action: Action, { members }: TransactionView): boolean {
+  if (access.grants.allowsAll('transfer')) return true;
+  const mayMakeTransfer = ({ debitHandle, creditHandle }: TransferView): boolean => {
+    const [payer, payee] = action === 'reverse' ? [creditHandle, debitHandle] : [debitHandle, creditHandle];
+    return allows(reader, access, 'debit', payer) && allows(reader, access, 'credit', payee);
   };
-  const mayMakeTransfer = ({ debitHandle, creditHandle }: TransferView): boolean =>
-    action === 'reverse'
-      ? allows('debit', creditHandle) && allows('credit', debitHandle)
-      : allows('debit', debitHandle) && allows('credit', creditHandle);
-  if (transfers.length > 0 && transfers.every(mayMakeTransfer)) return;
+  return members.length > 0 && members.every(({ transfer }) => mayMakeTransfer(transfer));
+}
+
+/**
+ * The error does not name an account, because the request did not name any. Another tenant's transaction is reported as
+ * if it did not exist.
+ */
+function refusalOf(reader: LedgerReader, access: Access, { members }: TransactionView): Error {
   const isCallersTransfer = (transfer: TransferView): boolean =>
-    mayReadTransfer(reader, access, transfer) || allows('debit', transfer.debitHandle);
-  if (!transfers.some(isCallersTransfer)) throw transactionNotFound();
-  throw access.refusal(
+    mayReadTransfer(reader, access, transfer) || allows(reader, access, 'debit', transfer.debitHandle);
+  if (!members.some(({ transfer }) => isCallersTransfer(transfer))) return transactionNotFound();
+  return access.refusal(
     'transfer',
     EVERYTHING,
     'The permissions do not cover the accounts of every transfer in the transaction.',
   );
 }
 
-function openHoldsOf({ members }: TransactionView): OpenHold[] {
+/** Describes the holds as they were read, so that the rules can tell whether the list of their posts is complete. */
+function holdsToCheck(reader: LedgerReader, { members }: TransactionView): FoundTargets['holds'] {
+  if (reader.rulesVersion() >= RULES_6) {
+    const listedHolds = members.flatMap(({ transfer }) =>
+      transfer.hold ? [{ id: idOf(transfer), postCount: transfer.hold.postCount ?? 0 }] : [],
+    );
+    return { listedHolds };
+  }
   const open = members.flatMap(({ transfer }) => {
     const { hold } = transfer;
     return hold?.status === 'pending' && hold.transferId === transfer.id
       ? [{ id: idOf(transfer), amount: hold.amount }]
       : [];
   });
-  return open.slice(0, MAX_TARGETS);
+  return { openHolds: open.slice(0, MAX_TARGETS) };
 }
 
 function targetsOf(reader: LedgerReader, action: Action, { members }: TransactionView): TargetTransfer[] {

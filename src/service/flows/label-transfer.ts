@@ -18,6 +18,7 @@ import { fieldError } from './split-request';
 import { NO_PARTS } from '../../ledger/transfer-parts';
 import { type PagedTransfer, transferWithParts } from '../ledger/part-pages';
 import { type TransactionState, readableTransaction } from './transaction-state';
+import { withChangeKey } from '../ledger/repeated-changes';
 
 /** The response lists one page of parts, so that the cost of the change does not grow with their number. */
 const RESPONSE_PAGE = { limit: 1000 };
@@ -39,7 +40,11 @@ export async function labelTransfer(
   const seen = ledger.reader.rulesVersion() >= CONTROLS_VERSION ? (transfer.labels ?? {}) : undefined;
   const command: LabelTransferCommand = { kind: 'label_transfer', id, offset: transfer.offset, change, seen };
   const payeeCommands = await ledger.lookUp(budget.workMs, () => payeeLabelCommands(ledger, transfer, command));
-  const { outcomes, position } = await transfers.submit([command, ...payeeCommands], 'labels', context);
+  const { outcomes, position } = await transfers.submit(
+    [withChangeKey(ledger, context, command), ...payeeCommands],
+    'labels',
+    context,
+  );
   const refusedOutcome = outcomes.find((outcome) => !isOk(outcome));
   if (refusedOutcome !== undefined) throw errorForResult(infoOf(refusedOutcome), 'labels');
   return readAt(ledger, { level: 'AT_LEAST', token: position.token }, budget, (reader) =>
@@ -78,7 +83,8 @@ export async function labelTransaction(
   });
   if (commands.length === 0)
     throw fieldError('labels_invalid', 'id', 'The transaction has no transfers that could carry labels.');
-  const { outcomes, position } = await transfers.submit(commands, 'labels', context);
+  const guarded = commands.map((command) => withChangeKey(ledger, context, command));
+  const { outcomes, position } = await transfers.submit(guarded, 'labels', context);
   const outcome = decidingOutcome(outcomes);
   if (!isOk(outcome)) throw errorForResult(infoOf(outcome), 'labels');
   return readAt(ledger, { level: 'AT_LEAST', token: position.token }, budget, stateIn);

@@ -10,6 +10,7 @@ import { mayReadTransfer } from '../ledger/readable';
 import { fieldError } from './split-request';
 import { NO_PARTS, type PartsPage } from '../../ledger/transfer-parts';
 import { type PagedTransfer, refuseTooManyParts, withPage } from '../ledger/part-pages';
+import { netAmountOf } from '../../ledger/splits/net-division';
 
 /** The total amounts of a transaction, as decimals at the ledger's scale. */
 export interface Totals {
@@ -24,6 +25,8 @@ export interface TransactionState extends Omit<TransactionView, 'members' | 'siz
   readonly transfers: readonly { readonly transfer: PagedTransfer; readonly totals: Totals | undefined }[];
   /** The total amounts. Undefined unless all transfers that moved or hold money are in the same ledger. */
   readonly totals: Totals | undefined;
+  /** Like `totals`, for the net payers alone. */
+  readonly netTotals: Totals | undefined;
 }
 
 /**
@@ -60,6 +63,7 @@ export function readableTransaction(
     timestamp,
     transfers,
     totals: totalsOf(amounts),
+    netTotals: netTotalsOf(amounts),
   };
 }
 
@@ -121,5 +125,29 @@ function totalsOf(members: readonly Amounts[]): Totals | undefined {
     held: format(transfers.map(({ hold }) => (hold?.status === 'pending' ? hold.amount : 0n))),
     posted: format(members.map(({ posted }) => posted)),
     reversed: format(members.map(({ reversed }) => reversed)),
+  };
+}
+
+function netTotalsOf(members: readonly Amounts[]): Totals | undefined {
+  const ledger = members[0]?.transfer.ledger;
+  if (ledger === undefined || totalsOf(members) === undefined) return undefined;
+  // The amounts of a hold already include its posts in the same transaction.
+  const holds = new Set(members.flatMap(({ transfer }) => (transfer.hold ? transfer.id : [])));
+  const legs = members.filter(({ transfer }) => !holds.has(transfer.refersTo ?? ''));
+  const net = (amountsOfLeg: (leg: Amounts) => { whole: bigint; left: bigint }): string => {
+    const netLegs = legs.map((leg) => ({
+      payer: leg.transfer.debitAccount,
+      payee: leg.transfer.creditAccount,
+      ...amountsOfLeg(leg),
+    }));
+    return formatMinor(netAmountOf(netLegs), ledger.scale);
+  };
+  return {
+    held: net(({ transfer: { amount, hold } }) => ({
+      whole: hold ? BigInt(amount.replace('.', '')) : 0n,
+      left: hold?.status === 'pending' ? hold.amount : 0n,
+    })),
+    posted: net(({ posted }) => ({ whole: posted, left: posted })),
+    reversed: net(({ posted, reversed }) => ({ whole: posted, left: reversed })),
   };
 }

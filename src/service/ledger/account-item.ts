@@ -72,10 +72,20 @@ export function updateAccountCommand(update: AccountUpdate, reader: LedgerReader
   const frozen = FREEZES.find((freeze) => freeze === update.frozen);
   if (frozen !== update.frozen)
     return namedItemError('limits_invalid', 'frozen', `The value must be one of ${FREEZES.join(', ')}.`);
-  const { closed } = update;
-  if ((min ?? max ?? closed ?? labels ?? frozen ?? spendingLimits) === undefined)
+  const { closed, locked } = update;
+  if ((min ?? max ?? closed ?? labels ?? frozen ?? spendingLimits ?? locked) === undefined)
     return itemError('change_empty', 'closed');
-  return { kind: 'update_account', account, min, max, closed, ...definedFields({ labels, frozen, spendingLimits }) };
+  const [namesFreeze, namesLimits] = [frozen !== undefined, (min ?? max ?? spendingLimits) !== undefined];
+  const freezeLocked = namesFreeze || !namesLimits ? locked : undefined;
+  const limitsLocked = namesLimits || !namesFreeze ? locked : undefined;
+  return {
+    kind: 'update_account',
+    account,
+    min,
+    max,
+    closed,
+    ...definedFields({ labels, frozen, spendingLimits, freezeLocked, limitsLocked }),
+  };
 }
 
 function accountRefOfUpdate({ account: text, handle }: AccountUpdate): AccountRef | ItemError {

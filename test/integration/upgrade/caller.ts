@@ -25,6 +25,14 @@ function essenceOf(answer: Answer): unknown {
   return (answer.results ?? answer.transfers?.map(({ result }) => result) ?? []).map((item) => item.amount_moved);
 }
 
+/** An amount means the same under all rules only for a send, in which no account passes money on. */
+function removeNetAmounts(calls: readonly Call[]): void {
+  const sends = calls.filter(({ method }) => method === 'Send').map(({ request }) => request.id);
+  for (const { request } of calls)
+    if (request.transaction && !sends.includes(request.transaction))
+      Object.assign(request, { amount: undefined, keep_rest: false });
+}
+
 /** Makes one call after another in a ledger of its own, so the right answers are known under any rules version. */
 export class Caller {
   scenes = 0;
@@ -43,6 +51,7 @@ export class Caller {
     const scene = new Scene(this.random, this.number * MAX_SCENES + this.scenes++, `L${this.number}`);
     const now = FIRST_TIME - (MAX_SCENES - this.scenes) * TWO_DAYS;
     const calls = [...kinds, 'read-balances'].map((kind) => KINDS[kind]!(scene, now, []));
+    removeNetAmounts([...scene.setup, ...calls]);
     await this.make(scene.setup.slice(this.scenes === 1 ? 0 : 1));
     return () => this.make(calls);
   }

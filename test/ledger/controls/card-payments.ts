@@ -23,8 +23,12 @@ export async function makeCardPayments(partitions: FundedPartitions): Promise<vo
   }
   await partitions.expireAfter(1_000);
   await partitions.untilIdle();
-  for (const pair of ['ae', 'ac', 'ca'])
+  for (const pair of ['ae', 'ac', 'ca']) {
     await submit(post({ id: `late ${pair}`, to: `fuel ${pair}` }), { force: true });
+    await submit(post({ id: `second ${pair}`, to: `meal ${pair}` }), { force: true });
+    const parties = { debit: { name: pair[0] }, credit: { name: pair[1] } };
+    await submit(post({ id: `offline ${pair}`, to: 'unknown', amount: '1' }), { force: true, ...parties });
+  }
   await submit(update('e', {}), { frozen: 'debits', spendingLimits: 'chart' });
   await submit(pay('chargeback', 'e', 'c', '200'), { force: true });
   await partitions.untilIdle();

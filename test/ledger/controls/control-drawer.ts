@@ -1,5 +1,5 @@
 import { FREEZES } from '../../../src/ledger/commands/freezes';
-import { type TransferId } from '../../../src/ledger/commands/identifiers';
+import { type TransferId, normaliseId } from '../../../src/ledger/commands/identifiers';
 import { TransferFlag } from '../../../src/ledger/commands/transfer-fields';
 import { type TimeZone } from '../../../src/ledger/spending/calendar';
 import { type SpendingLimit } from '../../../src/ledger/spending/spending-limits';
@@ -15,6 +15,10 @@ export const STEP_MS = 600_000;
 /** Adds the controls to the requests of FlowDrawer. */
 export class ControlDrawer {
   readonly flows: FlowDrawer;
+  /** The requests use only what this version knows. */
+  rulesVersion = Infinity;
+  /** The changes with an idempotency key so far. */
+  private readonly changes: Command[] = [];
   private transactions = 0;
 
   constructor(
@@ -45,6 +49,7 @@ export class ControlDrawer {
       defaultMinBalance: 0n,
       defaultMaxBalance: undefined,
       spendingLimits: this.limits(),
+      ...(this.usesRules6(0.3) && { locked: true }),
     } as const;
     // The second pattern matches the in-transit accounts, which must not be limited.
     return {
@@ -64,7 +69,26 @@ export class ControlDrawer {
       { spendingLimits: flows.pick([this.limits(), this.limits(), [], 'chart']) },
       update(name, { min: flows.pick(['0', '-2', '-60']), closed: this.random.chance(0.2) }),
     ]);
-    return { ...update(name, { closed: false }), frozen: 'none', ...change } as Command;
+    const command = { ...update(name, { closed: false }), frozen: 'none', ...change } as Command;
+    return this.usesRules6(0.8) ? this.guarded(command) : command;
+  }
+
+  /** Makes an update that of a tenant or of an administrator, or replaces it with a late attempt of an earlier one. */
+  private guarded(command: Command): Command {
+    const { changes, flows, random } = this;
+    if (changes.length > 0 && random.chance(0.3)) {
+      const earlier = flows.pick(changes);
+      const otherContent = { key: `${earlier.guard!.key!.slice(0, -4)}AAAA` };
+      return random.chance(0.7) ? earlier : { ...earlier, guard: otherContent };
+    }
+    const guard = { key: random.bytes(24).toString('base64'), obeysLocks: random.chance(0.5) || undefined };
+    const lock = () => (guard.obeysLocks ? undefined : flows.pick([undefined, true, true, false]));
+    changes.push({ ...command, guard, freezeLocked: lock(), limitsLocked: lock() } as Command);
+    return changes.at(-1)!;
+  }
+
+  private usesRules6(probability: number): boolean {
+    return this.rulesVersion >= 6 && this.random.chance(probability);
   }
 
   transfer(): Command {
@@ -75,6 +99,10 @@ export class ControlDrawer {
 
   change(to: TransferId): Command {
     const change = this.flows.change(to);
+    if (change.action === 'post' && this.usesRules6(0.2)) {
+      const { debit, credit } = this.flows.transfer();
+      return this.withControls({ ...change, to: normaliseId('offline')!, debit, credit }, 0.9);
+    }
     const amount = change.amount && change.action === 'post' && this.random.chance(0.4) ? { text: '9' } : change.amount;
     return this.withControls({ ...change, amount, timeoutMs: change.timeoutMs && this.stepMs / 2 }, 0.5);
   }
@@ -82,6 +110,19 @@ export class ControlDrawer {
   transaction(to: TransferId): Command[] {
     const returnBalances = this.random.chance(0.3);
     const members = [this.transfer(), this.random.chance(0.3) ? this.change(to) : this.transfer(), this.transfer()];
+    if (this.usesRules6(0.3)) {
+      const hold = { ...this.flows.transfer(), flags: TransferFlag.PENDING, conditions: [] };
+      const change = { ...this.flows.change(hold.id), conditions: [], timeoutMs: undefined };
+      const cancels = change.amount === undefined || this.random.chance(0.6);
+      const payment = { ...this.flows.transfer(), debit: hold.debit, credit: hold.credit, conditions: [] };
+      members.splice(
+        0,
+        3,
+        hold,
+        cancels ? { ...change, action: 'void', amount: undefined, keepRest: false } : change,
+        payment,
+      );
+    }
     return linked(`transaction-${this.transactions++}`, ...members.map((one) => ({ ...one, returnBalances })));
   }
 
@@ -105,7 +146,14 @@ export class ControlDrawer {
 
   followUp(isHeld: boolean, transaction: TransferId, legs: readonly MadeLeg[]): Command[] {
     const action = isHeld ? this.flows.pick(['post', 'post', 'void'] as const) : 'reverse';
-    return recordsOf(this.withControls(this.flows.followUp(action, transaction, legs), 0.5));
+    const request = this.withControls(this.flows.followUp(action, transaction, legs), 0.5);
+    const share = this.usesRules6(0.3) && this.flows.pick(['1/2', '1/3', '1/1', '1/500']);
+    const order = {
+      ...request.order,
+      ...(share && { share }),
+      ...(this.usesRules6(0.3) && { inOrder: true as const }),
+    };
+    return recordsOf({ ...request, order, amount: share ? undefined : request.amount });
   }
 
   private limits(): SpendingLimit[] {

@@ -57,7 +57,7 @@ export class ControlHistory {
   lookUpAll(reader: LedgerReader): unknown[] {
     const transfers = this.made.map((id) => {
       const { forced, balances, hold, labels } = reader.transferById(id)!;
-      return [formatId(id), forced, balances, hold?.status, hold?.resolvedBy, labels];
+      return [formatId(id), forced, balances, hold?.status, hold?.resolvedBy, hold?.changedBy, labels];
     });
     return [this.accountsIn(reader), transfers, this.transactions.map((id) => reader.transactionById(id)?.labels)];
   }

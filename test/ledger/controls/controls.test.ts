@@ -63,15 +63,18 @@ describe('a forced request', () => {
     ).toEqual(['insufficient_funds', 'ok', 'ok', 'limit_violated']);
   });
 
-  test.each([[[EXPIRE]], [[]]])('posts an expired hold once, unless an account is closed (after %j)', (expiry) => {
-    ledger.do(hold('fuel', '10', 1));
-    ledger.do(...expiry, update('shop', { closed: true }));
-    const late = (id: string): Command => forced(post({ id, to: 'fuel' }));
-    expect(
-      ledger.results(late('closed'), update('shop', { closed: false }), late('first'), late('first'), late('second')),
-    ).toEqual(['credit_account_closed', 'ok', 'ok', 'ok', 'pending_transfer_already_posted']);
-    expect(ledger.balance('card')).toMatchObject({ posted: 9_000n, debitsPending: 0n });
-  });
+  test.each([[[EXPIRE]], [[]]])(
+    'posts an expired hold once for each id, unless an account is closed (after %j)',
+    (expiry) => {
+      ledger.do(hold('fuel', '10', 1));
+      ledger.do(...expiry, update('shop', { closed: true }));
+      const late = (id: string): Command => forced(post({ id, to: 'fuel' }));
+      expect(
+        ledger.results(late('closed'), update('shop', { closed: false }), late('first'), late('first'), late('second')),
+      ).toEqual(['credit_account_closed', 'ok', 'ok', 'ok', 'ok']);
+      expect(ledger.balance('card')).toMatchObject({ posted: 8_000n, debitsPending: 0n });
+    },
+  );
 
   test('is no retry of a request that was not forced', () => {
     const [large, all] = [spend('large', '500'), sendOf('card', 'shop', '500')];

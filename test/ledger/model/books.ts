@@ -2,6 +2,7 @@
 import { type AccountingCommand, type SetChartCommand } from '../../../src/ledger/accounting/accounting-commands';
 import { type ChartEntry } from '../../../src/ledger/accounting/chart';
 import { type Facts, type ModelLedger, textOf } from './facts';
+import { type Guarded } from '../../../src/ledger/commands/commands';
 
 /** The totals of a seal are those of the five account types and of the accounts without a type. */
 const SEAL_TOTALS = 6;
@@ -77,9 +78,11 @@ export function applyToBooks(facts: Facts, command: AccountingCommand, time: num
 }
 
 /** The chart must be valid. */
-function setChart(ledger: ModelLedger, { strict, entries, revision }: SetChartCommand): string {
+function setChart(ledger: ModelLedger, { strict, entries, revision, guard }: SetChartCommand & Guarded): string {
   if (revision !== 0) throw new Error('The model has only one partition, so it gets no copies of charts.');
   if (textOf(ledger.chart) === textOf({ strict, entries })) return 'replayed';
+  if (guard?.obeysLocks && [...entries, ...(ledger.chart?.entries ?? [])].some(({ locked }) => locked))
+    return 'setting_locked';
   ledger.chart = { strict, entries };
   return 'ok';
 }

@@ -38,6 +38,8 @@ export interface ModelLedger {
   chart: ChartDefinition | undefined;
   /** Oldest first. */
   closes: ModelClose[];
+  /** Whether rules version 6 is active. */
+  hasRules6: boolean;
 }
 
 export interface ModelClose {
@@ -69,6 +71,8 @@ export interface ModelAccount {
   version: number;
   closed: boolean;
   frozen?: string | undefined;
+  freezeLocked?: boolean | undefined;
+  limitsLocked?: boolean | undefined;
   /** Undefined if the chart applies. */
   spendingLimits?: readonly SpendingLimit[] | undefined;
   spent?: readonly ModelDebit[];

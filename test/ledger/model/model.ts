@@ -23,7 +23,7 @@ import {
 import { checkpointFacts } from './undo';
 import { decide, difference, find, validationError, type Decision } from './transfers';
 import { type SplitCommand } from '../../../src/ledger/commands/split-command';
-import { applyToBooks, type Opening, openingOf } from './books';
+import { applyToBooks, entryOf, type Opening, openingOf } from './books';
 import { areMet } from './conditions';
 import { transfersOf } from './splits';
 
@@ -48,10 +48,13 @@ export class Model {
   private offset = 0;
   private time = 0;
   private last: Decision | undefined;
+  /** The digest of each change that was made with an idempotency key. */
+  private readonly changes = new Map<string, string>();
 
   /** Applies a batch and returns the outcome of each command. The transfers of a transaction must be consecutive. */
   applyAll(commands: readonly Command[], base: number, time: number): ModelOutcome[] {
     const outcomes: ModelOutcome[] = [];
+    for (const ledger of this.facts.ledgers.values()) ledger.hasRules6 = this.rulesVersion >= 6;
     while (outcomes.length < commands.length) {
       const command = commands[outcomes.length] as Command;
       this.offset = base + outcomes.length;
@@ -63,13 +66,23 @@ export class Model {
       if (this.rulesVersion < 4 && members.some(needsVersion4)) outcomes.push(this.answer('malformed_record'));
       else if (command.kind === 'split')
         outcomes.push(...this.split(commands.slice(outcomes.length, outcomes.length + command.size) as SplitCommand[]));
-      else if (group === undefined) outcomes.push(this.apply(command));
+      else if (group === undefined) outcomes.push(this.applyOnce(command));
       else
         outcomes.push(
           ...this.group(group, commands.slice(outcomes.length, outcomes.length + group.size) as AnyTransfer[]),
         );
     }
     return outcomes;
+  }
+
+  private applyOnce(command: Command): ModelOutcome {
+    const key = Buffer.from(command.guard?.key ?? '', 'base64').toString('hex');
+    const [id, digest] = [key.slice(0, 32), key.slice(32)];
+    if (this.changes.get(id) === digest) return { ...this.answer('ok'), replayed: true };
+    if (this.changes.has(id)) return this.answer('exists_with_different_change');
+    const outcome = this.apply(command);
+    if (key !== '' && outcome.result === 'ok') this.changes.set(id, digest);
+    return outcome;
   }
 
   private apply(command: Command): ModelOutcome {
@@ -121,6 +134,7 @@ export class Model {
         time,
         chart: undefined,
         closes: [],
+        hasRules6: this.rulesVersion >= 6,
       });
       return this.answer('ok');
     }
@@ -160,6 +174,9 @@ export class Model {
       const [min, max] = limitsWith(opening);
       const problem = [min, max].find((limit) => typeof limit === 'string');
       if (problem !== undefined) return this.answer(problem);
+      const hasOwn = min !== opening.min || max !== opening.max || command.spendingLimits;
+      if (hasOwn && command.guard?.obeysLocks && entryOf(known, command.name)?.locked)
+        return this.answer('setting_locked');
       this.open({
         name: command.name,
         ledger: known,
@@ -197,6 +214,13 @@ export class Model {
     const max = command.max === undefined ? account.max : this.limit(command.max, 'max', account.ledger);
     if (typeof min === 'string') return this.answer(min);
     if (typeof max === 'string') return this.answer(max);
+    const setting = command.spendingLimits;
+    const changesFreeze = command.frozen !== undefined && command.frozen !== (account.frozen ?? 'none');
+    const changesSpending = setting === 'chart' ? account.spendingLimits : setting && !hasOwnLimits(account, setting);
+    const changesLimits = min !== account.min || max !== account.max || changesSpending;
+    const areLimitsLocked = account.limitsLocked || entryOf(account.ledger, account.name)?.locked;
+    if (command.guard?.obeysLocks && ((changesFreeze && account.freezeLocked) || (changesLimits && areLimitsLocked)))
+      return this.answer('setting_locked');
     const posted = account.credits - account.debits;
     const isBelow =
       min !== undefined && posted - account.debitsHeld < min && (account.min === undefined || min > account.min);
@@ -209,6 +233,8 @@ export class Model {
       max,
       closed,
       frozen,
+      freezeLocked: command.freezeLocked ?? (changesFreeze && frozen === 'none' ? false : account.freezeLocked),
+      limitsLocked: command.limitsLocked ?? account.limitsLocked,
       spendingLimits: spendingLimits === 'chart' ? undefined : spendingLimits,
     });
     return this.answer('ok');
@@ -255,7 +281,8 @@ export class Model {
     const { debit, credit, ledger } = decision;
     const hasNoAmount = outcome.result !== 'ok' && content.amount === undefined && content.kind !== 'reverse';
     const minor = hasNoAmount ? undefined : decision.minor;
-    const inherited = outcome.result === 'ok' ? this.facts.transfers.get(content.to)?.labels : undefined;
+    const target = this.facts.transfers.get(content.to);
+    const inherited = outcome.result === 'ok' && target?.outcome.result === 'ok' ? target.labels : undefined;
     const labels = { ...inherited, ...Object.fromEntries(content.labels) };
     this.facts.transfers.set(content.id, {
       content,
@@ -310,7 +337,12 @@ export class Model {
     const { id, order, conditions } = request;
     // A repeat may find more posts to reverse, and may have other conditions.
     const asked = {
-      request: textOf({ ...request, order: { ...order, targets: [] }, labels: {}, conditions: [] }),
+      request: textOf({
+        ...request,
+        order: { ...order, targets: [], listedHolds: undefined },
+        labels: {},
+        conditions: [],
+      }),
       labels: textOf(sortedLabels(request.labels)),
     };
     const known = splits.get(keyOf(id));

@@ -17,6 +17,21 @@ export function periodName({ per, zone: { name } }: SpendingLimit, time: number)
   return `${per} ${name} ${date.toISOString()}`;
 }
 
+const meterOf = (period: string): string => period.slice(0, period.lastIndexOf(' '));
+
+/** A limit in a new zone goes on with the usage of the one that it has replaced. An account has one zone per period here. */
+function periodOf({ ledger, spent = [] }: Payer, limit: SpendingLimit, time: number): string {
+  const own = periodName(limit, time);
+  const used = spent.flatMap(({ periods }) => periods.filter((one) => one.startsWith(limit.per)).map(meterOf));
+  const replaced = ledger.hasRules6 && !used.includes(meterOf(own)) ? used.at(-1) : undefined;
+  return replaced === undefined ? own : own.replace(meterOf(own), replaced);
+}
+
+/** A payment gives back only to the latest period in which it grew. */
+function isLatest(period: string, parts: readonly ModelDebit[]): boolean {
+  return !parts.some(({ periods }) => periods.some((other) => meterOf(other) === meterOf(period) && other > period));
+}
+
 function limitsOf({ spendingLimits, ledger, name }: Payer): readonly SpendingLimit[] {
   return spendingLimits ?? entryOf(ledger, name)?.spendingLimits ?? [];
 }
@@ -31,10 +46,13 @@ export function leftOf(payer: Payer, time: number, payment = '') {
   const { spent = [] } = payer;
   const partsOf = (id: string): ModelDebit[] => spent.filter((debit) => debit.payment === id);
   return limitsOf(payer).map((limit) => {
-    const period = periodName(limit, time);
+    const period = periodOf(payer, limit, time);
     const debits =
       limit.per === 'transaction' ? partsOf(payment) : spent.filter(({ periods }) => periods.includes(period));
-    const counted = debits.filter((debit) => partsOf(debit.payment)[0] === debit && total(partsOf(debit.payment)) > 0n);
+    const counted = debits.filter((debit) => {
+      const parts = partsOf(debit.payment);
+      return parts[0] === debit && (total(parts) > 0n || !isLatest(period, parts));
+    });
     return {
       amount:
         limit.amount === undefined
@@ -48,7 +66,7 @@ export function leftOf(payer: Payer, time: number, payment = '') {
 /** @param held the amount of the hold that is increased, or 0 */
 export function maySpend(payer: Payer, payment: string, held: bigint, added: bigint, time: number): boolean {
   const spent = withEarlierHold(payer, payment, held);
-  const isNew = !spent.some((debit) => debit.payment === payment);
+  const isNew = total(spent.filter((debit) => debit.payment === payment)) === 0n;
   return leftOf({ ...payer, spent }, time, payment).every(
     ({ amount = added, count = 1 }) => added <= amount && (!isNew || count > 0),
   );
@@ -67,7 +85,7 @@ function withEarlierHold({ spent = [] }: Payer, payment: string, held: bigint): 
 
 /** Records that a payment grows or shrinks. No period gets back more than the payment has used of it. */
 export function spend(payer: Payer, payment: string, held: bigint, change: bigint, time: number): void {
-  const periods = limitsOf(payer).map((limit) => periodName(limit, time));
+  const periods = limitsOf(payer).map((limit) => periodOf(payer, limit, time));
   if (periods.length === 0 && !payer.spent?.some((debit) => debit.payment === payment)) return;
   if (change > 0n) {
     payer.spent = [...withEarlierHold(payer, payment, held), { payment, amount: change, periods }];
@@ -76,6 +94,7 @@ export function spend(payer: Payer, payment: string, held: bigint, change: bigin
   const parts = (payer.spent ?? []).filter((debit) => debit.payment === payment);
   if (parts.length === 0) return;
   const returns = [...new Set(parts.flatMap((debit) => debit.periods))].flatMap((period) => {
+    if (!isLatest(period, parts)) return [];
     const used = total(parts.filter((debit) => debit.periods.includes(period)));
     const amount = used < -change ? used : -change;
     return [

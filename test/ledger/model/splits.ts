@@ -10,6 +10,7 @@ import {
 import { TransferFlag } from '../../../src/ledger/commands/transfer-fields';
 import { availableOf } from './conditions';
 import { readDecimal, toMinor } from './decimals';
+import { divided, least, netDivision, sum } from './division';
 import { type Facts, keyOf, type ModelLedger } from './facts';
 import { emptyAccount, find, missingAccountError } from './transfers';
 
@@ -50,21 +51,12 @@ export function transfersOf(
   });
 }
 
-const sum = (amounts: readonly bigint[]): bigint => amounts.reduce((a, b) => a + b, 0n);
-const least = (a: bigint, b: bigint): bigint => (a < b ? a : b);
 function lowest(...bounds: (bigint | undefined)[]): bigint | undefined {
   const given = bounds.filter((one) => one !== undefined).map((one) => (one < 0n ? 0n : one));
   return given.length === 0 ? undefined : given.reduce(least);
 }
 const minorIn = ({ scale, halfUp }: ModelLedger, text: string): bigint =>
   toMinor(readDecimal(text), scale, halfUp) as bigint;
-
-/** Rounds each part down, and hands out the leftover units from the top. */
-function divided(amount: bigint, weights: readonly bigint[]): bigint[] {
-  const parts = weights.map((weight) => (amount * weight) / sum(weights));
-  for (let i = 0; sum(parts) < amount; i++) if (weights[i]! > 0n) parts[i]! += 1n;
-  return parts;
-}
 
 function legsOfSend(facts: Facts, { amount, force, ledger: code }: SplitRequest, send: Send): Leg[] | string {
   const named = facts.ledgers.get(code);
@@ -145,38 +137,48 @@ function leftOf(facts: Facts, action: FollowUp['action'], { id }: Target, time: 
   return hold.expiresAt <= time ? [0n, 'pending_transfer_expired'] : [hold.amount, ''];
 }
 
-function legsOfFollowUp(
-  facts: Facts,
-  request: SplitRequest,
-  { action, keepRest, targets }: FollowUp,
-  time: number,
-): Leg[] | string {
+function legsOfFollowUp(facts: Facts, request: SplitRequest, order: FollowUp, time: number): Leg[] | string {
+  const { action, keepRest, targets, share } = order;
   const stored = targets.map(({ id }) => facts.transfers.get(keyOf(id)));
   if (stored.some((one) => one?.outcome.result !== 'ok'))
     return `${action === 'reverse' ? 'reversed' : 'pending'}_transfer_not_found`;
   const isForcedPost = request.force === true && action === 'post';
+  const { hasRules6 } = stored[0]!.ledger!;
   const isLate = targets.map((target) => leftOf(facts, action, target, time)[1] === 'pending_transfer_expired');
-  const states = targets.map((target) => leftOf(facts, action, target, isForcedPost && !keepRest ? 0 : time));
-  const left = states.map(([amount]) => amount);
+  const states = targets.map((target) =>
+    leftOf(facts, action, target, isForcedPost && (hasRules6 || !keepRest) ? 0 : time),
+  );
+  let left = states.map(([amount]) => amount);
+  if (hasRules6 && isForcedPost && sum(left) === 0n) {
+    left = targets.map(({ id }) => facts.holdOf.get(keyOf(id))?.amount ?? 0n);
+    isLate.fill(true);
+  }
   if (action === 'post' && states.some(([, why]) => why === 'pending_transfer_expired'))
     return 'pending_transfer_expired';
-  if (isForcedPost && isLate.includes(true) && states.some(([, why]) => why.endsWith('already_posted')))
+  if (!hasRules6 && isForcedPost && isLate.includes(true) && states.some(([, why]) => why.endsWith('already_posted')))
     return 'pending_transfer_already_posted';
   if (sum(left) === 0n) return states[0]![1];
   const amount = request.amount === undefined ? sum(left) : minorIn(stored[0]!.ledger!, request.amount);
-  if (amount > sum(left) && !isForcedPost)
-    return `${action === 'reverse' ? 'reversed' : 'pending'}_transfer_amount_exceeded`;
   const numbers = [...new Set(targets.map(({ leg }) => leg))].sort((a, b) => a - b);
-  const shares = divided(
-    amount,
-    numbers.map((number) => sum(left.filter((_, i) => targets[i]!.leg === number))),
+  const wholes = stored.map((one) =>
+    action === 'reverse' ? one!.moved : one!.content.kind === 'pending' ? one!.outcome.amount : 0n,
   );
+  const originals = numbers.map((number) => {
+    const own = (_: unknown, i: number): boolean => targets[i]!.leg === number;
+    const { debit, credit } = stored.find(own)!;
+    // The older rules divide the gross total, as if no account passed money on.
+    const [from, to] = hasRules6 ? [debit!.name, credit!.name] : ['payers', 'payees'];
+    return { from, to, left: sum(left.filter(own)), whole: sum(wholes.filter(own)) };
+  });
+  const shares = netDivision(originals, order, amount, isForcedPost);
+  if (typeof shares === 'string') return shares;
   const legs = targets.flatMap(({ id: to, leg, debit, credit }, i): Leg[] => {
-    const minor = least(amount > sum(left) ? amount : left[i]!, shares[numbers.indexOf(leg)]!);
+    const rest = shares[numbers.indexOf(leg)]!;
+    const minor = isForcedPost ? rest : least(left[i]!, rest);
     shares[numbers.indexOf(leg)]! -= minor;
     const refer = { kind: 'refer', to, debit: { name: debit }, credit: { name: credit } } as const;
     const releasesAll =
-      action === 'post' ? minor === 0n && !keepRest : action === 'void' && request.amount === undefined;
+      action === 'post' ? minor === 0n && !keepRest : action === 'void' && (request.amount ?? share) === undefined;
     if (releasesAll && left[i]! > 0n && !isLate[i]) return [{ ...refer, action: 'void', amount: undefined }];
     return minor > 0n ? [{ ...refer, action, amount: { minor }, keepRest: keepRest || action === 'void' }] : [];
   });

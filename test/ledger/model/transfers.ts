@@ -137,7 +137,17 @@ function inheritAccounts(decision: Decision, from: ModelAccount, to: ModelAccoun
 
 function holdError(facts: Facts, content: Content, time: number, decision: Decision): string {
   const target = facts.transfers.get(content.to);
-  if (target === undefined || target.outcome.result !== 'ok') return 'pending_transfer_not_found';
+  const isForcedPost = content.force && content.kind === 'post';
+  const asPayment = (): string =>
+    isInClosedPeriod(decision.ledger!, content.effective, time)
+      ? 'period_closed'
+      : newAmountError(content, decision, time);
+  if (target === undefined || target.outcome.result !== 'ok') {
+    const isComplete = decision.debit && decision.credit && content.amount;
+    if (!isForcedPost || !isComplete || !decision.ledger!.hasRules6) return 'pending_transfer_not_found';
+    const error = amountError(content, decision);
+    return error === 'ok' ? asPayment() : error;
+  }
   const hold = facts.holdOf.get(content.to);
   if (hold === undefined) return 'pending_transfer_not_pending';
   const accounts = inheritAccounts(decision, hold.debit, hold.credit, 'pending_transfer_has_different_accounts');
@@ -145,12 +155,13 @@ function holdError(facts: Facts, content: Content, time: number, decision: Decis
   decision.minor = decision.amount = hold.amount;
   const why = amountError(content, decision);
   if (why !== 'ok') return why;
-  const isForcedPost = content.force && content.kind === 'post';
   if (decision.amount > hold.amount && content.kind !== 'adjust' && !isForcedPost)
     return 'pending_transfer_amount_exceeded';
-  if (hold.status === 'posted' || hold.status === 'voided') return `pending_transfer_already_${hold.status}`;
+  const { hasRules6 } = hold.debit.ledger;
+  if (hold.status === 'posted' || hold.status === 'voided')
+    return isForcedPost && hasRules6 ? asPayment() : `pending_transfer_already_${hold.status}`;
   const isLate = hold.status === 'expired' || hold.expiresAt <= time;
-  if (isLate && (!isForcedPost || content.keepRest)) return 'pending_transfer_expired';
+  if (isLate && (!isForcedPost || (content.keepRest && !hasRules6))) return 'pending_transfer_expired';
   if (isInClosedPeriod(hold.debit.ledger, content.effective, time)) return 'period_closed';
   decision.hold = hold;
   if (isLate) return newAmountError(content, decision, time);

@@ -48,6 +48,27 @@ export const CONTROL_KINDS: Record<string, Draw> = {
   }),
   forced: withFields(['plain', 'plain', 'hold', 'reversal', 'send', 'capture', 'refund'], () => ({ force: true })),
   'forced-post': withFields(['post'], (scene) => ({ force: true, amount: scene.amount() })),
+  // The hold that it names may be placed, refused or ended by another call of the race, or not at all.
+  clearing: (scene, _, earlier) => {
+    const hold = earlier
+      .flatMap(({ request }) => request.transfers ?? [])
+      .find(({ kind }) => kind === TransferKind.PENDING);
+    const { id: pending_id, debit_account, credit_account } = hold ?? scene.payment();
+    return transfers({
+      ...scene.payment('payment'),
+      debit_account,
+      credit_account,
+      pending_id,
+      kind: TransferKind.POST,
+      force: true,
+    });
+  },
+  'forced-capture': withFields(['capture'], () => ({ force: true })),
+  share: withFields(['capture', 'release', 'refund'], (scene) => ({
+    amount: undefined,
+    share: scene.pick(['50%', '1/3']),
+  })),
+  'in-order': withFields(['capture', 'release', 'refund'], () => ({ divide: 'in_order' })),
   'with-balances': withFields(['plain', 'plain', 'post', 'send', 'transaction'], () => ({ return_balances: true })),
   keep: withFields(['send', 'send-all'], (scene) => ({
     from: [{ account: scene.contested.account, keep: scene.balance(20, 50) }],
@@ -73,6 +94,9 @@ export const CONTROL_FAMILIES: readonly (readonly string[])[] = [
   ['plain', 'refused', 'forced', 'forced-post', 'limit', 'read-balances'],
   ['forced-post', 'forced-post', 'void', 'read-transfer', 'read-balances', EXPIRY],
   ['plain', 'refused', 'with-balances', 'keep', 'less-holds', 'repeat'],
+  ['hold', 'clearing', 'clearing', 'plain', 'repeat', 'read-balances'],
+  ['forced-capture', 'share', 'in-order', 'refund', 'release', 'read-transaction'],
+  ['plain', 'send', 'conditional', 'limit', 'read-balances', EXPIRY],
   ['label-transaction', 'label-transaction', 'capture', 'refund', 'read-transaction'],
 ];
 

@@ -54,7 +54,11 @@ export const SERIAL_ORDER_MUTATIONS: readonly Mutation[] = [
         original: `this.noteIfUndelivered(transfer.id);`,
         replacement: `void transfer;`,
       },
-      { file: 'src/service/flows/follow-up.ts', original: `restarts < MAX_RESTARTS`, replacement: `false` },
+      {
+        file: 'src/service/flows/follow-up.ts',
+        original: `needsPosts && hasCoordinator(ledger)`,
+        replacement: `false`,
+      },
     ],
   },
   {

@@ -7,7 +7,7 @@ import { ResultCode, resultInfo } from '../../../ledger/commands/result-codes';
 import { type Ledger } from '../../../partitions/ledger';
 import { LimitChange } from '../../../proto/ledger-v1';
 import { OPEN_ACCOUNTS, READ_ACCOUNTS, READ_LIST } from '../../../security/permissions/call-permissions';
-import { openAccountCommand, updateAccountCommand } from '../../../service/ledger/account-item';
+import { openAccountCommand } from '../../../service/ledger/account-item';
 import { readAccountPage } from '../../../service/ledger/account-pages';
 import { type CallContext } from '../../../service/call-context';
 import { errorForResult, invalid, notFound } from '../../../service/errors';
@@ -37,6 +37,7 @@ import { labelFilterOf } from '../../../service/ledger/label-items';
 import { labelChangeField, labelChangeFields, labelPairs, labelsField, labelsInQuery } from '../label-json';
 import { changedSpendingLimitsField, parseSpendingSetting, spendingLimitsField } from '../spending-json';
 import { STORED_TRANSFER_VIEW } from '../transfer-json';
+import { accountUpdateItems } from '../../../service/ledger/account-updates';
 
 /** Combines a limit with the flag that removes it. Returns null for no limit. */
 function limitOf(name: string, limit: string | null | undefined, isRemoved: boolean): string | null | undefined {
@@ -99,6 +100,11 @@ const AccountUpdate = requestBody(
     no_max_balance: field.flag.default(false).describe('Removes the maximum.'),
     frozen: field.oneOf(FREEZES).optional().describe('Which new transfers the account refuses.'),
     spending_limits: changedSpendingLimitsField,
+    locked: field.flag
+      .optional()
+      .describe(
+        'For administrators: locks or unlocks the freeze and the limits that this request names, or both if it names neither.',
+      ),
   },
   { errorOrder: ['min_balance', 'max_balance'], example: { closed: true, no_max_balance: true } },
 );
@@ -160,12 +166,13 @@ export const ACCOUNT_ROUTES = [
   }),
   route('PATCH /api/v1/accounts/{name}', {
     id: 'updateAccount',
+    isChange: true,
     summary: 'Close, reopen or freeze an account, or change its limits or labels; omitted fields stay unchanged',
     permission: OPEN_ACCOUNTS,
     body: AccountUpdate,
     responses: {
       200: ['The account.', AccountSchema],
-      422: 'There is no such account, or its balance is outside the new limits.',
+      422: 'There is no such account, its balance is outside the new limits, or a setting is locked.',
     },
     async handle(request, services) {
       const { body, params } = request;
@@ -183,10 +190,10 @@ export const ACCOUNT_ROUTES = [
         max_balance,
         ...labelChangeFields(body.labels),
         ...(body.frozen && { frozen: body.frozen }),
+        ...(body.locked !== undefined && { locked: body.locked }),
         spending_limits: parseSpendingSetting(body.spending_limits),
       };
-      await loadTimeZonesOf([update]);
-      const command = await ledger.lookUp(request.budget.workMs, (reader) => updateAccountCommand(update, reader));
+      const command = (await accountUpdateItems(ledger, [update], request))[0]!;
       if (command instanceof ItemError) return refuseItem(ledger, command, request);
       return writeAccount(services, request, command, params.name);
     },

@@ -24,6 +24,9 @@ const ChartEntryRequest = requestBody('ChartEntryRequest', {
   spending_limits: spendingLimitsField
     .optional()
     .describe('For all matching accounts without their own, including those that are already open.'),
+  locked: field.flag
+    .optional()
+    .describe('Only an administrator can give these accounts other limits, or change the chart.'),
 });
 
 const ChartRequest = requestBody(
@@ -42,6 +45,7 @@ const ChartEntrySchema = z.object({
   min_balance: Text,
   max_balance: Text,
   spending_limits: z.array(SpendingLimitSchema).optional(),
+  locked: z.boolean().optional(),
 });
 export const ChartSchema = namedSchema(
   'Chart',
@@ -51,6 +55,7 @@ export const ChartSchema = namedSchema(
 export const CHART_ROUTES = [
   route('POST /api/v1/ledgers/{code}/chart', {
     id: 'setChart',
+    isChange: true,
     summary: 'Replace the chart of accounts; only its spending limits affect existing accounts',
     permission: CREATE_LEDGERS,
     body: ChartRequest,

@@ -86,6 +86,7 @@ const DeletedConsumerSchema = namedSchema('DeletedConsumer', z.object({ deleted:
 export const STREAM_ROUTES = [
   route('POST /api/v1/streams', {
     id: 'createStream',
+    isChange: true,
     summary: 'Create a stream; repeating the request returns the same stream',
     permission: CHANGE_STREAM,
     body: StreamRequest,
@@ -101,6 +102,7 @@ export const STREAM_ROUTES = [
   }),
   route('POST /api/v1/streams/{name}/retention', {
     id: 'setStreamRetention',
+    isChange: true,
     summary: 'Replace both retention limits of a stream; without a limit, the flags of the nodes apply',
     permission: CHANGE_STREAM,
     body: requestBody('RetentionRequest', RETENTION_FIELDS, { example: { retention_ms: 604_800_000 } }),
@@ -135,6 +137,7 @@ export const STREAM_ROUTES = [
   }),
   route('DELETE /api/v1/streams/{name}', {
     id: 'deleteStream',
+    isChange: true,
     summary: 'Delete a stream with all its records',
     permission: CHANGE_STREAM,
     responses: {
@@ -173,6 +176,7 @@ function consumerRoutes(
   return [
     route(`POST ${path}/reset`, {
       id: `reset${noun}`,
+      isChange: true,
       summary: 'Move the positions of a named consumer that has no members',
       permission: CHANGE_STREAM,
       body: ResetRequest,
@@ -188,6 +192,7 @@ function consumerRoutes(
     }),
     route(`DELETE ${path}`, {
       id: `delete${noun}`,
+      isChange: true,
       summary: 'Delete a named consumer that has no members',
       permission: CHANGE_STREAM,
       responses: { 200: ['The consumer was deleted.', DeletedConsumerSchema], ...errors },

@@ -54,6 +54,7 @@ import { normaliseId } from '../../../ledger/commands/identifiers';
 import { fieldError } from '../../../service/flows/split-request';
 import { requestedPage } from '../../../service/ledger/part-pages';
 import { TransferUpdate } from './transfers';
+import { definedFields } from '../../../platform/values';
 
 /** A label takes at least this many bytes in the log, in addition to its key and value. */
 const MIN_LABEL_FRAMING_BYTES = 4;
@@ -108,10 +109,20 @@ const FollowUpRequest = requestBody(
     amount: field
       .unboundedText('10.00')
       .optional()
-      .describe('Divided in proportion to what each transfer has left. Defaults to everything.'),
-    keep_rest: field.flag.default(false).describe('For a post with an amount: the rest stays on hold.'),
+      .describe('What the net payers pay or get back. Defaults to everything that is left.'),
+    keep_rest: field.flag.default(false).describe('For a post with an amount or a share: the rest stays on hold.'),
     ...FLOW_FIELDS,
     id: field.unboundedText().default('').describe('Another name for `request_id`, which may then be empty or absent.'),
+    share: field
+      .unboundedText('50%')
+      .optional()
+      .describe('In place of an amount: a part of what is left in each ledger, such as `50%` or `1/3`.'),
+    divide: field
+      .oneOf(['proportional', 'in_order'])
+      .optional()
+      .describe(
+        'With `in_order`, a post uses up the payers from first to last, and a void or refund from last to first.',
+      ),
   },
   { required: ['request_id'], example: { request_id: 'sale-1-refund', amount: '5.00' } },
 );
@@ -127,6 +138,10 @@ const StoredTransactionSchema = namedSchema(
     offset: Integer,
     timestamp: Microseconds,
     ...TOTALS_VIEW.shape,
+    net_totals: z
+      .object(TOTALS_VIEW.shape)
+      .optional()
+      .describe('The same totals for the net payers alone. The amount of a post, void or refund is a part of these.'),
     transfers: z
       .array(z.object({ ...STORED_TRANSFER_VIEW.shape, ...TOTALS_VIEW.shape }))
       .describe('Those that the caller may read.'),
@@ -185,6 +200,7 @@ export const TRANSACTION_ROUTES = [
   }),
   route('PATCH /api/v1/transactions/{id}', {
     id: 'labelTransaction',
+    isChange: true,
     summary: 'Set and delete labels of all transfers of a transaction at once',
     permission: TRANSFER_ON_BOTH_ACCOUNTS,
     body: TransferUpdate,
@@ -216,6 +232,7 @@ function storedTransactionJson({ value, position }: Read<TransactionState>): Jso
     offset,
     timestamp,
     ...TOTALS_VIEW.json(value.totals),
+    net_totals: TOTALS_VIEW.json(value.netTotals),
     transfers,
     as_of: position,
   };
@@ -230,7 +247,7 @@ function followUpRoute(action: FollowUp['action'], summary: string): Route {
     idempotencyKey: 'request_id',
     responses: { ...TRANSACTION_RESPONSES, 404: 'There is no such transaction.' },
     async handle(request, { node: { ledger }, transfers }) {
-      const { amount, keep_rest, dry_run } = request.body;
+      const { amount, share, divide, keep_rest, dry_run } = request.body;
       const id = idOfBody(request.body);
       // The service would report an invalid id as `id`, whichever name the caller has used.
       if (normaliseId(id) === undefined) throw fieldError('id_invalid', idFieldOf(request.json, 'request_id'));
@@ -239,7 +256,7 @@ function followUpRoute(action: FollowUp['action'], summary: string): Route {
         id,
         transaction: request.params.id,
         keep_rest,
-        ...(amount !== undefined && { amount }),
+        ...definedFields({ amount, share, divide }),
       };
       return flowReply(ledger, await followUp({ ledger, transfers }, action, flowRequest, request), dry_run, request);
     },

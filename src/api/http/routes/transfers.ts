@@ -111,6 +111,7 @@ export const TRANSFER_ROUTES = [
   }),
   route('PATCH /api/v1/transfers/{request_id}', {
     id: 'labelTransfer',
+    isChange: true,
     summary: 'Set and delete labels of a transfer',
     permission: TRANSFER_ON_BOTH_ACCOUNTS,
     body: TransferUpdate,

@@ -139,6 +139,7 @@ export const WEBHOOK_ROUTES = [
   }),
   route('POST /api/v1/webhooks', {
     id: 'createWebhook',
+    isChange: true,
     summary: 'Create a webhook, which posts new records to a URL',
     permission,
     body: WebhookRequest,
@@ -158,6 +159,7 @@ export const WEBHOOK_ROUTES = [
   webhookChangeRoute('POST /api/v1/webhooks/{name}/resume', 'Resume deliveries from where they were paused', 'resumed'),
   route('POST /api/v1/webhooks/{name}/rotate-secret', {
     id: 'rotateWebhookSecret',
+    isChange: true,
     summary: 'Give a webhook a new secret',
     permission,
     body: RotationRequest,
@@ -178,6 +180,7 @@ function webhookChangeRoute(
   const { change, id, schema } = WEBHOOK_CHANGES[action];
   return route(call, {
     id,
+    isChange: true,
     summary,
     permission,
     responses: {

@@ -1,12 +1,17 @@
 /** The subcommands of `account` that change existing accounts. */
 import { type Command } from 'commander';
-import { type AccountChange } from '../../../client';
+import { type AccountChange, type LedgerClient, LedgerError } from '../../../client';
 import { definedFields } from '../../../platform/values';
 import { type LimitOptions, limitOrNone, collectRepeated } from '../arguments';
 import { oneOf, type Session } from '../session';
 import { SPENDING_LIMIT_HELP, parseSpendingOptions } from '../spending-options';
 import { CommandRefusedError, UsageError } from '../terminal';
 import { labelChangeOf } from '../label-options';
+
+interface LimitChangeOptions extends LimitOptions {
+  readonly spendingLimit?: readonly string[];
+  readonly locked?: boolean;
+}
 
 /**
  * Adds the subcommands that change an account.
@@ -32,8 +37,10 @@ export function addAccountChangeCommands(account: Command, session: () => Sessio
       'freeze one side, and unfreeze the other',
       oneOf('--only', ['debits', 'credits']),
     )
-    .action((names: string[], { only }: { readonly only?: 'debits' | 'credits' }) =>
-      updateAccounts(session(), names, { frozen: only ?? 'all' }),
+    .option('--locked', 'only an administrator can change this freeze')
+    .option('--no-locked', 'remove that lock')
+    .action((names: string[], { only, locked }: { readonly only?: 'debits' | 'credits'; readonly locked?: boolean }) =>
+      updateAccounts(session(), names, { frozen: only ?? 'all', ...definedFields({ locked }) }),
     );
   account
     .command('unfreeze')
@@ -49,6 +56,19 @@ export function addAccountChangeCommands(account: Command, session: () => Sessio
     .action((name: string, pairs: string[], options: { readonly delete?: string[] }) =>
       updateAccounts(session(), [name], { labels: labelChangeOf(pairs, options.delete) }),
     );
+  for (const [name, locked] of [
+    ['lock', true],
+    ['unlock', false],
+  ] as const)
+    account
+      .command(name)
+      .description(`${name} the freeze and the limits; only an administrator can change what is locked`)
+      .argument('<name...>')
+      .action((names: string[]) => updateAccounts(session(), names, { locked }));
+  addLimitsCommand(account, session);
+}
+
+function addLimitsCommand(account: Command, session: () => Session): void {
   account
     .command('limits')
     .description('change the balance limits and spending limits of accounts')
@@ -60,8 +80,10 @@ export function addAccountChangeCommands(account: Command, session: () => Sessio
       `${SPENDING_LIMIT_HELP}; replaces all; 'default' uses the chart`,
       collectRepeated,
     )
-    .action((names: string[], options: LimitOptions & { readonly spendingLimit?: readonly string[] }) => {
-      const { minBalance, maxBalance, spendingLimit } = options;
+    .option('--locked', 'only an administrator can change the limits')
+    .option('--no-locked', 'remove that lock')
+    .action((names: string[], options: LimitChangeOptions) => {
+      const { minBalance, maxBalance, spendingLimit, locked } = options;
       if ((minBalance ?? maxBalance ?? spendingLimit) === undefined) {
         throw new UsageError('account limits: give --min-balance, --max-balance or --spending-limit');
       }
@@ -72,7 +94,12 @@ export function addAccountChangeCommands(account: Command, session: () => Sessio
       return updateAccounts(
         session(),
         names,
-        definedFields({ minBalance: limitOrNone(minBalance), maxBalance: limitOrNone(maxBalance), spendingLimits }),
+        definedFields({
+          minBalance: limitOrNone(minBalance),
+          maxBalance: limitOrNone(maxBalance),
+          spendingLimits,
+          locked,
+        }),
       );
     });
 }
@@ -80,14 +107,32 @@ export function addAccountChangeCommands(account: Command, session: () => Sessio
 async function updateAccounts(session: Session, names: readonly string[], update: AccountChange): Promise<void> {
   if (names.length > 8190) throw new UsageError('account: at most 8190 accounts at once');
   const changes = names.map((account) => ({ account, ...update }));
-  const outcomes = await session.withClient((client) => client.updateAccounts(changes));
-  const results = outcomes.map((outcome, i) => ({ name: names[i]!, ...outcome }));
+  const { frozen } = update;
+  const results = await session.withClient(async (client) => {
+    const before = frozen && (await Promise.all(names.map((name) => freezeOf(client, name))));
+    return (await client.updateAccounts(changes)).map((outcome, i) => ({
+      name: names[i]!,
+      ...outcome,
+      ...(before && { frozenBefore: before[i], frozen: outcome.result === 'ok' ? frozen : before[i] }),
+    }));
+  });
   session.output.list(
     { results },
-    ['account', 'result'],
-    results.map(({ name, result }) => [name, result]),
+    ['account', 'result', ...(frozen ? ['frozen before', 'frozen now'] : [])],
+    results.map((one) => [one.name, one.result, ...(frozen ? [one.frozenBefore ?? '-', one.frozen ?? '-'] : [])]),
   );
   const refusedOutcome = results.find((outcome) => outcome.result !== 'ok');
   if (refusedOutcome)
     throw new CommandRefusedError(refusedOutcome.result, `${refusedOutcome.name}: ${refusedOutcome.message}`);
+}
+
+/** Returns null if the account cannot be read. The update then either needs no such permission, or says what is wrong. */
+async function freezeOf(client: LedgerClient, name: string): Promise<string | null> {
+  try {
+    return (await client.account(name)).account.frozen ?? 'none';
+  } catch (error) {
+    if (error instanceof LedgerError && ['NOT_FOUND', 'PERMISSION_DENIED', 'INVALID_ARGUMENT'].includes(error.code))
+      return null;
+    throw error;
+  }
 }

@@ -8,6 +8,7 @@ import {
   type SendSource,
   type TransactionView,
   uuidV7,
+  type FollowUpInput,
 } from '../../../client';
 import { UsageError } from '../terminal';
 import { TRANSFER_ATTRIBUTES } from '../../../ledger/commands/transfer-attributes';
@@ -16,8 +17,8 @@ import { collectRepeated } from '../arguments';
 import { addLookupOptions, type LookupOptions, lookupOptionsOf } from '../lookup-options';
 import { printBalances } from '../dry-run';
 import { labelRows, labelChangeOf } from '../label-options';
-import { amountCell, timeText } from '../output';
-import { type Session } from '../session';
+import { amountCell, timeText, type Cell } from '../output';
+import { type Session, oneOf } from '../session';
 import { balanceJson, printResultingBalances } from './accounts';
 import { optionalAmount, timeoutOf } from './kinds-of-transfers';
 import { addCommonOptions, commonInput, type CommonOptions, refusalOf } from './transfers';
@@ -31,6 +32,8 @@ interface SendOptions extends CommonOptions {
   readonly expiresIn?: string;
   readonly ledger?: string;
 }
+
+type FollowUpOptions = CommonOptions & Pick<FollowUpInput, 'share' | 'divide'>;
 
 const ACTION_DESCRIPTIONS = {
   post: 'post the holds of a transaction, fully or in part',
@@ -105,10 +108,17 @@ function addTransactionCommands(program: Command, session: () => Session): void 
       .command(`${action}-transaction`)
       .description(ACTION_DESCRIPTIONS[action])
       .argument('<transaction>', 'id of the transaction or send')
-      .argument('[amount]', 'partial amount, divided in proportion (default: everything that is left)');
+      .argument('[amount]', 'what the net payers pay or get back (default: everything that is left)')
+      .option('--share <share>', 'in place of an amount: a part of what is left, such as 50% or 1/3')
+      .option(
+        '--divide <proportional|in_order>',
+        `in_order uses up the payers from ${action === 'post' ? 'first to last' : 'last to first'}`,
+        oneOf('--divide', ['proportional', 'in_order']),
+      );
     if (action === 'post') command.option('--keep-rest', 'leave the rest on hold, for further posts');
-    addFlowOptions(command).action((transaction: string, amount: string | undefined, options: CommonOptions) => {
-      const input = { ...flowInput(options), ...optionalAmount(amount) };
+    addFlowOptions(command).action((transaction: string, amount: string | undefined, options: FollowUpOptions) => {
+      const { share, divide } = options;
+      const input = { ...flowInput(options), ...optionalAmount(amount), ...definedFields({ share, divide }) };
       return runFlow(session(), input, (client) => client[`${action}Transaction`](transaction, input));
     });
   }
@@ -211,6 +221,7 @@ async function printTransaction(
     ['held', amountCell(transactionView.held)],
     ['posted', amountCell(transactionView.posted)],
     ['reversed', amountCell(transactionView.reversed)],
+    ...netRows(transactionView),
     ...labelRows(transactionView.labels),
     ['time', timeText(transactionView.timestamp)],
   ]);
@@ -225,4 +236,11 @@ async function printTransaction(
       ...[leg.amount, leg.held, leg.posted, leg.reversed].map(amountCell),
     ]),
   );
+}
+
+/** The net totals differ from the others only if money passes through an account. */
+function netRows({ netTotals, ...gross }: Omit<TransactionView, 'position'>): [string, Cell][] {
+  const names = ['held', 'posted', 'reversed'] as const;
+  if (!netTotals || names.every((name) => netTotals[name] === gross[name])) return [];
+  return names.map((name) => [`net ${name}`, amountCell(netTotals[name])]);
 }

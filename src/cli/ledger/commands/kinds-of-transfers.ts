@@ -19,6 +19,7 @@ import {
 } from './transfers';
 import { TRANSFER_ATTRIBUTES } from '../../../ledger/commands/transfer-attributes';
 import { labelChangeOf, labelRows } from '../label-options';
+import { definedFields } from '../../../platform/values';
 
 /**
  * An `--expires-in` value below this requires a unit, because a hold of less than a second is almost certainly a
@@ -28,6 +29,11 @@ const MIN_MS_WITHOUT_UNIT = 1000;
 
 interface HoldOptions extends TransferOptions {
   readonly expiresIn?: string;
+}
+
+interface PostOptions extends CommonOptions {
+  readonly from?: string;
+  readonly to?: string;
 }
 
 export type TransferSubmitter = (transfer: TransferInput, options: CommonOptions) => Promise<void>;
@@ -74,9 +80,17 @@ export function addTransferKinds(program: Command, submit: TransferSubmitter): v
     .argument('[amount]', 'partial amount (default: the whole amount)');
   addCommonOptions(postCommand)
     .option('--keep-rest', 'leave the rest on hold, for further posts')
-    .action((pendingId: string, amount: string | undefined, options: CommonOptions) =>
+    .option('--from <account>', 'the payer; with --force, --to and an amount, it pays even if the hold is unknown')
+    .option('--to <account>', 'the payee')
+    .action((pendingId: string, amount: string | undefined, options: PostOptions) =>
       submit(
-        { ...commonInput(options), kind: 'post', pendingId: requireEarlierId(pendingId), ...optionalAmount(amount) },
+        {
+          ...commonInput(options),
+          kind: 'post',
+          pendingId: requireEarlierId(pendingId),
+          ...optionalAmount(amount),
+          ...definedFields({ debitAccount: options.from, creditAccount: options.to }),
+        },
         options,
       ),
     );

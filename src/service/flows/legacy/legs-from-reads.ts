@@ -4,7 +4,7 @@ import { compareWithDecimal, type Condition } from '../../../ledger/commands/con
 import { formatId } from '../../../ledger/commands/identifiers';
 import { ResultCode } from '../../../ledger/commands/result-codes';
 import { type LedgerReader, type LedgerView, type TransferView } from '../../../ledger/reader';
-import { followUpLegs, type Remainder } from '../../../ledger/splits/follow-up-legs';
+import { followUpLegs } from '../../../ledger/splits/follow-up-legs';
 import { divideSend, toMinorUnits } from '../../../ledger/splits/send-legs';
 import {
   type FollowUp,
@@ -16,6 +16,7 @@ import {
 } from '../../../ledger/splits/split';
 import { reversedAmountOf } from '../transaction-state';
 import { NO_PARTS } from '../../../ledger/transfer-parts';
+import { type Remainder } from '../../../ledger/splits/follow-up-parts';
 
 const REFUSAL_BY_HOLD_STATUS = {
   pending: ResultCode.OK,

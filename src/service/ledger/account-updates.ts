@@ -1,0 +1,34 @@
+/** Turns the account updates of a call into the commands to submit, for both APIs. */
+import { type UpdateAccountCommand } from '../../ledger/commands/commands';
+import { type Ledger } from '../../partitions/ledger';
+import { type AccountUpdate } from '../../proto/ledger-v1';
+import { type CallContext } from '../call-context';
+import { updateAccountCommand } from './account-item';
+import { ItemError } from './item-error';
+import { confirmChange, withChangeKey } from './repeated-changes';
+import { confirmRules6 } from './require-rules';
+import { loadTimeZonesOf } from './spending-items';
+import { readAt } from './reads';
+
+export async function accountUpdateItems(
+  ledger: Ledger,
+  updates: readonly AccountUpdate[],
+  context: CallContext,
+): Promise<(UpdateAccountCommand | ItemError)[]> {
+  const { budget } = context;
+  await loadTimeZonesOf(updates);
+  if (updates.some(({ locked }) => locked !== undefined)) await confirmRules6(ledger, budget, 'Locked settings');
+  const { items, names } = await ledger.lookUp(budget.workMs, (reader) => {
+    const commands = updates.map((update) => updateAccountCommand(update, reader));
+    const accounts = commands.flatMap((item) => (item instanceof ItemError ? [] : item.account));
+    return {
+      items: commands,
+      names: accounts.flatMap((ref) => ('name' in ref ? ref.name : (reader.accountByHandle(ref.handle)?.name ?? []))),
+    };
+  });
+  if (names.length > 0)
+    await confirmChange(ledger, context, () =>
+      readAt(ledger.ofAccounts(names), { level: 'LINEARIZABLE' }, budget, () => undefined),
+    );
+  return items.map((item, i) => (item instanceof ItemError ? item : withChangeKey(ledger, context, item, i)));
+}

@@ -1,0 +1,74 @@
+/** The model of dividing a part of a transaction in one ledger. It tries every rounding, so it suits only a few legs. */
+import { type FollowUp } from '../../../src/ledger/commands/split-command';
+
+export interface ModelLeg {
+  readonly from: string;
+  readonly to: string;
+  readonly whole: bigint;
+  readonly left: bigint;
+}
+
+export const sum = (amounts: readonly bigint[]): bigint => amounts.reduce((a, b) => a + b, 0n);
+export const least = (a: bigint, b: bigint): bigint => (a < b ? a : b);
+
+/** Rounds each part down, and hands out the leftover units from the top. */
+export function divided(amount: bigint, weights: readonly bigint[]): bigint[] {
+  const parts = weights.map((weight) => (amount * weight) / sum(weights));
+  for (let i = 0; sum(parts) < amount; i++) if (weights[i]! > 0n) parts[i]! += 1n;
+  return parts;
+}
+
+/** Returns what these accounts pay, less what they receive, if the legs move these amounts. */
+function outflow(accounts: readonly string[], legs: readonly ModelLeg[], amounts: readonly bigint[]): bigint {
+  return sum(
+    legs.map(({ from, to }, i) => amounts[i]! * (BigInt(accounts.includes(from)) - BigInt(accounts.includes(to)))),
+  );
+}
+
+/** @param asked ignored if the order has a share */
+export function netDivision(
+  legs: readonly ModelLeg[],
+  { action, share, inOrder }: FollowUp,
+  asked: bigint,
+  mayExceed: boolean,
+): bigint[] | string {
+  const [left, wholes] = [legs.map((leg) => leg.left), legs.map((leg) => leg.whole)];
+  if (share === undefined && asked === sum(left)) return left;
+  const payers = [...new Set(legs.map(({ from }) => from))].filter((name) => outflow([name], legs, wholes) > 0n);
+  const net = outflow(payers, legs, left);
+  const [above = 1n, below = 1n] = share?.split('/').map(BigInt) ?? [];
+  if (net <= 0n) {
+    const parts = share === undefined ? [] : rounded(legs, payers, above, below);
+    return sum(parts) === 0n ? 'amount_not_divisible' : parts;
+  }
+  const amount = share === undefined ? asked : (net * above) / below;
+  if (amount === 0n) return 'amount_not_divisible';
+  if (amount > net && !mayExceed) return `${action === 'reverse' ? 'reversed' : 'pending'}_transfer_amount_exceeded`;
+  if (legs.some(({ to }) => legs.some(({ from }) => from === to)))
+    return inOrder && payers.length > 1 ? 'amount_not_divisible' : rounded(legs, payers, amount, net);
+  if (!inOrder) return divided(amount, left);
+  const queue = payers.filter((payer) => outflow([payer], legs, left) > 0n);
+  const parts = left.map(() => 0n);
+  while (queue.length > 0) {
+    const payer = action === 'post' ? queue.shift() : queue.pop();
+    const [own, rest] = [legs.map((leg) => (leg.from === payer ? leg.left : 0n)), amount - sum(parts)];
+    divided(queue.length === 0 ? rest : least(rest, sum(own)), own).forEach((part, i) => (parts[i]! += part));
+  }
+  return parts;
+}
+
+/** Returns the first rounding in which no leg, no account and not the payers' total is a whole unit off. */
+function rounded(legs: readonly ModelLeg[], payers: readonly string[], above: bigint, below: bigint): bigint[] {
+  const left = legs.map((leg) => leg.left);
+  const isNear = (part: bigint, whole: bigint): boolean => (part * below - whole * above) ** 2n < below ** 2n;
+  const groups = [payers, ...legs.flatMap(({ from, to }) => [[from], [to]])];
+  let candidates: bigint[][] = [[]];
+  for (const whole of left) {
+    const nearest = (2n * whole * above + below) / (2n * below);
+    const choices = [nearest, nearest - 1n, nearest + 1n].filter((part) => isNear(part, whole));
+    candidates = candidates.flatMap((parts) => choices.map((part) => [...parts, part]));
+  }
+  return candidates.find((parts) =>
+    groups.every((group) => isNear(outflow(group, legs, parts), outflow(group, legs, left))),
+  )!;
+}
