@@ -489,6 +489,8 @@ export const webhookOptions = optionsOf<ReadOptions & WebhookOptions>({
   filter: objectOf<WebhookFilter>('a record filter', { ...RECORD_FILTER_FIELDS, eventTypes }),
   format: oneOf(...DELIVERY_FORMATS),
   from: offset,
+  batchSize: uint32,
+  concurrency: uint32,
 });
 export const listWebhooksOptions = optionsOf<ReadOptions & ListWebhooksOptions>({
   ...COMMON_OPTION_FIELDS,
@@ -538,6 +540,7 @@ export const eventListOptions = optionsOf<ReadOptions & EventListOptions>({
   ...EVENT_FILTER_FIELDS,
   after: plain<string>('a cursor or "latest"', (given) => typeof given === 'string'),
   fromTime: time,
+  newestFirst: flag,
   pageSize: uint32,
 });
 export const streamConsumeOptions = optionsOf<ReadOptions & StreamConsumeOptions>({

@@ -80,6 +80,10 @@ export class LocalGroup implements GroupPort {
     return this.options.running().records.page(from, maxBytes, deadlineMs);
   }
 
+  findRecords(from: number, to: number, isWanted: (account: string) => boolean): Promise<number[] | undefined> {
+    return this.options.running().records.find(from, to, isWanted);
+  }
+
   async waitForOffset(offset: number, signal: AbortSignal): Promise<void> {
     const group = this.options.running();
     while (group.machine.nextOffset <= offset) {

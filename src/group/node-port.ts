@@ -307,6 +307,11 @@ export interface GroupPort {
    * records as fit into `maxBytes`.
    */
   readRecords(from: number, maxBytes: number, deadlineMs: number): Promise<RecordPage>;
+  /**
+   * Resolves to the offsets from `from` up to `to` whose records may have events of the wanted accounts, or to undefined
+   * if this node's own log cannot tell. This is much faster than reading the records.
+   */
+  findRecords?(from: number, to: number, isWanted: (account: string) => boolean): Promise<number[] | undefined>;
   /** Resolves when the record at `offset` is applied here. Rejects when `signal` is aborted or the node stops. */
   waitForOffset(offset: number, signal: AbortSignal): Promise<void>;
   /**

@@ -183,6 +183,30 @@ export interface SearchQuery extends CallerQuery {
   readonly limit: number;
 }
 
+/** Asks which records of a partition may have events of some accounts. */
+export interface EventRecordsQuery extends CallerQuery {
+  readonly kind: 'eventRecords';
+  readonly names: readonly string[];
+  /** The same accounts as `LEDGER/NAME`, as far as they exist. */
+  readonly paths: readonly string[];
+  /** The query gives up if the accounts have this many rows. */
+  readonly maxRows: number;
+  /** Asks for the accounts' transactions instead of the records. */
+  readonly listsTransactions?: boolean;
+  /** The ids of the accounts' transactions in other partitions. */
+  readonly transactions?: readonly string[];
+}
+
+export interface EventRecordsResult {
+  /** If false, the other fields must not be used. */
+  readonly isComplete: boolean;
+  /** From `from` up to, but not including, `to`, no other record than `offsets` has such an event. They are sorted. */
+  readonly from: number;
+  readonly to: number;
+  readonly offsets: readonly number[];
+  readonly transactions: readonly string[];
+}
+
 /** The names and ids of the matches. */
 export interface SearchResult {
   readonly accounts: readonly string[];
@@ -190,7 +214,7 @@ export interface SearchResult {
 }
 
 export type AccountHistoryQuery = PastBalanceQuery | PastTransfersQuery;
-export type HistoryQuery = AccountHistoryQuery | SumsQuery | ActivityQuery | SearchQuery;
+export type HistoryQuery = AccountHistoryQuery | SumsQuery | ActivityQuery | SearchQuery | EventRecordsQuery;
 
 export interface PastBalance {
   readonly debitsPosted: string;
@@ -279,6 +303,7 @@ export const UNBOUNDED_POSITION: AsOf = { index: 0, offset: 2 ** 50 };
 export interface HistoryResults {
   readonly activity: ActivityResult;
   readonly search: SearchResult;
+  readonly eventRecords: EventRecordsResult;
   readonly balance: PastBalanceResult;
   readonly transfers: PastTransfersResult;
   readonly sums: SumsResult;

@@ -662,6 +662,7 @@ export class LedgerNode {
       certificateExpiries: () => certificates.ends(),
       stuckPartitions: () => this.stuckPartitions(),
       memory: () => this.memory.uses,
+      webhookLags: () => this.webhooks?.lagTrends,
       projectionStalledMs: () => this.projection?.stalledMs ?? 0,
     };
     this.health = new ClusterHealth(node, rpc.transport);

@@ -4,7 +4,14 @@ import { type Event, type EventAccount, type EventTransfer, type Int64, type Lab
 
 export function eventJson(event: Event<Int64>): LedgerEvent {
   const { id, type, time, cursor } = event;
-  return { id, type, time: timeText(Number(time)), cursor, data: dataOf(event) } as LedgerEvent;
+  const balances = event.balances.map(({ account, ledger, posted, available = null }) => ({
+    account,
+    ledger,
+    posted,
+    available,
+  }));
+  const data = balances.length > 0 ? { ...dataOf(event), balances } : dataOf(event);
+  return { id, type, time: timeText(Number(time)), cursor, data } as LedgerEvent;
 }
 
 function timeText(micros: number): string {
@@ -17,6 +24,7 @@ function dataOf({ transfer, transaction, account, period }: Event<Int64>): Ledge
   if (account) return accountData(account);
   if (period) return { ledger: period.ledger, before: Number(period.before), subject: period.subject || null };
   if (!transaction) return {};
+  const { requested, abridged } = transaction;
   return {
     id: transaction.id,
     result: transaction.result,
@@ -24,6 +32,15 @@ function dataOf({ transfer, transaction, account, period }: Event<Int64>): Ledge
     pending_id: transaction.pending_id || null,
     reverses: transaction.reverses || null,
     transfers: transaction.transfers.map(transferData),
+    ...(requested && {
+      requested: {
+        amount: requested.amount || null,
+        ledger: requested.ledger || null,
+        from: requested.debit_accounts,
+        to: requested.credit_accounts,
+      },
+    }),
+    ...(abridged && { abridged }),
   };
 }
 

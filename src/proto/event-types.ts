@@ -54,7 +54,17 @@ export interface EventLabels {
   readonly label_change?: { readonly set: Readonly<Record<string, string>>; readonly deleted: readonly string[] };
 }
 
-export interface TransferEventData extends EventLabels {
+interface EventBalances {
+  /** Present in an event's `data` if the request set `return_balances`, with the accounts that the reader may read. */
+  readonly balances?: readonly {
+    readonly account: string;
+    readonly ledger: string;
+    readonly posted: string;
+    readonly available: string | null;
+  }[];
+}
+
+export interface TransferEventData extends EventLabels, EventBalances {
   readonly id: string;
   /** The same as `id`, under the name that the HTTP lookup uses. */
   readonly request_id: string;
@@ -85,7 +95,7 @@ export interface TransferEventData extends EventLabels {
   readonly subject: string | null;
 }
 
-export interface TransactionEventData extends EventLabels {
+export interface TransactionEventData extends EventLabels, EventBalances {
   readonly id: string;
   readonly result: string;
   /** The transaction whose holds it changes. */
@@ -93,6 +103,15 @@ export interface TransactionEventData extends EventLabels {
   /** The transaction that it refunds. */
   readonly reverses: string | null;
   readonly transfers: readonly TransferEventData[];
+  /** What a refused transaction asked for, as far as the reader may see it. */
+  readonly requested?: {
+    readonly amount: string | null;
+    readonly ledger: string | null;
+    readonly from: readonly string[];
+    readonly to: readonly string[];
+  };
+  /** Present if the transfers lack their labels and metadata, because those are too large together. */
+  readonly abridged?: boolean;
 }
 
 /** An optional field is present only if the request has set it. */

@@ -799,6 +799,7 @@ export interface Event<N = string> {
   transaction: EventTransaction<N> | null;
   account: EventAccount<N> | null;
   period: EventPeriod<N> | null;
+  balances: EventBalance[];
 }
 
 export interface EventOut {
@@ -810,6 +811,7 @@ export interface EventOut {
   transaction?: EventTransactionOut | null;
   account?: EventAccountOut | null;
   period?: EventPeriodOut | null;
+  balances?: EventBalanceOut[];
 }
 
 export interface EventAccount<N = string> {
@@ -844,6 +846,20 @@ export interface EventAccountOut {
   subject?: string;
 }
 
+export interface EventBalance {
+  account: string;
+  ledger: string;
+  posted: string;
+  available?: string;
+}
+
+export interface EventBalanceOut {
+  account?: string;
+  ledger?: string;
+  posted?: string;
+  available?: string;
+}
+
 export interface EventLabelChange {
   set: Label[];
   deleted: string[];
@@ -874,6 +890,20 @@ export interface EventPeriodOut {
   subject?: string;
 }
 
+export interface EventRequest {
+  amount: string;
+  ledger: string;
+  debit_accounts: string[];
+  credit_accounts: string[];
+}
+
+export interface EventRequestOut {
+  amount?: string;
+  ledger?: string;
+  debit_accounts?: string[];
+  credit_accounts?: string[];
+}
+
 export interface EventTransaction<N = string> {
   id: string;
   result: string;
@@ -882,6 +912,8 @@ export interface EventTransaction<N = string> {
   transfers: EventTransfer<N>[];
   pending_id: string;
   reverses: string;
+  requested: EventRequest | null;
+  abridged: boolean;
 }
 
 export interface EventTransactionOut {
@@ -892,6 +924,8 @@ export interface EventTransactionOut {
   transfers?: EventTransferOut[];
   pending_id?: string;
   reverses?: string;
+  requested?: EventRequestOut | null;
+  abridged?: boolean;
 }
 
 export interface EventTransfer<N = string> {
@@ -959,6 +993,7 @@ export interface EventsRequest<N = string> {
   accounts: string[];
   ledgers: string[];
   page_size: number;
+  newest_first: boolean;
 }
 
 export interface EventsRequestOut {
@@ -968,18 +1003,21 @@ export interface EventsRequestOut {
   accounts?: string[];
   ledgers?: string[];
   page_size?: number;
+  newest_first?: boolean;
 }
 
 export interface EventsResponse<N = string> {
   events: Event<N>[];
   next_cursor: string;
   has_more: boolean;
+  newest_first: boolean;
 }
 
 export interface EventsResponseOut {
   events?: EventOut[];
   next_cursor?: string;
   has_more?: boolean;
+  newest_first?: boolean;
 }
 
 export type ExpireHold = object;
@@ -3373,9 +3411,11 @@ export interface Messages {
   'ledger.v1.Earnings': MessageTypeDefinition<EarningsOut, Earnings>;
   'ledger.v1.Event': MessageTypeDefinition<EventOut, Event>;
   'ledger.v1.EventAccount': MessageTypeDefinition<EventAccountOut, EventAccount>;
+  'ledger.v1.EventBalance': MessageTypeDefinition<EventBalanceOut, EventBalance>;
   'ledger.v1.EventLabelChange': MessageTypeDefinition<EventLabelChangeOut, EventLabelChange>;
   'ledger.v1.EventList': MessageTypeDefinition<EventListOut, EventList>;
   'ledger.v1.EventPeriod': MessageTypeDefinition<EventPeriodOut, EventPeriod>;
+  'ledger.v1.EventRequest': MessageTypeDefinition<EventRequestOut, EventRequest>;
   'ledger.v1.EventTransaction': MessageTypeDefinition<EventTransactionOut, EventTransaction>;
   'ledger.v1.EventTransfer': MessageTypeDefinition<EventTransferOut, EventTransfer>;
   'ledger.v1.EventsRequest': MessageTypeDefinition<EventsRequestOut, EventsRequest>;

@@ -78,6 +78,8 @@ export interface CreateWebhookRequest<N = string> {
   url: string;
   filter: RecordFilter<N> | null;
   from?: N;
+  batch_size?: number;
+  concurrency?: number;
 }
 
 export interface CreateWebhookRequestOut {
@@ -85,6 +87,8 @@ export interface CreateWebhookRequestOut {
   url?: string;
   filter?: RecordFilterOut | null;
   from?: Int64;
+  batch_size?: number;
+  concurrency?: number;
 }
 
 export interface CreateWebhookResponse {
@@ -475,6 +479,8 @@ export interface Webhook<N = string> {
   created_at: N;
   created_by: string;
   next_offsets: N[];
+  batch_size?: number;
+  concurrency?: number;
 }
 
 export interface WebhookOut {
@@ -489,6 +495,8 @@ export interface WebhookOut {
   created_at?: Int64;
   created_by?: string;
   next_offsets?: Int64[];
+  batch_size?: number;
+  concurrency?: number;
 }
 
 export interface LogDefinition extends ServiceDefinition {

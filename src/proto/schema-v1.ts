@@ -84,6 +84,7 @@ export const SCHEMA: object = {
                 results: {"rule":"repeated","type":"string","id":6},
                 event_types: {"rule":"repeated","type":"string","id":7},
               },
+              reserved: [[20,20],[21,21]],
             },
             ConsumeResponse: {
               fields: {
@@ -270,12 +271,20 @@ export const SCHEMA: object = {
                 _from: {
                   oneof: ["from"],
                 },
+                _batch_size: {
+                  oneof: ["batch_size"],
+                },
+                _concurrency: {
+                  oneof: ["concurrency"],
+                },
               },
               fields: {
                 name: {"type":"string","id":1},
                 url: {"type":"string","id":2},
                 filter: {"type":"RecordFilter","id":3},
                 from: {"type":"uint64","id":4,"options":{"proto3_optional":true}},
+                batch_size: {"type":"uint32","id":20,"options":{"proto3_optional":true}},
+                concurrency: {"type":"uint32","id":21,"options":{"proto3_optional":true}},
               },
             },
             CreateWebhookResponse: {
@@ -294,6 +303,14 @@ export const SCHEMA: object = {
               },
             },
             Webhook: {
+              oneofs: {
+                _batch_size: {
+                  oneof: ["batch_size"],
+                },
+                _concurrency: {
+                  oneof: ["concurrency"],
+                },
+              },
               fields: {
                 name: {"type":"string","id":1},
                 url: {"type":"string","id":2},
@@ -306,6 +323,8 @@ export const SCHEMA: object = {
                 created_at: {"type":"uint64","id":9},
                 created_by: {"type":"string","id":10},
                 next_offsets: {"rule":"repeated","type":"uint64","id":11},
+                batch_size: {"type":"uint32","id":20,"options":{"proto3_optional":true}},
+                concurrency: {"type":"uint32","id":21,"options":{"proto3_optional":true}},
               },
             },
             DeleteWebhookRequest: {
@@ -2468,6 +2487,7 @@ export const SCHEMA: object = {
                 accounts: {"rule":"repeated","type":"string","id":4},
                 ledgers: {"rule":"repeated","type":"string","id":5},
                 page_size: {"type":"uint32","id":6},
+                newest_first: {"type":"bool","id":7},
               },
             },
             EventsResponse: {
@@ -2475,6 +2495,7 @@ export const SCHEMA: object = {
                 events: {"rule":"repeated","type":"Event","id":1},
                 next_cursor: {"type":"string","id":2},
                 has_more: {"type":"bool","id":3},
+                newest_first: {"type":"bool","id":4},
               },
             },
             EventList: {
@@ -2492,6 +2513,20 @@ export const SCHEMA: object = {
                 transaction: {"type":"EventTransaction","id":6},
                 account: {"type":"EventAccount","id":7},
                 period: {"type":"EventPeriod","id":8},
+                balances: {"rule":"repeated","type":"EventBalance","id":9},
+              },
+            },
+            EventBalance: {
+              oneofs: {
+                _available: {
+                  oneof: ["available"],
+                },
+              },
+              fields: {
+                account: {"type":"string","id":1},
+                ledger: {"type":"string","id":2},
+                posted: {"type":"string","id":3},
+                available: {"type":"string","id":4,"options":{"proto3_optional":true}},
               },
             },
             EventTransfer: {
@@ -2533,6 +2568,16 @@ export const SCHEMA: object = {
                 transfers: {"rule":"repeated","type":"EventTransfer","id":5},
                 pending_id: {"type":"string","id":6},
                 reverses: {"type":"string","id":7},
+                requested: {"type":"EventRequest","id":8},
+                abridged: {"type":"bool","id":9},
+              },
+            },
+            EventRequest: {
+              fields: {
+                amount: {"type":"string","id":1},
+                ledger: {"type":"string","id":2},
+                debit_accounts: {"rule":"repeated","type":"string","id":3},
+                credit_accounts: {"rule":"repeated","type":"string","id":4},
               },
             },
             EventLabelChange: {

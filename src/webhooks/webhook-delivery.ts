@@ -1,15 +1,18 @@
+import { setMaxListeners } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Budget } from '../service/deadline';
 import type { EventFilter } from '../service/events/event-filter';
 import { type RecordFilter } from '../service/follow/record-filter';
 import { lostRecordsError } from '../service/streams/lost-records';
+import { decodeWebhookSettings } from '../service/streams/webhook-settings';
 import { type AssignedPartition, type ConsumerMembership } from '../group/node-port';
 import { consumerOfWebhook } from '../ledger/metadata/webhook-rules';
 import { type Webhook, WebhookState } from '../ledger/metadata/webhook-table';
 import { asError, errorText } from '../platform/error-text';
+import { RequestWindow } from './request-window';
 import { backoffMs, retryAfterMs } from './retry-delay';
 import { signedHeaders } from './signature';
-import { type WebhookEvent } from './webhook-event';
+import { type WebhookEvent, batchOf } from './webhook-event';
 import { webhookFeed } from './webhook-feed';
 import { type WebhookRequest, type WebhookResponse } from './webhook-post';
 import { type Backend } from '../service/backend';
@@ -42,6 +45,8 @@ export interface DeliveryOptions {
   readonly onAttempt: (succeeded: boolean) => void;
 }
 
+type Message = Pick<WebhookEvent, 'id' | 'body'>;
+
 interface Feed {
   readonly stop: AbortController;
   /** Resolves when the feed has ended. Never rejects. */
@@ -49,15 +54,18 @@ interface Feed {
 }
 
 /**
- * Delivers the records of one webhook, retrying each record until the receiver accepts it. The records of a partition
- * are delivered in order, and partitions are delivered concurrently.
+ * Delivers the records of one webhook, retrying each request until the receiver accepts it. Partitions are delivered
+ * independently, each through a RequestWindow.
  */
 export class WebhookDelivery {
   /** Aborting this stops all feeds. */
   private readonly stopController = new AbortController();
   private failure: Error | undefined;
-  /** Partitions whose current record has failed to be delivered. */
-  private readonly failingPartitions = new Set<number>();
+  /** The requests that are being retried. */
+  private readonly failing = new Set<Message>();
+  /** Concurrent requests must not repeat a report, or undo a pause that is being written. */
+  private reportsInFlight = 0;
+  private isPausing = false;
   /**
    * The time at which the receiver's `Retry-After` delay ends, on the monotonic clock. The delay applies to all
    * partitions.
@@ -122,7 +130,6 @@ export class WebhookDelivery {
         if (!signal.aborted) this.failure = asError(error);
       })
       .finally(() => {
-        this.failingPartitions.delete(assigned.partition);
         if (!stop.signal.aborted) this.stopController.abort();
       });
     return { stop, ended };
@@ -135,7 +142,7 @@ export class WebhookDelivery {
     await this.pause(`${lost.message} Then resume the webhook.`);
   }
 
-  /** Delivers the records of one partition. Resolves when the webhook is paused. */
+  /** Delivers the records of one partition. Ends only by throwing. */
   private async send(
     member: ConsumerMembership,
     { partition, nextOffset }: AssignedPartition,
@@ -143,29 +150,55 @@ export class WebhookDelivery {
   ): Promise<void> {
     const { ledger, streams } = this.options.node;
     const options = { port: streams.group(partition), budget: () => CALL_BUDGET, signal };
-    for await (const { event, next } of webhookFeed(
-      ledger,
-      { partition, nextOffset },
-      this.options.filter(),
-      options,
-    )) {
-      if (event && (await this.deliver(partition, event, signal)) === 'paused') return;
-      member.done(partition, next);
+    const { batchSize = 1, concurrency = 1 } = decodeWebhookSettings(this.webhook.filter);
+    // Every request listens to the signal.
+    setMaxListeners(0, signal);
+    const window = new RequestWindow({
+      batchSize,
+      concurrency,
+      signal,
+      send: (events) => this.deliverOrStop(batchSize > 1 ? batchOf(events) : events[0]!, signal),
+      onProgress: (next) => member.done(partition, next),
+    });
+    try {
+      for await (const { event, next } of webhookFeed(
+        ledger,
+        { partition, nextOffset },
+        this.options.filter(),
+        options,
+      ))
+        await window.add(event, next);
+    } finally {
+      await window.drain();
     }
   }
 
-  private async deliver(partition: number, event: WebhookEvent, signal: AbortSignal): Promise<'done' | 'paused'> {
+  /** Resolves to false, with `signal` aborted, if the message was not delivered. */
+  private async deliverOrStop(message: Message, signal: AbortSignal): Promise<boolean> {
+    try {
+      if ((await this.deliver(message, signal)) === 'done') return true;
+    } catch (error) {
+      if (signal.aborted) return false;
+      this.failure = asError(error);
+    } finally {
+      this.failing.delete(message);
+    }
+    this.stopController.abort();
+    return false;
+  }
+
+  private async deliver(message: Message, signal: AbortSignal): Promise<'done' | 'paused'> {
     for (let failures = 1; ; failures++) {
       while (this.retryAfterLeftMs() > 0) await pause(this.retryAfterLeftMs(), undefined, { signal });
-      const problem = await this.attempt(event, signal);
+      const problem = await this.attempt(message, signal);
       this.options.onAttempt(problem === undefined);
       if (problem === undefined) {
-        this.failingPartitions.delete(partition);
+        this.failing.delete(message);
         const isFailing = this.options.current()?.state === WebhookState.FAILING;
-        if (isFailing && this.failingPartitions.size === 0) await this.options.report(WebhookState.ACTIVE, '');
+        if (isFailing && this.failing.size === 0) await this.report(WebhookState.ACTIVE, '');
         return 'done';
       }
-      this.failingPartitions.add(partition);
+      this.failing.add(message);
       if (problem === 'gone') return this.pause('The receiver answered 410: it does not want further deliveries.');
       const shouldReport = failures >= MIN_FAILURES_TO_REPORT || this.retryAfterLeftMs() > RETRY_AFTER_TO_REPORT_MS;
       if (shouldReport && (await this.handleFailure(problem)) === 'paused') return 'paused';
@@ -181,7 +214,7 @@ export class WebhookDelivery {
    * Makes one delivery attempt.
    * @returns a description of the failure, or undefined if the receiver has accepted the record
    */
-  private async attempt({ id, body }: WebhookEvent, signal: AbortSignal): Promise<string | undefined> {
+  private async attempt({ id, body }: Message, signal: AbortSignal): Promise<string | undefined> {
     const { node, post } = this.options;
     // Use the wall clock, because receivers compare this timestamp with their own clocks. Log time can be ahead for
     // hours.
@@ -221,7 +254,7 @@ export class WebhookDelivery {
   }
 
   private async handleFailure(problem: string): Promise<'failing' | 'paused'> {
-    const { current, giveUpMs, now, report } = this.options;
+    const { current, giveUpMs, now } = this.options;
     const latestWebhook = current();
     // An operator paused the webhook during this attempt. Reporting the webhook as failing would undo the pause.
     if (latestWebhook?.state === WebhookState.PAUSED) return 'paused';
@@ -229,12 +262,20 @@ export class WebhookDelivery {
     if (isFailing && now() - latestWebhook.since > giveUpMs * 1000) {
       return this.pause(`Failed for ${Math.round(giveUpMs / 3_600_000)} hours. ${problem}`);
     }
-    if (!isFailing || latestWebhook.reason !== problem) await report(WebhookState.FAILING, problem);
+    if (!isFailing || latestWebhook.reason !== problem) await this.report(WebhookState.FAILING, problem);
     return 'failing';
   }
 
   private async pause(reason: string): Promise<'paused'> {
-    await this.options.report(WebhookState.PAUSED, reason);
+    await this.report(WebhookState.PAUSED, reason);
     return 'paused';
+  }
+
+  private async report(state: WebhookState, reason: string): Promise<void> {
+    if (this.reportsInFlight > 0 && state === WebhookState.FAILING) return;
+    if (this.isPausing && state !== WebhookState.PAUSED) return;
+    this.isPausing = state === WebhookState.PAUSED;
+    this.reportsInFlight++;
+    await this.options.report(state, reason).finally(() => this.reportsInFlight--);
   }
 }

@@ -4,13 +4,14 @@ import type { RecordFilter } from '../service/follow/record-filter';
 import { changeSystem } from '../service/cluster/system-changes';
 import { DEFAULT_LIMITS } from '../group/limits';
 import { NodeError } from '../errors/node-error';
-import { WEBHOOK_REASON_MAX_BYTES } from '../ledger/metadata/webhook-rules';
+import { WEBHOOK_REASON_MAX_BYTES, consumerOfWebhook } from '../ledger/metadata/webhook-rules';
 import { type Webhook, WebhookState } from '../ledger/metadata/webhook-table';
 import { type EventLog } from '../platform/environment';
 import { maintenanceTimers } from '../platform/maintenance-timers';
-import { publishedPackage } from '../proto/load';
+import { decodeWebhookSettings } from '../service/streams/webhook-settings';
 import { ANONYMOUS } from '../security/caller';
 import { AllowedTargets, type TargetRules } from '../security/allowed-targets';
+import { LagTrend } from './lag-trend';
 import { WebhookDelivery } from './webhook-delivery';
 import { WebhookPoster } from './webhook-post';
 import { type Backend } from '../service/backend';
@@ -18,6 +19,7 @@ import { type Backend } from '../service/backend';
 const RECONCILE_INTERVAL_MS = 250;
 /** Delay before a delivery that failed with an error is restarted. */
 const RESTART_DELAY_MS = 1_000;
+const LAG_SAMPLE_INTERVAL_MS = 2_000;
 const GIVE_UP_MS = 3 * 24 * 3_600_000;
 const CALL_BUDGET = { workMs: 5_000, timeoutMs: 6_000 };
 
@@ -52,6 +54,9 @@ export class WebhookDispatcher {
   private stopTimer: (() => void) | undefined;
   /** Request counts, keyed by webhook name. */
   readonly attemptCounts = new Map<string, AttemptCounts>();
+  /** The trends of the webhooks that this node delivers, keyed by name. */
+  readonly lagTrends = new Map<string, LagTrend>();
+  private nextLagSampleAt = 0;
 
   constructor(private readonly options: WebhookDispatcherOptions) {
     this.poster = new WebhookPoster(new AllowedTargets(options.targets));
@@ -82,6 +87,35 @@ export class WebhookDispatcher {
       if (!this.deliveries.has(name)) this.deliveries.set(name, this.startDelivery(webhook));
     }
     for (const name of this.attemptCounts.keys()) if (!catalog.webhook(name)) this.attemptCounts.delete(name);
+    for (const name of this.lagTrends.keys()) if (!activeByName.has(name)) this.lagTrends.delete(name);
+    if (activeByName.size === 0 || performance.now() < this.nextLagSampleAt) return;
+    this.nextLagSampleAt = Infinity;
+    this.sampleLags()
+      .finally(() => (this.nextLagSampleAt = performance.now() + LAG_SAMPLE_INTERVAL_MS))
+      .catch((error: unknown) => {
+        this.options.events[error instanceof NodeError ? 'debug' : 'error'](
+          { err: error },
+          'the lag of webhooks is unknown',
+        );
+      });
+  }
+
+  private async sampleLags(): Promise<void> {
+    const { ledger } = this.options.node;
+    const ends = await Promise.all(
+      Array.from({ length: ledger.partitionCount }, async (_, partition) =>
+        ledger.partition(partition).leaderOffset(CALL_BUDGET.workMs),
+      ),
+    );
+    for (const name of this.deliveries.keys()) {
+      const offsets = ledger.reader.catalog.consumer(consumerOfWebhook(name), '')?.offsets;
+      const trend = this.lagTrends.get(name) ?? new LagTrend();
+      this.lagTrends.set(name, trend);
+      trend.add(
+        ends.reduce((lag, end, i) => lag + Math.max(0, end - (offsets?.[i] ?? end)), 0),
+        performance.now(),
+      );
+    }
   }
 
   private startDelivery(webhook: Webhook): RunningDelivery {
@@ -126,9 +160,9 @@ export class WebhookDispatcher {
 }
 
 /** Decodes the webhook's filter, which was validated when the webhook was created. */
-function filterOf({ filter }: Webhook): RecordFilter | EventFilter | undefined {
-  if (filter.length === 0) return undefined;
-  return deliveryFilterOf(publishedPackage()['log.v1.RecordFilter'].deserialize(filter), DEFAULT_LIMITS);
+function filterOf(webhook: Webhook): RecordFilter | EventFilter | undefined {
+  const { filter } = decodeWebhookSettings(webhook.filter);
+  return filter && deliveryFilterOf(filter, DEFAULT_LIMITS);
 }
 
 function truncateReason(text: string): string {

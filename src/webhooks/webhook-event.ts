@@ -1,4 +1,5 @@
-/** Builds the event that a webhook posts for a log record. */
+/** Builds what a webhook posts for a log record or a typed event. */
+import { createHash } from 'node:crypto';
 import { recordJson } from '../api/http/record-json';
 import { type LogRecordView } from '../group/node-port';
 import { reportedResult } from '../ledger/commands/record-roles';
@@ -6,6 +7,9 @@ import { decodeLogRecord, type LogRecord } from '../ledger/commands/record-value
 import { RecordType } from '../log/chunk';
 import { type Ledger } from '../partitions/ledger';
 import { ResultCode, resultName } from '../ledger/commands/result-codes';
+import { payersOf } from '../ledger/splits/split';
+import { eventJson } from '../proto/event-json';
+import { type EventMessage } from '../service/events/event-content';
 
 const READ_TIMEOUT_MS = 5_000;
 
@@ -14,6 +18,8 @@ export interface WebhookEvent {
   readonly id: string;
   /** The request body, in JSON. */
   readonly body: string;
+  /** The accounts whose events stay in order with this one. If there are none, it keeps its place among all events. */
+  readonly payers: readonly string[];
 }
 
 /**
@@ -40,7 +46,39 @@ export async function eventOf(
     // used before.
     id: `record-${position}-${record.timestamp}`,
     body: JSON.stringify({ ...(isPartitioned && { partition }), ...json }),
+    payers: content ? payersOfRecord(content) : [],
   };
+}
+
+/** A refund follows the payment of its payee. A record about one account has it as the payee. */
+function payersOfRecord({ command, outcome }: LogRecord): string[] {
+  if (command?.kind === 'split') return command.request ? [...payersOf(command.request.order)] : [];
+  const transfer = command && 'transfer' in command ? command.transfer : command;
+  const named =
+    transfer && 'debit' in transfer && transfer.debit && 'name' in transfer.debit ? transfer.debit.name : '';
+  const payer = outcome?.debitAccount ?? named;
+  const isRefund = transfer?.kind === 'refer' && transfer.action === 'reverse';
+  return [payer, (isRefund || !payer ? outcome?.creditAccount : undefined) ?? ''].filter((name) => name !== '');
+}
+
+export function typedEventOf(event: EventMessage): WebhookEvent {
+  const { id, transfer, transaction, account } = event;
+  const payers = (transfer ? [transfer] : (transaction?.transfers ?? [])).flatMap((leg) =>
+    leg.kind === 'reversal' ? [leg.debit_account, leg.credit_account] : leg.debit_account,
+  );
+  return {
+    id,
+    body: JSON.stringify(eventJson(event)),
+    payers: account ? [account.name] : [...new Set(payers.concat(transaction?.requested?.debit_accounts ?? []))],
+  };
+}
+
+/** A new leader may group the events differently, so the id depends on all of them. */
+export function batchOf(events: readonly WebhookEvent[]): Pick<WebhookEvent, 'id' | 'body'> {
+  const digest = createHash('sha256')
+    .update(events.map(({ id }) => id).join())
+    .digest('hex');
+  return { id: `batch-${digest.slice(0, 32)}`, body: `[${events.map(({ body }) => body).join()}]` };
 }
 
 /**

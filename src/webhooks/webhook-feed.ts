@@ -1,10 +1,9 @@
 import { type Ledger } from '../partitions/ledger';
-import { eventJson } from '../proto/event-json';
 import { type RecordFilter } from '../service/follow/record-filter';
 import { eventFeed } from '../service/events/event-feed';
 import { EventFilter } from '../service/events/event-filter';
 import { type FeedOptions, recordFeed } from '../service/follow/record-feed';
-import { type WebhookEvent, eventOf } from './webhook-event';
+import { type WebhookEvent, eventOf, typedEventOf } from './webhook-event';
 
 /** Yields what a webhook posts for one partition, each with the offset to resume from. An item may have only the offset. */
 export async function* webhookFeed(
@@ -15,8 +14,7 @@ export async function* webhookFeed(
 ): AsyncGenerator<{ readonly event: WebhookEvent | undefined; readonly next: number }, void, undefined> {
   if (filter instanceof EventFilter) {
     for await (const { events, record } of eventFeed(ledger, start, filter, options)) {
-      for (const event of events)
-        yield { event: { id: event.id, body: JSON.stringify(eventJson(event)) }, next: record.offset };
+      for (const event of events) yield { event: typedEventOf(event), next: record.offset };
       yield { event: undefined, next: record.offset + 1 };
     }
   } else {

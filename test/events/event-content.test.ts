@@ -3,12 +3,14 @@ import { EventSchema } from '../../src/api/http/event-schema';
 import { normaliseId } from '../../src/ledger/commands/identifiers';
 import { TransferKind } from '../../src/proto/ledger-v1';
 import { EventCursors, positionOf } from '../../src/service/events/event-cursor';
+import { listEvents } from '../../src/service/events/list-events';
+import { eventJson } from '../../src/proto/event-json';
 import { until } from '../projection/until';
 import { createLedger, linked, openAccount } from '../ledger/ledger-under-test';
 import { pay } from '../partitions/funded-partitions';
 import { transfers } from '../partitions/races/scene';
 import { type Call } from '../support/service-calls';
-import { EventLedger, rebuiltBalances } from './event-ledger';
+import { EventLedger, filterOf, readerOf, rebuiltBalances } from './event-ledger';
 
 const ACCOUNTS = [...'abcd'];
 const labels = [{ key: 'order', value: '7' }];
@@ -80,6 +82,50 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
       transfers: [{ from: 'a', amount: '900.00', amount_moved: '0.00' }],
       ...order,
     });
+  });
+
+  test('a declined order names its amount, its ledger and all its accounts', async () => {
+    const requested = { amount: '50.00', ledger: 'USD', from: ['a', 'b'], to: ['c', 'd'] };
+    await expectEvent(send('large', { amount: '900' }), 'transaction.refused', {
+      requested: { ...requested, amount: '900.00' },
+    });
+    await ledger.run({ method: 'UpdateAccounts', request: { accounts: [{ account: 'd', frozen: 'credits' }] } });
+    await expectEvent(send('frozen'), 'transaction.refused', { requested, transfers: [{ to: 'd', amount: '5.00' }] });
+    const sale = { id: 'sale', group: 'list', debit_account: 'a', credit_account: 'c', amount: '100' };
+    const fee = { id: 'fee', group: 'list', debit_account: 'c', credit_account: 'd', amount: '15' };
+    await expectEvent(transfers(sale, fee), 'transaction.refused', {
+      requested: { ...requested, amount: '100.00', from: ['a', 'c'] },
+    });
+  });
+
+  test('a payee hears of a declined order, but learns neither its total nor the other payees', async () => {
+    const { next_cursor: after } = await ledger.page('latest');
+    await ledger.run(send('large', { amount: '900' }));
+    const seenBy = async (reader: string, account: string) => {
+      const query = { after, pageSize: 9, filter: filterOf({ accounts: [account] }) };
+      return (await listEvents(ledger.ledger, query, readerOf(`USD/${reader}`))).events.map(eventJson);
+    };
+    expect(await seenBy('d', 'd')).toMatchObject([
+      { data: { transfers: [], requested: { amount: null, from: ['a', 'b'], to: ['d'] } } },
+    ]);
+    expect([await seenBy('d', 'c'), await seenBy('bank', 'a')]).toEqual([[], []]);
+    await expect(seenBy('d', 'd*')).rejects.toMatchObject({ reason: 'FILTER_INVALID' });
+  });
+
+  test('a request with return_balances has those that the reader may read', async () => {
+    const { next_cursor: after } = await ledger.page('latest');
+    const balances = Object.entries({ a: '80.00', c: '145.00', b: '70.00', d: '105.00' }).map(([account, posted]) => ({
+      account,
+      ledger: 'USD',
+      posted,
+      available: posted,
+    }));
+    await expectEvent(send('order', { return_balances: true }), 'transaction.posted', { balances });
+    await ledger.run(
+      transfers({ id: 'more', debit_account: 'a', credit_account: 'b', amount: '1', return_balances: true }),
+    );
+    const { events } = await listEvents(ledger.ledger, { after, pageSize: 9, filter: filterOf({}) }, readerOf('USD/a'));
+    expect(events.map((event) => event.balances)).toMatchObject([[balances[0]], [{ account: 'a', posted: '79.00' }]]);
   });
 
   test('the holds of an order expire in one event, which a forced capture does not change', async () => {
@@ -225,4 +271,25 @@ test('a new reader also gets the events that only a peer retains', async () => {
   const read = group.readRecords.bind(group);
   group.readRecords = async (...args) => ({ ...(await read(...args)), firstOffset: 9 });
   expect(await ledger.events()).toEqual(expected);
+});
+
+test('inherited labels cannot make an event too large for its readers', async () => {
+  await start(1);
+  const ids = Array.from({ length: 2_250 }, (_, i) => `hold ${i}`);
+  const receipt = 'x'.repeat(2_000);
+  const hold = {
+    debit_account: 'bank',
+    credit_account: 'a',
+    amount: '1',
+    kind: TransferKind.PENDING,
+    labels: [{ key: 'receipt', value: receipt }],
+  };
+  for (let i = 0; i < ids.length; i += 250)
+    await ledger.run(transfers(...ids.slice(i, i + 250).map((id) => ({ ...hold, id }))));
+  const posts = ids.map((id) => ({ id: `post ${id}`, group: 'all', pending_id: id, kind: TransferKind.POST }));
+  const events = await ledger.eventsOf(() => ledger.run(transfers(...posts)));
+  expect(events).toMatchObject([
+    { data: { abridged: true, labels: { receipt }, transfers: ids.map(() => ({ amount_moved: '1.00' })) } },
+  ]);
+  expect(JSON.stringify(events).length).toBeLessThan(2_000_000);
 });

@@ -1,10 +1,14 @@
 import { type LedgerClient } from '../../src/client';
 import { DEFAULT_LIMITS } from '../../src/group/limits';
+import { type Ledger } from '../../src/partitions/ledger';
 import { eventJson } from '../../src/proto/event-json';
 import { type LedgerEvent, type TransferEventData } from '../../src/proto/event-types';
-import { EventFilter } from '../../src/service/events/event-filter';
-import { type EventPage, listEvents } from '../../src/service/events/list-events';
-import { fullAccess } from '../../src/security/access';
+import { type EventCriteria, EventFilter } from '../../src/service/events/event-filter';
+import { type EventPage, type ListContext, listEvents } from '../../src/service/events/list-events';
+import { Access, fullAccess } from '../../src/security/access';
+import { ANONYMOUS } from '../../src/security/caller';
+import { Permissions } from '../../src/security/permissions/permissions';
+import { Policy } from '../../src/security/permissions/policy';
 import { FundedPartitions } from '../partitions/funded-partitions';
 import { type Call, serviceOf } from '../support/service-calls';
 
@@ -49,6 +53,20 @@ export function rebuiltBalances(events: readonly LedgerEvent[], names: readonly 
   });
 }
 
+export function filterOf(criteria: Partial<EventCriteria>): EventFilter {
+  const names = { types: 'types', accounts: 'accounts', ledgers: 'ledgers' };
+  return new EventFilter({ types: [], accounts: [], ledgers: [], ...criteria }, names, DEFAULT_LIMITS);
+}
+
+/** A caller that may read these `LEDGER/NAME`, or everything if none is given. */
+export function readerOf(...paths: string[]): ListContext {
+  const budget = { workMs: 60_000, timeoutMs: Infinity };
+  if (paths.length === 0) return { access: fullAccess(), budget };
+  const policy = Policy.parse(paths.map((path) => `p, tenant, account/${path}, read`).join('\n'));
+  const grants = new Permissions(policy).of('tenant');
+  return { access: new Access(ANONYMOUS, { ...fullAccess()['options'], grants: () => grants }), budget };
+}
+
 /** In-memory partitions with the service layer. */
 export class EventLedger extends FundedPartitions {
   private readonly service = serviceOf(this.ledger, queueMicrotask);
@@ -63,14 +81,15 @@ export class EventLedger extends FundedPartitions {
     for (const call of calls) await this.service(call, 60_000);
   }
 
+  /** Returns the same ledger without the pages and indexes that earlier readers have left. */
+  otherNode(): Ledger {
+    return Object.create(this.ledger);
+  }
+
   page(after = '', pageSize = 1000, workMs = 60_000): Promise<EventPage> {
-    const filter = new EventFilter(
-      { types: [], accounts: [], ledgers: [] },
-      { types: '', accounts: '', ledgers: '' },
-      DEFAULT_LIMITS,
-    );
+    const filter = filterOf({});
     return listEvents(
-      this.ledger,
+      this.otherNode(),
       { after, filter, pageSize },
       { access: fullAccess(), budget: { workMs, timeoutMs: Infinity } },
     );

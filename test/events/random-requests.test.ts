@@ -100,7 +100,7 @@ describe(`LEDGER_SEED=${SEED} npm test -- test/events/random-requests`, () => {
   });
 
   test.each([4, RULES_VERSIONS.length])(
-    'a record of rules version %i gives the same events if retention has deleted all others',
+    'a record of rules version %i gives the same events if retention has deleted all other batches',
     async (rules) => {
       const four = start(4, rules);
       await four.run(...calls);
@@ -111,9 +111,12 @@ describe(`LEDGER_SEED=${SEED} npm test -- test/events/random-requests`, () => {
       const actual: LedgerEvent[] = [];
       for (const [partition, group] of four.groups.entries())
         for (const record of group['records'])
-          for (const { event } of await new PageEvents(four.ledger, partition, [record], 60_000).eventsAt(
-            record.offset,
-          ))
+          for (const { event } of await new PageEvents(
+            four.ledger,
+            partition,
+            group['records'].filter(({ timestamp }) => timestamp === record.timestamp),
+            60_000,
+          ).eventsAt(record.offset))
             actual.push(eventJson(event));
       expect(byId(actual)).toEqual(byId(expected));
     },

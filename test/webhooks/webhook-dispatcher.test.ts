@@ -249,3 +249,23 @@ test('after a long Retry-After the webhook is failing, and waits', async () => {
   await until('five steps', () => looks >= before + 5);
   expect(arrived).toHaveLength(1);
 });
+
+test('batches arrive in order, and a rejected one is sent again with the same id', async () => {
+  const spec = { name: 'shop', url, filter: undefined, from: undefined };
+  await expect(createWebhook(port.backend, { ...spec, batchSize: 0 }, CONTEXT)).rejects.toMatchObject({
+    reason: 'WEBHOOK_SETTING_INVALID',
+  });
+  await createWebhook(port.backend, { ...spec, batchSize: 3 }, CONTEXT);
+  expect(await state()).toMatchObject({ batchSize: 3, filter: undefined });
+  answer = () => (arrived.length === 2 ? 500 : 204);
+  await produce(...'abcdefg');
+  await until('four requests', () => arrived.length === 4);
+  expect(
+    arrived.map(({ body }) =>
+      JSON.parse(body)
+        .map(({ value }: any) => value)
+        .join(''),
+    ),
+  ).toEqual(['abc', 'def', 'def', 'g']);
+  expect(new Set(arrived.map(({ headers }) => headers['webhook-id'])).size).toBe(3);
+});

@@ -1,5 +1,6 @@
 /** The methods of `log.v1.Log` that manage webhooks. */
 import { type UntypedServiceImplementation } from '@grpc/grpc-js';
+import { definedFields } from '../../platform/values';
 import {
   createWebhook,
   deleteWebhook,
@@ -14,14 +15,15 @@ import { offsetOf } from './record-codec';
 export function webhookCalls(api: GrpcApi): UntypedServiceImplementation {
   const { node } = api;
   return api.unaryMethods({
-    async CreateWebhook({ name, url, filter, from }, context) {
+    async CreateWebhook({ name, url, filter, from, batch_size: batchSize, concurrency }, context) {
       const spec = { name, url, filter: filter ?? undefined, from: from === undefined ? undefined : offsetOf(from) };
-      return { secret: await createWebhook(node, spec, context) };
+      return { secret: await createWebhook(node, { ...spec, batchSize, concurrency }, context) };
     },
     ListWebhooks: async (request, context) => ({
       webhooks: (await listWebhooks(node, context, request.full_urls)).map(
-        ({ filter, createdAt, createdBy, nextOffsets, ...webhook }) => ({
+        ({ filter, createdAt, createdBy, nextOffsets, batchSize, concurrency, ...webhook }) => ({
           ...webhook,
+          ...definedFields({ batch_size: batchSize, concurrency }),
           filter: filter ?? null,
           created_at: createdAt,
           created_by: createdBy,

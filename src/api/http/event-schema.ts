@@ -12,6 +12,23 @@ const LABEL_FIELDS = {
   label_change: namedSchema('EventLabelChange', z.object({ set: LabelsJson, deleted: z.array(Text) })).optional(),
 };
 
+const balances = z
+  .array(namedSchema('EventBalance', z.object({ account: Text, ledger: Text, posted: Text, available: TextOrNull })))
+  .optional()
+  .describe('If the request set `return_balances`: the balances after it that the reader may read.');
+
+const RequestData = namedSchema(
+  'EventRequest',
+  z
+    .object({
+      amount: TextOrNull.describe('What the payers would have paid in total, if that is known.'),
+      ledger: TextOrNull,
+      from: z.array(Text),
+      to: z.array(Text),
+    })
+    .describe('What a refused transaction asked for, as far as the reader may see it.'),
+);
+
 const TransferData = namedSchema(
   'EventTransfer',
   z.object({
@@ -42,6 +59,7 @@ const TransferData = namedSchema(
     amount_moved: Decimal.describe('What this event moved.'),
     amount_held: Decimal.describe('What this event put on hold.'),
     amount_released: Decimal.describe('What this event took off hold, including what it posted.'),
+    balances,
     ...LABEL_FIELDS,
   }),
 );
@@ -54,6 +72,12 @@ const TransactionData = namedSchema(
     pending_id: TextOrNull.describe('The transaction whose holds it changes.'),
     reverses: TextOrNull.describe('The transaction that it refunds.'),
     transfers: z.array(TransferData).describe('A refused transaction lists only the transfer that failed.'),
+    requested: RequestData.optional(),
+    abridged: z
+      .boolean()
+      .optional()
+      .describe('The transfers lack their labels and metadata, which exceed 4 MiB together.'),
+    balances,
     ...LABEL_FIELDS,
   }),
 );

@@ -4,6 +4,7 @@ import { type CallOptions, type ConsumedRecord, type JoinOptions, type Time } fr
 /** An event must match one item of each list that is given. */
 export interface EventFilter {
   readonly types?: readonly EventTypePattern[] | undefined;
+  /** Names, or patterns such as `wallets:*`. */
   readonly accounts?: readonly string[] | undefined;
   readonly ledgers?: readonly string[] | undefined;
 }
@@ -13,6 +14,8 @@ export interface EventListOptions extends EventFilter, CallOptions {
   readonly after?: string | undefined;
   /** Instead of `after`: begin at this time. */
   readonly fromTime?: Time | undefined;
+  /** Only for `list`. `after` then continues with older events, and `fromTime` ends the list. */
+  readonly newestFirst?: boolean | undefined;
   /** At most 1,000. Default: 100. */
   readonly pageSize?: number;
 }

@@ -1,4 +1,5 @@
 /** The webhook calls of log.v1.Log. */
+import { definedFields } from '../../platform/values';
 import { type DeliveryFormat, EVENT_RECORD_TYPE, type EventTypePattern } from '../../proto/event-types';
 import { type Webhook, type RecordFilterOut } from '../../proto/log-v1';
 import { type RecordFilter } from '../types';
@@ -9,7 +10,14 @@ export interface WebhookFilter extends RecordFilter {
   readonly eventTypes?: readonly EventTypePattern[];
 }
 
-export interface WebhookView {
+export interface WebhookDeliveryOptions {
+  /** From 1, the default, to 1,000. Above 1, each body is an array of up to this many records or events, in order. */
+  readonly batchSize?: number;
+  /** The most requests at once for each partition, from 1, the default, to 64. Each payer's events stay in order. */
+  readonly concurrency?: number;
+}
+
+export interface WebhookView extends WebhookDeliveryOptions {
   readonly name: string;
   /** Parts of the URL that may be credentials are replaced by `***`, unless `fullUrls` was set. */
   readonly url: string;
@@ -35,7 +43,7 @@ export interface WebhookView {
   readonly createdBy: string;
 }
 
-export interface WebhookOptions {
+export interface WebhookOptions extends WebhookDeliveryOptions {
   /** Delivers only the records that match this filter. */
   readonly filter?: WebhookFilter;
   /** With `events`, each body is a `LedgerEvent`. Default: `records`. */
@@ -77,9 +85,24 @@ function filterView(message: Webhook['filter']): Pick<WebhookView, 'filter' | 'f
 }
 
 export function webhookView(message: Webhook): WebhookView {
-  const { filter, created_at, created_by, next_offset, next_offsets, since, lag, ...webhook } = message;
+  const {
+    filter,
+    created_at,
+    created_by,
+    next_offset,
+    next_offsets,
+    since,
+    lag,
+    batch_size: batchSize,
+    concurrency,
+  } = message;
+  const { name, url, state, reason } = message;
   return {
-    ...webhook,
+    name,
+    url,
+    state,
+    reason,
+    ...definedFields({ batchSize, concurrency }),
     ...filterView(filter),
     createdAt: Number(created_at),
     createdBy: created_by,

@@ -17,6 +17,16 @@ function legsOf(data: Data): readonly Leg[] {
   return 'from' in data ? [data] : [];
 }
 
+/** A refused transaction lists only the transfer that failed, so its accounts come from the request. */
+function partiesOf(data: Data): readonly Pick<Leg, 'from' | 'to'>[] {
+  const { from = [], to = [] } = ('requested' in data && data.requested) || {};
+  if (from.length === 0 || to.length === 0) return legsOf(data);
+  return Array.from({ length: Math.max(from.length, to.length) }, (_, i) => ({
+    from: from[i] ?? from[0]!,
+    to: to[i] ?? to[0]!,
+  }));
+}
+
 function Subject({ data }: { data: Data }) {
   if ('name' in data) return <AccountLink name={data.name} />;
   if ('before' in data) return <a href={link(['books', 'periods'], { ledger: data.ledger })}>{data.ledger}</a>;
@@ -56,6 +66,13 @@ function pairsOf(data: Data): Pair[] {
 
 /** Shows what the event moved, or else what it held or released. For a refusal, it shows what was requested. */
 function Amounts({ data }: { data: Data }) {
+  const { amount, ledger } = ('requested' in data && data.requested) || {};
+  if (amount && ledger)
+    return (
+      <strong class="totals refused">
+        <Amount value={amount} ledger={ledger} />
+      </strong>
+    );
   const legs = legsOf(data);
   const isRefused = 'result' in data && data.result !== 'ok';
   const fields = isRefused ? (['amount'] as const) : (['amount_moved', 'amount_held', 'amount_released'] as const);
@@ -94,7 +111,7 @@ export const EVENT_COLUMNS: readonly Column<LedgerEvent>[] = [
   {
     title: 'From and to',
     isOptional: true,
-    cell: ({ data }) => legsOf(data).length > 0 && <FromAndTo transfers={legsOf(data)} />,
+    cell: ({ data }) => partiesOf(data).length > 0 && <FromAndTo transfers={partiesOf(data)} />,
   },
   { title: 'Time', isOptional: true, cell: (event) => <span class="muted">{renderTime(event)}</span> },
   { title: 'Amount', isNumber: true, cell: ({ data }) => <Amounts data={data} /> },

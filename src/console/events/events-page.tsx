@@ -11,7 +11,7 @@ import { Table } from '../ui/table';
 import { EVENT_COLUMNS } from './event-columns';
 
 const PAGE_SIZE = 50;
-/** Events have no index, so each empty page means that the node has scanned its log for over a second. */
+/** Each empty page means that the node has scanned its log for over a second. */
 const MAX_EMPTY_PAGES = 5;
 
 const PERIODS = [
@@ -49,8 +49,10 @@ interface EventPage {
 
 async function loadPage({ period = '', type, account }: Route['query'], after: string) {
   const periodMs = PERIODS.find(([name]) => name === period)?.[2];
-  const start = after === '' && periodMs ? { from_time: new Date(Date.now() - periodMs).toISOString() } : { after };
-  const page = await get<EventPage>(apiPath(['events'], { ...start, type, account, page_size: PAGE_SIZE }));
+  const start = periodMs ? { from_time: new Date(Date.now() - periodMs).toISOString() } : {};
+  const page = await get<EventPage>(
+    apiPath(['events'], { ...start, after, newest_first: 'true', type, account, page_size: PAGE_SIZE }),
+  );
   return { events: page.events, next_page_token: page.has_more ? page.next_cursor : '' };
 }
 
@@ -62,14 +64,14 @@ export function EventsPage() {
     ({ events }) => events,
     MAX_EMPTY_PAGES,
   );
-  const emptyState = <Empty title="No events found">{pages.loadMore && 'Newer events have yet to be searched.'}</Empty>;
+  const emptyState = <Empty title="No events found">{pages.loadMore && 'Older events have yet to be searched.'}</Empty>;
   return (
     <Page title="Events" actions={<button onClick={reloadAll}>Refresh</button>}>
       <div class="filters compact">
         <SelectFilter label="Period" name="period" options={PERIODS.map(([name, title]) => [name, title])} />
         <SelectFilter label="Type" name="type" options={[['', 'All'], ...TYPES.map((type) => [type, type] as const)]} />
         <Filter label="Account" name="account" placeholder="Name" isAccount />
-        <p class="muted range">Oldest first</p>
+        <p class="muted range">Newest first</p>
       </div>
       <Card>
         <Loading of={pages}>

@@ -27,5 +27,10 @@ export const WEBHOOK_REASONS = {
     'An old secret can stay in use for at most 30 days.',
     FIX_REQUEST_ADVICE,
   ],
+  WEBHOOK_SETTING_INVALID: [
+    'INVALID_ARGUMENT',
+    'A webhook has a batch size from 1 to 1,000, and a concurrency from 1 to 64.',
+    FIX_REQUEST_ADVICE,
+  ],
   TOO_MANY_WEBHOOKS: ['FAILED_PRECONDITION', 'A cluster can have at most 100 webhooks.', 'Delete unused webhooks.'],
 } satisfies Reasons;

@@ -4,15 +4,28 @@ import { firstUnprocessed } from '../../ledger/metadata/position-table';
 import { WebhookState } from '../../ledger/metadata/webhook-table';
 import { skipLostRecordsAdvice } from '../../service/streams/lost-records';
 import { PAUSED_BY_OPERATOR } from '../../service/streams/webhooks';
+import type { LagTrend } from '../../webhooks/lag-trend';
 import type { Finding } from './finding';
 
 const MAX_LAG_RECORDS = 1_000_000;
 
 /** @param groups the groups on this node, beginning with group 0 */
-export function* checkConsumers(groups: readonly GroupRuntime[]): Iterable<Finding> {
+export function* checkConsumers(
+  groups: readonly GroupRuntime[],
+  lagTrends?: ReadonlyMap<string, LagTrend>,
+): Iterable<Finding> {
   const first = groups[0]!;
   const { catalog } = first.machine.reader;
   for (const { name, state, reason } of first.replica.isLeader ? catalog.webhooks() : []) {
+    const growth = state === WebhookState.ACTIVE ? lagTrends?.get(name)?.growth : undefined;
+    if (growth) {
+      yield {
+        cause: 'webhook_behind',
+        node: '',
+        message: `The lag of the webhook "${name}" keeps growing, from ${growth.from} to ${growth.to} records within a minute.`,
+        advice: 'Make the receiver faster, or replace the webhook with one that has --batch-size or --concurrency.',
+      };
+    }
     if (state === WebhookState.ACTIVE || reason === PAUSED_BY_OPERATOR) continue;
     const word = state === WebhookState.PAUSED ? 'paused' : 'failing';
     yield {

@@ -5,6 +5,7 @@ import { HEALTH_CHECKS, type HealthCheck } from '../../service/cluster/health';
 import type { NodeConfig } from '../config/node-config';
 import { STUCK_AFTER_MS } from '../groups/stuck-partitions';
 import type { RatedUse } from '../memory/memory-monitor';
+import type { LagTrend } from '../../webhooks/lag-trend';
 import { checkConsumers } from './consumer-checks';
 import { type Finding, groupsText } from './finding';
 import { checkLinks, checkZones } from './network-checks';
@@ -19,6 +20,7 @@ export interface CheckedNode {
   readonly groups: () => readonly GroupRuntime[];
   readonly stuckPartitions: () => readonly number[];
   readonly memory: () => readonly RatedUse[];
+  readonly webhookLags?: () => ReadonlyMap<string, LagTrend> | undefined;
   readonly projectionStalledMs: () => number;
   readonly certificateExpiries: () => readonly CertificateExpiry[];
 }
@@ -47,7 +49,7 @@ export function nodeProblems(node: CheckedNode): HealthProblem[] {
     ],
     projection: checkProjection(status.projection, status.projectionLagRecords, node.projectionStalledMs()),
     archive: checkArchive(status.archive, config.archiveInterval),
-    consumers: checkConsumers(groups),
+    consumers: checkConsumers(groups, node.webhookLags?.()),
     certificates: checkCertificates(node.certificateExpiries(), Date.now()),
   };
   const counts = new Map<string, number>();

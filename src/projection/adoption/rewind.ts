@@ -167,6 +167,9 @@ function deleteSql(offset: number, time: string): string {
     DELETE FROM ledger.malformed_records WHERE log_offset > ${offset};
     DELETE FROM ledger.batches WHERE last_offset > ${offset};
     DELETE FROM ledger.shifted_records WHERE last_offset > ${offset};
+    DELETE FROM ledger.refused_parties WHERE log_offset > ${offset};
+    UPDATE ledger.refused_parties_range
+       SET first_offset = least(first_offset, ${offset + 1}), next_offset = least(next_offset, ${offset + 1});
     DELETE FROM ledger.rounds WHERE log_offset > ${offset};
     DELETE FROM ledger.amount_blocks WHERE first_offset + ${OFFSETS_PER_BLOCK - 1} > ${offset};
     DELETE FROM ledger.callers WHERE last_offset > ${offset};

@@ -10,7 +10,7 @@ import {
   type OutcomeRow,
 } from '../../ledger/commands/outcome-row';
 import { PACKED_ROW_BYTES, packedCommand } from '../../ledger/commands/packed-rows';
-import { ResultCode } from '../../ledger/commands/result-codes';
+import { ResultCode, burnsId } from '../../ledger/commands/result-codes';
 import { encodePositions } from '../../ledger/commands/round-codec';
 import { type ApplyRoundCommand } from '../../ledger/commands/round-commands';
 import { AccountRows } from './account-rows';
@@ -32,6 +32,7 @@ import { NewRows, type TableRows, type TransferTableRows } from './table-rows';
 import { TransferRows } from './transfer-rows';
 import { decidedRecord, legAt } from '../../ledger/splits/leg-records';
 import { refusedSend } from '../../ledger/splits/refused-send';
+import { type SplitRequest, payeesOf, payersOf } from '../../ledger/splits/split';
 import { ChangedLabels } from './changed-labels';
 
 const EMPTY_BUFFER = Buffer.alloc(0);
@@ -319,6 +320,7 @@ export class ChangeSet {
       case 'split': {
         const refusedSendCommand = refusedSend(command.request, outcome.result);
         if (refusedSendCommand) this.transferRows.transfer(refusedSendCommand, outcome, context);
+        if (command.request && !succeeded && burnsId(outcome.result)) this.addRefusedParties(command.request, context);
         break;
       }
       case 'expire_hold':
@@ -357,6 +359,15 @@ export class ChangeSet {
       default:
         // These commands have no rows.
         command.kind satisfies SystemKind | 'close_period' | 'seal_period' | 'lock_rows' | 'commit_round';
+    }
+  }
+
+  private addRefusedParties({ order }: SplitRequest, { offset }: RecordContext): void {
+    const { refusedParties } = this.rows;
+    for (const name of new Set([...payersOf(order), ...payeesOf(order)])) {
+      refusedParties.row();
+      refusedParties.text(name);
+      refusedParties.int8(offset);
     }
   }
 

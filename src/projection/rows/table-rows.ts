@@ -140,6 +140,7 @@ export const COLUMNS = {
     'max_balance',
     'closed',
   ],
+  refused_parties: ['account', 'log_offset'],
   account_controls: ['log_offset', 'account', 'frozen', 'spending_limits'],
   batches: ['partition', 'last_offset', 'first_offset', 'time'],
   shifted_records: ['partition', 'last_offset', 'first_offset', 'time', 'batch_time'],
@@ -211,6 +212,7 @@ export class NewRows {
   readonly holds = rowsOf('holds');
   readonly changes = rowsOf('account_changes');
   readonly controls = rowsOf('account_controls');
+  readonly refusedParties = rowsOf('refused_parties');
   readonly batches = rowsOf('batches');
   readonly shifted = rowsOf('shifted_records');
   readonly rounds = rowsOf('rounds');
@@ -241,6 +243,7 @@ export class NewRows {
       tableOf('holds', this.holds),
       tableOf('account_changes', this.changes),
       tableOf('account_controls', this.controls),
+      tableOf('refused_parties', this.refusedParties),
       tableOf('batches', this.batches),
       tableOf('shifted_records', this.shifted),
       tableOf('rounds', this.rounds),

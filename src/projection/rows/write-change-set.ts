@@ -34,6 +34,7 @@ export async function writeChangeSet(
   await updateRows(transaction, 'ledger.holds', LATE_POSTS_SQL, holds.latePosts, String(group));
   await updateRows(transaction, 'ledger.crossings', END_CROSS_TRANSFERS_SQL, crossTransfers.endUpdates());
   await updateRows(transaction, 'ledger.dated_totals', DATED_TOTALS_SQL, datedTotals.updates());
+  await transaction.query(REFUSED_PARTIES_RANGE_SQL, [String(changeSet.firstOffset), String(changeSet.lastOffset + 1)]);
   await changeSet.groups.write(transaction);
   await changeSet.labels.write(transaction, group, loadingPart && `ledger.${loadingPart.name}`);
 }
@@ -57,6 +58,11 @@ export async function updateBalances(transaction: Transaction, balances: Balance
   );
   return affected;
 }
+
+/** An older release does not write `refused_parties`, so the range begins again after records that it has projected. */
+const REFUSED_PARTIES_RANGE_SQL = `UPDATE ledger.refused_parties_range
+   SET first_offset = CASE WHEN next_offset = $1::text::bigint THEN first_offset ELSE $1::text::bigint END,
+       next_offset = $2::text::bigint`;
 
 const ACCOUNT_SETTINGS_SQL = `UPDATE ledger.accounts a
         SET min_balance = d.min, max_balance = d.max, closed = d.closed

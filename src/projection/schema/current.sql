@@ -192,6 +192,16 @@ CREATE TABLE ledger.name_groups (
   pattern text COLLATE "C" NOT NULL
 );
 
+CREATE TABLE ledger.refused_parties (
+  account text COLLATE "C" NOT NULL,
+  log_offset bigint NOT NULL
+);
+
+CREATE TABLE ledger.refused_parties_range (
+  first_offset bigint NOT NULL,
+  next_offset bigint NOT NULL
+);
+
 CREATE TABLE ledger.rounds (
   log_offset bigint NOT NULL,
   time timestamp with time zone NOT NULL,
@@ -311,6 +321,10 @@ CREATE UNIQUE INDEX malformed_records_pkey ON ledger.malformed_records USING btr
 CREATE UNIQUE INDEX migrations_pkey ON ledger.migrations USING btree (version);
 
 CREATE UNIQUE INDEX name_groups_pkey ON ledger.name_groups USING btree (number);
+
+CREATE INDEX refused_parties_account ON ledger.refused_parties USING btree (account, log_offset);
+
+CREATE UNIQUE INDEX refused_parties_range_pkey ON ledger.refused_parties_range USING btree (first_offset);
 
 CREATE UNIQUE INDEX rounds_pkey ON ledger.rounds USING btree ("time", log_offset);
 

@@ -18,6 +18,7 @@ import { TRANSFER_PARTS_MIGRATION } from './transfer-parts-tables';
 import { VIEWS_SQL } from './views';
 import { LABELS_MIGRATION } from './labels';
 import { NAME_GROUPS_MIGRATION } from './name-groups';
+import { REFUSED_PARTIES_MIGRATION } from './refused-parties';
 import { SHIFTED_RECORDS_MIGRATION } from './shifted-records';
 
 interface SchemaStep {
@@ -190,6 +191,7 @@ export function schemaSteps(persistence: Database['persistence']): readonly Sche
     { name: 'forced transfers, freezes and spending limits', sql: CONTROLS_MIGRATION },
     { name: 'a view of events', sql: FIRST_EVENTS_VIEW_MIGRATION },
     { name: 'an index of the accounts of a policy', sql: ACCOUNT_PATHS_MIGRATION },
+    { name: 'the accounts of refused requests', sql: REFUSED_PARTIES_MIGRATION },
   ];
   if (persistence === 'LOGGED') return steps;
   return steps.map(({ name, sql }) => ({ name, sql: sql.replaceAll(CREATE_TABLE_PATTERN, 'CREATE UNLOGGED TABLE') }));

@@ -8,16 +8,19 @@ import { attributesByName } from '../../ledger/commands/transfer-attributes';
 import { TransferFlag } from '../../ledger/commands/transfer-fields';
 import { type LabelChange, withChange } from '../../ledger/labels/labels';
 import { type TransferView } from '../../ledger/reader';
+import { resultingBalances } from '../../ledger/resulting-balances';
 import { refusedSend } from '../../ledger/splits/refused-send';
 import { type EventType, type MoneyAction } from '../../proto/event-types';
 import { type Event, type Int64, type EventLabelChange, type EventTransfer, type Label } from '../../proto/ledger-v1';
 import { labelList } from '../ledger/label-items';
 import { type DecodedRecord } from './nearby-records';
+import type { Refusal } from './refused-request';
 import { type StoredTransfer } from './stored-rows';
 
 export type Leg = EventTransfer<Int64>;
+export type EventMessage = Event<Int64> & { readonly refusal?: Refusal | undefined };
 export type EventContent = { readonly type: EventType } & Partial<
-  Pick<Event<Int64>, 'transfer' | 'transaction' | 'account' | 'period'>
+  Pick<EventMessage, 'transfer' | 'transaction' | 'account' | 'period' | 'balances' | 'refusal'>
 >;
 
 /** A transaction with several kinds of transfers is named after the first kind in this list. */
@@ -63,6 +66,8 @@ export function transactionEvent(
       transfers: legs.map((leg) => (leg.transaction === id ? leg : { ...leg, transaction: id })),
       pending_id: legs.some((leg) => leg.pending_id !== '') ? reference : '',
       reverses: legs.some((leg) => leg.reverses !== '') ? reference : '',
+      requested: null,
+      abridged: false,
     },
   };
 }
@@ -85,6 +90,8 @@ export function emptySplitEvent(request: SplitRequest, record: DecodedRecord): E
         : [],
       pending_id: order.action === 'post' || order.action === 'void' ? formatId(order.transaction) : '',
       reverses: order.action === 'reverse' ? formatId(order.transaction) : '',
+      requested: null,
+      abridged: false,
     },
   };
 }
@@ -159,6 +166,15 @@ export function storedLeg(view: StoredTransfer): Leg {
     subject: view.subject,
     ...attributesByName(({ key }) => view[key] ?? 0),
   };
+}
+
+export function balancesAfter(views: readonly StoredTransfer[]): EventMessage['balances'] {
+  return resultingBalances(views).map(({ account, ledger: { code, scale }, posted, available }) => ({
+    account,
+    ledger: code,
+    posted: formatMinor(posted, scale),
+    ...(available !== undefined && { available: formatMinor(available, scale) }),
+  }));
 }
 
 export function expiredLeg(pending: StoredTransfer): Leg {

@@ -10,7 +10,7 @@ const SLOTS_PER_RECORD = 3;
 
 const RADIX = 36;
 /** The ledger's tag comes last, so that a truncated cursor is invalid. */
-const CURSOR = /^([ct])_([0-9a-z]{1,11}(?:-[0-9a-z]{1,11}){0,63})_([0-9a-f]{8})$/;
+const CURSOR = /^([cet])_([0-9a-z]{1,11}(?:-[0-9a-z]{1,11}){0,64})_([0-9a-f]{8})$/;
 
 /** A place in the merged order of all partitions, as the reader of a single partition knows it. */
 export interface TimedPosition {
@@ -41,6 +41,11 @@ export class EventCursors {
     return this.encode('c', positions);
   }
 
+  /** Like `ofAll` for the positions after an event in this partition. A list leaves that event out in both directions. */
+  ofEvent(partition: number, positions: readonly number[]): string {
+    return this.encode('e', [partition, ...positions]);
+  }
+
   ofOne({ partition, position, time }: TimedPosition): string {
     return this.ledger.partitionCount === 1 ? this.ofAll([position]) : this.encode('t', [partition, position, time]);
   }
@@ -49,7 +54,7 @@ export class EventCursors {
    * Throws CURSOR_INVALID unless this ledger can have given the cursor.
    * @param ends the next position of each partition, according to its leader
    */
-  decode(cursor: string, ends: readonly number[]): number[] | TimedPosition {
+  decode(cursor: string, ends: readonly number[], newestFirst = false): number[] | TimedPosition {
     const [, form, digits, tag] = CURSOR.exec(cursor) ?? [];
     if (digits === undefined)
       throw invalid('after', 'CURSOR_INVALID', '"after" must be a cursor from an earlier response, or "latest".');
@@ -58,6 +63,9 @@ export class EventCursors {
     if (tag === this.tag) {
       if (form === 'c' && numbers.length === ends.length && numbers.every(exists)) return numbers;
       const [partition = 0, position = 0, time = 0] = numbers;
+      const positions = numbers.slice(1);
+      if (form === 'e' && positions.length === ends.length && positions.every(exists) && positions[partition])
+        return positions.map((one, i) => (newestFirst && i === partition ? one - 1 : one));
       if (form === 't' && numbers.length === 3 && exists(position, partition)) return { partition, position, time };
     }
     const message =
@@ -65,7 +73,7 @@ export class EventCursors {
     throw invalid('after', 'CURSOR_INVALID', message);
   }
 
-  private encode(form: 'c' | 't', numbers: readonly number[]): string {
+  private encode(form: 'c' | 'e' | 't', numbers: readonly number[]): string {
     return `${form}_${numbers.map((number) => number.toString(RADIX)).join('-')}_${this.tag}`;
   }
 }

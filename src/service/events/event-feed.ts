@@ -1,10 +1,15 @@
 /** Follows the events of one partition, for named consumers and webhooks. */
 import { type LogRecordView } from '../../group/node-port';
 import { type Ledger } from '../../partitions/ledger';
-import { type FeedOptions, recordPages } from '../follow/record-feed';
+import { type FeedOptions } from '../follow/record-feed';
+import { PageBuffer } from '../limits/page-buffer';
+import { offsetOutOfRange } from '../streams/log-range';
+import { type EventMessage } from './event-content';
 import { EventCursors } from './event-cursor';
 import type { EventFilter } from './event-filter';
-import { type EventMessage, PageEvents } from './page-events';
+import { PartitionScan } from './partition-scan';
+
+const PAGE_BYTES = 1024 * 1024;
 
 export interface EventFeedItem {
   /** Empty if the item only reports that all records up to this one have been scanned. */
@@ -17,20 +22,34 @@ export async function* eventFeed(
   ledger: Ledger,
   { partition, nextOffset }: { readonly partition: number; readonly nextOffset: number },
   filter: EventFilter,
-  options: Omit<FeedOptions, 'filter'>,
+  { port, budget, lease, signal }: Omit<FeedOptions, 'filter'>,
 ): AsyncGenerator<EventFeedItem, void, undefined> {
   const cursors = new EventCursors(ledger);
-  for await (const { records } of recordPages(nextOffset, { ...options, filter: undefined })) {
-    const page = new PageEvents(ledger, partition, records, options.budget().workMs);
-    for (const record of records) {
-      const events = (await page.eventsAt(record.offset))
+  const buffer = lease && new PageBuffer(lease, signal);
+  const notRetained = async (offset: number): Promise<Error> =>
+    offsetOutOfRange(offset, await port.readRecords(offset, 1, budget().workMs));
+  for (let from = nextOffset; ;) {
+    await port.waitForOffset(from, signal);
+    const options = { accounts: filter.accounts, pageBytes: PAGE_BYTES, workMs: budget().workMs, buffer, notRetained };
+    const scan = new PartitionScan(ledger, partition, from, Math.max(from, port.position().offset) + 1, options);
+    while (!scan.isDone) {
+      signal.throwIfAborted();
+      const { record } = scan;
+      if (!record) {
+        await scan.load();
+        continue;
+      }
+      const events = (await scan.events())
         .filter(({ event }) => filter.matches(event))
         .map(({ event, next: position }) => ({
           ...event,
           cursor: cursors.ofOne({ partition, position, time: record.timestamp }),
         }));
-      options.signal.throwIfAborted();
-      if (events.length > 0 || record === records.at(-1)) yield { events, record };
+      scan.advance();
+      signal.throwIfAborted();
+      if (events.length > 0 || !scan.record) yield { events, record };
     }
+    from = scan.offset;
+    buffer?.release();
   }
 }

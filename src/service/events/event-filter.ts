@@ -1,48 +1,80 @@
 /** Selects events by the caller's criteria and permissions. */
 import { type Limits } from '../../group/limits';
+import { WILDCARD } from '../../ledger/accounting/name-pattern';
 import { isLedgerCode } from '../../ledger/commands/identifiers';
+import { type Ledger } from '../../partitions/ledger';
 import { EVENT_RECORD_TYPE, EVENT_TYPES } from '../../proto/event-types';
-import { accountObject } from '../../security/permissions/objects';
-import { type Grants } from '../../security/permissions/permissions';
+import { type Access } from '../../security/access';
+import { type Budget } from '../deadline';
 import { errorForResult, invalid, refusalInfo } from '../errors';
+import { AccountSelection } from '../follow/account-selection';
 import { type FilterRequest, RecordFilter } from '../follow/record-filter';
-import { checkedAccountName } from '../ledger/readable';
 import { truncateEcho } from '../text/echoed-text';
-import { type Leg } from './event-content';
-import { type EventMessage } from './page-events';
+import { type EventMessage } from './event-content';
+import { readablePart } from './readable-event';
 
 export type EventCriteria = Readonly<Record<'types' | 'accounts' | 'ledgers', readonly string[]>>;
 /** What each list is called in the request, for error messages. */
 export type CriteriaNames = Readonly<Record<keyof EventCriteria, string>>;
 
 export class EventFilter {
-  private readonly types: ReadonlySet<string>;
-  private readonly accounts: ReadonlySet<string>;
-  private readonly ledgers: ReadonlySet<string>;
+  readonly types: ReadonlySet<string>;
+  readonly accounts: AccountSelection;
+  readonly ledgers: ReadonlySet<string>;
 
   /** Throws INVALID_ARGUMENT for a criterion that no event could match. */
-  constructor({ types, accounts, ledgers }: EventCriteria, names: CriteriaNames, { pageItems }: Limits) {
+  constructor(
+    { types, accounts, ledgers }: EventCriteria,
+    private readonly names: CriteriaNames,
+    { pageItems }: Limits,
+  ) {
     const count = types.length + accounts.length + ledgers.length;
     if (count > pageItems)
       throw invalid(names.accounts, 'FILTER_TOO_LARGE', `A filter has at most ${pageItems} items, not ${count}.`);
     if (!ledgers.every(isLedgerCode)) throw errorForResult(refusalInfo('ledger_code_invalid'), names.ledgers);
     this.types = new Set(types.flatMap((type) => typesMatching(type, names.types)));
-    this.accounts = new Set(accounts.map((name) => checkedAccountName(name, names.accounts)));
+    this.accounts = new AccountSelection(accounts, names.accounts);
     this.ledgers = new Set(ledgers);
   }
 
-  matches({ type, transfer, transaction, account, period }: EventMessage): boolean {
+  matches(event: EventMessage): boolean {
     const { types, accounts, ledgers } = this;
-    if (types.size > 0 && !types.has(type)) return false;
-    if (accounts.size + ledgers.size === 0) return true;
-    const isWanted = (ledger: string, ...names: string[]): boolean =>
-      (ledgers.size === 0 || ledgers.has(ledger)) && (accounts.size === 0 || names.some((name) => accounts.has(name)));
-    if (account) return isWanted(account.ledger, account.name);
-    if (period) return isWanted(period.ledger);
-    return (transfer ? [transfer] : (transaction?.transfers ?? [])).some((leg) =>
-      isWanted(leg.ledger, leg.debit_account, leg.credit_account),
-    );
+    if (types.size > 0 && !types.has(event.type)) return false;
+    return (accounts.isEmpty && ledgers.size === 0) || someParty(event, this.isWanted);
   }
+
+  /** Returns what the caller may read of a matching event. */
+  select(event: EventMessage, access: Access): EventMessage | undefined {
+    const readable = this.matches(event) ? readablePart(event, access.grants) : undefined;
+    // The filter runs again on the readable part, so that it cannot reveal who else took part in a transaction.
+    return readable === event || (readable && this.matches(readable)) ? readable : undefined;
+  }
+
+  /** Refuses `wallets*`, which would silently match nothing, unless an account really has that name. */
+  async refusePartialWildcards(ledger: Ledger, { workMs }: Budget, access: Access): Promise<void> {
+    for (const name of this.accounts.names) {
+      if (!name.endsWith(WILDCARD)) continue;
+      const account = await ledger.lookUp(workMs, (reader) => reader.account(name));
+      if (account && (access.isAdmin() || access.mayRead(account))) continue;
+      const message = `${JSON.stringify(name)} is no account. In a pattern, * must be a whole segment, as in wallets:*.`;
+      throw invalid(this.names.accounts, 'FILTER_INVALID', message);
+    }
+  }
+
+  private readonly isWanted = (ledger: string, name: string): boolean =>
+    (this.ledgers.size === 0 || this.ledgers.has(ledger)) && (this.accounts.isEmpty || this.accounts.includes(name));
+}
+
+/** Calls `test` with the accounts that an event concerns, until it returns true. A period has an empty name. */
+export function someParty(event: EventMessage, test: (ledger: string, name: string) => boolean): boolean {
+  const { transfer, transaction, account, period, refusal } = event;
+  if (account) return test(account.ledger, account.name);
+  if (period) return test(period.ledger, '');
+  const legs = transfer ? [transfer] : (transaction?.transfers ?? []);
+  return (
+    legs.some((leg) => test(leg.ledger, leg.debit_account) || test(leg.ledger, leg.credit_account)) ||
+    (refusal?.attempts.some(({ ledger, from, to }) => [...from, ...to].some((name) => test(ledger, name))) ?? false)
+  );
 }
 
 function typesMatching(pattern: string, field: string): readonly string[] {
@@ -68,24 +100,4 @@ export function deliveryFilterOf(request: FilterRequest, limits: Limits): EventF
   }
   const names = { types: 'filter.event_types', accounts: 'filter.accounts', ledgers: 'filter.ledgers' };
   return new EventFilter({ types: event_types, accounts, ledgers }, names, limits);
-}
-
-/** Returns what the caller may read of an event. As in a lookup, one of a transfer's two accounts is enough. */
-export function readablePart(event: EventMessage, grants: Grants): EventMessage | undefined {
-  if (grants.allowsAll('read')) return event;
-  const { transfer, transaction, account, period } = event;
-  const mayRead = (ledger: string, name: string): boolean =>
-    ledger !== '' && name !== '' && grants.allows('read', accountObject('read', ledger, name));
-  const mayReadLeg = (leg: Leg): boolean =>
-    (leg.result !== 'debit_account_not_found' && mayRead(leg.ledger, leg.debit_account)) ||
-    (leg.result !== 'credit_account_not_found' && mayRead(leg.ledger, leg.credit_account));
-  if (transaction) {
-    const transfers = transaction.transfers.filter(mayReadLeg);
-    return transfers.length > 0 ? { ...event, transaction: { ...transaction, transfers } } : undefined;
-  }
-  const isReadable =
-    (transfer && mayReadLeg(transfer)) ??
-    (account && mayRead(account.ledger, account.name)) ??
-    (period && grants.allowsPrefix('read', accountObject('read', period.ledger, '')));
-  return isReadable ? event : undefined;
 }

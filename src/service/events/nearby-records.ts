@@ -12,12 +12,15 @@ export interface DecodedRecord {
   readonly outcome: Outcome;
 }
 
-const EXTRA_PAGE_BYTES = 16 * 1024;
+/** Most requests need only a few more records, but a large transaction needs thousands. */
+const EXTRA_PAGE_BYTES = { min: 4 * 1024, max: 256 * 1024 };
 
 /** Decodes the records of a page, and reads those just outside of it that belong to the same requests. */
 export class NearbyRecords {
   /** The last additional page of each partition. */
   private readonly extra = new Map<number, readonly LogRecordView[]>();
+  private readonly decoded = new Map<number, DecodedRecord>();
+  private extraBytes = EXTRA_PAGE_BYTES.min;
 
   constructor(
     private readonly ledger: Ledger,
@@ -28,20 +31,29 @@ export class NearbyRecords {
 
   /** Reads a committed record. Resolves to undefined if it has no command, or if retention has dropped it. */
   async at(offset: number, partition = this.partition): Promise<DecodedRecord | undefined> {
-    const record =
-      (partition === this.partition ? find(this.page, offset) : undefined) ??
-      find(this.extra.get(partition) ?? [], offset) ??
-      (await this.read(partition, offset));
-    if (record?.type !== RecordType.Ledger) return undefined;
-    const { command, outcome } = decodeLogRecord(record.value) ?? {};
-    return command && outcome && { offset, subject: record.subject ?? '', command, outcome };
+    if (partition === this.partition && find(this.page, offset)) return this.inPage(offset);
+    return decode(find(this.extra.get(partition) ?? [], offset) ?? (await this.read(partition, offset)));
+  }
+
+  /** Like `at`, but returns undefined for a record outside the page. */
+  inPage(offset: number): DecodedRecord | undefined {
+    const record = this.decoded.get(offset) ?? decode(find(this.page, offset));
+    if (record) this.decoded.set(offset, record);
+    return record;
   }
 
   private async read(partition: number, offset: number): Promise<LogRecordView | undefined> {
-    const { records } = await readCommitted(this.ledger.partition(partition), offset, EXTRA_PAGE_BYTES, this.workMs);
+    const { records } = await readCommitted(this.ledger.partition(partition), offset, this.extraBytes, this.workMs);
+    this.extraBytes = Math.min(EXTRA_PAGE_BYTES.max, 4 * this.extraBytes);
     this.extra.set(partition, records);
     return records[0];
   }
+}
+
+function decode(record: LogRecordView | undefined): DecodedRecord | undefined {
+  if (record?.type !== RecordType.Ledger) return undefined;
+  const { command, outcome } = decodeLogRecord(record.value) ?? {};
+  return command && outcome && { offset: record.offset, subject: record.subject ?? '', command, outcome };
 }
 
 function find(records: readonly LogRecordView[], offset: number): LogRecordView | undefined {

@@ -1,94 +1,147 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { NodeError } from '../../errors/node-error';
 import { type LogRecordView } from '../../group/node-port';
 import { type Ledger } from '../../partitions/ledger';
-import { yieldToEventLoop } from '../../platform/waiting';
-import { type Event, type Int64 } from '../../proto/ledger-v1';
 import { automaticOpening } from './account-event';
-import { type EventContent } from './event-content';
+import { RETRY_PAUSE_MS, partNotApplied } from './committed-rounds';
+import { type EventContent, type EventMessage } from './event-content';
 import { positionOf } from './event-cursor';
+import { sizeOf, withinSizeLimit } from './event-size';
 import { type DecodedRecord, NearbyRecords } from './nearby-records';
 import { type EventPlan, planEvent } from './record-event';
 import { StoredRows } from './stored-rows';
-
-export type EventMessage = Event<Int64>;
+import { TimeShare } from './time-share';
 
 export interface PlacedEvent {
   readonly event: EventMessage;
   /** The position after the event; see event-cursor.ts. */
   readonly next: number;
+  /** The estimated size of the event. */
+  readonly bytes: number;
 }
 
-/** Lookups block the event loop, so only this many records are converted at a time. */
-const MAX_SLICE_RECORDS = 128;
-/** Slices double from this size, so that a slow node has its first events before the caller's deadline. */
-const MIN_SLICE_RECORDS = 8;
-const RETRY_PAUSE_MS = 25;
+type EventsByOffset = Map<number, readonly PlacedEvent[]>;
 
-/** The events of one page of a partition's log, without their cursors. They are built when they are first asked for. */
+const NO_EVENTS: readonly PlacedEvent[] = [];
+
+/**
+ * The events of one page of a partition's log, without their cursors. They are built when they are first asked for.
+ * Several readers may share a page, so nobody may change an event.
+ */
 export class PageEvents {
-  private readonly nearby: NearbyRecords;
-  private slice: readonly (readonly PlacedEvent[])[] = [];
-  private sliceOffset = 0;
+  readonly firstOffset: number;
+  private built: EventsByOffset = new Map();
+  /** The conversions in progress, by each of their offsets. They never reject. */
+  private readonly building = new Map<number, Promise<unknown>>();
+  private onGrowth: ((bytes: number) => void) | undefined;
 
   /** @param workMs the time limit for each read, and for waiting until another partition has its part of a request */
   constructor(
     private readonly ledger: Ledger,
-    private readonly partition: number,
-    private readonly records: readonly LogRecordView[],
+    readonly partition: number,
+    readonly records: readonly LogRecordView[],
     private readonly workMs: number,
+    private readonly share = new TimeShare(),
   ) {
-    this.nearby = new NearbyRecords(ledger, partition, records, workMs);
+    this.firstOffset = records[0]?.offset ?? 0;
+  }
+
+  /** Keeps all events until `dropEvents`. Otherwise the page keeps only those that were built last. */
+  keepEvents(onGrowth: (bytes: number) => void): void {
+    this.onGrowth = onGrowth;
+  }
+
+  dropEvents(): void {
+    this.onGrowth = undefined;
+    this.built = new Map();
   }
 
   recordAt(offset: number): LogRecordView | undefined {
-    return this.records[offset - (this.records[0]?.offset ?? 0)];
+    return offset < this.firstOffset ? undefined : this.records[offset - this.firstOffset];
   }
 
-  /** Resolves to the events of a record. Ask in the order of the log. */
-  async eventsAt(offset: number): Promise<readonly PlacedEvent[]> {
-    if (offset >= this.sliceOffset + this.slice.length) {
-      await yieldToEventLoop();
-      this.slice = await this.convert(offset);
-      this.sliceOffset = offset;
+  builtAt(offset: number): readonly PlacedEvent[] | undefined {
+    return this.built.get(offset);
+  }
+
+  /** @param slice the offsets to convert together, including `offset` */
+  async eventsAt(offset: number, slice = [offset], workMs = this.workMs): Promise<readonly PlacedEvent[]> {
+    // If another reader's conversion fails, this one tries again within its own time limit.
+    if (this.building.has(offset)) await this.building.get(offset);
+    const known = this.built.get(offset);
+    if (known) return known;
+    const offsets = slice
+      .filter((one) => one === offset || (this.recordAt(one) && !this.built.has(one) && !this.building.has(one)))
+      .sort((a, b) => a - b);
+    const conversion = this.share.run(() => this.convert(offsets, workMs));
+    const settled = Promise.allSettled([conversion]);
+    for (const one of offsets) this.building.set(one, settled);
+    try {
+      return (await conversion).get(offset)!;
+    } finally {
+      for (const one of offsets) this.building.delete(one);
     }
-    return this.slice[offset - this.sliceOffset] ?? [];
   }
 
-  private async convert(from: number): Promise<(readonly PlacedEvent[])[]> {
+  private async convert(offsets: readonly number[], workMs: number): Promise<EventsByOffset> {
+    const nearby = new NearbyRecords(this.ledger, this.partition, this.records, workMs);
+    const records = offsets.map((offset) => nearby.inPage(offset));
     const plans: EventPlan[] = [];
-    const records: (DecodedRecord | undefined)[] = [];
-    const size = Math.min(MAX_SLICE_RECORDS, Math.max(MIN_SLICE_RECORDS, 2 * this.slice.length));
-    for (let offset = from; plans.length < size && this.recordAt(offset); offset++) {
-      const record = await this.nearby.at(offset);
-      plans.push(record && (await planEvent(record, this.nearby)));
-      records.push(record);
+    for (const record of records) {
+      const plan = record && planEvent(record, nearby);
+      plans.push(plan instanceof Promise ? await plan : plan);
     }
-    const contents = await this.complete(plans, from + plans.length - 1);
-    return records.map((record, i) => (record ? this.placeEvents(record, contents[i]) : []));
+    const contents = await this.complete(plans, offsets.at(-1)!, workMs);
+    const built = this.onGrowth ? this.built : (this.built = new Map<number, readonly PlacedEvent[]>());
+    let bytes = 0;
+    for (const [i, record] of records.entries()) {
+      const events = record ? this.placeEvents(record, contents[i]) : NO_EVENTS;
+      built.set(offsets[i]!, events);
+      for (const event of events) bytes += event.bytes;
+    }
+    this.onGrowth?.(bytes);
+    return built;
   }
 
-  private placeEvents(record: DecodedRecord, own: EventContent | undefined): PlacedEvent[] {
+  private placeEvents(record: DecodedRecord, own: EventContent | undefined): readonly PlacedEvent[] {
     const { offset, outcome } = record;
+    if (!own && !outcome.openedDebit && !outcome.openedCredit) return NO_EVENTS;
     const { timestamp: time, debitHandle, creditHandle } = outcome;
     return [automaticOpening(record, 'debit'), automaticOpening(record, 'credit'), own].flatMap((content, slot) => {
       if (!content) return [];
-      const { type, transfer = null, transaction = null, account = null, period = null } = content;
+      const {
+        type,
+        transfer = null,
+        transaction = null,
+        account = null,
+        period = null,
+        balances = [],
+        refusal,
+      } = content;
       const suffix = type === 'account.opened' ? `-${slot === 0 ? debitHandle : creditHandle}` : '';
       // The id includes the time, because a restored cluster may use an offset again. SQL's `ledger.events` repeats it.
       const id = `event-${this.partition}-${offset}-${time}${suffix}`;
-      return {
-        event: { id, type, time, cursor: '', transfer, transaction, account, period },
-        next: positionOf(offset) + slot + 1,
-      };
+      const event = withinSizeLimit({
+        id,
+        type,
+        time,
+        cursor: '',
+        transfer,
+        transaction,
+        account,
+        period,
+        balances,
+        refusal,
+      });
+      return { event, next: positionOf(offset) + slot + 1, bytes: sizeOf(event) };
     });
   }
 
   private async complete(
     plans: readonly EventPlan[],
     lastOffset: number,
+    workMs: number,
   ): Promise<readonly (EventContent | undefined)[]> {
-    const { ledger, partition, workMs } = this;
+    const { ledger, partition } = this;
     const caughtUp = new Set<number>();
     for (const deadline = performance.now() + workMs; ;) {
       const { contents, awaited } = await ledger.lookUp(workMs, () => {
@@ -99,11 +152,7 @@ export class PageEvents {
         };
       });
       if (awaited.length === 0) return contents;
-      if (performance.now() > deadline)
-        throw new NodeError(
-          'NOT_READY',
-          'The next event waits for a partition that has not applied its part; try again.',
-        );
+      if (performance.now() > deadline) throw partNotApplied();
       if (awaited.every((other) => caughtUp.has(other))) await pause(RETRY_PAUSE_MS);
       await Promise.all(awaited.map((other) => ledger.partition(other).leaderOffset(workMs)));
       for (const other of awaited) caughtUp.add(other);

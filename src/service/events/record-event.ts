@@ -11,12 +11,14 @@ import {
 } from '../../ledger/commands/commands';
 import { formatId } from '../../ledger/commands/identifiers';
 import { ResultCode, burnsId } from '../../ledger/commands/result-codes';
+import { type SplitRequest } from '../../ledger/commands/split-command';
 import { TransferFlag } from '../../ledger/commands/transfer-fields';
 import { commonLabels } from '../../ledger/transaction-views';
 import { accountEvent } from './account-event';
 import {
   type EventContent,
   type Leg,
+  balancesAfter,
   emptySplitEvent,
   expiredLeg,
   labelledLeg,
@@ -26,6 +28,7 @@ import {
   transferEvent,
 } from './event-content';
 import type { DecodedRecord, NearbyRecords } from './nearby-records';
+import { splitAttempts, transferAttempt, withRefusal } from './refused-request';
 import { type StoredRows, type StoredTransfer, storedId } from './stored-rows';
 
 /** An event, or a function that completes it from the state. Undefined if the record has no event. */
@@ -40,11 +43,12 @@ export function planEvent(record: DecodedRecord, nearby: NearbyRecords): EventPl
   const transfer = payerSideOf(command);
   if (transfer) return succeeded ? planTransfer(transfer, record, nearby) : planRefusal(transfer, record, nearby);
   if (command.kind === 'decide_crossing') return planDecision(command.start, record, nearby);
-  if (command.kind === 'split') return command.request && emptySplitEvent(command.request, record);
+  if (command.kind === 'split') return command.request && planEmptySplit(command.request, record);
   if (!succeeded) return undefined;
   if (command.kind === 'open_account' || command.kind === 'update_account') return accountEvent(command, record);
   if (command.kind === 'label_transfer') return planLabels(command);
-  if (command.kind === 'expire_hold') return (rows) => expiryEvent(outcome.holdId, rows);
+  if (command.kind === 'expire_hold')
+    return (rows) => expiryEvent(outcome.holdId, nearby.inPage(record.offset - 1), rows);
   // The other partitions get copies of a close.
   if (command.kind !== 'close_period' || nearby.partition !== 0) return undefined;
   return { type: 'period.closed', period: { ledger: command.ledger, before: command.before, subject } };
@@ -56,7 +60,15 @@ function payerSideOf(command: Command): Transfer | undefined {
 }
 
 function isFullyLogged(transfer: Transfer): transfer is TransferCommand {
-  return transfer.kind === 'transfer' && (transfer.flags & TransferFlag.BALANCING) === 0;
+  return transfer.kind === 'transfer' && (transfer.flags & TransferFlag.BALANCING) === 0 && !transfer.returnBalances;
+}
+
+function planEmptySplit(request: SplitRequest, record: DecodedRecord): EventPlan {
+  const { result, timestamp } = record.outcome;
+  const content = emptySplitEvent(request, record);
+  if (result === ResultCode.OK) return content;
+  return (rows) =>
+    withRefusal(content, { attempts: splitAttempts(request, timestamp, rows), labels: request.labels ?? {} });
 }
 
 async function planTransfer(transfer: Transfer, record: DecodedRecord, nearby: NearbyRecords): Promise<EventPlan> {
@@ -70,7 +82,7 @@ async function planTransfer(transfer: Transfer, record: DecodedRecord, nearby: N
   const legs: Leg[] = [];
   // Lookups of old rows read the disk, so the usual order is taken from its consecutive records.
   while (legs.length < group.size) {
-    const next = legs.length === 0 ? record : await nearby.at(record.offset + legs.length);
+    const next = nearby.inPage(record.offset + legs.length) ?? (await nearby.at(record.offset + legs.length));
     const member = next && payerSideOf(next.command);
     if (
       !next ||
@@ -85,20 +97,46 @@ async function planTransfer(transfer: Transfer, record: DecodedRecord, nearby: N
 }
 
 async function planRefusal(
-  { id, group }: Transfer,
-  { command, offset }: DecodedRecord,
+  failed: Transfer,
+  { command, offset, outcome }: DecodedRecord,
   nearby: NearbyRecords,
 ): Promise<EventPlan> {
+  const { id, group } = failed;
   // Rules version 3 stored the refusals of several transfers of one transaction.
   if (group && command.kind === 'start_crossing' && command.start === undefined && !command.multiPayer) {
     for (let earlier = offset - group.index; earlier < offset; earlier++)
       if (burnsId((await nearby.at(earlier))?.outcome.result ?? ResultCode.OK)) return undefined;
   }
+  const isInSteps = command.kind === 'decide_crossing' || (command.kind === 'start_crossing' && command.multiPayer);
+  const members = group && !isInSteps && (await refusedMembers(group, offset, nearby));
   return (rows) => {
     // A transaction also fails with the earlier refusal of one of its ids, but is not stored then.
     const stored = rows.find(id);
-    return stored?.offset === offset ? storedEvent(group, [stored], rows) : undefined;
+    if (stored?.offset !== offset) return undefined;
+    const content = storedEvent(group, [stored], rows);
+    if (!members) return content;
+    const attempts = members.map((member) => transferAttempt(member, outcome.timestamp, rows));
+    return withRefusal(content, { attempts, labels: commonLabels(members.map(({ labels = {} }) => labels)) });
   };
+}
+
+/**
+ * Reads all transfers of the transaction that failed at `offset`. Resolves to undefined if older rules have spread their
+ * refusals over several steps.
+ */
+async function refusedMembers(
+  group: TransactionPosition,
+  offset: number,
+  nearby: NearbyRecords,
+): Promise<Transfer[] | undefined> {
+  const members: Transfer[] = [];
+  for (let index = 0; index < group.size; index++) {
+    const record = await nearby.at(offset - group.index + index);
+    const member = record && payerSideOf(record.command);
+    if (member?.group?.index !== index || formatId(member.group.id) !== formatId(group.id)) return undefined;
+    members.push(member);
+  }
+  return members;
 }
 
 /** A decision refers to its transfer only by the offset of the start. */
@@ -159,18 +197,27 @@ function storedEvent(
   legOf: (view: StoredTransfer) => Leg = storedLeg,
 ): EventContent | undefined {
   const views = found.filter((view) => view !== undefined);
-  if (!group) return views[0] && transferEvent(legOf(views[0]));
-  return transactionEvent(
-    formatId(group.id),
-    views.map(legOf),
-    views.map((view) => rows.referencedTransaction(view)),
-  );
+  const content = !group
+    ? views[0] && transferEvent(legOf(views[0]))
+    : transactionEvent(
+        formatId(group.id),
+        views.map(legOf),
+        views.map((view) => rows.referencedTransaction(view)),
+      );
+  return content && legOf === storedLeg ? { ...content, balances: balancesAfter(views) } : content;
 }
 
 /** Each hold expires by a record of its own. The first hold of a transaction stands for all that expire with it. */
-function expiryEvent(holdId: string, rows: StoredRows): EventContent | undefined {
+function expiryEvent(holdId: string, previous: DecodedRecord | undefined, rows: StoredRows): EventContent | undefined {
   const pending = rows.expect(storedId(holdId));
   if (pending?.group === undefined) return pending && transferEvent(expiredLeg(pending));
+  // Most holds follow an earlier one of their transaction, and so need not read all of its transfers.
+  const earlier =
+    previous?.command.kind === 'expire_hold' && previous.outcome.holdId
+      ? rows.find(storedId(previous.outcome.holdId))
+      : undefined;
+  const isTogether = earlier?.group === pending.group && earlier.hold?.expiresAt === pending.hold?.expiresAt;
+  if (isTogether && earlier.origin.hasExpired && earlier.offset < pending.offset) return undefined;
   const expired = rows.expiredWith(pending, pending.group);
   return expired[0]?.id === holdId
     ? transactionEvent(pending.group, expired.map(expiredLeg), [pending.group])

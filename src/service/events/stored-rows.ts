@@ -1,7 +1,8 @@
+import { type AccountRef } from '../../ledger/commands/commands';
 import { type TransferId, normaliseId } from '../../ledger/commands/identifiers';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { invariant } from '../../ledger/invariant';
-import { type TransactionView, type TransferView } from '../../ledger/reader';
+import { type AccountView, type LedgerView, type TransactionView, type TransferView } from '../../ledger/reader';
 import { type TransferOrigin } from '../../ledger/transfer-origin';
 import { type PartsPage } from '../../ledger/transfer-parts';
 import { type Ledger } from '../../partitions/ledger';
@@ -52,6 +53,23 @@ export class StoredRows {
     const found = this.find(id, partition);
     if (!found) this.awaited.add(partition);
     return found;
+  }
+
+  /** Finds an account that was open at this time. One that was opened later must not change an event. */
+  accountAt(account: AccountRef, time: number): AccountView | undefined {
+    const partition = 'name' in account ? this.ledger.partitionOf(account.name) : this.partition;
+    const reader = this.ledger.readerOf(partition);
+    const found = 'name' in account ? reader.account(account.name) : reader.accountByHandle(account.handle);
+    if (!found && !this.caughtUp.has(partition)) this.awaited.add(partition);
+    return found && !found.isProvisional && found.openedAt <= time ? found : undefined;
+  }
+
+  /** Finds the ledger that a request of this time has named, or else that of its first open payer. */
+  ledgerAt(code: string, payers: readonly string[], time: number): LedgerView | undefined {
+    if (code === '') return payers.map((name) => this.accountAt({ name }, time)).find(Boolean)?.ledger;
+    const found = this.ledger.readerOf(this.partition).ledger(code);
+    if (!found && !this.caughtUp.has(this.partition)) this.awaited.add(this.partition);
+    return found && found.createdAt <= time ? found : undefined;
   }
 
   /** Returns the transfers of a transaction that has one in this partition, in their order. */

@@ -10,14 +10,14 @@ import { RecordType } from '../../log/chunk';
 import { invalid } from '../errors';
 import { type Limits } from '../../group/limits';
 import { type LogRecordView } from '../../group/node-port';
-import { checkedAccountName } from '../ledger/readable';
+import { AccountSelection } from './account-selection';
 
 /** The caller's criteria. A record must match one entry of every non-empty list. */
 export interface FilterRequest {
   readonly types: readonly number[];
   readonly commands: readonly string[];
   readonly ledgers: readonly string[];
-  /** Account names. */
+  /** Account names and patterns. */
   readonly accounts: readonly string[];
   /** Account handles as decimal strings. */
   readonly handles: readonly string[];
@@ -47,7 +47,7 @@ export class RecordFilter {
   private readonly commands: ReadonlySet<string>;
   private readonly ledgers: ReadonlySet<string>;
   private readonly results: ReadonlySet<string>;
-  private readonly names: ReadonlySet<string>;
+  private readonly accounts: AccountSelection;
   private readonly handles: Set<number>;
   /** Account names whose handle is not known yet, because the account may be opened later. */
   private readonly unresolved: Set<string>;
@@ -62,10 +62,10 @@ export class RecordFilter {
     this.commands = new Set(request.commands.map(checkedCommand));
     this.ledgers = new Set(request.ledgers.map(checkedLedger));
     this.results = new Set(request.results.map(checkedResult));
-    this.names = new Set(request.accounts.map((name) => checkedAccountName(name, 'filter.accounts')));
+    this.accounts = new AccountSelection(request.accounts, 'filter.accounts');
     this.handles = new Set(request.handles.map(checkedHandle));
-    this.unresolved = new Set(this.names);
-    this.wantsAccounts = this.names.size + this.handles.size > 0;
+    this.unresolved = new Set(this.accounts.names);
+    this.wantsAccounts = !this.accounts.isEmpty || this.handles.size > 0;
     this.wantsLedgerOnly = this.wantsAccounts || this.commands.size + this.ledgers.size + this.results.size > 0;
   }
 
@@ -99,9 +99,11 @@ export class RecordFilter {
       this.unresolved.delete(name);
     }
     if (outcome && (this.handles.has(outcome.debitHandle) || this.handles.has(outcome.creditHandle))) return true;
+    if ([outcome?.debitAccount, outcome?.creditAccount].some((name) => name && this.accounts.includes(name)))
+      return true;
     // A refused record may name accounts that don't exist, so look at the command and not at handles.
     return partiesOf(command, outcome?.result).some((party) =>
-      'name' in party ? this.names.has(party.name) : this.handles.has(party.handle),
+      'name' in party ? this.accounts.includes(party.name) : this.handles.has(party.handle),
     );
   }
 }

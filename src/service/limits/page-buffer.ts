@@ -30,7 +30,10 @@ export class PageBuffer {
   }
 
   /** Reads the next page once the previous one has been sent. Rejects when the signal is aborted. */
-  async next(fullPageBytes: number, read: (maxBytes: number) => Promise<RecordPage>): Promise<RecordPage> {
+  async next<Page extends Pick<RecordPage, 'records'>>(
+    fullPageBytes: number,
+    read: (maxBytes: number) => Promise<Page>,
+  ): Promise<Page> {
     const { lease } = this;
     while (lease.isSending) await this.waitFor((done) => lease.onceFlushed(done));
     this.setClaim(0);

@@ -4,12 +4,13 @@ import { type Limits } from '../../../group/limits';
 import { eventJson } from '../../../proto/event-json';
 import { READ_LIST } from '../../../security/permissions/call-permissions';
 import { EventFilter } from '../../../service/events/event-filter';
-import { type EventQuery, listEvents, watchEvents } from '../../../service/events/list-events';
+import { type EventQuery, listEvents } from '../../../service/events/list-events';
+import { watchEvents } from '../../../service/events/watch-events';
 import { checkedPageSize } from '../../../service/page-token';
 import { EventSchema } from '../event-schema';
 import type { EventStream } from '../event-stream';
 import { parseTime } from '../history-query';
-import { PAGE_PARAMETERS, optionalList, optionalText, wholeNumber } from '../query';
+import { PAGE_PARAMETERS, enumParameter, optionalList, optionalText, wholeNumber } from '../query';
 import { ok } from '../reply';
 import { route } from '../route';
 import { Text, namedSchema } from '../schemas';
@@ -18,7 +19,7 @@ const EVENT_PARAMETERS = {
   after: optionalText('A cursor, or `latest` for new events only. If omitted, the oldest retained event comes first.'),
   from_time: optionalText('Instead of `after`: begin at this time.'),
   type: optionalList('Only these types, such as `transfer.posted` or `transaction.*`.'),
-  account: optionalList('Only events that concern one of these accounts.'),
+  account: optionalList('Only events that concern one of these accounts, or patterns such as `wallets:*`.'),
   ledger: optionalList('Only events of these ledgers.'),
 };
 const INVALID_REQUEST = 'The request is invalid, or the events after the cursor are no longer retained.';
@@ -37,9 +38,16 @@ const EventPageSchema = namedSchema(
 export const TYPED_EVENT_ROUTES = [
   route('GET /api/v1/events', {
     id: 'listEvents',
-    summary: 'List the events after a cursor, oldest first',
+    summary: 'List the events after a cursor',
     permission: READ_LIST,
-    query: { ...EVENT_PARAMETERS, page_size: PAGE_PARAMETERS.page_size },
+    query: {
+      ...EVENT_PARAMETERS,
+      page_size: PAGE_PARAMETERS.page_size,
+      newest_first: z
+        .boolean()
+        .default(false)
+        .describe('Reverses the order. `after` then continues with older events, and `from_time` ends the list.'),
+    },
     responses: { 200: ['The events that the caller may read.', EventPageSchema], 400: INVALID_REQUEST },
     async handle(request, { node, limits }) {
       const page = await listEvents(node.ledger, eventQueryOf(request.query, limits), request);
@@ -79,6 +87,7 @@ function eventQueryOf(query: URLSearchParams, limits: Limits): EventQuery {
   return {
     after: query.get('after') ?? '',
     fromTime: parseTime(query.get('from_time'), 'from_time'),
+    newestFirst: enumParameter(query, 'newest_first', ['true', 'false']) === 'true',
     filter: new EventFilter(criteria, { types: 'type', accounts: 'account', ledgers: 'ledger' }, limits),
     pageSize: checkedPageSize(wholeNumber(query, 'page_size'), limits),
   };

@@ -72,6 +72,14 @@ const WebhookRequest = requestBody(
     from: field.wholeNumber
       .optional()
       .describe('Offset of the first record. If omitted, the next one that is written.'),
+    batch_size: field.wholeNumber
+      .optional()
+      .describe('From 1, the default, to 1,000. Above 1, each body is an array of up to this many items.'),
+    concurrency: field.wholeNumber
+      .optional()
+      .describe(
+        "The most requests at once per partition, from 1, the default, to 64. Each payer's items stay in order.",
+      ),
   },
   {
     required: ['name', 'url'],
@@ -102,6 +110,8 @@ const WEBHOOK_VIEW = view<WebhookView>()({
     ({ filter }) => (filter?.types.includes(EVENT_RECORD_TYPE) ? ('events' as const) : undefined),
   ],
   filter: [Filter.schema.optional(), ({ filter }) => filter && withoutEmptyLists(filter)],
+  batch_size: [Integer.optional(), ({ batchSize }) => batchSize],
+  concurrency: [Integer.optional(), ({ concurrency }) => concurrency],
   created_at: [Microseconds, ({ createdAt }) => createdAt],
   created_by: [Text, ({ createdBy }) => createdBy],
   next_offset: [Integer.describe('The first of `next_offsets`.'), ({ nextOffsets }) => nextOffsets[0] ?? 0],
@@ -149,8 +159,12 @@ export const WEBHOOK_ROUTES = [
       409: 'The name is taken.',
     },
     async handle(request, { node }) {
-      const { name, url, filter, format, from } = request.body;
-      const secret = await createWebhook(node, { name, url, filter: filterOf(filter, format), from }, request);
+      const { name, url, filter, format, from, batch_size: batchSize, concurrency } = request.body;
+      const secret = await createWebhook(
+        node,
+        { name, url, filter: filterOf(filter, format), from, batchSize, concurrency },
+        request,
+      );
       return ok({ name, secret }, 201);
     },
   }),

@@ -11,6 +11,7 @@ interface EventFlags {
   readonly start?: ConsumerStart;
   readonly group?: string;
   readonly follow: boolean;
+  readonly newestFirst: boolean;
   readonly type?: readonly EventTypePattern[];
   readonly account?: readonly string[];
   readonly ledger?: readonly string[];
@@ -22,16 +23,23 @@ export function addEventsCommand(program: Command, session: () => Session): void
     .description('print one event for each request, as lines of JSON, oldest first')
     .option('--after <cursor>', 'continue after the event with this cursor')
     .addOption(startOption('where the events or a new --group begin'))
+    .option('--newest-first', 'print the newest event first, and end at --start', false)
     .option('--follow', 'keep waiting for new events until Ctrl-C', false)
     .option('--group <name>', 'join this named consumer, which stores the position; implies --follow')
     .option('--type <type>', 'only this type, such as transfer.posted or "account.*"; can be repeated', collectRepeated)
-    .option('--account <name>', 'only events about this account; can be repeated', collectRepeated)
+    .option(
+      '--account <name>',
+      'only events about this account, or a pattern such as "wallets:*"; can be repeated',
+      collectRepeated,
+    )
     .option('--ledger <code>', 'only events of this ledger; can be repeated', collectRepeated)
     .action((flags: EventFlags) => printEvents(session(), flags));
 }
 
 async function printEvents(session: Session, flags: EventFlags): Promise<void> {
-  if (flags.after !== undefined && (flags.start ?? flags.group) !== undefined)
+  if (flags.newestFirst && (flags.follow || flags.group !== undefined || flags.start === 'latest'))
+    throw new UsageError('--newest-first: it lists past events; leave out --follow, --group and --start latest');
+  if (!flags.newestFirst && flags.after !== undefined && (flags.start ?? flags.group) !== undefined)
     throw new UsageError('--after: the cursor says where to begin; leave out --start and --group');
   await session.connected(async (client) => {
     let count = 0;
@@ -48,16 +56,16 @@ async function* eventsOf(
   flags: EventFlags,
   signal: AbortSignal,
 ): AsyncGenerator<LedgerEvent, void> {
-  const { start = 'earliest', group } = flags;
+  const { start = 'earliest', group, newestFirst } = flags;
   const options = { types: flags.type, accounts: flags.account, ledgers: flags.ledger, signal };
   if (group !== undefined) return yield* events.join(group, { ...options, start });
-  let position =
-    typeof start === 'object' ? { fromTime: start.time } : { after: start === 'latest' ? start : flags.after };
+  const fromTime = typeof start === 'object' ? start.time : undefined;
+  let position = { after: start === 'latest' ? start : flags.after, fromTime };
   if (flags.follow) return yield* events.watch({ ...options, ...position });
   for (let hasMore = true; hasMore && !signal.aborted;) {
-    const page = await events.list({ ...options, ...position, pageSize: 1000 });
+    const page = await events.list({ ...options, ...position, newestFirst, pageSize: 1000 });
     yield* page.events;
-    position = { after: page.nextCursor };
+    position = { after: page.nextCursor, fromTime: newestFirst ? fromTime : undefined };
     ({ hasMore } = page);
   }
 }

@@ -11,6 +11,8 @@ import { addFilterOptions, filterOf, type RecordFilterFlags } from '../record-fi
 
 interface CreateFlags extends RecordFilterFlags, FormatFlags {
   readonly from?: number;
+  readonly batchSize?: number;
+  readonly concurrency?: number;
 }
 
 interface ShowFlags {
@@ -31,6 +33,16 @@ export function addWebhookCommands(program: Command, session: () => Session): vo
       '--from <offset>',
       'offset of the first record to send (default: only new records)',
       wholeNumberParser('--from', 0, 2 ** 53 - 1),
+    )
+    .option(
+      '--batch-size <count>',
+      'post up to this many records or events per request, as a JSON array (default: 1, no array)',
+      wholeNumberParser('--batch-size', 1, 1_000),
+    )
+    .option(
+      '--concurrency <count>',
+      'send up to this many requests at once per partition, in order for each payer (default: 1)',
+      wholeNumberParser('--concurrency', 1, 64),
     )
     .action((name: string, url: string, flags: CreateFlags) => create(session(), name, url, flags));
   webhook
@@ -61,7 +73,8 @@ export function addWebhookCommands(program: Command, session: () => Session): vo
 
 async function create(session: Session, name: string, url: string, flags: CreateFlags): Promise<void> {
   const filter = flags.eventType ? { ...filterOf(flags), eventTypes: flags.eventType } : filterOf(flags);
-  const options = definedFields({ filter, format: flags.format, from: flags.from });
+  const { format, from, batchSize, concurrency } = flags;
+  const options = definedFields({ filter, format, from, batchSize, concurrency });
   const secret = await session.withClient((client) => client.createWebhook(name, url, options));
   printSecret(session, name, secret);
 }
@@ -100,6 +113,8 @@ async function describe(session: Session, name: string, { fullUrls }: ShowFlags)
     ['name', name],
     ['url', url],
     [webhook.format ?? 'records', filterText(webhook)],
+    ['batch size', webhook.batchSize],
+    ['concurrency', webhook.concurrency],
     ['state', state],
     ['reason', reason || undefined],
     ['since', timeText(since)],

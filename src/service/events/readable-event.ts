@@ -1,0 +1,52 @@
+/** Reduces an event to what a caller may read. As in a lookup, one of a transfer's two accounts is enough. */
+import { type EventBalance } from '../../proto/ledger-v1';
+import { accountObject } from '../../security/permissions/objects';
+import { type Grants } from '../../security/permissions/permissions';
+import { labelList } from '../ledger/label-items';
+import { type EventMessage, type Leg } from './event-content';
+import { type Attempt, requestOf } from './refused-request';
+
+type MayRead = (ledger: string, name: string) => boolean;
+
+export function readablePart(event: EventMessage, grants: Grants): EventMessage | undefined {
+  if (grants.allowsAll('read')) return event;
+  const { transfer, transaction, account, period, refusal } = event;
+  const mayRead: MayRead = (ledger, name) =>
+    ledger !== '' && name !== '' && grants.allows('read', accountObject('read', ledger, name));
+  const mayReadLeg = (leg: Leg): boolean =>
+    (leg.result !== 'debit_account_not_found' && mayRead(leg.ledger, leg.debit_account)) ||
+    (leg.result !== 'credit_account_not_found' && mayRead(leg.ledger, leg.credit_account));
+  const balances = event.balances.filter((balance: EventBalance) => mayRead(balance.ledger, balance.account));
+  if (transaction) {
+    const transfers = transaction.transfers.filter(mayReadLeg);
+    const attempts = refusal?.attempts.flatMap((attempt) => readableAttempt(attempt, mayRead) ?? []) ?? [];
+    if (transfers.length + attempts.length === 0) return undefined;
+    // The labels of a refused transaction are those of the transfer that failed.
+    const labels = transfers.length > 0 ? transaction.labels : labelList(refusal?.labels);
+    return {
+      ...event,
+      balances,
+      refusal: refusal && { ...refusal, attempts },
+      transaction: { ...transaction, labels, transfers, requested: refusal ? requestOf(attempts) : null },
+    };
+  }
+  const isReadable =
+    (transfer && mayReadLeg(transfer)) ??
+    (account && mayRead(account.ledger, account.name)) ??
+    (period && grants.allowsPrefix('read', accountObject('read', period.ledger, '')));
+  return isReadable ? { ...event, balances } : undefined;
+}
+
+/** An account sees the other side, but not who shares its own side. A payee of a share must not learn the total. */
+function readableAttempt({ from, to, ledger, amount }: Attempt, mayRead: MayRead): Attempt | undefined {
+  const payers = from.filter((name) => mayRead(ledger, name));
+  const payees = to.filter((name) => mayRead(ledger, name));
+  if (payers.length + payees.length === 0) return undefined;
+  const hasWholeSide = payers.length === from.length || payees.length === to.length;
+  return {
+    from: payees.length > 0 ? from : payers,
+    to: payers.length > 0 ? to : payees,
+    ledger,
+    amount: hasWholeSide ? amount : '',
+  };
+}

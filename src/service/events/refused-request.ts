@@ -1,0 +1,94 @@
+/** What a refused transaction asked for. The state stores only the transfer that failed, so this comes from the log. */
+import { formatMinor } from '../../ledger/commands/amounts';
+import { type AccountRef, type ReferringCommand, type TransferCommand } from '../../ledger/commands/commands';
+import { type Labels } from '../../ledger/labels/labels';
+import { type SplitRequest, payeesOf, payersOf } from '../../ledger/splits/split';
+import { type EventRequest } from '../../proto/ledger-v1';
+import { type EventContent, atScale } from './event-content';
+import { type StoredRows } from './stored-rows';
+
+/** One transfer of a refused transaction, or a whole request that was refused before it had transfers. */
+export interface Attempt {
+  readonly from: readonly string[];
+  readonly to: readonly string[];
+  /** Each of these two is empty if it is not known. */
+  readonly ledger: string;
+  readonly amount: string;
+}
+
+/** The details behind `requested`, which decide who gets the event. They never leave the node. */
+export interface Refusal {
+  readonly attempts: readonly Attempt[];
+  /** The labels that all transfers of the request have. */
+  readonly labels: Labels;
+}
+
+/** No longer amount is valid, and a caller must not be able to make the node calculate with it. */
+const MAX_AMOUNT_LENGTH = 128;
+
+/** @param time the time of the refusal, in microseconds */
+export function transferAttempt(transfer: TransferCommand | ReferringCommand, time: number, rows: StoredRows): Attempt {
+  const namesOf = (account: AccountRef | undefined): string[] => {
+    const name = account && ('name' in account ? account.name : rows.accountAt(account, time)?.name);
+    return name === undefined ? [] : [name];
+  };
+  const [from, to] = [namesOf(transfer.debit), namesOf(transfer.credit)];
+  const ledger = rows.ledgerAt(transfer.ledger, from, time);
+  const { amount } = transfer;
+  const text = amount && ('text' in amount ? amount.text : ledger && formatMinor(amount.minor, ledger.scale));
+  return { from, to, ledger: ledger?.code ?? '', amount: amountText(text, ledger?.scale) };
+}
+
+/** Returns one attempt for each ledger, because the refund of an exchange has several. */
+export function splitAttempts({ order, amount, ledger }: SplitRequest, time: number, rows: StoredRows): Attempt[] {
+  const [payers, payees] = [payersOf(order), payeesOf(order)];
+  if (order.action === 'send') {
+    const { code = '', scale } = rows.ledgerAt(ledger, payers, time) ?? {};
+    return [{ from: payers, to: payees, ledger: code, amount: amountText(amount, scale) }];
+  }
+  const ledgers = payers.map((payer) => rows.ledgerAt('', [payer], time));
+  const scales = new Map(ledgers.map((one) => [one?.code, one?.scale]));
+  return Array.from(scales, ([code, scale]) => ({
+    from: payers.filter((_, i) => ledgers[i]?.code === code),
+    to: payees.filter((_, i) => ledgers[i]?.code === code),
+    ledger: code ?? '',
+    amount: scales.size === 1 ? amountText(amount, scale) : '',
+  }));
+}
+
+function amountText(decimal: string | undefined, scale = 0): string {
+  return decimal === undefined || decimal.length > MAX_AMOUNT_LENGTH ? '' : atScale(decimal, scale);
+}
+
+export function withRefusal(content: EventContent | undefined, refusal: Refusal): EventContent | undefined {
+  if (!content?.transaction) return content;
+  return { ...content, refusal, transaction: { ...content.transaction, requested: requestOf(refusal.attempts) } };
+}
+
+export function requestOf(attempts: readonly Attempt[]): EventRequest {
+  const ledgers = new Set(attempts.map(({ ledger }) => ledger));
+  const hasTotal = ledgers.size === 1 && attempts.every(({ amount }) => amount !== '');
+  return {
+    amount: hasTotal ? netAmount(attempts) : '',
+    ledger: ledgers.size === 1 ? attempts[0]!.ledger : '',
+    debit_accounts: [...new Set(attempts.flatMap(({ from }) => from))],
+    credit_accounts: [...new Set(attempts.flatMap(({ to }) => to))],
+  };
+}
+
+/** Adds up what the net payers would have paid, so that money which an account only passes on counts once. */
+function netAmount(attempts: readonly Attempt[]): string {
+  if (attempts.length === 1) return attempts[0]!.amount;
+  const scale = attempts.reduce((most, { amount }) => Math.max(most, amount.split('.')[1]?.length ?? 0), 0);
+  const paid = new Map<string | undefined, bigint>();
+  for (const { from, to, amount } of attempts) {
+    if (from.length === 0 || to.length === 0) return '';
+    const minor = BigInt(atScale(amount, scale).replace('.', ''));
+    paid.set(from[0], (paid.get(from[0]) ?? 0n) + minor);
+    paid.set(to[0], (paid.get(to[0]) ?? 0n) - minor);
+  }
+  return formatMinor(
+    [...paid.values()].reduce((total, net) => (net > 0n ? total + net : total), 0n),
+    scale,
+  );
+}
