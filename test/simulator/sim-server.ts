@@ -1,5 +1,5 @@
 import { EventEmitter } from 'node:events';
-import type { Metadata, MethodDefinition, UntypedServiceImplementation } from '@grpc/grpc-js';
+import { Metadata, type MethodDefinition, type UntypedServiceImplementation } from '@grpc/grpc-js';
 import { budgetOf, type Budget } from '../../src/service/deadline';
 import { GrpcApi, LEADER_METADATA_KEY, type CallFailure } from '../../src/api/grpc/grpc-api';
 import { ledgerService } from '../../src/api/grpc/ledger-service';
@@ -45,6 +45,7 @@ export class SimServer {
     const call = {
       request: definition.requestDeserialize(request),
       timeoutMs,
+      metadata: new Metadata(),
       getPeer: () => CALLER,
       sendMetadata: (metadata: Metadata) => tellLeader(metadata, back),
     };
