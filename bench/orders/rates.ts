@@ -15,6 +15,7 @@ import { SELLERS, Shop, type ShopOptions } from './shop';
 export const SETUPS = {
   peer: 'PostgreSQL alone, unreplicated',
   plain: 'without the projection',
+  unscrubbed: 'without the projection and the scrub',
   secure: 'with TLS and a policy, without the projection',
   limited: 'under a daily spending limit, without the projection',
   server: 'with a Postgres server',
@@ -106,6 +107,7 @@ export class OrderRates {
       database,
       isSecure: setup === 'secure',
       isLimited: setup === 'limited',
+      ...(setup === 'unscrubbed' && { program: join(__dirname, 'unscrubbed-node.cjs') }),
     });
     this.cleanUps.push(() => shop.close());
     // A round lasts until the history is complete, so a projection gains nothing by falling behind.

@@ -37,6 +37,8 @@ export interface ShopOptions {
   readonly isSecure: boolean;
   /** Whether the chart gives the buyers a daily spending limit. */
   readonly isLimited?: boolean;
+  /** Replaces the `ledger-node` program. */
+  readonly program?: string;
 }
 
 export class Shop {
@@ -53,7 +55,14 @@ export class Shop {
   static async start(options: ShopOptions): Promise<Shop> {
     const { nodes, partitions, database, isSecure } = options;
     const flags = ['--partitions', String(partitions), ...(nodes > 1 ? ELECTION_FLAGS : [])];
-    const cluster = await ClusterProcess.start({ nodes, database, flags, tls: isSecure, startTimeoutMs: TIMEOUT_MS });
+    const cluster = await ClusterProcess.start({
+      nodes,
+      database,
+      flags,
+      tls: isSecure,
+      startTimeoutMs: TIMEOUT_MS,
+      ...(options.program !== undefined && { program: options.program }),
+    });
     let shop: Shop | undefined;
     try {
       const client = await LedgerClient.connect({

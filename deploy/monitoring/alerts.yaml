@@ -66,10 +66,10 @@ groups:
           runbook: 'docs/operations.md#bound-the-log'
 
       - alert: LedgerLogDamaged
-        expr: ledger_log_damage_total > 0
+        expr: ledger_damaged_files_total > 0 or ledger_log_damage_total > 0
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} found damage in its log. A restart repairs it from the other nodes.'
+          summary: '{{ $labels.instance }} found a damaged file. Check its disk. "ledger health" lists the files that are not repaired yet.'
           runbook: 'docs/operations.md#when-something-fails'
 
       - alert: LedgerKeepsElecting

@@ -150,6 +150,17 @@ export class ArchivedSnapshots {
     }
   }
 
+  /** Reads a file from `position` to the end of the last part that the range touches, or up to a missing part. */
+  async readRange(name: string, position: number, length: number): Promise<Buffer> {
+    const parts: Buffer[] = [];
+    for (let at = position - (position % PART_BYTES); at < position + length; at += PART_BYTES) {
+      const part = await this.log.archive.find(this.partKey(name, at));
+      if (!part) break;
+      parts.push(part);
+    }
+    return Buffer.concat(parts).subarray(position % PART_BYTES);
+  }
+
   /** Stores a file in parts, and yields the size of each part after it was stored. */
   async *writeFile({ name, bytes }: Attachment, read: PartReader): AsyncGenerator<number, void, undefined> {
     const buffer = Buffer.allocUnsafe(Math.min(PART_BYTES, bytes));

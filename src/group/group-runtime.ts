@@ -1,5 +1,8 @@
 import type { StreamRetention } from '../ledger/metadata/stream-retention';
 import type { KeyObject } from 'node:crypto';
+import { join } from 'node:path';
+import type { RunCopies } from '../ids/run-copies';
+import type { FileRepairs } from '../log/file-repairs';
 import { DiskSpace, reserveBytesFor, type WatchedDisk } from '../platform/disk-space';
 import { FIRST_STREAM_GROUP } from '../ledger/metadata/catalog-table';
 import type { LogBoundary } from '../log/log-store';
@@ -34,7 +37,6 @@ import { OutcomeManager, type OutcomeDamageError } from './storage/outcome-manag
 import { servePosition } from './peers/member-position';
 import { BackupSender } from './peers/peer-backup';
 import { type CallMember, PEER_CALLS } from './peers/peer-calls';
-import { serveEntries } from './peers/peer-entries';
 import { PeerRecords } from './peers/peer-records';
 import { serveReplicaCall } from './peers/peer-replica';
 import { ReplicaCalls } from './queries/replica-calls';
@@ -48,6 +50,8 @@ import { replicaSettingsOf } from './replica-settings';
 import { RulesUpgrade } from './rules-upgrade';
 import { serveSnapshots, snapshotTransfer } from './peers/snapshot-calls';
 import { StateMonitor } from './integrity/state-monitor';
+import { GroupScrub } from './storage/group-scrub';
+import { RepairCalls } from './storage/repair-calls';
 import { StorageMaintenance } from './storage/storage-maintenance';
 import { readStoredEntries, type StoredEntry } from './storage/stored-entries';
 import { SyncMonitor } from './storage/sync-monitor';
@@ -86,6 +90,10 @@ export interface GroupOptions extends Omit<GroupStorageOptions, 'space'> {
    * no archive is configured.
    */
   readonly openArchive?: ((localStart: () => LogBoundary) => GroupArchive) | undefined;
+  /** The group's runs in the archive, if there is one. */
+  readonly archivedRuns?: RunCopies | undefined;
+  /** Replaces the timer of the scrub. Tests use a faster one, and the benchmark uses one that never fires. */
+  readonly scrubScheduler?: Pick<Scheduler, 'every'> | undefined;
   /** Resumes the traces of a forwarded write. Undefined if tracing is off. */
   readonly resumeTraces?: ResumeTraces | undefined;
   /** A size limit that is shared by the proposal queues of several groups on this node. */
@@ -158,6 +166,7 @@ export class GroupRuntime {
     private readonly options: GroupOptions,
     private readonly storage: GroupStorage,
     readonly space: WatchedDisk,
+    private readonly repairCalls: RepairCalls,
   ) {
     const { group, data, transport, events, nameOf, livePeers, wrapWrite, resumeTraces } = options;
     const { log, machine, outcomes } = storage;
@@ -190,13 +199,13 @@ export class GroupRuntime {
     this.memberChanges = this.makeMemberChanges(call);
     this.rulesUpgrade = this.makeRulesUpgrade();
     this.handover = this.makeHandover();
-    this.maintenance = this.makeMaintenance();
     this.stateMonitor = this.makeStateMonitor();
     this.holdExpiry = new HoldExpiry({ replica, reader: () => machine.reader, events, environment });
     this.peerRecords = new PeerRecords({ peers: livePeers, call, events, now });
     const fromPeers = (fromIndex: number, maxBytes: number) => this.batchesFromElsewhere(fromIndex, maxBytes);
     const outcomeManager = new OutcomeManager({ log, outcomes, fromPeers, events });
     this.outcomes = outcomeManager;
+    this.maintenance = this.makeMaintenance();
     const outcomeAccess = {
       log,
       readOutcomes: (offset: number, count: number, batches: readonly Buffer[]) =>
@@ -237,6 +246,10 @@ export class GroupRuntime {
 
   get attachments(): AttachmentStore {
     return this.storage.ids.receiver;
+  }
+
+  get repairs(): FileRepairs {
+    return this.storage.repairs;
   }
 
   get quarantine(): Quarantine {
@@ -292,8 +305,18 @@ export class GroupRuntime {
         environment = systemEnvironment,
         scheduler = environment.scheduler,
       } = options;
-      const storage = await GroupStorage.open({ ...options, space, ids, scheduler });
-      const group = new GroupRuntime(options, storage, space);
+      const repairCalls = new RepairCalls(options);
+      const { runCopies } = repairCalls;
+      const storage = await GroupStorage.open({
+        ...options,
+        space,
+        ids,
+        scheduler,
+        runCopies,
+        after: environment.after,
+      });
+      const group = new GroupRuntime(options, storage, space, repairCalls);
+      repairCalls.group = group;
       storage.snapshotter.attach(group.replica);
       group.replica.start();
       group.startMaintenance();
@@ -301,6 +324,7 @@ export class GroupRuntime {
       if (options.group < FIRST_STREAM_GROUP) group.holdExpiry.start();
       return group;
     } catch (error) {
+      options.transport.closeGroup(options.group);
       space.close();
       throw error;
     }
@@ -352,7 +376,7 @@ export class GroupRuntime {
     this.appliedSignal.notify();
     this.stopMaintenance?.();
     this.peerMonitor.ledgerReplicas.delete(this.replica);
-    const pendingStops = [this.maintenance.stop(), this.holdExpiry.stop(), this.replica.stop()];
+    const pendingStops = [this.maintenance.stop(), this.holdExpiry.stop(), this.replica.stop(), this.repairs.stop()];
     // Close the disk monitor now. The replica waits for its writes when it stops, and on a full disk those writes would
     // otherwise block forever.
     this.space.close();
@@ -402,7 +426,6 @@ export class GroupRuntime {
     handle(PEER_CALLS.checks, async () => this.stateMonitor.comparison.serve());
     handle(PEER_CALLS.changeMember, (call) => this.memberChanges.serve(call.body));
     handle(PEER_CALLS.transferLeadership, (call) => this.leadership.serve(call.body));
-    handle(PEER_CALLS.entries, (call) => serveEntries(this.log, this.replica.status().commit, call.body));
     handle(PEER_CALLS.fitness, async () => this.handover.serve());
     serveSnapshots(handle, this.snapshotTransfer);
   }
@@ -482,7 +505,22 @@ export class GroupRuntime {
   private makeMaintenance(): StorageMaintenance {
     const { config, data, events } = this.options;
     const { log, snapshots, snapshotter, unread } = this.storage;
+    const scrub = new GroupScrub({
+      group: this.id,
+      dir: join(data.groupFolder(this.id), 'log'),
+      files: data.files,
+      stable: data.stable,
+      storage: this.storage,
+      outcomes: this.outcomes,
+      peers: this.repairCalls,
+      appliedIndex: () => this.replica.appliedIndex,
+      events,
+    });
+    // The ledger is scrubbed at full speed while it is quiescent. Streams are not, because there may be a thousand.
+    const { maintenance = this.environment.maintenance, scrubScheduler } = this.options;
     return new StorageMaintenance({
+      scrubPasses: scrub.passes(),
+      scrubScheduler: scrubScheduler ?? (this.id < FIRST_STREAM_GROUP ? maintenance : undefined),
       log,
       snapshots,
       snapshotter,

@@ -1,24 +1,31 @@
 /** Opens runs and indexes on demand, because a long history has far more of them than a process may keep open. */
-import { type FileSystem, isMissing, type RandomAccessFile } from '../platform/files';
+import { type FileSystem, type RandomAccessFile, type ReadableFile } from '../platform/files';
 import { OpenFiles } from '../platform/open-files';
-import { IdFileDamageError } from './run-format';
+import { asIdFileDamage } from './run-format';
 
 /** These limits apply to all partitions of a node together. */
 const MAX_IDLE_FILES = 32;
 const MAX_CONCURRENT_READS = 16;
 
-export type ReadableFile = Pick<RandomAccessFile, 'path' | 'read' | 'size' | 'close'>;
-
 const caches = new WeakMap<FileSystem, OpenFiles>();
 
 /**
  * Returns a file that has a descriptor only while it is among the recently read ones. After `close`, the next read opens
- * the path again. A read rejects with IdFileDamageError if the file is missing.
+ * the path again. A read rejects with IdFileDamageError if the file is missing or unreadable.
  */
 export function cachedFile(files: FileSystem, path: string): ReadableFile {
   const cache = caches.get(files) ?? new OpenFiles(files, MAX_IDLE_FILES, MAX_CONCURRENT_READS);
   caches.set(files, cache);
   return new CachedFile(cache, path);
+}
+
+/** Reads synchronously, without the cache. Throws IdFileDamageError if the file is missing or unreadable. */
+export function readIdFileSync(files: FileSystem, path: string, into: Buffer, position: number): number {
+  try {
+    return files.readSync(path, into, position);
+  } catch (error) {
+    throw asIdFileDamage(error, path, position);
+  }
 }
 
 class CachedFile implements ReadableFile {
@@ -41,7 +48,7 @@ class CachedFile implements ReadableFile {
 
   private use<T>(position: number, work: (file: RandomAccessFile) => Promise<T>): Promise<T> {
     return this.cache.use(this, work).catch((error: unknown) => {
-      throw isMissing(error) ? new IdFileDamageError(this.path, position, 'the file no longer exists') : error;
+      throw asIdFileDamage(error, this.path, position);
     });
   }
 }

@@ -93,6 +93,12 @@ export class IdArchive implements RowArchive {
     return this.indexes.reduce((sum, { filter }) => sum + filter.bytes, 0);
   }
 
+  /** Returns the run that has this name, if it is part of the archive. */
+  runNamed(name: RunName): IdRun | undefined {
+    const run = name.first < this.rows ? this.runOf(name.first) : undefined;
+    return run?.name.first === name.first && run.name.chain === name.chain ? run : undefined;
+  }
+
   append(run: IdRun, index: IdIndex): void {
     invariant(run.header.chainBefore.equals(this.chain), 'A run does not continue the hash of the rows before it.');
     assertContiguous([run], this.rows);
@@ -141,7 +147,11 @@ export class IdArchive implements RowArchive {
   }
 
   *scan(): Generator<Uint32Array, void, undefined> {
-    for (const run of this.runs) yield* run.scanSync();
+    try {
+      for (const run of this.runs) yield* run.scanSync();
+    } catch (error) {
+      throw error instanceof IdFileDamageError ? this.onDamage(error) : error;
+    }
   }
 
   findRows(words: Uint32Array, at: number): readonly number[] {

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
-import { type FileSystem, readBytes } from '../platform/files';
-import { cachedFile, type ReadableFile } from './cached-file';
+import { type FileSystem, type ReadableFile, readBytes } from '../platform/files';
+import { cachedFile, readIdFileSync } from './cached-file';
 import { FilterBuilder, type IdFilter } from './id-filter';
 import type { IdHashes } from './id-hashes';
 import {
@@ -8,6 +8,7 @@ import {
   decodeFilter,
   decodeIndexHeader,
   entriesPosition,
+  filterBytes,
   isValidEntryBlock,
   indexBytes,
   indexFile,
@@ -15,8 +16,10 @@ import {
   INDEX_HEADER_BYTES,
   relativeRowAt,
 } from './index-format';
-import { IdFileDamageError, type RunName } from './run-format';
+import { IdFileDamageError, type RunName, undefinedIfDamaged } from './run-format';
 import type { RunFolder } from './run-writer';
+
+const VERIFIED_BLOCKS_PER_READ = 64;
 
 /** Finds rows by id in one or more runs. If a file is corrupt, the methods throw or reject with IdFileDamageError. */
 export interface IdIndex {
@@ -72,7 +75,7 @@ export class FileIndex implements IdIndex {
     const path = join(directory, indexFile(name));
     if (!(await files.exists(path))) return undefined;
     const file = cachedFile(files, path);
-    const filter = knownFilter ?? (await readFilter(file, name, seed));
+    const filter = knownFilter ?? (await readFilter(file, name, seed).catch(undefinedIfDamaged));
     if (filter) return new FileIndex(files, file, name, filter);
     await file.close();
     return undefined;
@@ -86,7 +89,7 @@ export class FileIndex implements IdIndex {
   rowOfSync(entry: number): number {
     const blockNumber = Math.floor(entry / BLOCK_ENTRIES);
     const block = Buffer.alloc(INDEX_BLOCK_BYTES);
-    const bytesRead = this.files.readSync(this.file.path, block, this.positionOf(blockNumber));
+    const bytesRead = readIdFileSync(this.files, this.file.path, block, this.positionOf(blockNumber));
     return this.rowOfEntry(block.subarray(0, bytesRead), entry);
   }
 
@@ -105,6 +108,27 @@ export class FileIndex implements IdIndex {
       );
     }
     return blocks;
+  }
+
+  /**
+   * Verifies the whole file. Rejects with IdFileDamageError.
+   * @param file this index's file, whose reads set the speed
+   */
+  async verify(file: ReadableFile): Promise<void> {
+    const header = decodeIndexHeader(await readBytes(file, 0, INDEX_HEADER_BYTES));
+    if (!header) throw new IdFileDamageError(file.path, 0, 'its header is invalid');
+    const buffer = Buffer.allocUnsafe(VERIFIED_BLOCKS_PER_READ * INDEX_BLOCK_BYTES);
+    let position = INDEX_HEADER_BYTES;
+    for (const part of filterBytes(this.filter)) {
+      for (let at = 0; at < part.length; at += buffer.length) {
+        const expected = part.subarray(at, at + buffer.length);
+        if (!expected.equals(await readBytes(file, position, expected.length, buffer)))
+          throw new IdFileDamageError(file.path, position, 'its filter differs from the one in memory');
+        position += expected.length;
+      }
+    }
+    const entries = new FileIndex(this.files, file, this.name, this.filter);
+    for (let block = 0; block * BLOCK_ENTRIES < this.name.count;) block += await entries.readBlocks(block, buffer);
   }
 
   async close(): Promise<void> {

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
-import { type FileSystem, FileSystemError, isMissing, readBytes } from '../platform/files';
+import { type FileSystem, type ReadableFile, readBytes } from '../platform/files';
 import { CHAIN_ROWS, extendChain } from '../ledger/tables/row-chain';
 import { extrasBytes, TRANSFER_WORDS } from '../ledger/tables/transfer-row';
 import { bufferOf } from '../platform/values';
-import { cachedFile, type ReadableFile } from './cached-file';
+import { cachedFile, readIdFileSync } from './cached-file';
 import { IdHashes } from './id-hashes';
 import {
   BLOCK_BYTES,
@@ -24,9 +24,11 @@ import {
   type RunHeader,
   type RunName,
 } from './run-format';
-import type { RunFolder } from './run-writer';
+import type { RunFolder, RunRows } from './run-writer';
 
 const NO_BYTES = new Uint8Array(0);
+
+export type RunBytes = Pick<ReadableFile, 'path' | 'read'>;
 
 /** Location of the extras (text ids, metadata and references) of a block's rows. */
 interface ExtrasLocation {
@@ -144,18 +146,8 @@ export class IdRun {
     await this.file.close();
   }
 
-  /**
-   * Reads a block synchronously. The file is opened by path, so the read fails if the file has been quarantined as
-   * corrupt.
-   */
   private readIntoSync(block: Buffer, position: number): number {
-    const { path } = this.file;
-    try {
-      return this.files.readSync(path, block, position);
-    } catch (error) {
-      if (!(error instanceof FileSystemError && isMissing(error))) throw error;
-      throw new IdFileDamageError(path, position, 'the file no longer exists');
-    }
+    return readIdFileSync(this.files, this.file.path, block, position);
   }
 
   private checkedBlock(block: Buffer, rowInRun: number): Buffer {
@@ -209,7 +201,18 @@ export async function verifyChecksums(file: ReadableFile, name: RunName): Promis
   }
 }
 
-async function extrasIn(file: ReadableFile, location: ExtrasLocation): Promise<Buffer> {
+/** Reads and verifies the block that begins with row `first`, and its extras. Rejects with IdFileDamageError. */
+export async function readRunRows(file: RunBytes, name: RunName, first: number, lengthsFrom: number): Promise<RunRows> {
+  const position = blockPosition(first - name.first);
+  const block = await readBytes(file, position, BLOCK_BYTES);
+  checkBlock(file.path, position, block, first);
+  const bytes = extrasBytesBeforeRow(block, BLOCK_ROWS, first, lengthsFrom);
+  const location = { first, position: extrasPosition(name) + extrasAt(block), bytes };
+  const words = new Uint32Array(block.buffer, block.byteOffset, BLOCK_ROWS * TRANSFER_WORDS);
+  return { words, extras: bytes === 0 ? NO_BYTES : await extrasIn(file, location) };
+}
+
+async function extrasIn(file: RunBytes, location: ExtrasLocation): Promise<Buffer> {
   return checkedExtras(
     file.path,
     location,

@@ -1,5 +1,7 @@
-import { join } from 'node:path';
-import { FileSystemError, isDiskFull, isMissing } from '../platform/files';
+import { basename, join } from 'node:path';
+import { FileRepairs } from '../log/file-repairs';
+import type { ScrubPass } from '../log/scrub';
+import { isDiskFull } from '../platform/files';
 import { invariant } from '../ledger/invariant';
 import { CHAIN_ROWS, chainStart } from '../ledger/tables/row-chain';
 import type { ArchivedRow } from '../ledger/tables/row-archive';
@@ -10,11 +12,21 @@ import { type Attachment, SnapshotError } from '../raft/snapshot';
 import { IdArchive } from './id-archive';
 import type { IdIndex } from './id-index';
 import { IdRun } from './id-run';
-import { INDEX_SUFFIX, parseIndexFileName, indexFile } from './index-format';
+import { idScrubPasses } from './id-scrub';
+import { parseIndexFileName, indexFile } from './index-format';
 import { IndexManager } from './index-manager';
-import { IdFileDamageError, newerRunFormatError, runBytes, runFile, parseRunFileName } from './run-format';
+import {
+  IdFileDamageError,
+  newerRunFormatError,
+  runBytes,
+  runFile,
+  parseRunFileName,
+  type RunName,
+} from './run-format';
 import { type RunMaker, InThreadRunMaker } from './run-maker';
-import { DAMAGED_SUFFIX, RunReceiver } from './run-receiver';
+import { type RunCopies, runsOnDisk } from './run-copies';
+import { RunReceiver } from './run-receiver';
+import { RunRepair } from './run-repair';
 import { TEMPORARY_SUFFIX, type RunFolder, type RunRows, type RunSource } from './run-writer';
 import type { WantedIds } from './wanted-ids';
 import { TRANSFER_WORDS } from '../ledger/tables/transfer-row';
@@ -36,16 +48,19 @@ const LONG_HISTORY = { rows: 1 << 27, extrasFactor: 4 };
 const KEPT_EXTRAS_BYTES = 32 << 20;
 /** After a failed write, the write is retried once the table has grown by another 1/16 of the rows in a run. */
 const RETRY_ROWS_DIVISOR = 16;
+/** These take about three seconds. An older snapshot or the log may then provide the rows. */
+const ATTEMPTS_PER_RESTORE = 6;
+/** If a file is still damaged after this many verified repairs, the disk does not keep what is written to it. */
+const MAX_REPAIRS_PER_READ = 4;
 /** The tests set this environment variable to 1, so that a missed prefetch fails them instead of only being slow. */
 const STRICT_PREFETCH_VARIABLE = 'LEDGER_TEST_STRICT_PREFETCH';
 
 export interface IdStoreOptions extends RunFolder {
   readonly events: EventLog;
-  /**
-   * Called when a synchronous read or a query needs rows that are corrupt. The file that holds those rows has already
-   * been quarantined.
-   */
-  readonly fatal: (error: unknown) => void;
+  /** The repairs of the group. `stop` ends them. */
+  readonly repairs?: FileRepairs | undefined;
+  /** The peers and the archive, from which damaged runs are repaired. */
+  readonly copies?: (() => readonly RunCopies[]) | undefined;
   /** Creates the error for a query that finds corruption. By default, the IdFileDamageError itself is used. */
   readonly queryError?: ((damage: IdFileDamageError) => Error) | undefined;
   readonly runRows?: number | undefined;
@@ -69,12 +84,14 @@ export class IdStore {
   prefetchMisses = 0;
   private idArchive: IdArchive;
   private runningWrite: Promise<void> | undefined;
-  private runningRepair: Promise<void> | undefined;
+  readonly repairs: FileRepairs;
+  /** The runs of the snapshot that is being restored. */
+  private restoredNames: readonly string[] = [];
   private retryAtRowCount = 0;
   private stopped = false;
   /**
    * Whether the store is used by an offline tool. If so, the store neither uses nor changes the indexes on disk, and
-   * quarantines no files.
+   * repairs no files.
    */
   private isOffline = false;
   private mayMerge = false;
@@ -85,7 +102,12 @@ export class IdStore {
   readonly receiver: RunReceiver;
 
   private constructor(private readonly options: IdStoreOptions) {
-    this.receiver = new RunReceiver(options.files, options.directory);
+    this.repairs = options.repairs ?? new FileRepairs(options.events);
+    this.receiver = new RunReceiver(options.files, options.directory, {
+      isIntact: (name) =>
+        this.idArchive.runNamed(name) !== undefined && !this.repairs.has(join(options.directory, runFile(name))),
+      onDamage: (error) => this.startRepair(error),
+    });
     this.maker = options.maker?.(options) ?? new InThreadRunMaker(options);
     this.plan = new RunPlan({ rows: options.runRows ?? RUN_ROWS, extras: options.runExtras ?? RUN_EXTRAS_BYTES });
     this.indexes = new IndexManager(options, options.events, this.maker);
@@ -109,17 +131,14 @@ export class IdStore {
    * Opens the store for offline tools. Such a store verifies every run of a snapshot, and writes new runs as a node
    * does.
    */
-  static offline(options: Omit<IdStoreOptions, 'fatal'>): IdStore {
-    const fatal = (error: unknown): never => {
-      throw error;
-    };
-    const store = new IdStore({ ...options, fatal });
+  static offline(options: IdStoreOptions): IdStore {
+    const store = new IdStore(options);
     store.isOffline = true;
     return store;
   }
 
   /** Like `offline`, but the store writes nothing, so all new rows stay in memory. */
-  static readOnly(options: Omit<IdStoreOptions, 'fatal'>): IdStore {
+  static readOnly(options: IdStoreOptions): IdStore {
     const store = IdStore.offline(options);
     store.stopped = true;
     return store;
@@ -136,87 +155,131 @@ export class IdStore {
 
   /**
    * Opens the runs that a snapshot refers to, and makes them the new archive. Rejects with SnapshotError if a run is
-   * missing or damaged.
+   * missing or damaged, and a few attempts have not repaired it.
    */
   async restore(attachments: readonly Attachment[]): Promise<IdArchive> {
-    await this.idle();
     const previous = this.idArchive;
     const runs: IdRun[] = [];
+    this.restoredNames = attachments.map(({ name }) => name);
     try {
-      for (const { name } of attachments) runs.push(await this.openNextRun(name, runs.at(-1)));
-      const indexes = await (this.isOffline
-        ? this.indexes.openInMemory(runs, this.options.wanted)
-        : this.indexes.open(runs));
-      this.idArchive = this.archiveOf(runs, indexes);
-      this.plan.begin(this.idArchive.rows);
+      for (const { name } of attachments) runs.push(await this.withRepair(() => this.openNextRun(name, runs.at(-1))));
+      await this.withRepair(() => this.exclusively(() => this.adoptRuns(runs)));
     } catch (error) {
       for (const run of runs) await run.close();
-      const isDamage = error instanceof IdFileDamageError;
-      if (!isDamage && !(error instanceof FileSystemError && isMissing(error))) throw error;
-      if (isDamage && !this.isOffline) await this.quarantine(error);
-      throw new SnapshotError('DAMAGED', `Rows that the snapshot needs cannot be read: ${error.message}`, {
-        cause: error,
-      });
+      if (!(error instanceof IdFileDamageError)) throw error;
+      // The snapshot's own file is intact, so a node must not quarantine it.
+      const code = this.isOffline ? 'DAMAGED' : 'MISSING';
+      throw new SnapshotError(code, `Rows that the snapshot needs cannot be read: ${error.message}`, { cause: error });
+    } finally {
+      this.restoredNames = [];
     }
     await previous.close();
     if (this.mayMerge) this.mergeInBackground(this.idArchive);
     return this.idArchive;
   }
 
-  /**
-   * Like IdArchive.lookUp, but rebuilds a corrupt index and retries. If the rows are corrupt, their file is quarantined
-   * and the promise rejects with IdFileDamageError.
-   */
-  lookUp(ids: Uint32Array): Promise<readonly ArchivedRow[]> | undefined {
-    return this.idArchive.lookUp(ids)?.catch((error: unknown) => this.repairAndLookUp(ids, error));
+  private async adoptRuns(runs: IdRun[]): Promise<void> {
+    // A repair may have replaced a file that is still open.
+    for (const run of runs) await run.close();
+    const indexes = await (this.isOffline
+      ? this.indexes.openInMemory(runs, this.options.wanted)
+      : this.indexes.open(runs));
+    this.idArchive = this.archiveOf(runs, indexes);
+    this.plan.begin(this.idArchive.rows);
   }
 
   /**
-   * Like `lookUp`, but for queries: if the rows are corrupt, the query fails with `queryError` and the process exits.
+   * Like IdArchive.lookUp, but waits as long as it takes to repair a damaged file, because a batch cannot be applied
+   * without its rows. Rejects with IdFileDamageError if the store stops first.
    */
-  async lookUpForQuery(ids: Uint32Array): Promise<readonly ArchivedRow[]> {
-    try {
-      return (await this.lookUp(ids)) ?? [];
-    } catch (error) {
+  lookUp(ids: Uint32Array): Promise<readonly ArchivedRow[]> | undefined {
+    return this.idArchive.lookUp(ids)?.catch((error: unknown) => {
       if (!(error instanceof IdFileDamageError)) throw error;
-      this.options.fatal(error);
-      throw this.queryError(error);
+      return this.withRepair(async () => (await this.idArchive.lookUp(ids)) ?? [], Infinity);
+    });
+  }
+
+  /** Like `lookUp`, but fails with `queryError` if the next attempt does not repair the damage. */
+  lookUpForQuery(ids: Uint32Array): Promise<readonly ArchivedRow[]> {
+    return this.withRepair(async () => (await this.idArchive.lookUp(ids)) ?? [], 1).catch((error: unknown) => {
+      throw error instanceof IdFileDamageError ? this.queryError(error) : error;
+    });
+  }
+
+  scrubPasses(): ScrubPass[] {
+    return idScrubPasses(
+      this.options,
+      () => this.idArchive,
+      (error) => this.startRepair(error),
+    );
+  }
+
+  /** Repeats `read` after each repair of a file that it has found damaged. */
+  private async withRepair<T>(read: () => Promise<T>, maxAttempts = this.attemptsPerRestore): Promise<T> {
+    const repairCounts = new Map<string, number>();
+    for (;;) {
+      try {
+        return await read();
+      } catch (error) {
+        if (!(error instanceof IdFileDamageError) || this.isOffline) throw error;
+        const count = (repairCounts.get(error.file) ?? 0) + 1;
+        repairCounts.set(error.file, count);
+        this.startRepair(error);
+        if (count > MAX_REPAIRS_PER_READ || !(await this.repairs.wait(error.file, maxAttempts))) throw error;
+      }
     }
   }
 
-  private async repairAndLookUp(ids: Uint32Array, error: unknown): Promise<readonly ArchivedRow[]> {
-    if (!(error instanceof IdFileDamageError)) throw error;
-    await this.repair(error);
-    return (await this.idArchive.lookUp(ids)) ?? [];
+  private get attemptsPerRestore(): number {
+    return this.options.copies?.().length ? ATTEMPTS_PER_RESTORE : 1;
   }
 
-  /** Rebuilds a corrupt index. Repairs run one at a time. Rejects with the error if the rows themselves are corrupt. */
-  private repair(error: IdFileDamageError): Promise<void> {
-    const previous = this.runningRepair ?? Promise.resolve();
-    const runningRepair = previous
-      .catch(() => undefined)
-      .then(() => this.repairOne(error))
-      .finally(() => {
-        if (this.runningRepair === runningRepair) this.runningRepair = undefined;
-      });
-    this.runningRepair = runningRepair;
-    return runningRepair;
-  }
-
-  private async repairOne(error: IdFileDamageError): Promise<void> {
-    // A merge in progress may repair or replace the index.
-    await this.idle();
-    const isRepaired = await this.indexes.repair(this.idArchive, error).catch(async (failure: unknown) => {
-      // The rows are corrupt as well. Quarantine their file, because otherwise the process would exit here after every
-      // restart.
-      if (failure instanceof IdFileDamageError) await this.quarantine(failure);
-      throw failure;
+  private startRepair(damage: IdFileDamageError): void {
+    if (this.isOffline) return;
+    const name = parseRunFileName(basename(damage.file));
+    let repair: RunRepair | undefined;
+    this.repairs.start(damage.file, damage.message, async () => {
+      if (!name) return this.repairIndex(damage);
+      const needed = this.repairOf(name);
+      if (!needed) return;
+      const { files, directory, copies } = this.options;
+      await (repair ??= needed).attempt([runsOnDisk(files, directory), ...(copies?.() ?? [])]);
+      // The next read then opens the new file.
+      await this.idArchive.runNamed(name)?.close();
     });
-    const isIndexFileMissing =
-      !isRepaired && error.file.endsWith(INDEX_SUFFIX) && !(await this.options.files.exists(error.file));
-    if (isRepaired || isIndexFileMissing) return;
-    await this.quarantine(error);
-    throw error;
+  }
+
+  /** Returns undefined if neither the state nor the snapshot that is being restored needs the run. */
+  private repairOf(name: RunName): RunRepair | undefined {
+    const header = this.idArchive.runNamed(name)?.header;
+    if (header) return new RunRepair(this.options, name, header.chainBefore, header.lengthsFrom);
+    const at = this.restoredNames.indexOf(runFile(name));
+    if (at < 0) return undefined;
+    const previous = parseRunFileName(this.restoredNames[at - 1] ?? '');
+    return new RunRepair(this.options, name, previous ? Buffer.from(previous.chain, 'hex') : chainStart());
+  }
+
+  private async repairIndex(damage: IdFileDamageError): Promise<void> {
+    try {
+      await this.exclusively(() => this.indexes.repair(this.idArchive, damage));
+    } catch (error) {
+      this.repairIfDamage(error);
+      throw error;
+    }
+    if (this.mayMerge) this.mergeInBackground(this.idArchive);
+  }
+
+  private repairIfDamage(error: unknown): void {
+    if (error instanceof IdFileDamageError) this.startRepair(error);
+  }
+
+  /** Runs work that changes the indexes while no run is written and no indexes are merged. */
+  private async exclusively(work: () => Promise<unknown>): Promise<void> {
+    while (this.runningWrite) await this.runningWrite;
+    const result = work();
+    this.runningWrite = Promise.allSettled([result]).then(() => (this.runningWrite = undefined));
+    await this.runningWrite;
+    await result;
   }
 
   private archiveOf(runs: IdRun[], indexes: IdIndex[]): IdArchive {
@@ -238,8 +301,7 @@ export class IdStore {
   /** Starts a repair in the background, and returns the error for the synchronous read that found the damage. */
   private onDamage(error: IdFileDamageError): Error {
     if (this.isOffline) return error;
-    // Many reads may hit the same corruption before the repair is done, so start only one repair.
-    if (!this.runningRepair) this.repair(error).catch(this.options.fatal);
+    this.startRepair(error);
     return this.queryError(error);
   }
 
@@ -278,22 +340,15 @@ export class IdStore {
 
   async stop(): Promise<void> {
     this.stopped = true;
-    await this.runningRepair?.catch(() => undefined);
+    await this.repairs.stop();
     await this.idle();
     await this.maker.close();
     await this.idArchive.close();
   }
 
-  /** Renames a corrupt file, so that it is not used after the next start. */
-  async quarantine({ file }: IdFileDamageError): Promise<void> {
-    const { files, directory } = this.options;
-    if (!(await files.exists(file))) return;
-    await files.rename(file, file + DAMAGED_SUFFIX);
-    await files.syncDirectory(directory);
-  }
-
   /**
-   * Removes runs and indexes that neither the state nor a snapshot needs.
+   * Removes unused indexes, and runs that no snapshot needs and whose rows are intact in the state's own runs. A run with
+   * later rows stays, because it may be the last copy. The replay of the log replaces it.
    * @param needed names of the snapshots' attachments
    */
   async removeOrphans(needed: ReadonlySet<string>): Promise<void> {
@@ -301,8 +356,24 @@ export class IdStore {
     const keptNames = new Set([...needed, ...this.attachments().map(({ name }) => name)]);
     for (const { name } of this.idArchive.indexList) keptNames.add(indexFile(name));
     for (const file of await files.list(directory)) {
-      const isRunOrIndex = (parseRunFileName(file) ?? parseIndexFileName(file)) !== undefined;
-      if (isRunOrIndex && !keptNames.has(file)) await files.unlink(join(directory, file));
+      if (keptNames.has(file)) continue;
+      const run = parseRunFileName(file);
+      if (run ? await this.hasIntactRows(run) : parseIndexFileName(file)) await files.unlink(join(directory, file));
+    }
+  }
+
+  private async hasIntactRows({ first, count }: RunName): Promise<boolean> {
+    if (first + count > this.idArchive.rows) return false;
+    const runs = this.idArchive.runs.filter(
+      ({ name }) => name.first < first + count && first < name.first + name.count,
+    );
+    try {
+      for (const run of runs) await run.verify(() => undefined);
+      return true;
+    } catch (error) {
+      if (!(error instanceof IdFileDamageError)) throw error;
+      this.startRepair(error);
+      return false;
     }
   }
 
@@ -316,6 +387,7 @@ export class IdStore {
       .mergeAll(idArchive, () => this.stopped)
       .catch((error: unknown) => {
         const { events, directory } = this.options;
+        this.repairIfDamage(error);
         events.error({ err: error, directory }, 'could not merge indexes of ids; will retry after the next run');
       })
       .finally(() => (this.runningWrite = undefined));
@@ -348,6 +420,7 @@ export class IdStore {
         await this.indexes.mergeAll(idArchive, () => this.stopped);
       }
     } catch (error) {
+      this.repairIfDamage(error);
       this.retryAtRowCount = table.count + Math.ceil(rows / RETRY_ROWS_DIVISOR);
       const problem = isDiskFull(error) ? 'the disk has no space for a run of ids' : 'could not write a run of ids';
       events.error({ err: error, directory }, `${problem}; the rows stay in memory, and writing is retried later`);

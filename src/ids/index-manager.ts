@@ -97,10 +97,10 @@ export class IndexManager {
     this.events.warn({ file: damage.file, err: damage }, 'an index of ids is damaged; rebuilding it');
     const { first } = index.name;
     const runs = archive.runs.filter(({ name }) => name.first >= first && endOf(name) <= endOf(index.name));
-    if (runs.length > 1) await this.remove(index.name);
     const rebuiltIndexes: IdIndex[] = [];
     for (const run of runs) rebuiltIndexes.push(await this.rebuild(run));
     await archive.replace([index], rebuiltIndexes);
+    if (runs.length > 1) await this.remove(index.name);
     return true;
   }
 

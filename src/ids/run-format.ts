@@ -3,6 +3,7 @@
  * metadata and references). See docs/internals/on-disk-layout.md.
  */
 import { crc32 } from 'node:zlib';
+import { isMissing, isUnreadable } from '../platform/files';
 import { fixedBytes, FixedLayout, u64 } from '../platform/fixed-layout';
 import { writeU64 } from '../platform/u64';
 import { CHAIN_BYTES, CHAIN_ROWS } from '../ledger/tables/row-chain';
@@ -75,9 +76,21 @@ export class IdFileDamageError extends Error {
   }
 }
 
+/** A `catch` handler for a caller that has another source of the same data. */
+export function undefinedIfDamaged(error: unknown): undefined {
+  if (error instanceof IdFileDamageError) return undefined;
+  throw error;
+}
+
+/** Converts the error for a missing file or an unreadable sector. Other errors are returned as they are. */
+export function asIdFileDamage(error: unknown, file: string, position: number): unknown {
+  if (isMissing(error)) return new IdFileDamageError(file, position, 'the file is missing');
+  return isUnreadable(error) ? new IdFileDamageError(file, position, 'the disk cannot read it (EIO)') : error;
+}
+
 /**
  * Creates the error for a run in a newer format. The error is not an IdFileDamageError, because the file must not be
- * quarantined. The newer program that wrote the file can still read it.
+ * replaced. The newer program that wrote the file can still read it.
  */
 export function newerRunFormatError(file: string): Error {
   return new Error(`${file} was written by a newer program. Use that program with this data directory.`);
@@ -134,8 +147,10 @@ export function decodeRunHeader(file: string, bytes: Buffer, name: RunName): Run
     throw damageError('the checksum of its header does not match');
   }
   const version = bytes.readUInt16LE(4);
-  const isKnownVersion = version === VERSION_WITHOUT_EXTRAS || version === VERSION;
-  if (!isKnownVersion || bytes.readUInt32LE(12) !== TRANSFER_WORDS) throw newerRunFormatError(file);
+  if (bytes.readUInt32LE(12) !== TRANSFER_WORDS) throw newerRunFormatError(file);
+  // The checksum does not cover the version, so a new format needs a new kind of name.
+  if (version !== (name.extras === 0 ? VERSION_WITHOUT_EXTRAS : VERSION))
+    throw damageError('the version in its header does not match its name');
   const header = { ...HEADER.decode(bytes), ...(version !== VERSION && { lengthsFrom: Infinity, extras: 0 }) };
   const matchesName = header.first === name.first && header.count === name.count && header.extras === name.extras;
   if (!matchesName || header.chainAfter.toString('hex') !== name.chain)

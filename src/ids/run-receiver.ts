@@ -4,13 +4,11 @@ import { IncomingSnapshot } from '../raft/snapshot/incoming-snapshot';
 import { asSnapshotError, throwAsSnapshotError } from '../raft/snapshot/snapshot-error';
 import { type Attachment, type AttachmentStore, SnapshotError } from '../raft/snapshot';
 import { verifyChecksums, verifyRun } from './id-run';
-import { IdFileDamageError, runBytes, parseRunFileName, type RunName } from './run-format';
+import { asIdFileDamage, IdFileDamageError, runBytes, parseRunFileName, type RunName } from './run-format';
 
 type RunVerifier = (file: RandomAccessFile, name: RunName) => Promise<unknown>;
 
 const PARTIAL_SUFFIX = '.part';
-/** Suffix that is added to the name of a corrupt file to quarantine it. */
-export const DAMAGED_SUFFIX = '.damaged';
 
 /**
  * Sends and receives runs as attachments of snapshots. An incoming run has a temporary name until it is complete. Calls
@@ -25,11 +23,19 @@ export class RunReceiver implements AttachmentStore {
   private currentName = '';
   /** The partial files that may exist. They are remembered, because listing a long history for each run is slow. */
   private partialFiles: readonly string[] | undefined;
+  /** A transfer that is resumed need not read these runs again. */
+  private readonly verifiedNames = new Set<string>();
   private queue: Promise<unknown> = Promise.resolve();
 
   constructor(
     private readonly files: FileSystem,
     private readonly directory: string,
+    /** The store that uses the folder. */
+    private readonly owner?: {
+      /** Whether the run is in use and not known to be damaged. */
+      readonly isIntact: (name: RunName) => boolean;
+      readonly onDamage: (error: IdFileDamageError) => void;
+    },
   ) {}
 
   beginReceive(attachment: Attachment): Promise<number> {
@@ -66,20 +72,10 @@ export class RunReceiver implements AttachmentStore {
   private async checkWith(verifier: RunVerifier, name: string): Promise<void> {
     const run = parseRunFileName(name);
     if (!run) throw new SnapshotError('MISSING', `There is no attachment ${name}.`);
-    await this.verify(this.pathOf(name), run, verifier).catch(throwAsSnapshotError);
-  }
-
-  async recheck(name: string): Promise<void> {
-    const path = this.pathOf(name);
-    try {
-      await this.check(name);
-    } catch (error) {
-      const damage = error instanceof SnapshotError ? error.cause : undefined;
-      if (!(damage instanceof IdFileDamageError)) throw error;
-      await this.files.rename(path, path + DAMAGED_SUFFIX);
-      await this.files.syncDirectory(this.directory);
-      throw damage;
-    }
+    const damage = await this.findDamage(this.pathOf(name), run, verifier).catch(throwAsSnapshotError);
+    if (!damage) return;
+    this.owner?.onDamage(damage);
+    throw damagedAttachmentError(damage);
   }
 
   private async begin({ name, bytes }: Attachment): Promise<number> {
@@ -92,7 +88,7 @@ export class RunReceiver implements AttachmentStore {
     this.currentName = name;
     await previous?.suspend();
     try {
-      this.existingBytes = (await this.files.exists(this.pathOf(name))) ? bytes : 0;
+      this.existingBytes = (await this.hasIntact(name, run)) ? bytes : 0;
       if (this.existingBytes > 0) return this.existingBytes;
       await this.removeOtherPartialFiles(name + PARTIAL_SUFFIX);
       const path = this.pathOf(name + PARTIAL_SUFFIX);
@@ -106,6 +102,15 @@ export class RunReceiver implements AttachmentStore {
     } catch (error) {
       throw asSnapshotError(error);
     }
+  }
+
+  /** A run that is not in use may have been kept although it is damaged. The received file then replaces it. */
+  private async hasIntact(name: string, run: RunName): Promise<boolean> {
+    if (!(await this.files.exists(this.pathOf(name)))) return false;
+    if (this.owner?.isIntact(run) === true || this.verifiedNames.has(name)) return true;
+    if (await this.findDamage(this.pathOf(name), run, verifyChecksums)) return false;
+    this.verifiedNames.add(name);
+    return true;
   }
 
   private async writeBytes(offset: number, bytes: Buffer): Promise<number> {
@@ -127,24 +132,28 @@ export class RunReceiver implements AttachmentStore {
     if (this.existingBytes === 0) throw new SnapshotError('GAP', 'Cannot finish an attachment that was not begun.');
   }
 
-  private async verify(path: string, run: RunName, verifier: RunVerifier = verifyRun): Promise<void> {
+  private async findDamage(path: string, run: RunName, verifier: RunVerifier): Promise<IdFileDamageError | undefined> {
     try {
       await withFile(this.files, path, 'read', (file) => verifier(file, run));
+      return undefined;
     } catch (error) {
-      if (!(error instanceof IdFileDamageError)) throw error;
-      throw new SnapshotError('DAMAGED', error.message, { cause: error });
+      const damage = asIdFileDamage(error, path, 0);
+      if (damage instanceof IdFileDamageError) return damage;
+      throw error;
     }
   }
 
   private async publish(name: string, run: RunName): Promise<void> {
     const path = this.pathOf(name + PARTIAL_SUFFIX);
     try {
-      await this.verify(path, run);
+      const damage = await this.findDamage(path, run, verifyRun);
+      if (damage) throw damagedAttachmentError(damage);
     } catch (error) {
       await unlinkIfExists(this.files, path);
       throw error;
     }
     await this.files.rename(path, this.pathOf(name));
+    this.verifiedNames.add(name);
     await this.files.syncDirectory(this.directory);
   }
 
@@ -164,4 +173,8 @@ export class RunReceiver implements AttachmentStore {
   private pathOf(file: string): string {
     return join(this.directory, file);
   }
+}
+
+function damagedAttachmentError(cause: IdFileDamageError): SnapshotError {
+  return new SnapshotError('DAMAGED', cause.message, { cause });
 }

@@ -1,11 +1,12 @@
-import { type FileSystem, FileSystemError, isMissing, type RandomAccessFile } from '../platform/files';
+import { type FileSystem, isMissing, isUnreadable, type ReadableFile, readBytes } from '../platform/files';
+import { messageOf } from '../platform/error-text';
 import { OpenFiles } from '../platform/open-files';
 import type { BatchHeader } from './batch';
 import { type LogDamage, LogDamageError, LogRangeError } from './log-errors';
 import type { Segment } from './segment';
-import { SEGMENT_HEADER_BYTES } from './segment-header';
+import { decodeSegmentHeader, SEGMENT_HEADER_BYTES } from './segment-header';
 import { SegmentReader } from './segment-reader';
-import { type Scan, scanSegment } from './segment-scan';
+import { scanSegment } from './segment-scan';
 
 const MAX_OPEN_FILES = 16;
 
@@ -27,6 +28,7 @@ interface ActiveRead {
 export class DiskReads {
   private readonly openFiles: OpenFiles;
   private readonly activeReads = new Set<ActiveRead>();
+  private replacement: { readonly segment: Segment; readonly done: Promise<unknown> } | undefined;
 
   /**
    * Creates the reader of a log's segments.
@@ -79,15 +81,21 @@ export class DiskReads {
   /**
    * Verifies all flush marks, all checksums and the hash chain of a complete segment. Does nothing if the segment has
    * been dropped.
-   * @param throttle awaited before each step; a step reads 1 MiB, or one batch if that is larger
+   * @param file the segment's file, whose reads set the speed
    * @throws LogDamageError
    */
-  async verify(segment: Segment, durableIndex: number, throttle: () => Promise<void>): Promise<void> {
+  async verify(segment: Segment, durableIndex: number, file: ReadableFile): Promise<void> {
     const { firstIndex } = segment;
     const lastIndex = Math.min(segment.lastIndex, durableIndex);
     try {
       await this.trackRead(segment, firstIndex, async (activeRead) => {
-        const scan = await this.openFiles.use(segment, (file) => scanThrottled(segment, file, throttle));
+        const { header, position: size } = segment;
+        const stored = decodeSegmentHeader(await readBytes(file, 0, SEGMENT_HEADER_BYTES));
+        if (typeof stored === 'string' || !stored.id.equals(header.id)) {
+          const damage = { file: segment.path, position: 0, fromIndex: firstIndex, toIndex: firstIndex };
+          throw new LogDamageError(damage, 'The header of a segment cannot be read.');
+        }
+        const scan = await scanSegment({ file, size, header, hashes: false, onBatch: () => undefined });
         const { index } = scan.end;
         if (index >= Math.min(lastIndex, activeRead.lastIndex)) return;
         throw new LogDamageError(
@@ -121,6 +129,24 @@ export class DiskReads {
     for (const activeRead of this.activeReads) activeRead.firstIndex = Math.max(activeRead.firstIndex, firstIndex);
   }
 
+  /** Runs `replace`, which gives a segment a new file and a new header. Reads that overlap with it are repeated. */
+  async replacing(segment: Segment, replace: () => Promise<void>): Promise<void> {
+    const done = replace().then(() => this.openFiles.drop(segment));
+    this.replacement = { segment, done: Promise.allSettled([done]) };
+    await done.finally(() => (this.replacement = undefined));
+  }
+
+  /** Repeats a read that may have combined the positions in one file with the bytes of its replacement. */
+  private async withOneLayout<T>(segment: Segment, read: () => Promise<T>): Promise<T> {
+    for (;;) {
+      if (this.replacement?.segment === segment) await this.replacement.done;
+      const { header } = segment;
+      const result = read();
+      await Promise.allSettled([result]);
+      if (segment.header === header && this.replacement?.segment !== segment) return result;
+    }
+  }
+
   async drop(segments: readonly Segment[]): Promise<void> {
     for (const segment of segments) await this.openFiles.drop(segment);
   }
@@ -133,7 +159,7 @@ export class DiskReads {
     const activeRead: ActiveRead = { lastIndex: Number.MAX_SAFE_INTEGER, firstIndex: 0 };
     this.activeReads.add(activeRead);
     try {
-      const result = await use(activeRead);
+      const result = await this.withOneLayout(segment, () => use(activeRead));
       if (activeRead.lastIndex < from) throw truncatedError(from);
       return result;
     } catch (error) {
@@ -150,26 +176,12 @@ export class DiskReads {
 }
 
 /**
- * Converts a read I/O error to a LogDamageError, because an unreadable sector loses data just as a corrupt one does.
+ * Converts the error for an unreadable sector or a missing file to a LogDamageError.
  */
 function asDamage(error: unknown, segment: Segment, from: number): unknown {
-  if (!(error instanceof FileSystemError) || error.code !== 'EIO' || error.operation !== 'read') return error;
+  if (!isUnreadable(error) && !isMissing(error)) return error;
   const position = segment.index.positionOfIndex(from) ?? SEGMENT_HEADER_BYTES;
-  return new LogDamageError({ file: segment.path, position, fromIndex: from, toIndex: from }, error.message);
-}
-
-async function scanThrottled(segment: Segment, file: RandomAccessFile, throttle: () => Promise<void>): Promise<Scan> {
-  const read = async (into: Buffer, position: number): Promise<number> => {
-    await throttle();
-    return file.read(into, position);
-  };
-  return scanSegment({
-    file: { path: file.path, read },
-    size: segment.file.capacity,
-    header: segment.header,
-    hashes: false,
-    onBatch: () => undefined,
-  });
+  return new LogDamageError({ file: segment.path, position, fromIndex: from, toIndex: from }, messageOf(error));
 }
 
 export function compactedError(from: number, firstIndex: number, cause?: unknown): LogRangeError {
@@ -193,6 +205,8 @@ export type DamageListener = (damage: LogDamage, error: LogDamageError) => void;
  * background check of the log).
  */
 export class DamageMonitor {
+  /** Waits for the repair of a segment, and resolves to whether it succeeded. */
+  awaitRepair: (file: string) => Promise<boolean> = () => Promise.resolve(false);
   private locationCount = 0;
   private readonly knownLocations = new Set<string>();
   private readonly listeners = new Set<DamageListener>();
@@ -209,6 +223,12 @@ export class DamageMonitor {
   subscribe(listener: DamageListener): () => void {
     this.listeners.add(listener);
     return () => this.listeners.delete(listener);
+  }
+
+  /** Lets new damage at the same places of a repaired file be reported. */
+  forget(file: string): void {
+    for (const location of this.knownLocations)
+      if (location.startsWith(`${file}:`)) this.knownLocations.delete(location);
   }
 
   report(error: LogDamageError): void {

@@ -1,3 +1,5 @@
+import type { LogBoundary } from './log-store';
+
 /**
  * Thrown if a batch does not continue the log, or an argument is invalid. This is a bug in the caller, and nothing was
  * changed.
@@ -76,6 +78,8 @@ export class LogDamageError extends Error {
   constructor(
     readonly damage: LogDamage,
     description: string,
+    /** The end of the log before the damaged segment, if the previous segment shows it. */
+    readonly before?: LogBoundary,
   ) {
     const { file, position, fromIndex, toIndex } = damage;
     super(

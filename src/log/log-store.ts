@@ -104,10 +104,11 @@ export interface LogStore {
 
   /**
    * Like {@link cached}, but reads from the disk if necessary. May return fewer entries than would fit.
+   * @param awaitsRepair whether to wait while damaged entries are repaired, for a caller that has no other source
    * @throws LogRangeError if `from` was dropped before or during the read
    * @throws LogDamageError if the entries on the disk are damaged
    */
-  read(from: number, maxBytes: number): Promise<Buffer[]>;
+  read(from: number, maxBytes: number, awaitsRepair?: boolean): Promise<Buffer[]>;
 
   /**
    * Returns the index of the entry that contains the record at `offset`, or undefined if that record is not in the log.

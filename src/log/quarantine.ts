@@ -3,8 +3,9 @@
  * may still be useful.
  */
 import { join } from 'node:path';
-import type { FileSystem, RandomAccessFile } from '../platform/files';
-import { listIfExists, withFile } from '../platform/files';
+import type { FileSystem, ReadableFile } from '../platform/files';
+import { listIfExists } from '../platform/files';
+import { withSalvagedFile } from '../platform/salvaged-file';
 import { BATCH_HEADER_BYTES, BATCH_MAGIC } from './batch';
 import { FLUSH_MARK_BYTES, FLUSH_MARK_MAGIC, isAllZero, readFlushMark, SEGMENT_ID_BYTES } from './flush-mark';
 import { recordedLoss, recordLoss } from './lost-entries';
@@ -12,7 +13,7 @@ import { OUTCOMES_SUFFIX, RESET_MARKER_FILE, SegmentFiles } from './segment-file
 import { firstIndexOf, SEGMENT_HEADER_BYTES } from './segment-header';
 import { intactBatchAt, SegmentWindow } from './segment-window';
 
-const QUARANTINED_NAME_PATTERN = /\.damaged-(\d+)$/;
+export const QUARANTINED_NAME_PATTERN = /\.damaged-(\d+)$/;
 
 export interface QuarantineOptions {
   /** Folder of the log, which must not be open. */
@@ -41,10 +42,11 @@ export async function quarantineSegments(options: QuarantineOptions): Promise<st
     (name) => name === RESET_MARKER_FILE || (firstIndexOf(name) ?? 0) >= fromIndex,
   );
   for (const name of namesToQuarantine.sort(byFirstIndex).reverse()) {
-    // Remove the segment's outcomes file too. Otherwise it could be mistaken for the outcomes file of a later segment
+    // Rename the segment's outcomes file too. Otherwise it could be mistaken for the outcomes file of a later segment
     // with the same name.
-    if (names.includes(name + OUTCOMES_SUFFIX)) await segments.removeFile(join(dir, name + OUTCOMES_SUFFIX));
     const quarantinedName = `${name}.damaged-${number}`;
+    if (names.includes(name + OUTCOMES_SUFFIX))
+      await segments.rename(join(dir, name + OUTCOMES_SUFFIX), join(dir, quarantinedName + OUTCOMES_SUFFIX));
     await segments.rename(join(dir, name), join(dir, quarantinedName));
     quarantinedNames.push(quarantinedName);
   }
@@ -79,7 +81,7 @@ export async function highestIndexIn(files: FileSystem, directory: string): Prom
   const recordedLostIndex = recordedLoss(names) ?? 0;
   if (!last) return recordedLostIndex;
   // All earlier segments were complete before the last one was created.
-  return withFile(files, last.path, 'read', async (file) =>
+  return withSalvagedFile(files, last.path, async (file) =>
     Math.max(recordedLostIndex, await new HighestIndexScanner(file, await file.size(), last.firstIndex - 1).highest()),
   );
 }
@@ -92,7 +94,7 @@ class HighestIndexScanner {
   private nonZeroEnd = 0;
 
   constructor(
-    file: RandomAccessFile,
+    file: ReadableFile,
     private readonly size: number,
     private index: number,
   ) {

@@ -65,6 +65,8 @@ export class SegmentFiles {
     readonly files: FileSystem,
     readonly directory: string,
     private readonly group: number,
+    /** Keeps the temporary files of a repair apart from those of the open log. */
+    private readonly sparePrefix = '',
   ) {}
 
   /**
@@ -318,7 +320,7 @@ export class SegmentFiles {
 
   private async createSpare(bytes: number, forLargeBatches = false): Promise<Spare> {
     this.spareCount += 1;
-    const path = join(this.directory, `${this.spareCount}${SPARE_SUFFIX}`);
+    const path = join(this.directory, `${this.sparePrefix}${this.spareCount}${SPARE_SUFFIX}`);
     await unlinkIfExists(this.files, path);
     const file = await this.files.open(path, 'create');
     return this.removeOnDiskFull(file, async () => {

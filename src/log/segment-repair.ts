@@ -5,9 +5,9 @@
  */
 
 import { join } from 'node:path';
-import type { FileSystem, RandomAccessFile } from '../platform/files';
-import { readFileStart } from '../platform/files';
-import { BATCH_HEADER_BYTES, BATCH_MAGIC, readHeader, verifyBatch } from './batch';
+import { type FileSystem, readBytes } from '../platform/files';
+import { readSalvaged, type SalvagedFile, withSalvagedFile } from '../platform/salvaged-file';
+import { BATCH_HEADER_BYTES, readHeader, verifyBatch } from './batch';
 import { continuityViolation, boundaryAfter, INITIAL_BOUNDARY } from './continuity';
 import {
   FLUSH_MARK_BYTES,
@@ -24,11 +24,22 @@ import { recordLoss } from './lost-entries';
 import { Segment } from './segment';
 import { SegmentFiles } from './segment-files';
 import { decodeSegmentHeader, firstIndexOf, SEGMENT_HEADER_BYTES, segmentName } from './segment-header';
-import { intactBatchAt, SegmentWindow } from './segment-window';
+import { intactBatches } from './segment-salvage';
+import { scanSegment } from './segment-scan';
+import { SegmentWindow } from './segment-window';
 import { keepCopy } from './torn-files';
 
+/** Describes the new file for a complete segment of an open log. See `SegmentedLog.replaceSegment`. */
+export interface SegmentReplacement {
+  readonly path: string;
+  readonly before: LogBoundary;
+  readonly end: LogBoundary;
+}
+
 export interface RepairOptions {
-  /** Folder of the log, which must not be open. */
+  /** Required if the log is open. The damaged file then stays as it is. */
+  readonly replacement?: SegmentReplacement | undefined;
+  /** Folder of the log. */
   readonly dir: string;
   readonly files: FileSystem;
   readonly group: number;
@@ -40,7 +51,7 @@ export interface RepairOptions {
    * End of the log before the segment. Needed only if the header is damaged and the segment does not begin with entry
    * 1.
    */
-  readonly before?: LogBoundary;
+  readonly before?: LogBoundary | undefined;
   /**
    * The given entries are committed up to this index. An entry whose hash is not confirmed by an intact batch in this
    * log is used only if it is committed. An uncommitted entry could come from another leader, and could then replace an
@@ -79,18 +90,30 @@ export class RepairRefusedError extends Error {
  * @throws BatchFormatError if a given batch is itself corrupt
  */
 export async function repairSegment(options: RepairOptions): Promise<void> {
-  const files = new SegmentFiles(options.files, options.dir, options.group);
-  const source = await options.files.open(options.damage.file, 'read');
+  const files = new SegmentFiles(options.files, options.dir, options.group, 'repair-');
   try {
-    await new SegmentRepair(files, options, source, await source.size()).run();
+    await withSalvagedFile(options.files, options.damage.file, async (source) =>
+      new SegmentRepair(files, options, source, await source.size()).run(),
+    );
   } finally {
-    await source.close();
     await files.close();
   }
 }
 
-const STEP_BYTES = 64 * 1024;
-const ALIGNMENT = 8;
+/** Verifies the new file of a segment, and returns the positions of its entries. */
+export function readReplacement(files: FileSystem, { path, end }: SegmentReplacement): Promise<Segment> {
+  return withSalvagedFile(files, path, async (file) => {
+    const header = decodeSegmentHeader(await readBytes(file, 0, SEGMENT_HEADER_BYTES));
+    if (typeof header !== 'string') {
+      const segment = new Segment({ path, header, capacity: header.fileBytes });
+      const onBatch = segment.index.add.bind(segment.index);
+      const scan = await scanSegment({ file, size: header.fileBytes, header, hashes: true, onBatch });
+      segment.recordFlush(scan.endPosition, 0, 0);
+      if (scan.end.hash.equals(end.hash)) return segment;
+    }
+    throw new Error(`${path} does not contain the entries that were just written to it. Check the disk.`);
+  });
+}
 
 class SegmentRepair {
   private readonly scanWindow: SegmentWindow;
@@ -112,7 +135,7 @@ class SegmentRepair {
   constructor(
     private readonly files: SegmentFiles,
     private readonly options: RepairOptions,
-    private readonly source: RandomAccessFile,
+    private readonly source: SalvagedFile,
     private readonly size: number,
   ) {
     this.scanWindow = new SegmentWindow(source, size, false);
@@ -122,22 +145,24 @@ class SegmentRepair {
 
   async run(): Promise<void> {
     const before = await this.before();
-    await this.findIntactBatches();
-    await this.findMarks();
+    const { damage, replacement } = this.options;
+    for await (const { header, position } of intactBatches(this.source))
+      this.intactPositions.set(header.index, position);
+    // The marks only show where the segment ends, which an open log knows.
+    if (!replacement) await this.findMarks();
     const last = await this.lastIndex(before);
     const requiredBytes = await this.checkBatchChain(before, last);
-    const { damage } = this.options;
     const plannedSegment = this.files.plan(
       before,
       Math.max(this.size, SEGMENT_HEADER_BYTES + requiredBytes + FLUSH_MARK_BYTES),
     );
-    await keepCopy(this.files, this.source, damage.position, this.size);
+    await keepCopy(this.files, this.source, Math.min(damage.position, this.size), this.size);
     // The entries after `last` are lost, but the last flush mark shows that they may have been acknowledged. Record the
     // loss, so that this node takes it into account when it votes.
     const isLastSegment = (await this.firstIndexOfNextSegment(before)) === undefined;
     const possible = Math.max(last, this.flushMarkBounds.possible) + (isLastSegment ? this.uncountedBatches : 0);
     if (possible > last) await recordLoss(this.files, possible);
-    await this.files.replace({ ...plannedSegment, path: damage.file }, async (file) => {
+    await this.files.replace({ ...plannedSegment, path: replacement?.path ?? damage.file }, async (file) => {
       const mark = Buffer.alloc(FLUSH_MARK_BYTES);
       let position = SEGMENT_HEADER_BYTES;
       for (let index = before.index + 1; index <= last; index++) {
@@ -161,6 +186,7 @@ class SegmentRepair {
   }
 
   private async before(): Promise<LogBoundary> {
+    if (this.options.replacement) return this.options.replacement.before;
     const header = decodeSegmentHeader(await this.readWindow.upTo(0, SEGMENT_HEADER_BYTES));
     if (typeof header !== 'string') return header.before;
     if (this.options.before) return this.options.before;
@@ -175,21 +201,6 @@ class SegmentRepair {
     const index = firstIndexOf(this.options.damage.file.split(/[/\\]/).at(-1)!);
     if (index !== undefined) return index;
     throw new RepairRefusedError('no_segment', `${this.options.damage.file} is not a segment of a log.`);
-  }
-
-  /** Finds all intact batches. Bytes inside a batch are skipped as payload, even if they look like another batch. */
-  private async findIntactBatches(): Promise<void> {
-    let batchEnd = 0;
-    for (let start = SEGMENT_HEADER_BYTES; start < this.size; start += STEP_BYTES) {
-      const bytes = await this.scanWindow.upTo(start, STEP_BYTES);
-      for (let at = 0; at + 4 <= bytes.length; at += ALIGNMENT) {
-        if (start + at < batchEnd || bytes.readUInt32LE(at) !== BATCH_MAGIC) continue;
-        const header = await intactBatchAt(this.readWindow, start + at);
-        if (!header) continue;
-        batchEnd = start + at + header.length;
-        this.intactPositions.set(header.index, start + at);
-      }
-    }
   }
 
   /**
@@ -211,6 +222,8 @@ class SegmentRepair {
       const id = bytes.subarray(8, 8 + SEGMENT_ID_BYTES);
       const mark = readFlushMark(bytes, 0, id, at);
       if (!mark) {
+        // An unreadable sector may have held a mark.
+        followsCorruptMark ||= this.source.isUnreadableAt(at);
         if (segmentId && wasFlushMark(bytes, 0, segmentId, at)) followsCorruptMark = true;
         // A batch is longer than a mark, so no two batches begin within these bytes.
         else if (followsCorruptMark) this.uncountedBatches += 1;
@@ -236,14 +249,18 @@ class SegmentRepair {
   private async lastIndex(before: LogBoundary): Promise<number> {
     const next = await this.firstIndexOfNextSegment(before);
     if (next !== undefined) return next - 1;
-    return Math.max(this.options.damage.toIndex, this.flushMarkBounds.durable, ...this.intactPositions.keys());
+    return Math.max(
+      this.options.damage.toIndex,
+      this.flushMarkBounds.durable,
+      highest([...this.intactPositions.keys()]),
+    );
   }
 
   /** Returns the first index of the next segment, or undefined if there is none. */
   private async firstIndexOfNextSegment(before: LogBoundary): Promise<number | undefined> {
+    if (this.options.replacement) return this.options.replacement.end.index + 1;
     const names = await this.files.files.list(this.files.directory);
-    const laterIndexes = names.map(firstIndexOf).filter((index) => index !== undefined && index > before.index + 1);
-    return laterIndexes.length > 0 ? Math.min(...laterIndexes.map(Number)) : undefined;
+    return names.map(firstIndexOf).find((index) => index !== undefined && index > before.index + 1);
   }
 
   /**
@@ -271,9 +288,8 @@ class SegmentRepair {
    * this node, the header of the next segment, or the entry being committed.
    */
   private async checkEnd(before: LogBoundary, end: LogBoundary): Promise<void> {
-    const lastOwnIndex = Math.max(
-      0,
-      ...[...this.intactPositions.keys()].filter((index) => !this.receivedBatchBytes.has(index)),
+    const lastOwnIndex = highest(
+      [...this.intactPositions.keys()].filter((index) => !this.receivedBatchBytes.has(index)),
     );
     if (lastOwnIndex >= end.index || end.index === before.index) return;
     const next = await this.boundaryOfNextSegment(before);
@@ -291,10 +307,11 @@ class SegmentRepair {
   }
 
   private async boundaryOfNextSegment(before: LogBoundary): Promise<LogBoundary | undefined> {
+    if (this.options.replacement) return this.options.replacement.end;
     const firstIndex = await this.firstIndexOfNextSegment(before);
     if (firstIndex === undefined) return undefined;
     const path = join(this.files.directory, segmentName(firstIndex));
-    const header = decodeSegmentHeader(await readFileStart(this.files.files, path, SEGMENT_HEADER_BYTES));
+    const header = decodeSegmentHeader(await readSalvaged(this.files.files, path, 0, SEGMENT_HEADER_BYTES));
     return typeof header === 'string' ? undefined : header.before;
   }
 
@@ -313,4 +330,9 @@ class SegmentRepair {
     const head = await this.readWindow.view(at, BATCH_HEADER_BYTES);
     return head && this.readWindow.view(at, readHeader(head).length);
   }
+}
+
+/** A segment can have more entries than `Math.max` takes arguments. */
+function highest(indexes: readonly number[]): number {
+  return indexes.reduce((a, b) => Math.max(a, b), 0);
 }

@@ -5,7 +5,8 @@
  */
 
 import { crc32 } from 'node:zlib';
-import { type FileSystem, FileSystemError, readBytes, unlinkIfExists, withFile } from '../platform/files';
+import { type FileSystem, unlinkIfExists, withFile } from '../platform/files';
+import { readSalvaged } from '../platform/salvaged-file';
 import type { LogBoundary } from './log-store';
 import type { Segment, SegmentContents } from './segment';
 import { SUMMARY_SUFFIX } from './segment-files';
@@ -34,12 +35,7 @@ export async function readSummary(
   { path, header }: Segment,
   lastIndex: number,
 ): Promise<SegmentSummary | undefined> {
-  const bytes = await withFile(files, path + SUMMARY_SUFFIX, 'read', async (file) =>
-    readBytes(file, 0, Math.min(MAX_BYTES, await file.size())),
-  ).catch((error: unknown) => {
-    if (error instanceof FileSystemError && error.code === 'EIO') return Buffer.alloc(0);
-    throw error;
-  });
+  const bytes = await readSalvaged(files, path + SUMMARY_SUFFIX, 0, MAX_BYTES);
   if (bytes.length <= CRC_BYTES || bytes.readUInt32LE(0) !== crc32(bytes.subarray(CRC_BYTES))) return undefined;
   const { version, id, end, ...rest } = JSON.parse(bytes.toString('utf8', CRC_BYTES)) as StoredSummary;
   if (version !== VERSION || id !== header.id.toString('hex') || end.index !== lastIndex) return undefined;
@@ -92,6 +88,18 @@ export class SegmentSummaries {
   async onDamage(segment: Segment): Promise<void> {
     this.damaged.add(segment);
     if (this.stored.has(segment)) await this.remove(segment);
+  }
+
+  /** Lets the next update summarize the new file of a segment. */
+  async onRepaired(segment: Segment): Promise<void> {
+    await this.remove(segment);
+    this.damaged.delete(segment);
+  }
+
+  /** Lets the next update write a summary again if it is damaged or missing. */
+  async verify(segment: Segment): Promise<void> {
+    if (this.stored.has(segment) && !(await readSummary(this.files, segment, segment.lastIndex)))
+      await this.remove(segment);
   }
 
   private async write(segment: Segment, end: LogBoundary): Promise<void> {

@@ -28,8 +28,8 @@ export interface SegmentContents {
  */
 export class Segment {
   readonly path: string;
-  readonly header: SegmentHeader;
-  readonly index = new SparseIndex();
+  header: SegmentHeader;
+  index = new SparseIndex();
   /**
    * `lastIndex` is the index of the last appended batch, `nextOffset` is the offset after that batch, and `lastTime` is
    * that batch's time.
@@ -57,7 +57,7 @@ export class Segment {
   /** Whether the segment's file exists yet. A segment is planned in memory before its file is created. */
   isOnDisk = false;
 
-  constructor(readonly file: SegmentFile) {
+  constructor(public file: SegmentFile) {
     this.path = file.path;
     this.header = file.header;
     this.lastIndex = this.before.index;
@@ -164,6 +164,14 @@ export class Segment {
     this.position = position;
     this.firstTime = firstTime;
     this.truncateSuffix(end);
+  }
+
+  /** Takes over the layout of a repaired file, which has the same entries at other positions. */
+  adoptLayout({ file, index, position }: Segment): void {
+    this.file = { ...file, path: this.path };
+    this.header = file.header;
+    this.index = index;
+    this.position = position;
   }
 
   /** Stops the segment from accepting more batches. */

@@ -1,16 +1,18 @@
+import { join } from 'node:path';
 import type { FreeSpaceMonitor } from '../platform/disk-space';
-import type { FileSystem } from '../platform/files';
+import { type FileSystem, unlinkIfExists } from '../platform/files';
 import { type BatchHeader, readHeader } from './batch';
 import { assertBoundary, assertContinues, boundaryAfter } from './continuity';
 import { compactedError, DamageMonitor, DiskReads } from './disk-reads';
-import { LogClosedError, LogContinuityError, type LogFailedError } from './log-errors';
-import { LogScrub } from './log-scrub';
+import { LogClosedError, LogContinuityError, LogDamageError, type LogFailedError } from './log-errors';
 import type { LogBoundary, LogStats, LogStore } from './log-store';
 import { NO_TRUNCATION, LogWriter } from './log-writer';
 import { clearRecordedLoss } from './lost-entries';
 import { type LogRecovery, type OpenedLog, recover } from './recovery';
+import { type Pace, pacedFile } from './scrub';
 import type { Segment } from './segment';
-import { SegmentFiles } from './segment-files';
+import { readReplacement, type SegmentReplacement } from './segment-repair';
+import { SegmentFiles, SPARE_SUFFIX } from './segment-files';
 import { SEGMENT_HEADER_BYTES } from './segment-header';
 import { SegmentPlanner, SegmentList } from './segment-list';
 import { readBoundarySync } from './segment-reader';
@@ -296,14 +298,20 @@ export class SegmentedLog implements LogStore {
     return from > this.lastIndex ? [] : this.cache.range(from, maxBytes);
   }
 
-  async read(from: number, maxBytes: number): Promise<Buffer[]> {
+  async read(from: number, maxBytes: number, awaitsRepair = false): Promise<Buffer[]> {
     this.assertOpen('to read');
     if (from < this.firstIndex) throw compactedError(from, this.firstIndex);
     const inMemory = this.cached(from, maxBytes);
     if (inMemory) return inMemory;
     // The entry must be on the disk, because batches are removed from memory only after they are durable.
     const segment = this.segments.ofIndex(from)!;
-    return this.reads.read(segment, from, Math.min(segment.lastIndex, this.lastDurableIndex), maxBytes);
+    try {
+      return await this.reads.read(segment, from, Math.min(segment.lastIndex, this.lastDurableIndex), maxBytes);
+    } catch (error) {
+      if (!awaitsRepair || !(error instanceof LogDamageError) || !(await this.damage.awaitRepair(segment.path)))
+        throw error;
+      return this.read(from, maxBytes);
+    }
   }
 
   async indexOfOffset(offset: number): Promise<number | undefined> {
@@ -337,18 +345,59 @@ export class SegmentedLog implements LogStore {
     );
   }
 
+  /** The scrub's pass over the segments and their summaries. Damaged segments are reported to `damage`. */
+  *scrubPass(pace: Pace): Iterable<() => Promise<void>> {
+    for (const segment of [...this.segments.all()]) {
+      // The segment may have been dropped since the pass began.
+      if (!this.segments.has(segment) || segment.firstIndex > Math.min(segment.lastIndex, this.lastDurableIndex))
+        continue;
+      yield async () => {
+        try {
+          await this.reads.verify(segment, this.lastDurableIndex, pacedFile(this.options.files, segment.path, pace));
+        } catch (error) {
+          if (!(error instanceof LogDamageError)) throw error;
+        }
+        await this.summaries.verify(segment);
+      };
+    }
+  }
+
   /**
-   * Creates a scrub, which is a background check of the complete segments for corruption. The caller controls the
-   * scrub's speed by calling `tick`.
-   * @param busy whether the disk currently has more urgent work
-   * @param onFailed called when a read fails for a reason other than corruption
+   * Gives a damaged segment a new file, once that file is durable and verified. Appends continue in another segment.
+   * Does nothing if the segment has been dropped. Calls must not overlap.
+   * @param write writes the new file; see `repairSegment`
    */
-  scrub(busy: () => boolean, onFailed: (error: unknown) => void): LogScrub {
-    const segments = (): Segment[] =>
-      this.segments
-        .all()
-        .filter(({ firstIndex, lastIndex }) => firstIndex <= Math.min(lastIndex, this.lastDurableIndex));
-    return new LogScrub({ segments, durableIndex: () => this.lastDurableIndex, reads: this.reads, busy, onFailed });
+  async replaceSegment(file: string, write: (replacement: SegmentReplacement) => Promise<void>): Promise<void> {
+    const { segments, options } = this;
+    if (segments.last.path === file) await this.rollBefore(Infinity);
+    await this.sync();
+    const at = segments.all().findIndex(({ path }) => path === file);
+    const [segment, next] = [segments.all()[at], segments.all()[at + 1]];
+    if (!segment || segment.isEmpty) return this.damage.forget(file);
+    const truncated = new Error(`The log was truncated while ${file} was being repaired.`);
+    if (!next) throw truncated;
+    const replacement = {
+      path: join(options.dir, `repaired${SPARE_SUFFIX}`),
+      before: segment.before,
+      end: next.before,
+    };
+    try {
+      await write(replacement);
+      const repaired = await readReplacement(options.files, replacement);
+      await this.writer.change(async () => {
+        if (!segments.has(segment) || segment.lastIndex !== replacement.end.index) return;
+        await this.reads.replacing(segment, async () => {
+          await options.files.rename(replacement.path, file);
+          segment.adoptLayout(repaired);
+        });
+        await this.files.syncDirectory();
+      }, NO_TRUNCATION);
+      if (segment.header !== repaired.header) throw truncated;
+    } finally {
+      await unlinkIfExists(options.files, replacement.path);
+    }
+    await this.summaries.onRepaired(segment);
+    this.damage.forget(file);
   }
 
   /** Updates the summaries of old segments. A call must end before the next one, and before the log is closed. */

@@ -4,7 +4,8 @@
  * they must not be removed when intact batches follow them. flush-mark.ts explains how to tell the difference.
  */
 
-import type { RandomAccessFile } from '../platform/files';
+import type { ReadableFile } from '../platform/files';
+import type { SalvagedFile } from '../platform/salvaged-file';
 import { BATCH_HEADER_BYTES, BATCH_MAGIC, type BatchHeader } from './batch';
 import {
   FLUSH_MARK_BYTES,
@@ -35,7 +36,7 @@ const STEP_BYTES = 64 * 1024;
 const BATCH_ALIGNMENT = 8;
 
 export async function analyzeTail(
-  file: RandomAccessFile,
+  file: ReadableFile,
   size: number,
   segmentId: Buffer,
   scan: Scan,
@@ -66,6 +67,14 @@ export function adjustForShortFile(
   };
 }
 
+/** Adjusts the analysis if the last flush or the place of the next mark is unreadable, which may hide whole flushes. */
+export function adjustForUnreadableSectors(analysis: TailAnalysis, scan: Scan, file: SalvagedFile): TailAnalysis {
+  const { lastMark, endPosition, end } = scan;
+  const nextMark = nextMarkPosition(lastMark ? lastMark.position + FLUSH_MARK_BYTES + lastMark.bytes : endPosition);
+  if (analysis.verdict !== 'cut' || !file.hasUnreadable(endPosition, nextMark + FLUSH_MARK_BYTES)) return analysis;
+  return { ...analysis, lostAcknowledged: end.index + Math.ceil((analysis.to - analysis.from) / BATCH_HEADER_BYTES) };
+}
+
 class TailAnalyzer {
   private readonly window: SegmentWindow;
   private readonly candidateWindow: SegmentWindow;
@@ -73,7 +82,7 @@ class TailAnalyzer {
   private readonly expectedIndex: number;
 
   constructor(
-    file: RandomAccessFile,
+    file: ReadableFile,
     private readonly size: number,
     private readonly segmentId: Buffer,
     private readonly scan: Scan,

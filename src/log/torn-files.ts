@@ -1,5 +1,5 @@
 import { basename, join } from 'node:path';
-import { isDiskFull, type RandomAccessFile } from '../platform/files';
+import { isDiskFull, type ReadableFile } from '../platform/files';
 import type { SegmentFiles } from './segment-files';
 
 /** The maximum number of copies of removed log bytes to keep. The oldest copies are deleted first. */
@@ -14,7 +14,7 @@ const COPY_NAME_PATTERN = /\.torn-(\d+)$/;
  */
 export async function keepCopyIfSpace(
   files: SegmentFiles,
-  source: RandomAccessFile,
+  source: ReadableFile,
   from: number,
   to: number,
 ): Promise<string | undefined> {
@@ -33,7 +33,7 @@ export async function keepCopyIfSpace(
  */
 export async function keepCopy(
   files: SegmentFiles,
-  source: RandomAccessFile,
+  source: ReadableFile,
   from: number,
   to: number,
 ): Promise<string | undefined> {

@@ -31,7 +31,10 @@ import { memberDetails } from './membership/introduction';
 import { JoinService } from './membership/join-service';
 import { LedgerGroups } from './groups/ledger-groups';
 import { NodeGroups } from './groups/node-groups';
-import { ClusterHealth } from './health/cluster-health';
+import { ClusterHealth, serveHealth } from './health/cluster-health';
+import { startupProblems } from './health/node-problems';
+import { NodeScrub } from './data/node-scrub';
+import type { DamagedFile } from '../log/file-repairs';
 import { Lifecycle } from './lifecycle';
 import { MembershipLoop } from './membership/membership-loop';
 import { loadNodeKey, type NodeKey, temporaryNodeKey } from './data/node-key';
@@ -63,7 +66,7 @@ import { WebhookDispatcher } from '../webhooks/webhook-dispatcher';
  * Overrides for parts of the node. Tests use them to simulate older versions and to set smaller file sizes and other
  * limits.
  */
-export interface ProgramParts extends Pick<GroupOptions, 'rules' | 'ids'> {
+export interface ProgramParts extends Pick<GroupOptions, 'rules' | 'ids' | 'scrubScheduler'> {
   /** If set, all data is kept in in-memory files of at most this total size, instead of in the data directory. */
   readonly memoryBytes?: number;
   /** If true, this node is the whole cluster, so it bootstraps without searching for other nodes. */
@@ -115,6 +118,8 @@ export class LedgerNode {
   private archiver: NodeArchiver | undefined;
   private stuckPartitions = (): readonly number[] => [];
   private health: ClusterHealth | undefined;
+  /** The damage that keeps a group from opening. */
+  private readonly startupDamage = new Map<number, DamagedFile>();
   private webhooks: WebhookDispatcher | undefined;
   private readonly spans: SpanExporter | undefined;
   private readonly tracer: NodeTracer | undefined;
@@ -184,6 +189,7 @@ export class LedgerNode {
       metricsText: () => this.metrics.text(),
       projection: () => this.projection,
       health: () => this.health,
+      startupProblems: () => startupProblems(config, [...this.startupDamage.values()]),
       archiveStatus: () => this.archiver?.status(),
       projectionStatus: () =>
         this.projection?.view() ?? { state: config.database.kind === 'off' ? 'off' : 'starting', lagRecords: 0 },
@@ -234,6 +240,7 @@ export class LedgerNode {
     const groups = (): GroupRuntime[] => (this.group ? [this.group, ...(this.groups?.all() ?? [])] : []);
     this.archiver = archive && createArchiver({ archive, config, data, transport: rpc.transport, groups, events });
     const addresses = new PeerAddresses(data.nodeId, rpc.transport);
+    this.serveHealth(data, rpc);
     const group = await this.unlessStopping(this.openGroup(data, rpc, gossip, addresses));
     this.openHealth(data, group, rpc, certificates);
     this.watchMemory(rpc);
@@ -492,6 +499,7 @@ export class LedgerNode {
       fatal: this.fatal,
       rules: this.rules,
       ids: this.parts.ids,
+      ...this.repairOptions(number),
       memoryShortage: this.memory.shortage,
       replayBudget: number < data.partitions ? this.replayBudget : undefined,
       signingKey: this.key?.privateKey,
@@ -653,13 +661,43 @@ export class LedgerNode {
     this.lifecycle.started('membership', () => loop.stop());
   }
 
+  private repairOptions(group: number): Pick<GroupOptions, 'archivedRuns' | 'scrubScheduler' | 'onStartupDamage'> {
+    return {
+      archivedRuns: this.archiver?.runsOf(group),
+      scrubScheduler: this.parts.scrubScheduler,
+      onStartupDamage: (damage) =>
+        void (damage ? this.startupDamage.set(group, damage) : this.startupDamage.delete(group)),
+    };
+  }
+
+  private serveHealth(data: DataDirectory, { transport }: RpcPort): void {
+    serveHealth(transport, data.clusterId, () => {
+      if (this.health || this.startupDamage.size === 0) return this.health?.ownReport();
+      return { problems: startupProblems(this.config, [...this.startupDamage.values()]), groups: [] };
+    });
+  }
+
+  private startScrub(data: DataDirectory, { space }: GroupRuntime): NodeScrub | undefined {
+    const { key, events, parts } = this;
+    if (!key || parts.memoryBytes !== undefined) return undefined;
+    const scrub = new NodeScrub({ data, key, events, isDiskFull: () => space.full });
+    this.lifecycle.started('scrub', scrub.start(parts.scrubScheduler ?? maintenanceTimers));
+    return scrub;
+  }
+
   private openHealth(data: DataDirectory, first: GroupRuntime, rpc: RpcPort, certificates: NodeCertificates): void {
+    const scrub = this.startScrub(data, first);
     const node = {
       config: this.config,
       cluster: this.backend.cluster,
       ledgerPartitions: data.partitions,
       groups: () => [first, ...(this.groups?.all() ?? [])],
       certificateExpiries: () => certificates.ends(),
+      damagedFiles: (): DamagedFile[] => [
+        ...(scrub?.damagedFiles ?? []),
+        ...this.startupDamage.values(),
+        ...node.groups().flatMap(({ repairs }) => repairs.list()),
+      ],
       stuckPartitions: () => this.stuckPartitions(),
       memory: () => this.memory.uses,
       webhookLags: () => this.webhooks?.lagTrends,

@@ -73,6 +73,7 @@ function groupMetricsOf(runtime: GroupRuntime): GroupMetrics {
     diverged: runtime.quarantine.reason === undefined ? 0 : 1,
     comparedIndex: runtime.stateMonitor.comparison.comparedIndex,
     damage: log.damage.count,
+    damagedFiles: runtime.repairs.found,
     prefetchMisses: machine.prefetchMisses,
     idsInMemory: machine.rowsInMemory,
     extrasInMemory: machine.extrasInMemory,

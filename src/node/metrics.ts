@@ -61,6 +61,7 @@ export interface GroupMetrics {
   readonly damage: number;
   readonly diverged: number;
   readonly comparedIndex: number;
+  readonly damagedFiles: number;
   readonly prefetchMisses: number;
   readonly idsInMemory: number;
   readonly extrasInMemory: number;
@@ -92,6 +93,11 @@ const GROUP_METRICS: readonly [field: GroupMetricName, name: string, help: strin
     'prefetchMisses',
     'ledger_prefetch_misses_total',
     'Reads of old rows that blocked a batch, because they were not prefetched.',
+  ],
+  [
+    'damagedFiles',
+    'ledger_damaged_files_total',
+    'Damaged or missing files found since the node started, including repaired ones.',
   ],
   ['segments', 'ledger_log_segments', 'Segment files of the log.'],
   ['term', 'ledger_raft_term', 'Current Raft term.'],

@@ -39,7 +39,7 @@ export class BoundedState {
   private rowsInMemory = 0;
 
   private constructor(
-    private readonly options: Omit<IdStoreOptions, 'fatal'>,
+    private readonly options: IdStoreOptions,
     group: number,
     /** The index of the snapshot that the caller must load into `machine`, or 0 if the replay starts without one. */
     readonly index: number,

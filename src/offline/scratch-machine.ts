@@ -28,7 +28,7 @@ export function inspectionMachine(files: FileSystem, snapshots: string): LedgerM
   return machineWith(IdStore.readOnly({ ...options, wanted: new WantedIds(options.seed) }), options.seed, 0);
 }
 
-export function idStoreOptions(files: FileSystem, snapshots: string): Omit<IdStoreOptions, 'fatal'> {
+export function idStoreOptions(files: FileSystem, snapshots: string): IdStoreOptions {
   const directory = join(dirname(snapshots), IDS_DIRECTORY);
   return { files, directory, seed: randomInt(SEED_RANGE), events: SILENT_LOGGER };
 }

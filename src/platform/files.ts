@@ -36,6 +36,8 @@ export interface RandomAccessFile {
   close(): Promise<void>;
 }
 
+export type ReadableFile = Pick<RandomAccessFile, 'path' | 'read' | 'size' | 'close'>;
+
 export interface FileSystem {
   /**
    * Opens a file.
@@ -86,6 +88,11 @@ export class FileSystemError extends Error {
 
 export function isMissing(error: unknown): boolean {
   return error instanceof FileSystemError && error.code === 'ENOENT';
+}
+
+/** Whether the disk could not read a sector. That loses data just as a wrong checksum does. */
+export function isUnreadable(error: unknown): boolean {
+  return error instanceof FileSystemError && error.code === 'EIO' && error.operation === 'read';
 }
 
 /** Deletes a file unless it is already missing. */

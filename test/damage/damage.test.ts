@@ -7,8 +7,6 @@ import { testSize } from '../support/test-size';
 
 /** Each seed takes a few seconds, mostly spent waiting. Use `./scripts/damage --cases 500` for nightly runs. */
 const SEEDS = [1, 2, 3].slice(0, testSize(2, 3));
-/** These seeds are tried until one of them corrupts a run that a snapshot refers to. */
-const SEEDS_OF_RUNS = Array.from({ length: 20 }, (_, i) => 8 + i);
 const MINUTES = 60_000;
 
 describe('one of three nodes, corrupted in one place while stopped', () => {
@@ -28,22 +26,5 @@ describe('one of three nodes, corrupted in one place while stopped', () => {
       expect(['whole', 'new node', 'ended, then whole', 'refused']).toContain(outcome);
     },
     5 * MINUTES,
-  );
-
-  test(
-    'detects corrupt id rows, which are read only on demand',
-    async () => {
-      const outcomes = new Set<string>();
-      for (const seed of SEEDS_OF_RUNS) {
-        const { damage, outcome } = await runCase(templates, seed, folder, 'npm test -- test/damage -t ids', 'run');
-        expect(damage.kind).toBe('run');
-        outcomes.add(outcome);
-        if (outcome === 'ended, then whole') break;
-        // A run written after the last snapshot is not referenced by any snapshot, so it is simply rebuilt at startup.
-        expect(outcome).toBe('whole');
-      }
-      expect(outcomes).toContain('ended, then whole');
-    },
-    10 * MINUTES,
   );
 });

@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import { credentials, makeClientConstructor, type Client } from '@grpc/grpc-js';
 import { freePorts } from '../../src/bench/free-ports';
 import { LedgerClient } from '../../src/client';
-import { nodeConfig } from '../../src/node/config/node-config';
+import { nodeConfig, type NodeConfig } from '../../src/node/config/node-config';
 import { mergeSources } from '../../src/node/config/sources';
-import { LedgerNode } from '../../src/node/ledger-node';
+import { LedgerNode, type ProgramParts } from '../../src/node/ledger-node';
 import { clientDefinition } from '../../src/proto/load';
 import { recordedEvents, type RecordedEvents } from '../node/recorded-events';
 
@@ -28,21 +28,30 @@ export class DamagedCluster {
   readonly members: (Member | undefined)[] = Array.from({ length: NODES }, () => undefined);
   /** Fatal errors of nodes that had started successfully. */
   readonly fatal: { readonly n: number; readonly error: unknown }[] = [];
+  /** These apply to the nodes that are started from now on. */
+  parts: ProgramParts = {};
+  moreFlags: Readonly<Record<string, string>> = {};
 
   private constructor(
     private readonly ports: readonly number[],
     readonly folder: string,
     private readonly flags: Readonly<Record<string, string>>,
+    private readonly sizes: Partial<NodeConfig>,
   ) {}
 
-  static async at(folder: string, flags: Readonly<Record<string, string>> = {}): Promise<DamagedCluster> {
+  /** @param sizes settings that are smaller than the flags allow */
+  static async at(
+    folder: string,
+    flags: Readonly<Record<string, string>> = {},
+    sizes: Partial<NodeConfig> = {},
+  ): Promise<DamagedCluster> {
     mkdirSync(folder, { recursive: true });
-    return new DamagedCluster(await freePorts(NODES * PORTS_PER_NODE), folder, flags);
+    return new DamagedCluster(await freePorts(NODES * PORTS_PER_NODE), folder, flags, sizes);
   }
 
   /** Returns a cluster with different folders but the same addresses, so that the stored peer addresses stay valid. */
   movedTo(folder: string): DamagedCluster {
-    return new DamagedCluster(this.ports, folder, this.flags);
+    return new DamagedCluster(this.ports, folder, this.flags, this.sizes);
   }
 
   dataDir(n: number): string {
@@ -68,9 +77,13 @@ export class DamagedCluster {
       'log-level': 'fatal',
       ...(bootstrap ? { bootstrap: true } : { 'start-join-addrs': others.map(gossip).join(',') }),
       ...this.flags,
+      ...this.moreFlags,
     };
-    const config = nodeConfig(mergeSources(flags, {}, undefined), false);
-    const node = new LedgerNode(config, events, (error) => this.fatal.push({ n, error }), { ids: FEW_IDS });
+    const config = { ...nodeConfig(mergeSources(flags, {}, undefined), false), ...this.sizes };
+    const node = new LedgerNode(config, events, (error) => this.fatal.push({ n, error }), {
+      ids: FEW_IDS,
+      ...this.parts,
+    });
     const started = node.start().then(
       () => undefined,
       (error: unknown) => error,

@@ -23,15 +23,22 @@ async function rotten(at: number): Promise<DamagedMember> {
   return member;
 }
 
+/** Creates a member with a trimmed log, whose peer has all entries but offers no snapshot. */
+async function withoutSnapshot(isPointed: boolean): Promise<DamagedMember> {
+  const member = await DamagedMember.make(batches.slice(10), boundaryAfter(batches[9]!), isPointed);
+  member.peer(2, batches, batches.length);
+  return member;
+}
+
 const scenarios: Record<string, Scenario> = {
   'segments set aside': { damaged: () => rotten(12), left: 8 },
   'all segments set aside': { damaged: () => rotten(1), left: 0 },
   'a new beginning, where the log continues a snapshot that is gone': {
-    damaged: () => DamagedMember.make(batches.slice(10), boundaryAfter(batches[9]!)),
+    damaged: () => withoutSnapshot(false),
     left: 0,
   },
   'a new beginning, where the pointer still names the snapshot that is gone': {
-    damaged: () => DamagedMember.make(batches.slice(10), boundaryAfter(batches[9]!), true),
+    damaged: () => withoutSnapshot(true),
     left: 0,
   },
 };

@@ -199,9 +199,14 @@ describe('the end of the log, at a clean stop', () => {
 describe('a trimmed log whose snapshot is missing', () => {
   const batches = chainOf(20);
 
-  test('is quarantined, and the node restarts empty and records the possible loss', async () => {
+  test('is quarantined only once a peer has all its entries, and the node records the possible loss', async () => {
     const member = await DamagedMember.make(batches.slice(10), boundaryAfter(batches[9]!));
+    member.peer(2, batches.slice(0, 19), 19);
+    member.onPause = () => {
+      if (member.pauses === 30) member.peer(3, batches, 0);
+    };
     const storage = await member.open();
+    expect(member.pauses).toBe(30);
     expect([storage.log.firstIndex, storage.log.lastIndex]).toEqual([1, 0]);
     expect(storage.mayHaveLost).toEqual({ index: 20, term: TERM });
     expect(storage.snapshotMeta).toMatchObject({ index: 0, configuration: { voters: [] } });

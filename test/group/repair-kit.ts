@@ -147,6 +147,7 @@ export class DamagedMember {
       },
       pause: async () => {
         this.pauses += 1;
+        if (this.pauses > 100_000) throw new Error('The member waits for ever.');
         this.onPause();
       },
     };

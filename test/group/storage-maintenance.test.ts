@@ -51,6 +51,7 @@ async function keep(flags: StorageFlags): Promise<Kept> {
     snapshotter,
     unread,
     scheduler: clock,
+    scrubPasses: [(pace) => log.scrubPass(pace)],
     events: kit.events,
     logMicros: () => clock.wallMicros(),
     appliedIndex: () => kit.applied,
@@ -213,16 +214,18 @@ describe('retention by age', () => {
 });
 
 describe('the scrub of a node', () => {
-  test('reports damage once, with the file, the byte and advice', async () => {
+  test('runs regularly, and reports damage once', async () => {
     const { kit, clock, maintenance, write } = await keep({ segmentBytes: 4_096 });
     for (let n = 0; n < 8; n++) {
       await write(3);
       await clock.pass(1, 1);
     }
     const { path } = kit.storage.log.segmentViews()[1]!;
+    const found: string[] = [];
+    kit.storage.log.damage.subscribe(({ file }) => found.push(file));
     kit.files.inode(path).rot(900, 1);
     await clock.pass(MINUTE, 120);
-    expect(kit.events.of('error')).toMatchObject([{ fields: { file: path } }]);
+    expect(found).toEqual([path]);
     expect(kit.storage.log.damage.count).toBe(1);
     await maintenance.stop();
     await clock.pass(MINUTE);

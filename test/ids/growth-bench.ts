@@ -74,7 +74,7 @@ async function measure(directory: string, orders: number, write: (text: string) 
   };
   const events = { debug: () => undefined, info: () => undefined, warn: fatal, error: fatal };
   const { maker } = RunThread.defaultStoreOptions;
-  const ids = await IdStore.open({ files: new NodeFiles(), directory, seed: 1, events, fatal, maker });
+  const ids = await IdStore.open({ files: new NodeFiles(), directory, seed: 1, events, maker });
   const machine = new LedgerMachine({ write: () => undefined, sync: () => Promise.resolve() }, 1, undefined, ids);
   machine.isOnlyPartition = () => true;
   const chain = new BatchChain();

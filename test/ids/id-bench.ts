@@ -10,7 +10,7 @@ import { runBytes, runFile, type RunName } from '../../src/ids/run-format';
 import { writeIndex } from '../../src/ids/index-writer';
 import { writeRun } from '../../src/ids/run-writer';
 import type { Attachment } from '../../src/raft/snapshot';
-import { notFatal, recordedEvents } from '../node/recorded-events';
+import { recordedEvents } from '../node/recorded-events';
 
 const SEED = 0x1d5;
 const BATCH = 8_190;
@@ -69,7 +69,7 @@ export class IdBench {
       const runs = await this.write();
       const secondsToWrite = seconds(began);
       const events = recordedEvents();
-      const options = { files: this.files, directory: this.folder, seed: SEED, events, fatal: notFatal };
+      const options = { files: this.files, directory: this.folder, seed: SEED, events };
       const store = await IdStore.open(options);
       const unmerged = await store.restore(runs);
       this.progress(`${unmerged.indexList.length} indexes are open`);

@@ -9,6 +9,7 @@ import {
   parseRunFileName,
   sealBlock,
 } from '../../src/ids/run-format';
+import { runsOnDisk } from '../../src/ids/run-copies';
 import { SnapshotError } from '../../src/raft/snapshot';
 import { until } from '../projection/until';
 import { WrittenRuns } from './id-kit';
@@ -21,6 +22,11 @@ function flip(written: WrittenRuns, name: string, position: number): void {
 
 function indexOf(written: WrittenRuns, at: number): string {
   return indexFile(parseRunFileName(written.attachments[at]!.name)!);
+}
+
+/** The same seed gives the same rows, whatever the sizes of the runs. */
+async function addPeer(written: WrittenRuns, seed: number, sizes: number[]): Promise<void> {
+  written.copies.push(runsOnDisk((await WrittenRuns.make(seed, sizes)).files, '/ids'));
 }
 
 const everything = (written: WrittenRuns): Uint32Array => written.idsOf(written.rows.map((_, row) => row));
@@ -49,34 +55,60 @@ describe('damage to ids', () => {
     expect(written.files.openFiles).toBe(0);
   });
 
-  test('in rows is reported with file and byte, and the file is quarantined so that the next startup works', async () => {
+  test('in rows makes a batch wait, without a change of the file, until a good copy appears', async () => {
     const written = await WrittenRuns.make(1, [2, 1]);
     const [run] = written.attachments;
     flip(written, run!.name, RUN_HEADER_BYTES + BLOCK_BYTES + 77);
+    const damaged = Buffer.from(written.files.inode(written.path(run!.name)).bytes);
     const store = await written.open();
+    const waiting = store.lookUp(written.idsOf([3, 100]));
+    await until('the block is named', () =>
+      store.repairs.list().some(({ problem }) => problem.includes('no good copy of rows 64 to 127')),
+    );
     // Rows in the intact block and in the other run are still found.
     expect(await store.lookUp(written.idsOf([0, 63, 130]))).toHaveLength(3);
-    const failed = store.lookUp(written.idsOf([3, 100]));
-    await expect(failed).rejects.toMatchObject({
-      name: 'IdFileDamageError',
-      file: written.path(run!.name),
-      position: RUN_HEADER_BYTES + BLOCK_BYTES,
-    });
-    expect(() => store.archive.readRow(100)).toThrow();
+    expect(written.files.inode(written.path(run!.name)).bytes).toEqual(damaged);
+    await addPeer(written, 1, [2, 1]);
+    expect(await waiting).toHaveLength(2);
+    expect(store.repairs.list()).toEqual([]);
     await store.stop();
-    expect(written.files.namesIn('/ids')).toContain(`${run!.name}.damaged`);
-    await expect(written.open()).rejects.toMatchObject({ name: 'SnapshotError', code: 'DAMAGED' });
+    expect(written.files.openFiles).toBe(0);
   });
 
-  test('in rows that is found while their damaged index is rebuilt also quarantines the rows', async () => {
+  test('in rows and in their index is repaired', async () => {
     const written = await WrittenRuns.make(1, [2, 1]);
-    const [run] = written.attachments;
-    flip(written, run!.name, RUN_HEADER_BYTES + 77);
+    flip(written, written.attachments[0]!.name, RUN_HEADER_BYTES + 77);
     flip(written, indexOf(written, 0), INDEX_BLOCK_BYTES + 77);
+    await addPeer(written, 1, [2, 1]);
     const store = await written.open();
-    await expect(store.lookUp(written.idsOf([3, 100]))).rejects.toMatchObject({ file: written.path(run!.name) });
+    expect(await store.lookUp(everything(written))).toHaveLength(192);
     await store.stop();
-    expect(written.files.namesIn('/ids')).toContain(`${run!.name}.damaged`);
+  });
+
+  test('at any byte of a run is repaired from a peer whose runs begin at other rows', async () => {
+    const written = await WrittenRuns.make(1, [1, 2]);
+    await addPeer(written, 1, [2, 1]);
+    const { name, bytes } = written.attachments[1]!;
+    const intact = Buffer.from(written.files.inode(written.path(name)).bytes);
+    for (let position = 4; position < bytes; position += 97) {
+      flip(written, name, position);
+      const store = await written.open();
+      expect(await store.lookUp(everything(written))).toHaveLength(192);
+      await store.stop();
+      expect(written.files.afterPowerLoss('nothing').inode(written.path(name)).bytes.equals(intact)).toBe(true);
+    }
+  });
+
+  test('is never repaired with the rows of another history, although their checksums match', async () => {
+    const written = await WrittenRuns.make(1, [2]);
+    const { name } = written.attachments[0]!;
+    flip(written, name, RUN_HEADER_BYTES + BLOCK_BYTES + 77);
+    const damaged = Buffer.from(written.files.inode(written.path(name)).bytes);
+    await addPeer(written, 2, [2]);
+    const store = await written.open();
+    await expect(store.lookUpForQuery(written.idsOf([100]))).rejects.toMatchObject({ reason: 'IDS_DAMAGED' });
+    await store.stop();
+    expect(written.files.inode(written.path(name)).bytes).toEqual(damaged);
   });
 
   test('in extras is reported with file and byte by lookups, reads and full scans', async () => {
@@ -98,16 +130,9 @@ describe('damage to ids', () => {
     const store = await written.open();
     expect(await store.lookUp(written.idsOf([near, bare, 130]))).toHaveLength(3);
     expect(() => store.archive.readExtras(far)).toThrow(expect.objectContaining({ reason: 'IDS_DAMAGED' }) as Error);
-    await until('the process ends', () => written.fatal.length > 0);
-    expect(written.fatal).toEqual([expect.objectContaining(place)]);
+    await expect(store.receiver.check(run!.name)).rejects.toMatchObject({ code: 'DAMAGED', cause: place });
+    await expect(store.lookUpForQuery(written.idsOf([far]))).rejects.toMatchObject({ cause: place });
     await store.stop();
-
-    await written.files.rename(`${place.file}.damaged`, place.file);
-    const again = await written.open();
-    await expect(again.receiver.check(run!.name)).rejects.toMatchObject({ code: 'DAMAGED', cause: place });
-    await expect(again.lookUp(written.idsOf([far]))).rejects.toMatchObject({ name: 'IdFileDamageError', ...place });
-    await again.stop();
-    expect(written.files.namesIn('/ids')).toContain(`${run!.name}.damaged`);
   });
 
   test('a full scan detects extras that do not directly follow those of the previous rows', async () => {
@@ -130,6 +155,7 @@ describe('damage to ids', () => {
     const inode = written.files.inode(written.path(run!.name));
     const header = Buffer.from(inode.bytes.subarray(0, RUN_HEADER_BYTES));
     header.writeUInt16LE(3, 4);
+    header.writeUInt32LE(20, 12);
     header.writeUInt32LE(crc32(header.subarray(12)), 8);
     inode.write(header, 0);
     await expect(written.open()).rejects.toThrow(/was written by a newer program/);
@@ -137,7 +163,7 @@ describe('damage to ids', () => {
     expect(written.files.openFiles).toBe(0);
   });
 
-  test('in rows that a read finds is reported with file and byte, and stops the process', async () => {
+  test('in rows that a read finds is reported with file and byte, and repaired afterwards', async () => {
     const written = await WrittenRuns.make(1, [2, 1]);
     const [run] = written.attachments;
     flip(written, run!.name, RUN_HEADER_BYTES + BLOCK_BYTES + 77);
@@ -148,15 +174,13 @@ describe('damage to ids', () => {
       message: expect.stringContaining(run!.name) as string,
     };
     expect(() => store.archive.readRow(100)).toThrow(expect.objectContaining(refusal) as Error);
-    await until('the process ends', () => written.fatal.length > 0);
-    const position = RUN_HEADER_BYTES + BLOCK_BYTES;
-    expect(written.fatal).toEqual([expect.objectContaining({ file: written.path(run!.name), position })]);
-    expect(written.files.namesIn('/ids')).toContain(`${run!.name}.damaged`);
-    expect(() => store.archive.readRow(30)).toThrow(expect.objectContaining(refusal) as Error);
+    await addPeer(written, 1, [2, 1]);
+    await until('the run is repaired', () => store.repairs.list().length === 0);
+    expect(store.archive.readRow(100)).toEqual(written.rows[100]);
     await store.stop();
   });
 
-  test('in rows that a read-only lookup finds is reported, and also stops the process', async () => {
+  test('in rows that a read-only lookup finds is reported', async () => {
     const written = await WrittenRuns.make(1, [2, 1]);
     const [run] = written.attachments;
     flip(written, run!.name, RUN_HEADER_BYTES + BLOCK_BYTES + 77);
@@ -165,7 +189,7 @@ describe('damage to ids', () => {
     expect(await store.lookUpForQuery(new Uint32Array(0))).toEqual([]);
     const refusal = { reason: 'IDS_DAMAGED', message: expect.stringContaining(run!.name) as string };
     await expect(store.lookUpForQuery(written.idsOf([100]))).rejects.toMatchObject(refusal);
-    expect(written.fatal).toEqual([expect.objectContaining({ file: written.path(run!.name) })]);
+    expect(store.repairs.list()).toEqual([expect.objectContaining({ file: written.path(run!.name) })]);
     await store.stop();
   });
 
@@ -184,7 +208,6 @@ describe('damage to ids', () => {
         return false;
       }
     });
-    expect(written.fatal).toEqual([]);
     await store.stop();
   });
 
@@ -209,15 +232,16 @@ describe('damage to ids', () => {
     await expect(written.open()).rejects.toThrow(/does not continue/);
   });
 
-  test('rows that a peer reports as damaged are checked locally, and renamed if they are damaged', async () => {
+  test('rows that a peer reports as damaged are checked locally, and repaired if they are damaged', async () => {
     const written = await WrittenRuns.make(2, [1, 1]);
     const store = await written.open();
     const [first, second] = written.attachments.map(({ name }) => name) as [string, string];
     written.files.inode(written.path(second)).rot(300, 1);
-    await store.receiver.recheck(first);
-    await expect(store.receiver.recheck(second)).rejects.toThrow(IdFileDamageError);
-    expect(written.files.namesIn('/ids')).toEqual(expect.arrayContaining([first, `${second}.damaged`]));
-    expect(written.files.namesIn('/ids')).not.toContain(second);
+    await addPeer(written, 2, [1, 1]);
+    await store.receiver.check(first);
+    await expect(store.receiver.check(second)).rejects.toMatchObject({ code: 'DAMAGED' });
+    expect(await store.repairs.wait(written.path(second))).toBe(true);
+    await store.receiver.check(second);
     await store.stop();
   });
 
@@ -233,7 +257,7 @@ describe('damage to ids', () => {
     await store.stop();
   });
 
-  test('unused and half-written files are removed', async () => {
+  test('unused indexes and half-written files are removed, but a run that may be the last copy stays', async () => {
     const written = await WrittenRuns.make(2, [1, 1, 1]);
     const last = written.attachments.pop()!;
     const half = await written.files.open(written.path('192-64.rows.tmp'), 'create');
@@ -244,7 +268,7 @@ describe('damage to ids', () => {
     expect(written.files.namesIn('/ids')).toContain(last.name);
     await store.removeOrphans(new Set());
     const kept = written.attachments.flatMap((one, at) => [one.name, indexOf(written, at)]);
-    expect(written.files.namesIn('/ids').sort()).toEqual(kept.sort());
+    expect(written.files.namesIn('/ids').sort()).toEqual([...kept, last.name].sort());
     await store.stop();
   });
 });

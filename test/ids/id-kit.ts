@@ -1,6 +1,7 @@
 import { idDamageError } from '../../src/group/storage/group-storage';
 import { CHAIN_ROWS, chainStart } from '../../src/ledger/tables/row-chain';
 import { Row, TRANSFER_WORDS } from '../../src/ledger/tables/transfer-row';
+import type { RunCopies } from '../../src/ids/run-copies';
 import { IdStore } from '../../src/ids/id-store';
 import { writeIndex } from '../../src/ids/index-writer';
 import { runBytes, runFile } from '../../src/ids/run-format';
@@ -24,7 +25,8 @@ export class WrittenRuns {
   readonly events = recordedEvents();
   readonly attachments: Attachment[] = [];
   /** Errors that would have terminated the process. */
-  readonly fatal: unknown[] = [];
+  /** The places from which damaged runs are repaired. */
+  readonly copies: RunCopies[] = [];
   /** The words of every row, by row number. */
   readonly rows: Uint32Array[] = [];
   /** The extras of every row. */
@@ -54,16 +56,18 @@ export class WrittenRuns {
 
   async open(): Promise<IdStore> {
     const { files, events } = this;
-    const fatal = (error: unknown): void => void this.fatal.push(error);
     const store = await IdStore.open({
       files,
       directory: DIRECTORY,
       seed: SEED,
       events,
-      fatal,
+      copies: () => this.copies,
       queryError: idDamageError,
     });
-    await store.restore(this.attachments);
+    await store.restore(this.attachments).catch(async (error: unknown) => {
+      await store.stop();
+      throw error;
+    });
     return store;
   }
 

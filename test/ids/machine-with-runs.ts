@@ -6,7 +6,7 @@ import { IdStore, type IdStoreOptions } from '../../src/ids/id-store';
 import { LedgerMachine } from '../../src/group/ledger-machine';
 import { type BatchChain } from '../support/batch-chain';
 import { FaultyFiles } from '../support/faulty-files';
-import { notFatal, recordedEvents } from '../node/recorded-events';
+import { recordedEvents } from '../node/recorded-events';
 
 const FOLDER = '/ids';
 const NOWHERE = { write: () => undefined, sync: async () => undefined };
@@ -29,7 +29,7 @@ export class MachineWithRuns {
     seed = 7,
   ): Promise<MachineWithRuns> {
     const events = recordedEvents();
-    const ids = await IdStore.open({ files, directory: FOLDER, seed, events, fatal: notFatal, ...options });
+    const ids = await IdStore.open({ files, directory: FOLDER, seed, events, ...options });
     return new MachineWithRuns(files, ids, new LedgerMachine(NOWHERE, seed, undefined, ids));
   }
 

@@ -1,6 +1,6 @@
 import { FileSystemError } from '../../src/platform/files';
 import type { LogDamage } from '../../src/log/log-errors';
-import type { LogScrub } from '../../src/log/log-scrub';
+import { Scrub, SCRUB_STEP_BYTES } from '../../src/log/scrub';
 import type { SegmentedLog } from '../../src/log/segmented-log';
 import { BatchChain } from '../support/batch-chain';
 import { FaultyFiles } from '../support/faulty-files';
@@ -9,10 +9,15 @@ import { DIRECTORY, openLog } from './crash-kit';
 interface Scrubbed {
   readonly files: FaultyFiles;
   readonly log: SegmentedLog;
-  readonly scrub: LogScrub;
+  readonly scrub: Scrub;
   readonly found: LogDamage[];
   readonly failed: unknown[];
   busy: boolean;
+}
+
+/** Counts every read as a whole step, because these segments are tiny. */
+function scrubOf(log: SegmentedLog, busy: () => boolean, onFailed: (error: unknown) => void): Scrub {
+  return new Scrub({ passes: [(pace) => log.scrubPass(() => pace(SCRUB_STEP_BYTES))], busy, onFailed });
 }
 
 /** Creates a log of several segments with no entries left in the cache. */
@@ -25,14 +30,15 @@ async function prepare(): Promise<Scrubbed> {
   const failed: unknown[] = [];
   log.damage.subscribe((damage) => found.push(damage));
   const prepared = { files, log, found, failed, busy: false };
-  const scrub = log.scrub(
+  const scrub = scrubOf(
+    log,
     () => prepared.busy,
     (error) => failed.push(error),
   );
   return Object.assign(prepared, { scrub });
 }
 
-async function tick(scrub: LogScrub, times = 1): Promise<void> {
+async function tick(scrub: Scrub, times = 1): Promise<void> {
   for (let n = 0; n < times; n++) {
     scrub.tick();
     await new Promise((resolve) => setImmediate(resolve));
@@ -40,7 +46,7 @@ async function tick(scrub: LogScrub, times = 1): Promise<void> {
 }
 
 /** Ticks until a whole pass is done. */
-async function pass(scrub: LogScrub): Promise<void> {
+async function pass(scrub: Scrub): Promise<void> {
   const { passes } = scrub;
   for (let n = 0; n < 8_000 && scrub.passes === passes; n++) await tick(scrub);
   expect(scrub.passes).toBe(passes + 1);
@@ -111,7 +117,8 @@ describe('the scrub', () => {
   test('does not take entries that are still being written for damage', async () => {
     const files = new FaultyFiles();
     const log = await openLog(files, { cacheBytes: 0 });
-    const scrub = log.scrub(
+    const scrub = scrubOf(
+      log,
       () => false,
       (error) => expect(error).toBeUndefined(),
     );
@@ -123,7 +130,7 @@ describe('the scrub', () => {
     }
     expect(scrub.steps).toBeGreaterThan(0);
     expect(log.damage.count).toBe(0);
-    scrub.stop();
+    await scrub.stop();
     await log.close();
   });
 
@@ -161,7 +168,7 @@ describe('the scrub', () => {
     await pass(scrub);
     expect({ found, failed }).toEqual({ found: [], failed: [] });
     await tick(scrub);
-    scrub.stop();
+    await scrub.stop();
     await log.close();
     expect(files.openFiles).toBe(0);
     expect(files.namesIn(DIRECTORY).length).toBeGreaterThan(0);
@@ -180,4 +187,18 @@ describe('the scrub', () => {
     expect(log.damage.count).toBe(1);
     await log.close();
   });
+});
+
+test('a long pass reads a step per tick, and does not delay the pass over another kind of file', async () => {
+  const read = [0, 0];
+  const passes = [1_000, 3].map((steps, kind) => (pace: (bytes: number) => Promise<void>) => [
+    async () => {
+      for (; read[kind]! < 4 * steps; read[kind]! += 1) await pace(SCRUB_STEP_BYTES / 4);
+    },
+  ]);
+  const scrub = new Scrub({ passes, busy: () => false, onFailed: (error) => expect(error).toBeUndefined() });
+  await tick(scrub, 10);
+  expect(scrub.passes).toBe(1);
+  expect(read[0]! + read[1]!).toBeLessThanOrEqual(4 * 10);
+  await scrub.stop();
 });

@@ -18,6 +18,7 @@ const GROUP: GroupMetrics = {
   diverged: 1,
   comparedIndex: 512,
   idsInMemory: 31,
+  damagedFiles: 0,
   prefetchMisses: 0,
   extrasInMemory: 1024,
 };

@@ -9,12 +9,6 @@ export interface CorruptByte {
   readonly value: number;
 }
 
-/**
- * The server quarantines such a file when it detects corruption, and then exits. Only the next start runs without the
- * file.
- */
-const ROWS_FILE = /\.rows$/;
-
 interface Harm {
   /** For each group, the highest index that may have been on the machine's disk. */
   readonly upTo: readonly number[];
@@ -27,6 +21,8 @@ interface Harm {
  */
 export class DamageTracker {
   private readonly hurt = new Map<SimNode, Harm>();
+  /** Until all replicas have repaired their blocks, any further loss could take the last good copy of one. */
+  isHurtEverywhere = false;
   private readonly everHurt = new Set<SimNode>();
   private readonly abandoned = new Set<GroupMember>();
 
@@ -62,7 +58,7 @@ export class DamageTracker {
   mayHurt(node: SimNode): boolean {
     const { nodes, configurations, spread } = this.world;
     this.look();
-    if (nodes.some(({ duty }) => duty === 'leaving')) return false;
+    if (this.isHurtEverywhere || nodes.some(({ duty }) => duty === 'leaving')) return false;
     const tolerated = Math.min(spread ? 1 : Infinity, ...configurations().flat().map(spare));
     return this.hurt.has(node) || this.hurt.size + 1 <= tolerated;
   }
@@ -82,16 +78,10 @@ export class DamageTracker {
   }
 
   /**
-   * Called when a process has opened a group. From then on it no longer depends on group files that have been removed.
+   * Called when a process has opened a group.
    */
   opened(node: SimNode, group: number, mayHaveLost: boolean): void {
     if (!mayHaveLost) this.abandoned.delete(node.members[group]!);
-    const harm = this.hurt.get(node);
-    if (!harm) return;
-    const wrong = harm.wrong.filter(
-      (byte) => !byte.path.includes(`/groups/${group}/`) || !ROWS_FILE.test(byte.path) || isOnDisk(node, byte),
-    );
-    this.hurt.set(node, { ...harm, wrong });
   }
 
   /** Removes the machines that have fully recovered. */
@@ -101,6 +91,7 @@ export class DamageTracker {
       this.hurt.delete(node);
       for (const member of node.members) if (!this.holds(node, member.group)) this.abandoned.add(member);
     }
+    if (this.hurt.size === 0) this.isHurtEverywhere = false;
   }
 
   private holds({ name }: SimNode, group: number): boolean {
@@ -115,7 +106,8 @@ export class DamageTracker {
     for (const { group, running } of held) {
       if (!running || running.replica.appliedIndex < upTo[group]! || running.replica.status().mayHaveLost) return false;
     }
-    if (wrong.some((byte) => ROWS_FILE.test(byte.path) || isOnDisk(node, byte))) return false;
+    if (wrong.some((byte) => isOnDisk(node, byte))) return false;
+    if (held.some(({ running }) => running!.storage.repairs.list().length > 0)) return false;
     // A node may learn late that it was removed, but it cannot become a member again without knowing.
     return held
       .flatMap(({ group }) => configurations[group]!)

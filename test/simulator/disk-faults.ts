@@ -1,5 +1,8 @@
 import type { Place } from '../support/faulty-files';
-import { dirname } from 'node:path';
+import { basename, dirname } from 'node:path';
+import { BLOCK_BYTES, BLOCK_ROWS, blockPosition, parseRunFileName } from '../../src/ids/run-format';
+import { BATCH_HEADER_BYTES, BATCH_MAGIC, readHeader } from '../../src/log/batch';
+import { FLUSH_MARK_MAGIC } from '../../src/log/flush-mark';
 import { SEGMENT_HEADER_BYTES } from '../../src/log/segment-header';
 import { SECTOR_BYTES } from '../support/faulty-inode';
 import { FaultInjector } from './fault-injector';
@@ -27,6 +30,34 @@ export class DiskFaults extends FaultInjector {
       this.targets.trace.add(node.name, `byte ${position} of ${path} is ${value} now`);
     }
     this.report(node.name, node.life ? 'bits flipped while it runs' : 'bits flipped at rest');
+  }
+
+  /** Damages a log entry and a block of rows on every replica of a group. No two replicas lose the same one. */
+  rotEverywhere(): void {
+    const { damage, trace } = this.targets;
+    const { group } = this.anyGroup();
+    const nodes = this.inService.filter(({ members }) => members[group]!.running);
+    if (nodes.length < 3 || !damage.isWhole || !nodes.every((node) => node.duty === 'serving' && damage.mayHurt(node)))
+      return;
+    for (const blocksOf of [committedEntries, rowBlocks]) {
+      const blocks = nodes.map((node) => blocksOf(node, group));
+      const shared = [...blocks[0]!.keys()].filter((key) => blocks.every((own) => own.has(key)));
+      if (shared.length < nodes.length) continue;
+      for (const [i, node] of nodes.entries()) {
+        const {
+          path,
+          position: start,
+          bytes,
+        } = blocks[i]!.get(shared.splice(this.random.below(shared.length), 1)[0]!)!;
+        const [position, mask] = [start + this.random.below(bytes), 1 << this.random.below(8)];
+        const value = node.disk.inode(path).byteAt(position)! ^ mask;
+        damage.hurts(node, [{ path, position, value }]);
+        node.disk.inode(path).rot(position, mask);
+        trace.add(node.name, `byte ${position} of ${path} is ${value} now`);
+      }
+      damage.isHurtEverywhere = true;
+      this.report('all', blocksOf === rowBlocks ? 'rows damaged on all replicas' : 'log damaged on all replicas');
+    }
   }
 
   /** Stops a machine and corrupts its last log write, so that no later durable entry reveals the corruption. */
@@ -106,4 +137,40 @@ export class DiskFaults extends FaultInjector {
     const { nodes, damage } = this.targets;
     return this.any(nodes.filter((node) => node.duty === 'serving' && node.id !== '' && damage.mayHurt(node)));
   }
+}
+
+type Blocks = Map<number, Place & { readonly bytes: number }>;
+
+/** The applied entries by index. The last two flushes are left out, because a crash can make either the end of the log. */
+function committedEntries(node: SimNode, group: number): Blocks {
+  const { storage, replica } = node.members[group]!.running!;
+  const flushes: Blocks[] = [];
+  for (const { path } of storage.log.segmentViews()) {
+    const bytes = node.disk.find(path)?.bytes ?? Buffer.alloc(0);
+    for (let position = SEGMENT_HEADER_BYTES; position + BATCH_HEADER_BYTES <= bytes.length;) {
+      const magic = bytes.readUInt32LE(position);
+      const header = magic === BATCH_MAGIC ? readHeader(bytes, position) : undefined;
+      if (magic === FLUSH_MARK_MAGIC) flushes.push(new Map());
+      if (header && header.index <= replica.appliedIndex)
+        flushes.at(-1)?.set(header.index, { path, position, bytes: header.length });
+      position += header?.length ?? 8;
+    }
+  }
+  return new Map(
+    flushes
+      .filter(({ size }) => size > 0)
+      .slice(0, -2)
+      .flatMap((flush) => [...flush]),
+  );
+}
+
+/** The blocks of the runs, by their first row. */
+function rowBlocks({ disk }: SimNode, group: number): Blocks {
+  const blocks: Blocks = new Map();
+  for (const path of disk.paths().filter((name) => name.includes(`/groups/${group}/`))) {
+    const { first = 0, count = 0 } = parseRunFileName(basename(path)) ?? {};
+    for (let row = 0; row < count; row += BLOCK_ROWS)
+      blocks.set(first + row, { path, position: blockPosition(row), bytes: BLOCK_BYTES });
+  }
+  return blocks;
 }

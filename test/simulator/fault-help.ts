@@ -29,6 +29,7 @@ const DESCRIPTIONS: Record<FaultKind, string> = {
   doubt: 'Gossip wrongly reports a node as failed.',
   upgrade: 'A node is upgraded or downgraded.',
   rot: 'Bits flip in any file.',
+  'rot-everywhere': 'Bits flip on every replica of a group, each in another log entry and another block of rows.',
   'rot-at-the-end': 'Bits flip in the last write to the log.',
   'misdirected-write': 'A write goes to the wrong position or file.',
   ambush: 'A process crashes just before a chosen file operation.',

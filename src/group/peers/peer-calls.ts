@@ -52,6 +52,8 @@ export const PEER_CALLS = {
   attachmentFinish: 17,
   /** Sends the heartbeat of a consumer member to the leader of group 0, see ConsumerSessions. */
   consumerHeartbeat: 18,
+  /** Reads a run or a snapshot for a node that repairs its own; see peer-files.ts. */
+  files: 67,
   /** Gets a node's state checks, see StateComparison. */
   checks: 20,
   /** Bootstrap members use these two calls to agree on the initial cluster. */

@@ -4,12 +4,15 @@
  *
  * The request is JSON with the first and the last index. The response starts with three u64: the first index, last
  * index and commit index of the responder's log. The batches follow, starting at the requested index. If the log
- * doesn't have the entry at that index, the response contains no batches.
+ * doesn't have the entry at that index, the response contains no batches. If the batches were salvaged from
+ * the files of a closed or damaged log, all three numbers are 0.
  */
 import { z } from 'zod';
 import { BatchFormatError, readHeader, verifyBatch } from '../../log/batch';
-import { LogRangeError } from '../../log/log-errors';
+import { LogDamageError, LogRangeError } from '../../log/log-errors';
 import type { LogStore } from '../../log/log-store';
+import type { WantedEntries } from '../../log/segment-salvage';
+import { CallError } from '../../raft/transport';
 import { decodeBody, encodeJson, PeerBodyError } from './peer-calls';
 
 /**
@@ -34,17 +37,34 @@ export function encodeEntriesRequest(from: number, to: number): Buffer {
   return encodeJson({ from, to });
 }
 
+/** Reads intact entries from the files of the log; see `salvageEntries`. */
+export type Salvage = (wanted: WantedEntries) => Promise<readonly Buffer[]>;
+
 /**
- * Answers a peer's request for log entries (PEER_CALLS.entries). Rejects with LogDamageError if this node's log is
- * corrupt as well.
+ * Answers a peer's request for log entries (PEER_CALLS.entries). Rejects if this node cannot tell yet whether it will
+ * have the first entry, because its copy is damaged too or its log is not open. The peer then keeps waiting.
+ * @param log undefined while this node is still opening or repairing its log
  */
-export async function serveEntries(log: LogStore, commit: number, body: Buffer): Promise<Buffer> {
+export async function serveEntries(
+  log: LogStore | undefined,
+  commit: number,
+  body: Buffer,
+  salvage?: Salvage,
+): Promise<Buffer> {
   const { from, to } = decodeBody(ENTRIES_REQUEST_SCHEMA, body);
+  // The commit index comes first, because entries that are read later are then certainly the committed ones.
+  const knownCommit = log ? Math.min(await knownCommitIndex(log, commit), log.lastIndex) : 0;
+  const batches = log && (await readRange(log, from, to));
+  const salvaged = batches?.length ? [] : ((await salvage?.({ from, to, maxBytes: MAX_RESPONSE_BYTES })) ?? []);
+  if (salvaged.length > 0) return encodeEntries({ firstIndex: 0, lastIndex: 0, commit: 0, batches: salvaged });
+  if (log && batches)
+    return encodeEntries({ firstIndex: log.firstIndex, lastIndex: log.lastIndex, commit: knownCommit, batches });
+  throw new CallError('UNAVAILABLE', 'DAMAGED', `this node has no intact copy of entry ${from} now`, { sent: true });
+}
+
+function encodeEntries({ firstIndex, lastIndex, commit, batches }: PeerEntries): Buffer {
   const head = Buffer.alloc(RESPONSE_HEADER_BYTES);
-  head.writeBigUInt64LE(BigInt(log.firstIndex), 0);
-  head.writeBigUInt64LE(BigInt(log.lastIndex), 8);
-  head.writeBigUInt64LE(BigInt(Math.min(await knownCommitIndex(log, commit), log.lastIndex)), 16);
-  const batches = from < log.firstIndex || from > log.lastIndex ? [] : await readRange(log, from, to);
+  [firstIndex, lastIndex, commit].forEach((number, i) => head.writeBigUInt64LE(BigInt(number), 8 * i));
   return Buffer.concat([head, ...batches]);
 }
 
@@ -53,18 +73,20 @@ export async function serveEntries(log: LogStore, commit: number, body: Buffer):
  * yet, so the commit index stored in the newest batch serves as a lower bound.
  */
 async function knownCommitIndex(log: LogStore, commit: number): Promise<number> {
-  const lastBatch =
-    log.lastIndex < log.firstIndex ? undefined : (await readRange(log, log.lastIndex, log.lastIndex))[0];
+  const lastBatch = (await readRange(log, log.lastIndex, log.lastIndex))?.[0];
   return lastBatch ? Math.max(commit, readHeader(lastBatch).commitIndex) : commit;
 }
 
-async function readRange(log: LogStore, from: number, to: number): Promise<readonly Buffer[]> {
+/** Returns undefined if the log is damaged at these entries or shortly after them. */
+async function readRange(log: LogStore, from: number, to: number): Promise<readonly Buffer[] | undefined> {
+  if (from < log.firstIndex || from > log.lastIndex) return [];
   try {
-    const batches = await log.read(from, MAX_RESPONSE_BYTES);
+    const batches = await log.read(from, from === to ? 1 : MAX_RESPONSE_BYTES);
     return batches.slice(0, Math.max(0, to - from + 1));
   } catch (error) {
     // Retention dropped the entries during the read.
     if (error instanceof LogRangeError) return [];
+    if (error instanceof LogDamageError) return undefined;
     throw error;
   }
 }

@@ -1,9 +1,9 @@
 import { basename, join } from 'node:path';
 import { FIRST_STREAM_GROUP } from '../../ledger/metadata/catalog-table';
+import type { DamagedFile } from '../../log/file-repairs';
 import { LogDamageError, LogVersionError, type LogDamage } from '../../log/log-errors';
 import { highestIndexIn, quarantineSegments } from '../../log/quarantine';
 import { firstIndexOf } from '../../log/segment-header';
-import { repairSegment, RepairRefusedError } from '../../log/segment-repair';
 import { SegmentedLog } from '../../log/segmented-log';
 import type { WatchedDisk } from '../../platform/disk-space';
 import type { EventLog } from '../../platform/environment';
@@ -39,6 +39,8 @@ export interface GroupRecoveryOptions {
    * Peers that can provide lost entries. Without peers, corruption that can't be repaired locally fails the startup.
    */
   readonly peers?: RepairPeers | undefined;
+  /** Called with the damage that keeps the group from opening, and with undefined once it is open. */
+  readonly onStartupDamage?: ((damage: DamagedFile | undefined) => void) | undefined;
   /**
    * Reports whether the disk is full. If this monitor is omitted, a full disk ends the process. The caller must close
    * the monitor.
@@ -56,6 +58,11 @@ const STREAM_LOG_OPTIONS = { firstSegmentBytes: 64 << 10, usedBeforeNext: 1 / 8 
  * are smaller under the same load. Their syncs also overlap, so a slower sync costs less than writing every byte twice.
  */
 const PARTITION_LOG_OPTIONS = { largeFlushBytes: 8 << 10 };
+
+const NO_PEERS: Pick<RepairPeers, 'peers' | 'call'> = {
+  peers: () => [],
+  call: () => Promise.reject(new Error('This node has no peers.')),
+};
 
 const WEEK_MS = 7 * 24 * 3_600_000;
 
@@ -152,15 +159,19 @@ export class GroupRecovery {
   private async repair(error: LogDamageError): Promise<void> {
     const { group, peers, data, events } = this.options;
     const { damage } = error;
-    if (await this.repairLocally(damage)) return;
+    const location = locationOf(damage);
+    const repair = new LogRepair({ ...this.location, peers: peers ?? NO_PEERS, events }, error);
+    this.options.onStartupDamage?.({ file: damage.file, problem: error.message });
+    if (!this.locallyRepairedLocations.has(location)) {
+      this.locallyRepairedLocations.add(location);
+      if (await repair.locally()) return;
+    }
     if (!peers || peers.alone()) throw new StartupError(error.message, 1);
     events.warn({ ...damage, err: error }, 'the log is damaged; asking the peers for the entries');
     // If the same location is corrupt again, either the disk loses writes or the fetched entries don't match the log.
-    const location = locationOf(damage);
     const isRepeated = this.lastPeerRepairLocation === location;
     this.lastPeerRepairLocation = location;
-    const repair = new LogRepair({ ...this.location, peers, events });
-    if (!isRepeated && (await repair.run(damage)) === 'repaired') return;
+    if (!isRepeated && (await repair.run(peers.pause)) === 'repaired') return;
     const mark = await this.markLoss();
     const fromIndex = firstIndexOf(basename(damage.file)) ?? 1;
     const setAside = await quarantineSegments({ ...this.location, fromIndex, lostIndex: mark.index });
@@ -174,21 +185,6 @@ export class GroupRecovery {
       { ...damage, setAside, mark },
       'no peer has the missing entries: the damaged part of the log is quarantined',
     );
-  }
-
-  /** Tries a repair without peers. Flush marks and segment headers can be rebuilt from the entries around them. */
-  private async repairLocally(damage: LogDamage): Promise<boolean> {
-    const location = locationOf(damage);
-    if (this.locallyRepairedLocations.has(location)) return false;
-    this.locallyRepairedLocations.add(location);
-    try {
-      await repairSegment({ ...this.location, damage, batches: [], committed: 0 });
-    } catch (error) {
-      if (error instanceof LogDamageError || error instanceof RepairRefusedError) return false;
-      throw error;
-    }
-    this.options.events.warn({ ...damage }, 'a damaged segment was repaired; no entry was lost');
-    return true;
   }
 
   private get location() {

@@ -2,6 +2,9 @@ import { join } from 'node:path';
 import { BatchKind, payloadOf } from '../../log/batch';
 import { DiskFullError, type WatchedDisk } from '../../platform/disk-space';
 import { isDiskFull } from '../../platform/files';
+import { FileRepairs } from '../../log/file-repairs';
+import type { ScheduleOnce } from '../../platform/change-signal';
+import { SnapshotRecovery } from './snapshot-recovery';
 import { OutcomeStore } from '../../log/outcomes';
 import type { SegmentedLog } from '../../log/segmented-log';
 import { decodeRulesVersion, Rules, RulesVersionError } from '../../ledger/rules-versions';
@@ -13,7 +16,7 @@ import { SnapshotError, SnapshotStore } from '../../raft/snapshot';
 import { StableStoreError, retryOnFullDisk } from '../../raft/stable';
 import { GroupRecovery, type GroupRecoveryOptions } from './group-recovery';
 import { NodeError } from '../../errors/node-error';
-import type { IdFileDamageError } from '../../ids/run-format';
+import { IdFileDamageError } from '../../ids/run-format';
 import { IDS_DIRECTORY, IdStore, type IdStoreOptions } from '../../ids/id-store';
 import { firstRulesOf, LedgerMachine } from '../ledger-machine';
 import type { Scheduler } from '../../platform/environment';
@@ -34,6 +37,9 @@ export interface GroupStorageOptions extends GroupRecoveryOptions {
   readonly ids?:
     | Pick<IdStoreOptions, 'runRows' | 'keptRows' | 'runExtras' | 'keptExtras' | 'maker' | 'isPrefetchStrict'>
     | undefined;
+  /** Schedules the retries of repairs. */
+  readonly after?: ScheduleOnce | undefined;
+  readonly runCopies?: IdStoreOptions['copies'];
   /** Schedules the outcome store's periodic work. See OutcomeStoreOptions. */
   readonly scheduler?: Pick<Scheduler, 'every'> | undefined;
 }
@@ -43,6 +49,7 @@ const HASH_SEED_DIGITS = 8;
 /** Everything that one Raft group stores on this node's disk: votes, log, outcomes, snapshots and ids. */
 export class GroupStorage {
   readonly space: WatchedDisk | undefined;
+  readonly repairs: FileRepairs;
 
   private constructor(
     private readonly options: GroupStorageOptions,
@@ -63,6 +70,7 @@ export class GroupStorage {
     readonly mayHaveLost: LogPosition | undefined,
   ) {
     this.space = options.space;
+    this.repairs = ids.repairs;
   }
 
   /**
@@ -71,7 +79,9 @@ export class GroupStorage {
    */
   static async open(options: GroupStorageOptions): Promise<GroupStorage> {
     try {
-      return await GroupStorage.openParts(options);
+      const storage = await GroupStorage.openParts(options);
+      options.onStartupDamage?.(undefined);
+      return storage;
     } catch (error) {
       if (!isOutOfSpace(error)) throw error;
       const detail = error instanceof Error ? error.message : '';
@@ -112,11 +122,17 @@ export class GroupStorage {
       space,
       events,
     });
-    const snapshotMeta = await restoreState(snapshotter, config.dataDir);
+    const close = (): Promise<void> =>
+      ids
+        .stop()
+        .then(() => outcomes.close())
+        .then(() => log.close());
+    const snapshotMeta = await restoreWithPeers(options, snapshotter, snapshots, log).catch(async (error: unknown) => {
+      await close();
+      throw error;
+    });
     if (snapshotMeta instanceof NoUsableSnapshotError) {
-      await ids.stop();
-      await outcomes.close();
-      await log.close();
+      await close();
       if (await recovery.startOver(snapshotMeta.message)) return GroupStorage.open(options);
       throw new StartupError(`${config.dataDir}: ${snapshotMeta.message}`, 1);
     }
@@ -195,13 +211,14 @@ function logRecoveryResult(log: SegmentedLog, { events }: GroupStorageOptions): 
 }
 
 function openIds(options: GroupStorageOptions, seed: number): Promise<IdStore> {
-  const { group, data, events, fatal, ids } = options;
+  const { group, data, events, ids, after, runCopies } = options;
   return IdStore.open({
     directory: join(data.groupFolder(group), IDS_DIRECTORY),
     files: data.files,
     seed,
     events,
-    fatal,
+    repairs: new FileRepairs(events, after),
+    copies: runCopies,
     queryError: idDamageError,
     ...ids,
   });
@@ -219,6 +236,24 @@ function attachmentsOf(store: SnapshotStore): ReadonlySet<string> {
 function isOutOfSpace(error: unknown): boolean {
   if (error instanceof StableStoreError || error instanceof SnapshotError) return error.code === 'DISK_FULL';
   return error instanceof DiskFullError || isDiskFull(error);
+}
+
+/** Like `restoreState`, but returns the error only if this node is alone, or may safely start over. */
+async function restoreWithPeers(
+  { config, peers, events, onStartupDamage }: GroupStorageOptions,
+  snapshotter: Snapshotter,
+  store: SnapshotStore,
+  log: SegmentedLog,
+): Promise<SnapshotMeta | NoUsableSnapshotError> {
+  const recovery = peers && new SnapshotRecovery({ peers, log, store, events });
+  for (;;) {
+    const restored = await restoreState(snapshotter, config.dataDir);
+    if (!(restored instanceof NoUsableSnapshotError) || !recovery || peers.alone()) return restored;
+    const { file = '', error } = store.refused.at(-1) ?? {};
+    const path = error?.cause instanceof IdFileDamageError ? error.cause.file : store.pathOf(file);
+    onStartupDamage?.({ file: path, problem: restored.message });
+    if ((await recovery.step(restored.message)) === 'start over') return restored;
+  }
 }
 
 /**

@@ -2,7 +2,7 @@ import { readHeader } from '../../log/batch';
 import { boundaryAfter } from '../../log/continuity';
 import type { FileSystem } from '../../platform/files';
 import { LogDamageError, type LogDamage } from '../../log/log-errors';
-import { repairSegment, RepairRefusedError } from '../../log/segment-repair';
+import { repairSegment, RepairRefusedError, type SegmentReplacement } from '../../log/segment-repair';
 import type { NodeId } from '../../raft/core';
 import type { EventLog } from '../../platform/environment';
 import { CallError } from '../../raft/transport';
@@ -23,12 +23,12 @@ export interface RepairPeers {
   readonly pause: (ms: number) => Promise<void>;
 }
 
-interface LogRepairOptions {
+export interface LogRepairOptions {
   readonly group: number;
   /** Folder of the log. */
   readonly dir: string;
   readonly files: FileSystem;
-  readonly peers: RepairPeers;
+  readonly peers: Pick<RepairPeers, 'peers' | 'call'>;
   readonly events: EventLog;
 }
 
@@ -43,124 +43,155 @@ const MAX_ANSWERED_ROUNDS = 8;
 /** Maximum number of entries that are fetched for one repair. No segment has more entries than this. */
 const MAX_ENTRIES = 1_000_000;
 
-/**
- * Repairs one corrupt location in a log, using entries from peers. The log must be closed. The repair waits until a
- * peer responds.
- */
+/** `answered` means that a peer responded, but its entries are gone or don't match. */
+type Outcome = 'repaired' | 'answered' | 'silent';
+
+/** Repairs one damaged segment with entries from peers. Each entry may come from another peer. */
 export class LogRepair {
-  constructor(private readonly options: LogRepairOptions) {}
+  /** The entries that the last attempt lacked. */
+  missing: LogDamage;
+
+  constructor(
+    private readonly options: LogRepairOptions,
+    private readonly found: Pick<LogDamageError, 'damage' | 'before'>,
+  ) {
+    this.missing = found.damage;
+  }
 
   /**
-   * Repairs the damage. Resolves to 'unavailable' if peers responded repeatedly, but their entries are gone or don't
-   * match. Rejects if the node is stopped or the file system fails.
+   * Repairs a closed log, and waits until a peer responds. Resolves to 'unavailable' if peers responded repeatedly, but
+   * their entries are gone or don't match. Rejects if the node is stopped or the file system fails.
    */
-  async run(damage: LogDamage): Promise<'repaired' | 'unavailable'> {
+  async run(pause: RepairPeers['pause']): Promise<'repaired' | 'unavailable'> {
     const { peers, events } = this.options;
-    let pause = BACKOFF_MS.min;
+    let delayMs = BACKOFF_MS.min;
     for (let responseCount = 0; responseCount < MAX_ANSWERED_ROUNDS;) {
-      const peerIds = peers.peers();
-      let hasAnswer = false;
-      for (const peer of peerIds) {
-        const outcome = await this.repairFrom(peer, damage);
-        if (outcome === 'repaired') {
-          events.warn({ ...damage, peer }, 'a damaged segment was repaired with entries of a peer');
-          return 'repaired';
-        }
-        hasAnswer ||= outcome === 'answered';
-      }
-      if (hasAnswer) responseCount += 1;
+      const outcome = await this.fromPeers();
+      if (outcome === 'repaired') return outcome;
+      if (outcome === 'answered') responseCount += 1;
       events.warn(
-        { ...damage, asked: peerIds, answered: responseCount },
+        { ...this.missing, asked: peers.peers(), answered: responseCount },
         'the log is damaged; waiting for a peer that has the entries',
       );
-      await peers.pause(pause);
-      pause = Math.min(2 * pause, BACKOFF_MS.max);
+      await pause(delayMs);
+      delayMs = Math.min(2 * delayMs, BACKOFF_MS.max);
     }
     return 'unavailable';
   }
 
-  private async repairFrom(peer: NodeId, damage: LogDamage): Promise<'repaired' | 'answered' | 'silent'> {
-    const fetched = new FetchedEntries((from, to) => this.requestEntries(peer, from, to));
+  /** Tries a repair without peers. Flush marks and segment headers can be rebuilt from the entries around them. */
+  async locally(replacement?: SegmentReplacement): Promise<boolean> {
+    const { damage, before } = this.found;
     try {
-      return (await this.repairWith(fetched, damage)) ? 'repaired' : 'answered';
+      await repairSegment({ ...this.options, damage, before, replacement, batches: [], committed: 0 });
     } catch (error) {
-      if (error instanceof RepairRefusedError) {
-        this.options.events.warn({ ...damage, peer, err: error }, 'the entries of a peer do not repair the log');
-        return 'answered';
-      }
-      if (!(error instanceof CallError) && !(error instanceof PeerBodyError)) throw error;
-      this.options.events.debug({ peer, err: error }, 'a peer sent no entries');
-      return 'silent';
+      if (error instanceof LogDamageError) this.missing = error.damage;
+      else if (!(error instanceof RepairRefusedError)) throw error;
+      return false;
     }
+    this.options.events.warn({ ...damage }, 'a damaged segment was repaired; no entry was lost');
+    return true;
   }
 
-  /** Repairs the damage with one peer's entries. Resolves to false if that peer does not have the missing entries. */
-  private async repairWith(fetched: FetchedEntries, damage: LogDamage): Promise<boolean> {
-    const { dir, files, group } = this.options;
-    // Fetch the preceding entry too. If the segment header is corrupt, the header is rebuilt from that entry.
-    let [from, to] = [Math.max(1, damage.fromIndex - 1), damage.toIndex];
-    for (;;) {
-      if (!(await fetched.fetch(from, to, damage.fromIndex))) return false;
+  /** Makes one attempt with each peer as the first source, because a peer may have the entries of a lost term. */
+  async fromPeers(replacement?: SegmentReplacement): Promise<Outcome> {
+    const { peers, events } = this.options;
+    const peerIds = peers.peers();
+    let outcome: Outcome = 'silent';
+    for (const peer of peerIds) {
+      const fetched = new FetchedEntries(this.options, [peer, ...peerIds.filter((other) => other !== peer)]);
       try {
-        const precedingEntry = fetched.get(damage.fromIndex - 1);
-        await repairSegment({
-          dir,
-          files,
-          group,
-          damage,
-          batches: fetched.from(damage.fromIndex),
-          ...(precedingEntry && { before: boundaryAfter(readHeader(precedingEntry)) }),
-          committed: fetched.commit,
-        });
+        if (!(await this.repairWith(fetched, replacement))) return fetched.wasDenied ? 'answered' : outcome;
+        events.warn({ ...this.found.damage }, 'a damaged segment was repaired with entries of a peer');
+        return 'repaired';
+      } catch (error) {
+        if (!(error instanceof RepairRefusedError)) throw error;
+        events.warn({ ...this.missing, peer, err: error }, 'the entries of a peer do not repair the log');
+        outcome = 'answered';
+      }
+    }
+    return outcome;
+  }
+
+  /** Resolves to false if no peer has sent a missing entry. */
+  private async repairWith(fetched: FetchedEntries, replacement: SegmentReplacement | undefined): Promise<boolean> {
+    const { damage } = this.found;
+    let { before } = this.found;
+    if (damage.position === 0 && damage.fromIndex > 1 && !before && !replacement) {
+      // The header of the oldest segment can only be rebuilt from the entry before it.
+      const precedingEntry = (await fetched.request(damage.fromIndex - 1, damage.fromIndex - 1))?.batches[0];
+      before = precedingEntry && boundaryAfter(readHeader(precedingEntry));
+    }
+    while (await fetched.fetch(this.missing)) {
+      try {
+        const batches = [...fetched.batches.values()];
+        await repairSegment({ ...this.options, damage, before, replacement, batches, committed: fetched.committed });
         return true;
       } catch (error) {
         // The segment is corrupt at another location as well, so fetch the entries for that location next.
-        if (!(error instanceof LogDamageError) || fetched.get(error.damage.fromIndex)) throw error;
-        [from, to] = [error.damage.fromIndex, error.damage.toIndex];
+        if (!(error instanceof LogDamageError) || fetched.batches.has(error.damage.fromIndex)) throw error;
+        this.missing = error.damage;
       }
     }
-  }
-
-  private async requestEntries(peer: NodeId, from: number, to: number): Promise<PeerEntries> {
-    const response = await this.options.peers.call(
-      peer,
-      PEER_CALLS.entries,
-      encodeEntriesRequest(from, to),
-      CALL_TIMEOUT_MS,
-    );
-    return decodeEntries(response, from);
+    return false;
   }
 }
 
-/** The entries that one peer has sent. */
+/** Asks one peer for entries. Resolves to undefined if it does not respond, or if its own copy is damaged. */
+export async function requestEntries(
+  { peers, events }: Pick<LogRepairOptions, 'peers' | 'events'>,
+  peer: NodeId,
+  from: number,
+  to: number,
+): Promise<PeerEntries | undefined> {
+  try {
+    return decodeEntries(
+      await peers.call(peer, PEER_CALLS.entries, encodeEntriesRequest(from, to), CALL_TIMEOUT_MS),
+      from,
+    );
+  } catch (error) {
+    if (!(error instanceof CallError) && !(error instanceof PeerBodyError)) throw error;
+    events.debug({ peer, err: error }, 'a peer sent no entries');
+    return undefined;
+  }
+}
+
+/** The entries that the peers have sent in one attempt. */
 class FetchedEntries {
-  commit = 0;
-  private readonly batches = new Map<number, Buffer>();
+  /** The last of the entries that its sender knew to be committed. */
+  committed = 0;
+  /** Whether a peer answered the last request by saying that its log does not have the entry. */
+  wasDenied = false;
+  readonly batches = new Map<number, Buffer>();
 
-  constructor(private readonly requestEntries: (from: number, to: number) => Promise<PeerEntries>) {}
+  constructor(
+    private readonly options: LogRepairOptions,
+    private readonly peers: readonly NodeId[],
+  ) {}
 
-  get(index: number): Buffer | undefined {
-    return this.batches.get(index);
-  }
-
-  from(index: number): Buffer[] {
-    return [...this.batches].filter(([at]) => at >= index).map(([, batch]) => batch);
-  }
-
-  /**
-   * Fetches the entries `from` to `to`. Entries before `needed` are optional.
-   * @returns false if the peer lacks a required entry
-   */
-  async fetch(from: number, to: number, needed: number): Promise<boolean> {
-    let nextIndex = from;
-    while (nextIndex <= to && this.batches.size < MAX_ENTRIES) {
-      const { batches, firstIndex, commit } = await this.requestEntries(nextIndex, to);
-      this.commit = Math.max(this.commit, commit);
-      for (const batch of batches) this.batches.set(readHeader(batch).index, batch);
-      if (batches.length > 0) nextIndex += batches.length;
-      else if (nextIndex < needed && firstIndex <= needed) nextIndex = needed;
-      else return false;
+  /** Resolves to false if no peer has sent one of the entries. */
+  async fetch({ fromIndex, toIndex }: LogDamage): Promise<boolean> {
+    let index = fromIndex;
+    while (index <= toIndex && this.batches.size < MAX_ENTRIES) {
+      const response = await this.request(index, toIndex);
+      if (!response) return false;
+      for (const batch of response.batches) {
+        if (index <= response.commit) this.committed = Math.max(this.committed, index);
+        if (!this.batches.has(index) || index <= response.commit) this.batches.set(index, batch);
+        index += 1;
+      }
     }
-    return nextIndex > to;
+    return index > toIndex;
+  }
+
+  /** Returns the first response that has the entry `from`. */
+  async request(from: number, to: number): Promise<PeerEntries | undefined> {
+    this.wasDenied = false;
+    for (const peer of this.peers) {
+      const response = await requestEntries(this.options, peer, from, to);
+      if (response?.batches.length) return response;
+      this.wasDenied ||= response !== undefined;
+    }
+    return undefined;
   }
 }

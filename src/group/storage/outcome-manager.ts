@@ -86,7 +86,7 @@ export class OutcomeManager {
   /**
    * Replaces the outcomes of the batch that contains the record. Resolves to false if no peer provided them, if the log
    * has dropped the record, or if the log is corrupt there too. In the last case, the batch can't be identified until
-   * the next startup repairs the log.
+   * the log is repaired.
    */
   async repair(damage: OutcomeDamageError): Promise<boolean> {
     try {

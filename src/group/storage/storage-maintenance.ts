@@ -1,6 +1,6 @@
 import type { FreeSpaceMonitor } from '../../platform/disk-space';
 import { hasOwnRetention, type StreamRetention } from '../../ledger/metadata/stream-retention';
-import type { LogScrub } from '../../log/log-scrub';
+import { Scrub, type ScrubPass } from '../../log/scrub';
 import type { SegmentedLog } from '../../log/segmented-log';
 import { AgeRetention } from '../../raft/replica/age-retention';
 import { RESERVE_FILE_BYTES } from '../../platform/reserve-file';
@@ -23,6 +23,9 @@ interface StorageMaintenanceOptions {
   /** Returns the current log time, see Replica.logMicros. */
   readonly logMicros: () => number;
   readonly scheduler: Pick<Scheduler, 'every'>;
+  readonly scrubPasses?: readonly ScrubPass[];
+  /** Replaces `scheduler` for the scrub. */
+  readonly scrubScheduler?: Pick<Scheduler, 'every'> | undefined;
   readonly events: EventLog;
   /** Creates the reserve file, which is deleted to free space when the node starts on a full disk. */
   readonly ensureReserveFile?: () => Promise<void>;
@@ -41,7 +44,7 @@ const DIRECTORY_CHECK_INTERVAL_MS = 1_000;
  * retrying snapshots that failed on a full disk.
  */
 export class StorageMaintenance {
-  private readonly scrub: LogScrub;
+  private readonly scrub: Scrub;
   private retentionRun: Promise<void> | undefined;
   private summaryRun: Promise<void> | undefined;
   private reserveFileCreation: Promise<void> | undefined;
@@ -50,23 +53,18 @@ export class StorageMaintenance {
   private lastBatchCount = 0;
 
   constructor(private readonly options: StorageMaintenanceOptions) {
-    const { log, events } = options;
-    this.scrub = log.scrub(
-      () => this.isBusy(),
-      (error) => events.warn({ err: error }, 'the scrub could not read a segment; continuing with the next one'),
-    );
-    log.damage.subscribe((damage, error) =>
-      events.error(
-        { ...damage, err: error },
-        'the log is damaged: reads use the peers instead, and the next start of this node repairs it',
-      ),
-    );
+    this.scrub = new Scrub({
+      passes: options.scrubPasses ?? [],
+      busy: () => this.isBusy(),
+      onFailed: (error) =>
+        options.events.warn({ err: error }, 'the scrub could not read a file; continuing with the next one'),
+    });
   }
 
   start(): void {
-    const { scheduler, snapshotter } = this.options;
+    const { scheduler, scrubScheduler = scheduler, snapshotter } = this.options;
     this.timerCancellers = [
-      scheduler.every(SCRUB_INTERVAL_MS, () => this.scrub.tick()),
+      scrubScheduler.every(SCRUB_INTERVAL_MS, () => this.scrub.tick()),
       scheduler.every(SNAPSHOT_RETRY_INTERVAL_MS, () => snapshotter.runMaintenance()),
       scheduler.every(RETENTION_INTERVAL_MS, () => {
         this.enforceRetention();
@@ -80,7 +78,7 @@ export class StorageMaintenance {
   /** Stops maintenance, and resolves when the current work has finished. */
   async stop(): Promise<void> {
     for (const stop of this.timerCancellers.splice(0)) stop();
-    this.scrub.stop();
+    await this.scrub.stop();
     await this.retentionRun;
     await this.summaryRun;
     await this.reserveFileCreation;

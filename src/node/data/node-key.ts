@@ -10,6 +10,8 @@ import { createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject 
 import { chmod, open, readFile, rename, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { rawPublicKey } from '../../proof/signed-head';
+import type { FileSystem } from '../../platform/files';
+import { readSalvaged } from '../../platform/salvaged-file';
 import { NodeFiles } from '../../platform/node-files';
 import { StartupError } from '../../platform/startup-error';
 import { messageOf } from '../../platform/error-text';
@@ -17,6 +19,7 @@ import { messageOf } from '../../platform/error-text';
 export const KEY_FILE = 'node.key';
 const OWNER_ONLY_MODE = 0o600;
 const PUBLIC_KEY_HEADER = '-----BEGIN PUBLIC KEY-----';
+const MAX_KEY_BYTES = 64 << 10;
 const GROUP_BITS = 0o070;
 const OTHER_BITS = 0o007;
 
@@ -29,6 +32,19 @@ export interface NodeKey {
 /** Loads the key, or creates it. Rejects with StartupError if the file exists but is unusable. */
 export async function loadNodeKey(dataDir: string): Promise<NodeKey> {
   return withPublicKey(await loadOrCreatePrivateKey(dataDir));
+}
+
+/**
+ * Writes the key file again if it is missing or damaged, and returns whether it was. A file with another intact key
+ * stays, because an operator has put it there for the next start.
+ */
+export async function restoreNodeKey(files: FileSystem, dataDir: string, { privateKey }: NodeKey): Promise<boolean> {
+  const path = join(dataDir, KEY_FILE);
+  const pem = (await readSalvaged(files, path, 0, MAX_KEY_BYTES)).toString('utf8');
+  const stored = parsePrivateKey(pem);
+  if (stored && (!pem.includes(PUBLIC_KEY_HEADER) || pem.endsWith(publicPem(stored)))) return false;
+  await writeKey(dataDir, path, privateKey);
+  return true;
 }
 
 /** Generates a key that exists only in this process's memory. */
@@ -99,6 +115,11 @@ function parsePrivateKey(pem: string): KeyObject | undefined {
  */
 async function makeKey(dataDir: string, path: string): Promise<KeyObject> {
   const { privateKey } = generateKeyPairSync('ed25519');
+  await writeKey(dataDir, path, privateKey);
+  return privateKey;
+}
+
+async function writeKey(dataDir: string, path: string, privateKey: KeyObject): Promise<void> {
   const file = await open(`${path}.new`, 'w', OWNER_ONLY_MODE);
   try {
     await file.chmod(OWNER_ONLY_MODE);
@@ -109,5 +130,4 @@ async function makeKey(dataDir: string, path: string): Promise<KeyObject> {
   }
   await rename(`${path}.new`, path);
   await new NodeFiles().syncDirectory(dataDir);
-  return privateKey;
 }

@@ -1,5 +1,6 @@
 import { decodeBody, encodeJson, PEER_CALLS } from '../../group/peers/peer-calls';
 import { CallError } from '../../raft/transport/call-error';
+import { unknownMethodError } from '../../raft/transport/call-server';
 import type { PeerTransport } from '../../raft/transport/peer-transport';
 import type { HealthProblem } from '../../service/backend';
 import { FIRST_GROUP } from '../data/data-directory';
@@ -10,19 +11,31 @@ import { type CheckedNode, nodeProblems } from './node-problems';
 /** A member that takes longer to answer counts as down. */
 const ANSWER_TIMEOUT_MS = 3_000;
 
-/** Collects the health reports of all members, and gives this node's report to them. It needs no leader. */
+/**
+ * Gives this node's report to the other members.
+ * @param report returns undefined while the node is starting and knows of no problem
+ */
+export function serveHealth(
+  transport: Pick<PeerTransport, 'handle'>,
+  clusterId: string,
+  report: () => NodeReport | undefined,
+): void {
+  transport.handle(PEER_CALLS.health, ({ peer }) => {
+    // The transport also accepts nodes that have no cluster yet.
+    if (peer.clusterId !== clusterId)
+      throw new CallError('PERMISSION_DENIED', 'PEER_REFUSED', 'only members may ask for health', { sent: true });
+    const answer = report();
+    if (!answer) throw unknownMethodError(PEER_CALLS.health);
+    return Promise.resolve(encodeJson(answer));
+  });
+}
+
+/** Collects the health reports of all members. It needs no leader. */
 export class ClusterHealth {
   constructor(
     private readonly node: CheckedNode,
-    private readonly transport: Pick<PeerTransport, 'call' | 'handle'>,
-  ) {
-    transport.handle(PEER_CALLS.health, ({ peer }) => {
-      // The transport also accepts nodes that have no cluster yet.
-      if (peer.clusterId !== node.cluster.info.clusterId)
-        throw new CallError('PERMISSION_DENIED', 'PEER_REFUSED', 'only members may ask for health', { sent: true });
-      return Promise.resolve(encodeJson(this.ownReport()));
-    });
-  }
+    private readonly transport: Pick<PeerTransport, 'call'>,
+  ) {}
 
   ownProblems(): HealthProblem[] {
     return nodeProblems(this.node);
@@ -57,7 +70,7 @@ export class ClusterHealth {
     }
   }
 
-  private ownReport(): NodeReport {
+  ownReport(): NodeReport {
     const groups = this.node.groups().map(({ id, replica }) => ({
       group: id,
       leader: replica.leaderId,

@@ -1,4 +1,5 @@
 import type { GroupRuntime } from '../../group/group-runtime';
+import type { DamagedFile } from '../../log/file-repairs';
 import type { CertificateExpiry } from '../../security/live-certificates';
 import type { Cluster, HealthProblem } from '../../service/backend';
 import { HEALTH_CHECKS, type HealthCheck } from '../../service/cluster/health';
@@ -6,6 +7,7 @@ import type { NodeConfig } from '../config/node-config';
 import { STUCK_AFTER_MS } from '../groups/stuck-partitions';
 import type { RatedUse } from '../memory/memory-monitor';
 import type { LagTrend } from '../../webhooks/lag-trend';
+import { checkFiles } from './damage-checks';
 import { checkConsumers } from './consumer-checks';
 import { type Finding, groupsText } from './finding';
 import { checkLinks, checkZones } from './network-checks';
@@ -18,6 +20,7 @@ export interface CheckedNode {
   readonly ledgerPartitions: number;
   /** The groups on this node, beginning with group 0. */
   readonly groups: () => readonly GroupRuntime[];
+  readonly damagedFiles: () => readonly DamagedFile[];
   readonly stuckPartitions: () => readonly number[];
   readonly memory: () => readonly RatedUse[];
   readonly webhookLags?: () => ReadonlyMap<string, LagTrend> | undefined;
@@ -42,7 +45,7 @@ export function nodeProblems(node: CheckedNode): HealthProblem[] {
       ...checkLinks(groups[0]!.peerMonitor, members, config.electionTimeout[0]),
       ...checkZones(groups, members, ledgerPartitions),
     ],
-    disks: checkDisk(groups, config.segmentBytes),
+    disks: [...checkDisk(groups, config.segmentBytes), ...checkFiles(config.dataDir, node.damagedFiles())],
     memory: [
       ...checkMemory(node.memory()),
       ...groups.flatMap(({ id, machine }) => [...checkRows(id, machine.rowCount)]),
@@ -82,4 +85,9 @@ function* checkReadiness(cluster: Cluster): Iterable<Finding> {
     message: `The node is not ready: ${reason}.`,
     advice: 'If this lasts, read its log and check its connections to the other nodes.',
   };
+}
+
+/** The problems of a node that cannot open group 0 because of these files. */
+export function startupProblems({ dataDir, nodeName }: NodeConfig, damaged: readonly DamagedFile[]): HealthProblem[] {
+  return [...checkFiles(dataDir, damaged)].map((finding) => ({ check: 'disks', node: nodeName, ...finding }));
 }

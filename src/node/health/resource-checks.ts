@@ -36,13 +36,6 @@ export function* checkDisk(groups: readonly GroupRuntime[], segmentBytes: number
       advice: 'Check the disk. If it does not recover, kill the node and replace its disk.',
     };
   }
-  if (groups.some(({ log }) => log.damage.count > 0)) {
-    yield {
-      cause: 'log_damaged',
-      message: 'The log on the disk is damaged.',
-      advice: 'Check the disk and restart the node, which repairs the log from the other nodes.',
-    };
-  }
 }
 
 const MEMORY_KINDS = {

@@ -49,5 +49,5 @@ export function repairPeers(options: RepairPeersOptions): RepairPeers {
 
 async function sleepUnlessStopped(ms: number, stopSignal: AbortSignal): Promise<void> {
   await sleep(ms, stopSignal);
-  if (stopSignal.aborted) throw new StartupError('stopped while waiting for a peer that can repair the log', 1);
+  if (stopSignal.aborted) throw new StartupError('stopped while waiting for a peer that can repair its files', 1);
 }

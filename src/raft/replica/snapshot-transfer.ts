@@ -102,7 +102,7 @@ export class SnapshotTransfer {
         { peer: to, index: newest.meta.index, err: error },
         'could not send a snapshot to a peer; will retry when it needs one',
       );
-      if ((error instanceof CallError ? error.reason : error.code) === 'DAMAGED') await this.recheck(newest);
+      if (isDamage(error)) await this.recheck(newest);
       return undefined;
     }
   }
@@ -126,17 +126,17 @@ export class SnapshotTransfer {
   private async sendAttachment(to: NodeId, attachment: Attachment): Promise<void> {
     const { attachments, calls } = this.options;
     let at = readU64(await this.callPeer(to, calls.attachmentBegin, encodeAttachment(attachment)), 0);
-    while (at < attachment.bytes) {
-      const bytes = await attachments.read(attachment.name, at, Math.min(CHUNK_BYTES, attachment.bytes - at));
-      if (bytes.length === 0)
-        throw new SnapshotError('DAMAGED', `The attachment ${attachment.name} ends at byte ${at}.`);
-      at = readU64(await this.sendChunk(to, calls.attachmentChunk, at, bytes), 0);
-    }
     try {
+      while (at < attachment.bytes) {
+        const bytes = await attachments.read(attachment.name, at, Math.min(CHUNK_BYTES, attachment.bytes - at));
+        if (bytes.length === 0)
+          throw new SnapshotError('DAMAGED', `The attachment ${attachment.name} ends at byte ${at}.`);
+        at = readU64(await this.sendChunk(to, calls.attachmentChunk, at, bytes), 0);
+      }
       await this.callPeer(to, calls.attachmentFinish, encodeAttachment(attachment), attachment.bytes);
     } catch (error) {
-      // The attachment may be corrupt on this disk, in which case no peer could ever use it.
-      if (error instanceof CallError && error.reason === 'DAMAGED') await attachments.recheck(attachment.name);
+      // The attachment may be corrupt on this disk, in which case the check starts its repair.
+      if (isDamage(error)) await attachments.check(attachment.name);
       throw error;
     }
   }
@@ -249,6 +249,11 @@ export class SnapshotTransfer {
     const timeoutMs = CALL_TIMEOUT_MS + Math.ceil(bytesToVerify / VERIFIED_BYTES_PER_MS);
     return this.options.call(to, this.options.group, method, body, timeoutMs);
   }
+}
+
+function isDamage(error: unknown): boolean {
+  if (error instanceof CallError) return error.reason === 'DAMAGED';
+  return error instanceof SnapshotError && (error.code === 'DAMAGED' || error.code === 'MISSING');
 }
 
 /** Turns a SnapshotError into a CallError, so that the sender learns what is wrong with its snapshot. */

@@ -136,7 +136,7 @@ export class Snapshotter {
     if (log.firstIndex > 1 || (pointer !== undefined && pointer.index > 0 && log.lastIndex < pointer.index)) {
       throw new NoUsableSnapshotError(
         `The log begins at index ${log.firstIndex}, and no readable snapshot covers what comes before it${describeRefusedSnapshots(store)}. ` +
-          'Remove the data directory and let the node join again; it will copy everything from its peers.',
+          'Nothing was deleted. Start the other members, which can provide the data, or see docs/recovery.md.',
       );
     }
     // No snapshot is readable, but the whole log is available for replay. The configuration comes from the snapshot

@@ -33,15 +33,10 @@ export interface AttachmentStore {
   finishReceive(name: string | undefined): Promise<void>;
   /** Whether this node has the complete attachment. */
   has(name: string): Promise<boolean>;
-  /** Verifies the whole file. Rejects with DAMAGED or MISSING. */
+  /** Verifies the whole file. If it is damaged or missing, this starts its repair and rejects with DAMAGED. */
   check(name: string): Promise<void>;
   /** Like `check`, but verifies only the checksums. This finds damage on the disk much faster than `check` does. */
   checkChecksums(name: string): Promise<void>;
-  /**
-   * Verifies an attachment that a peer reported as corrupt. If the local file is corrupt, it is renamed, and the
-   * promise rejects with an error that terminates the process. The next start recovers without the file.
-   */
-  recheck(name: string): Promise<void>;
   /**
    * Reads raw bytes. The result is shorter than `length` only at the end of the file. Rejects with MISSING if there is
    * no such attachment.

@@ -4,4 +4,4 @@ export type { IncomingSnapshot } from './incoming-snapshot';
 export { SnapshotError } from './snapshot-error';
 export type { SnapshotFileMeta } from './snapshot-format';
 export { SnapshotReader } from './snapshot-reader';
-export { SnapshotStore, type StoredSnapshot } from './snapshot-store';
+export { parseSnapshotName, SnapshotStore, type StoredSnapshot } from './snapshot-store';

@@ -1,9 +1,9 @@
-import { FileSystemError, isDiskFull } from '../../platform/files';
+import { FileSystemError, isDiskFull, isUnreadable } from '../../platform/files';
 
 type SnapshotErrorCode =
   /** There is no such snapshot. */
   | 'MISSING'
-  /** The file is incomplete, or a checksum does not match. */
+  /** The file is incomplete or unreadable, or a checksum does not match. */
   | 'DAMAGED'
   /** The snapshot was written by a newer version of the program. */
   | 'NEWER_FORMAT'
@@ -32,6 +32,7 @@ export class SnapshotError extends Error {
 export function asSnapshotError(error: unknown): unknown {
   if (!(error instanceof FileSystemError)) return error;
   if (error.code === 'ENOENT') return new SnapshotError('MISSING', error.message, { cause: error });
+  if (isUnreadable(error)) return new SnapshotError('DAMAGED', error.message, { cause: error });
   return new SnapshotError(isDiskFull(error) ? 'DISK_FULL' : 'FAILED', error.message, { cause: error });
 }
 

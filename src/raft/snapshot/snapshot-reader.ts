@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { type FileSystem, type RandomAccessFile, readBytes } from '../../platform/files';
+import { type ReadableFile, readBytes } from '../../platform/files';
 import { SequentialReader } from './sequential-reader';
 import { asSnapshotError, throwAsSnapshotError } from './snapshot-error';
 import {
@@ -16,10 +16,14 @@ import {
   type SnapshotOwner,
 } from './snapshot-format';
 
+interface SnapshotFiles {
+  open(path: string, mode: 'read'): Promise<ReadableFile>;
+}
+
 /** An open snapshot file. The reader keeps working even if the file is deleted. */
 export class SnapshotReader {
   private constructor(
-    private readonly file: RandomAccessFile,
+    private readonly file: ReadableFile,
     private readonly header: Buffer,
     readonly owner: SnapshotOwner,
     readonly meta: SnapshotFileMeta,
@@ -33,8 +37,8 @@ export class SnapshotReader {
   }
 
   /** Reads and checks the header. Rejects with SnapshotError. */
-  static async open(files: FileSystem, path: string): Promise<SnapshotReader> {
-    let file: RandomAccessFile | undefined;
+  static async open(files: SnapshotFiles, path: string): Promise<SnapshotReader> {
+    let file: ReadableFile | undefined;
     try {
       file = await files.open(path, 'read');
       const fixedHeader = await readBytes(file, 0, HEADER_FIXED_BYTES);
@@ -49,7 +53,7 @@ export class SnapshotReader {
   }
 
   /** Opens a snapshot for the duration of `use`. */
-  static async use<T>(files: FileSystem, path: string, use: (reader: SnapshotReader) => Promise<T>): Promise<T> {
+  static async use<T>(files: SnapshotFiles, path: string, use: (reader: SnapshotReader) => Promise<T>): Promise<T> {
     const reader = await SnapshotReader.open(files, path);
     return use(reader).finally(() => reader.close());
   }

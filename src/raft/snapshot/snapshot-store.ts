@@ -83,6 +83,18 @@ export class SnapshotStore {
     return [...this.snapshotsByFile.values()].sort((a, b) => a.meta.index - b.meta.index || a.meta.term - b.meta.term);
   }
 
+  has(snapshot: StoredSnapshot): boolean {
+    return this.snapshotsByFile.get(snapshot.file) === snapshot;
+  }
+
+  /** Lists the snapshots again that were refused only because of their attachments, which may be available now. */
+  async reconsiderRefused(): Promise<void> {
+    for (const refused of this.refused.filter(({ error }) => error.code === 'MISSING')) {
+      this.refused.splice(this.refused.indexOf(refused), 1);
+      await this.loadFile(refused.file);
+    }
+  }
+
   get newest(): StoredSnapshot | undefined {
     return this.list().at(-1);
   }
@@ -101,12 +113,13 @@ export class SnapshotStore {
   }
 
   /**
-   * Verifies a whole snapshot and quarantines it if it is corrupt.
+   * Verifies a whole snapshot and quarantines it if it is corrupt or missing.
    * @returns the error that describes the corruption, or undefined if there is none
    */
   async check(snapshot: StoredSnapshot): Promise<SnapshotError | undefined> {
     const error = await this.findError(snapshot);
-    if (error?.code !== 'DAMAGED') return undefined;
+    const isLost = error?.code === 'DAMAGED' || error?.code === 'MISSING';
+    if (!isLost || !this.has(snapshot)) return undefined;
     await this.quarantine(snapshot.file, error);
     return error;
   }
@@ -300,9 +313,15 @@ export class SnapshotStore {
     await unlinkIfExists(this.options.files, path).catch(throwAsSnapshotError);
   }
 
-  private pathOf(file: string): string {
+  pathOf(file: string): string {
     return join(this.options.directory, file);
   }
+}
+
+/** Returns the position in the name of a snapshot's file, or undefined for any other name. */
+export function parseSnapshotName(file: string): Pick<SnapshotFileMeta, 'index' | 'term'> | undefined {
+  const [, index, term] = FILE_NAME_PATTERN.exec(file) ?? [];
+  return index === undefined ? undefined : { index: Number(index), term: Number(term) };
 }
 
 function nameOf({ index, term }: Pick<SnapshotFileMeta, 'index' | 'term'>): string {

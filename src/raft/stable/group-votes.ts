@@ -75,9 +75,29 @@ export class GroupVotes {
    * when the vote file alone is durable.
    */
   save(hardState: HardState): Promise<void> {
-    const pendingSave = this.lastSave.then(() => this.saveNow(hardState));
-    this.lastSave = pendingSave.catch(() => undefined);
-    return pendingSave;
+    return this.enqueue(() => this.saveNow(hardState));
+  }
+
+  /** Returns the path of the vote file if it differs from the votes in memory. */
+  damagedFile(): Promise<string | undefined> {
+    return this.enqueue(async () => {
+      const isKnown = this.recovery.kind === 'ok' && !this.failure;
+      return isKnown && (await this.file?.isIntact()) === false ? join(this.storage.directory, FILE_NAME) : undefined;
+    });
+  }
+
+  /** Writes the vote file again. A running node knows how it voted, so this loses nothing. */
+  restoreFile(): Promise<void> {
+    return this.enqueue(async () => {
+      if (this.failure) throw this.failure;
+      await this.file?.restore();
+    });
+  }
+
+  private enqueue<T>(work: () => Promise<T>): Promise<T> {
+    const result = this.lastSave.then(work);
+    this.lastSave = result.catch(() => undefined);
+    return result;
   }
 
   async close(): Promise<void> {

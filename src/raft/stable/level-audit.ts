@@ -11,7 +11,8 @@
 
 import { join } from 'node:path';
 import type { FileSystem } from '../../platform/files';
-import { listIfExists, readFileStart } from '../../platform/files';
+import { listIfExists } from '../../platform/files';
+import { readSalvaged } from '../../platform/salvaged-file';
 import { crc32c, maskCrc } from './crc32c';
 
 export interface LevelProblem {
@@ -56,7 +57,7 @@ export async function auditLevel(files: FileSystem, directory: string): Promise<
         : undefined;
     if (!verify && name !== CURRENT_FILE) continue;
     const file = join(directory, name);
-    const bytes = await readFileStart(files, file, MAX_FILE_BYTES);
+    const bytes = await readSalvaged(files, file, 0, MAX_FILE_BYTES);
     const problem = verify ? verify(bytes) : checkCurrentFile(bytes, names);
     if (problem) problems.push({ file, ...problem });
   }

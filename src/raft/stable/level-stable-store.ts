@@ -185,6 +185,10 @@ export class LevelStableStore {
     await this.votesOf(group).save(hardState);
   }
 
+  voteFile(group: number): Pick<GroupVotes, 'damagedFile' | 'restoreFile'> {
+    return this.votesOf(group);
+  }
+
   snapshot(group: number): SnapshotPointer | undefined {
     return this.contents.snapshots.get(group);
   }

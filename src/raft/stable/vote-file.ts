@@ -1,5 +1,14 @@
 import { dirname } from 'node:path';
-import { type FileSystem, type RandomAccessFile, readBytes, rewrite, undefinedIfMissing } from '../../platform/files';
+import {
+  type FileSystem,
+  isUnreadable,
+  type RandomAccessFile,
+  readBytes,
+  replaceFile,
+  rewrite,
+  undefinedIfMissing,
+} from '../../platform/files';
+import { readSalvaged, SalvagedFile } from '../../platform/salvaged-file';
 import { decodeSlot, encodeSlot, SLOT_BYTES, type Slot, type SlotRecord } from './vote-slot';
 
 const TEMPORARY_SUFFIX = '.tmp';
@@ -11,7 +20,12 @@ export type Slots = readonly [Slot, Slot];
  * previous record intact. The file is preallocated, so that votes can be recorded on a full disk.
  */
 export class VoteFile {
-  private constructor(private readonly file: RandomAccessFile) {}
+  private constructor(
+    private readonly files: FileSystem,
+    private file: RandomAccessFile,
+    /** What each slot should contain. */
+    private readonly records: (SlotRecord | undefined)[],
+  ) {}
 
   /** Durably creates the vote file, with `first` as its only record. An existing file is replaced. */
   static async create(files: FileSystem, path: string, first: SlotRecord): Promise<VoteFile> {
@@ -27,7 +41,11 @@ export class VoteFile {
     }
     await files.rename(temporaryPath, path);
     await files.syncDirectory(dirname(path));
-    return new VoteFile(await files.open(path, 'update'));
+    return new VoteFile(
+      files,
+      await files.open(path, 'update'),
+      first.sequence % 2 === 0 ? [first, undefined] : [undefined, first],
+    );
   }
 
   /** Opens a vote file. Returns undefined if there is none. */
@@ -39,16 +57,43 @@ export class VoteFile {
     if (!openedFile) return undefined;
     // After the process was killed or a sync failed, the slots may be readable but not durable, so write and sync the
     // slots again. Do this one slot at a time, so that the other slot stays intact if this write is torn.
-    for (const slot of [0, 1]) await rewrite(openedFile, slot * SLOT_BYTES, (slot + 1) * SLOT_BYTES);
+    for (const slot of [0, 1])
+      await rewrite(openedFile, slot * SLOT_BYTES, (slot + 1) * SLOT_BYTES).catch((error: unknown) => {
+        // The slot is then reported as damaged.
+        if (!isUnreadable(error)) throw error;
+      });
     await files.syncDirectory(dirname(path));
     const slots: Slots = [await readSlot(openedFile, 0), await readSlot(openedFile, 1)];
-    return { file: new VoteFile(openedFile), slots };
+    const records = slots.map((slot) => (slot.kind === 'valid' ? slot.record : undefined));
+    return { file: new VoteFile(files, openedFile, records), slots };
   }
 
   /** Writes a record to the next slot, and resolves when it is durable. */
   async write(record: SlotRecord): Promise<void> {
     await this.file.write([encodeSlot(record)], positionOf(record.sequence));
     await this.file.datasync();
+    this.records[record.sequence % 2] = record;
+  }
+
+  /** Whether the file at the path has what was written to it. */
+  async isIntact(): Promise<boolean> {
+    return this.expectedBytes().equals(await readSalvaged(this.files, this.file.path, 0, 2 * SLOT_BYTES));
+  }
+
+  /** Replaces the file with the records in memory. */
+  async restore(): Promise<void> {
+    const { files, file } = this;
+    try {
+      await replaceFile(files, file.path, this.expectedBytes());
+    } finally {
+      // Even after a failure, the path may lead to the new file.
+      this.file = await files.open(file.path, 'update');
+      await file.close();
+    }
+  }
+
+  private expectedBytes(): Buffer {
+    return Buffer.concat(this.records.map((record) => (record ? encodeSlot(record) : Buffer.alloc(SLOT_BYTES))));
   }
 
   async close(): Promise<void> {
@@ -61,7 +106,7 @@ function positionOf(sequence: number): number {
 }
 
 async function readSlot(file: RandomAccessFile, slot: number): Promise<Slot> {
-  const decodedSlot = decodeSlot(await readBytes(file, slot * SLOT_BYTES, SLOT_BYTES));
+  const decodedSlot = decodeSlot(await readBytes(new SalvagedFile(file.path, file), slot * SLOT_BYTES, SLOT_BYTES));
   if (decodedSlot.kind !== 'valid' || decodedSlot.record.sequence % 2 === slot) return decodedSlot;
   return { kind: 'damaged', reason: `it holds vote ${decodedSlot.record.sequence}, which belongs in the other slot` };
 }

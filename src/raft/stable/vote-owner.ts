@@ -1,5 +1,6 @@
 import { join } from 'node:path';
-import { type FileSystem, readFileStart, undefinedIfMissing } from '../../platform/files';
+import type { FileSystem } from '../../platform/files';
+import { readSalvaged } from '../../platform/salvaged-file';
 import type { NodeId } from '../core/types';
 import { groupFolder, groupFolders } from './group-folders';
 import { decodeSlot, SLOT_BYTES, type SlotRecord } from './vote-slot';
@@ -34,7 +35,7 @@ export async function ownerFromVoteFiles(files: FileSystem, dataDir: string): Pr
 }
 
 async function readSlotRecords(files: FileSystem, path: string): Promise<SlotRecord[]> {
-  const bytes = await readFileStart(files, path, 2 * SLOT_BYTES).catch(undefinedIfMissing);
-  const slots = bytes ? [decodeSlot(bytes.subarray(0, SLOT_BYTES)), decodeSlot(bytes.subarray(SLOT_BYTES))] : [];
+  const bytes = await readSalvaged(files, path, 0, 2 * SLOT_BYTES);
+  const slots = [decodeSlot(bytes.subarray(0, SLOT_BYTES)), decodeSlot(bytes.subarray(SLOT_BYTES))];
   return slots.flatMap((slot) => (slot.kind === 'valid' ? [slot.record] : []));
 }

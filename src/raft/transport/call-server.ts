@@ -131,7 +131,7 @@ function sendFailure(connection: FrameConnection, callId: number, error: CallErr
   connection.send(FrameType.failure, 0, [encodeFailure(callId, error)]);
 }
 
-function unknownMethodError(method: number): CallError {
+export function unknownMethodError(method: number): CallError {
   return new CallError('UNIMPLEMENTED', 'METHOD_UNKNOWN', `this node does not know method ${method}`, { sent: true });
 }
 

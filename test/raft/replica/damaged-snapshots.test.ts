@@ -73,7 +73,7 @@ describe('a snapshot that is damaged or gone', () => {
     await group.close();
     for (const file of snapshotFiles()) rmSync(join(folder, 'snapshots', file));
     await expect(open()).rejects.toBeInstanceOf(NoUsableSnapshotError);
-    await expect(open()).rejects.toThrow('Remove the data directory and let the node join again');
+    await expect(open()).rejects.toThrow('Nothing was deleted. Start the other members');
   });
 
   test('with damaged ones alone it names each, and where its damage was found', async () => {
@@ -88,7 +88,7 @@ describe('a snapshot that is damaged or gone', () => {
       /200-1\.snap: .* damaged at byte \d+: .*300-1\.snap|300-1\.snap: .* damaged at byte \d+: .*200-1\.snap/,
     );
     // By now the damaged snapshots have been quarantined under another name.
-    await expect(open()).rejects.toThrow('Remove the data directory');
+    await expect(open()).rejects.toThrow('Nothing was deleted');
   });
 
   test('a log that ends before a missing snapshot is not treated as complete', async () => {

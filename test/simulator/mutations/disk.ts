@@ -6,7 +6,7 @@ const FLUSH = `    await file.write(parts, position);
 
 const WRITES_NOTHING_AGAIN: Edit = {
   file: 'src/log/recovery.ts',
-  original: `      if (newer <= 1) await this.rewriteHeaderAndLastFlush(path, scan.lastMark);`,
+  original: `      if (newer <= 1) await this.rewriteHeaderAndLastFlush(path, scan);`,
   replacement: ``,
 };
 

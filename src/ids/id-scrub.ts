@@ -1,0 +1,61 @@
+import { join } from 'node:path';
+import { type Pace, pacedFile, type ScrubPass } from '../log/scrub';
+import { listIfExists, type ReadableFile } from '../platform/files';
+import type { IdArchive } from './id-archive';
+import { FileIndex } from './id-index';
+import { verifyChecksums } from './id-run';
+import { indexFile } from './index-format';
+import { asIdFileDamage, IdFileDamageError, runFile } from './run-format';
+import type { RunFolder } from './run-writer';
+
+interface IdFile {
+  readonly name: string;
+  readonly verify: (file: ReadableFile) => Promise<void>;
+  /** A merge or a snapshot may have replaced the file since the pass began. */
+  readonly isInUse: () => boolean;
+}
+
+/** The cost of listing one file, as a number of bytes read. */
+const LISTING_BYTES = 512;
+
+/** The scrub's passes over runs and indexes. Reading them all can take days, so a short pass looks for missing files. */
+export function idScrubPasses(
+  { files, directory }: RunFolder,
+  archive: () => IdArchive,
+  onDamage: (error: IdFileDamageError) => void,
+): ScrubPass[] {
+  async function check({ name, verify, isInUse }: IdFile, pace: Pace): Promise<void> {
+    const path = join(directory, name);
+    try {
+      if (isInUse()) await verify(pacedFile(files, path, pace));
+    } catch (error) {
+      const damage = asIdFileDamage(error, path, 0);
+      if (!(damage instanceof IdFileDamageError)) throw error;
+      if (isInUse()) onDamage(damage);
+    }
+  }
+  async function findMissing(pace: Pace): Promise<void> {
+    const expected = idFiles(archive);
+    if (expected.length === 0) return;
+    const present = new Set(await listIfExists(files, directory));
+    for (const file of expected) if (!present.has(file.name)) await check(file, pace);
+    await pace(expected.length * LISTING_BYTES);
+  }
+  return [(pace) => [() => findMissing(pace)], (pace) => idFiles(archive).map((file) => () => check(file, pace))];
+}
+
+function idFiles(archive: () => IdArchive): IdFile[] {
+  const runs = archive().runs.map(({ name }): IdFile => ({
+    name: runFile(name),
+    verify: (file) => verifyChecksums(file, name),
+    isInUse: () => archive().runNamed(name) !== undefined,
+  }));
+  const indexes = archive()
+    .indexList.filter((index) => index instanceof FileIndex)
+    .map((index): IdFile => ({
+      name: indexFile(index.name),
+      verify: (file) => index.verify(file),
+      isInUse: () => archive().indexList.includes(index),
+    }));
+  return [...runs, ...indexes];
+}

@@ -1,0 +1,146 @@
+import { copyFileSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { blockPosition } from '../../src/ids/run-format';
+import { FAULTS } from './file-faults';
+import { ALL, payment, RepairFixture } from './repair-table';
+
+const fixture = new RepairFixture(1);
+const firstRun = (n: number) => fixture.files(n, 0, 'ids', '.rows')[0]!;
+const flip = (path: string, position: number) => fixture.faults.inject('a flipped bit', path, position);
+const reportsOfAll = (text: string) =>
+  ALL.map((n) => ({ node: `node-${n + 1}`, message: expect.stringContaining(text) as string }));
+const byNode = <T extends { node: string }>(reports: T[]) => reports.sort((a, b) => a.node.localeCompare(b.node));
+
+/** Flips a bit in the log entry of a payment. */
+function flipEntry(n: number, id: string): string {
+  const text = Buffer.concat([Buffer.of(id.length), Buffer.from(id)]);
+  const path = fixture.files(n, 0, 'log', '.log').find((file) => readFileSync(file).includes(text))!;
+  flip(path, readFileSync(path).indexOf(text) + 2);
+  return path;
+}
+
+test.each(['running', 'stopped'])('one good copy of each block is enough for %s nodes', async (state) => {
+  const early = state === 'running' ? await fixture.start() : undefined;
+  const intact = readFileSync(firstRun(0));
+  for (const n of ALL) {
+    for (const block of ALL.filter((other) => other !== n)) {
+      flip(firstRun(n), blockPosition(64 * block) + 9);
+      flipEntry(n, `pay-${100 + 20 * block}`);
+    }
+  }
+  const client = early ?? (await fixture.start());
+  fixture.isScrubbing = true;
+  await fixture.eventually(async () => {
+    for (const n of ALL) expect(readFileSync(firstRun(n)).equals(intact)).toBe(true);
+    expect(await fixture.damageReports(client)).toEqual([]);
+  });
+  await fixture.expectWholeLedger(client);
+  await fixture.expectCleanDirectories(ALL);
+});
+
+test('a block without a good copy is named, nothing is deleted, and a file from a backup repairs all nodes', async () => {
+  const backup = join(fixture.folder, 'backup.rows');
+  copyFileSync(firstRun(0), backup);
+  for (const n of ALL) flip(firstRun(n), blockPosition(64) + 9);
+  const damaged = readFileSync(firstRun(0));
+  const client = await fixture.start();
+  fixture.isScrubbing = true;
+  const text = `groups/0/ids/${basename(firstRun(0))} is damaged at byte ${blockPosition(64)}: no good copy of rows 64 to 127`;
+  await fixture.eventually(async () =>
+    expect(byNode(await fixture.damageReports(client))).toMatchObject(reportsOfAll(text)),
+  );
+  expect(JSON.stringify(await client.health())).not.toContain(fixture.folder);
+  expect(await client.transfer({ ...payment(1), id: 'new' })).toMatchObject({ result: 'ok', replayed: false });
+  await expect(client.getTransfer('pay-900', { timeoutMs: 3_000 })).rejects.toThrow();
+  for (const n of ALL) expect(readFileSync(firstRun(n)).equals(damaged)).toBe(true);
+  const retry = client.transfer(payment(900));
+  copyFileSync(backup, firstRun(1));
+  expect(await retry).toMatchObject({ result: 'ok', replayed: true });
+  await fixture.expectWholeLedger(client);
+});
+
+test('nodes that have all lost a run wait for it, name it, and keep their other files', async () => {
+  const [path, backup] = [firstRun(2), join(fixture.folder, 'backup.rows')];
+  copyFileSync(path, backup);
+  for (const n of ALL) rmSync(firstRun(n));
+  const stored = () =>
+    ALL.map((n) => [
+      fixture.files(n, 0, 'ids', '.rows'),
+      fixture.files(n, 0, 'log', '.log'),
+      fixture.files(n, 0, 'snapshots', '.snap'),
+    ]);
+  const before = stored();
+  const started = ALL.map((n) => fixture.cluster.start(n));
+  await fixture.eventually(async () => {
+    expect(await fixture.damageReports(await fixture.client([0]))).toMatchObject(
+      reportsOfAll(basename(path)).slice(0, 1),
+    );
+  });
+  expect(stored()).toEqual(before);
+  copyFileSync(backup, path);
+  expect(await Promise.all(started)).toEqual(ALL.map(() => undefined));
+  await fixture.expectWholeLedger(await fixture.client());
+});
+
+test('nodes that have all lost an entry name it, and start from their snapshots once its segment is moved away', async () => {
+  const damaged = ALL.map((n) => flipEntry(n, 'pay-300'));
+  for (const n of ALL) void fixture.cluster.start(n);
+  await fixture.eventually(async () => {
+    expect(await fixture.damageReports(await fixture.client([0]))).toMatchObject(
+      reportsOfAll(basename(damaged[0]!)).slice(0, 1),
+    );
+  });
+  await fixture.stop();
+  for (const n of ALL) {
+    const segments = fixture.files(n, 0, 'log', '.log');
+    expect(segments).toContain(damaged[n]);
+    for (const path of segments.filter((other) => other <= damaged[n]!)) rmSync(path);
+  }
+  await fixture.expectWholeLedger(await fixture.start());
+});
+
+test('a run that every node has lost comes back from the archive', async () => {
+  const archive = join(fixture.cluster.folder, 'archive');
+  fixture.cluster.moreFlags = { 'archive-url': archive, 'archive-interval': '1s' };
+  await fixture.start();
+  await fixture.eventually(() =>
+    expect(readdirSync(archive, { recursive: true }).map(String)).toContainEqual(
+      expect.stringMatching(/snapshots\/\d+$/),
+    ),
+  );
+  await fixture.stop();
+  for (const n of ALL) rmSync(dirname(firstRun(n)), { recursive: true });
+  await fixture.expectWholeLedger(await fixture.start());
+});
+
+describe.each(FAULTS)('%s', (fault) => {
+  test('in the newest segment of a stopped node loses nothing', async () => {
+    fixture.faults.inject(fault, fixture.files(1, 0, 'log', '.outcomes').at(-1)!.replace('.outcomes', ''), 800);
+    await fixture.expectWholeLedger(await fixture.start());
+    await fixture.expectCleanDirectories([1]);
+  });
+
+  test('in the votes of a stopped node makes it a new member with its old log', async () => {
+    fixture.faults.inject(fault, join(fixture.cluster.dataDir(1), 'groups', '0', 'vote'), 35);
+    await fixture.expectWholeLedger(await fixture.start());
+    expect(fixture.cluster.members[1]!.events.all.some(({ message }) => message.includes('as a new'))).toBe(true);
+  });
+
+  test('in the database of a running node is reported, and repaired by a restart', async () => {
+    const client = await fixture.start();
+    const folder = join(fixture.cluster.dataDir(1), 'stable');
+    const path = join(
+      folder,
+      readdirSync(folder).find((name) => name.startsWith('MANIFEST'))!,
+    );
+    fixture.faults.inject(fault, path, statSync(path).size >> 2);
+    fixture.isScrubbing = true;
+    await fixture.eventually(async () =>
+      expect(await fixture.damageReports(client)).toMatchObject([reportsOfAll('stable/')[1]]),
+    );
+    await fixture.cluster.stop(1);
+    expect(await fixture.cluster.start(1)).toBeUndefined();
+    await fixture.expectWholeLedger(client);
+    await fixture.expectCleanDirectories([1]);
+  });
+});

@@ -1,0 +1,3 @@
+import { describeRepairTable, RepairFixture } from './repair-table';
+
+describeRepairTable(new RepairFixture(4));
