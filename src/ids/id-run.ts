@@ -117,13 +117,6 @@ export class IdRun {
     return hashes;
   }
 
-  /** Like `hashes`, but also verifies the whole run. */
-  async verifiedHashes(seed: number): Promise<IdHashes> {
-    const hashes = new IdHashes(this.name.count, seed);
-    await this.verify((unit) => addUnitHashes(hashes, unit));
-    return hashes;
-  }
-
   /** Verifies the whole run, and passes its rows to `onUnit` as `verifyRun` does. */
   async verify(onUnit: (unit: Uint32Array) => void): Promise<void> {
     await verifyRun(this.file, this.name, onUnit);
@@ -238,7 +231,7 @@ async function checkedHeader(file: ReadableFile, name: RunName): Promise<RunHead
   throw new IdFileDamageError(file.path, Math.min(size, expected), `it has ${size} bytes, not ${expected}`);
 }
 
-function addUnitHashes(hashes: IdHashes, unit: Uint32Array): void {
+export function addUnitHashes(hashes: IdHashes, unit: Uint32Array): void {
   for (let i = 0; i < CHAIN_ROWS; i++) hashes.add(unit, i * TRANSFER_WORDS);
 }
 

@@ -2,13 +2,14 @@ import { join } from 'node:path';
 import { isDiskFull, unlinkIfExists } from '../platform/files';
 import type { EventLog } from '../platform/environment';
 import type { IdArchive } from './id-archive';
-import { FileIndex, indexInMemory, type IdIndex } from './id-index';
+import { FileIndex, type IdIndex } from './id-index';
 import type { IdRun } from './id-run';
 import { parseIndexFileName, indexFile } from './index-format';
 import { nextMerge } from './index-merge';
 import { writeIndex } from './index-writer';
 import { IdFileDamageError, type RunName } from './run-format';
 import type { WrittenIndex, RunMaker } from './run-maker';
+import { indexOfAllRows, spansOf } from './run-spans';
 import type { RunFolder } from './run-writer';
 import type { WantedIds } from './wanted-ids';
 
@@ -54,10 +55,8 @@ export class IndexManager {
    */
   async openInMemory(runs: readonly IdRun[], wanted?: WantedIds): Promise<IdIndex[]> {
     const indexes: IdIndex[] = [];
-    for (const run of runs) {
-      indexes.push(
-        wanted ? await wanted.indexOf(run) : indexInMemory(run.name, await run.verifiedHashes(this.folder.seed)),
-      );
+    for (const span of spansOf(runs)) {
+      indexes.push(await (wanted ? wanted.indexOf(span) : indexOfAllRows(span, this.folder.seed)));
     }
     return indexes;
   }

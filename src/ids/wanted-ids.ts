@@ -2,8 +2,8 @@ import { TRANSFER_WORDS, isNoteRow } from '../ledger/tables/transfer-row';
 import { FilterBuilder, type IdFilter } from './id-filter';
 import { IdHashes } from './id-hashes';
 import { type IdIndex, indexInMemory } from './id-index';
-import type { IdRun } from './id-run';
 import { BLOCK_ROWS } from './run-format';
+import type { RunSpan } from './run-spans';
 
 const ID_WORDS = 4;
 const IDS_PER_FILTER = 1 << 19;
@@ -32,10 +32,10 @@ export class WantedIds {
   }
 
   /**
-   * Verifies a run, and returns an index of only those rows whose ids may be wanted. Rejects with IdFileDamageError if
-   * the run is damaged.
+   * Verifies runs, and returns an index of only those rows whose ids may be wanted. Rejects with IdFileDamageError if
+   * a run is damaged.
    */
-  async indexOf(run: IdRun): Promise<IdIndex> {
+  async indexOf(span: RunSpan): Promise<IdIndex> {
     this.buildFilter();
     this.pendingHashes = undefined;
     const hashes = new IdHashes(BLOCK_ROWS, this.seed);
@@ -44,7 +44,7 @@ export class WantedIds {
     const rows: number[] = [];
     const ids: number[] = [];
     let firstRow = 0;
-    await run.verify((unit) => {
+    await span.verify((unit) => {
       hashes.reset(BLOCK_ROWS);
       for (let i = 0; i < BLOCK_ROWS && this.filters.length > 0; i++) hashes.add(unit, i * TRANSFER_WORDS);
       // The keys of notes cannot be told from the log, and the check of the invariants reads them too.
@@ -56,7 +56,7 @@ export class WantedIds {
       }
       firstRow += BLOCK_ROWS;
     });
-    return indexInMemory(run.name, hashes.reset(rows.length).addAll(Uint32Array.from(ids)), Uint32Array.from(rows));
+    return indexInMemory(span.name, hashes.reset(rows.length).addAll(Uint32Array.from(ids)), Uint32Array.from(rows));
   }
 
   private buildFilter(): void {

@@ -1,4 +1,5 @@
 import { encodeBooks } from '../accounting/accounting-frames';
+import { invariant } from '../invariant';
 import { WEBHOOK_CODEC } from '../metadata/webhook-frames';
 import { ARENA_PAGE_BYTES } from '../tables/byte-arena';
 import { encodeCleanup } from './cleanup-frame';
@@ -14,6 +15,7 @@ import {
   encodeSubjects,
   FRAME_HEADER_BYTES,
   FrameKind,
+  MAX_FRAME_BYTES,
 } from './snapshot-format';
 import { KEY_DIGESTS_VERSION, type Tables } from '../tables/tables';
 
@@ -148,6 +150,7 @@ function* pageFrame(kind: number, page: ArrayBuffer, from: number, bytes: number
 }
 
 function frameHeader(kind: number, length: number): Buffer {
+  invariant(length <= MAX_FRAME_BYTES, 'A frame of a snapshot must not be longer than its reader accepts.');
   const header = Buffer.alloc(FRAME_HEADER_BYTES);
   header.writeUInt32LE(kind, 0);
   header.writeUInt32LE(length, 4);

@@ -1,6 +1,7 @@
+import { MAX_PAYLOAD_BYTES } from '../../log/batch';
 import { peekSubject } from '../../log/chunk';
 import { EntryKind } from '../core';
-import { ReplicaError, type WriteRefusedError } from './errors';
+import { ReplicaError, WriteRefusedError } from './errors';
 import { type ReplicaLimits } from './replica-options';
 
 /** The answer to a proposal that was committed and applied. */
@@ -69,8 +70,13 @@ export class ProposalQueue {
     return this.waiting.length - this.head;
   }
 
-  /** Adds a proposal. Throws OVERLOADED if the queue is full. */
+  /** Adds a proposal. Throws OVERLOADED if the queue is full, and BATCH_TOO_LARGE if no entry could hold the chunk. */
   push(proposal: Proposal): void {
+    // The APIs have a lower limit, but routing adds to a request, and a chunk that cannot be sealed would end the leader.
+    if (proposal.chunk.length > MAX_PAYLOAD_BYTES) {
+      const message = `The write takes ${proposal.chunk.length} bytes in the log; at most ${MAX_PAYLOAD_BYTES} fit. Send fewer items at a time.`;
+      throw new WriteRefusedError('FAILED_PRECONDITION', 'BATCH_TOO_LARGE', message);
+    }
     if (this.isFull(proposal, 1) && !this.fitsReserve(proposal)) {
       throw new ReplicaError(
         'OVERLOADED',

@@ -1,3 +1,4 @@
+import { MAX_PAYLOAD_BYTES } from '../../../src/log/batch';
 import { withSubject } from '../../../src/log/chunk';
 import { ReplicaError } from '../../../src/raft/replica/errors';
 import { ProposalQueue, rejectProposal } from '../../../src/raft/replica/proposal-queue';
@@ -35,6 +36,12 @@ describe('ProposalQueue', () => {
     for (const kind of [0, 3, 0, 3, 4, 0]) push({ kind });
     const batches = Array.from({ length: 4 }, () => queue.take().map(({ kind }) => kind));
     expect([batches, queue.size, queue.queuedBytes]).toEqual([[[0, 0], [3, 3], [4], [0]], 0, 0]);
+  });
+
+  test('a proposal that no log entry can hold is refused', () => {
+    expect(() => push({ bytes: MAX_PAYLOAD_BYTES + 1 })).toThrow('Send fewer items');
+    push({ bytes: MAX_PAYLOAD_BYTES });
+    expect(queue.size).toBe(1);
   });
 
   test('a proposal that is larger than a batch is sent alone', () => {
