@@ -6,6 +6,7 @@ import { UsageError } from '../errors/command-errors';
 import { csvFields } from './formats/csv-fields';
 import { type ImportRow, type NamedTransfer } from './import-row';
 import { type InputRecord } from './input-records';
+import { type ColumnUse } from './profiles/column-mapping';
 import { type ValidationErrors } from './validation-errors';
 import { type ReaderOptions, RowReader } from './row-reader';
 import { SeenTexts } from './ids/seen-texts';
@@ -36,6 +37,7 @@ export class FileCheck {
   private currentTransaction = '';
   /** Number of rows that the mapping excludes or that move no money. */
   skipped = 0;
+  columnUses: readonly ColumnUse[] = [];
   hasTotals = false;
   isRefusedRowsFile = false;
   /** The highest line number that has a transfer. */
@@ -70,6 +72,7 @@ export class FileCheck {
         if (row) this.check(row);
       }
     }
+    this.columnUses = reader.columnUses();
     this.skipped = reader.skipped;
     this.isRefusedRowsFile = reader.isRefusedRowsFile;
   }

@@ -2,7 +2,7 @@
 import { createReadStream, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Readable } from 'node:stream';
-import { exportColumnsOf, writeExportAsJson } from './sources/export-reader';
+import { exportColumnsOf, type ExportOmissions, writeExportAsJson } from './sources/export-reader';
 import { UsageError } from '../errors/command-errors';
 import { type ImportProfile, profileForBankFile, rejectTableOptions, withFlags } from './profiles/import-profile';
 import { type RecordForm } from './input-records';
@@ -32,8 +32,8 @@ export interface ImportFile {
   readonly records: RecordForm;
   readonly table: TableOptions | undefined;
   readonly hasExactIds?: boolean;
-  /** For an export: the number of accounts whose freeze or spending limits were left out. */
-  readonly omittedControls?: number;
+  /** Set only for the ledger's own exports. */
+  readonly omissions?: ExportOmissions;
   /** Set only for CAMT.053, MT940 and OFX. */
   readonly periods?: StatedPeriods;
   open(): ImportInput;
@@ -98,10 +98,10 @@ async function prepareExportFile(
   form: DetectOptions,
 ): Promise<ImportFile> {
   const path = join(form.folder, 'export');
-  const omittedControls = await writeExportAsJson(columns, open().stream, path, form);
+  const omissions = await writeExportAsJson(columns, open().stream, path, form);
   const bytes = sizeOf(path);
   const openJson = (): ImportInput => ({ stream: createReadStream(path), bytes });
-  return { format: 'ndjson', records: 'lines', table: undefined, hasExactIds: true, omittedControls, open: openJson };
+  return { format: 'ndjson', records: 'lines', table: undefined, hasExactIds: true, omissions, open: openJson };
 }
 
 async function prepareBankFile(

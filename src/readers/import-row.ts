@@ -63,8 +63,8 @@ export interface ImportRow {
   /** Fee transfer, applied atomically with `transfer`. */
   readonly fee?: NamedTransfer;
   readonly account?: ImportedAccountFields;
-  /** An account cannot be opened frozen, so this needs a second call. */
-  readonly frozen?: Freeze;
+  /** An account cannot be opened frozen or closed, so these need a second call. */
+  readonly controls?: { readonly frozen?: Freeze; readonly closed?: boolean };
   readonly parseError?: string;
   /**
    * The line number of the record. For a row from a file of refused rows, this is the row's line number in the original

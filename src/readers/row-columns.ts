@@ -125,6 +125,7 @@ export const JSON_COLUMNS: Readonly<Record<ImportKind, Columns>> = {
   accounts: new Map([
     ...ACCOUNT_COLUMNS,
     ['labels', ['labels', readLabels]],
+    ['closed', ['closed', readBoolean]],
     ['frozen', ['frozen', readFreeze]],
     ['spending_limits', ['spendingLimits', readSpendingLimits]],
   ]),

@@ -1,13 +1,13 @@
 import { isUtf8 } from 'node:buffer';
 import { UsageError } from '../errors/command-errors';
 import { type AmountOwner } from './formats/amount-format';
-import { type HeaderMapping, isBlank, REFUSED_ROW_COLUMNS } from './profiles/column-mapping';
+import { type ColumnUse, type HeaderMapping, isBlank, REFUSED_ROW_COLUMNS } from './profiles/column-mapping';
 import { csvFields } from './formats/csv-fields';
 import { lineId } from './ids/derived-ids';
 import { headerOf, MAPPED_COLUMNS } from './formats/file-header';
 import { type ImportRow, type ImportedAccountFields, type NamedTransfer, type VerbatimIds } from './import-row';
 import { type InputRecord, type RecordForm } from './input-records';
-import { type Freeze } from '../ledger/commands/freezes';
+import { definedFields } from '../platform/values';
 import { ACCOUNT_COLUMNS, type ImportKind, JSON_COLUMNS, readValues } from './row-columns';
 import { ledgerOf } from './row-ledger';
 import { RowError } from './row-values';
@@ -72,6 +72,11 @@ export class RowReader {
 
   get isRefusedRowsFile(): boolean {
     return this.header?.isRefusedRowsFile === true;
+  }
+
+  /** Empty unless the user's file is a table. */
+  columnUses(): ColumnUse[] {
+    return (!this.options.table?.statement?.isBankFile && this.header?.columnUses()) || [];
   }
 
   has(field: string): boolean {
@@ -196,10 +201,11 @@ export class RowReader {
     }
   }
 
-  private accountOf({ frozen, ...values }: Record<string, unknown>): Pick<ImportRow, 'account' | 'frozen'> {
+  private accountOf({ frozen, closed, ...values }: Record<string, unknown>): Pick<ImportRow, 'account' | 'controls'> {
     if (values['name'] === undefined) throw new RowError('name is missing');
     const account = { ledger: this.options.ledger ?? 'USD', ...values } as unknown as ImportedAccountFields;
-    return frozen === undefined ? { account } : { account, frozen: frozen as Freeze };
+    const controls = definedFields({ frozen, closed }) as NonNullable<ImportRow['controls']>;
+    return Object.keys(controls).length === 0 ? { account } : { account, controls };
   }
 
   private transferOf(values: Record<string, unknown>, line: number): NamedTransfer {

@@ -9,6 +9,8 @@ export class ValidationErrors {
   private count = 0;
   /** Describes the first balance or total in the file that does not add up. */
   firstMismatch: string | undefined;
+  /** A possible cause of the errors, which follows the advice. */
+  hint = '';
 
   add(line: number, message: string): void {
     if (this.count++ < MAX_KEPT_ERRORS) this.keptErrors.push({ line, message });
@@ -36,7 +38,7 @@ export class ValidationErrors {
         : 'The file does not add up; --ignore-balances imports it anyway';
     throw new CommandRefusedError(
       'file_has_mistakes',
-      `${this.list(MAX_SHOWN_ERRORS)}\nNothing was done and no id was used. ${advice}`,
+      `${this.list(MAX_SHOWN_ERRORS)}\nNothing was done and no id was used. ${advice}${this.hint && `; ${this.hint}`}`,
     );
   }
 }

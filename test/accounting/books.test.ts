@@ -183,9 +183,16 @@ describe.each([{ partitions: 1, nodes: 1 }, ...nightlyCases({ partitions: 4, nod
           const lines = hledger('balance', '--flat', '--no-total', '--format', '%(total)|%(account)')
             .trim()
             .split('\n');
+          const [earnings, start] = [/:fees$|^costs$/, range.length > 0 ? FEBRUARY : 0];
           const expected = books
-            .trialBalance(0, Infinity)
-            .map(({ name, closing }) => `${decimal(-100 * Number(closing))} EUR|${name}`);
+            .trialBalance(start, Infinity)
+            .map(
+              ({ name, opening, closing }) =>
+                [name, Number(closing) - (earnings.test(name) ? Number(opening) : 0)] as const,
+            )
+            .concat([['retained earnings', books.sum(earnings, 0, start) / 100]])
+            .filter(([, balance]) => balance !== 0)
+            .map(([name, balance]) => `${decimal(Math.round(-100 * balance))} EUR|${name}`);
           expect(lines.map((line) => decodeURIComponent(line.trim())).sort()).toEqual(expected.sort());
         }
       },

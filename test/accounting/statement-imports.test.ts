@@ -26,6 +26,9 @@ const statement = (closing: number, ...amounts: number[]): Statement => ({
     balance: 0,
   })),
 });
+const deposit = (reference: string, opening: number): string =>
+  `:20:S\n:25:77\n:60F:C250504EUR${opening},\n:61:2505040504C25,NTRFNONREF//${reference}\n:86:Cash\n:62F:C250504EUR${opening + 25},\n`;
+const BERLIN = ['--time-zone', 'Europe/Berlin'];
 const OPENING = ['--opening-balance', 'equity'];
 const MARCH = running('03-05,Wages,150,200');
 const APRIL = running('04-05,Wages,900,1100|04-20,Rent,-100,1000');
@@ -39,6 +42,20 @@ const STORIES: Record<string, Step[]> = {
     [running('05-04,Fee,30,60|05-05,Balls,-5,55'), 55],
     [running('05-04,Fee,30,60|05-05,Balls,-5,55'), 55],
     [running('05-04,Fee,30,30|05-04,Fee,30,60|05-05,Balls,-5,55'), 55],
+  ],
+  'equal payments of one day under different references are each paid once': [
+    [deposit('A', 0), 25],
+    [deposit('B', 25), 50],
+    [deposit('B', 25), 50],
+    [deposit('C', 50), 75],
+    [deposit('renumbered', 25), 75],
+    [deposit('A', 0), 75],
+    [deposit('E', 100), /under another reference/],
+  ],
+  'a date and a time of that day are compared in the zone of the statement': [
+    [running('05-04 12:00,Shop,30,30'), 30, ...BERLIN],
+    [plain('05-04,Shop 7,30'), /same payment as .*2025-05-04/, ...BERLIN],
+    [running('05-04,Shop 7,30,30'), 30, ...BERLIN],
   ],
   'an identical payment alone needs a decision': [
     [running('05-04,Fee,30,30'), 30],
@@ -166,6 +183,29 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
     if (partitions === 1) await play(`plain:${++count}`, 1, ...steps);
     else await play(`bank:${++count}`, -1, ...steps);
   });
+
+  test.each([true, false])(
+    'reversed rows stop an import until it is told to restore them (backdated: %s)',
+    async (isBackdated) => {
+      const own = `bank:${++count}`;
+      const seen = new Set<string>();
+      await play(own, -1, [APRIL, 1000, ...OPENING]);
+      for (let round = 0; round < 2; round++) {
+        for (const { id, effectiveTime } of (await client.listTransfers({ account: own })).transfers) {
+          if (seen.has(id)) continue;
+          seen.add(id).add((await client.transfer({ reverses: id, ...(isBackdated && { effectiveTime }) })).id);
+        }
+        await play(
+          own,
+          -1,
+          [APRIL, /^1 .*line 3: .*but reversed by/s, ...OPENING],
+          [plain('04-05,Wages,900'), /^1 .*but reversed by/s],
+          [APRIL, 1000, ...OPENING, '--overlap', 'take'],
+          [APRIL, 1000, ...OPENING, '--overlap', 'take'],
+        );
+      }
+    },
+  );
 
   test('a move between own accounts is made once', async () => {
     const to = (name: string) => ['--set', `counter_account=${name}`];

@@ -22,6 +22,11 @@ export function looksLikeDate(text: string): boolean {
   return /^\d+(?:[-/.]\d|T\d|[-/.]?$| \d)/.test(withoutWeekday) || DATE_WITH_MONTH_NAME.test(withoutWeekday);
 }
 
+/** Returns whether a cell is a date that exists, with the day or the month first. */
+export function isCalendarDate(text: string): boolean {
+  return looksLikeDate(text) && !/^\d{9,}$/.test(text) && EITHER_ORDER.some((format) => format.localTime(text) > 0);
+}
+
 interface Example {
   readonly line: number;
   readonly text: string;
@@ -132,6 +137,8 @@ export class DateFormat {
     return toIsoText(fullYear(year), String(monthNumber), day ?? otherDay, clock);
   }
 }
+
+const EITHER_ORDER = (['dmy', 'mdy'] as const).map((order) => new DateFormat(order, undefined, true));
 
 /** Expands a two-digit year: `24` is 2024 and `85` is 1985, because the ledger stores no times before 1970. */
 function fullYear(digits: string): string {

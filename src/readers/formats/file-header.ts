@@ -1,6 +1,6 @@
 /** Validates the header of a table for the kind of import, before any row is read. */
 import { UsageError } from '../../errors/command-errors';
-import { columnName, HeaderMapping, type MappingRules } from '../profiles/column-mapping';
+import { columnName, describeUnused, HeaderMapping, type MappingRules } from '../profiles/column-mapping';
 import { ACCOUNT_COLUMNS, type ImportKind, TRANSFER_COLUMNS } from '../row-columns';
 import { type Columns } from '../row-values';
 import { STATEMENT_COLUMNS, withDefaultColumns } from '../statement/statement-fields';
@@ -67,7 +67,7 @@ function checkTransfers(header: HeaderMapping, { namespace, table }: HeaderOptio
   if (!table?.statement) return rejectStatementFields(header);
   if (!['amount', 'debit', 'credit'].some((field) => header.has(field))) {
     const advice = 'add --map amount=COLUMN, or --map debit=COLUMN and --map credit=COLUMN';
-    throw new UsageError(`import: no column has the amount; ${advice}`);
+    throw new UsageError(`import: no column has the amount; ${advice}; ${describeUnused(header.columnUses())}`);
   }
   if (!header.has('counter_account')) {
     const advice = 'add --set counter_account=NAME or --map counter_account=COLUMN';

@@ -65,6 +65,18 @@ export function withOccurrence(message: string, occurrence = 1): string {
   return occurrence === 1 ? message : `${message} (occurrence ${occurrence})`;
 }
 
+/** The fields and filters that read a column. */
+export interface ColumnUse {
+  readonly column: string;
+  readonly usedAs: readonly string[];
+}
+
+/** Completes a message about a file with the columns that may be what is missing. */
+export function describeUnused(uses: readonly ColumnUse[]): string {
+  const titles = uses.flatMap(({ column, usedAs }) => (usedAs.length === 0 ? column : []));
+  return titles.length === 0 ? 'all columns are used' : `these columns are not used: ${titles.join(', ')}`;
+}
+
 interface Condition {
   readonly column: number;
   readonly texts: readonly RegExp[];
@@ -126,7 +138,28 @@ export class HeaderMapping {
 
   /** Returns whether the field is provided, or was deliberately disabled with an empty `--set` value. */
   isDecided(field: string): boolean {
-    return this.has(field) || this.rules.set.has(field);
+    return this.has(field) || this.isSet(field);
+  }
+
+  isSet(field: string): boolean {
+    return this.rules.set.has(field);
+  }
+
+  /** Returns the column of a field if it was taken only because the file lacks the profile's first choice. */
+  fallbackColumnOf(field: string): { readonly index: number; readonly title: string } | undefined {
+    const [index, first = field] = [this.columnOf(field), this.rules.map.get(field)?.[0]];
+    return index === undefined || index === this.indexOf(first) ? undefined : { index, title: this.titleOf(index) };
+  }
+
+  columnUses(): ColumnUse[] {
+    return [...this.names.keys()].slice(this.firstColumn).map((index) => ({
+      column: this.titleOf(index),
+      usedAs: [
+        ...this.sources.flatMap(({ field, column }) => (column === index ? field : [])),
+        ...this.templates.flatMap(({ field, parts }) => (parts.includes(index) ? field : [])),
+        ...(this.conditions.some(({ column }) => column === index) ? ['filter'] : []),
+      ],
+    }));
   }
 
   cellOf(field: string, cells: readonly string[]): string | undefined {
@@ -155,7 +188,7 @@ export class HeaderMapping {
     );
     return [...this.names.keys()]
       .filter((index) => index >= this.firstColumn && !usedColumns.has(index))
-      .map((index) => ({ index, title: this.given[index]?.trim() || String(this.numberOf(index)) }));
+      .map((index) => ({ index, title: this.titleOf(index) }));
   }
 
   /** Returns the cells of a row, except those of the given fields. */
@@ -214,6 +247,10 @@ export class HeaderMapping {
     }
     const unnamedColumn = this.unnamedColumns.find((column) => (cells[column] ?? '').trim() !== '');
     if (unnamedColumn !== undefined) throw new RowError(`column ${unnamedColumn + 1} has no name`);
+  }
+
+  private titleOf(index: number): string {
+    return this.given[index]?.trim() || String(this.numberOf(index));
   }
 
   private columnOf(field: string): number | undefined {

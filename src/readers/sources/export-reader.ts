@@ -16,7 +16,7 @@ import { EXPORT_HEADERS, TRANSFER_EXPORT_COLUMNS } from './export-columns';
 type Row = Readonly<Record<string, string>>;
 
 const ACCOUNT_FIELDS = ['ledger', 'min_balance', 'max_balance', 'user_data', 'metadata', 'imported_time', 'labels'];
-const CONTROL_FIELDS = ['frozen', 'spending_limits'];
+const CONTROL_FIELDS = ['closed', 'frozen', 'spending_limits'];
 /** Columns to import. The excluded columns describe the transfer's outcome in the source ledger. */
 const TRANSFER_FIELDS = TRANSFER_EXPORT_COLUMNS.filter(
   (name) => !['offset', 'time', 'result', 'balancing_limit', 'after_expiry'].includes(name),
@@ -28,6 +28,14 @@ const IN_TRANSIT_PATTERN = /^in-transit:\d+:\d+:[\w.-]+$/;
  */
 const MAX_REMEMBERED_TRANSACTIONS = 100_000;
 
+/** What the import of an export leaves out. */
+export interface ExportOmissions {
+  /** The number of accounts whose controls are not set. */
+  controls: number;
+  /** The number of transfers that lose their transaction. */
+  transactionIds: number;
+}
+
 /** @returns the export's columns if the text starts with the header of an export, otherwise undefined */
 export function exportColumnsOf(head: string): readonly string[] | undefined {
   const header = /^\ufeff?([^\r\n]*)/.exec(head)?.[1];
@@ -36,25 +44,24 @@ export function exportColumnsOf(head: string): readonly string[] | undefined {
 
 /**
  * Writes the export to `path` as NDJSON. Every row keeps its line number, so that import errors refer to the right line
- * of the export. Freezes and spending limits would refuse the old transfers, so they need `withControls`.
- * @returns the number of accounts whose controls were left out
+ * of the export. Closings, freezes and spending limits would refuse the old transfers, so they need `withControls`.
  */
 export async function writeExportAsJson(
   columns: readonly string[],
   input: Readable,
   path: string,
   { signal, withControls = false }: { readonly signal: AbortSignal; readonly withControls?: boolean },
-): Promise<number> {
+): Promise<ExportOmissions> {
   const converter = new ExportConverter(columns, withControls);
   async function* convert(parts: AsyncIterable<Buffer>): AsyncGenerator<string> {
     for await (const records of splitRecords(parts, new RecordSplitter(true))) yield converter.convert(records);
   }
   await pipeline(input, convert, createWriteStream(path), { signal });
-  return converter.omittedControls;
+  return converter.omissions;
 }
 
 class ExportConverter {
-  omittedControls = 0;
+  readonly omissions: ExportOmissions = { controls: 0, transactionIds: 0 };
   private line = 1;
   private time = '';
   private transaction = '';
@@ -91,10 +98,10 @@ class ExportConverter {
   private accountOf(row: Row): Row | undefined {
     const { account: name = '' } = row;
     if (IN_TRANSIT_PATTERN.test(name)) return undefined;
-    const hasControls = CONTROL_FIELDS.some((field) => row[field]);
-    if (this.withControls)
-      return hasControls ? { name, ...pickNonEmpty(row, ['ledger', ...CONTROL_FIELDS]) } : undefined;
-    if (hasControls) this.omittedControls++;
+    const controls = pickNonEmpty({ ...row, closed: row['closed']?.replace(/^false$/i, '') ?? '' }, CONTROL_FIELDS);
+    const hasControls = Object.keys(controls).length > 0;
+    if (this.withControls) return hasControls ? { name, ...pickNonEmpty(row, ['ledger']), ...controls } : undefined;
+    if (hasControls) this.omissions.controls++;
     return { name, ...pickNonEmpty(row, ACCOUNT_FIELDS) };
   }
 
@@ -109,19 +116,24 @@ class ExportConverter {
     }
     this.time = time || this.time;
     const transaction = this.transactionOf(row['transaction'] ?? '');
-    if (kind === 'expiry') return { id: expiryId(hold), kind: 'void', pending_id: hold };
+    // The copy gets a new timestamp, so only its effective time can keep it on its day.
+    const date = { effective_time: row['effective_time'] || time };
+    if (kind === 'expiry') return { id: expiryId(hold), kind: 'void', pending_id: hold, ...date };
     // If an adjustment only set a timeout and that timeout no longer applies, the exported row has neither an amount
     // nor a timeout.
     if (kind === 'adjust' && !row['amount'] && !row['timeout_ms']) return undefined;
     // The void that stands for the expiry has ended the hold, so nothing is left to post.
     if (row['after_expiry'] === 'true')
-      return pickNonEmpty({ ...row, transaction, kind: 'plain', pending_id: '' }, TRANSFER_FIELDS);
-    return pickNonEmpty({ ...row, transaction, kind: kind === 'reversal' ? 'plain' : (kind ?? '') }, TRANSFER_FIELDS);
+      return pickNonEmpty({ ...row, ...date, transaction, kind: 'plain', pending_id: '' }, TRANSFER_FIELDS);
+    return pickNonEmpty(
+      { ...row, ...date, transaction, kind: kind === 'reversal' ? 'plain' : (kind ?? '') },
+      TRANSFER_FIELDS,
+    );
   }
 
   /**
    * Returns the transaction id under which a row is imported. In an export, other transfers can appear between the rows
-   * of a multi-partition transaction. The transaction's rows after such an interruption are imported as standalone
+   * of a multi-partition transaction of rules version 4. The transaction's rows after such an interruption are imported as standalone
    * transfers.
    */
   private transactionOf(id: string): string {
@@ -131,6 +143,7 @@ class ExportConverter {
       ended.add(previous);
     }
     this.transaction = id;
+    if (ended.has(id)) this.omissions.transactionIds++;
     return ended.has(id) ? '' : id;
   }
 }

@@ -1,8 +1,8 @@
 /**
- * Looks for unmapped columns that could affect a row's amount, the row's direction, or whether the row should be
- * imported.
+ * Looks for unmapped columns that could affect a row's amount, direction or date, or whether the row should be imported.
  */
-import { type HeaderMapping } from '../profiles/column-mapping';
+import { describeUnused, type HeaderMapping } from '../profiles/column-mapping';
+import { ColumnShape } from './column-shape';
 import { type Sign } from './column-sign';
 import { signOf } from './row-amounts';
 import { type FieldTexts } from './statement-fields';
@@ -24,6 +24,12 @@ const STATUS_FLAG_PATTERN =
 const POSTED_NAME_PATTERN = /^(?:is )?(?:posted|booked|completed|settled|gebucht)\??$/;
 const STATUS_NAME_PATTERN = /status|^(?:state|info|result|etat)$/;
 const FOREIGN_NAME_PATTERN = /orig|foreign|local|fremd|ursprung|exchange|source|target|merchant/;
+const DATE_NAME_PATTERN = /dat[aeu]|tag|fecha|time|valu|wert/;
+const VALUE_DATE_NAME_PATTERN = /valu|valeur|valor|wert/;
+/** Names of amounts that only describe the payment. */
+const INFORMATIVE_NAME_PATTERN =
+  /balance|saldo|solde|currency|wahrung|devise|kurs|\b(?:rate|price|quantity|time|tax|vat|gst|mwst|ust|tva|iva|btw)\b/;
+const NUMBER_PATTERN = /^\D{0,5}[\d.,' ]*[1-9][\d.,' ]*\D{0,5}$/;
 const FALSE_VALUE_PATTERN = /^(?:|no?|false|0|nein|non|nee|-)$/;
 
 /** An ambiguity in the file that the user must resolve with an option. */
@@ -34,6 +40,8 @@ export interface Ambiguity {
    */
   readonly lines: readonly number[];
   readonly message: string;
+  /** Set if the balances would add up either way, as they do with wrong dates. */
+  readonly escapesBalances?: boolean;
 }
 
 export interface SurveyResult {
@@ -59,14 +67,18 @@ interface Column {
   isFreeText: boolean;
   /** The first two lines on which the column has a non-zero number. */
   readonly numbers: number[];
+  readonly shape: ColumnShape;
 }
 
 export class ColumnSurvey {
   private header: HeaderMapping | undefined;
   private columns: readonly Column[] = [];
   private hasMinus = false;
+  private hasDates = false;
   /** The first line that has no non-zero amount, debit or credit. */
   private zeroLine: number | undefined;
+  /** The first line that seems to state only a balance, but has a number in an unused column. */
+  private balanceLine: number | undefined;
 
   constructor(
     private readonly directions: Vocabulary<Direction>,
@@ -76,7 +88,15 @@ export class ColumnSurvey {
   begin(header: HeaderMapping): void {
     this.header = header;
     this.columns = header.unusedColumns().map(({ index, title }) => {
-      return { index, title, name: foldText(title), words: new Map(), isFreeText: false, numbers: [] };
+      return {
+        index,
+        title,
+        name: foldText(title),
+        words: new Map(),
+        isFreeText: false,
+        numbers: [],
+        shape: new ColumnShape(),
+      };
     });
   }
 
@@ -84,9 +104,11 @@ export class ColumnSurvey {
     const sign = signOf(texts.get('amount'));
     if (sign === 'minus') this.hasMinus = true;
     if (!sign && !signOf(texts.get('debit')) && !signOf(texts.get('credit'))) this.zeroLine ??= line;
+    this.hasDates ||= texts.has('effective_time');
     for (const column of this.columns) {
       const text = (cells[column.index] ?? '').trim();
-      if (column.numbers.length < 2 && /^\D{0,5}[\d.,' ]*[1-9][\d.,' ]*\D{0,5}$/.test(text)) column.numbers.push(line);
+      if (column.numbers.length < 2 && NUMBER_PATTERN.test(text)) column.numbers.push(line);
+      column.shape.learn(text, texts, line);
       let word = column.words.get(text);
       if (!word) {
         column.isFreeText ||= column.words.size >= MAX_WORDS || text.length > MAX_WORD_LENGTH;
@@ -98,6 +120,10 @@ export class ColumnSurvey {
     }
   }
 
+  learnBalanceRow(cells: readonly string[], line: number): void {
+    if (this.columns.some(({ index }) => NUMBER_PATTERN.test(cells[index] ?? ''))) this.balanceLine ??= line;
+  }
+
   finish(): SurveyResult {
     const { header } = this;
     const inferredColumns = new Map<string, number>();
@@ -106,7 +132,12 @@ export class ColumnSurvey {
     if (header.has('amount') && !header.isDecided('direction') && !header.has('debit')) {
       const column = this.directionColumn();
       if (column) inferredColumns.set('direction', header.numberOf(column.index));
-      else ambiguities.push(...this.columns.flatMap((candidate) => this.directionAmbiguity(candidate) ?? []));
+      else
+        ambiguities.push(
+          ...this.columns.flatMap(
+            (candidate) => this.directionAmbiguity(candidate) ?? this.markAmbiguity(candidate) ?? [],
+          ),
+        );
     }
     if (!header.isDecided('status')) {
       const column = this.columns.find(
@@ -119,7 +150,9 @@ export class ColumnSurvey {
     }
     if (!header.isDecided('fee') && !header.has('net')) ambiguities.push(...this.feeAmbiguities());
     if (!header.isDecided('currency')) ambiguities.push(...this.currencyAmbiguities());
-    return { inferredColumns, ambiguities: [...ambiguities, ...this.missingColumnAmbiguities(header)] };
+    ambiguities.push(...this.missingColumnAmbiguities(header), ...this.dateAmbiguities(header));
+    if (!header.isDecided('fee') && !header.has('net')) ambiguities.push(...this.amountAmbiguities());
+    return { inferredColumns, ambiguities };
   }
 
   /**
@@ -150,7 +183,9 @@ export class ColumnSurvey {
     const wordsOfPositiveRows = [...words].filter(([text, { signs }]) => text !== '' && signs.has('plus'));
     const hasDirectionOrTypeName = DIRECTION_NAME_PATTERN.test(name) || TYPE_NAME_PATTERN.test(name);
     if (this.hasMinus) {
-      const hasOnlyDirections = !isFreeText && [...words.keys()].every((text) => this.directions.meaningOf(text));
+      const hasOnlyDirections =
+        !isFreeText &&
+        [...words.keys()].every((text) => (text === '' ? !words.has('-') : this.directions.meaningOf(text)));
       const [text, word] = wordsOfPositiveRows.find(([candidate]) => this.isOutgoing(candidate)) ?? [];
       if (!word || !(hasOnlyDirections || DIRECTION_NAME_PATTERN.test(name))) return undefined;
       const advice = `add --map 'direction=${title}' if that column decides, --map debit=COLUMN --charges plus if amounts without a minus went out, or --set direction= if the signs are right`;
@@ -163,6 +198,53 @@ export class ColumnSurvey {
     if (!word) return undefined;
     const advice = `add --map 'direction=${title}', with --direction '${text}=out' or =in for each word, or --set direction=in if all money came in`;
     return { lines: word.lines, message: `no amount has a minus, and column ${title} says ${text}: ${advice}` };
+  }
+
+  /** Reports a column that marks some rows, such as the credits, although the signs say that the others came in. */
+  private markAmbiguity({ title, words, isFreeText }: Column): Ambiguity | undefined {
+    const entries = [...words].filter(([, { signs }]) => signs.size > 0);
+    const isIncoming = (text: string): boolean => this.directions.meaningOf(text) === 'in';
+    const isMark = ([text, { signs }]: [string, Word]): boolean => {
+      if (this.hasMinus) return entries.length === 2 && words.has('') && isIncoming(text) && !signs.has('plus');
+      if (isIncoming(text)) return entries.length === 2 || /^cr/i.test(text);
+      return entries.length === 2 && words.has('') && /^(?:\p{L}{1,2}|-)$/u.test(text);
+    };
+    const [mark, marked] = entries.find(isMark) ?? [];
+    const [other, rest] =
+      entries.find(([text, { signs }]) => text !== mark && !isIncoming(text) && signs.has('plus')) ?? [];
+    if (isFreeText || !marked || !rest) return undefined;
+    const advice = this.hasMinus
+      ? 'add --map debit=COLUMN --charges plus if amounts without a minus went out, or --set direction= if the signs are right'
+      : `add --map 'direction=${title}' --direction '${mark}=in' --direction '${other}=out' (or the reverse), or --set direction=in if all money came in`;
+    const lines = isIncoming(mark ?? '') ? rest.lines : marked.lines;
+    return { lines, message: `column ${title} marks only some rows with ${mark}: ${advice}` };
+  }
+
+  private dateAmbiguities(header: HeaderMapping): Ambiguity[] {
+    if (header.isSet('effective_time') || header.has('imported_time')) return [];
+    const fallback = header.fallbackColumnOf('effective_time');
+    // Many statements have several dates. The booking date comes first, and a value date only stands in for it.
+    const mayBeTheDate = ({ index, name }: Column): boolean =>
+      fallback !== undefined &&
+      !DATE_NAME_PATTERN.test(name) &&
+      (index < fallback.index || VALUE_DATE_NAME_PATTERN.test(foldText(fallback.title)));
+    const otherwise = this.hasDates
+      ? `--map 'effective_time=${fallback?.title}'`
+      : '--set effective_time= to date the rows today';
+    return this.columns.flatMap((column): Ambiguity[] => {
+      const line = column.shape.otherDateLine;
+      if (line === undefined || (this.hasDates && !mayBeTheDate(column))) return [];
+      const message = `column ${column.title} has dates: add --map 'effective_time=${column.title}', or ${otherwise}`;
+      return [{ lines: [line], message, escapesBalances: true }];
+    });
+  }
+
+  private amountAmbiguities(): Ambiguity[] {
+    return this.columns.flatMap(({ name, title, shape: { otherAmountLines: lines } }) => {
+      if (lines.length === 0 || FOREIGN_NAME_PATTERN.test(name) || INFORMATIVE_NAME_PATTERN.test(name)) return [];
+      const advice = `add --map 'FIELD=${title}', where FIELD is fee, net, debit, credit or balance, or --set fee= if the column moves no money`;
+      return { lines, message: `column ${title} has amounts: ${advice}` };
+    });
   }
 
   private findUnbookedStatus({ words }: Column): readonly [string, Word] | undefined {
@@ -207,10 +289,15 @@ export class ColumnSurvey {
    */
   private missingColumnAmbiguities(header: HeaderMapping): Ambiguity[] {
     const missingField = ['debit', 'credit'].find((field) => !header.isDecided(field));
-    if (header.has('amount') || missingField === undefined || this.zeroLine === undefined) return [];
-    const advice = `add --map ${missingField}=COLUMN, or --set ${missingField}= if there is none`;
+    const line = this.balanceLine ?? this.zeroLine;
+    if (header.has('amount') || missingField === undefined || line === undefined) return [];
+    const advice = `add --map ${missingField}=COLUMN, or --set ${missingField}= if there is none; ${describeUnused(header.columnUses())}`;
     return [
-      { lines: [this.zeroLine], message: `the row has no amount, and no column has the ${missingField}s: ${advice}` },
+      {
+        lines: [line],
+        escapesBalances: this.balanceLine !== undefined,
+        message: `the row has no amount, and no column has the ${missingField}s: ${advice}`,
+      },
     ];
   }
 }

@@ -1,7 +1,9 @@
-/** The name of a payment's other party. In a file without ids and balances, nothing else tells equal payments apart. */
+/** The labels that tell equal payments apart in a file without ids. */
 import { columnName, type HeaderMapping } from '../profiles/column-mapping';
 
 export const PARTY_LABEL = 'statement:party';
+/** The references of an entry of a bank file, if its id does not depend on them, as in MT940. */
+export const REFERENCE_LABEL = 'statement:reference';
 const MAX_PARTY_CHARACTERS = 100;
 const PARTY_COLUMN =
   /^(?:name|payee|payer|counter_?party|beneficiary|merchant|auftraggeber|empfänger|beg(?:ü|ue)nstigter|naam|nom|nombre|nome)(?:$|[_/])/;

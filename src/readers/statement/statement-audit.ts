@@ -120,7 +120,9 @@ export class StatementAudit implements StatementObserver {
     this.totals.finish(accountAudits.map(({ sums }) => sums));
     const isCovered = (line: number): boolean =>
       accountAudits.every(({ balances, first }) => first === undefined || balances.covers(line));
-    const unresolvedAmbiguity = ambiguities.find(({ lines }) => !this.isConsistent || !lines.some(isCovered));
+    const unresolvedAmbiguity = ambiguities.find(
+      ({ lines, escapesBalances = false }) => escapesBalances || !this.isConsistent || !lines.some(isCovered),
+    );
     if (unresolvedAmbiguity)
       throw new UsageError(`import: line ${unresolvedAmbiguity.lines[0]}: ${unresolvedAmbiguity.message}`);
   }

@@ -7,6 +7,7 @@ import { type ImportRow, type NamedTransfer } from '../import-row';
 import { type InputRecord } from '../input-records';
 import { readValues } from '../row-columns';
 import { ledgerOf } from '../row-ledger';
+import { entryReferenceOf } from '../sources/bank/bank-table';
 import { RowError } from '../row-values';
 import { type StatementRules, type TableOptions } from '../formats/table-options';
 import { type RowAmounts } from './row-amounts';
@@ -17,7 +18,7 @@ import { labelOf, type SummaryKind } from './summary-labels';
 import { balanceOfRow, soleFigure, summaryKindOf, type SummaryRow, type TableRow, totalsOfRow } from './summary-rows';
 import { derivedId } from '../../ledger/commands/derived-id';
 import { formatId, normaliseId } from '../../ledger/commands/identifiers';
-import { PARTY_LABEL, partyColumn, partyName } from './party';
+import { PARTY_LABEL, partyColumn, partyName, REFERENCE_LABEL } from './party';
 
 const MAX_METADATA_BYTES = 1024;
 /**
@@ -134,6 +135,7 @@ export class StatementReader {
     const { texts } = row;
     if (table.isLearning) {
       for (const field of [...MONEY_FIELDS, 'balance']) rules.amounts.learnFigure(texts.get(field), line);
+      if (kind === 'balance') rules.survey.learnBalanceRow(row.cells, line);
       return;
     }
     const isBalance = kind === 'opening' || kind === 'closing' || kind === 'balance';
@@ -246,6 +248,11 @@ export class StatementReader {
     values['id'] = id;
     const party = hasContentId && this.partyColumn !== undefined ? partyName(cells[this.partyColumn]) : '';
     if (party !== '') values['labels'] = { ...transfer.labels, [PARTY_LABEL]: party };
+    const reference =
+      hasContentId && this.options.rules.isBankFile && !texts.has('reference')
+        ? partyName(entryReferenceOf(cells))
+        : '';
+    if (reference !== '') values['labels'] = { [REFERENCE_LABEL]: reference };
     const textCells = (): string[] => header.cellsExcept(NON_REFERENCE_FIELDS, cells);
     const origin = {
       ownAccount,

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { UsageError } from '../../errors/command-errors';
 import { FileCheck } from '../file-check';
 import { type FilePasses } from '../file-passes';
+import { describeUnused } from '../profiles/column-mapping';
 import { type ImportProfile } from '../profiles/import-profile';
 import { RowReader } from '../row-reader';
 import { type ScannedFile } from '../scanned-file';
@@ -43,6 +44,7 @@ export async function scanStatement(first: FilePasses, context: StatementContext
   const check = new FileCheck(passes.reader, errors);
   const audit = new StatementAudit(errors, profile['ignore-balances'] !== true && !isRefusedRowsFile);
   await check.read(passes.records(), false, audit);
+  if (check.columnUses.some(({ usedAs }) => usedAs.length === 0)) errors.hint = describeUnused(check.columnUses);
   audit.finish(ambiguities);
   const notes = isReversed ? ['the newest row comes first, so the rows are imported from the last to the first'] : [];
   const { figures, idleAccounts } = audit;

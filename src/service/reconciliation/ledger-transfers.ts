@@ -3,7 +3,7 @@ import { type PastTransfer } from '../../ledger/history';
 import { isMatchLabel, labelSuffix } from '../../security/permissions/reconciled-label';
 import { parseMinorUnits } from '../../projection/history/number-parsing';
 import { isDerivedId, provenSide } from '../../readers/statement/money-in';
-import { PARTY_LABEL } from '../../readers/statement/party';
+import { PARTY_LABEL, REFERENCE_LABEL } from '../../readers/statement/party';
 import { openingId } from '../../readers/statement/statement-ids';
 import { type Calendar } from '../../text/calendar';
 import { mentionsCharge } from './bank-charges';
@@ -55,7 +55,7 @@ export class LedgerTransfers {
     const { id, group, refersTo, hold, labels = {}, creditAccount, moved, effectiveTime, timestamp } = transfer;
     const amount = parseMinorUnits(hold?.amount ?? moved, scale);
     const values = Object.entries(labels).flatMap(([key, value]) =>
-      isMatchLabel(key) || key === PARTY_LABEL ? [] : [value],
+      isMatchLabel(key) || key === PARTY_LABEL || key === REFERENCE_LABEL ? [] : [value],
     );
     const groupOfHold = this.holds.get(refersTo ?? '')?.item.transaction;
     const names = values.filter((value) => value !== ledger && canNamePayment(value));

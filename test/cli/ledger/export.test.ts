@@ -142,10 +142,10 @@ test('an export, imported into an empty ledger, gives the same balances', async 
   expect(Object.keys(expected)).toHaveLength(5 + NAMES.length + MANY);
   expect(await balancesOf(target.client)).toEqual(expected);
   for (const id of ['in', 'open', ' #N/A ', 'night', 'longer']) {
-    const { code, effectiveTime, metadata, timeoutMs, labels } = await source.getTransfer(id);
+    const { code, effectiveTime, metadata, timeoutMs, labels, timestamp } = await source.getTransfer(id);
     expect(await target.client.getTransfer(id)).toMatchObject({
       code,
-      effectiveTime,
+      effectiveTime: effectiveTime || timestamp,
       metadata,
       timeoutMs,
       ...(labels && { labels }),

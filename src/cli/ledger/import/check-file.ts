@@ -1,9 +1,11 @@
 import { type FilePasses } from '../../../readers/file-passes';
 import { scanFile } from '../../../readers/first-pass';
+import { columnName } from '../../../readers/profiles/column-mapping';
 import { type ImportProfile } from '../../../readers/profiles/import-profile';
 import { type Session } from '../session';
 import { checkAccounts } from './account-check';
 import { type CheckedFile } from './checked-file';
+import { checkedExport } from './export-import';
 import { type ImportOptions } from './import-options';
 import { haveThreeDecimals } from './ledger-scales';
 import { CheckedStatement } from './statement/statement-import';
@@ -35,7 +37,11 @@ export async function checkFile(initialPasses: FilePasses, context: CheckContext
   });
   const { passes, skipped, check, errors, notes, figures: accountFigures } = scannedFile;
   if (accountFigures) return new CheckedStatement(scannedFile, accountFigures, context);
+  if (passes.file.omissions) return checkedExport(scannedFile, passes.file.omissions, context);
+  // Columns that all have the names of their fields need no explanation.
+  const isMapped = check.columnUses.some(({ column, usedAs }) => usedAs.join() !== columnName(column));
   return {
+    isHistory: false,
     passes,
     skipped,
     throwIfInvalid: () => errors.throwIfAny(),
@@ -43,6 +49,6 @@ export async function checkFile(initialPasses: FilePasses, context: CheckContext
       if (!isResumed && !options.rowByRow) await checkAccounts(client, check, errors);
     },
     wrapSink: (client, sink) => new VerbatimRows(client, sink),
-    report: () => Promise.resolve({ notes }),
+    report: () => Promise.resolve({ notes, ...(isMapped && { columns: check.columnUses }) }),
   };
 }

@@ -9,6 +9,8 @@ export interface CheckedFile {
   readonly passes: FilePasses;
   /** Number of rows that produce no transfer. */
   readonly skipped: number;
+  /** Whether the file is a statement or an export, whose rows each account must list in their order. */
+  readonly isHistory: boolean;
   /** Throws Refused if the checks that need no cluster have found errors. */
   throwIfInvalid(): void;
   /** Runs the checks that need the cluster. Throws Refused if the file contains errors. */

@@ -53,10 +53,8 @@ async function importFile(
     if (sheet) describeSheet(session, sheet, options.sheet !== undefined);
     const detectOptions = { isSheet: sheet !== undefined, format: options.format, folder, signal: terminal.signal };
     const input = await detectFileFormat(path, overrides, { ...detectOptions, withControls: options.controls });
-    if (input.omittedControls)
-      terminal.stderr.write(
-        `ledger: the freezes and spending limits of ${input.omittedControls} of these accounts are not set yet; import the transfers, and then this file again with --controls\n`,
-      );
+    if (options.force && !input.omissions)
+      throw new UsageError('import --force: the file must be an export of `ledger transfers`');
     if (options.controls && input.format === 'csv')
       throw new UsageError('import --controls: the file must be JSON or an export of `ledger account list`');
     const defaults = { kind: profile.kind, ledger: profile.ledger, namespace: options.deriveIds };
@@ -126,7 +124,7 @@ async function send(session: Session, file: string, options: ImportOptions, prep
     const lines = isJson ? terminal.stdout : terminal.stderr;
     const progressLine = new ImportProgressLine(terminal.stderr, lines, { isJson, isQuiet: session.isQuiet }, bytes);
     const run = new ImportRun({
-      sink: checked.wrapSink(client, new RowSender(client, options.controls)),
+      sink: checked.wrapSink(client, new RowSender(client, options.controls, checked.isHistory)),
       reader: checked.passes.reader,
       skipped: checked.skipped,
       refused,

@@ -24,6 +24,7 @@ export interface ImportOptions {
   readonly overlap?: OverlapChoice;
   readonly splitDays?: boolean;
   readonly controls: boolean;
+  readonly force: boolean;
   readonly resume: boolean;
   readonly state?: string;
   readonly refused?: string;
@@ -82,7 +83,12 @@ export function addImportOptions(command: Command): Command {
     .option('--save-profile <file>', 'save the parsing options to a profile file')
     .option('--list-profiles', 'list the built-in profiles', false)
     .option('--row-by-row', 'do not validate the whole file first; import the valid rows and refuse the others', false)
-    .option('--controls', 'only set the freezes and spending limits of accounts that are already open', false)
+    .option('--controls', 'only set the freezes, spending limits and closings of accounts that are already open', false)
+    .option(
+      '--force',
+      'copy the transfers of an export even if the present limits of their accounts refuse them',
+      false,
+    )
     .option('--resume', 'resume an interrupted import of the same input', false)
     .option('--state <file>', 'file that records the progress of the import (default: next to the input)')
     .option('--refused <file>', 'file to write refused rows to (default: next to the input)')

@@ -8,7 +8,7 @@ import {
   type ReadPosition,
   whyUnsendable,
 } from '../../../client';
-import { formatId, normaliseId } from '../../../ledger/commands/identifiers';
+import { canonicalId } from './known-ids';
 import { type RowUnit } from './input-chunks';
 import { transfersOf, type ImportRow } from '../../../readers/import-row';
 import {
@@ -140,12 +140,6 @@ function countItems(rows: readonly ImportRow[]): number {
   return rows.reduce((count, { fee }) => count + (fee ? 2 : 1), 0);
 }
 
-/** Normalizes a transaction id, so that different spellings of a UUID compare equal. */
-function canonicalId(transaction: string): string {
-  const id = transaction === '' ? undefined : normaliseId(transaction);
-  return id === undefined ? transaction : formatId(id);
-}
-
 function itemsOf({ units }: Part): DryRunInput {
   return {
     accounts: units.flatMap(({ rows }) => rows.flatMap(({ account }) => (account ? [account] : []))),
@@ -153,4 +147,13 @@ function itemsOf({ units }: Part): DryRunInput {
       rows.flatMap(transfersOf).map((transfer) => ({ ...transfer, transaction })),
     ),
   };
+}
+
+/**
+ * Whether the error means that the dry run is not available. A dry run that spans several requests needs broad
+ * permissions and a node that can copy its state.
+ */
+export function isDryRunUnavailable(error: unknown): error is LedgerError {
+  if (!(error instanceof LedgerError)) return false;
+  return error.code === 'PERMISSION_DENIED' || /^(?:DRY_RUN_|LEDGER_PARTITIONED)/.test(error.reason);
 }

@@ -45,9 +45,10 @@ export class RowSender implements RowSink {
   constructor(
     private readonly client: LedgerClient,
     private readonly setsOnlyControls = false,
+    isHistory = false,
   ) {
     this.rowPacker = new PackableRows(client);
-    this.order = new PartitionOrder(client);
+    this.order = new PartitionOrder(client, isHistory);
   }
 
   /** Returns the results in row order. Rejects with a LedgerError if the outcome of the rows is unknown. */
@@ -104,10 +105,10 @@ export class RowSender implements RowSink {
   /** Sets the controls that the accounts of the successful rows still lack, and returns the final results. */
   private async setControls(results: RowResult[]): Promise<RowResult[]> {
     const updates = results.flatMap(({ row, result }, at) => {
-      const { account, frozen } = row;
+      const { account, controls } = row;
       const spendingLimits = this.setsOnlyControls ? account?.spendingLimits : undefined;
-      if (!account || result !== 'ok' || (frozen ?? spendingLimits) === undefined) return [];
-      return { at, row, change: { account: account.name, ...definedFields({ frozen, spendingLimits }) } };
+      if (!account || result !== 'ok' || (controls ?? spendingLimits) === undefined) return [];
+      return { at, row, change: { account: account.name, ...controls, ...definedFields({ spendingLimits }) } };
     });
     if (updates.length === 0) return results;
     const outcomes = await this.client.updateAccounts(updates.map(({ change }) => change));

@@ -34,7 +34,7 @@ export const BANK_TABLE_PROFILE: ImportProfile = {
     reference: 'Reference',
     metadata_text: 'Description',
   },
-  set: { direction: '', status: '' },
+  set: { direction: '', status: '', fee: '' },
 };
 
 /**
@@ -77,6 +77,11 @@ export async function writeBankTable(
 export function statedDaysOf(row: string, periods: StatedPeriods): { first: number; last: number } | undefined {
   const fromAccountOn = row.split(',').slice(2).join(',');
   return [...periods.byAccount].find(([account]) => fromAccountOn.startsWith(`${cellOf(account)},`))?.[1];
+}
+
+/** Returns the first of the payer's references in a row of the converted table. In MT940, it comes from `:61:`. */
+export function entryReferenceOf(cells: readonly string[]): string | undefined {
+  return cells.at(-1)?.split(';', 1)[0];
 }
 
 function recordOf(row: BankRow): Buffer {

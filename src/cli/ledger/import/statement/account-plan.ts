@@ -3,6 +3,7 @@ import { type Decimal } from 'decimal.js';
 import { type BalanceView, type LedgerClient, type TransferView } from '../../../../client';
 import { type ImportRow } from '../../../../readers/import-row';
 import { ExactDecimal, formatDecimal, ZERO } from '../../../../readers/statement/exact';
+import { PARTY_LABEL, REFERENCE_LABEL } from '../../../../readers/statement/party';
 import { type AccountFigures } from '../../../../readers/statement/statement-audit';
 import { contentId } from '../../../../readers/statement/statement-ids';
 import { dateText } from '../../../../text/time-text';
@@ -14,7 +15,7 @@ import { type AccountRows, MAX_COMPARED } from './file-rows';
 import { identicalRows } from './identical-rows';
 import { openingRow } from './opening-balance';
 import { rowsOfOtherParties } from './other-parties';
-import { DAY_MICROS, midnightOf } from '../../../../text/calendar';
+import { type Calendar, DAY_MICROS, midnightOf } from '../../../../text/calendar';
 import {
   type Comparison,
   type FileRow,
@@ -26,6 +27,7 @@ import {
   type Problem,
 } from './overlap';
 import { RowChanges } from './planned-rows';
+import { restoringRow, reversalsInForce } from './undone-rows';
 
 const MAX_NAMED_LINES = 10;
 
@@ -34,6 +36,7 @@ export interface PlannedAccount extends AccountRows {
   /** The current balance, with the sign of the statement. */
   readonly balance: BalanceView;
   readonly sign: 1 | -1;
+  readonly calendar: Calendar;
 }
 
 export class AccountPlan {
@@ -47,7 +50,7 @@ export class AccountPlan {
   private readonly name: string;
   private readonly rows: readonly FileRow[];
   private readonly period: Period;
-  /** The changes of the balance that replacing the opening balance will cause. */
+  /** The changes of the balance that restored rows and a replaced opening balance will cause. */
   private readonly adjustments: { readonly time: number; readonly amount: Decimal }[] = [];
 
   constructor(
@@ -62,20 +65,26 @@ export class AccountPlan {
 
   async compute(): Promise<void> {
     const { client, name, rows, period, options } = this;
-    const { figures, balance, paidIds, sign } = this.account;
+    const { figures, balance, paidIds, sign, calendar } = this.account;
     const openings = await readOpenings(client, name);
     if (openings.current) await this.replaceOpening(openings.current);
-    const filter = { account: name, fromTime: Math.max(1, period.start - MARGIN), toTime: period.end + MARGIN };
+    const filter = {
+      account: name,
+      fromTime: Math.max(1, calendar.timeAt(period.start - MARGIN)),
+      toTime: calendar.timeAt(period.end + MARGIN),
+    };
     const history = await listHistory(client, filter, MAX_COMPARED);
+    await this.checkUndoneRows(history, openings.ids);
     if (!history) return;
     this.isCompared = true;
-    const atEnd = await client.balance(name, { at: { time: period.end - 1, by: 'effective' } });
+    const atEnd = await client.balance(name, { at: { time: calendar.timeAt(period.end) - 1, by: 'effective' } });
     const adjusted = (value: Decimal, end: number): Decimal =>
       this.adjustments.reduce((sum, { time, amount }) => (time < end ? sum.plus(amount) : sum), value);
     const comparison = {
       ...period,
       rows,
       others: this.describe(history.filter(({ id }) => !paidIds.has(id) && !openings.ids.has(id))),
+      underOtherReferences: figures.closing ? rowsOfOtherParties(rows, history, REFERENCE_LABEL) : [],
       closing: figures.closing,
       balanceAtEnd: adjusted(new ExactDecimal(atEnd.posted).times(sign), period.end),
       balanceNow: adjusted(new ExactDecimal(balance.posted), Infinity),
@@ -99,9 +108,38 @@ export class AccountPlan {
     );
     this.noteLines(repeated, 'the balance shows that these rows are new, although identical rows were imported before');
     this.noteLines(similar, 'warning: these rows count as new, but other transfers have the same date and amount');
-    if (!hasNewRows || this.problems.length > 0 || options.overlap) return;
-    if (!/[1-9]/.test(atEnd.debitsPosted + atEnd.creditsPosted) && !openings.current) await this.checkManualOpening();
+    if (this.problems.length > 0 || options.overlap) return;
+    if (hasNewRows && !/[1-9]/.test(atEnd.debitsPosted + atEnd.creditsPosted) && !openings.current)
+      await this.checkManualOpening();
     if (this.problems.length === 0 && options.openingBalance !== 'none') this.checkClosingBalance();
+  }
+
+  private async checkUndoneRows(
+    history: readonly TransferView[] | undefined,
+    openingIds: ReadonlySet<string>,
+  ): Promise<void> {
+    const { client, rows, options } = this;
+    const { figures, balance, paidIds } = this.account;
+    // If the balance is right, the reversed rows were booked again by hand, for example against another account.
+    const isBalanceRight = figures.closing?.minus(netOf(rows.filter(({ isPaid }) => !isPaid))).equals(balance.posted);
+    if (isBalanceRight || options.overlap === 'skip' || paidIds.size === 0) return;
+    const ids = new Set([...((options.openingBalance ?? 'none') === 'none' ? [] : openingIds), ...paidIds.keys()]);
+    const problems = [...this.problems];
+    for (const view of history ?? (await lookUp(client, [...ids]))) {
+      if (!view || view.reversedBy.length === 0 || !ids.has(view.id)) continue;
+      const line = paidIds.get(view.id) ?? rows[0]!.line;
+      for (const reversal of await reversalsInForce(client, view)) {
+        if (!options.overlap)
+          problems.push({ line, message: `this was imported as ${view.id}, but reversed by ${reversal.id}` });
+        this.openings.push(restoringRow(reversal, line));
+        this.adjustments.push({ time: this.timeOf(reversal), amount: this.amountOf(reversal).negated() });
+      }
+    }
+    this.problems = problems;
+  }
+
+  private timeOf({ effectiveTime, timestamp }: TransferView): number {
+    return this.account.calendar.localTime(effectiveTime || timestamp);
   }
 
   private amountOf({ creditAccount, amountMoved }: TransferView): Decimal {
@@ -112,10 +150,12 @@ export class AccountPlan {
     return views
       .map((view) => ({
         id: view.id,
-        time: view.effectiveTime || view.timestamp,
+        time: this.timeOf(view),
         amount: this.amountOf(view),
         text: view.metadata.toString('utf8'),
-        isMove: provenSideOf(otherAccount(this.name, view), view) !== undefined,
+        isMove: [view, { ...view, effectiveTime: this.timeOf(view) }].some((one) =>
+          provenSideOf(otherAccount(this.name, view), one),
+        ),
       }))
       .filter(({ amount }) => !amount.isZero());
   }
@@ -123,7 +163,8 @@ export class AccountPlan {
   private async replaceOpening(current: TransferView): Promise<void> {
     const { rows, options } = this;
     const { account, opening } = this.account.figures;
-    const { effectiveTime: time, ledger } = current;
+    const { effectiveTime, ledger } = current;
+    const time = effectiveTime && this.timeOf(current);
     const [first, amount] = [rows[0]!, this.amountOf(current)];
     if (first.time > time || (first.time === time && opening?.equals(amount) !== false)) return;
     const [replacement] = await lookUp(this.client, [replacementId(current.id)]);
@@ -136,14 +177,21 @@ export class AccountPlan {
     }
     const common = { account, counterAccount: otherAccount(this.name, current), ledger, line: first.line };
     if (!opening.isZero() && replacement?.result !== 'ok') {
-      this.openings.push(openingRow({ ...common, id: replacementId(current.id), amount: opening, time: first.time }));
+      this.openings.push(
+        openingRow({
+          ...common,
+          id: replacementId(current.id),
+          amount: opening,
+          time: this.account.calendar.timeAt(first.time),
+        }),
+      );
       this.adjustments.push({ time: first.time, amount: opening });
     }
     // The cancellation follows the rows, because the balance could otherwise fall below its minimum.
     const cancellation = { ...common, id: cancellationId(current.id), amount: amount.negated(), time };
     this.changes.followedBy.set(
       rows.at(-1)!.id,
-      openingRow(cancellation, 'Opening balance, replaced by an earlier statement'),
+      openingRow({ ...cancellation, time: effectiveTime }, 'Opening balance, replaced by an earlier statement'),
     );
     this.adjustments.push(cancellation);
     this.notes.push(`this statement replaces the opening balance of ${account} of ${dateText(time)}`);
@@ -171,7 +219,7 @@ export class AccountPlan {
     const { rows, period, options } = this;
     // Only the first and the last day can be divided between two exports.
     const onEdges = rows.filter(({ time }) => time < period.start + DAY_MICROS || time >= period.end - DAY_MICROS);
-    const others = rowsOfOtherParties(onEdges, history);
+    const others = rowsOfOtherParties(onEdges, history, PARTY_LABEL);
     const namedKeys = new Set(others.map(({ contentKey }) => contentKey));
     const { onSplitDays, onWholeDays } = identicalRows(comparison);
     const identical = [...onSplitDays, ...onWholeDays];

@@ -135,7 +135,9 @@ function keyOf(transfer: Content, metadata: Uint8Array | undefined): string {
 }
 
 function resembles(view: TransferView, { amount = '0', effectiveTime }: NamedTransfer): boolean {
-  if (view.effectiveTime === 0 || effectiveTime === undefined) return true;
+  if (effectiveTime === undefined) return true;
+  // A file that was imported without its dates cannot have contained later payments.
+  if (view.effectiveTime === 0) return effectiveTime <= view.timestamp + MAX_TIME_DIFFERENCE_MICROS;
   return (
     Math.abs(view.effectiveTime - effectiveTime) <= MAX_TIME_DIFFERENCE_MICROS ||
     new ExactDecimal(view.amount || 0).equals(amount)

@@ -8,6 +8,7 @@ import { hashedId } from '../../../../readers/ids/derived-ids';
 import { openingId } from '../../../../readers/statement/statement-ids';
 import { lookUp } from '../known-ids';
 import { type FileRow } from './overlap';
+import { reversalsInForce } from './undone-rows';
 
 export interface Openings {
   /** The ids of all opening balances of the account, and of their cancellations. */
@@ -28,7 +29,8 @@ export async function readOpenings(client: LedgerClient, account: string): Promi
   for (let id = openingId(account); ; id = replacementId(id)) {
     ids.add(id).add(cancellationId(id)).add(replacementId(id));
     const [opening, cancellation] = await lookUp(client, [id, cancellationId(id)]);
-    if (opening?.result !== 'ok' || opening.reversedBy.length > 0) return { ids, current: undefined };
+    if (opening?.result !== 'ok' || (await reversalsInForce(client, opening)).length > 0)
+      return { ids, current: undefined };
     if (cancellation?.result !== 'ok') return { ids, current: opening };
   }
 }

@@ -5,7 +5,6 @@ import { formatId, normaliseId } from '../../../../ledger/commands/identifiers';
 import { type FilePasses } from '../../../../readers/file-passes';
 import { type ImportRow, type NamedTransfer, transfersOf } from '../../../../readers/import-row';
 import { ExactDecimal } from '../../../../readers/statement/exact';
-import { PARTY_LABEL } from '../../../../readers/statement/party';
 import { type RowSink } from '../row-sender';
 import { type AccountSides } from './account-sides';
 import { ImportedRows } from './imported-rows';
@@ -17,8 +16,8 @@ export const MAX_COMPARED = 200_000;
 
 export interface AccountRows {
   readonly rows: Map<string, FileRow>;
-  /** The ids under which the ledger has rows of the file, and their fees. */
-  readonly paidIds: Set<string>;
+  /** The ids under which the ledger has rows of the file, and their fees, with the line of each. */
+  readonly paidIds: Map<string, number>;
 }
 
 export interface FileSurvey {
@@ -57,7 +56,7 @@ export async function readFileRows(
   accounts: readonly string[],
 ): Promise<Map<string, AccountRows>> {
   const byAccount = new Map<string, AccountRows>(
-    accounts.map((name) => [name, { rows: new Map(), paidIds: new Set() }]),
+    accounts.map((name) => [name, { rows: new Map(), paidIds: new Map() }]),
   );
   const probe = new ImportedRows(client, UNSENT);
   const lastTimes = new Map<string, number>();
@@ -90,15 +89,16 @@ export async function readFileRows(
       collected.rows.set(transfer.id, {
         id: transfer.id,
         line: row.record.line,
-        time,
+        time: passes.calendar.localTime(time),
         amount,
         net,
         text,
         isPaid: replayed,
         contentKey,
-        party: transfer.labels?.[PARTY_LABEL],
+        labels: transfer.labels,
       });
-      if (replayed) for (const { id } of transfersOf(sentRow)) collected.paidIds.add(formatId(normaliseId(id)!));
+      if (replayed)
+        for (const { id } of transfersOf(sentRow)) collected.paidIds.set(formatId(normaliseId(id)!), row.record.line);
     }
   }
   return byAccount;

@@ -38,7 +38,7 @@ export class ImportedRows implements RowSink {
       };
     });
     const pendingUnits = plannedUnits.filter(({ isPaid }) => !isPaid).map(({ unit }) => unit);
-    const results = await this.next.submit(pendingUnits, isWholeInput);
+    const results = (await this.next.submit(pendingUnits, isWholeInput)).map(ignoringLabels);
     let next = 0;
     return plannedUnits.flatMap(({ unit, isPaid }) =>
       isPaid
@@ -72,6 +72,13 @@ export class ImportedRows implements RowSink {
       throw error;
     }
   }
+}
+
+/** Earlier releases set fewer labels. The ledger compares labels last, so the rest of such a row is the same. */
+function ignoringLabels(outcome: RowResult): RowResult {
+  return outcome.result === 'exists_with_different_labels'
+    ? { ...outcome, result: 'ok', message: '', replayed: true }
+    : outcome;
 }
 
 function isSamePayment(view: TransferView | undefined, transfer: NamedTransfer): boolean {

@@ -24,9 +24,6 @@ export async function openingRows(
   { openingBalance: source, checkBalance }: ImportOptions,
 ): Promise<ImportRow[]> {
   if (source === 'none') return [];
-  if (source !== undefined && figures.length > 0 && figures.every(({ opening }) => opening === undefined)) {
-    throw new UsageError('--opening-balance: the file states no balance from which the opening balance follows');
-  }
   // --check-balance reports a difference from the closing balance by itself.
   const candidates = figures.filter(
     ({ opening, closing, openingRow }) =>

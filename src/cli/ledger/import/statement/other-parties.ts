@@ -1,14 +1,18 @@
 import { type TransferView } from '../../../../client';
-import { PARTY_LABEL } from '../../../../readers/statement/party';
 import { comparableText, contentId } from '../../../../readers/statement/statement-ids';
 import { type FileRow } from './overlap';
 
-/** Returns the rows that seem paid only because somebody else's payment has the same date, amount and text. */
-export function rowsOfOtherParties(rows: readonly FileRow[], history: readonly TransferView[]): FileRow[] {
-  const parties = new Map(history.map(({ id, labels }) => [id, labels?.[PARTY_LABEL]]));
+/** Returns the rows that seem paid only because an equal payment has another party or reference in `label`. */
+export function rowsOfOtherParties(
+  rows: readonly FileRow[],
+  history: readonly TransferView[],
+  label: string,
+): FileRow[] {
+  const parties = new Map(history.map(({ id, labels }) => [id, labels?.[label]]));
   const groups = new Map<string, FileRow[]>();
   for (const row of rows) {
-    if (row.contentKey && row.party && !groups.get(row.contentKey)?.push(row)) groups.set(row.contentKey, [row]);
+    if (row.contentKey && row.labels?.[label] && !groups.get(row.contentKey)?.push(row))
+      groups.set(row.contentKey, [row]);
   }
   return [...groups].flatMap(([key, group]) => {
     const counts = new Map<string, number>();
@@ -22,7 +26,7 @@ export function rowsOfOtherParties(rows: readonly FileRow[], history: readonly T
       if (party === undefined) return [];
       add(party, 1);
     }
-    const unknown = counts.size === 0 ? [] : group.filter(({ party = '' }) => add(party, -1) < 0);
+    const unknown = counts.size === 0 ? [] : group.filter(({ labels }) => add(labels?.[label] ?? '', -1) < 0);
     const missing = unknown.length - group.filter(({ isPaid }) => !isPaid).length;
     return unknown.filter(({ isPaid }) => isPaid).slice(0, Math.max(0, missing));
   });

@@ -3,6 +3,7 @@
  * amounts have the sign of the statement, and times are local times of its calendar.
  */
 import { type Decimal } from 'decimal.js';
+import { type Labels } from '../../../../client';
 import { formatDecimal, ZERO } from '../../../../readers/statement/exact';
 import { DAY_MICROS, midnightOf } from '../../../../text/calendar';
 import { dateText } from '../../../../text/time-text';
@@ -27,7 +28,7 @@ export interface FileRow extends Payment {
   /** Whether the ledger has the row under the row's own id. */
   readonly isPaid: boolean;
   readonly contentKey: string | undefined;
-  readonly party: string | undefined;
+  readonly labels: Labels | undefined;
 }
 
 export interface OtherTransfer extends Payment {
@@ -45,6 +46,8 @@ export interface Comparison extends Period {
   readonly rows: readonly FileRow[];
   /** The transfers in and near the period that no row identifies by id, oldest first. */
   readonly others: readonly OtherTransfer[];
+  /** The rows that seem paid, although the identical transfers have other references. */
+  readonly underOtherReferences: readonly FileRow[];
   readonly closing: Decimal | undefined;
   /** The account's balances before the import. */
   readonly balanceAtEnd: Decimal;
@@ -84,6 +87,17 @@ export function findOverlap(comparison: Comparison, choice: OverlapChoice | unde
   const [sameDay, nearby] = twinsOf(newRows, others);
   const isListable = ({ transfer }: Twin): boolean => transfer.isMove || isInside(transfer, comparison);
   const likely = [...sameDay, ...nearby.filter(isListable)];
+  const { underOtherReferences: suspects } = comparison;
+  if (suspects.length > 0 && choice !== 'skip') {
+    // Some banks change references from one download to the next, so the balance must confirm them.
+    const [net, lacking] = [netOf(suspects), differenceOf(comparison, [])];
+    const isConfirmed = !net.isZero() && lacking?.equals(net) === true;
+    const isRefuted = !net.isZero() && lacking?.isZero() === true;
+    if (isConfirmed || (choice === 'take' && !isRefuted))
+      return { repeated: suspects, difference: lacking?.minus(net) };
+    const message = 'an identical row was imported before, but under another reference';
+    if (!isRefuted) return { problems: suspects.map(({ line }) => ({ line, message })) };
+  }
   // The readings that pay less come first, because a payment that is made twice cannot be taken back.
   for (const skipped of [likely, sameDay, [], [...sameDay, ...nearby]]) {
     if (differenceOf(comparison, skipped)?.isZero()) return { skipped, difference: ZERO };

@@ -1,12 +1,12 @@
 /** The steps of a statement import that come after the first pass over the file and before the rows are sent. */
-import { type LedgerClient, LedgerError } from '../../../../client';
+import { type LedgerClient } from '../../../../client';
 import { type Session } from '../../session';
 import { type FilePasses, interruptedError } from '../../../../readers/file-passes';
 import { type ImportOptions } from '../import-options';
 import { chunksOf } from '../input-chunks';
 import { ValidationErrors } from '../../../../readers/validation-errors';
 import { type RowSink } from '../row-sender';
-import { RowDryRunner } from '../row-dry-runner';
+import { isDryRunUnavailable, RowDryRunner } from '../row-dry-runner';
 import { EarlierImport } from './earlier-import';
 import { ImportedRows } from './imported-rows';
 import { openingRows, OpeningRowsSink } from './opening-balance';
@@ -16,7 +16,7 @@ import { type CheckedFile } from '../checked-file';
 import { type ImportRow } from '../../../../readers/import-row';
 import { type ScannedFile } from '../../../../readers/scanned-file';
 import { checkAccounts } from '../account-check';
-import { CommandRefusedError } from '../../terminal';
+import { CommandRefusedError, UsageError } from '../../terminal';
 import { ifReadable } from './account-history';
 import { AccountPlan } from './account-plan';
 import { AccountSides, hasTransfers } from './account-sides';
@@ -32,6 +32,7 @@ const MAX_SHOWN_PROBLEMS = 20;
 export class CheckedStatement implements CheckedFile {
   passes: FilePasses;
   readonly skipped: number;
+  readonly isHistory = true;
   private readonly notes: string[];
   private openingBalanceRows: readonly ImportRow[] = [];
   private readonly sides = new AccountSides();
@@ -61,6 +62,7 @@ export class CheckedStatement implements CheckedFile {
     if (mismatch !== undefined) this.notes.push(`the file does not add up: ${mismatch}`);
     await this.findEarlierImport(client);
     const statements = await this.decideSides(client);
+    this.requireStatedOpening();
     const firstTransferOf = (account: string): ImportRow['transfer'] => check.firstTransferOf(account);
     this.openingBalanceRows = await openingRows(client, this.sides, this.figures, firstTransferOf, options);
     await this.planAccounts(client, statements);
@@ -75,8 +77,20 @@ export class CheckedStatement implements CheckedFile {
     );
   }
 
-  report(client: LedgerClient, isDone: boolean): Promise<ImportReport> {
-    return statementReport(isDone ? client : undefined, this.sides, this.plans, this.figures, this.notes);
+  async report(client: LedgerClient, isDone: boolean): Promise<ImportReport> {
+    const report = await statementReport(isDone ? client : undefined, this.sides, this.plans, this.figures, this.notes);
+    return { ...report, columns: this.scanned.check.columnUses };
+  }
+
+  private requireStatedOpening(): void {
+    const { figures } = this;
+    const { openingBalance = 'none' } = this.context.options;
+    if (openingBalance === 'none' || figures.length === 0 || figures.some(({ opening }) => opening)) return;
+    const { hint } = this.scanned.errors;
+    const advice = hint && `; add --map balance=COLUMN if it has one; ${hint}`;
+    throw new UsageError(
+      `--opening-balance: the file states no balance from which the opening balance follows${advice}`,
+    );
   }
 
   /** Decides the side of each account, and returns the accounts whose rows can be compared one by one. */
@@ -121,7 +135,7 @@ export class CheckedStatement implements CheckedFile {
       if (!rows) continue;
       const plan = new AccountPlan(
         client,
-        { ...rows, figures, balance: balances.get(account)!, sign: sides.signOf(account) },
+        { ...rows, figures, balance: balances.get(account)!, sign: sides.signOf(account), calendar: passes.calendar },
         options,
       );
       await plan.compute();
@@ -192,13 +206,4 @@ export class CheckedStatement implements CheckedFile {
       ? ' --opening-balance ACCOUNT books the opening balance.'
       : '';
   }
-}
-
-/**
- * Whether the error means that the dry run is not available. A dry run that spans several requests needs broad
- * permissions and a node that can copy its state.
- */
-function isDryRunUnavailable(error: unknown): error is LedgerError {
-  if (!(error instanceof LedgerError)) return false;
-  return error.code === 'PERMISSION_DENIED' || /^(?:DRY_RUN_|LEDGER_PARTITIONED)/.test(error.reason);
 }

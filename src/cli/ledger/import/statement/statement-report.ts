@@ -5,6 +5,7 @@
 import { type BalanceView, type LedgerClient, LedgerError } from '../../../../client';
 import { type Output } from '../../output';
 import { CommandRefusedError } from '../../terminal';
+import { type ColumnUse } from '../../../../readers/profiles/column-mapping';
 import { formatDecimal } from '../../../../readers/statement/exact';
 import { type AccountFigures } from '../../../../readers/statement/statement-audit';
 import { type AccountPlan } from './account-plan';
@@ -28,6 +29,7 @@ export interface AccountReport {
 
 export interface ImportReport {
   readonly statements?: readonly AccountReport[];
+  readonly columns?: readonly ColumnUse[];
   readonly notes: readonly string[];
 }
 
@@ -87,7 +89,7 @@ export async function statementReport(
   return { statements, notes };
 }
 
-export function printReport(output: Output, { statements = [], notes }: ImportReport): void {
+export function printReport(output: Output, { statements = [], columns = [], notes }: ImportReport): void {
   const rows = statements.map(({ account, moneyIn, moneyOut, closing, balance, checks }) => {
     return [account, moneyIn, moneyOut, closing ?? undefined, balance ?? undefined, checks.join(', ') || 'nothing'];
   });
@@ -95,6 +97,8 @@ export function printReport(output: Output, { statements = [], notes }: ImportRe
     output.line('');
     output.list({}, ['statement of', 'money in', 'money out', 'closes at', 'balance now', 'checked by'], rows);
   }
+  const uses = columns.map(({ column, usedAs }) => `${column} (${usedAs.join(', ') || 'not used'})`);
+  if (uses.length > 0) output.printError(`columns: ${uses.join(', ')}`);
   for (const note of notes) output.printError(note);
 }
 

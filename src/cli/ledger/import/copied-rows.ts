@@ -1,0 +1,123 @@
+/** Sends the rows of an export, and corrects what would differ from the source if they were only replayed. */
+import { type LedgerClient, type TransferView } from '../../../client';
+import { type ImportRow, type NamedTransfer } from '../../../readers/import-row';
+import { parseExact } from '../../../readers/statement/exact';
+import { CommandRefusedError } from '../terminal';
+import { unlessDenied } from './account-room';
+import { type ImportOptions } from './import-options';
+import { type RowUnit } from './input-chunks';
+import { lookUp } from './known-ids';
+import { type RowResult, type RowSink } from './row-sender';
+
+const UPDATES_PER_CALL = 1000;
+
+export class CopiedRows implements RowSink {
+  constructor(
+    private readonly client: LedgerClient,
+    private readonly next: RowSink,
+    private readonly options: Pick<ImportOptions, 'force' | 'dryRun' | 'controls' | 'resume'>,
+  ) {}
+
+  async submit(units: readonly RowUnit[], isWholeInput: boolean): Promise<RowResult[]> {
+    const { force, dryRun, controls, resume } = this.options;
+    const sent = force ? units.map((unit) => ({ ...unit, rows: unit.rows.map(forced) })) : units;
+    const results = await this.next.submit(sent, isWholeInput);
+    if (!dryRun && !controls) {
+      // An interrupted import may have sent rows without correcting them.
+      const copied = results.flatMap(({ row, result, replayed }) =>
+        result === 'ok' && (resume || !replayed) ? row : [],
+      );
+      await this.deleteInheritedLabels(copied);
+      await this.removeDefaultMaximums(copied);
+    }
+    return this.withEarlierCopies(results);
+  }
+
+  /** A post or reversal inherits labels, including those that its original got only afterwards in the source. */
+  private async deleteInheritedLabels(rows: readonly ImportRow[]): Promise<void> {
+    const heirs = rows.flatMap(({ transfer }) =>
+      transfer?.debitAccount && (transfer.pendingId ?? transfer.reverses) ? transfer : [],
+    );
+    const views = await lookUp(
+      this.client,
+      heirs.map(({ id }) => id),
+    );
+    for (const [i, { id, labels = {} }] of heirs.entries()) {
+      const surplus = Object.keys(views[i]?.labels ?? {}).filter((key) => !Object.hasOwn(labels, key));
+      if (surplus.length > 0)
+        await this.client.labelTransfer(id, Object.fromEntries(surplus.map((key) => [key, null])));
+    }
+  }
+
+  /** An account that is opened without a maximum gets that of its ledger. */
+  private async removeDefaultMaximums(rows: readonly ImportRow[]): Promise<void> {
+    const accounts = rows.flatMap(({ account }) => (account && account.maxBalance === undefined ? account : []));
+    if (accounts.length === 0) return;
+    const ledgers = (await unlessDenied(this.client.accounting.ledgers())) ?? [];
+    const codes = new Set(ledgers.flatMap(({ code, defaultMaxBalance }) => (defaultMaxBalance ? code : [])));
+    const changes = accounts.flatMap(({ name, ledger }) =>
+      codes.has(ledger) ? { account: name, maxBalance: null } : [],
+    );
+    for (let i = 0; i < changes.length; i += UPDATES_PER_CALL) {
+      for (const [n, { result, message }] of (
+        await this.client.updateAccounts(changes.slice(i, i + UPDATES_PER_CALL))
+      ).entries())
+        if (result !== 'ok')
+          throw new CommandRefusedError(
+            result,
+            `the maximum of ${changes[i + n]?.account} could not be removed: ${message}`,
+          );
+    }
+  }
+
+  /**
+   * Counts a row as a repeat if the ledger has the same transfer, but refuses the request as a different one. The
+   * source itself and copies of version 0.3 lack the date, and a copy may have been forced.
+   */
+  private async withEarlierCopies(results: readonly RowResult[]): Promise<RowResult[]> {
+    const conflicts = results.flatMap(({ row: { transfer }, result }) =>
+      transfer && (result.startsWith('exists') || result === 'linked_transfer_failed') ? transfer : [],
+    );
+    const views = await lookUp(
+      this.client,
+      conflicts.map(({ id }) => id),
+    );
+    const repeats = new Set<unknown>(conflicts.filter((transfer, i) => isCopyOf(views[i], transfer)));
+    // The void that stands for an expiry is not needed if the hold has expired here too.
+    for (const { row, result } of results)
+      if (result === 'pending_transfer_expired' && row.transaction === '' && row.transfer?.kind === 'void')
+        repeats.add(row.transfer);
+    return results.map((one) =>
+      repeats.has(one.row.transfer) ? { ...one, result: 'ok', message: '', replayed: true } : one,
+    );
+  }
+}
+
+function forced(row: ImportRow): ImportRow {
+  const { transfer } = row;
+  // No limit refuses a post or a void.
+  return !transfer || transfer.kind === 'post' || transfer.kind === 'void'
+    ? row
+    : { ...row, transfer: { ...transfer, force: true } };
+}
+
+function isCopyOf(view: TransferView | undefined, transfer: NamedTransfer): boolean {
+  if (view?.result !== 'ok') return false;
+  const { kind = 'plain', pendingId = '', reverses = '', amount, labels = {}, code = 0, userData = 0n } = transfer;
+  const { debitAccount = view.debitAccount, creditAccount = view.creditAccount, metadata = Buffer.alloc(0) } = transfer;
+  // Version 0.3 copied a post that followed the end of its hold as a plain transfer.
+  const isLatePost = kind === 'post' && transfer.force === true && view.kind === 'plain';
+  const storedAmount = /[1-9]/.test(view.amountMoved) ? view.amountMoved : view.amount;
+  return (
+    (isLatePost || (view.kind === kind && view.pendingId === pendingId)) &&
+    view.reverses === reverses &&
+    view.debitAccount === debitAccount &&
+    view.creditAccount === creditAccount &&
+    (amount === undefined || parseExact(amount)?.equals(storedAmount || 0) === true) &&
+    (view.effectiveTime === 0 || view.effectiveTime === transfer.effectiveTime) &&
+    view.code === code &&
+    view.userData === userData &&
+    view.metadata.equals(metadata) &&
+    Object.entries(labels).every(([key, value]) => view.labels?.[key] === value)
+  );
+}

@@ -1,0 +1,68 @@
+/** The checks and notes of an import that copies another ledger's export. */
+import { type LedgerClient } from '../../../client';
+import { type FilePasses, interruptedError } from '../../../readers/file-passes';
+import { type ScannedFile } from '../../../readers/scanned-file';
+import { type ExportOmissions } from '../../../readers/sources/export-reader';
+import { ValidationErrors } from '../../../readers/validation-errors';
+import { type Session } from '../session';
+import { checkAccounts } from './account-check';
+import { type CheckedFile } from './checked-file';
+import { CopiedRows } from './copied-rows';
+import { type ImportOptions } from './import-options';
+import { chunksOf } from './input-chunks';
+import { isDryRunUnavailable, RowDryRunner } from './row-dry-runner';
+
+/** Results that use up an id, although the transfer succeeded in the source. */
+const LIMIT_RESULT = /^(?:insufficient_funds|exceeds_max_balance|spending_limit_exceeded)$|_account_(?:frozen|closed)$/;
+
+export function checkedExport(
+  { passes, skipped, check, errors }: ScannedFile,
+  { controls, transactionIds }: ExportOmissions,
+  { session, options }: { readonly session: Session; readonly options: ImportOptions },
+): CheckedFile {
+  if (controls > 0)
+    session.output.printError(
+      `the freezes, spending limits and closings of ${controls} of these accounts are not set yet; import the transfers, and then this file again with --controls`,
+    );
+  const notes: string[] = [];
+  if (transactionIds > 0)
+    notes.push(
+      `warning: other rows separate ${transactionIds} transfers from their transactions, so they are copied on their own; refund them by their ids`,
+    );
+  return {
+    passes,
+    skipped,
+    isHistory: true,
+    throwIfInvalid: () => errors.throwIfAny(),
+    prepare: async (client, isResumed) => {
+      if (isResumed || options.rowByRow) return;
+      await checkAccounts(client, check, errors);
+      const hasTransfers = check.lastLine > 0;
+      if (hasTransfers && !options.dryRun && !options.force && !options.controls)
+        notes.push(...(await checkLimits(client, passes, session.terminal.signal)));
+    },
+    wrapSink: (client, sink) => new CopiedRows(client, sink, options),
+    report: () => Promise.resolve({ notes }),
+  };
+}
+
+/** Throws Refused if an account's present limits would refuse its history. Returns a note if that cannot be checked. */
+async function checkLimits(client: LedgerClient, passes: FilePasses, signal: AbortSignal): Promise<string[]> {
+  const [dryRunner, refusals] = [new RowDryRunner(client), new ValidationErrors()];
+  refusals.hint = 'if the export is complete and a limit was tightened later, --force copies all rows';
+  const notes: string[] = [];
+  try {
+    for await (const { units, isWholeInput } of chunksOf(passes.file.open().stream, passes.reader)) {
+      if (signal.aborted) throw interruptedError();
+      for (const { row, result, message, replayed } of await dryRunner.submit(units, isWholeInput))
+        if (!replayed && LIMIT_RESULT.test(result)) refusals.add(row.line, `${result}: ${message}`);
+    }
+  } catch (error) {
+    if (!isDryRunUnavailable(error)) throw error;
+    notes.push(`the rows could not be checked with a dry run first: ${error.message}`);
+  } finally {
+    dryRunner.close();
+  }
+  refusals.throwIfAny();
+  return notes;
+}

@@ -1,0 +1,219 @@
+/** Imports and copies between a cluster with one partition and one with four. Each test has its own ledger. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { LedgerClient } from '../../src/client';
+import { dateText } from '../../src/text/time-text';
+import { ledger } from '../cli/ledger/run-command';
+import { ClusterProcess, STEADY } from '../support/cluster-process';
+import { start, type TestPostgres } from '../support/postgres';
+import { SeededRandom } from '../support/seeded-random';
+import { testSeed } from '../support/test-seed';
+import { testSize } from '../support/test-size';
+import { RandomHistory } from './random-history';
+
+const seed = testSeed('COPY_SEED');
+process.stderr.write(`to repeat: COPY_SEED=${seed} ./scripts/test test/accounting/copies.test.ts\n`);
+jest.setTimeout(600_000);
+
+class Site {
+  client!: LedgerClient;
+  private postgres!: TestPostgres;
+  private cluster!: ClusterProcess;
+  private files = 0;
+
+  constructor(readonly partitions: number) {
+    beforeAll(async () => {
+      this.postgres = await start();
+      const flags = [...STEADY, '--partitions', String(partitions)];
+      this.cluster = await ClusterProcess.start({ nodes: 1, flags, database: this.postgres.url });
+      this.client = await LedgerClient.connect({ addresses: this.cluster.addresses, timeoutMs: 120_000 });
+    });
+    afterAll(async () => {
+      await this.client?.close();
+      await this.cluster?.close();
+      await this.postgres?.stop();
+    });
+  }
+
+  run(...args: string[]) {
+    return ledger(['--addr', this.cluster.addresses.join(','), '--timeout=120s', '--quiet', ...args]);
+  }
+
+  async csv(args: string): Promise<string> {
+    const result = await this.run('--output=csv', ...args.split(' '));
+    expect(result).toEqual({ ...result, exitCode: 0 });
+    return result.stdout;
+  }
+
+  file(text: string): string {
+    const path = join(this.cluster.folder, `file-${++this.files}`);
+    writeFileSync(path, text);
+    return path;
+  }
+
+  async load(text: string, ...flags: string[]): Promise<void> {
+    const result = await this.run('import', this.file(text), ...flags);
+    expect(result).toEqual({ ...result, exitCode: 0 });
+  }
+
+  async statement(account: string) {
+    return (await this.client.listTransfers({ account, by: 'effective', pageSize: 1000 })).transfers;
+  }
+}
+
+const [one, four] = [new Site(1), new Site(4)];
+let code = 'C';
+beforeEach(async () => {
+  code += 'X';
+  for (const { client } of [one, four]) await client.createLedgers([{ code, scale: 2, defaultMaxBalance: '1000' }]);
+});
+
+async function expectSame(read: (site: Site) => Promise<unknown>): Promise<void> {
+  expect(await read(four)).toEqual(await read(one));
+}
+
+async function booksOf(site: Site, { accounts, transactions }: RandomHistory, end: number): Promise<unknown[]> {
+  const books: unknown[] = [];
+  for (const report of ['trial-balance', 'balance-sheet', 'income --from=2024-01-01'])
+    books.push(await site.csv(`report ${report} --ledger=${code} --to=${end}`));
+  for (const name of accounts) {
+    const { account, balance } = await site.client.account(name);
+    books.push({ ...account, ...balance, handle: 0, openedAt: 0, version: 0 });
+    // An expiry is copied as a void.
+    const entries = (await site.statement(name)).map(({ id, kind, entry, labels, effectiveTime, timestamp }) => ({
+      ...(kind !== 'expiry' && !id.startsWith('expiry-') && { id, kind, labels }),
+      ...entry,
+      time: effectiveTime || timestamp,
+    }));
+    books.push(entries);
+  }
+  for (const id of transactions) books.push((await site.client.getTransaction(id)).totals);
+  return books;
+}
+
+test.each([
+  { source: one, target: four },
+  { source: four, target: one },
+])('a copy of a random history into $target.partitions partitions has the same books', async ({ source, target }) => {
+  const history = new RandomHistory(source.client, new SeededRandom(seed + source.partitions), code);
+  await history.make(testSize(2, 25));
+  const [bank, sales, frozen, closed] = history.accounts as [string, string, string, string];
+  const chart = {
+    accounts: [
+      { pattern: bank, type: 'asset' },
+      { pattern: sales, type: 'income' },
+      { pattern: `${code}:*`, type: 'liability' },
+    ],
+  } as const;
+  await source.client.accounting.setChart(code, chart);
+  const lines = (await source.statement(bank)).map(
+    (t) => `${dateText(t.effectiveTime || t.timestamp)},${t.id},${t.entry!.change}`,
+  );
+  const reconcile = async ({ client }: Site, rows: string[]) => {
+    const file = Buffer.from(['Date,Description,Amount', ...rows].join('\n'));
+    const { matched, onlyAtBank, balances, applied } = await client.accounting.reconcile(bank, file, {
+      apply: true,
+      book: sales,
+      moneyIn: 'credit',
+    });
+    return { matched, onlyAtBank, balances, applied };
+  };
+  expect(
+    (
+      await reconcile(
+        source,
+        lines.filter((_, i) => i % 4 > 0),
+      )
+    ).applied?.labelled,
+  ).toBeGreaterThan(0);
+  await source.client.updateAccounts([
+    { account: frozen, frozen: 'credits', spendingLimits: [{ amount: '5', per: 'transaction' }] },
+    { account: closed, closed: true },
+  ]);
+  const end = (Date.now() + 1) * 1000;
+  const [accounts, transfers] = [
+    await source.csv(`account list --ledger=${code}`),
+    await source.csv(`transfers --ledger=${code}`),
+  ];
+  await target.load(accounts);
+  await target.load(transfers);
+  await target.client.accounting.setChart(code, chart);
+  await target.load(accounts, '--controls');
+  for (const site of [source, target]) await site.load(transfers);
+  await expectSame((site) => booksOf(site, history, end));
+  await expectSame((site) => reconcile(site, lines));
+  for (const { client } of [source, target]) await client.updateAccounts([{ account: closed, closed: false }]);
+  for (const id of history.transactions)
+    for (const [i, part] of [{ amount: '1.01' }, {}].entries())
+      await expectSame(async ({ client }) => {
+        const { result, transfers: legs } = await client.reverseTransaction(id, {
+          id: `${id}-refund-${i}`,
+          force: true,
+          ...part,
+        });
+        return [id, result, legs.map((leg) => [leg.debitAccount, leg.creditAccount, leg.amountMoved])];
+      });
+});
+
+test('a limit that was tightened stops a copy before it uses an id, and --force completes it', async () => {
+  const [a, b] = [`${code}:a`, `${code}:b`];
+  await one.client.openAccounts([a, b].map((name) => ({ name, ledger: code, minBalance: '-50' })));
+  const { id: pendingId } = await one.client.transfer({
+    debitAccount: a,
+    creditAccount: b,
+    amount: '30',
+    kind: 'pending',
+  });
+  await one.client.transfer({ kind: 'adjust', pendingId, amount: '40' });
+  await one.client.transfer({ reverses: (await one.client.transfer({ kind: 'post', pendingId })).id });
+  await one.client.updateAccounts([{ account: a, minBalance: '0' }]);
+  await four.load(await one.csv(`account list --ledger=${code}`));
+  const transfers = await one.csv(`transfers --ledger=${code}`);
+  expect(await four.run('import', four.file(transfers))).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringContaining('--force'),
+  });
+  await four.load(transfers, '--force');
+  await four.load(transfers);
+  await expectSame((site) => site.csv(`report trial-balance --ledger=${code}`));
+  expect(await four.run('import', four.file(transfers.replace(',30.00,', ',31.00,')))).toMatchObject({ exitCode: 1 });
+});
+
+test('every row of a file has the same result with four partitions as with one', async () => {
+  const random = new SeededRandom(seed);
+  const accounts = Array.from({ length: 12 }, (_, i) => ({
+    name: `${code}:${i}`,
+    ledger: code,
+    minBalance: i < 2 ? null : '-20',
+    maxBalance: i % 2 ? '30' : '9000',
+    ...(i === 0 && { spendingLimits: [{ count: 9, per: 'month' } as const] }),
+  }));
+  const rows = Array.from({ length: testSize(250, 3000) }, (_, i) => {
+    const [id, earlier, payer] = [`${code}-${i}`, `${code}-${i - 1 - random.below(4)}`, random.below(12)];
+    const payment = {
+      from: `${code}:${payer}`,
+      to: `${code}:${(payer + 1 + random.below(11)) % 12}`,
+      amount: `${1 + random.below(30)}`,
+    };
+    const variants = [
+      ...[{ kind: 'pending' }, { kind: 'pending' }, { balancing: true }, { force: true }].map((more) => ({
+        ...payment,
+        ...more,
+      })),
+      ...[{ kind: 'post' }, { kind: 'void' }, { kind: 'adjust', amount: '9' }].map((more) => ({
+        pending_id: earlier,
+        ...more,
+      })),
+      { reverses: earlier },
+    ];
+    return { id, ...(variants[random.below(20)] ?? payment) };
+  });
+  await expectSame(async (site) => {
+    await site.client.openAccounts(accounts);
+    const path = site.file(rows.map((row) => JSON.stringify(row)).join('\n'));
+    const { stdout } = await site.run('import', path);
+    expect(stdout).toMatch(/exceeds_max_balance/);
+    const refused = readFileSync(`${path}.refused`, 'utf8').match(/"line":\d+,"result":"\w+"/g);
+    return [stdout, refused, await site.csv(`report trial-balance --ledger=${code}`)];
+  });
+});

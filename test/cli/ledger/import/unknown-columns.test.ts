@@ -1,0 +1,103 @@
+import { SeededRandom } from '../../../support/seeded-random';
+import { testSeed } from '../../../support/test-seed';
+import { testSize } from '../../../support/test-size';
+import { decimal } from './random-statement';
+import { StatementNode } from './statement-node';
+
+const node = new StatementNode();
+const seed = testSeed('COLUMNS_SEED');
+process.stderr.write(`to repeat: COLUMNS_SEED=${seed} ./scripts/test test/cli/ledger/import/unknown-columns\n`);
+const UNKNOWN = 'Zorp';
+
+/** Columns, and the options that a statement with them needs. */
+const LAYOUTS: [columns: string, ...options: string[]][] = [
+  ['Date,Description,Amount,Currency'],
+  ['Date,Description,Amount,Balance', '--opening-balance', 'equity'],
+  ['Booking Date,Value Date,Description,Debit,Credit'],
+  ['Transaction Date,Posting Date,Debit,Credit,Balance', '--opening-balance', 'none'],
+  ['Date,Description,Betrag,Direction'],
+  ['Date,Description,Betrag,CR/DR', '--direction', '=out'],
+  ['Date,Description,Amount,Status'],
+  ['Date,Description,Amount,Fee', '--map', 'fee=Fee', '--map', 'fee=', '--set', 'fee_account=fees'],
+];
+
+function randomRows(random: SeededRandom): Record<string, string>[] {
+  const dateOf = [
+    (day: number) => `2025-05-${day}`,
+    (day: number) => `${day}.05.2025`,
+    (day: number) => `${day} May 2025`,
+  ][random.below(3)]!;
+  let balance = random.below(100_000);
+  return Array.from({ length: 3 + random.below(4) }, (_, i) => {
+    const [size, isIn] = [500 + random.below(90_000), i < 2 ? i === 0 : random.chance(0.5)];
+    balance += isIn ? size : -size;
+    return {
+      ...Object.fromEntries(['Date', 'Booking Date', 'Transaction Date'].map((name) => [name, dateOf(13 + i)])),
+      ...Object.fromEntries(['Value Date', 'Posting Date'].map((name) => [name, dateOf(14 + i)])),
+      Description: `Shop ${random.below(99)}`,
+      Amount: decimal(isIn ? size : -size),
+      Betrag: decimal(size),
+      [isIn ? 'Credit' : 'Debit']: decimal(size),
+      Direction: isIn ? 'C' : 'D',
+      'CR/DR': isIn ? 'CR' : '',
+      Balance: decimal(balance),
+      Currency: 'USD',
+      Status: i === 1 ? 'Declined' : 'Completed',
+      Fee: decimal(1 + random.below(300)),
+    };
+  });
+}
+
+async function imported(header: string[], rows: string[][], options: string[]) {
+  const [own, offset] = [node.newName(), node.offset];
+  const lines = [[...header, 'Transaction ID'], ...rows.map((row, i) => [...row, `${own}-${i}`])];
+  const { exitCode, stderr } = await node.bank(own, lines.join('\n'), ...options);
+  const lookups = await Promise.allSettled(rows.map((_, i) => node.client.getTransfer(`${own}-${i}`)));
+  const payments = lookups.map((one) =>
+    one.status === 'fulfilled' ? [one.value.amountMoved, one.value.effectiveTime] : one.reason.code,
+  );
+  return { exitCode, stderr, hasWritten: node.offset !== offset, books: [node.posted(own), ...payments] };
+}
+
+test.each(LAYOUTS.map(([columns, ...options]) => [columns, options] as const))(
+  'renaming a column of %s changes nothing, or stops the import and is named',
+  async (columns, options) => {
+    const [random, header] = [new SeededRandom(seed), columns.split(',')];
+    for (let round = 0; round < testSize(2, 40); round++) {
+      const rows = randomRows(random).map((row) => header.map((name) => row[name] ?? ''));
+      const original = await imported(header, rows, options);
+      expect(original).toEqual({ ...original, exitCode: 0, hasWritten: true });
+      for (const [i, renamed] of header.entries()) {
+        const result = { renamed, ...(await imported(header.with(i, UNKNOWN), rows, options)) };
+        const expected = result.exitCode === 0 ? { books: original.books } : { hasWritten: false };
+        expect(result).toEqual({ ...result, ...expected, stderr: expect.stringContaining(UNKNOWN) });
+      }
+    }
+  },
+);
+
+test.each([
+  [
+    'Date,Amount,X|2025-05-02,100.00,|2025-05-03,70.00,CR',
+    "--map 'direction=X' --direction 'CR=in' --direction '=out'",
+  ],
+  ['Date,Amount,X|2025-05-02,100.00,|2025-05-03,70.00,K', "--map 'direction=X' --direction 'K=in' --direction '=out'"],
+  ['Date Posted,Amount|2025-05-02,-30.00', "--map 'effective_time=Date Posted'"],
+  ['Date Posted,Amount|2025-05-02,-30.00', '--set effective_time='],
+  ['Date,Amount,X|2025-05-02,-30.00,1.50', '--set fee='],
+])('%s stops, and the suggested %s settles it', async (lines, advice) => {
+  const [own, file] = [node.newName(), lines.replaceAll('|', '\n')];
+  expect(await node.bank(own, file)).toMatchObject({ exitCode: 2, stderr: expect.stringContaining(advice) });
+  const options = advice.match(/'[^']*'|\S+/g)!.map((word) => word.replaceAll("'", ''));
+  expect(await node.bank(own, file, ...options)).toMatchObject({ exitCode: 0 });
+  expect(node.posted(own)).toBe('-30.00');
+});
+
+test('columns that cannot change the result are listed as not used', async () => {
+  const file =
+    'Date,Due,Amount,Left,VAT,Cheque\n2025-05-02,2025-06-01,-30.00,5.00,2.10,7\n2025-05-03,2025-06-02,9.00,14.00,0.40,8';
+  expect(await node.bank(node.newName(), file)).toMatchObject({
+    exitCode: 0,
+    stderr: expect.stringContaining('columns: Date (effective_time), Due (not used), Amount (amount), Left (not used)'),
+  });
+});
