@@ -82,9 +82,8 @@ export const DISK_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'src/raft/stable/vote-file.ts',
-        original: `    for (const slot of [0, 1]) await rewrite(openedFile, slot * SLOT_BYTES, (slot + 1) * SLOT_BYTES);
-`,
-        replacement: ``,
+        original: `for (const slot of [0, 1])`,
+        replacement: `for (const slot of [])`,
       },
     ],
   },
