@@ -9,12 +9,13 @@ import { type IssuerOptions } from '../security/issuer-options';
 import { type IssuerTokens } from '../security/issuer-tokens';
 import { IssuedKeys } from '../security/issued-keys';
 import { type AccessState, PolicyFreshness } from '../security/policy-freshness';
-import { withRescueKey } from '../security/rescue-key';
+import { RESCUE_CALLER, withRescueKey } from '../security/rescue-key';
 import { ClusterPolicy } from '../security/permissions/cluster-policy';
 import { PolicyFiles } from '../security/permissions/policy-files';
 import type { NodeCertificates } from './certificates';
 import type { NodeConfig } from './config/node-config';
 import { FIRST_GROUP } from './data/data-directory';
+import { StoredAccess } from './stored-access';
 
 /** Interval at which the policy files are reread. */
 const RELOAD_INTERVAL_MS = 2_000;
@@ -42,18 +43,28 @@ export async function openNodeAdmission(
   const areCredentialsRequired = (): boolean =>
     authenticatesCallers || files !== undefined || node.reader(FIRST_GROUP).accessPolicy() !== '';
   const freshness = new PolicyFreshness(accessState(node, areCredentialsRequired), () => systemClock.monotonicMs());
-  const authentication = new Authentication({
-    tls: server !== undefined,
-    tokens,
-    keys: await openKeys(config, node, events),
-    isRequired: areCredentialsRequired,
-  });
+  const methods = { tls: server !== undefined, tokens, keys: await openKeys(config, node, events) };
+  const stored = new StoredAccess(() => node.runtime(FIRST_GROUP), events);
   const admission = new Admission({
-    authentication,
+    authentication: new Authentication({ ...methods, isRequired: areCredentialsRequired }),
+    storedAuthentication: async () => {
+      const settings = await stored.read();
+      if (!settings) return undefined;
+      const issued = new IssuedKeys(() => settings);
+      return new Authentication({
+        ...methods,
+        keys: { find: (key) => (methods.keys.find(key) === RESCUE_CALLER ? RESCUE_CALLER : issued.find(key)) },
+        isRequired: () => settings.hasPolicy || areCredentialsRequired(),
+      });
+    },
     policy: {
       permissions: () => policy.permissions(),
       ensureCaughtUp: () => freshness.ensureCaughtUp(),
       confirm: (timeoutMs) => freshness.confirm(timeoutMs),
+      refresh: (timeoutMs) => {
+        const before = metadataOf(node);
+        return freshness.refresh(timeoutMs)?.then(() => metadataOf(node).some((value, i) => value !== before[i]));
+      },
     },
     policyFile: config.policyFiles?.policy,
     hasExternalAuth: authenticatesCallers,
@@ -75,6 +86,11 @@ function accessState(node: ServingState, needsCredentials: () => boolean): Acces
     leaderTerm: () => node.leaderTerm(),
     catchUp: (timeoutMs) => node.port(FIRST_GROUP).barrier({ level: 'LINEARIZABLE' }, timeoutMs),
   };
+}
+
+function metadataOf(node: ServingState): readonly unknown[] {
+  const reader = node.reader(FIRST_GROUP);
+  return [reader, reader.accessPolicy(), reader.rulesVersion(), reader.catalog.revision];
 }
 
 async function openKeys(

@@ -1,4 +1,4 @@
-import type { CallTracer } from '../service/call-trace';
+import type { CallObserver } from '../service/call-timeline';
 import { createGrpcServer, type GrpcServer } from '../api/grpc/server';
 import { createHttpServer, type HttpServer } from '../api/http/server';
 import { Limiter } from '../service/limits/limiter';
@@ -22,7 +22,7 @@ export class ApiServers {
     private readonly node: NodeBackend,
     private readonly config: NodeConfig,
     private readonly events: EventLog,
-    private readonly tracer: CallTracer | undefined,
+    private readonly observer: CallObserver | undefined,
   ) {
     this.quota = new RefusalQuota(config.refusalQuota);
     this.limiter = new Limiter({ quotas: withinOpenFileLimit(config.quotas), log: events });
@@ -54,7 +54,7 @@ export class ApiServers {
       admission: this.openedAdmission(),
       refusalQuota: this.quota,
       limiter: this.limiter,
-      tracer: this.tracer,
+      observer: this.observer,
       onUnexpectedError: this.logUnexpectedError,
     });
   }
@@ -68,7 +68,7 @@ export class ApiServers {
       admission: this.openedAdmission(),
       refusalQuota: this.quota,
       limiter: this.limiter,
-      tracer: this.tracer,
+      observer: this.observer,
       ...(server && { tls: server }),
       onUnexpectedError: this.logUnexpectedError,
     });

@@ -57,6 +57,7 @@ import { StartupError } from '../platform/startup-error';
 import { IntervalTimers } from '../platform/interval-timers';
 import { maintenanceTimers } from '../platform/maintenance-timers';
 import { sleep } from '../platform/waiting';
+import { CallMonitor } from './tracing/call-monitor';
 import { NodeTracer } from './tracing/node-tracer';
 import { SpanExporter } from './tracing/span-exporter';
 import { programVersion } from './version';
@@ -123,6 +124,7 @@ export class LedgerNode {
   private webhooks: WebhookDispatcher | undefined;
   private readonly spans: SpanExporter | undefined;
   private readonly tracer: NodeTracer | undefined;
+  private readonly calls: CallMonitor;
   private readonly replayBudget = new ReplayBudget();
   private readonly version = programVersion();
   private readonly emptyReader = new LedgerState().reader;
@@ -167,6 +169,8 @@ export class LedgerNode {
       memory: () => this.memory.uses,
       callsRefused: () => this.apiServers.refused(),
       writeTimes: () => this.backend.ledger.writeTimes,
+      calls: () => this.calls,
+      nameOf: (id) => this.memberParts?.cluster.nameOf(id) ?? id,
       webhookPosts: () => this.webhooks?.attemptCounts ?? new Map(),
       cluster: () => (this.data?.clusterId ? { id: this.data.clusterId, name: config.clusterName } : undefined),
     });
@@ -196,7 +200,8 @@ export class LedgerNode {
     });
     this.spans = this.openExporter(parts.environment ?? {});
     this.tracer = this.spans && new NodeTracer((span) => this.spans?.add(span), wallMs);
-    this.apiServers = new ApiServers(this.backend, config, events, this.tracer);
+    this.calls = this.monitorCalls();
+    this.apiServers = new ApiServers(this.backend, config, events, this.calls);
   }
 
   /** The addresses at which the node can be reached once it is serving. */
@@ -218,6 +223,15 @@ export class LedgerNode {
     const { nodeName, otlpEndpoint: endpoint } = this.config;
     const names = { 'service.name': 'ledger-node', 'service.instance.id': nodeName, 'service.version': this.version };
     return SpanExporter.open({ endpoint, environment, resource: names, events: this.events });
+  }
+
+  private monitorCalls(): CallMonitor {
+    const conditions = (): Record<string, unknown> => {
+      const { majority, sync } = this.group?.peerMonitor.ownConnectivity() ?? {};
+      const [roundTripMs, syncMs] = [majority, sync].map((latency) => latency && Math.round(latency.usual));
+      return { leader: this.backend.cluster.leaderName() ?? 'none', roundTripMs, syncMs };
+    };
+    return new CallMonitor({ tracer: this.tracer, slowMs: this.config.slowRequest, conditions, events: this.events });
   }
 
   private async startParts(): Promise<void> {
@@ -609,6 +623,7 @@ export class LedgerNode {
       group: (partition) => this.backend.state.runtime(partition),
       port: (partition) => this.backend.state.stepPort(partition),
       source: this.backend.state,
+      monitor: this.calls,
       prepareWrites: (deadlineMs) => this.backend.ledger.prepareWrites(deadlineMs),
       emptyReader: this.emptyReader,
       scheduler: maintenanceTimers,

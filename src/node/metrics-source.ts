@@ -13,6 +13,7 @@ type PassThroughMetric =
   | 'certificateExpiries'
   | 'callsRefused'
   | 'writeTimes'
+  | 'calls'
   | 'webhookPosts'
   | 'problems'
   | 'memory';
@@ -21,6 +22,7 @@ interface MetricsInputs extends Pick<MetricsSource, PassThroughMetric> {
   readonly group: () => GroupRuntime | undefined;
   /** The groups other than group 0. */
   readonly others: () => Pick<NodeGroups, 'all' | 'get'> | undefined;
+  readonly nameOf: (id: string) => string;
   readonly ledgerPartitions: () => number;
   readonly projection: () => NodeProjection | undefined;
   readonly gossip: () => Pick<Gossip, 'dropped'> | undefined;
@@ -28,7 +30,7 @@ interface MetricsInputs extends Pick<MetricsSource, PassThroughMetric> {
 
 /** Creates the MetricsSource, which reads each value from the component that maintains it. */
 export function metricsSource(parts: MetricsInputs): MetricsSource {
-  const { group, others, ledgerPartitions, projection, gossip, ...directValues } = parts;
+  const { group, others, ledgerPartitions, projection, gossip, nameOf, ...directValues } = parts;
   return {
     ...directValues,
     gossipDropped: () => gossip()?.dropped() ?? new Map(),
@@ -47,6 +49,12 @@ export function metricsSource(parts: MetricsInputs): MetricsSource {
       });
     },
     accounts: () => group()?.machine.reader.counts().accounts ?? 0,
+    roundTrips: () =>
+      new Map(
+        group()
+          ?.peerMonitor.roundTrips()
+          .map(({ id, usual }) => [nameOf(id), usual / 1_000]),
+      ),
     syncs: () => group()?.syncs,
     disk: () => {
       const runtime = group();

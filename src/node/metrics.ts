@@ -8,6 +8,7 @@ import type { AttemptCounts } from '../webhooks/webhook-dispatcher';
 import type { CertificateExpiry } from '../security/live-certificates';
 import type { HealthProblem } from '../service/backend';
 import { isFull, type RatedUse } from './memory/memory-monitor';
+import type { CallMonitor } from './tracing/call-monitor';
 
 /** The source of the metrics. The values are read only during a scrape, so that counting stays cheap. */
 export interface MetricsSource {
@@ -31,6 +32,9 @@ export interface MetricsSource {
   certificateExpiries(): readonly CertificateExpiry[];
   /** Number of calls refused because of the caller's identity, permissions or quotas, keyed by reason. */
   callsRefused(): ReadonlyMap<string, number>;
+  calls?(): Pick<CallMonitor, 'readTimes' | 'roundTimes' | 'slowCalls'>;
+  /** The round trip to each connected member in seconds, by name. */
+  roundTrips?(): ReadonlyMap<string, number>;
   memory?(): readonly RatedUse[];
   /** The problems that this node's health checks find. */
   problems?(): readonly HealthProblem[];
@@ -160,9 +164,11 @@ export class NodeMetrics {
   async text(): Promise<string> {
     this.groups = this.source.groups();
     const syncTimes = this.source.syncs?.()?.times;
+    const calls = this.source.calls?.();
     return (
       (await this.registry.metrics()) +
       histogramText(WRITE_DURATION, this.source.writeTimes()) +
+      (calls ? histogramText(READ_DURATION, calls.readTimes) + histogramText(ROUND_DURATION, calls.roundTimes) : '') +
       (syncTimes ? histogramText(SYNC_DURATION, syncTimes) : '')
     );
   }
@@ -210,6 +216,17 @@ export class NodeMetrics {
       'Calls refused because of credentials, permissions or quotas, by reason.',
       'reason',
       () => source.callsRefused(),
+    );
+    this.addCounts(
+      'ledger_peer_round_trip_seconds',
+      'Median of the last five round trips to each connected member.',
+      'peer',
+      () => source.roundTrips?.() ?? new Map(),
+    );
+    this.addValue(
+      'ledger_slow_requests_total',
+      'Requests that took at least --slow-request.',
+      () => source.calls?.().slowCalls,
     );
     this.addCounts('ledger_gossip_dropped_total', 'Gossip that was dropped, by reason.', 'reason', () =>
       source.gossipDropped(),
@@ -269,6 +286,14 @@ type Histogram = readonly [name: string, help: string];
 const WRITE_DURATION: Histogram = [
   'ledger_write_duration_seconds',
   'How long this node took to answer requests with transfers.',
+];
+const READ_DURATION: Histogram = [
+  'ledger_read_duration_seconds',
+  'How long reads of the ledger took, including the wait for a leader. Batched reads count once.',
+];
+const ROUND_DURATION: Histogram = [
+  'ledger_round_duration_seconds',
+  'How long the cross-partition rounds that this node coordinated took to lock, decide and commit.',
 ];
 const SYNC_DURATION: Histogram = [
   'ledger_disk_sync_duration_seconds',

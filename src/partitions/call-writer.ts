@@ -41,11 +41,21 @@ export class CallWriter {
     this.deadline = partitions.time.now() + options.deadlineMs;
   }
 
+  /** Records a part of the call's wait for its write. A write to a ledger with one partition has no parts. */
+  timed<T>(part: string, work: Promise<T>): Promise<T> {
+    if (this.partitions.count > 1) this.options.waits?.record(`write.${part}`, work);
+    return work;
+  }
+
   /** Hands requests to the coordinator, and resolves to its answers. */
   async coordinate(chunk: Buffer, count: number): Promise<Buffer> {
     const { subject, trace } = this.options;
     const request: SubmitRequest = { type: 1, kind: 'request', chunk, count, subject, trace };
-    const { outcomes, others = [], time } = await this.partitions.port(0).submit(request, this.remainingMs());
+    const {
+      outcomes,
+      others = [],
+      time,
+    } = await this.timed('coordinator', this.partitions.port(0).submit(request, this.remainingMs()));
     this.positions.push(...others);
     this.chunks++;
     this.baseOffset = -1;
@@ -112,7 +122,10 @@ export class CallWriter {
   async commit(group: number, chunk: Buffer, count: number): Promise<Committed> {
     const { subject, trace } = this.options;
     const request: SubmitRequest = { type: 1, kind: 'records', chunk, count, subject, ...(trace && { trace }) };
-    const committed = await this.partitions.port(group).submit(request, this.remainingMs());
+    const committed = await this.timed(
+      `partition_${group}`,
+      this.partitions.port(group).submit(request, this.remainingMs()),
+    );
     if (committed.outcomes.length !== count * OUTCOME_ROW_BYTES) {
       throw new Error(`The node answered ${committed.outcomes.length} bytes of outcomes for ${count} records.`);
     }

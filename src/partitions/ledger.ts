@@ -22,11 +22,17 @@ import { type ResultInfo } from '../ledger/commands/result-codes';
 import { type LedgerReader } from '../ledger/reader';
 import { type AsOf, type HistoryQuery, type HistoryResultOf } from '../ledger/history';
 
+/** Measures what a call waits for. */
+export interface WaitRecorder {
+  record(name: string, work: Promise<unknown>): void;
+}
+
 export interface WriteOptions {
   /** The authenticated subject of the caller; empty without authentication. */
   readonly subject: string;
   readonly deadlineMs: number;
   readonly trace?: WriteTrace | undefined;
+  readonly waits?: WaitRecorder | undefined;
   /**
    * Called with the size of each encoded chunk before anything is written. The callback can refuse the write by
    * throwing.

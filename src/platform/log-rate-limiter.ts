@@ -1,5 +1,7 @@
 import type { Clock, EventLog } from './environment';
 
+type Fields = Readonly<Record<string, unknown>>;
+
 const MAX_LINES_PER_WINDOW = 10;
 const WINDOW_MS = 10_000;
 
@@ -17,7 +19,8 @@ export class LogRateLimiter {
     private readonly log: Pick<EventLog, 'warn'>,
   ) {}
 
-  warn(fields: Readonly<Record<string, unknown>>, message: string): void {
+  /** @param fields a function is called only if the line is written */
+  warn(fields: Fields | (() => Fields), message: string): void {
     const now = this.clock.monotonicMs();
     if (now - this.windowStart >= WINDOW_MS) {
       if (this.suppressedCount > 0)
@@ -31,6 +34,6 @@ export class LogRateLimiter {
       return;
     }
     this.linesWritten += 1;
-    this.log.warn(fields, message);
+    this.log.warn(typeof fields === 'function' ? fields() : fields, message);
   }
 }

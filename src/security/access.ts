@@ -186,14 +186,19 @@ export function notPermitted({ subject }: Caller, action: Action, object: string
 
 /** Returns an Access that allows everything, for a call that needs no permissions. */
 export function fullAccess(caller: Caller = ANONYMOUS): Access {
+  return fixedAccess(caller, ALL_GRANTS);
+}
+
+/** Returns an Access that does not depend on the policy. */
+export function fixedAccess(caller: Caller, grants: Grants): Access {
   return new Access(caller, {
-    grants: () => ALL_GRANTS,
+    grants: () => grants,
     policy: () => undefined,
     hasObjects: false,
     isRead: false,
     confirm: () => undefined,
     revalidate: () => undefined,
     onRefused: () => undefined,
-    forCall: () => fullAccess(caller),
+    forCall: () => fixedAccess(caller, grants),
   });
 }

@@ -1,20 +1,35 @@
 /** Runs first for every call. Authenticates the caller and checks that the caller may make this kind of call at all. */
+import { NodeError } from '../errors/node-error';
 import { type Clock, type EventLog } from '../platform/environment';
 import { LogRateLimiter } from '../platform/log-rate-limiter';
-import { Access, fullAccess, notPermitted } from './access';
+import { waitAtMost } from '../platform/waiting';
+import { Access, fixedAccess, fullAccess, notPermitted } from './access';
 import { type AuthenticatedCaller, Authentication, type Credentials } from './authentication';
 import { type Caller } from './caller';
+import { hasAccessKey } from './issued-keys';
 import { RefusedError } from './refused';
 import { RESCUE_CALLER, RESCUE_GRANTS } from './rescue-key';
 import { type CallPermission, permissionOfMethod } from './permissions/call-permissions';
 import { EVERYTHING } from './permissions/objects';
 import { Policy, PolicyError } from './permissions/policy';
 import { NO_POLICY, type PolicySource } from './permissions/policy-source';
-import { ALL_GRANTS, type Grants } from './permissions/permissions';
+import { ALL_GRANTS, type Grants, NO_GRANTS } from './permissions/permissions';
 import { TokenSessions } from './token-sessions';
+
+/** How long a diagnostic call waits for the node to catch up. Clients allow a second for their first calls. */
+const DIAGNOSIS_WAIT_MS = 250;
+const REFRESH_TIMEOUT_MS = 2_000;
+/** The final refusals, other than those of the policy, that handlers derive from this node's copy of group 0. */
+const REASONS_FROM_METADATA: ReadonlySet<unknown> = new Set([
+  'RULES_TOO_OLD',
+  'PARTITION_NOT_FOUND',
+  'TOO_MANY_PARTITIONS',
+]);
 
 export interface AdmissionOptions {
   readonly authentication: Authentication;
+  /** Authenticates by what is in this node's log, whether it is applied or not. Resolves to undefined if it cannot. */
+  readonly storedAuthentication?: () => Promise<Authentication | undefined>;
   readonly policy: PolicySource;
   /** The file that the policy comes from, if this node does not use the cluster's policy. */
   readonly policyFile?: string | undefined;
@@ -125,7 +140,63 @@ export class Admission {
     const needsNoPolicy = permission.needs === 'credentials' || policyFile !== undefined;
     const isCertified = credentials.authorization === undefined && credentials.connection.by === 'certificate';
     const catchUp = needsNoPolicy && isCertified ? undefined : policy.ensureCaughtUp();
-    return catchUp ? catchUp.then(authenticate) : authenticate();
+    if (!catchUp) return this.refreshBeforeRefusal(authenticate, credentials);
+    if (!('isDiagnostic' in permission)) return catchUp.then(authenticate);
+    return this.admitDiagnosis(catchUp, credentials).then((access) => access ?? catchUp.then(authenticate));
+  }
+
+  /** A follower may not have applied the caller's new key or permissions yet, so it catches up and tries again. */
+  private refreshBeforeRefusal(
+    admit: () => Access | Promise<Access>,
+    { authorization }: Credentials,
+  ): Access | Promise<Access> {
+    const retry = (error: unknown): Promise<Access> => {
+      const isUnknownKey = reasonOf(error) === 'CREDENTIALS_INVALID' && hasAccessKey(authorization);
+      const refresh = (isUnknownKey || this.mayBeStale(error)) && this.options.policy.refresh?.(REFRESH_TIMEOUT_MS);
+      if (!refresh) throw error;
+      return refresh.then(admit);
+    };
+    try {
+      const access = admit();
+      return access instanceof Promise ? access.catch(retry) : access;
+    } catch (error) {
+      return retry(error);
+    }
+  }
+
+  /**
+   * Resolves to the error to report for a failed call. A final refusal stands only if this node was up to date, and is
+   * otherwise replaced by an error that clients retry. Never rejects.
+   */
+  async recheck(error: unknown, timeoutMs = REFRESH_TIMEOUT_MS): Promise<unknown> {
+    try {
+      if (!this.mayBeStale(error) || !(await this.options.policy.refresh?.(timeoutMs))) return error;
+      return new NodeError('NOT_READY', 'This node was behind the cluster when it checked the call. Ask again.');
+    } catch (failure) {
+      return failure;
+    }
+  }
+
+  private mayBeStale(error: unknown): boolean {
+    const reason = reasonOf(error);
+    return reason === 'NOT_PERMITTED' ? this.options.policyFile === undefined : REASONS_FROM_METADATA.has(reason);
+  }
+
+  /**
+   * Admits a caller that the node's own log knows, if the node does not catch up soon. Resolves to undefined if the call
+   * has to wait for `catchUp`, which then reports its own failure or the refusal.
+   */
+  private async admitDiagnosis(catchUp: Promise<void>, credentials: Credentials): Promise<Access | undefined> {
+    const [early] = (await waitAtMost(Promise.allSettled([catchUp]), DIAGNOSIS_WAIT_MS)) ?? [];
+    const authentication = early?.status === 'fulfilled' ? undefined : await this.options.storedAuthentication?.();
+    try {
+      const caller = (await authentication?.authenticate(credentials))?.caller;
+      // Only a cluster without access control accepts an anonymous caller.
+      return caller && fixedAccess(caller, caller.by === 'none' ? ALL_GRANTS : NO_GRANTS);
+    } catch (error) {
+      if (error instanceof RefusedError) return undefined;
+      throw error;
+    }
   }
 
   private createAccess(call: string, permission: CallPermission, authenticated: AuthenticatedCaller): Access {
@@ -172,6 +243,10 @@ export class Admission {
     this.refusalCounts.set(reason, (this.refusalCounts.get(reason) ?? 0) + 1);
     this.warnings.warn({ call, subject, by, reason }, `a call was refused: ${message}`);
   }
+}
+
+function reasonOf(error: unknown): unknown {
+  return error instanceof Error && 'reason' in error ? error.reason : undefined;
 }
 
 function noPermissionDefinedError(call: string): RefusedError {

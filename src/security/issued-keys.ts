@@ -14,6 +14,11 @@ export function newAccessKey(): string {
   return PREFIX + randomBytes(SECRET_BYTES).toString('base64url');
 }
 
+/** Whether an `Authorization` header has something that the cluster could have issued. */
+export function hasAccessKey(authorization: string | undefined): boolean {
+  return authorization?.split(' ').some((word) => KEY_PATTERN.test(word)) === true;
+}
+
 /** Hashes an access key. A fast, unsalted hash is enough, because a 256-bit random key cannot be brute-forced. */
 export function accessKeyHash(key: string): Buffer {
   return createHash('sha256').update(key).digest();

@@ -67,6 +67,11 @@ export class PolicyFreshness {
     return confirmed;
   }
 
+  /** Catches up before a refusal. Unlike `confirm`, this relies on no earlier answer of the leader, and delays no write. */
+  refresh(timeoutMs: number): Promise<void> | undefined {
+    return this.state.leaderTerm() !== 0 && this.isCurrent() ? undefined : this.catchUp(timeoutMs);
+  }
+
   /**
    * Whether this node's policy can be used without catching up. A leader applies each change before acknowledging it,
    * so a leader only has to catch up once in each term.

@@ -22,3 +22,10 @@ export interface CallContext {
   /** The call's trace. Present only if the caller marked the call as sampled. */
   readonly trace?: CallTrace | undefined;
 }
+
+/** Calls `Access.confirm`, and records the wait. */
+export function confirmAccess({ access, budget }: Pick<CallContext, 'access' | 'budget'>): Promise<void> | undefined {
+  const confirmation = access.confirm(budget.workMs);
+  budget.timeline?.record('permissions', confirmation);
+  return confirmation;
+}

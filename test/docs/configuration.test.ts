@@ -54,6 +54,7 @@ describe('docs/operations.md', () => {
       webhookPosts: () => new Map(),
       gossipDropped: () => new Map(),
       writeTimes: () => new WriteTimes(),
+      calls: () => ({ readTimes: new WriteTimes(), roundTimes: new WriteTimes(), slowCalls: 0 }),
     });
     const exist = [...(await metrics.text()).matchAll(/^# HELP (ledger_\w+)/gm)].map(([, name]) => name ?? '');
     const named = [...read('docs/operations.md').matchAll(/`(ledger_[a-z_]+)/g)].map(([, name]) => name ?? '');

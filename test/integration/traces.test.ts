@@ -42,7 +42,9 @@ const collector = createServer((request, response) => {
     const { resourceSpans } = JSON.parse(body) as Message;
     for (const { resource, scopeSpans } of resourceSpans) {
       const node = resource.attributes.find(({ key }) => key === 'service.instance.id')?.value.stringValue;
-      spans.push(...scopeSpans.flatMap((scope) => scope.spans.map((span) => ({ ...span, node }))));
+      // Which waits are long enough for a span depends on the machine.
+      const received = scopeSpans.flatMap((scope) => scope.spans).filter(({ name }) => !name.startsWith('wait '));
+      spans.push(...received.map((span) => ({ ...span, node })));
     }
     response.setHeader('content-type', 'application/json').end('{}');
   });
@@ -131,6 +133,10 @@ test('a trace leads from the program to the applied record', async () => {
   ).toEqual([
     ['order', 'log.v1.Log/Produce', 'log.v1.Log/Produce', 'apply'],
     ['order', 'transfer', 'ledger.v1.Ledger/SubmitBatches', 'apply'],
+  ]);
+  expect(spans.find(({ name }) => name.endsWith('SubmitBatches'))?.attributes).toEqual([
+    { key: 'ledger.result', value: { stringValue: 'ok' } },
+    { key: 'ledger.id', value: { stringValue: expect.stringMatching(/^[0-9a-f-]{36}$/) } },
   ]);
   for (const { startTimeUnixNano: from, endTimeUnixNano: to } of spans) expect(BigInt(to) >= BigInt(from)).toBe(true);
 });

@@ -1,3 +1,5 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+
 /** One direction of one link. */
 export class Link {
   /** Latency added to all traffic. */
@@ -26,9 +28,19 @@ export class Link {
 
   /** Resolves after the time that this many bytes take to reach the other end. */
   async carry(bytes: number): Promise<void> {
+    await this.send(bytes);
+    await this.travel();
+  }
+
+  /** Resolves when the bandwidth allows the next bytes to be sent. */
+  async send(bytes: number): Promise<void> {
     await this.untilOpen();
-    const ms = this.delayMs + (bytes * 1000) / this.bytesPerSecond;
-    if (ms > 0) await new Promise((resolve) => setTimeout(resolve, ms));
+    if (this.bytesPerSecond < Infinity) await sleep((bytes * 1000) / this.bytesPerSecond);
+  }
+
+  /** Resolves when bytes that were just sent arrive. */
+  async travel(): Promise<void> {
+    if (this.delayMs > 0) await sleep(this.delayMs);
     await this.untilOpen();
   }
 

@@ -108,19 +108,23 @@ function greetingOf(socket: Socket): Promise<Greeting> {
 
 /** Forwards one direction over its link until the sender closes. While the link is cut, even the close is held back. */
 async function pump(from: Socket, to: Socket, link: Link, head: Buffer): Promise<void> {
+  let arrived: Promise<unknown> = Promise.resolve();
   try {
     if (head.length > 0) {
       await link.carry(head.length);
       to.write(head);
     }
     for await (const chunk of from as AsyncIterable<Buffer>) {
-      await link.carry(chunk.length);
+      await link.send(chunk.length);
       if (to.destroyed) break;
-      if (!to.write(chunk)) await drainedOrClosed(to);
+      // Several chunks travel at once, as on a real link.
+      arrived = Promise.all([arrived, link.travel()]).then(() => to.destroyed || to.write(chunk));
+      if (to.writableNeedDrain) await drainedOrClosed(to);
     }
   } catch {
     // Broken connections are expected here. The other end is notified below.
   }
+  await arrived;
   await link.untilOpen();
   to.destroy();
   from.destroy();

@@ -48,10 +48,7 @@ export async function makeEveryRequest(
   await run('label', () => client.labelTransaction(idOf('order'), { status: 'returned' }));
   assert.equal((await run('lookup', () => client.getTransaction(idOf('order')))).reversed, '50');
   const { balances } = await run('balances', () => client.balances(names));
-  assert.deepEqual(
-    balances.map(({ posted }) => posted),
-    ['-70', '50', '15', '5'],
-  );
+  assert.equal(balances.map(({ posted }) => posted).join(), '-70,50,15,5');
   const offset = await run('produce', () => client.produce(ledger));
   assert.equal(String((await run('consume', () => client.consume(offset))).value), ledger);
 }

@@ -15,8 +15,7 @@ import { serverDefinition } from '../../proto/load';
 import { MalformedRequest } from '../../proto/malformed';
 import { type Access } from '../../security/access';
 import { type CallContext } from '../../service/call-context';
-import { canShareDeadline, withMemory } from '../../service/deadline';
-import { runTraced } from '../../service/call-trace';
+import { type Budget, callBudget, canShareDeadline } from '../../service/deadline';
 import { ApiError } from '../../service/errors';
 import { CallMemory } from '../../service/limits/call-memory';
 import { type Lease, SMALL_MESSAGE_BYTES } from '../../service/limits/lease';
@@ -55,8 +54,6 @@ const RESULT_OVERHEAD_BYTES = 256;
 const EMPTY_BUFFER = Buffer.alloc(0);
 
 type Call = ServerDuplexStream<BatchCallsRequest, BatchCallsResponseOut>;
-
-type MutableContext = { -readonly [Field in keyof CallContext]: CallContext[Field] };
 
 interface BatchedMethod extends ServedMethod {
   /** The name without the service, such as `Produce`. */
@@ -194,35 +191,41 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
     const first = calls[0]!;
     let responses: readonly unknown[];
     let memory: CallMemory | undefined;
+    const { traceparent, timeout_ms: timeoutMs } = first.call;
+    const timeline = this.api.observer?.begin(first.method.name, traceparent === '' ? undefined : [traceparent]);
+    const budget = this.api.budgetFor(timeoutMs === 0 ? Infinity : timeoutMs);
     this.runningCallCount++;
     try {
-      const context = this.contextOf(first.call, first.method, sharedContext);
       const isAlone = calls.length === 1 && !first.isDecodedByGroupHandler;
       // The responses of grouped calls are small, so only a single call is charged for its response.
-      if (isAlone && first.lease) {
-        memory = new CallMemory(first.lease, first.method.isUnaryRead);
-        context.budget = withMemory(context.budget, memory);
-      }
+      if (isAlone && first.lease) memory = new CallMemory(first.lease, first.method.isUnaryRead);
+      const context = this.contextOf(first.method, callBudget(budget, timeline, memory), sharedContext);
       responses = isAlone ? [await this.handleAlone(first, context)] : await this.handleGroup(calls, context);
       if (responses.some((response) => !(response instanceof FailedCall))) await context.access.checkBeforeResponse();
     } catch (error) {
       responses = calls.map(() => new FailedCall(error));
     }
+    if (responses.some(isFailed)) responses = await this.recheck(responses, budget);
+    timeline?.end(responses.find(isFailed)?.error);
     calls.forEach((call, i) => this.finish(call, responses[i]));
     memory?.close();
     this.runningCallCount--;
+  }
+
+  private recheck(responses: readonly unknown[], { workMs }: Budget): Promise<unknown[]> {
+    const { admission } = this.api;
+    return Promise.all(
+      responses.map(async (one) => (isFailed(one) ? new FailedCall(await admission.recheck(one.error, workMs)) : one)),
+    );
   }
 
   private handleGroup(calls: readonly ActiveCall[], context: CallContext): Promise<readonly unknown[]> {
     return this.groupHandlerOf(calls[0]!.method)!.handle(calls.map(takeRequest), context);
   }
 
-  private handleAlone(activeCall: ActiveCall, context: MutableContext): unknown {
-    const { api } = this;
-    const { call, method } = activeCall;
-    const handle = (): unknown => api.handlerOf(method.shortName)(requireDecoded(takeRequest(activeCall)), context);
-    context.trace = call.traceparent === '' ? undefined : api.tracer?.begin(method.name, [call.traceparent]);
-    return context.trace ? runTraced(context.trace, handle) : handle();
+  private handleAlone(activeCall: ActiveCall, context: CallContext): unknown {
+    context.budget.timeline?.noteRequest(activeCall.request);
+    return this.api.handlerOf(activeCall.method.shortName)(requireDecoded(takeRequest(activeCall)), context);
   }
 
   private finish({ call, method, lease }: ActiveCall, result: unknown): void {
@@ -244,12 +247,18 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
 
   /** Builds the context of one call. Throws a RefusedError if the caller may not call the method. */
   private contextOf(
-    { timeout_ms: timeoutMs }: BatchedCall,
     method: BatchedMethod,
+    budget: Budget,
     { access, caller, quotaOwner, receivedAt }: CallContext,
-  ): MutableContext {
-    const budget = this.api.budgetFor(timeoutMs === 0 ? Infinity : timeoutMs);
-    return { caller, access: access.forCall(method.name), quotaOwner, budget, receivedAt, trace: undefined };
+  ): CallContext {
+    return {
+      caller,
+      access: access.forCall(method.name),
+      quotaOwner,
+      budget,
+      receivedAt,
+      trace: budget.timeline?.trace,
+    };
   }
 
   private addResult(result: BatchedResult): void {
@@ -262,6 +271,10 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
     // The next tick runs after all pending promise callbacks, so calls that finish together share one response.
     if (onResults) process.nextTick(onResults);
   }
+}
+
+function isFailed(response: unknown): response is FailedCall {
+  return response instanceof FailedCall;
 }
 
 function takeRequest(activeCall: ActiveCall): unknown {

@@ -78,7 +78,8 @@ function getServers(api: GrpcApi): GetServersResponse {
   const replication = reader.replication();
   return {
     servers: servers.map(({ id, rpcAddr, isLeader }) => ({ id, rpc_addr: rpcAddr, is_leader: isLeader })),
-    ledger_partitions: partitionCount > 1 ? partitionCount : 0,
+    // The placement of accounts is unknown until the first ledger has been applied.
+    ledger_partitions: partitionCount > 1 && reader.ledgerByNumber(1) ? partitionCount : 0,
     placement_keys: reader.hasPlacementKeys(),
     rules_version: api.node.ledger.readerOf(0).rulesVersion(),
     first_partition_empty: replication?.isFromStart === true,

@@ -8,7 +8,7 @@ import { waitAtMost } from '../../platform/waiting';
 import { accountingService } from './accounting-service';
 import { serverDefinition } from '../../proto/load';
 import { type Admission } from '../../security/admission';
-import { type CallTracer } from '../../service/call-trace';
+import { type CallObserver } from '../../service/call-timeline';
 import { type OnUnexpectedError } from '../../service/errors';
 import { DEFAULT_LIMITS, type Limits } from '../../group/limits';
 import { Limiter } from '../../service/limits/limiter';
@@ -48,8 +48,7 @@ export interface GrpcServerOptions {
   readonly refusalQuota?: RefusalQuota;
   /** Applies the quotas of callers. It is shared with the node's HTTP server. */
   readonly limiter?: Limiter;
-  /** The tracer. Undefined if the node sends no traces. */
-  readonly tracer?: CallTracer | undefined;
+  readonly observer?: CallObserver | undefined;
   /** Called for every unexpected exception. The caller receives INTERNAL. */
   readonly onUnexpectedError: OnUnexpectedError;
 }
@@ -69,8 +68,8 @@ export function createGrpcServer(node: Backend, options: GrpcServerOptions): Grp
   // Silence grpc-js, which logs a line to stderr for every invalid header that a client sends. Setting GRPC_VERBOSITY
   // turns the logging back on.
   if (process.env['GRPC_VERBOSITY'] === undefined) setLogVerbosity(logVerbosity.NONE);
-  const { onUnexpectedError, admission, refusalQuota, tracer, limiter = new Limiter() } = options;
-  const api = new GrpcApi(node, limits, onUnexpectedError, admission, refusalQuota, tracer);
+  const { onUnexpectedError, admission, refusalQuota, observer, limiter = new Limiter() } = options;
+  const api = new GrpcApi(node, limits, onUnexpectedError, admission, refusalQuota, observer);
   const connections = new ConnectionCallers();
   const environment = { api, limiter, connections };
   const services = new AdmittedServices(serverOptions(options.keepaliveMs ?? KEEPALIVE_MS), environment);

@@ -17,7 +17,7 @@ import { clientDefinition } from '../../proto/load';
 import { type Int64 } from '../../proto/log-v1';
 import { type OversizedRequest } from '../../proto/oversized';
 import { type CallContext } from '../../service/call-context';
-import { type CallTrace, type CallTracer, runTraced } from '../../service/call-trace';
+import { callBudget } from '../../service/deadline';
 import { type ApiError, errorForResult, invalid, refusalInfo } from '../../service/errors';
 import { PlainTransferReader, PlainTransfers } from '../../service/ledger/plain-transfers';
 import { checkBytes } from '../../service/ledger/submit-items';
@@ -73,7 +73,7 @@ class BatchSession extends DuplexSession<Request, Response> {
       this.enqueueDecoded(decodeBatch(request) as SubmitBatchRequest);
       return;
     }
-    const submission = api.batches.submitPlain([plainTransfers], api.contextOf(call, api.stepBudget(call)));
+    const submission = this.observe(undefined, (context) => api.batches.submitPlain([plainTransfers], context));
     this.responses.push(
       submission.then(
         ({ outcomes, token, baseOffset, time }) => {
@@ -91,11 +91,7 @@ class BatchSession extends DuplexSession<Request, Response> {
   }
 
   private enqueueDecoded(request: SubmitBatchRequest): void {
-    const trace = this.api.tracer && this.traceOf(this.api.tracer, request);
-    const context = this.api.contextOf(this.call, this.api.stepBudget(this.call), trace);
-    const submission = trace
-      ? runTraced(trace, () => submitBatch(this.api, request, context))
-      : submitBatch(this.api, request, context);
+    const submission = this.observe(request.traceparents, (context) => submitBatch(this.api, request, context));
     this.responses.push(
       submission.catch((error: unknown) => errorResponse(request, this.api.apiError(error, 'SubmitBatches'))),
     );
@@ -112,12 +108,15 @@ class BatchSession extends DuplexSession<Request, Response> {
   }
 
   /**
-   * Starts the trace of a batch. A batch may combine transfers from several callers, so it can have several trace
-   * parents.
+   * Submits a batch with a timeline of its own.
+   * @param parents a batch may combine transfers from several callers, so it can belong to several traces
    */
-  private traceOf(tracer: CallTracer, { traceparents }: SubmitBatchRequest): CallTrace | undefined {
-    if (traceparents.length === 0) return undefined;
-    return tracer.begin(this.call.getPath().slice(1), traceparents);
+  private observe<T>(parents: readonly string[] | undefined, submit: (context: CallContext) => Promise<T>): Promise<T> {
+    const { api, call } = this;
+    const timeline = api.observer?.begin(call.getPath().slice(1), parents);
+    const submission = submit(api.contextOf(call, callBudget(api.stepBudget(call), timeline)));
+    timeline?.endWith(submission);
+    return submission;
   }
 
   protected isFull(): boolean {

@@ -21,25 +21,30 @@ export class StuckPartitions {
   private readonly locks = new Map<number, { readonly version: string; readonly since: number }>();
 
   /** @param now a monotonic time in milliseconds */
-  constructor(private readonly now: () => number) {}
+  constructor(
+    private readonly now: () => number,
+    private readonly onStep?: (partition: number, ms: number, hasFailed: boolean) => void,
+  ) {}
 
   /** Returns a port that records whether the partition answers the steps that this node sends. */
   watch(partition: number, port: StepPort): StepPort {
     const steps = this.steps.get(partition) ?? { inFlight: 0, since: 0, failedAt: -Infinity };
     this.steps.set(partition, steps);
-    const end = (hasFailed: boolean): void => {
+    const end = (sentAt: number, hasFailed: boolean): void => {
+      this.onStep?.(partition, this.now() - sentAt, hasFailed);
       steps.inFlight--;
       steps.failedAt = hasFailed ? this.now() : -Infinity;
       if (!hasFailed) steps.since = this.now();
     };
     return {
       submit: (request, deadlineMs) => {
+        const sentAt = this.now();
         const committed = port.submit(request, deadlineMs);
         if (!this.isWaiting(steps)) steps.since = this.now();
         steps.inFlight++;
         committed.then(
-          () => end(false),
-          () => end(true),
+          () => end(sentAt, false),
+          () => end(sentAt, true),
         );
         return committed;
       },

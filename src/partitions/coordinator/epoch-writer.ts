@@ -16,6 +16,8 @@ export interface CoordinatorOptions {
   readonly port: (partition: number) => Pick<GroupPort, 'submit'>;
   /** Whether this node leads partition 0. */
   readonly isLeader: () => boolean;
+  /** Gets the time of each round, from its start to its commit. */
+  readonly onRound?: ((ms: number) => void) | undefined;
   readonly events: EventLog;
 }
 

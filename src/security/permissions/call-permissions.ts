@@ -7,8 +7,8 @@ import { type Action } from './objects';
 export type CallPermission =
   /** The call reveals no ledger data, so callers without credentials may make it too. */
   | { readonly needs: 'nothing' }
-  /** Any authenticated caller may make the call. */
-  | { readonly needs: 'credentials' }
+  /** Any authenticated caller may make the call. A diagnostic call also works on a node that cannot catch up. */
+  | { readonly needs: 'credentials'; readonly isDiagnostic?: true }
   /** The caller needs all of these actions on `*`. */
   | { readonly needs: 'everything'; readonly actions: readonly Action[] }
   /**
@@ -19,6 +19,7 @@ export type CallPermission =
 
 export const NEEDS_NOTHING: CallPermission = { needs: 'nothing' };
 export const NEEDS_CREDENTIALS: CallPermission = { needs: 'credentials' };
+export const DIAGNOSTIC: CallPermission = { needs: 'credentials', isDiagnostic: true };
 export const needsOnAllObjects = (...actions: Action[]): CallPermission => ({ needs: 'everything', actions });
 export const needsOnListedObjects = (objects: string, ...actions: Action[]): CallPermission => ({
   needs: 'objects',
@@ -53,7 +54,7 @@ export const CALL_PERMISSIONS: Readonly<Record<string, CallPermission>> = {
   'log.v1.Log/ProduceStream': needsOnListedObjects('the stream of each record', 'produce'),
   'log.v1.Log/Consume': needsOnListedObjects('the stream', 'consume'),
   'log.v1.Log/ConsumeStream': needsOnListedObjects('the stream', 'consume'),
-  'log.v1.Log/GetServers': NEEDS_CREDENTIALS,
+  'log.v1.Log/GetServers': DIAGNOSTIC,
   'log.v1.Log/CreateStream': CHANGE_STREAM,
   'log.v1.Log/SetStreamRetention': CHANGE_STREAM,
   'log.v1.Log/ListStreams': LIST_STREAMS,
@@ -122,13 +123,13 @@ export const CALL_PERMISSIONS: Readonly<Record<string, CallPermission>> = {
   'ledger.v1.Events/ListEvents': READ_LIST,
   'ledger.v1.Events/WatchEvents': READ_LIST,
 
-  'cluster.v1.Cluster/Status': NEEDS_CREDENTIALS,
-  'cluster.v1.Cluster/CheckHealth': NEEDS_CREDENTIALS,
-  'cluster.v1.Cluster/Members': NEEDS_CREDENTIALS,
+  'cluster.v1.Cluster/Status': DIAGNOSTIC,
+  'cluster.v1.Cluster/CheckHealth': DIAGNOSTIC,
+  'cluster.v1.Cluster/Members': DIAGNOSTIC,
   'cluster.v1.Cluster/TransferLeadership': needsOnAllObjects('admin'),
   'cluster.v1.Cluster/AddMember': needsOnAllObjects('admin'),
   'cluster.v1.Cluster/RemoveMember': needsOnAllObjects('admin'),
-  'cluster.v1.Cluster/ListPartitions': NEEDS_CREDENTIALS,
+  'cluster.v1.Cluster/ListPartitions': DIAGNOSTIC,
   'cluster.v1.Cluster/SetPartitionReplicas': needsOnAllObjects('admin'),
   'cluster.v1.Cluster/TakeSnapshot': needsOnAllObjects('admin'),
   'cluster.v1.Cluster/Backup': needsOnAllObjects('admin'),

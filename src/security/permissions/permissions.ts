@@ -55,6 +55,18 @@ export const ALL_GRANTS: Grants = {
   cachedDecision: () => true,
 };
 
+export const NO_GRANTS: Grants = {
+  allows: () => false,
+  allowsAll: () => false,
+  allowsAny: () => false,
+  allowsPrefix: () => false,
+  allowsAnyWithPrefix: () => false,
+  allowsAccount: () => false,
+  readScope: () => ({ exact: [], prefixes: [] }),
+  mayOpenByPaying: () => false,
+  cachedDecision: () => false,
+};
+
 export class Permissions {
   private readonly grantsBySubject = new Map<string, Grants>();
   private grantsByCallerWithRoles = new WeakMap<Caller, Grants>();

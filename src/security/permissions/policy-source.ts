@@ -18,6 +18,11 @@ export interface PolicySource {
    * call. Returns undefined if the node is already known to be up to date.
    */
   confirm?(timeoutMs: number): Promise<void> | undefined;
+  /**
+   * Catches up, and resolves to whether that has changed the policy, the rules version or the streams. Returns undefined
+   * if the node is already known to be up to date.
+   */
+  refresh?(timeoutMs: number): Promise<boolean> | undefined;
 }
 
 export const NO_POLICY: PolicySource = { permissions: () => undefined, ensureCaughtUp: () => undefined };

@@ -136,20 +136,21 @@ async function filterForeign(
   token: string,
   { access, budget }: CallContext,
 ): Promise<readonly Disclosure[]> {
-  const findForeignDisclosures = (reader: LedgerReader): readonly Disclosure[] =>
-    found.filter(({ id }) => isCallersTransfer(reader, access, id) !== true);
-  // The write is committed, so the call must not fail. Transfers that this node does not have yet are treated as
-  // belonging to another caller.
-  await ledger.barrier({ level: 'AT_LEAST', token }, budget.workMs).catch(fallbackOnNodeError(undefined));
-  return ledger.lookUp(budget.workMs, findForeignDisclosures).catch(fallbackOnNodeError(found));
-}
-
-/** Returns a `catch` handler that returns `value` if the error is a NodeError. */
-function fallbackOnNodeError<T>(value: T): (error: unknown) => T {
-  return (error) => {
-    if (error instanceof NodeError) return value;
-    throw error;
-  };
+  const findForeign = (): Promise<readonly Disclosure[]> =>
+    ledger.lookUp(budget.workMs, (reader) => found.filter(({ id }) => isCallersTransfer(reader, access, id) !== true));
+  try {
+    await ledger.barrier({ level: 'AT_LEAST', token }, budget.workMs);
+    const foreign = await findForeign();
+    if (foreign.length === 0 || ledger.partitionCount === 1) return foreign;
+    // The token need not cover the partitions of the other transfers and of their accounts.
+    await ledger.barrier({ level: 'LINEARIZABLE' }, budget.workMs);
+    return await findForeign();
+  } catch (error) {
+    if (!(error instanceof NodeError)) throw error;
+    // A guess would either disclose another caller's transfer, or give its owner a wrong and final result.
+    const message = 'The write was decided, but this node is too far behind to report it. Repeat it with the same ids.';
+    throw new NodeError('OUTCOME_UNKNOWN', message, { cause: error });
+  }
 }
 
 /** Whether the caller may read or debit an account of the transfer. Undefined if the reader has no such transfer. */

@@ -2,7 +2,7 @@
  * Reads at a given consistency: waits until the state is recent enough, then reads it in one turn of the event loop.
  */
 import { type AccountView, type BalanceView, type LedgerReader } from '../../ledger/reader';
-import { type Budget, withTimeout } from '../deadline';
+import { type Budget, withinBudget } from '../deadline';
 import { invalid } from '../errors';
 import { type CallMemory } from '../limits/call-memory';
 import { type Consistency, type ReadPort } from '../../group/node-port';
@@ -33,7 +33,7 @@ export async function readAt<T>(
   const reading = memory?.chargesReads
     ? readWithin(memory, port, consistency, workMs, read)
     : port.read(consistency, workMs, read, memory?.owner);
-  const { value, position } = await withTimeout<Read<T>>(reading, budget.timeoutMs, 'read');
+  const { value, position } = await withinBudget<Read<T>>(reading, budget, 'read');
   return { value, position: { token: position.token, offset: position.offset } };
 }
 
@@ -87,6 +87,6 @@ export function stateOf(reader: LedgerReader, account: AccountView): AccountStat
 }
 
 /** Waits until this node has applied everything that was committed before the call. */
-export function catchUp(ledger: Ledger, { workMs, timeoutMs }: Budget): Promise<void> {
-  return withTimeout(ledger.barrier({ level: 'LINEARIZABLE' }, workMs), timeoutMs, 'read');
+export function catchUp(ledger: Ledger, budget: Budget): Promise<void> {
+  return withinBudget(ledger.barrier({ level: 'LINEARIZABLE' }, budget.workMs), budget, 'read');
 }

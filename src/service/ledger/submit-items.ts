@@ -2,8 +2,8 @@
 import { catchUp, type ReadPosition, readAt } from './reads';
 import { type Command } from '../../ledger/commands/command-codec';
 import { type OutcomeRow } from '../../ledger/commands/outcome-row';
-import { type CallContext } from '../call-context';
-import { type Budget, withTimeout } from '../deadline';
+import { type CallContext, confirmAccess } from '../call-context';
+import { type Budget, withinBudget } from '../deadline';
 import { errorForResult, invalid } from '../errors';
 import { ItemError } from './item-error';
 import { requireMoneyFlows, confirmControls, lacksControls } from './require-rules';
@@ -46,10 +46,11 @@ export async function submitItems(
 ): Promise<SubmittedItems> {
   checkCount(items.length, limits, field);
   const writes = writesOfItems(items);
-  const confirmation = writes.commands.length > 0 ? context.access.confirm(context.budget.workMs) : undefined;
+  context.budget.timeline?.noteCommands(() => writes.commands);
+  const confirmation = writes.commands.length > 0 ? confirmAccess(context) : undefined;
   if (confirmation) await confirmation;
   const commands = await authorizeWrites(context.access, writes, knownState(ledger, context.budget));
-  if (commands.length === 0) return withoutWrite(ledger, items);
+  if (commands.length === 0) return withoutWrite(ledger, items, context.budget);
   if (ledger.reader.rulesVersion() < MONEY_FLOWS_VERSION && commands.some(usesMoneyFlows)) {
     await catchUp(ledger, context.budget);
     requireMoneyFlows(ledger);
@@ -57,7 +58,7 @@ export async function submitItems(
   if (lacksControls(ledger, commands)) await confirmControls(ledger, context.budget);
   const checkSize = (bytes: number): void => checkBytes(bytes, limits, field);
   const submitted = writer.submit(commands, writeOptions(context, checkSize));
-  return submittedItems(items, field, await withTimeout(submitted, context.budget.timeoutMs, 'write'));
+  return submittedItems(items, field, await withinBudget(submitted, context.budget, 'write'), context.budget);
 }
 
 /**
@@ -73,25 +74,28 @@ export async function submitCalls(
   writer: Pick<Ledger, 'submit'>,
 ): Promise<PromiseSettledResult<SubmittedItems>[]> {
   const { access, budget } = context;
-  const confirmation = access.confirm(budget.workMs);
+  budget.timeline?.noteCommands(() => writesOfItems(calls.flat()).commands);
+  const confirmation = confirmAccess(context);
   if (confirmation) await confirmation;
   const authorized = await authorizeCalls(access, calls.map(writesOfItems), knownState(ledger, budget));
   const options = writeOptions(context, (bytes) => checkBytes(bytes, limits, field));
   const submitted = authorized.map((commands, i) => {
     const items = calls[i] as Items;
     if (commands instanceof Error) return Promise.reject(commands);
-    if (commands.length === 0) return Promise.resolve(withoutWrite(ledger, items));
-    return writer.submit(commands, options).then((results) => submittedItems(items, field, results));
+    if (commands.length === 0) return Promise.resolve(withoutWrite(ledger, items, budget));
+    return writer.submit(commands, options).then((results) => submittedItems(items, field, results, budget));
   });
-  return withTimeout(Promise.allSettled(submitted), budget.timeoutMs, 'write');
+  return withinBudget(Promise.allSettled(submitted), budget, 'write');
 }
 
 /** The result of a call whose items are all invalid. */
-function withoutWrite(ledger: Ledger, items: Items): SubmittedItems {
+function withoutWrite(ledger: Ledger, items: Items, budget: Budget): SubmittedItems {
+  budget.timeline?.noteOutcomes((items as readonly ItemError[]).map(({ info }) => info));
   return { outcomes: items as readonly ItemError[], committed: undefined, position: ledger.position() };
 }
 
-function submittedItems(items: Items, field: string, results: CommandResults): SubmittedItems {
+function submittedItems(items: Items, field: string, results: CommandResults, budget: Budget): SubmittedItems {
+  budget.timeline?.noteOutcomes(results.outcomes);
   const { outcomes, token, offset, baseOffset, time } = results;
   return {
     outcomes: mergeOutcomes(items, outcomes, field),
@@ -104,7 +108,7 @@ export function writeOptions(
   { caller, budget, trace }: CallContext,
   checkSize?: WriteOptions['checkSize'],
 ): WriteOptions {
-  return { subject: caller.subject, deadlineMs: budget.workMs, trace, checkSize };
+  return { subject: caller.subject, deadlineMs: budget.workMs, trace, waits: budget.timeline, checkSize };
 }
 
 /** Returns the outcome of every item, given the outcomes of the items that passed validation. */

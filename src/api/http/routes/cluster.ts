@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { type GroupStatusView, type MemberView, type PartitionView } from '../../../group/node-port';
 import { REPLICAS } from '../../../ledger/metadata/replication';
-import { NEEDS_CREDENTIALS, needsOnAllObjects } from '../../../security/permissions/call-permissions';
+import { DIAGNOSTIC, NEEDS_CREDENTIALS, needsOnAllObjects } from '../../../security/permissions/call-permissions';
 import { accountObject, ACTIONS } from '../../../security/permissions/objects';
 import { changeLeader, snapshotNow } from '../../../service/cluster/cluster-changes';
 import { clusterProblems, HEALTH_CHECKS } from '../../../service/cluster/health';
@@ -109,7 +109,7 @@ export const CLUSTER_ROUTES = [
   route('GET /api/v1/cluster', {
     id: 'getCluster',
     summary: 'Get the members and the state of the cluster',
-    permission: NEEDS_CREDENTIALS,
+    permission: DIAGNOSTIC,
     responses: { 200: ['The cluster as this node sees it.', ClusterSchema] },
     handle(_, { node: { cluster, ledger } }) {
       const { clusterId, nodeName, nodeId, version, publicKey } = cluster.info;
@@ -137,7 +137,7 @@ export const CLUSTER_ROUTES = [
   route('GET /api/v1/cluster/health', {
     id: 'getClusterHealth',
     summary: 'Check all nodes, and list the problems with advice',
-    permission: NEEDS_CREDENTIALS,
+    permission: DIAGNOSTIC,
     responses: { 200: ['The result of the checks, also if there are problems.', HealthSchema] },
     async handle(context, { node }) {
       const problems = await clusterProblems(node.cluster, context);

@@ -1,7 +1,7 @@
 /** Health, readiness and metrics. */
 import { z } from 'zod';
 import { type Readiness } from '../../../group/node-port';
-import { NEEDS_CREDENTIALS, NEEDS_NOTHING } from '../../../security/permissions/call-permissions';
+import { DIAGNOSTIC, NEEDS_NOTHING } from '../../../security/permissions/call-permissions';
 import { ANY_PARAMETERS } from '../query';
 import { ok, text } from '../reply';
 import { route } from '../route';
@@ -43,7 +43,7 @@ export const OPERATION_ROUTES = [
   route('GET /metrics', {
     id: 'getMetrics',
     summary: 'Get the metrics in the Prometheus text format',
-    permission: NEEDS_CREDENTIALS,
+    permission: DIAGNOSTIC,
     query: ANY_PARAMETERS,
     responses: { 200: ['The metrics.', 'text/plain'] },
     handle: async (_, { node }) => text(await node.cluster.metricsText(), 'text/plain; version=0.0.4; charset=utf-8'),

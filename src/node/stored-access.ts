@@ -1,0 +1,64 @@
+import type { GroupRuntime } from '../group/group-runtime';
+import { decodeCommands } from '../ledger/commands/command-codec';
+import type { Command } from '../ledger/commands/commands';
+import type { LedgerReader } from '../ledger/reader';
+import { BatchKind, payloadOf, readHeader } from '../log/batch';
+import { chunksIfValid } from '../log/chunk';
+import { type EventLog, systemClock } from '../platform/environment';
+
+export interface AccessSettings extends Pick<LedgerReader, 'accessKey'> {
+  readonly hasPolicy: boolean;
+}
+
+/** Callers without credentials can cause a scan of the log, so its result is reused for this long. */
+const REUSE_MS = 10_000;
+const READ_BYTES = 1 << 20;
+
+/**
+ * Finds the access keys on this node's disk, and whether there is a policy. A node that restarts without a majority
+ * cannot apply its log, but must still tell its operators from strangers when they ask what is wrong.
+ */
+export class StoredAccess {
+  private lastScan: Promise<AccessSettings | undefined> | undefined;
+  private expiresAt = -Infinity;
+
+  /** @param first returns group 0, once it is open */
+  constructor(
+    private readonly first: () => GroupRuntime | undefined,
+    private readonly events: EventLog,
+  ) {}
+
+  /** Resolves to undefined if the log is unreadable, or if it ends before this node has joined the cluster. */
+  async read(): Promise<AccessSettings | undefined> {
+    const group = this.first();
+    if (!group?.replica.status().configuration.servers.some(({ id }) => id === group.replica.id)) return undefined;
+    if (systemClock.monotonicMs() < this.expiresAt) return this.lastScan;
+    this.expiresAt = Infinity;
+    this.lastScan = scan(group)
+      .catch((error: unknown) => void this.events.warn({ err: error }, 'the access keys in the log were not read'))
+      .finally(() => (this.expiresAt = systemClock.monotonicMs() + REUSE_MS));
+    return this.lastScan;
+  }
+}
+
+async function scan({ log, machine: { reader }, replica }: GroupRuntime): Promise<AccessSettings> {
+  const keys = new Map(reader.accessKeys().map((key) => [key.name, key]));
+  let hasPolicy = reader.accessPolicy() !== '';
+  for (let [next, last] = [replica.appliedIndex + 1, log.lastIndex]; next <= last;) {
+    const batches = await log.read(next, READ_BYTES);
+    if (batches.length === 0) break;
+    next += batches.length;
+    for (const command of batches.flatMap(systemCommandsOf)) {
+      if (command.kind === 'set_access_policy') hasPolicy = command.policy !== '';
+      if (command.kind === 'revoke_access_key') keys.delete(command.name);
+      if (command.kind === 'create_access_key' && !keys.has(command.name))
+        keys.set(command.name, { ...command, createdAt: 0 });
+    }
+  }
+  return { hasPolicy, accessKey: (hash) => [...keys.values()].find((key) => key.hash.equals(hash)) };
+}
+
+function systemCommandsOf(batch: Buffer): Command[] {
+  if (readHeader(batch).kind !== BatchKind.System) return [];
+  return chunksIfValid(payloadOf(batch)).flatMap(({ body }) => decodeCommands(body));
+}
