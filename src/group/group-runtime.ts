@@ -565,7 +565,7 @@ export class GroupRuntime {
     return new LeaderHandover({
       memory: () => {
         const shortage = memoryShortage?.();
-        if (shortage === undefined || shortage.node !== data.nodeName || shortage.isOutOfRows) return 'enough';
+        if (shortage === undefined || shortage.node !== data.nodeName || shortage.limit) return 'enough';
         return shortage.isExhausted ? 'exhausted' : 'full';
       },
       hasDiverged: () => this.quarantine.reason !== undefined,

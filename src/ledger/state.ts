@@ -12,6 +12,7 @@ import { writeSnapshot } from './snapshot/snapshot-writer';
 import { StateHasher, StateSlices } from './snapshot/state-hash';
 import { assertInvariants } from './snapshot/state-invariants';
 import { type RowArchive } from './tables/row-archive';
+import { sizesOf, type TableSizes } from './tables/table-sizes';
 import { ACCESS_CONTROL_VERSION, Tables } from './tables/tables';
 import { type TransferTable } from './tables/transfer-table';
 
@@ -59,6 +60,10 @@ export class LedgerState {
   /** The stored transfers, in memory or in the archive. */
   get transfers(): TransferTable {
     return this.tables.transfers;
+  }
+
+  get sizes(): TableSizes {
+    return sizesOf(this.tables);
   }
 
   /** The version of the rules that the next batch is applied under. */

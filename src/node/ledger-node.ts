@@ -24,6 +24,7 @@ import { ApiServers } from './api-servers';
 import { gossipTags, loadKeyring } from './membership/gossip-setup';
 import type { DryRunOptions } from '../group/dry-run/dry-run-manager';
 import { GroupRuntime, type GroupOptions } from '../group/group-runtime';
+import { type ReachedLimit, reachedLimit } from '../group/partition-limits';
 import { ClusterEntry } from './membership/cluster-entry';
 import { DuplicateGuard } from './membership/duplicate-guard';
 import { TopologyWatch } from './membership/topology';
@@ -152,7 +153,7 @@ export class LedgerNode {
     this.memory = new MemoryMonitor({
       node: config.nodeName,
       memory: this.processMemory,
-      rows: () => this.mostRows(),
+      reachedLimit: () => this.reachedLimit(),
       now,
       events,
     });
@@ -721,11 +722,11 @@ export class LedgerNode {
     this.health = new ClusterHealth(node, rpc.transport);
   }
 
-  private mostRows(): number {
+  private reachedLimit(): ReachedLimit | undefined {
     const partitions = Array.from({ length: this.data?.partitions ?? 1 }, (_, id) =>
       id === FIRST_GROUP ? this.group : this.groups?.get(id),
     );
-    return Math.max(...partitions.map((runtime) => runtime?.machine.rowCount ?? 0));
+    return reachedLimit(partitions.flatMap((runtime) => runtime?.machine.sizes ?? []));
   }
 
   private watchMemory({ transport }: RpcPort): void {

@@ -83,6 +83,7 @@ function groupMetricsOf(runtime: GroupRuntime): GroupMetrics {
     damage: log.damage.count,
     damagedFiles: runtime.repairs.found,
     prefetchMisses: machine.prefetchMisses,
+    rows: machine.sizes.rows,
     idsInMemory: machine.rowsInMemory,
     extrasInMemory: machine.extrasInMemory,
   };

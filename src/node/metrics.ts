@@ -67,6 +67,7 @@ export interface GroupMetrics {
   readonly comparedIndex: number;
   readonly damagedFiles: number;
   readonly prefetchMisses: number;
+  readonly rows: number;
   readonly idsInMemory: number;
   readonly extrasInMemory: number;
 }
@@ -121,6 +122,7 @@ const GROUP_METRICS: readonly [field: GroupMetricName, name: string, help: strin
     'ledger_state_compared_index',
     'Highest Raft index at which the state was compared with the peers.',
   ],
+  ['rows', 'ledger_rows', 'Rows of transfers and notes, in memory or on the disk.'],
   ['idsInMemory', 'ledger_ids_in_memory', 'Ids whose rows are in memory; the others are in runs on the disk.'],
   ['extrasInMemory', 'ledger_id_extras_bytes', 'Bytes of text ids, metadata and references in memory.'],
   ['queuedBytes', 'ledger_proposals_queued_bytes', 'Bytes of writes that wait to be proposed.'],

@@ -18,7 +18,7 @@ import { auditLog, listSegments, type SegmentFileInfo } from './log-audit';
 import { OutcomeFileReader } from './outcome-file-reader';
 import { ReadOnlyFiles } from './read-only-files';
 import { auditSnapshot, type VerifiedSnapshot, listSnapshotFiles } from './snapshot-audit';
-import { groupDirectories } from './partition-directories';
+import { groupDirectories, lastEntry } from './partition-directories';
 import { findConsistentEnds } from './ledger-ends';
 import { auditStable, firstConfiguration, type StableRecords } from './stable-audit';
 
@@ -51,6 +51,7 @@ export class DirectorySource implements BackupSource {
    * @param report receives findings that don't prevent the backup, such as torn writes
    * @param otherDirs the directories of other stopped nodes. They are used if a group is missing or out of date in
    *   `dataDir`.
+   * @param lastAllowed the entry after which the log of a group is cut off
    * @throws StartupError if damage or a missing partition prevents the backup
    */
   static async open(
@@ -58,12 +59,16 @@ export class DirectorySource implements BackupSource {
     dataDir: string,
     report: OnFinding,
     otherDirs: readonly string[] = [],
+    lastAllowed: ReadonlyMap<number, number> = new Map(),
   ): Promise<DirectorySource> {
     const files = new ReadOnlyFiles(baseFiles);
     // Findings are ignored here because openGroup runs the same audit again and reports them.
     const { identity } = await auditStable(files, dataDir, FIRST_GROUP, () => undefined);
     const directories = await groupDirectories(files, dataDir, otherDirs);
-    const ends = await findConsistentEnds(files, [...directories.values()].slice(0, identity?.partitions ?? 0), report);
+    for (const [group, end] of lastAllowed) report(await describeCut(files, directories.get(group), group, end));
+    const partitions = [...directories.values()].slice(0, identity?.partitions ?? 0);
+    const consistentEnds = await findConsistentEnds(files, partitions, report, lastAllowed);
+    const ends = new Map([...lastAllowed, ...consistentEnds.entries()]);
     return DirectorySource.openGroup(files, [[FIRST_GROUP, dataDir], ...[...directories].slice(1)], ends, report);
   }
 
@@ -71,10 +76,10 @@ export class DirectorySource implements BackupSource {
   private static async openGroup(
     files: FileSystem,
     [[group, dataDir], next, ...rest]: readonly [GroupLocation, ...GroupLocation[]],
-    ends: readonly number[],
+    ends: ReadonlyMap<number, number>,
     report: OnFinding,
   ): Promise<DirectorySource> {
-    const end = ends[group] ?? Infinity;
+    const end = ends.get(group) ?? Infinity;
     const folder = groupFolder(dataDir, group);
     const stable = await auditStable(files, dataDir, group, report);
     const { identity } = stable;
@@ -153,6 +158,28 @@ export class DirectorySource implements BackupSource {
       await outcomes.close();
     }
   }
+}
+
+/** Says what a cut after the entry `end` leaves out. Rejects with StartupError if the next entry cannot be a failed one. */
+async function describeCut(
+  files: FileSystem,
+  dataDir: string | undefined,
+  group: number,
+  end: number,
+): Promise<Finding> {
+  if (dataDir === undefined) throw new StartupError(`--before-entry: no given directory has group ${group}`, 2);
+  const folder = groupFolder(dataDir, group);
+  const { index } = await lastEntry(files, dataDir, group);
+  if (index <= end) {
+    const advice = 'Use the directory of a node that has reported the entry';
+    throw new StartupError(`--before-entry: the log in ${folder} ends with entry ${index}. ${advice}`, 2);
+  }
+  if ((await listSnapshotFiles(files, join(folder, 'snapshots'))).some((snapshot) => snapshot.index > end)) {
+    const problem = `a snapshot in ${folder} shows that entry ${end + 1} was applied`;
+    throw new StartupError(`--before-entry: ${problem}. Give the entry that the nodes have reported`, 2);
+  }
+  const what = `Entries ${end + 1} to ${index} of group ${group} are left out, as --before-entry asks.`;
+  return { kind: 'note', file: join(folder, 'log'), position: 0, what };
 }
 
 async function newestSnapshot(

@@ -25,6 +25,7 @@ interface TrackedLog extends PartitionLog {
  * Finds a consistent cut across the ledger partitions, since a node may be further behind in one partition than in
  * another.
  * @param dataDirs the directory of each partition
+ * @param lastAllowed the entry after which the log of a group is cut off in any case
  * @returns the index of the last entry to include for each partition; empty if there is only one partition
  * @throws StartupError if the cut would lie before the tracked entries
  */
@@ -32,10 +33,12 @@ export async function findConsistentEnds(
   files: FileSystem,
   dataDirs: readonly string[],
   report: OnFinding,
+  lastAllowed: ReadonlyMap<number, number>,
 ): Promise<readonly number[]> {
   if (dataDirs.length <= 1) return [];
   const logs: TrackedLog[] = [];
-  for (const [group, dataDir] of dataDirs.entries()) logs.push(await readPartitionLog(files, dataDir, group));
+  for (const [group, dataDir] of dataDirs.entries())
+    logs.push(await readPartitionLog(files, dataDir, group, lastAllowed.get(group)));
   const ends = consistentCut(logs);
   for (const { partition, nextOffset } of logs.flatMap(({ needed }) => needed)) {
     if ((ends[partition]?.nextOffset ?? 0) >= nextOffset) continue;
@@ -53,7 +56,12 @@ export async function findConsistentEnds(
 }
 
 /** Reads the end of a partition's log and its dependencies. Damage is reported later, when the log is copied. */
-async function readPartitionLog(files: FileSystem, dataDir: string, group: number): Promise<TrackedLog> {
+async function readPartitionLog(
+  files: FileSystem,
+  dataDir: string,
+  group: number,
+  end = Infinity,
+): Promise<TrackedLog> {
   const { segments } = await listSegments(files, join(groupFolder(dataDir, group), 'log'));
   let [lastIndex, nextOffset] = [0, 0];
   const trackedEntries: DependentEntry[] = [];
@@ -68,6 +76,7 @@ async function readPartitionLog(files: FileSystem, dataDir: string, group: numbe
       [lastIndex, nextOffset] = [item.before.index, item.before.nextOffset];
     }
     if (item.kind !== 'batch') continue;
+    if (item.header.index > end) break;
     lastIndex = item.header.index;
     nextOffset = item.header.baseOffset + item.header.count;
     const entry = dependentEntry(item.bytes);

@@ -60,7 +60,11 @@ async function isNewer(files: FileSystem, group: number, directory: string, othe
   return (last.term - otherLast.term || last.index - otherLast.index) > 0;
 }
 
-async function lastEntry(files: FileSystem, dataDir: string, group: number): Promise<{ term: number; index: number }> {
+export async function lastEntry(
+  files: FileSystem,
+  dataDir: string,
+  group: number,
+): Promise<{ term: number; index: number }> {
   const { segments } = await listSegments(files, join(groupFolder(dataDir, group), 'log'));
   let last = { term: 0, index: 0 };
   for await (const item of auditLog({ files, group, segments })) {

@@ -14,6 +14,8 @@ export interface RecoverOptions {
    * The directories of other stopped nodes. They supply the partitions that `dataDir` lacks, and are never modified.
    */
   readonly partitionsFrom?: readonly string[];
+  /** The entry after which the log of a group is cut off, because the next one cannot be applied. */
+  readonly lastAllowed?: ReadonlyMap<number, number>;
   readonly files: FileSystem;
   readonly onFinding: OnFinding;
   readonly onProgress: OnProgress;
@@ -52,7 +54,7 @@ export async function recover(options: RecoverOptions): Promise<RecoveryResult |
     );
   }
   return withDirectoryLocks([directory, ...partitionsFrom], async () => {
-    const source = await DirectorySource.open(files, directory, onFinding, partitionsFrom);
+    const source = await DirectorySource.open(files, directory, onFinding, partitionsFrom, options.lastAllowed);
     if (!(await options.confirm(source.header))) return undefined;
     const { nodeName, clusterId: oldClusterId } = source.header;
     const { expectedBytes } = source;

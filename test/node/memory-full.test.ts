@@ -59,13 +59,37 @@ test('the cluster refuses only the calls that add to memory, says why, and resum
   await eventually('a new hold', async () => (await client.hold(payment)).result === 'ok');
 });
 
+function growOtherNode(sizes: object): void {
+  const { machine } = nodes.node('b')['group']!;
+  jest.spyOn(machine, 'sizes', 'get').mockReturnValue({ rows: 0, textBytes: 0, crossHolds: 0, tableRows: 0, ...sizes });
+}
+
+test('after a warning, a table at its fixed limit refuses new holds but lets old ones end', async () => {
+  await client.openAccounts(['till', 'safe'].map((name) => ({ name, ledger: 'USD', minBalance: null })));
+  const payment = { debitAccount: 'till', creditAccount: 'safe', amount: '1' };
+  growOtherNode({ crossHolds: 6_000_000 });
+  await eventually('the warning', async () => JSON.stringify(await client.health()).includes('rows_low'));
+  expect((await client.hold({ ...payment, id: 'in-time' })).result).toBe('ok');
+
+  growOtherNode({ crossHolds: 8_000_000 });
+  await eventually('the notice', () => portOf(nodes.node('a')).ledger.memoryShortage());
+  expect(await client.hold(payment)).toMatchObject({
+    result: 'memory_full',
+    message: expect.stringContaining('8000000 open cross-partition holds'),
+  });
+  expect((await client.post('in-time')).result).toBe('ok');
+
+  growOtherNode({});
+  await eventually('a new hold', async () => (await client.hold(payment)).result === 'ok');
+});
+
 test('payments are refused before a partition on another node runs out of row numbers', async () => {
   await client.createLedgers([{ code: 'CHF', scale: 2, autoOpen: true }]);
   await client.openAccounts([{ name: 'vault', ledger: 'CHF', minBalance: null }]);
   const payment = { debitAccount: 'vault', creditAccount: 'kiosk', amount: '1', ledger: 'CHF' };
   await client.transfer({ ...payment, id: 'earlier' });
-  jest.spyOn(nodes.node('b')['group']!.machine, 'rowCount', 'get').mockReturnValue(4_000_000_000);
-  await eventually('the notice', () => portOf(nodes.node('a')).ledger.memoryShortage());
+  growOtherNode({ rows: 4_000_000_000 });
+  await eventually('the notice', () => portOf(nodes.node('a')).ledger.memoryShortage()?.isExhausted);
 
   expect(await client.transfer(payment)).toMatchObject({
     result: 'memory_full',

@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { controlGroupMemory } from '../../src/node/memory/control-group';
+import { controlGroupMemory, enforcedLimit } from '../../src/node/memory/control-group';
 import { MemoryMonitor } from '../../src/node/memory/memory-monitor';
 import { type MemoryUse } from '../../src/node/memory/process-memory';
 import { recordedEvents } from './recorded-events';
@@ -15,7 +15,7 @@ function monitorOf(kind: MemoryUse['kind']) {
   const monitor = new MemoryMonitor({
     node: 'a',
     memory,
-    rows: () => 0,
+    reachedLimit: () => undefined,
     now: () => world.now,
     events: recordedEvents(),
   });
@@ -79,6 +79,8 @@ test.each([
     write('proc/self/cgroup', `${membership}\n`);
     for (const [path, text] of Object.entries(files)) write(`sys/fs/cgroup/${path}`, text);
     expect(controlGroupMemory(root)).toEqual(expected);
+    // Under cgroup v1, the 64 bytes that Node.js reports would be a reservation.
+    expect(enforcedLimit(root, 64)).toBe(membership.includes('memory') ? (expected?.limit ?? Infinity) : 64);
   } finally {
     rmSync(root, { recursive: true });
   }

@@ -11,6 +11,7 @@ import { newClusterLines } from './restore-command';
 interface RecoverOptions extends OutputOptions {
   readonly dataDir: string;
   readonly partitionsFrom?: readonly string[];
+  readonly beforeEntry?: readonly string[];
   readonly forceNewCluster: boolean;
   readonly yes: boolean;
 }
@@ -22,16 +23,19 @@ export function addRecoverCommand(program: Command): void {
     .option('--force-new-cluster', 'required; confirms that you want to replace the old cluster', false)
     .requiredOption('--data-dir <DIR>', 'the data directory of the stopped node')
     .option('--partitions-from <DIR...>', 'directories of other stopped nodes, for the partitions that this one lacks')
+    .option('--before-entry <GROUP:INDEX...>', 'leave out an entry that no node can apply, and the entries after it')
     .option('--yes', 'do not ask for confirmation', false);
   addOutputOptions(command).action((options: RecoverOptions) => run(options));
 }
 
-async function run({ dataDir, partitionsFrom = [], forceNewCluster, yes, ...output }: RecoverOptions): Promise<void> {
+async function run(options: RecoverOptions): Promise<void> {
+  const { dataDir, partitionsFrom = [], beforeEntry = [], forceNewCluster, yes, ...output } = options;
   if (!forceNewCluster) throw new OptionError('recover: add --force-new-cluster; there is no other way to recover');
   const printer = new Printer(output);
   const recoveryResult = await recover({
     dataDir,
     partitionsFrom,
+    lastAllowed: lastAllowedEntries(beforeEntry),
     files: new NodeFiles(),
     onFinding: (finding) => printer.finding(finding),
     onProgress: printer.progress,
@@ -50,6 +54,17 @@ async function run({ dataDir, partitionsFrom = [], forceNewCluster, yes, ...outp
       `the old directory is kept as ${recoveryResult.keptAs}: remove it once you have checked the new cluster`,
     ].join('\n'),
   );
+}
+
+function lastAllowedEntries(entries: readonly string[]): ReadonlyMap<number, number> {
+  const lastAllowed = new Map<number, number>();
+  for (const entry of entries) {
+    const [, group, index] = /^(\d{1,10}):([1-9]\d{0,14})$/.exec(entry) ?? [];
+    if (group === undefined) throw new OptionError(`--before-entry: "${entry}" is not GROUP:INDEX, such as 0:1234`);
+    if (lastAllowed.has(Number(group))) throw new OptionError(`--before-entry: group ${group} is given twice`);
+    lastAllowed.set(Number(group), Number(index) - 1);
+  }
+  return lastAllowed;
 }
 
 function warningFor({ nodeName, clusterId, configuration, lastIndex, nextOffset }: BackupHeader): string {

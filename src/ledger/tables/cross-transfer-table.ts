@@ -307,6 +307,10 @@ export class CrossTransferTable {
     return this.holds.values();
   }
 
+  get holdCount(): number {
+    return this.holds.size;
+  }
+
   findHold(number: number): CrossTransferHold | undefined {
     return this.holds.get(number);
   }

@@ -12,7 +12,14 @@ import { checkConsumers } from './consumer-checks';
 import { type Finding, groupsText } from './finding';
 import { checkLinks, checkZones } from './network-checks';
 import { checkReplicas } from './replica-checks';
-import { checkArchive, checkCertificates, checkDisk, checkMemory, checkProjection, checkRows } from './resource-checks';
+import {
+  checkArchive,
+  checkCertificates,
+  checkDisk,
+  checkMemory,
+  checkProjection,
+  checkSizes,
+} from './resource-checks';
 
 export interface CheckedNode {
   readonly config: NodeConfig;
@@ -46,10 +53,7 @@ export function nodeProblems(node: CheckedNode): HealthProblem[] {
       ...checkZones(groups, members, ledgerPartitions),
     ],
     disks: [...checkDisk(groups, config.segmentBytes), ...checkFiles(config.dataDir, node.damagedFiles())],
-    memory: [
-      ...checkMemory(node.memory()),
-      ...groups.flatMap(({ id, machine }) => [...checkRows(id, machine.rowCount)]),
-    ],
+    memory: [...checkMemory(node.memory()), ...groups.flatMap(({ id, machine }) => [...checkSizes(id, machine.sizes)])],
     projection: checkProjection(status.projection, status.projectionLagRecords, node.projectionStalledMs()),
     archive: checkArchive(status.archive, config.archiveInterval),
     consumers: checkConsumers(groups, node.webhookLags?.()),

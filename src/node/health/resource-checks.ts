@@ -1,8 +1,9 @@
 /** Checks of what one node depends on. The thresholds match deploy/monitoring/alerts.yaml. */
 import type { ArchiveStatus } from '../../archive/node-archiver';
 import type { GroupRuntime } from '../../group/group-runtime';
-import { MAX_PARTITION_ROWS, ROWS_ADVICE } from '../../group/memory-shortage';
+import { PARTITION_LIMITS, REPARTITION_ADVICE } from '../../group/partition-limits';
 import { STALLED_DISK_TEXT } from '../../group/storage/sync-monitor';
+import type { TableSizes } from '../../ledger/tables/table-sizes';
 import { reserveBytesFor } from '../../platform/disk-space';
 import { STANDBY_REASON } from '../../projection/source';
 import type { CertificateExpiry } from '../../security/live-certificates';
@@ -64,13 +65,16 @@ export function* checkMemory(uses: readonly RatedUse[]): Iterable<Finding> {
   }
 }
 
-export function* checkRows(partition: number, rows: number): Iterable<Finding> {
-  if (rows < LOW_ROWS_SHARE * MAX_PARTITION_ROWS) return;
-  yield {
-    cause: rows < MAX_PARTITION_ROWS ? 'rows_low' : 'rows_full',
-    message: `Partition ${partition} has ${rows} rows. From ${MAX_PARTITION_ROWS} rows on, new payments are refused.`,
-    advice: ROWS_ADVICE,
-  };
+export function* checkSizes(partition: number, sizes: TableSizes): Iterable<Finding> {
+  for (const { size, unit, full, exhausted } of PARTITION_LIMITS) {
+    if (sizes[size] < LOW_ROWS_SHARE * full) continue;
+    const refused = full === exhausted ? 'payments' : 'accounts and holds';
+    yield {
+      cause: sizes[size] < full ? 'rows_low' : 'rows_full',
+      message: `Partition ${partition} has ${sizes[size]} ${unit}. From ${full} on, new ${refused} are refused.`,
+      advice: REPARTITION_ADVICE,
+    };
+  }
 }
 
 export function* checkProjection(state: string, lagRecords: number, stalledMs: number): Iterable<Finding> {

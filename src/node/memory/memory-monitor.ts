@@ -1,4 +1,5 @@
-import { type FindShortage, MAX_PARTITION_ROWS } from '../../group/memory-shortage';
+import { type FindShortage, type MemoryShortage } from '../../group/memory-shortage';
+import { type ReachedLimit } from '../../group/partition-limits';
 import { type EventLog } from '../../platform/environment';
 import { type MemoryUse, type ProcessMemory } from './process-memory';
 
@@ -11,8 +12,7 @@ export interface RatedUse extends MemoryUse {
 interface MemoryMonitorOptions {
   readonly node: string;
   readonly memory: Pick<ProcessMemory, 'measure' | 'collect'>;
-  /** The number of rows in this node's largest partition. */
-  readonly rows: () => number;
+  readonly reachedLimit: () => ReachedLimit | undefined;
   readonly now: () => number;
   readonly events: EventLog;
 }
@@ -43,9 +43,10 @@ export class MemoryMonitor {
   private nextCollectionAt = 0;
   private pauseFactor = PAUSE_FACTORS.first;
   private notice = { node: '', until: -Infinity };
-  private rowsNotice = this.notice;
-  /** Whether a partition on this node had reached its limit at the last sample. */
-  isOutOfRows = false;
+  /** The notices of other nodes whose partitions have reached a limit, by the name of the node. */
+  private readonly limitNotices = new Map<string, { readonly shortage: MemoryShortage; readonly until: number }>();
+  /** The limit that a partition on this node had reached at the last sample. */
+  reachedLimit: ReachedLimit | undefined;
 
   constructor(private readonly options: MemoryMonitorOptions) {}
 
@@ -56,22 +57,31 @@ export class MemoryMonitor {
 
   /** Another node's memory never stops payments, because the cluster can go on without that node. */
   readonly shortage: FindShortage = () => {
-    const { uses, notice, rowsNotice, options } = this;
-    if (this.isOutOfRows || options.now() < rowsNotice.until)
-      return { node: this.isOutOfRows ? options.node : rowsNotice.node, isExhausted: true, isOutOfRows: true };
+    const { uses, notice, options } = this;
+    const atLimit = this.shortageAtLimit();
+    if (atLimit?.isExhausted) return atLimit;
     if (uses.some(isFull)) return { node: options.node, isExhausted: uses.some(({ level }) => level === 'exhausted') };
-    return options.now() < notice.until ? { node: notice.node, isExhausted: false } : undefined;
+    return atLimit ?? (options.now() < notice.until ? { node: notice.node, isExhausted: false } : undefined);
   };
 
   /** Records that the memory of another node is full. That node has to store what this one accepts. */
-  hearOf(node: string, isOutOfRows = false): void {
+  hearOf(node: string, reached?: ReachedLimit): void {
     this.notice = { node, until: this.options.now() + NOTICE_LIFE_MS };
-    if (isOutOfRows) this.rowsNotice = this.notice;
+    if (reached) this.limitNotices.set(node, { shortage: { node, ...reached }, until: this.notice.until });
+  }
+
+  private shortageAtLimit(): MemoryShortage | undefined {
+    let worst: MemoryShortage | undefined = this.reachedLimit && { node: this.options.node, ...this.reachedLimit };
+    for (const [node, { shortage, until }] of this.limitNotices) {
+      if (this.options.now() >= until) this.limitNotices.delete(node);
+      else if (!worst?.isExhausted) worst = shortage;
+    }
+    return worst;
   }
 
   sample(): void {
     const { memory, now, events } = this.options;
-    this.isOutOfRows = this.options.rows() >= MAX_PARTITION_ROWS;
+    this.reachedLimit = this.options.reachedLimit();
     const wasFull = this.rated.some(isFull);
     const startedAt = (this.sampledAt = now());
     let uses = this.measure();

@@ -1,3 +1,4 @@
+import { PARTITION_LIMITS, type ReachedLimit } from '../../group/partition-limits';
 import { PEER_CALLS } from '../../group/peers/peer-calls';
 import { type EventLog } from '../../platform/environment';
 import { maintenanceTimers } from '../../platform/maintenance-timers';
@@ -17,7 +18,17 @@ interface NoticeOptions {
 
 const INTERVAL_MS = 1_000;
 const NO_BYTES = Buffer.alloc(0);
-const OUT_OF_ROWS = Buffer.of(1);
+
+/** A notice is empty for full memory. Otherwise it has the code of a limit, followed by a 0 if payments may go on. */
+function encodeNotice(reached: ReachedLimit | undefined): Buffer {
+  if (!reached) return NO_BYTES;
+  return reached.isExhausted ? Buffer.of(reached.limit.code) : Buffer.of(reached.limit.code, 0);
+}
+
+function decodeNotice(body: Buffer): ReachedLimit | undefined {
+  const limit = PARTITION_LIMITS.find(({ code }) => code === body[0]);
+  return limit && { limit, isExhausted: body.length === 1 };
+}
 
 /** Tells the other members for as long as this node's memory is full, and hears of theirs. Returns a function that stops. */
 export function exchangeMemoryNotices({ monitor, cluster, transport, isNonVoter, events }: NoticeOptions): () => void {
@@ -25,12 +36,12 @@ export function exchangeMemoryNotices({ monitor, cluster, transport, isNonVoter,
     cluster.members().filter(({ nodeId, suffrage }) => suffrage !== 'none' && nodeId !== cluster.info.nodeId);
   transport.handle(PEER_CALLS.memoryFull, ({ from, body }) => {
     const sender = peers().find(({ nodeId }) => nodeId === from);
-    if (sender) monitor.hearOf(sender.name, OUT_OF_ROWS.equals(body));
+    if (sender) monitor.hearOf(sender.name, decodeNotice(body));
     return Promise.resolve(NO_BYTES);
   });
   return maintenanceTimers.every(INTERVAL_MS, () => {
-    if (!(monitor.uses.some(isFull) || monitor.isOutOfRows) || isNonVoter) return;
-    const notice = monitor.isOutOfRows ? OUT_OF_ROWS : NO_BYTES;
+    if (!(monitor.uses.some(isFull) || monitor.reachedLimit) || isNonVoter) return;
+    const notice = encodeNotice(monitor.reachedLimit);
     for (const { nodeId, name } of peers())
       transport
         .call(nodeId, FIRST_GROUP, PEER_CALLS.memoryFull, notice, { deadlineMs: INTERVAL_MS })

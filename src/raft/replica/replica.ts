@@ -10,7 +10,7 @@ import {
   type Message,
   type NodeId,
 } from '../core';
-import { Applier } from './applier';
+import { Applier, logFailedEntry } from './applier';
 import { ClockGuard } from './clock-guard';
 import { entryOf, logView } from './entries';
 import { ReplicaError } from './errors';
@@ -67,7 +67,10 @@ export class Replica {
       options.scheduler,
       {
         applied: (header, outcomes, batch, workMs) => this.onBatchApplied(header, outcomes, batch, workMs),
-        failed: (error) => listener.fatal(error),
+        failed: (error, entry) => {
+          if (entry) logFailedEntry(options.events, entry, error);
+          listener.fatal(error);
+        },
       },
       options.snapshotMeta.index,
       limits.waitingReads,

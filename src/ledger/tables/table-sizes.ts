@@ -1,0 +1,22 @@
+import type { Tables } from './tables';
+
+/** The sizes that grow towards a fixed ceiling. */
+export interface TableSizes {
+  /** The rows of transfers and notes, including those on disk. */
+  readonly rows: number;
+  readonly textBytes: number;
+  /** The open holds that have one side in another partition. */
+  readonly crossHolds: number;
+  /** The rows of the largest table that stays in memory. */
+  readonly tableRows: number;
+}
+
+export function sizesOf(tables: Tables): TableSizes {
+  const { accounts, arena, crossTransfers, holds, limits, notes, spending, transfers } = tables;
+  return {
+    rows: transfers.count,
+    textBytes: arena.bytes,
+    crossHolds: crossTransfers.holdCount,
+    tableRows: Math.max(accounts.count, holds.rows.rows, limits.rows.rows, notes.rows.rows, spending.rows.rows),
+  };
+}
