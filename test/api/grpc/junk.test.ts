@@ -99,29 +99,38 @@ const METHODS = [
   '/grpc.reflection.v1.ServerReflection/ServerReflectionInfo',
 ];
 
+/** A few random messages happen to be valid, such as the empty one. */
+const STATUSES_OF_VALID_MESSAGES: number[] = [status.OK, status.NOT_FOUND, status.OUT_OF_RANGE];
+
 describe('messages of random bytes', () => {
   test.each(METHODS)('%s answers each of them', async (path) => {
     const junk = junkOf(path);
     const answers = await Promise.all(
       Array.from({ length: 60 }, () => rawCall(path, framed(junk.bytes(junk.below(80))))),
     );
-    for (const answer of answers) expect(answer.status).not.toBe(-1);
+    // grpc-js decodes the requests of the standard services, and reports a failure as the gRPC specification says.
+    const refusal: number = path.startsWith('/grpc.') ? status.INTERNAL : status.INVALID_ARGUMENT;
+    const others = answers.filter((answer) => answer.status !== refusal);
+    expect(others.filter((answer) => !STATUSES_OF_VALID_MESSAGES.includes(answer.status))).toEqual([]);
+    expect(others.length).toBeLessThan(answers.length / 2);
   });
 
   test.each(METHODS)('%s responds to frames that are not valid messages', async (path) => {
     const junk = junkOf(path);
-    const bodies = [
-      Buffer.alloc(0),
-      Buffer.from([0]),
-      Buffer.from([0, 0, 0, 0, 9, 1]),
-      Buffer.from([9, 0, 0, 0, 0]),
-      Buffer.from([0, 255, 255, 255, 255]),
-      framed(Buffer.alloc(0), 1),
-      framed(Buffer.from('not gzip'), 1),
-      ...Array.from({ length: 10 }, () => junk.bytes(junk.below(30))),
+    const statusOf = async (body: Buffer) => (await rawCall(path, body, { 'grpc-encoding': 'gzip' })).status;
+    // An incomplete frame is no message. A stream may end without one, but a unary call may not.
+    const withoutMessage = /(Stream|Batches|Info)$/.test(path) ? status.OK : status.UNIMPLEMENTED;
+    const cases: [Buffer, number][] = [
+      [Buffer.alloc(0), withoutMessage],
+      [Buffer.from([0]), withoutMessage],
+      [framed(junk.bytes(30)).subarray(0, 5 + junk.below(30)), withoutMessage],
+      [Buffer.from([9, 0, 0, 0, 0]), await statusOf(framed(Buffer.alloc(0)))],
+      [Buffer.from([0, 255, 255, 255, 255]), status.RESOURCE_EXHAUSTED],
+      [Buffer.concat([Buffer.from([0, 127]), junk.bytes(30)]), status.RESOURCE_EXHAUSTED],
+      [framed(Buffer.alloc(0), 1), status.INTERNAL],
+      [framed(Buffer.from('not gzip'), 1), status.INTERNAL],
     ];
-    const answers = await Promise.all(bodies.map((body) => rawCall(path, body, { 'grpc-encoding': 'gzip' })));
-    for (const answer of answers) expect(answer.status).not.toBe(-1);
+    expect(await Promise.all(cases.map(([body]) => statusOf(body)))).toEqual(cases.map(([, expected]) => expected));
   });
 });
 
@@ -164,7 +173,10 @@ describe('a client error', () => {
     'in the timeout %j is answered',
     async (timeout) => {
       const answer = await rawCall('/log.v1.Log/GetServers', framed(Buffer.alloc(0)), { 'grpc-timeout': timeout });
-      expect(answer.status).toBeGreaterThanOrEqual(0);
+      // grpc-js takes the first number with a unit that it finds, and that deadline may pass.
+      expect(/\d[HSn]/.test(timeout) ? [status.OK, status.DEADLINE_EXCEEDED] : [status.INTERNAL]).toContain(
+        answer.status,
+      );
     },
   );
 
