@@ -7,6 +7,7 @@ const { editorOf, load } = require('./bundled-simulator.cjs');
 async function main(argv, print) {
   const races = await load('../partitions/races/main.ts', {
     edit: await editorOf(argv),
+    hasSmallSizes: true,
     hasSourceMap: argv.includes('--verbose'),
   });
   return /** @type {{ main: typeof main }} */ (races).main(argv, print);

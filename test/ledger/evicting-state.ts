@@ -98,7 +98,7 @@ export class EvictingState extends LedgerState {
     for (const chunk of this.snapshot()) reader.push(chunk);
     const tables = reader.finish();
     tables.cleanup.stepRows = this.ownTables.cleanup.stepRows;
-    return new EvictingState(this.pads, this.archive, tables);
+    return Object.assign(new EvictingState(this.pads, this.archive, tables), { keptRows: this.keptRows });
   }
 
   private pad(): void {

@@ -16,6 +16,8 @@ module.exports = [
   'ledger/finished-rows',
   'ids/histories-with-runs',
   'ids/id-archive',
+  'workloads/completeness',
+  'workloads/row-ages',
   'events/event-content',
   'events/random-requests',
 
@@ -29,6 +31,8 @@ module.exports = [
   // Tenants
   'api/account-permissions',
   'api/call-permissions',
+  'workloads/permissions',
+  'security/permissions/forced-limits',
   'security/tenants/isolation',
   'security/tenants/sends',
 

@@ -24,6 +24,10 @@ export class SeededRandom {
     return this.next() < probability;
   }
 
+  pick<T>(choices: readonly T[]): T {
+    return choices[this.below(choices.length)]!;
+  }
+
   bytes(length: number): Buffer {
     const bytes = Buffer.alloc(length);
     for (let i = 0; i < length; i++) bytes[i] = this.below(256);

@@ -5,23 +5,26 @@ import { NodeError } from '../../src/errors/node-error';
 import { DEFAULT_LIMITS } from '../../src/group/limits';
 import { type Ledger } from '../../src/partitions/ledger';
 import { clientDefinition, serverDefinition } from '../../src/proto/load';
-import { fullAccess } from '../../src/security/access';
+import { type Access, fullAccess } from '../../src/security/access';
 import { ANONYMOUS } from '../../src/security/caller';
 import { writeAccounting } from '../../src/service/accounting/accounting-writes';
+import { setChart } from '../../src/service/accounting/charts';
 import { type Backend } from '../../src/service/backend';
 import { ApiError } from '../../src/service/errors';
 import { RefusalQuota } from '../../src/service/ledger/refusal-quota';
 
-/** A unary method of `ledger.v1.Ledger`, or `ClosePeriod`, with a request in which fields may be omitted. */
+/** A unary method of `ledger.v1.Ledger`, `ClosePeriod` or `SetChart`, with a request in which fields may be omitted. */
 export interface Call {
   readonly method: string;
   readonly request: any;
+  /** Set if the request combines fields that the API may refuse together. */
+  readonly mayBeInvalid?: boolean;
 }
 
 /** A response message, or `{ error, code }` with the reason and the status of a failed call. */
 export type Answer = any;
 
-export type Service = (call: Call, workMs: number) => Promise<Answer>;
+export type Service = (call: Call, workMs: number, access?: Access) => Promise<Answer>;
 
 const [CLIENT, SERVER] = [clientDefinition('ledger.v1.Ledger'), serverDefinition('ledger.v1.Ledger')];
 
@@ -34,11 +37,12 @@ export function serviceOf(ledger: Ledger, defer: (task: () => void) => void): Se
   const api = new GrpcApi(node, DEFAULT_LIMITS, rethrow, {} as GrpcApi['admission'], new RefusalQuota());
   api['defer'] = defer;
   unaryLedgerMethods(api);
-  return async ({ method, request }, workMs) => {
+  return async ({ method, request }, workMs, access = fullAccess()) => {
     // The call has no time left on the real clock, so the service never waits on that clock. The caller retries instead.
     const [budget, receivedAt] = [{ workMs, timeoutMs: Infinity }, performance.now() - workMs];
-    const context = { caller: ANONYMOUS, access: fullAccess(), quotaOwner: '', budget, receivedAt };
+    const context = { caller: ANONYMOUS, access, quotaOwner: '', budget, receivedAt };
     try {
+      if (method === 'SetChart') return (await setChart(node, request.ledger, request, context)).value;
       if (method === 'ClosePeriod') {
         const close = { kind: 'close_period', salt: Buffer.alloc(32), ...request };
         return { replayed: (await writeAccounting(node, close, context)).replayed };
@@ -56,6 +60,10 @@ export function serviceOf(ledger: Ledger, defer: (task: () => void) => void): Se
 export function resultsOf(answer: Answer): { result: string; timestamp: number; replayed: boolean }[] {
   if (answer.results) return answer.results.map((item) => (typeof item.result === 'string' ? item : item.result));
   return typeof answer.result === 'object' ? [answer.result, ...answer.transfers.map((leg) => leg.result.result)] : [];
+}
+
+export function hasSucceeded(answer: Answer): boolean {
+  return !answer.error && resultsOf(answer).every(({ result }) => result === 'ok');
 }
 
 /** Tells whether a client would retry the call, and if so, whether this attempt may have an effect. */

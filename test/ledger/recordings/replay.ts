@@ -47,7 +47,7 @@ export function applyEntry(build: Build, state: LedgerState, entry: LogEntry): E
 }
 
 /** Returns the events by their ids, without what depends on the delivery: the order and the cursors. */
-export async function eventsOf(build: Build, { logs }: History): Promise<Record<string, object>> {
+export async function eventsOf(build: Build, { logs }: Pick<History, 'logs'>): Promise<Record<string, object>> {
   const ledger = new build.EventLedger(logs.length, 1);
   ledger.stop();
   for (const [partition, group] of ledger.groups.entries()) {

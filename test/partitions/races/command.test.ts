@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { SERIAL_ORDER_MUTATIONS } from '../../simulator/mutations/serial-order';
 import { testSeed } from '../../support/test-seed';
 import { testSize } from '../../support/test-size';
+import { PAIRS_PER_SWEEP } from './pair-plan';
 
 const SCRIPT = join(__dirname, '../../../scripts/bundled-races.cjs');
 
@@ -23,6 +24,13 @@ test.each([
 ])('%s', (_, flags) => {
   const seed = String(testSeed('LEDGER_SEED'));
   expect(races('--seed', seed, '--show', '1', ...flags.split(' '))).toMatch(/^\d+ races, 0 failed/m);
+});
+
+test.each([
+  ['without options', 0, PAIRS_PER_SWEEP],
+  ['with drawn options', PAIRS_PER_SWEEP + testSeed('LEDGER_SEED'), testSize(PAIRS_PER_SWEEP / 3, 2 * PAIRS_PER_SWEEP)],
+])('every pair of kinds matches a serial order, %s', (_, seed, count) => {
+  expect(races('--pairs', '--seed', `${seed}`, '--seeds', `${count}`, '--show', '1')).toMatch(/^\d+ races, 0 failed/m);
 });
 
 test.each(SERIAL_ORDER_MUTATIONS.slice(0, testSize(1, Infinity)))(

@@ -1,7 +1,9 @@
 import { parseArgs } from 'node:util';
 import { disablePretenuring, reduceFullCollections } from '../../../src/platform/tuning/heap-settings';
+import { LEDGER_STATES, RareStates } from '../../support/rare-states';
 import { BUSY_COMBINATIONS, runBusyAccounts } from './busy-account';
 import { KIND_NAMES } from './control-kinds';
+import { PAIRS_PER_SWEEP } from './pair-plan';
 import { type RaceResult, runRaces } from './race';
 import { FAULTS } from './world';
 
@@ -12,6 +14,7 @@ Overlaps two or three calls on several partitions, and compares the result with 
   --seeds COUNT     the number of races (default 1; without --seed 1000)
   --kinds A,B       draw only these kinds of calls
   --faults A,B      ${FAULTS.join(', ')} or all (default none)
+  --pairs           stall each kind of request while each other kind runs; seeds from ${PAIRS_PER_SWEEP} on add optional fields
   --busy            check instead that no call starves on a busy account
   --bail            stop at the first failure
   --mutate NAME     insert a bug from ./scripts/simulate --list-mutations
@@ -23,6 +26,8 @@ Overlaps two or three calls on several partitions, and compares the result with 
 Kinds: ${KIND_NAMES.join(' ')}
 `;
 
+/** A search of this many races fails if it misses a rare state, unless its options narrow it. */
+const LONG_RUN = 1_000;
 const LISTED_GROUPS = 8;
 const [TEXT, FLAG] = [{ type: 'string' }, { type: 'boolean' }] as const;
 const OPTIONS = {
@@ -30,6 +35,7 @@ const OPTIONS = {
   seeds: TEXT,
   kinds: TEXT,
   faults: TEXT,
+  pairs: FLAG,
   busy: FLAG,
   bail: FLAG,
   mutate: TEXT,
@@ -55,8 +61,13 @@ function listOf<T extends string>(text: string | undefined, known: readonly T[])
 function parse(argv: readonly string[], print: (text: string) => void) {
   const { values } = parseArgs({ args: [...argv], options: OPTIONS });
   const { seed, seeds, show, verbose, bail, ...repeated } = values;
-  const count = numberOf(seeds) ?? (seed !== undefined ? 1 : values.busy ? BUSY_COMBINATIONS : 1_000);
+  const count =
+    numberOf(seeds) ??
+    (seed !== undefined ? 1 : values.busy ? BUSY_COMBINATIONS : values.pairs ? PAIRS_PER_SWEEP : 1_000);
+  const states = new RareStates();
   const results = (values.busy ? runBusyAccounts : runRaces)(numberOf(seed) ?? 0, count, {
+    states,
+    pairs: values.pairs,
     kinds: listOf(values.kinds, KIND_NAMES),
     faults: listOf(values.faults, FAULTS),
     ignored: values.ignore?.split(','),
@@ -69,6 +80,8 @@ function parse(argv: readonly string[], print: (text: string) => void) {
     results,
     count,
     bail,
+    states,
+    mustReachAll: count >= LONG_RUN && Object.keys(repeated).every((name) => name === 'faults'),
     shown: numberOf(show) ?? (count === 1 ? 1 : 0),
     command: `./scripts/races${flags.join('')}`,
   };
@@ -118,7 +131,10 @@ export async function main(argv: readonly string[], print: (text: string) => voi
   }
   for (const [check, failures] of failuresByCheck) print(summaryOf(check, failures));
   if (failed > 0) print(`To repeat one: ${run.command} --verbose --seed SEED\n`);
+  const isShallow = run.mustReachAll && !run.states.hasReached(LEDGER_STATES);
+  if (run.mustReachAll) print(run.states.text(LEDGER_STATES));
+  if (isShallow) print('The search fails, because it never reached one of the rare states.\n');
   const { user, system } = process.cpuUsage(usageAtStart);
   print(`${done} races, ${failed} failed, ${((user + system) / 1_000 / done).toFixed(1)} ms of processor time each\n`);
-  return failed > 0 ? 1 : 0;
+  return failed > 0 || isShallow ? 1 : 0;
 }

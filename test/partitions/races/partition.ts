@@ -18,8 +18,8 @@ export class Replica {
   index = 0;
   private waiting: { isReady: () => boolean; resolve: () => void }[] = [];
 
-  constructor(rulesVersion: number, evicts: boolean) {
-    this.state = evicts ? new EvictingState(true) : new LedgerState();
+  constructor(rulesVersion: number, evicts: boolean, keptRows: number) {
+    this.state = evicts ? Object.assign(new EvictingState(true), { keptRows }) : new LedgerState();
     this.state.switchRules(rulesVersion);
   }
 
@@ -50,10 +50,13 @@ export class Partition {
   readonly follower: Replica;
   private locked = { time: 0, applied: 0, epoch: 0, sequence: 0 };
 
-  /** @param evicts whether every row leaves memory after its batch */
-  constructor(rulesVersion: number, evicts = false) {
-    this.leader = new Replica(rulesVersion, evicts);
-    this.follower = new Replica(rulesVersion, evicts);
+  /**
+   * @param evicts whether every row is archived after its batch
+   * @param keptRows how many archived rows stay in memory
+   */
+  constructor(rulesVersion: number, evicts = false, keptRows = 0) {
+    this.leader = new Replica(rulesVersion, evicts, keptRows);
+    this.follower = new Replica(rulesVersion, evicts, keptRows);
   }
 
   /** @param now the leader's clock in microseconds since the Unix epoch */

@@ -10,7 +10,7 @@ export const RACES_PER_BLOCK = 50;
 /** The wall clock advances by this much from the setup to the race, and from the race to the serial runs. */
 export const PHASE = 1_000 * SECOND;
 /** Ends during a race only if the clock is advanced, and leaves the clock before the next race's setup. */
-const HOLD_TIMEOUT = 1.5 * PHASE;
+export const HOLD_TIMEOUT = 1.5 * PHASE;
 export const FIRST_TIME = 1_700_000_000_000_000;
 
 /** Each race of a block has its own day in Berlin. Summer time ends on this one, so it has 25 hours. */
@@ -20,8 +20,22 @@ function endOfDay(number: number): number {
   return Date.UTC(2024, 9, 27 + number - LONG_DAY, number < LONG_DAY ? 22 : 23) * 1000;
 }
 
+/** The race and its serial runs pass midnight only if they advance the clock. */
+export function startTimeOf(seed: number): number {
+  return endOfDay(seed % RACES_PER_BLOCK) - 1.25 * PHASE;
+}
+
+export function expiryRacers(delay: number): RacePlan['racers'] {
+  return [
+    { kind: 'timeout', call: { method: 'AdvanceClock', request: { micros: HOLD_TIMEOUT } }, delay, node: 0 },
+    { kind: EXPIRY, call: { method: 'ExpireHolds', request: {} }, delay, node: 0 },
+  ];
+}
+
 export interface RacePlan {
-  readonly scene: Scene;
+  readonly scene: Pick<Scene, 'ledger' | 'setup' | 'accounts' | 'bank' | 'unopened' | 'transferIds' | 'transactionIds'>;
+  /** The first write with one of these kinds of commands arrives late. */
+  readonly stalled?: readonly string[];
   /** The wall clock when the race begins, in microseconds. */
   readonly startTime: number;
   readonly racers: readonly { kind: string; call: Call; delay: number; node: number }[];
@@ -33,8 +47,7 @@ export interface RacePlan {
 export function planRace(seed: number, only?: readonly string[], hasControls = true): RacePlan {
   const [random, number] = [new SeededRandom(seed), seed % RACES_PER_BLOCK];
   const scene = new Scene(random, number);
-  // The race and its serial runs pass midnight only if they advance the clock.
-  const startTime = endOfDay(number) - 1.25 * PHASE;
+  const startTime = startTimeOf(seed);
   const family =
     only ??
     (hasControls && number % 5 === 4 ? scene.pick(CONTROL_FAMILIES) : scene.maybe(0.5, FAMILIES)) ??
@@ -53,11 +66,7 @@ export function planRace(seed: number, only?: readonly string[], hasControls = t
     return { kind, call, delay, node: random.below(2) };
   });
   if (family.includes(EXPIRY) || family.includes(MIDNIGHT)) {
-    const delay = random.below(spread + 10 * MILLISECOND);
-    racers.push(
-      { kind: 'timeout', call: { method: 'AdvanceClock', request: { micros: HOLD_TIMEOUT } }, delay, node: 0 },
-      { kind: EXPIRY, call: { method: 'ExpireHolds', request: {} }, delay, node: 0 },
-    );
+    racers.push(...expiryRacers(random.below(spread + 10 * MILLISECOND)));
   }
   // Further payments show what is left of the spending limits.
   const payments = family.includes('spend') ? [ALL_KINDS['spend']!(scene, startTime, [])] : [];
@@ -69,7 +78,7 @@ export function planRace(seed: number, only?: readonly string[], hasControls = t
   return { scene, startTime, racers, afterwards };
 }
 
-export function finalReads(scene: Scene): Call[] {
+export function finalReads(scene: RacePlan['scene']): Call[] {
   return [
     ...[...scene.accounts, scene.bank, scene.unopened].map((name) => ({ method: 'GetAccount', request: { name } })),
     ...scene.transferIds.map((id) => ({ method: 'GetTransfer', request: { id } })),

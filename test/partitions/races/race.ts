@@ -3,6 +3,10 @@ import { inspect } from 'node:util';
 import { CONTROLS_VERSION } from '../../../src/ledger/commands/controls';
 import { RULES_VERSIONS } from '../../../src/ledger/rules-versions';
 import { MILLISECOND } from '../../simulator/virtual-time';
+import { drawSizes } from '../../support/drawn-sizes';
+import { type RareStates } from '../../support/rare-states';
+import { SeededRandom } from '../../support/seeded-random';
+import { planPair } from './pair-plan';
 import { Partition } from './partition';
 import { PHASE, planRace, type RacePlan, RACES_PER_BLOCK } from './race-plan';
 import { findMismatch, type History } from './serial-orders';
@@ -14,6 +18,9 @@ export interface RaceOptions {
   readonly partitions?: number;
   readonly rulesVersion?: number;
   readonly kinds?: readonly string[];
+  /** Whether to go through all pairs of kinds instead of drawing the calls. */
+  readonly pairs?: boolean;
+  readonly states?: RareStates;
   readonly faults?: readonly Fault[];
   /** Names of checks and of fields to leave out, to look past a known fault while debugging. */
   readonly ignored?: readonly string[];
@@ -36,8 +43,22 @@ const RACES_PER_START = 10;
 export function newPartitions(
   { partitions = 4, rulesVersion = RULES_VERSIONS.length }: RaceOptions,
   evicts = false,
+  keptRows = 0,
 ): Partition[] {
-  return Array.from({ length: partitions }, () => new Partition(rulesVersion, evicts));
+  return Array.from({ length: partitions }, () => new Partition(rulesVersion, evicts, keptRows));
+}
+
+/** Draws the sizes and the number of rows in memory, which the races of a block share. */
+function drawPartitions(seed: number, options: RaceOptions): Partition[] {
+  const block = Math.floor(seed / RACES_PER_BLOCK);
+  const random = new SeededRandom(block);
+  drawSizes(random);
+  return newPartitions(options, block % 3 !== 0, random.pick([0, 0, 128, 1_024, Infinity]));
+}
+
+function drawTiming(seed: number): World['timing'] {
+  const random = new SeededRandom(~seed);
+  return { latency: random.pick([5, 20, 20, 50]), clockStep: random.pick([1, MILLISECOND]) };
 }
 
 export function traceTo(world: World, { trace }: RaceOptions): void {
@@ -48,7 +69,7 @@ export function traceTo(world: World, { trace }: RaceOptions): void {
 export async function play(world: World, plan: RacePlan, faults: readonly Fault[]): Promise<History> {
   const setup = await world.run(world.answers(plan.scene.setup));
   world.trace?.('THE RACE BEGINS');
-  world.beginRace(plan.startTime, faults);
+  world.beginRace(plan.startTime, faults, plan.stalled);
   const racing = plan.racers.map(({ call, delay, node }) =>
     world.time.sleep(delay).then(() => world.attempts(call, node)),
   );
@@ -68,12 +89,16 @@ export async function* runRaces(first: number, count: number, options: RaceOptio
   let references: World[] = [];
   let cluster: World | undefined;
   for (let seed = first - (first % RACES_PER_BLOCK); seed < first + count; seed++) {
-    const evicts = Math.floor(seed / RACES_PER_BLOCK) % 2 === 0;
-    if (seed % RACES_PER_BLOCK === 0) [partitions, references] = [newPartitions(options, evicts), []];
-    const plan = planRace(seed, options.kinds, (options.rulesVersion ?? Infinity) >= CONTROLS_VERSION);
+    if (seed % RACES_PER_BLOCK === 0) [partitions, references] = [drawPartitions(seed, options), []];
+    const plan = options.pairs
+      ? planPair(seed)
+      : planRace(seed, options.kinds, (options.rulesVersion ?? Infinity) >= CONTROLS_VERSION);
     if (cluster?.partitions !== partitions || seed % RACES_PER_START === 0) cluster = new World(partitions, 0, seed);
     const world = cluster;
     world.setClock(plan.startTime - PHASE);
+    world.timing = drawTiming(seed);
+    world.states = options.states;
+    if (seed % RACES_PER_BLOCK === 0) world.states?.forgetLogs();
     if (seed >= first) traceTo(world, options);
     let tried = 0;
     const newReference = (): World => {
@@ -93,7 +118,7 @@ export async function* runRaces(first: number, count: number, options: RaceOptio
         for (const { leader } of partitions) leader.state.assertInvariants();
     } catch (error) {
       problems.push({ check: `error (${String(error).replace(/\d+/g, 'N').slice(0, 80)})`, text: inspect(error) });
-      [partitions, references] = [newPartitions(options, evicts), []];
+      [partitions, references] = [drawPartitions(seed, options), []];
     }
     if (seed < first) continue;
     const kinds = plan.racers.map(({ kind }) => kind).sort();

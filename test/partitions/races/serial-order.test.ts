@@ -7,6 +7,8 @@ test('overlapping calls on four partitions match a serial order on one', async (
   for await (const { seed, problems, describe } of runRaces(given - (given % RACES_PER_BLOCK), 100)) {
     const lines = problems.map(({ check, text }) => `${check}: ${text}`);
     if (lines.length > 0)
-      throw new Error([describe(), ...lines, `To repeat: ./scripts/races --verbose --seed ${seed}`].join('\n'));
+      throw new Error(
+        [describe(), ...lines, `To repeat: LEDGER_SEED=${seed} npm test -- races/serial-order`].join('\n'),
+      );
   }
 });

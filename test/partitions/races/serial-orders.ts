@@ -43,7 +43,7 @@ function isCompared(key: string, ignored: readonly string[]): boolean {
   return !LOCATIONS.has(key) && !ignored.includes(key);
 }
 
-function differenceOf(actual: any, serial: any, ignored: readonly string[]): Difference | undefined {
+export function differenceOf(actual: any, serial: any, ignored: readonly string[]): Difference | undefined {
   if (actual === serial) return undefined;
   const areObjects = actual && serial && typeof actual === 'object' && typeof serial === 'object';
   if (!areObjects || actual.length !== serial.length || actual.error !== serial.error)

@@ -14,6 +14,7 @@ import { decodeCommand } from '../../../src/ledger/commands/command-codec';
 import { iterateChunks } from '../../../src/log/chunk';
 import { type Ledger } from '../../../src/partitions/ledger';
 import { MILLISECOND, SECOND, VirtualTime } from '../../simulator/virtual-time';
+import { type RareStates } from '../../support/rare-states';
 import { SeededRandom } from '../../support/seeded-random';
 import { type Answer, type Call, finalityOf, type Service, serviceOf } from '../../support/service-calls';
 import { CLUSTER_ID, type Partition } from './partition';
@@ -40,6 +41,8 @@ const MAX_FAULTS = 2;
 /** Higher than the chance of the other faults, which can strike at every write. */
 const DEPOSE_CHANCE = 0.1;
 const MAX_SKEW = 20 * MILLISECOND;
+/** How late a stalled write arrives. */
+export const STALL = 200 * MILLISECOND;
 
 /** One attempt at a call. Times are virtual. */
 export interface Attempt {
@@ -68,6 +71,10 @@ export class World {
   readonly errors: unknown[] = [];
   readonly ledger: Ledger;
   trace: ((line: string) => void) | undefined;
+  states: RareStates | undefined;
+  /** The shortest delay of a message, and the resolution of the wall clock during a race, in microseconds. */
+  timing = { latency: 20, clockStep: 1 };
+  private stalled: readonly string[] = [];
   private readonly random: SeededRandom;
   private readonly services: Service[] = [];
   private readonly leaders: DriverNode[] = [];
@@ -96,7 +103,8 @@ export class World {
   }
 
   /** Sets the wall clock, and turns on delays and faults until `settle` has finished. */
-  beginRace(wallClock: number, faults: readonly Fault[]): void {
+  beginRace(wallClock: number, faults: readonly Fault[], stalled: readonly string[] = []): void {
+    this.stalled = stalled;
     this.setClock(wallClock);
     this.isRacing = true;
     this.faultsLeft = MAX_FAULTS;
@@ -122,7 +130,8 @@ export class World {
       const dependsOnState =
         call.method === 'ClosePeriod' || (call.method === 'LabelTransaction' && answer.error === 'LABELS_INVALID');
       // An invalid call would get the same answer everywhere, and test nothing.
-      if (answer.code === 'INVALID_ARGUMENT' && !dependsOnState) throw new Error(`${answer.error}: ${show(call)}`);
+      if (answer.code === 'INVALID_ARGUMENT' && !dependsOnState && !call.mayBeInvalid)
+        throw new Error(`${answer.error}: ${show(call)}`);
       const [finality, times] = [finalityOf(answer), { startedAt, endedAt: time.now }];
       if (finality === 'final') return [...attempts, { call, answer, ...times }];
       if (finality === 'unknown') attempts.push({ call, answer: undefined, ...times });
@@ -186,7 +195,7 @@ export class World {
 
   /** Delays differ by orders of magnitude, so that a whole request often fits between two steps of another. */
   private delay(): number {
-    return 20 * 2 ** (this.random.next() * 7) * (this.random.chance(0.08) ? 20 : 1);
+    return this.timing.latency * 2 ** (this.random.next() * 7) * (this.random.chance(0.08) ? 20 : 1);
   }
 
   private async travel(micros?: number): Promise<void> {
@@ -241,7 +250,8 @@ export class World {
   }
 
   private wallClock(number: number): number {
-    return this.epoch + this.time.now + (this.skews[number] ?? 0);
+    const step = this.isRacing ? this.timing.clockStep : 1;
+    return Math.ceil((this.epoch + this.time.now + (this.skews[number] ?? 0)) / step) * step;
   }
 
   /** A leader commits chunks in the order in which it got them. */
@@ -255,6 +265,8 @@ export class World {
     if (!isLeader()) throw lostError();
     const entry = partition.commit(request, this.wallClock(number));
     const index = partition.log.length;
+    if (request.kind === 'records')
+      this.states?.observe(number, entry.batch, entry.outcomes, partition.leader.state.transfers);
     this.trace?.(`partition ${number} commits at ${entry.batch.time}${showEntry(entry)}`);
     if (this.faults.includes('lag'))
       this.travel(2 * this.delay())
@@ -282,6 +294,10 @@ export class World {
   }
 
   private async submit(number: number, request: SubmitRequest, deadlineMs: number): Promise<Committed> {
+    if (this.isStalled(request)) {
+      this.stalled = [];
+      await this.travel(STALL);
+    }
     if (number === 0 && this.faults.includes('depose')) await this.deposeBefore(request);
     if (this.strikes('lose', `a write to partition ${number} is lost`)) throw lostError();
     if (this.strikes('lose', `a write to partition ${number} fails, but arrives later`)) {
@@ -294,6 +310,13 @@ export class World {
     await this.travel();
     if (this.strikes('lose', `an answer of partition ${number} is lost`)) throw lostError();
     return committed;
+  }
+
+  private isStalled({ chunk }: SubmitRequest): boolean {
+    if (this.stalled.length === 0) return false;
+    const command = decodeCommand(iterateChunks(chunk)[0]!.record(0));
+    const beginsEpoch = command?.kind === 'commit_round' && command.deliveries.length === 0;
+    return !beginsEpoch && this.stalled.includes(command?.kind ?? '');
   }
 
   /** Sometimes replaces the coordinator that wants to commit a round, and waits until its successor has taken over. */

@@ -1,14 +1,13 @@
 import { type Command } from '../../../src/ledger/commands/commands';
 import { normaliseId } from '../../../src/ledger/commands/identifiers';
 import { UTC } from '../../../src/ledger/spending/calendar';
-import { Access } from '../../../src/security/access';
-import { Permissions } from '../../../src/security/permissions/permissions';
 import { Policy } from '../../../src/security/permissions/policy';
 import { authorizeDryRun } from '../../../src/security/permissions/write-authorization';
 import { createLedger, linked, openAccount, pending, post, reversal, update } from '../../ledger/ledger-under-test';
 import { recordsOf, sendOf } from '../../ledger/money-flows/flow-drawer';
 import { pay } from '../../partitions/funded-partitions';
 import { InMemoryPartitions } from '../../partitions/in-memory-partitions';
+import { accessUnder } from '../../support/policy-access';
 
 const POLICY = 'p, cards, *, transfer\np, cards, *, read\np, cards, account/USD/a, force';
 const changed = (command: Command, fields: object): Command => ({ ...command, ...fields });
@@ -23,26 +22,6 @@ const CAPTURE = {
 } as const;
 const frozen = changed(update('c', {}), { frozen: 'all' });
 const limited = changed(update('c', {}), { spendingLimits: [{ per: 'day', count: 0, zone: UTC }] });
-
-async function accessOfCards(): Promise<Access> {
-  const permissions = new Permissions(await Policy.read(POLICY));
-  const caller = { subject: 'cards', by: 'key' } as const;
-  const ignore = (): undefined => undefined;
-  const hooks = {
-    policy: ignore,
-    confirm: ignore,
-    revalidate: ignore,
-    onRefused: ignore,
-    forCall: (): Access => access,
-  };
-  const access = new Access(caller, {
-    ...hooks,
-    grants: () => permissions.ofCaller(caller),
-    hasObjects: true,
-    isRead: false,
-  });
-  return access;
-}
 
 describe.each([1, 4])('with %i partitions, a caller who may force only the account a', (count) => {
   let partitions: InMemoryPartitions;
@@ -76,7 +55,11 @@ describe.each([1, 4])('with %i partitions, a caller who may force only the accou
     ['ok', 'a send', send('a', 'c'), changed(update('a', {}), { frozen: 'all' })],
     ['ok', 'a payment that opens its payee', [forced(pay('x', 'a', 'new', '1', 'USD'))], frozen],
   ])('gets %s for %s that a change overtakes after its authorization', async (result, _, commands, change) => {
-    const authorized = authorizeDryRun(await accessOfCards(), { commands, lookedUp: [] }, partitions.ledger.reader);
+    const authorized = authorizeDryRun(
+      accessUnder(await Policy.read(POLICY), 'cards'),
+      { commands, lookedUp: [] },
+      partitions.ledger.reader,
+    );
     expect(await partitions.results(change)).toEqual(['ok']);
     expect(await partitions.results(...authorized)).toEqual([result]);
     // The retry comes from a caller who may force everything.

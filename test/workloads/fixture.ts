@@ -1,0 +1,106 @@
+import { partitionOfAccount } from '../../src/placement/account-placement';
+import { TransferKind } from '../../src/proto/ledger-v1';
+import { transfers } from '../partitions/races/scene';
+import { type Call } from '../support/service-calls';
+
+/** The limit that the payer and the payee have. It leaves room for one request of AMOUNT, but not for two. */
+export const LIMITS = ['minimum', 'maximum', 'spending'] as const;
+export type Limit = (typeof LIMITS)[number] | 'none';
+export const AMOUNT = 60;
+const ROOM = 100;
+
+export type Role = 'payer' | 'payee' | 'bank' | 'unopened';
+type Target = 'payment' | 'hold' | 'order' | 'held order';
+
+/** New accounts, and the earlier requests from the payer to the payee that a request refers to. */
+export class Fixture {
+  readonly payer: string;
+  /** Of four partitions, this account is in another one than the payer. */
+  readonly payee: string;
+  /** An account without limits in the payer's partition. */
+  readonly bank: string;
+  readonly unopened: string;
+  readonly transferIds: string[] = [];
+  readonly transactionIds: string[] = [];
+  holdTimeoutMs = 0;
+  private readonly targets = new Map<Target, string>();
+
+  /** @param number makes names and ids unique among the fixtures that share a state */
+  constructor(
+    private readonly number: number,
+    readonly limit: Limit,
+    readonly ledger = `L${number}`,
+  ) {
+    const nameIn = (role: Role, distance: number): string =>
+      Array.from({ length: 16 }, (_, i) => `${role}:${number}-${i}`).find(
+        (name) => partitionOfAccount(name, { partitions: 4, hasKeys: false }) === (number + distance) % 4,
+      )!;
+    [this.payer, this.payee] = [nameIn('payer', 0), nameIn('payee', 1 + (number % 3))];
+    [this.bank, this.unopened] = [nameIn('bank', 0), nameIn('unopened', 2)];
+  }
+
+  get accounts(): readonly string[] {
+    return [this.payer, this.payee];
+  }
+
+  /** The calls that must precede the requests which have been built so far. The first one creates the ledger. */
+  get setup(): Call[] {
+    const { ledger, limit } = this;
+    const used = AMOUNT * [...this.targets.keys()].filter((sort) => limit === 'spending' || isHeld(sort)).length;
+    const returned = AMOUNT * [...this.targets.keys()].filter((sort) => !isHeld(sort)).length;
+    const account = (name: string, debits: number, credits: number) => ({
+      name,
+      ledger,
+      ...(limit === 'minimum' ? { min_balance: String(-ROOM - debits) } : { no_min_balance: true }),
+      ...(limit === 'maximum' && { max_balance: String(ROOM + credits) }),
+      ...(limit === 'spending' && { spending_limits: { limits: [{ per: 'day', amount: String(ROOM + debits) }] } }),
+    });
+    const accounts = [
+      account(this.payer, used, 0),
+      account(this.payee, limit === 'spending' ? returned : 0, used),
+      { name: this.bank, ledger, no_min_balance: true },
+    ];
+    return [
+      { method: 'CreateLedgers', request: { ledgers: [{ code: ledger, scale: 0, auto_open: true }] } },
+      { method: 'OpenAccounts', request: { accounts } },
+      ...[...this.targets].flatMap(([sort, id]) => this.callsFor(sort, id)),
+    ];
+  }
+
+  transferId(): string {
+    return this.transferIds[this.transferIds.push(`transfer-${this.number}-${this.transferIds.length}`) - 1]!;
+  }
+
+  transactionId(): string {
+    return this.transactionIds[this.transactionIds.push(`whole-${this.number}-${this.transactionIds.length}`) - 1]!;
+  }
+
+  payment(from: Role = 'payer', to: Role = 'payee', id = this.transferId()): object {
+    return { id, debit_account: this[from], credit_account: this[to], amount: String(AMOUNT) };
+  }
+
+  send(id = this.transactionId()): object {
+    return { id, amount: String(AMOUNT), from: [{ account: this.payer }], to: [{ account: this.payee }] };
+  }
+
+  /** Returns the id of the one earlier request of this sort, and adds that request to the setup. */
+  target(sort: Target): string {
+    if (!this.targets.has(sort))
+      this.targets.set(sort, sort.endsWith('order') ? this.transactionId() : this.transferId());
+    return this.targets.get(sort)!;
+  }
+
+  /** What is paid is also paid back, so that both posted balances begin at zero. */
+  private callsFor(sort: Target, id: string): Call[] {
+    const pending = isHeld(sort);
+    const [kind, timeout_ms] = pending ? [TransferKind.PENDING, this.holdTimeoutMs] : [TransferKind.PLAIN, 0];
+    const call = sort.endsWith('order')
+      ? { method: 'Send', request: { ...this.send(id), pending, timeout_ms } }
+      : transfers({ ...this.payment('payer', 'payee', id), kind, timeout_ms });
+    return pending ? [call] : [call, transfers(this.payment('payee', 'payer', `${id}-back`))];
+  }
+}
+
+function isHeld(sort: Target): boolean {
+  return sort === 'hold' || sort === 'held order';
+}
