@@ -44,7 +44,10 @@ export async function main(argv: readonly string[], print: Print, script = ''): 
     if (performance.now() >= endsAt) break;
   }
   print(sum.text());
-  return status;
+  const isNarrowed = choice.partitions !== undefined || choice.without.length > 0;
+  if (isNarrowed || !sum.missesState) return status;
+  print('The search fails, because it never reached one of the rare states.\n');
+  return 1;
 }
 
 async function* inThisProcess(choice: RunOptions, print: Print): AsyncGenerator<SeedResult> {

@@ -10,6 +10,7 @@ import { areSettled, expectPartitionsAgree } from './cross-transfer-checks';
 import { CrossTransferClient, isRow, type CrossTransferClientWorld } from './cross-transfer-client';
 import { CrossTransferHistory, isDone } from './cross-transfer-history';
 import { BANK, RICH_ACCOUNTS } from './draw-transfer';
+import { expectCompleteEvents } from './event-checks';
 import { RaceClient } from './race-client';
 import { RefundClient } from './refund-client';
 import { expectRestorable } from './restore-checks';
@@ -131,6 +132,7 @@ export class PartitionedScenario extends Scenario {
     const logs = sim.groups.map(({ committed }) => committed.all());
     for (const [partition, entries] of logs.entries()) expectProjectedBalances(partition, entries, readers[partition]!);
     const batches = logs.map((entries) => entries.map(({ batch }) => batch));
+    await expectCompleteEvents(batches, ledger);
     const random = sim.random('restores');
     for (let left = RESTORES; left > 0; left -= 1) await expectRestorable(batches, random);
     return { ...report, kinds: 0, crossings: history.done };

@@ -1,7 +1,11 @@
-import { COORDINATOR_VERSION } from '../../src/ledger/tables/tables';
+import { decodeCommands } from '../../src/ledger/commands/command-codec';
+import { iterateChunks } from '../../src/log/chunk';
+import { expectEqual, expectFacts, outcomeAt } from '../ledger/long-history/agreement';
+import { Model } from '../ledger/model/model';
 import { ALL_KINDS } from '../partitions/races/control-kinds';
 import { isRead } from '../partitions/races/kinds';
 import { MidnightCard } from '../partitions/races/midnight-card';
+import type { Partition } from '../partitions/races/partition';
 import { newPartitions } from '../partitions/races/race';
 import { FIRST_TIME, finalReads, type RacePlan } from '../partitions/races/race-plan';
 import { Scene } from '../partitions/races/scene';
@@ -9,13 +13,13 @@ import { findMismatch } from '../partitions/races/serial-orders';
 import { show } from '../partitions/races/trace';
 import { type Attempt, World } from '../partitions/races/world';
 import type { SeededRandom } from '../support/seeded-random';
-import { type Answer, type Call, finalityOf, serviceOf } from '../support/service-calls';
+import { type Answer, type Call } from '../support/service-calls';
 import { FORCED_LEDGER } from './money-checks';
+import { ServiceCaller } from './service-caller';
 import type { Simulation } from './simulation';
 import { violated } from './violation';
 import { MILLISECOND } from './virtual-time';
 
-const MAX_DEADLINE_MS = 1_500;
 const LEDGER = 'RACES';
 const FAMILIES = [
   ['capped', 'capped', 'conditional', 'plain'],
@@ -39,32 +43,33 @@ interface Race {
  */
 export class RaceClient {
   private readonly random: SeededRandom;
+  private readonly caller: ServiceCaller;
+  private readonly families: typeof FAMILIES;
   private readonly races: Race[] = [];
   private readonly createLedger: Call;
   private readonly card = new MidnightCard('card', LEDGER);
 
   constructor(private readonly sim: Simulation) {
     this.random = sim.random('client races');
+    this.caller = new ServiceCaller(sim, 'races', this.random);
+    this.families = this.random.pick([FAMILIES, [this.random.pick(FAMILIES)]]);
     this.createLedger = new Scene(this.random, 0, LEDGER).setup[0]!;
     const { ledgers } = this.createLedger.request;
     ledgers.push({ ...ledgers[0], code: FORCED_LEDGER });
   }
 
   async run(stopped: () => boolean): Promise<void> {
-    const { groups, time } = this.sim;
-    // Older rules do not promise a serial order.
-    while (!stopped() && groups.some(({ committed }) => committed.newestState().rulesVersion() < COORDINATOR_VERSION))
-      await time.sleep(100 * MILLISECOND);
-    await this.answer(this.createLedger, stopped);
+    await this.caller.waitForCoordinatorRules(stopped);
+    await this.caller.answer(this.createLedger, stopped);
     await Promise.all([this.runRaces(stopped), this.useCard(stopped)]);
   }
 
   private async useCard(stopped: () => boolean): Promise<void> {
     const { card, random, sim } = this;
     for (const name of card.accounts) sim.history.apart.add(name);
-    await this.answer(card.opening(), stopped);
+    await this.caller.answer(card.opening(), stopped);
     while (!stopped()) {
-      for (const answer of await Promise.all([0, 1, 2].map(() => this.answer(card.payment(), stopped)))) {
+      for (const answer of await Promise.all([0, 1, 2].map(() => this.caller.answer(card.payment(), stopped)))) {
         const problem = answer && card.problemWith(answer);
         if (problem) violated('money', problem);
       }
@@ -75,7 +80,7 @@ export class RaceClient {
   private async runRaces(stopped: () => boolean): Promise<void> {
     while (!stopped()) {
       const plan = this.newPlan();
-      for (const call of plan.scene.setup.slice(1)) if (!(await this.answer(call, stopped))) return;
+      for (const call of plan.scene.setup.slice(1)) if (!(await this.caller.answer(call, stopped))) return;
       const race = { plan, attempts: new Map(), startTimes: new Map() };
       this.races.push(race);
       await this.play(race, stopped);
@@ -89,7 +94,7 @@ export class RaceClient {
     const finishing = this.races.map(async (race) => {
       await this.play(race, never);
       const afterwards: Answer[] = [];
-      for (const call of race.plan.afterwards) afterwards.push(await this.answer(call, never));
+      for (const call of race.plan.afterwards) afterwards.push(await this.caller.answer(call, never));
       race.afterwards = afterwards;
     });
     await Promise.all(finishing);
@@ -97,7 +102,8 @@ export class RaceClient {
   }
 
   async check(): Promise<void> {
-    const newReference = (): World => new World(newPartitions({ partitions: 1 }), FIRST_TIME);
+    let reference: Partition[] = [];
+    const newReference = (): World => new World((reference = newPartitions({ partitions: 1 })), FIRST_TIME);
     for (const { plan, attempts: answered, afterwards = [] } of this.races) {
       // The network duplicates messages, so even a call that was never retried may have been applied before.
       const attempts = [...answered.values()].flatMap((attempt) =>
@@ -106,11 +112,12 @@ export class RaceClient {
       const mismatch = await findMismatch(plan, { setup: [], attempts, afterwards, hasLag: true }, newReference, []);
       const calls = [...plan.scene.setup, ...plan.racers.map(({ call }) => call)];
       if (mismatch) violated('serial order', [...calls.map(show), mismatch.text].join('\n'));
+      expectModel(reference[0]!);
     }
   }
 
   private newPlan(): RacePlan {
-    const family = FAMILIES[this.random.below(FAMILIES.length)]!;
+    const family = this.random.pick(this.families);
     const scene = new Scene(this.random, this.races.length, family.includes('forced') ? FORCED_LEDGER : LEDGER);
     scene.setup[0] = this.createLedger;
     for (const name of [...scene.accounts, scene.bank, scene.unopened]) this.sim.history.apart.add(name);
@@ -130,29 +137,24 @@ export class RaceClient {
       await time.sleep(delay);
       const startedAt = startTimes.get(call) ?? time.now;
       startTimes.set(call, startedAt);
-      const answer = await this.answer(call, stopped);
+      const answer = await this.caller.answer(call, stopped);
       if (answer) attempts.set(call, { call, answer, startedAt, endedAt: time.now });
     });
     await Promise.all(racing);
   }
+}
 
-  /** Resolves to undefined if the client is stopped before it has a final answer. */
-  private async answer(call: Call, stopped: () => boolean): Promise<Answer> {
-    const { random, sim } = this;
-    while (!stopped()) {
-      const nodes = sim.nodes.filter(({ duty }) => duty !== 'spare');
-      const [node, workMs] = [nodes[random.below(nodes.length)]!, 20 + random.below(MAX_DEADLINE_MS)];
-      const attempt = await sim.requests.attempt(node, workMs + 50, async ({ service }) => {
-        const { scheduler } = node.life!;
-        return serviceOf(service.ledger, (task) => scheduler.defer(task))(call, workMs);
-      });
-      if (attempt.kind === 'answer') {
-        const { value } = attempt;
-        sim.trace.add('races', `${call.method}: ${value.error ?? finalityOf(value)}`);
-        if (finalityOf(value) === 'final' && value.code !== 'RESOURCE_EXHAUSTED') return value;
-      }
-      await sim.time.sleep(random.below(150 * MILLISECOND));
+/** The serial order has the same answers as the cluster, so this also compares the cluster with the model. */
+function expectModel({ leader, log }: Partition): void {
+  const model = new Model();
+  try {
+    for (const { batch, payload, outcomes } of log) {
+      const commands = iterateChunks(payload).flatMap(({ body }) => decodeCommands(body));
+      for (const [i, expected] of model.applyAll(commands, batch.baseOffset, batch.time).entries())
+        expectEqual(outcomeAt(outcomes, i), expected, `outcome ${i} of ${show(commands)}`);
     }
-    return undefined;
+    expectFacts(leader.state.reader, model.facts);
+  } catch (error) {
+    violated('the rules of money', (error as Error).message);
   }
 }

@@ -5,6 +5,7 @@ import type { Replica } from '../../src/raft/replica/replica';
 import type { RunReport } from './client-history';
 import type { FaultKind } from './fault-plan';
 import { connectLibrary, LibraryClient } from './library-client';
+import { RetryClient } from './retry-client';
 import { SimClient, type ClientWorld } from './sim-client';
 import type { SimNode } from './sim-node';
 import type { Simulation } from './simulation';
@@ -18,6 +19,7 @@ export const SETUP_SECONDS = 20;
  */
 export const RECOVERY_SECONDS = 60;
 export const PEACE_SECONDS = 2;
+const RETRIES_CHANCE = 0.7;
 const HUNG_LEADER_CHANCE = 0.25;
 
 /**
@@ -39,7 +41,10 @@ export abstract class Scenario {
     sim.trace.add('world', 'is prepared');
     sim.faults.start((name) => this.client(name), sim.options.seconds * SECOND);
     let stopping = false;
-    const working = this.watch(Promise.all(this.work(() => stopping)));
+    const retries = sim.random('has retries').chance(RETRIES_CHANCE) ? new RetryClient(sim) : undefined;
+    const working = this.watch(
+      Promise.all([...this.work(() => stopping), ...(retries ? [retries.run(() => stopping)] : [])]),
+    );
     await this.pass(sim.options.seconds);
     sim.faults.heal();
     stopping = true;
@@ -48,6 +53,7 @@ export abstract class Scenario {
     await sim.until('agreement of all nodes', RECOVERY_SECONDS, () => this.agree());
     // A damaged node may still stop, which would leave no majority beside the hung one.
     if (this.bears('hung-leader', 'hung leader', HUNG_LEADER_CHANCE) && sim.damage.isWhole) await this.bearHungLeader();
+    if (retries) await this.finish('result of every retry', RECOVERY_SECONDS, retries.finish());
     await this.recover();
     await this.expectPeace();
     await sim.until('agreement of all nodes', RECOVERY_SECONDS, () => this.agree());

@@ -27,5 +27,18 @@ export function drawSettings(random: SeededRandom): NodeSettings {
       snapshotBytes: pick([4, 8, 32, 100_000]) * KIB,
       retentionBytes: pick([0, 0, 16 * KIB, undefined]),
     },
+    ids: drawRuns(random),
+    // This is much shorter than the real 30 seconds, so that short runs also cancel transactions.
+    responseTimeoutMs: pick([400, 700, 700, 2_000]),
+    // The replicas of a machine that stays down have time to move, and to move back later.
+    replaceFailedAfterMs: pick([1_000, 2_000, 4_000]),
   };
+}
+
+/** In production, the rows and extras of the newest two runs also stay in memory. */
+function drawRuns(random: SeededRandom): NodeSettings['ids'] {
+  const runRows = random.pick([64, 128, 128, 256]);
+  const runExtras = runRows * random.pick([16, 64, 256]);
+  const keptRuns = random.pick([0, 2, 2, 2, 4]);
+  return { runRows, runExtras, keptRows: keptRuns * runRows, keptExtras: keptRuns * runExtras, isPrefetchStrict: true };
 }

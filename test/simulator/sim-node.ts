@@ -182,7 +182,12 @@ export class SimNode {
     this.end();
   }
 
+  private get isWritingSnapshot(): boolean {
+    return this.members.some(({ running }) => running?.storage.snapshotter['snapshotInProgress'] !== undefined);
+  }
+
   private end(): void {
+    if (this.isWritingSnapshot) this.world.states.mark('crash during a snapshot');
     this.life?.kill();
     this.life = undefined;
     this.running = undefined;
@@ -247,6 +252,7 @@ export class SimNode {
     for (const [kind, words] of REPAIRS) {
       if (!message.includes(words)) continue;
       this.world.counts.add(kind);
+      if (this.isWritingSnapshot) this.world.states.mark('repair during a snapshot');
       // A crash alone must never leave anything that needs repair.
       if (!this.world.isHurt(this))
         this.world.fail(new Violation('durability', `${this.name}, whose disk is whole, says: ${message}`));

@@ -34,15 +34,6 @@ import { MILLISECOND } from './virtual-time';
 import { type MemberParts } from '../../src/node/backend/serving-state';
 
 const DATA_DIR = '/node';
-/**
- * Nearly the smallest possible id runs, so that simulations create runs of several sizes. Rows are evicted from memory
- * as soon as they are in a run.
- */
-const SMALL_RUNS = { runRows: 128, keptRows: 0, runExtras: 3_000, keptExtras: 0 };
-/** Much shorter than the real 30 seconds, so that short runs also cancel transactions. */
-const SILENCE_MS = 700;
-/** Short enough for the replicas of a machine that stays down to move, and to move back later. */
-const REPLACE_FAILED_AFTER_MS = 2_000;
 const EMPTY_READER = new LedgerState().reader;
 
 /** One process of the real server on a simulated machine, wired in the same way as in `ledger-node.ts`. */
@@ -159,7 +150,7 @@ export class SimProcess {
       events: life.events,
       fatal: this.fatal,
       rules: machine.rules,
-      ids: SMALL_RUNS,
+      ids: world.settings.ids,
       nameOf: (id) => world.nameOf(id),
       onMember: (server) => addresses.addIfUnknown(server),
       livePeers: () => cluster.livePeers(machine.id),
@@ -213,7 +204,7 @@ export class SimProcess {
       replica: first.replica,
       alive: () => cluster.alive(),
       details: { zoneOf: () => undefined, isKnown: () => true },
-      replaceFailedAfterMs: REPLACE_FAILED_AFTER_MS,
+      replaceFailedAfterMs: world.settings.replaceFailedAfterMs,
       now: () => this.life.clock.monotonicMs(),
     });
     return new NodeGroups({
@@ -244,7 +235,7 @@ export class SimProcess {
       scheduler: life.scheduler,
       events: this.eventsReporting((error) => machine.unforeseen(error)),
       time: life.timers,
-      responseTimeoutMs: SILENCE_MS,
+      responseTimeoutMs: world.settings.responseTimeoutMs,
     });
   }
 

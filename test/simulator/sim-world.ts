@@ -1,9 +1,11 @@
+import type { GroupOptions } from '../../src/group/group-runtime';
 import type { GroupStorage } from '../../src/group/storage/group-storage';
 import type { LedgerMachine } from '../../src/group/ledger-machine';
 import type { Rules } from '../../src/ledger/rules-versions';
 import type { Message, NodeId } from '../../src/raft/core';
 import type { ReplicaLimits, ReplicaTiming } from '../../src/raft/replica/replica-options';
 import type { StateMachine } from '../../src/raft/replica/state-machine';
+import type { RareStates } from '../support/rare-states';
 import type { Calls } from './calls';
 import type { FaultCounts } from './fault-counts';
 import type { GroupMember } from './group-member';
@@ -17,6 +19,9 @@ import type { VirtualTime } from './virtual-time';
 export interface NodeSettings {
   readonly timing: ReplicaTiming;
   readonly limits: ReplicaLimits;
+  readonly ids: GroupOptions['ids'];
+  readonly responseTimeoutMs: number;
+  readonly replaceFailedAfterMs: number;
   readonly storage: {
     readonly segmentBytes: number;
     readonly snapshotBytes: number;
@@ -33,6 +38,7 @@ export interface SimWorld {
   /** All machines, including spares. */
   readonly nodes: readonly SimNode[];
   readonly counts: FaultCounts;
+  readonly states: RareStates;
   readonly settings: NodeSettings;
   /** The rules that every node supports at first. */
   readonly oldRules: Rules;

@@ -8,6 +8,8 @@ import { FrameType } from '../../src/raft/transport/frame';
 import { decodeMessage } from '../../src/raft/transport/message-decoder';
 import { encodeMessage } from '../../src/raft/transport/message-encoder';
 import { timeZoneOf } from '../../src/text/time-zones';
+import { drawSizes } from '../support/drawn-sizes';
+import { RareStates, type StateCounts } from '../support/rare-states';
 import { SeededRandom } from '../support/seeded-random';
 import { Calls, type Callee } from './calls';
 import { ClientHistory, type RunReport } from './client-history';
@@ -59,6 +61,7 @@ export interface SimulationReport {
   /** Simulated time until the end of the liveness phase. */
   readonly seconds: number;
   readonly faults: FaultCounts;
+  readonly states: StateCounts;
   readonly elections: number;
   readonly membershipChanges: number;
   readonly committed: number;
@@ -89,6 +92,7 @@ export class Simulation implements SimWorld {
   readonly time = new VirtualTime();
   readonly trace: Trace;
   readonly counts = new FaultCounts();
+  readonly states = new RareStates();
   readonly touched: SimNode[] = [];
   readonly clusterId = CLUSTER_ID;
   readonly settings: NodeSettings;
@@ -115,6 +119,7 @@ export class Simulation implements SimWorld {
 
   constructor(readonly options: SimulationOptions) {
     this.trace = new Trace(() => this.time.now, options.everyLine);
+    drawSizes(this.random('sizes'));
     this.settings = drawSettings(this.random('settings'));
     if (hasLastingFaults(options)) this.settings = withDefaultReplicas(this.settings);
     this.oldRules = rulesUpTo(options.rules);
@@ -158,6 +163,7 @@ export class Simulation implements SimWorld {
         events: this.time.events,
         seconds: this.time.now / 1_000_000,
         faults: this.counts,
+        states: this.states.counts,
         elections: total(({ raft }) => raft.elections),
         membershipChanges: total(({ membership }) => membership.changes),
         committed: total(({ committed }) => committed.lastIndex),
@@ -249,6 +255,8 @@ export class Simulation implements SimWorld {
         this.trace.add(member.name, `applies ${header.index}.${header.term}`);
         const isFirst = this.groups[member.group]!.committed.take(member, batch, outcomes, machine);
         if (isFirst && header.kind === BatchKind.Version) this.counts.add('rules switched on');
+        if (isFirst && header.kind === BatchKind.Records)
+          this.states.observe(member.group, header, outcomes, machine['state'].transfers);
         return outcomes;
       },
       snapshot: () => machine.snapshot(),

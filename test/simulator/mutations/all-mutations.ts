@@ -14,6 +14,7 @@ import { READ_MUTATIONS } from './reads';
 import { REPLICATION_MUTATIONS } from './replication';
 import { QUIESCENCE_MUTATIONS } from './quiescence';
 import { CORRUPTION_MUTATIONS } from './corruption';
+import { ROW_MUTATIONS } from './rows-on-disk';
 import { SNAPSHOT_MUTATIONS } from './snapshots';
 import { STREAM_MUTATIONS } from './streams';
 import { VOTE_MUTATIONS } from './votes';
@@ -27,6 +28,7 @@ export const ALL_MUTATIONS: readonly Mutation[] = [
   ...READ_MUTATIONS,
   ...QUIESCENCE_MUTATIONS,
   ...DISK_MUTATIONS,
+  ...ROW_MUTATIONS,
   ...CORRUPTION_MUTATIONS,
   ...SNAPSHOT_MUTATIONS,
   ...MEMBERSHIP_MUTATIONS,

@@ -83,4 +83,17 @@ export const SERIAL_ORDER_MUTATIONS: readonly Mutation[] = [
       },
     ],
   },
+  {
+    name: 'reference-locks-payee-like-payer',
+    source: 'docs/internals/cross-partition.md',
+    breaks: 'A payee spends the money that a reversal is taking back, and is overdrawn.',
+    races: ['--pairs'],
+    edits: [
+      {
+        file: 'src/partitions/coordinator/resolver.ts',
+        original: `this.use(command.credit, payeeUse);`,
+        replacement: `this.use(command.credit, payerUse);`,
+      },
+    ],
+  },
 ];

@@ -1,0 +1,18 @@
+import type { Mutation } from './mutation';
+
+/** Bugs that show only once rows have been archived. */
+export const ROW_MUTATIONS: readonly Mutation[] = [
+  {
+    name: 'hold-in-both-places-is-not-prefetched',
+    source: 'this program, in rules version 5',
+    breaks:
+      'A retried capture asks the disk for a block of holds that the prefetch skipped, because it is in memory too.',
+    edits: [
+      {
+        file: 'src/ledger/tables/note-rows.ts',
+        original: `this.rowOf(set, 0, 0, this.transfers.rows.first)`,
+        replacement: `this.rowOf(set, 0, 0, 0)`,
+      },
+    ],
+  },
+];
