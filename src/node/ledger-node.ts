@@ -194,7 +194,6 @@ export class LedgerNode {
       metricsText: () => this.metrics.text(),
       projection: () => this.projection,
       health: () => this.health,
-      startupProblems: () => startupProblems(config, [...this.startupDamage.values()]),
       archiveStatus: () => this.archiver?.status(),
       projectionStatus: () =>
         this.projection?.view() ?? { state: config.database.kind === 'off' ? 'off' : 'starting', lagRecords: 0 },

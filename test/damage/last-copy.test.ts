@@ -1,4 +1,4 @@
-import { copyFileSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { blockPosition } from '../../src/ids/run-format';
 import { FAULTS } from './file-faults';
@@ -10,6 +10,12 @@ const flip = (path: string, position: number) => fixture.faults.inject('a flippe
 const reportsOfAll = (text: string) =>
   ALL.map((n) => ({ node: `node-${n + 1}`, message: expect.stringContaining(text) as string }));
 const byNode = <T extends { node: string }>(reports: T[]) => reports.sort((a, b) => a.node.localeCompare(b.node));
+
+function reasonsForWaiting(n: number): string {
+  return JSON.stringify(
+    fixture.cluster.members[n]!.events.all.filter(({ message }) => message.includes('waiting for a peer')),
+  );
+}
 
 /** Flips a bit in the log entry of a payment. */
 function flipEntry(n: number, id: string): string {
@@ -71,10 +77,8 @@ test('nodes that have all lost a run wait for it, name it, and keep their other 
     ]);
   const before = stored();
   const started = ALL.map((n) => fixture.cluster.start(n));
-  await fixture.eventually(async () => {
-    expect(await fixture.damageReports(await fixture.client([0]))).toMatchObject(
-      reportsOfAll(basename(path)).slice(0, 1),
-    );
+  await fixture.eventually(() => {
+    for (const n of ALL) expect(reasonsForWaiting(n)).toContain(basename(path));
   });
   expect(stored()).toEqual(before);
   copyFileSync(backup, path);
@@ -82,13 +86,23 @@ test('nodes that have all lost a run wait for it, name it, and keep their other 
   await fixture.expectWholeLedger(await fixture.client());
 });
 
+test('the running nodes report the file for which another one waits at its start', async () => {
+  const name = basename(firstRun(0));
+  for (const n of [1, 2]) flip(firstRun(n), blockPosition(64) + 9);
+  rmSync(firstRun(0));
+  for (const n of ALL) void fixture.cluster.start(n);
+  const client = await fixture.client([1, 2]);
+  await fixture.eventually(async () => {
+    expect(reasonsForWaiting(0)).toContain(name);
+    expect(await fixture.damageReports(client)).toMatchObject([reportsOfAll(name)[0]]);
+  });
+});
+
 test('nodes that have all lost an entry name it, and start from their snapshots once its segment is moved away', async () => {
   const damaged = ALL.map((n) => flipEntry(n, 'pay-300'));
   for (const n of ALL) void fixture.cluster.start(n);
-  await fixture.eventually(async () => {
-    expect(await fixture.damageReports(await fixture.client([0]))).toMatchObject(
-      reportsOfAll(basename(damaged[0]!)).slice(0, 1),
-    );
+  await fixture.eventually(() => {
+    for (const n of ALL) expect(reasonsForWaiting(n)).toContain(basename(damaged[n]!));
   });
   await fixture.stop();
   for (const n of ALL) {
@@ -101,6 +115,7 @@ test('nodes that have all lost an entry name it, and start from their snapshots 
 
 test('a run that every node has lost comes back from the archive', async () => {
   const archive = join(fixture.cluster.folder, 'archive');
+  mkdirSync(archive);
   fixture.cluster.moreFlags = { 'archive-url': archive, 'archive-interval': '1s' };
   await fixture.start();
   await fixture.eventually(() =>

@@ -12,7 +12,6 @@ import { type Fault, FAULTS, FileFaults } from './file-faults';
 export const ALL = [0, 1, 2];
 export const TIMEOUT_MS = 90_000;
 const FLAGS = { 'election-timeout': '500ms-1s', 'heartbeat-interval': '100ms' };
-const SIZES = { segmentBytes: 16 << 10, retentionBytes: 200 << 10 };
 const RUNS = { runRows: 192, keptRows: 0, keptExtras: 0 };
 const SCRUB_SPEED_UP = 25;
 const WALLETS = 16;
@@ -102,7 +101,7 @@ export class RepairFixture {
    * Every payment is replayed, a new one is made, and all nodes have the same state.
    * @param stride retries only some payments, so that retention does not drop the damaged segments
    */
-  async expectWholeLedger(client: LedgerClient, stride = 1): Promise<void> {
+  async expectWholeLedger(client: LedgerClient, stride = this.partitions === 1 ? 1 : 13): Promise<void> {
     const outcomes = await client.transfers(this.payments.filter((_, n) => n % stride === 0));
     expect(outcomes.filter(({ result, replayed }) => result !== 'ok' || !replayed)).toEqual([]);
     expect(await client.transfer(payment(this.payments.length))).toMatchObject({ result: 'ok' });
@@ -146,7 +145,9 @@ export class RepairFixture {
     this.folder = mkdtempSync(join(tmpdir(), 'ledger-repair-'));
     this.faults = new FileFaults(this.folder);
     const flags = { ...FLAGS, partitions: String(this.partitions), 'bootstrap-expect': '3' };
-    this.cluster = this.template = await DamagedCluster.at(join(this.folder, 'template'), flags, SIZES);
+    // The partitions after the first share one retention budget.
+    const sizes = { segmentBytes: 16 << 10, retentionBytes: (this.partitions === 1 ? 200 : 450) << 10 };
+    this.cluster = this.template = await DamagedCluster.at(join(this.folder, 'template'), flags, sizes);
     this.cluster.parts = { ids: RUNS };
     await Promise.all(ALL.map((n) => this.cluster.start(n)));
     const client = await this.client();
@@ -159,7 +160,7 @@ export class RepairFixture {
     }
     await this.untilEqual();
     await this.stop();
-    expect(this.files(0, 0, 'log', '.log')[0]).not.toMatch(/0{19}1\.log$/);
+    expect(this.files(0, this.partitions - 1, 'log', '.log')[0]).not.toMatch(/0{19}1\.log$/);
   }
 }
 

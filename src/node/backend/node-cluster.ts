@@ -28,8 +28,6 @@ export interface NodeClusterOptions {
   readonly signingKey: () => KeyObject | undefined;
   readonly projectionStatus: () => { readonly state: string; readonly lagRecords: number };
   /** Returns undefined until the node has opened its groups. */
-  /** The damage that keeps this node from starting. */
-  readonly startupProblems?: () => readonly HealthProblem[];
   readonly health?: () => ClusterHealth | undefined;
   readonly sealOutlines?: () => Cluster['sealOutlines'];
   readonly archiveStatus?: () => NodeStatus['archive'];
@@ -82,8 +80,6 @@ export class NodeCluster implements Cluster {
 
   async health(deadlineMs: number): Promise<readonly HealthProblem[]> {
     const health = this.options.health?.();
-    const startupProblems = health ? [] : (this.options.startupProblems?.() ?? []);
-    if (startupProblems.length > 0) return startupProblems;
     if (!health) throw new NodeError('NOT_READY', 'This node is starting or has no cluster yet; ask another one.');
     return health.check(deadlineMs);
   }
