@@ -13,6 +13,8 @@ interface ConnectOptions {
   readonly name: string;
   /** Connection timeout per host, in milliseconds. */
   readonly connectTimeout: number;
+  /** Whether statements are sent without waiting for the answers to earlier ones. */
+  readonly isPipelined?: boolean | undefined;
 }
 
 export interface PostgresConnection {
@@ -73,13 +75,13 @@ export function errorMessageOf(error: unknown): string {
 async function connectToHost(
   settings: PostgresSettings,
   host: PostgresHost,
-  { name, connectTimeout }: ConnectOptions,
+  options: ConnectOptions,
 ): Promise<PostgresConnection> {
   const failures: string[] = [];
   for (const encrypted of encryptionAttempts(settings.sslMode, host)) {
-    const client = clientFor(settings, host, encrypted, name);
+    const client = clientFor(settings, host, encrypted, options);
     try {
-      return await open(client, settings.requiresChannelBinding, settings.connectTimeout ?? connectTimeout);
+      return await open(client, settings.requiresChannelBinding, settings.connectTimeout ?? options.connectTimeout);
     } catch (error) {
       client.connection.stream.destroy();
       const failure = errorMessageOf(error);
@@ -115,7 +117,7 @@ function clientFor(
   { database, options, password, requiresChannelBinding, tls, user }: PostgresSettings,
   { host, port }: PostgresHost,
   encrypted: boolean,
-  name: string,
+  { name, isPipelined }: ConnectOptions,
 ): Client {
   const client = new Client({
     host,
@@ -127,6 +129,7 @@ function clientFor(
     ssl: encrypted ? { ...tls } : false,
     enableChannelBinding: encrypted && requiresChannelBinding,
     application_name: name,
+    pipeline: isPipelined,
     keepAlive: true,
     keepAliveInitialDelayMillis: KEEP_ALIVE_DELAY_MS,
     types: { getTypeParser: getTextParser as never },

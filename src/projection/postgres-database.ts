@@ -64,6 +64,8 @@ export interface PostgresOptions {
   readonly connectTimeoutMs?: number;
   /** Response timeout for statements that do not specify their own timeout. */
   readonly responseTimeoutMs?: number;
+  /** Allows `together`. Such a connection cannot run `copy` or `queryBounded`. */
+  readonly isPipelined?: boolean;
 }
 
 /**
@@ -101,7 +103,11 @@ export class PostgresDatabase implements Database {
       connectTimeoutMs = CONNECT_TIMEOUT_MS,
       name = 'ledger-node projection',
     } = options;
-    const connection = await connectToPostgres(url, { name, connectTimeout: connectTimeoutMs });
+    const connection = await connectToPostgres(url, {
+      name,
+      connectTimeout: connectTimeoutMs,
+      isPipelined: options.isPipelined,
+    });
     const supportedSettings = (versions: typeof VERSIONED_SETTINGS): Settings =>
       Object.fromEntries(
         versions.flatMap(([version, versionSettings]) =>
@@ -135,6 +141,17 @@ export class PostgresDatabase implements Database {
   /** Like `query`, but for a frequently used statement. On a direct connection, the statement is prepared only once. */
   prepared(name: string, sql: string, parameters: readonly (string | null)[]): Promise<QueryResult> {
     return this.isPooled ? this.query(sql, parameters) : this.runSingleStatement(sql, parameters, name);
+  }
+
+  /** Sends the statements that `start` begins in one write. The server runs them in order. */
+  together<T>(start: () => T): T {
+    const { stream } = this.client.connection;
+    stream.cork();
+    try {
+      return start();
+    } finally {
+      stream.uncork();
+    }
   }
 
   async transaction<T>(work: (transaction: Transaction) => Promise<T>): Promise<T> {

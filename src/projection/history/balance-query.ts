@@ -41,7 +41,8 @@ const BALANCE_BY_POSTING: HistoryStatement = {
 SELECT c.raft_index::text, c.log_offset::text AS reflected, greatest(p.at_offset, b.as_of_offset)::text AS at_offset, l.scale::text,
        (coalesce(a.opened_at <= p.moment, a.opened_offset <= p.at_offset)
         OR b.debits_posted + b.credits_posted + b.debits_pending + b.credits_pending > 0)::text AS is_open,
-       ${TOTAL_COLUMNS}, (CASE WHEN k.changed THEN k.min_balance_before ELSE a.min_balance END)::text AS min_balance
+       ${TOTAL_COLUMNS}, (CASE WHEN k.changed THEN k.min_balance_before ELSE a.min_balance END)::text AS min_balance,
+       a.min_balance::text AS current_min_balance
   FROM ledger.checkpoint c
  CROSS JOIN LATERAL (
     SELECT m.*, least(m.visible, CASE WHEN m.moment IS NULL THEN $4::text::bigint
@@ -124,6 +125,8 @@ export interface HistoricalBalance {
   readonly isOpen: boolean;
   readonly scale: number;
   readonly balance: PastBalance;
+  /** The balance before the first record, which needs no statement of its own. */
+  readonly initial: PastBalance;
   /** The posted balance, in minor units. */
   readonly posted: bigint;
 }
@@ -198,24 +201,28 @@ export async function queryBalance(
 
 function balanceResult(row: TextRow, byPosting: boolean): HistoricalBalance {
   const scale = row['scale'] === null ? 0 : parseSafeInteger(row['scale']);
-  const offset = parseSafeInteger(row['at_offset']);
+  return {
+    asOf: { index: parseSafeInteger(row['raft_index']), offset: parseSafeInteger(row['reflected']) },
+    offset: parseSafeInteger(row['at_offset']),
+    scale,
+    posted: parseMinorUnits(row['credits_posted'], scale) - parseMinorUnits(row['debits_posted'], scale),
+    isOpen: row['is_open'] === 'true',
+    balance: balanceIn(row, scale, byPosting),
+    initial: balanceIn({ min_balance: row['current_min_balance'] ?? null }, scale, byPosting),
+  };
+}
+
+function balanceIn(row: TextRow, scale: number, byPosting: boolean): PastBalance {
   const minorUnitsOf = (column: string): bigint => parseMinorUnits(row[column], scale);
   const posted = minorUnitsOf('credits_posted') - minorUnitsOf('debits_posted');
   const hasLimit = byPosting && (row['min_balance'] ?? null) !== null;
   const formatAmount = (amount: bigint): string => formatMinor(amount, scale);
   return {
-    asOf: { index: parseSafeInteger(row['raft_index']), offset: parseSafeInteger(row['reflected']) },
-    offset,
-    scale,
-    posted,
-    isOpen: row['is_open'] === 'true',
-    balance: {
-      debitsPosted: formatAmount(minorUnitsOf('debits_posted')),
-      creditsPosted: formatAmount(minorUnitsOf('credits_posted')),
-      debitsPending: byPosting ? formatAmount(minorUnitsOf('debits_pending')) : null,
-      creditsPending: byPosting ? formatAmount(minorUnitsOf('credits_pending')) : null,
-      posted: formatAmount(posted),
-      available: hasLimit ? formatAmount(posted - minorUnitsOf('debits_pending') - minorUnitsOf('min_balance')) : null,
-    },
+    debitsPosted: formatAmount(minorUnitsOf('debits_posted')),
+    creditsPosted: formatAmount(minorUnitsOf('credits_posted')),
+    debitsPending: byPosting ? formatAmount(minorUnitsOf('debits_pending')) : null,
+    creditsPending: byPosting ? formatAmount(minorUnitsOf('credits_pending')) : null,
+    posted: formatAmount(posted),
+    available: hasLimit ? formatAmount(posted - minorUnitsOf('debits_pending') - minorUnitsOf('min_balance')) : null,
   };
 }

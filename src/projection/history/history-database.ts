@@ -5,15 +5,22 @@ export interface HistoryStatement {
   /** The statement's name. It must be unique, because a session identifies its prepared statements by name. */
   readonly name: string;
   readonly sql: string;
+  /** Whether it returns the columns `cluster_id`, `raft_index` and `log_offset` of the checkpoint. */
+  readonly readsCheckpoint?: boolean;
 }
 
-export type RunStatement = HistoryDatabase['rows'];
+export interface StatementCall {
+  readonly statement: HistoryStatement;
+  readonly parameters: readonly (string | null)[];
+}
 
-/** Checks that run on the same connection as each statement. */
+/** Runs statements in order on one connection, in one round trip. */
+export type RunStatements = (calls: readonly StatementCall[]) => Promise<(readonly TextRow[])[]>;
+
+/** Adds its checks to each round trip. */
 export interface StatementGuard {
   /** @param session is the same object only for statements that certainly reach the same server process */
-  before(session: object, rows: RunStatement): Promise<void>;
-  after(rows: readonly TextRow[]): void;
+  run(session: object, calls: readonly StatementCall[], run: RunStatements): ReturnType<RunStatements>;
 }
 
 export interface HistoryDatabase {
@@ -29,7 +36,10 @@ export interface HistoryDatabase {
    * for its actual parameters.
    */
   scan(sql: string, parameters: readonly string[]): Promise<readonly TextRow[]>;
-  /** Returns a view that calls `guard` for each statement. A database that cannot lose rows while open has none. */
+  /**
+   * Returns a view for one query, whose statements pass through `guard`. Those that it starts together share a round trip.
+   * A database in this process has no such view, because it cannot lose rows while it is open.
+   */
   guardedBy?(guard: StatementGuard): HistoryDatabase;
   close(): Promise<void>;
 }

@@ -5,9 +5,9 @@
 import { type AsOf } from '../../ledger/history';
 import { type ProjectorIdentity } from '../checkpoint';
 import { type TextRow } from '../database';
-import { HistoryNotReadyError, type RunStatement, type StatementGuard } from './history-database';
+import { HistoryNotReadyError, type RunStatements, type StatementCall, type StatementGuard } from './history-database';
 import { parseSafeInteger } from './number-parsing';
-import { readProjectedPosition } from './query-range';
+import { CHECKPOINT_QUERY, positionIn } from './query-range';
 
 export class PositionCheck implements StatementGuard {
   private checkedSession: object | undefined;
@@ -20,17 +20,23 @@ export class PositionCheck implements StatementGuard {
     this.requiredIndex = required.index;
   }
 
-  async before(session: object, rows: RunStatement): Promise<void> {
-    if (session === this.checkedSession) return;
-    const position = await readProjectedPosition({ rows }, this.owner.group, this.owner.clusterId);
-    if (!position || position.index < this.requiredIndex || position.offset < this.required.offset) {
-      throw new HistoryNotReadyError('the database lacks rows that the query needs');
+  async run(session: object, calls: readonly StatementCall[], run: RunStatements): ReturnType<RunStatements> {
+    const isChecked = session === this.checkedSession;
+    const check = { statement: CHECKPOINT_QUERY, parameters: [String(this.owner.group)] };
+    const results = await run(isChecked || calls[0]?.statement.readsCheckpoint ? calls : [check, ...calls]);
+    if (!isChecked) {
+      const position = positionIn(results[0]?.[0], this.owner.clusterId);
+      if (!position || position.index < this.requiredIndex || position.offset < this.required.offset)
+        throw new HistoryNotReadyError('the database lacks rows that the query needs');
+      this.checkedSession = session;
     }
-    this.checkedSession = session;
+    const answers = results.slice(-calls.length);
+    for (const rows of answers) this.raiseRequirement(rows);
+    return answers;
   }
 
   /** If a statement has read the checkpoint, the query's later statements rely on the rows up to that checkpoint. */
-  after([row]: readonly TextRow[]): void {
+  private raiseRequirement([row]: readonly TextRow[]): void {
     const index = row?.['raft_index'];
     if (index) this.requiredIndex = Math.max(this.requiredIndex, parseSafeInteger(index));
   }

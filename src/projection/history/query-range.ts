@@ -1,5 +1,6 @@
 /** Reads the projection's checkpoint, and converts the time range of a history query to offsets. */
-import { type AsOf, type ListCursor, type TimeBasis, type PastTransfersQuery } from '../../ledger/history';
+import { type AsOf, type PastTransfersQuery } from '../../ledger/history';
+import { type TextRow } from '../database';
 import { parseSafeInteger } from './number-parsing';
 import { type HistoryDatabase, type HistoryStatement } from './history-database';
 import { cutSql, timestampSql, offsetBeforeSql } from './sql-fragments';
@@ -16,9 +17,22 @@ export async function readProjectedPosition(
   clusterId: string,
 ): Promise<AsOf | undefined> {
   const [row] = await database.rows(CHECKPOINT_QUERY, [String(group)]);
+  return positionIn(row, clusterId);
+}
+
+export function positionIn(row: TextRow | undefined, clusterId: string): AsOf | undefined {
   if (row?.['cluster_id'] !== clusterId) return undefined;
   return { index: parseSafeInteger(row['raft_index']), offset: parseSafeInteger(row['log_offset']) };
 }
+
+const FIRST_SHIFTED_SQL = `(SELECT s.last_offset FROM ledger.shifted_records s ORDER BY s.partition, s.last_offset LIMIT 1)::text AS first_shifted`;
+
+const STATE_QUERY: HistoryStatement = {
+  name: 'history state',
+  readsCheckpoint: true,
+  sql: `SELECT cluster_id, raft_index::text, log_offset::text, ${FIRST_SHIFTED_SQL}
+          FROM ledger.checkpoint WHERE partition = $1::text::integer`,
+};
 
 const START_TIME_SQL = timestampSql('$2');
 const END_TIME_SQL = timestampSql('$4');
@@ -29,13 +43,14 @@ const END_TIME_SQL = timestampSql('$4');
  */
 const RANGE_QUERY: HistoryStatement = {
   name: 'history bearings',
+  readsCheckpoint: true,
   sql: `
-SELECT raft_index::text, log_offset::text,
+SELECT cluster_id, raft_index::text, log_offset::text,
        (CASE WHEN $2::text IS NULL THEN -1
              ELSE ${cutSql(START_TIME_SQL, '$3::text::bigint', 'partition')}
         END)::text AS undated,
        (CASE WHEN $4::text IS NULL THEN NULL ELSE ${offsetBeforeSql(END_TIME_SQL, 'partition')} END)::text AS until,
-       (SELECT s.last_offset FROM ledger.shifted_records s ORDER BY s.partition, s.last_offset LIMIT 1)::text AS first_shifted
+       ${FIRST_SHIFTED_SQL}
   FROM ledger.checkpoint WHERE partition = $1::text::integer`,
 };
 
@@ -54,37 +69,81 @@ export interface QueryRange {
   readonly until: number | undefined;
 }
 
+/** What a list has to know about the projection before it can read rows. */
+export interface ProjectedState {
+  readonly position: AsOf;
+  /** The end of the first run of shifted records, or Infinity. */
+  readonly firstShifted: number;
+}
+
+/** The offsets that a list's times stand for. */
+interface TimeOffsets {
+  readonly start?: number;
+  readonly until?: number | undefined;
+  /** The last offset before the previous page of a newest-first list by effective time. */
+  readonly beforeCursor?: number;
+}
+
+export async function readProjectedState(
+  database: HistoryDatabase,
+  group: number,
+): Promise<ProjectedState | undefined> {
+  const [row] = await database.rows(STATE_QUERY, [String(group)]);
+  return row && stateIn(row);
+}
+
+function stateIn(row: TextRow): ProjectedState {
+  return {
+    position: { index: parseSafeInteger(row['raft_index']), offset: parseSafeInteger(row['log_offset']) },
+    firstShifted: row['first_shifted'] === null ? Infinity : parseSafeInteger(row['first_shifted']),
+  };
+}
+
+/** Whether the list has times, which only the database can convert to offsets. */
+export function hasTimeBounds({ after, by, fromTime, toTime, merged }: PastTransfersQuery): boolean {
+  return (
+    (fromTime ?? toTime ?? (after ? undefined : merged?.cut)) !== undefined ||
+    (by === 'effective' && after !== undefined)
+  );
+}
+
 export async function resolveQueryRange(
   database: HistoryDatabase,
   group: number,
   query: PastTransfersQuery,
 ): Promise<QueryRange | undefined> {
-  const { after, by, fromOffset = 0, fromTime, newestFirst = false, toOffset, toTime } = query;
-  const position = by === 'effective' && !newestFirst ? after?.place : undefined;
-  const time = position?.time ?? fromTime;
-  const [row] = await database.rows(RANGE_QUERY, [
-    String(group),
-    time === undefined ? null : String(time),
-    String(position?.offset ?? -1),
-    toTime === undefined ? null : String(toTime),
+  const { after, by, fromTime, newestFirst = false, toTime } = query;
+  const place = by === 'effective' ? after?.place : undefined;
+  const position = newestFirst ? undefined : place;
+  const read = async (...values: (number | undefined)[]): Promise<TextRow | undefined> =>
+    (
+      await database.rows(
+        RANGE_QUERY,
+        [group, ...values].map((value) => (value === undefined ? null : String(value))),
+      )
+    )[0];
+  const [row, cursorRow] = await Promise.all([
+    read(position?.time ?? fromTime, position?.offset ?? -1, toTime),
+    place && newestFirst ? read(place.time, place.offset - 1, undefined) : undefined,
   ]);
-  if (!row) return undefined;
-  const visible = after?.asOf ?? {
-    index: parseSafeInteger(row['raft_index']),
-    offset: parseSafeInteger(row['log_offset']),
-  };
-  const undatedOffsetByTime = parseSafeInteger(row['undated']);
-  const start = Math.max(undatedOffsetByTime, fromOffset - 1);
-  const ends = [
-    toOffset === undefined ? [] : toOffset - 1,
-    row['until'] === null ? [] : parseSafeInteger(row['until']),
-  ].flat();
-  const hasShifted = row['first_shifted'] !== null && parseSafeInteger(row['first_shifted']) <= visible.offset;
-  const sortsShifted = hasShifted && !needsLogOrder(query);
-  const range = { visible, sortsShifted, start, until: ends.length === 0 ? undefined : Math.min(...ends) };
+  if (!row || (place && newestFirst && !cursorRow)) return undefined;
+  return rangeIn(stateIn(row), query, {
+    start: parseSafeInteger(row['undated']),
+    until: row['until'] === null ? undefined : parseSafeInteger(row['until']),
+    ...(cursorRow && { beforeCursor: parseSafeInteger(cursorRow['undated']) }),
+  });
+}
+
+export function rangeIn(state: ProjectedState, query: PastTransfersQuery, times: TimeOffsets = {}): QueryRange {
+  const { after, by, fromOffset = 0, newestFirst = false, toOffset = Infinity } = query;
+  const visible = after?.asOf ?? state.position;
+  const start = Math.max(times.start ?? -1, fromOffset - 1);
+  const end = Math.min(toOffset - 1, times.until ?? Infinity);
+  const sortsShifted = state.firstShifted <= visible.offset && !needsLogOrder(query);
+  const range = { visible, sortsShifted, start, until: end === Infinity ? undefined : end };
   if (newestFirst && !sortsShifted) {
-    const last = after ? await lastOffsetBefore(database, group, after.place, by) : Infinity;
-    return { ...range, undatedCursor: Math.min(last, range.until ?? Infinity, visible.offset) + 1 };
+    const last = after ? (times.beforeCursor ?? after.place.offset - 1) : Infinity;
+    return { ...range, undatedCursor: Math.min(last, end, visible.offset) + 1 };
   }
   return { ...range, undatedCursor: by === 'posting' && after ? Math.max(start, after.place.offset) : start };
 }
@@ -92,17 +151,4 @@ export async function resolveQueryRange(
 /** Whether the list is limited by offsets, or continues from a position that has no time. */
 function needsLogOrder({ after, by, fromOffset, toOffset }: PastTransfersQuery): boolean {
   return by === 'posting' && (fromOffset !== undefined || toOffset !== undefined || after?.place.time === 0);
-}
-
-/** Returns the last offset before a list position, among the transfers without an explicit effective time. */
-async function lastOffsetBefore(
-  database: HistoryDatabase,
-  group: number,
-  { time, offset }: ListCursor,
-  by: TimeBasis,
-): Promise<number> {
-  if (by === 'posting') return offset - 1;
-  const [row] = await database.rows(RANGE_QUERY, [String(group), String(time), String(offset - 1), null]);
-  if (!row) throw new Error('The projected rows of this partition disappeared between two pages.');
-  return parseSafeInteger(row['undated']);
 }

@@ -1,6 +1,7 @@
 /** Builds a page of transfers by merging one or more index scans in list order until the page is full. */
 import {
   type ListCursor,
+  type PastBalance,
   type PastTransfer,
   type PastTransfersResult,
   type PastTransfersQuery,
@@ -12,7 +13,7 @@ import { withCutResolved, withRanks } from './round-order';
 import { countDated, MAX_SCOPE_WINDOW_ROWS, sparseCost, type SparseIndex } from './sparse-scans';
 import { INFINITE_TIME } from './sql-fragments';
 import { effectOn, entryOf, transferOf } from './transfer-row';
-import { areLabelsCommon, compareInList, type IndexScan, type ListedRow, readWindow } from './transfer-windows';
+import { compareInList, type IndexScan, type ListedRow, readWindow } from './transfer-windows';
 
 /**
  * Number of rows that a scan reads per statement. The number starts small, and grows if the filters reject most rows.
@@ -34,6 +35,8 @@ const ROWS_BEFORE_SPARSE = { min: 1_200, max: 12_000 };
 
 /** The state of one index scan: the matching rows that it has buffered, and how far it has read. */
 class ScanCursor {
+  /** If set, the first window of the label index was incomplete, and the scan must be discarded. */
+  hasCommonLabels = false;
   private rows: ListedRow[] = [];
   private scanLimit: number;
   private windowCount = 0;
@@ -75,11 +78,6 @@ class ScanCursor {
     this.rows.shift();
   }
 
-  /** True once the scan has read at least one window for this page. */
-  get hasRead(): boolean {
-    return this.windowCount > 0;
-  }
-
   /** The position up to which the scan has read, or undefined once the scan has finished. */
   get horizon(): ListCursor | undefined {
     return this.scanPosition;
@@ -93,7 +91,9 @@ class ScanCursor {
     this.rowsRead += this.scanLimit;
     const windowLimits = { scanLimit: this.scanLimit, resultLimit: this.query.limit + 1 };
     const bounds = { ...this.bounds, after: this.scanPosition };
-    const window = await readWindow(this.database, this.group, this.scan, this.query, bounds, windowLimits);
+    const scan = { ...this.scan, countsLabels: this.scan.index === 'labels' && this.windowCount === 0 };
+    const window = await readWindow(this.database, this.group, scan, this.query, bounds, windowLimits);
+    this.hasCommonLabels = window.hasCommonLabels === true;
     if (++this.windowCount === MAX_WINDOWS_FOR_LABELS && this.query.labels) this.switchToLabelIndex();
     this.rows.push(...window.rows);
     this.scanPosition = window.scannedTo;
@@ -112,14 +112,9 @@ class ScanCursor {
     if (cost < Infinity && rowsRead >= Math.min(cost, ROWS_BEFORE_SPARSE.max)) this.scan = { ...scan, sparse };
   }
 
-  /**
-   * Switches the scan to the label index. A scan of an account's debits or credits stays restricted to that side,
-   * because another scan reads the other side.
-   */
   private switchToLabelIndex(): void {
     const { index } = this.scan;
     if (index === 'ids' || index === 'refusedPayee') return;
-    if (index === 'debit' || index === 'credit') this.query = { ...this.query, side: index };
     this.scan = { ...this.scan, index: 'labels' };
   }
 }
@@ -136,16 +131,33 @@ export async function queryTransfers(
 ): Promise<PastTransfersResult | undefined> {
   const query = await withCutResolved(database, request);
   const range = await resolveQueryRange(database, group, query);
-  if (!range) return undefined;
-  const usesLabelIndex = query.labels !== undefined && !(await areLabelsCommon(database, query.labels));
-  const scans = planScans(query, range, usesLabelIndex);
-  const sources = scans.map((scan) => new ScanCursor(database, group, scan, query, range));
-  const rangeBalances = await readRangeBalances(database, group, query, range);
+  return range && readTransfersIn(database, group, query, range, isLate);
+}
+
+/** Like `queryTransfers`, for a known range. The statements that most pages need start together. */
+export async function readTransfersIn(
+  database: HistoryDatabase,
+  group: number,
+  query: PastTransfersQuery,
+  range: QueryRange,
+  isLate: () => boolean,
+): Promise<PastTransfersResult> {
+  const startScans = async (usesLabelIndex: boolean): Promise<ScanCursor[]> => {
+    const scans = planScans(query, range, usesLabelIndex).map(
+      (scan) => new ScanCursor(database, group, scan, query, range),
+    );
+    await Promise.all(scans.map((scan) => scan.fetchMore()));
+    return scans.some(({ hasCommonLabels }) => hasCommonLabels) ? startScans(false) : scans;
+  };
+  const [sources, rangeBalances] = await Promise.all([
+    startScans(query.labels !== undefined),
+    readRangeBalances(database, group, query, range),
+  ]);
   const page = new Page(query, rangeBalances?.runningBalance);
   // Other callers' labels decide which index is used. Looking for the next match hides that choice, because a further
   // page is then offered only if there is a match.
   const looksAhead = query.labels !== undefined;
-  let windowsLeft = query.scope && query.by === 'posting' ? MAX_WINDOWS_FOR_SCOPE : Infinity;
+  let windowsLeft = query.scope && query.by === 'posting' ? MAX_WINDOWS_FOR_SCOPE - sources.length : Infinity;
   for (;;) {
     const laggingScan = nextScanToAdvance(sources, query);
     if (!laggingScan) {
@@ -153,11 +165,7 @@ export async function queryTransfers(
       if (!next?.head || page.isFull) break;
       page.add(next.head);
       next.take();
-    } else if (
-      (page.isFull && !looksAhead) ||
-      windowsLeft === 0 ||
-      (sources.every((source) => source.hasRead) && isLate())
-    ) {
+    } else if ((page.isFull && !looksAhead) || windowsLeft === 0 || isLate()) {
       break;
     } else {
       windowsLeft--;
@@ -170,7 +178,7 @@ export async function queryTransfers(
     asOf: range.visible,
     transfers: page.transfers,
     ...(fetchMore && next && { next }),
-    ...(rangeBalances && { opening: rangeBalances.opening.balance, closing: rangeBalances.closing.balance }),
+    ...(rangeBalances && { opening: rangeBalances.opening, closing: rangeBalances.closing }),
   });
 }
 
@@ -210,18 +218,14 @@ class Page {
 
 function planScans(query: PastTransfersQuery, range: QueryRange, usesLabelIndex: boolean): IndexScan[] {
   const { account, by, ids, newestFirst = false, side } = query;
-  const sides = (['debit', 'credit'] as const).filter((name) => side === undefined || side === name);
   const onlyIndex = query.refusedPayee ? 'refusedPayee' : ids ? 'ids' : usesLabelIndex ? 'labels' : undefined;
-  const indexes: IndexScan['index'][] = onlyIndex ? [onlyIndex] : account === undefined ? ['all'] : sides;
-  const effectiveTimeVariants = by === 'posting' ? [false] : [false, true];
-  return indexes.flatMap((name) =>
-    effectiveTimeVariants.map((hasEffectiveTime) => ({
-      index: name === 'all' && !hasEffectiveTime ? narrowestIndex(query) : name,
-      hasEffectiveTime,
-      sortsShifted: range.sortsShifted && !hasEffectiveTime,
-      newestFirst,
-    })),
-  );
+  const name = onlyIndex ?? (account === undefined ? 'all' : (side ?? 'bothSides'));
+  return (by === 'posting' ? [false] : [false, true]).map((hasEffectiveTime) => ({
+    index: name === 'all' && !hasEffectiveTime ? narrowestIndex(query) : name,
+    hasEffectiveTime,
+    sortsShifted: range.sortsShifted && !hasEffectiveTime,
+    newestFirst,
+  }));
 }
 
 /** Returns the smallest index that is in offset order and contains every transfer that could pass the filters. */
@@ -283,8 +287,8 @@ function firstInListOrder(
 }
 
 interface RangeBalances {
-  readonly opening: HistoricalBalance;
-  readonly closing: HistoricalBalance;
+  readonly opening: PastBalance;
+  readonly closing: PastBalance;
   /** The posted balance at the start of the page, if the page has to compute balances itself. */
   readonly runningBalance: bigint | undefined;
 }
@@ -303,27 +307,30 @@ async function readRangeBalances(
   if (account === undefined || !includesAllMovements(query)) return undefined;
   const upperBound = visible.offset;
   if (by === 'posting' && !sortsShifted) {
-    const opening = await balanceByPosting(database, group, account, { offset: start }, upperBound);
-    const closing = await balanceByPosting(
-      database,
-      group,
-      account,
-      { offset: Math.max(start, until ?? upperBound) },
-      upperBound,
-    );
-    return opening && closing && { opening, closing, runningBalance: undefined };
+    const atOffset = (offset: number): Promise<HistoricalBalance | undefined> =>
+      balanceByPosting(database, group, account, { offset }, upperBound);
+    const [atStart, closing] = await Promise.all([
+      start < 0 ? undefined : atOffset(start),
+      atOffset(Math.max(start, until ?? upperBound)),
+    ]);
+    const opening = start < 0 ? closing?.initial : atStart?.balance;
+    return opening && closing && { opening, closing: closing.balance, runningBalance: undefined };
   }
   const balanceAt = by === 'posting' ? balanceByPosting : balanceByEffectiveOrder;
   const at = (place: ListCursor): Promise<HistoricalBalance | undefined> =>
     balanceAt(database, group, account, place, upperBound);
-  const opening = await at({ time: fromTime, offset: -1 });
   const last = query.toTime === undefined ? MAX_OFFSET : -1;
-  const closing = await at({ time: Math.max(fromTime, toTime), offset: last });
+  const [opening, closing, cursorBalance] = await Promise.all([
+    at({ time: fromTime, offset: -1 }),
+    at({ time: Math.max(fromTime, toTime), offset: last }),
+    // In a newest-first list, the starting balance must exclude the last transfer of the previous page.
+    after && at({ ...after.place, offset: after.place.offset - (newestFirst ? 1 : 0) }),
+  ]);
   const first = newestFirst ? closing : opening;
-  // In a newest-first list, the starting balance must exclude the last transfer of the previous page.
-  const cursorBalance = after && (await at({ ...after.place, offset: after.place.offset - (newestFirst ? 1 : 0) }));
   const runningBalance = (after ? cursorBalance : first)?.posted;
-  return opening && closing && runningBalance !== undefined ? { opening, closing, runningBalance } : undefined;
+  return opening && closing && runningBalance !== undefined
+    ? { opening: opening.balance, closing: closing.balance, runningBalance }
+    : undefined;
 }
 
 function includesAllMovements({

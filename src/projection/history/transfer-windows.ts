@@ -20,7 +20,10 @@ import { COLUMNS, JOINS, KIND_SQL } from './transfer-row';
  * time, ordered by effective time. Otherwise the scan is in offset order.
  */
 export interface IndexScan {
-  readonly index: 'all' | 'blocks' | 'debit' | 'credit' | 'ids' | 'labels' | 'refused' | 'refusedPayee' | 'notPlain';
+  readonly index:
+    'all' | 'blocks' | 'debit' | 'credit' | 'bothSides' | 'ids' | 'labels' | 'refused' | 'refusedPayee' | 'notPlain';
+  /** Makes a window of the label index stop and report it if the labels are common. */
+  readonly countsLabels?: boolean;
   /** Takes the place of the index `all`. */
   readonly sparse?: SparseIndex;
   readonly hasEffectiveTime: boolean;
@@ -40,6 +43,7 @@ const INDEX_CONDITIONS: Record<Exclude<IndexScan['index'], 'labels'>, string> = 
   blocks: '$2::text IS NULL',
   debit: 't.debit_account = $2::text::bigint',
   credit: 't.credit_account = $2::text::bigint',
+  bothSides: '$2::text::bigint IN (t.debit_account, t.credit_account)',
   ids: 't.id = ANY (ARRAY(SELECT jsonb_array_elements_text($2::text::jsonb)))',
   refused: `$2::text IS NULL AND t.${IS_REFUSED_SQL}`,
   // With one partition, a row with one of the excluded results names no payee's account either.
@@ -177,8 +181,15 @@ function restrictionOf({ index }: IndexScan, { account, scope }: PastTransfersQu
   return account !== undefined && (index === 'ids' || index === 'labels') ? 'account' : 'none';
 }
 
+/**
+ * A label is common if it has this many rows. The label index is slow for such a label, because the index returns all
+ * matches for every window.
+ */
+const MIN_ROWS_OF_COMMON_LABEL = 2_000;
+const LABEL_MATCHES_SQL = `m AS MATERIALIZED (SELECT * FROM ledger.transfers_with_labels($2::text::jsonb, ${MIN_ROWS_OF_COMMON_LABEL})),`;
+
 function statementOf(scan: IndexScan, restriction: Restriction): HistoryStatement {
-  const { index, sparse, hasEffectiveTime, sortsShifted, newestFirst } = scan;
+  const { index, sparse, hasEffectiveTime, sortsShifted, newestFirst, countsLabels } = scan;
   const range = rangeSql(scan);
   const columns = hasEffectiveTime ? ['effective_time', 'log_offset'] : ['log_offset'];
   const orderSql = (alias: string, backwards: boolean): string =>
@@ -186,7 +197,7 @@ function statementOf(scan: IndexScan, restriction: Restriction): HistoryStatemen
   const windowSql = `${range} ORDER BY ${orderSql('t', newestFirst)} LIMIT $7::text::bigint`;
   const restrictionSql = RESTRICTION_SQL[restriction];
   const isWholeLog = index === 'all' && !hasEffectiveTime;
-  const labelledSql = 'ledger.transfers_with_labels($2::text::jsonb, NULL) t';
+  const labelledSql = countsLabels ? 'm t' : 'ledger.transfers_with_labels($2::text::jsonb, NULL) t';
   // The matches are sorted first, so that their rows are only looked up until the window is full.
   const labelWindowSql =
     restriction === 'none'
@@ -205,17 +216,24 @@ function statementOf(scan: IndexScan, restriction: Restriction): HistoryStatemen
   const partitionSql = `(t.partition = $1::text::integer)${hasEffectiveTime && !offsetsSql ? ' IS TRUE' : ''}`;
   const tableSql = index === 'ids' ? ROWS_OF_IDS_SQL : 'ledger.transfers';
   const filtersSql = isWholeLog || sparse ? `${FILTERS_SQL} AND ${restrictionSql('t')}` : FILTERS_SQL;
-  const indexName = `${sparse ?? index}${restriction === 'none' ? '' : ` of ${restriction}`}`;
+  const indexName = `${sparse ?? index}${countsLabels ? ' counted' : ''}${restriction === 'none' ? '' : ` of ${restriction}`}`;
   const coveredSql = `${indexSql} AND ${restrictionSql('t')}`;
   const rowsSql = sortsShifted ? sortedWindowSql(coveredSql, newestFirst) : 'w';
   const listOrderSql = `${sortsShifted ? `t.time${newestFirst ? ' DESC' : ''}, ` : ''}${orderSql('t', newestFirst)}`;
   const endTimeSql = sortsShifted ? batchTimeSql('w') : hasEffectiveTime ? 'w.effective_time' : 'w.time';
+  const sideSql = (side: 'debit' | 'credit'): string =>
+    `(SELECT t.* FROM ledger.transfers t WHERE ${partitionSql} AND ${INDEX_CONDITIONS[side]} AND ${restrictionSql('t')} AND ${windowSql})`;
+  const sourceSql =
+    index === 'bothSides'
+      ? `(${sideSql('debit')} UNION ALL ${sideSql('credit')}) t ORDER BY ${orderSql('t', newestFirst)} LIMIT $7::text::bigint`
+      : `${tableSql} t WHERE ${partitionSql} AND ${condition}`;
   return {
     name: `history transfers ${indexName}${hasEffectiveTime ? ' dated' : ''}${sortsShifted ? ' sorted' : ''}${newestFirst ? ' newest first' : ''}`,
     sql: `
-WITH w AS MATERIALIZED (
-  SELECT t.* FROM ${index === 'blocks' ? blockWindowSql(scan) : `${tableSql} t WHERE ${partitionSql} AND ${condition}`})
+WITH ${countsLabels ? LABEL_MATCHES_SQL : ''} w AS MATERIALIZED (
+  SELECT t.* FROM ${index === 'blocks' ? blockWindowSql(scan) : sourceSql})
 SELECT e.seen::text, ${microsSql('z.time')} AS seen_time, z.log_offset::text AS seen_offset, f.*
+       ${countsLabels ? ', (SELECT count(*) FROM m)::text AS label_matches' : ''}
   FROM (SELECT count(*) AS seen FROM w) e
   LEFT JOIN LATERAL (SELECT w.log_offset, ${endTimeSql} AS time
                        FROM (SELECT * FROM w ORDER BY ${orderSql('w', !newestFirst)} LIMIT 1) w OFFSET 0) z ON true
@@ -229,25 +247,10 @@ SELECT e.seen::text, ${microsSql('z.time')} AS seen_time, z.log_offset::text AS 
 const STATEMENTS = new Map<string, HistoryStatement>();
 
 function cachedStatementOf(scan: IndexScan, restriction: Restriction): HistoryStatement {
-  const key = `${scan.sparse ?? scan.index} ${scan.hasEffectiveTime} ${scan.sortsShifted} ${scan.newestFirst} ${restriction}`;
+  const key = `${scan.sparse ?? scan.index} ${scan.hasEffectiveTime} ${scan.sortsShifted} ${scan.newestFirst} ${scan.countsLabels} ${restriction}`;
   const statement = STATEMENTS.get(key) ?? statementOf(scan, restriction);
   STATEMENTS.set(key, statement);
   return statement;
-}
-
-/**
- * A label is common if it has more than this many rows. The label index is slow for such a label, because the index
- * returns all matches for every window.
- */
-const MIN_ROWS_OF_COMMON_LABEL = 2_000;
-const LABEL_COUNT_QUERY: HistoryStatement = {
-  name: 'history label count',
-  sql: `SELECT count(*)::text AS count FROM ledger.transfers_with_labels($1::text::jsonb, ${MIN_ROWS_OF_COMMON_LABEL})`,
-};
-
-export async function areLabelsCommon(database: HistoryDatabase, labels: object): Promise<boolean> {
-  const [row] = await database.rows(LABEL_COUNT_QUERY, [JSON.stringify(labels)]);
-  return parseSafeInteger(row?.['count']) >= MIN_ROWS_OF_COMMON_LABEL;
 }
 
 /** The bounds of a scan, which starts after `after` and ends at `until`. */
@@ -267,6 +270,12 @@ export interface Window {
   readonly rows: readonly ListedRow[];
   /** The position up to which the window was scanned, or undefined if the scan reached its end. */
   readonly scannedTo: ListCursor | undefined;
+  readonly hasCommonLabels?: boolean;
+}
+
+interface WindowSize {
+  readonly scanLimit: number;
+  readonly resultLimit: number;
 }
 
 export async function readWindow(
@@ -275,7 +284,7 @@ export async function readWindow(
   scan: IndexScan,
   query: PastTransfersQuery,
   bounds: Bounds,
-  size: { readonly scanLimit: number; readonly resultLimit: number },
+  size: WindowSize,
 ): Promise<Window> {
   const { account, side, ledger, kinds, results, codes, minAmount, maxAmount, by } = query;
   const jsonParameter = (values: object | undefined): string | null =>
@@ -292,6 +301,7 @@ export async function readWindow(
     labels: jsonParameter(query.labels),
     debit: numberParameter(account),
     credit: numberParameter(account),
+    bothSides: numberParameter(account),
   };
   const foundRows = await database.rows(cachedStatementOf(scan, restrictionOf(scan, query)), [
     String(group),
@@ -318,9 +328,15 @@ export async function readWindow(
     numberParameter(query.labelsAt?.[group]),
     ...(query.scope ? [scopeParameter(query.scope)] : []),
   ]);
+  return windowOf(foundRows, scan, query, size);
+}
+
+function windowOf(foundRows: readonly TextRow[], scan: IndexScan, query: PastTransfersQuery, size: WindowSize): Window {
   const first = foundRows[0];
   if (!first) throw new Error('The query for a window of transfers returned no row; expected at least one.');
-  const isLogOrder = by === 'posting' && !scan.sortsShifted;
+  if (Number(first['label_matches']) >= MIN_ROWS_OF_COMMON_LABEL)
+    return { rows: [], scannedTo: undefined, hasCommonLabels: true };
+  const isLogOrder = query.by === 'posting' && !scan.sortsShifted;
   const positionOf = (row: TextRow, time: string, offset: string): ListCursor => ({
     time: isLogOrder ? 0 : parseSafeInteger(row[time]),
     offset: parseSafeInteger(row[offset]),

@@ -1,12 +1,14 @@
 import { type Command } from '../../../src/ledger/commands/command-codec';
 import { type PastTransfersQuery } from '../../../src/ledger/history';
+import { HistoryService } from '../../../src/projection/history/history-service';
+import { PostgresDatabase } from '../../../src/projection/postgres-database';
 import { querySearch } from '../../../src/projection/history/search-query';
 import { ServerHistory } from '../../../src/projection/history/server-history';
 import { queryTransfers } from '../../../src/projection/history/transfer-page';
 import { makeWarmTestDatabase, type TestDatabase } from '../databases';
 import { History } from '../history';
 import { account, ledger } from '../random-history';
-import { RunningProjector } from '../running-projector';
+import { CLUSTER, RunningProjector } from '../running-projector';
 
 const MINUTES = 600_000;
 /** Enough for a label to count as common. */
@@ -73,4 +75,32 @@ test.each(['order=N77', 'N77'])('the search finds an old transfer by %s', async 
     accounts: [],
     transfers: ['o77'],
   });
+});
+
+test.each<Partial<PastTransfersQuery>>([
+  { account: 1, newestFirst: true },
+  { account: 2, by: 'effective' },
+  { labels: { order: 'N77' } },
+  {},
+])('a page takes one round trip, which also checks the position: %j', async (filter) => {
+  const query = { kind: 'transfers', by: 'posting', limit: 20, ...filter } as PastTransfersQuery;
+  const expected = (await queryTransfers(database, 0, query, () => false))!;
+  const { index, offset } = expected.asOf;
+  const service = new HistoryService(database, { clusterId: CLUSTER, group: 0 }, () => performance.now());
+  const status = {
+    state: 'running',
+    why: '',
+    checkpointIndex: index,
+    checkpointOffset: offset,
+    rowsPerSecond: 0,
+  } as const;
+  service.onStatus(status);
+  const roundTrips = jest.spyOn(PostgresDatabase.prototype, 'together').mockClear();
+  expect(await service.execute(query, expected.asOf, MINUTES)).toEqual(expected);
+  expect(roundTrips).toHaveBeenCalledTimes(1);
+
+  // The server has lost a batch that the projector has reported.
+  service.onStatus({ ...status, checkpointIndex: index + 1, checkpointOffset: offset + 1 });
+  expect(await service.execute(query, expected.asOf, MINUTES)).toEqual(expected);
+  await expect(service.execute(query, { index: index + 1, offset }, 0)).rejects.toMatchObject({ reason: 'BEHIND' });
 });
