@@ -17,7 +17,8 @@ export function requiredRulesOf(input: unknown): number {
 function hasFieldsOfRules6(input: unknown): boolean {
   if (Array.isArray(input)) return input.some(hasFieldsOfRules6);
   if (!isObject(input)) return false;
-  const { share, locked, divide, accounts } = input;
+  const { share, locked, divide, accounts, batchSize, concurrency } = input;
+  if ((batchSize ?? concurrency) !== undefined) return true;
   return (share ?? locked) !== undefined || divide === 'in_order' || hasFieldsOfRules6(accounts);
 }
 

@@ -1,6 +1,7 @@
 /** What a stored transfer did when it was decided. Every later state gives the same answer, which events rely on. */
 import { TransferFlag } from './commands/transfer-fields';
 import { allLabels, type Labels } from './labels/labels';
+import { type PastLabels, labelsOfTransferAt } from './labels/stored-labels';
 import { HoldStatus } from './tables/hold-table';
 import { type Tables } from './tables/tables';
 import { HOLD_DECREASE_DETAIL, LATE_POST_DETAIL, type TransferExtras } from './tables/transfer-extras';
@@ -8,6 +9,8 @@ import { HOLD_DECREASE_DETAIL, LATE_POST_DETAIL, type TransferExtras } from './t
 export interface TransferOrigin {
   /** Its own and its inherited labels, without later changes. */
   readonly labels: Labels;
+  /** Its labels at the time that the lookup has asked for, if they had been changed by then. */
+  readonly changed?: PastLabels;
   /** Minor units that it put on hold and released. */
   readonly held: bigint;
   readonly released: bigint;
@@ -15,8 +18,10 @@ export interface TransferOrigin {
   readonly hasExpired?: boolean;
 }
 
-export function originOf({ transfers, holds }: Tables, row: number, extras: TransferExtras): TransferOrigin {
-  const origin = { labels: allLabels(extras.labels), held: 0n, released: 0n };
+export function originOf(tables: Tables, row: number, extras: TransferExtras, labelsAt?: number): TransferOrigin {
+  const { transfers, holds } = tables;
+  const changed = labelsAt === undefined ? undefined : labelsOfTransferAt(tables, row, labelsAt);
+  const origin = { labels: allLabels(extras.labels), held: 0n, released: 0n, ...(changed && { changed }) };
   const [hold, flags] = [transfers.hold(row), transfers.transferFlags(row)];
   if (hold === 0) return origin;
   if ((flags & TransferFlag.PENDING) !== 0) {

@@ -12,6 +12,8 @@ export interface PartsPage {
   readonly before?: string | undefined;
   /** Also asks for `TransferView.origin`. */
   readonly withOrigin?: boolean;
+  /** With `withOrigin`: the time for `TransferOrigin.changed`. */
+  readonly labelsAt?: number | undefined;
 }
 
 /** Every lookup on the path of a write uses this, so that the write's cost does not grow with the number of parts. */

@@ -108,6 +108,8 @@ function accountData(account: EventAccount<Int64>): AccountEventData {
     ...(max_balance !== undefined && { max_balance: max_balance || null }),
     ...(closed !== undefined && { closed }),
     ...(frozen !== undefined && { frozen }),
+    ...(account.freeze_locked !== undefined && { freeze_locked: account.freeze_locked }),
+    ...(account.limits_locked !== undefined && { limits_locked: account.limits_locked }),
     ...(spending && { spending_limits: spending.from_chart ? null : limits }),
     ...(user_data !== undefined && { user_data: String(user_data) }),
     ...(metadata !== undefined && { metadata: metadata.toString('base64') }),

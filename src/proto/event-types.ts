@@ -122,6 +122,9 @@ export interface AccountEventData extends EventLabels {
   readonly max_balance?: string | null;
   readonly closed?: boolean;
   readonly frozen?: string;
+  /** Whether only an administrator may change the freeze, or the limits. */
+  readonly freeze_locked?: boolean;
+  readonly limits_locked?: boolean;
   /** Null if the account has the limits of its chart entry again. */
   readonly spending_limits?: readonly SpendingLimitData[] | null;
   readonly user_data?: string;

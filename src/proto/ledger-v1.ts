@@ -828,6 +828,8 @@ export interface EventAccount<N = string> {
   metadata?: Buffer;
   imported_time?: N;
   subject: string;
+  freeze_locked?: boolean;
+  limits_locked?: boolean;
 }
 
 export interface EventAccountOut {
@@ -844,6 +846,8 @@ export interface EventAccountOut {
   metadata?: Buffer;
   imported_time?: Int64;
   subject?: string;
+  freeze_locked?: boolean;
+  limits_locked?: boolean;
 }
 
 export interface EventBalance {

@@ -2609,6 +2609,12 @@ export const SCHEMA: object = {
                 _imported_time: {
                   oneof: ["imported_time"],
                 },
+                _freeze_locked: {
+                  oneof: ["freeze_locked"],
+                },
+                _limits_locked: {
+                  oneof: ["limits_locked"],
+                },
               },
               fields: {
                 name: {"type":"string","id":1},
@@ -2624,6 +2630,8 @@ export const SCHEMA: object = {
                 metadata: {"type":"bytes","id":11,"options":{"proto3_optional":true}},
                 imported_time: {"type":"uint64","id":12,"options":{"proto3_optional":true}},
                 subject: {"type":"string","id":13},
+                freeze_locked: {"type":"bool","id":14,"options":{"proto3_optional":true}},
+                limits_locked: {"type":"bool","id":15,"options":{"proto3_optional":true}},
               },
             },
             EventPeriod: {

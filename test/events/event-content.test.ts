@@ -10,7 +10,7 @@ import { createLedger, linked, openAccount } from '../ledger/ledger-under-test';
 import { pay } from '../partitions/funded-partitions';
 import { transfers } from '../partitions/races/scene';
 import { type Call } from '../support/service-calls';
-import { EventLedger, filterOf, readerOf, rebuiltBalances } from './event-ledger';
+import { EventLedger, byId, filterOf, readerOf, rebuiltBalances } from './event-ledger';
 
 const ACCOUNTS = [...'abcd'];
 const labels = [{ key: 'order', value: '7' }];
@@ -168,6 +168,16 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
       { paid: 'yes' },
       { paid: 'yes', sent: 'yes' },
     ]);
+  });
+
+  test('the newest of overlapping label changes has the current labels, and no event changes later', async () => {
+    await ledger.run(send('order'));
+    const label = (key: string) =>
+      ledger.run({ method: 'LabelTransaction', request: { id: 'order', labels: [{ key, value: 'yes' }] } });
+    const events = await ledger.eventsOf(() => Promise.all(['paid', 'packed', 'sent'].map(label)));
+    expect(events.at(-1)?.data).toMatchObject({ labels: { order: '7', paid: 'yes', packed: 'yes', sent: 'yes' } });
+    for (const key of 'vwxyz') await label(key);
+    expect(byId((await ledger.events()).slice(-8, -5))).toEqual(byId(events));
   });
 
   test('a tip moves more than it releases', async () => {

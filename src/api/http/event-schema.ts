@@ -92,6 +92,8 @@ const AccountData = namedSchema(
       max_balance: Limit.optional(),
       closed: z.boolean().optional(),
       frozen: Text.optional(),
+      freeze_locked: z.boolean().optional(),
+      limits_locked: z.boolean().optional(),
       spending_limits: z
         .array(z.object({ amount: TextOrNull, count: Integer.nullable(), per: Text, time_zone: Text }))
         .nullable()

@@ -3,9 +3,10 @@ import { CONTROLS_VERSION } from '../commands/controls';
 import { formatId } from '../commands/identifiers';
 import { OutcomeFlag } from '../commands/outcome-row';
 import { ResultCode } from '../commands/result-codes';
+import { RULES_6 } from '../commands/rules-6';
 import { type ApplyContext } from '../rules/apply-context';
 import { findIncomingTransfer } from '../tables/incoming-transfer';
-import { NoteKind } from '../tables/note-table';
+import { NoteKind, noteKey } from '../tables/note-table';
 import { type Tables } from '../tables/tables';
 import { TransferExtras } from '../tables/transfer-extras';
 import { changedLabels, labelsOfTransfer, storeLabels, transactionLabelsOf } from './stored-labels';
@@ -33,6 +34,8 @@ export function labelTransfer(tables: Tables, command: LabelTransferCommand, con
     const after = changedLabels(before, command.change) ?? labelsAfter;
     if (storeLabels(tables, NoteKind.TRANSACTION_LABELS, row, before, after)) hasChanged = true;
   }
+  if (hasChanged && !origin && tables.rulesVersion >= RULES_6)
+    tables.notes.add(NoteKind.LABELS_CHANGED_AT, noteKey(row), Buffer.from(String(context.time)));
   const [debit, credit] = [transfers.debit(row), transfers.credit(row)];
   const ledger = debit === 0 ? undefined : ledgers.byNumber(accounts.ledgerOf(debit));
   context.write(labelsAfter === undefined ? ResultCode.LABELS_TOO_LARGE : ResultCode.OK, 0, debit, credit, ledger);

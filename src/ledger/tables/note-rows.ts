@@ -31,6 +31,8 @@ interface Note {
   readonly replaces: boolean;
 }
 
+export type NotesByKind = ReadonlyMap<number, Buffer>;
+
 /** All notes of one owner, oldest first. */
 interface NoteSet {
   readonly owner: NoteOwner;
@@ -90,6 +92,27 @@ export class NoteRows {
     return this.setOf(owner, key)
       .notes.filter((note) => note.kind === kind)
       .map(({ value }) => value);
+  }
+
+  /**
+   * Returns the notes, by kind, of the newest written version that is old enough. All earlier versions must be old enough
+   * too. Only queries may call this, because earlier versions are not prefetched.
+   */
+  findVersion(
+    owner: NoteOwner,
+    key: Uint32Array,
+    isOldEnough: (notes: NotesByKind) => boolean,
+  ): NotesByKind | undefined {
+    const set = emptySet(owner, key);
+    this.newestRows(set);
+    let found: NotesByKind | undefined;
+    for (let low = 0, high = set.versions, version = high - 1; low < high; version = (low + high) >>> 1) {
+      const rows = this.partsOf(set, version, this.rowOf(set, version, 0, 0));
+      const notes = new Map(this.notesIn(rows).map(({ kind, value }) => [kind, Buffer.from(value)]));
+      if (isOldEnough(notes)) [found, low] = [notes, version + 1];
+      else high = version;
+    }
+    return found;
   }
 
   /** @param value is not copied, so the caller must not change it afterwards */
@@ -172,10 +195,13 @@ export class NoteRows {
 
   private read(set: NoteSet): NoteSet {
     const rows = this.newestRows(set);
-    if (rows.length === 0) return set;
-    invariant(!rows.includes(-1), 'All parts of a set of notes must be stored.');
-    set.notes = decodeNotes(Buffer.concat(rows.map((row) => this.transfers.noteBytes(row))));
+    if (rows.length > 0) set.notes = this.notesIn(rows);
     return set;
+  }
+
+  private notesIn(rows: readonly number[]): Note[] {
+    invariant(!rows.includes(-1), 'All parts of a set of notes must be stored.');
+    return decodeNotes(Buffer.concat(rows.map((row) => this.transfers.noteBytes(row))));
   }
 
   /** Returns the rows of the newest version, and sets `set.versions`. */
@@ -190,9 +216,14 @@ export class NoteRows {
       else [newest, row] = [version, later];
     }
     set.versions = newest + 1;
+    return this.partsOf(set, newest, row);
+  }
+
+  /** Returns all rows of the version that begins with `row`. */
+  private partsOf(set: NoteSet, version: number, row: number): number[] {
     const rows = [row];
     const length = this.transfers.wordOf(row, Word.LENGTH);
-    for (let part = 1; part * PART_BYTES < length; part++) rows.push(this.rowOf(set, newest, part, row));
+    for (let part = 1; part * PART_BYTES < length; part++) rows.push(this.rowOf(set, version, part, row));
     return rows;
   }
 

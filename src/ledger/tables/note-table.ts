@@ -24,6 +24,8 @@ export const NoteKind = {
   TRANSACTION_LABELS: 8,
   /** The posts that did not end a hold; see hold-status.ts. The key is the pending transfer's row. */
   FURTHER_POSTS: 9,
+  /** From rules version 6 on: the time of the last change of a transfer's labels, as digits. The key is its row. */
+  LABELS_CHANGED_AT: 10,
   /** How the ledger's partitions are replicated, see metadata/replication.ts. The key is 0. */
   REPLICATION: 20,
   /** See `hasOnlyClaimedIds` in metadata/replication.ts. The key is 0, and the value is a cluster id or empty. */
@@ -64,6 +66,7 @@ const OWNERS: Readonly<Record<NoteKind, NoteOwner | undefined>> = {
   [NoteKind.REVERSALS]: NoteOwner.TRANSFER,
   [NoteKind.LATE_POST]: NoteOwner.TRANSFER,
   [NoteKind.FURTHER_POSTS]: NoteOwner.TRANSFER,
+  [NoteKind.LABELS_CHANGED_AT]: NoteOwner.TRANSFER,
   [NoteKind.TRANSACTION_LABELS]: NoteOwner.TRANSFER,
   [NoteKind.SPLIT]: NoteOwner.TRANSACTION,
   [NoteKind.CHANGE]: NoteOwner.TRANSACTION,

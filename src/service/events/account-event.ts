@@ -28,12 +28,12 @@ export function accountEvent(
     const stored = definedFields({ user_data: userData.toString(), metadata, imported_time: importedTime });
     return { type: 'account.opened', account: { ...common, ...stored, label_change: null } };
   }
-  const { closed, frozen, labels } = command;
+  const { closed, frozen, freezeLocked, limitsLocked, labels } = command;
   return {
     type: 'account.updated',
     account: {
       ...common,
-      ...definedFields({ closed, frozen }),
+      ...definedFields({ closed, frozen, freeze_locked: freezeLocked, limits_locked: limitsLocked }),
       label_change: labels ? labelChangeMessage(labels) : null,
     },
   };

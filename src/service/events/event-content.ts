@@ -6,7 +6,7 @@ import { ResultCode, resultName } from '../../ledger/commands/result-codes';
 import { type SplitRequest } from '../../ledger/commands/split-command';
 import { attributesByName } from '../../ledger/commands/transfer-attributes';
 import { TransferFlag } from '../../ledger/commands/transfer-fields';
-import { type LabelChange, withChange } from '../../ledger/labels/labels';
+import { type LabelChange, type Labels, withChange } from '../../ledger/labels/labels';
 import { type TransferView } from '../../ledger/reader';
 import { resultingBalances } from '../../ledger/resulting-balances';
 import { refusedSend } from '../../ledger/splits/refused-send';
@@ -183,8 +183,8 @@ export function expiredLeg(pending: StoredTransfer): Leg {
   return { ...leg, amount: leg.amount_released };
 }
 
-export function labelledLeg(view: StoredTransfer, earlier: LabelChange, change: LabelChange): Leg {
-  const origin = { labels: withChange(view.origin.labels, { ...earlier, ...change }), held: 0n, released: 0n };
+export function labelledLeg(view: StoredTransfer, labels: Labels, change: LabelChange): Leg {
+  const origin = { labels: withChange(labels, change), held: 0n, released: 0n };
   return { ...storedLeg({ ...view, moved: 0n, origin }), label_change: labelChangeMessage(change) };
 }
 

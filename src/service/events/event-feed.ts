@@ -30,7 +30,14 @@ export async function* eventFeed(
     offsetOutOfRange(offset, await port.readRecords(offset, 1, budget().workMs));
   for (let from = nextOffset; ;) {
     await port.waitForOffset(from, signal);
-    const options = { accounts: filter.accounts, pageBytes: PAGE_BYTES, workMs: budget().workMs, buffer, notRetained };
+    const options = {
+      accounts: filter.accounts,
+      pageBytes: PAGE_BYTES,
+      workMs: budget().workMs,
+      buffer,
+      notRetained,
+      reportsProgress: true,
+    };
     const scan = new PartitionScan(ledger, partition, from, Math.max(from, port.position().offset) + 1, options);
     while (!scan.isDone) {
       signal.throwIfAborted();

@@ -12,7 +12,7 @@ import { PartitionScan, type ScanOptions } from './partition-scan';
 const READ_AHEAD_BYTES = 256 * 1024;
 /** A page ends once its events have about this size. */
 export const MAX_PAGE_BYTES = 1024 * 1024;
-/** Even a busy node takes this many steps in each partition, so that every page makes progress. */
+/** Even a busy node takes this many steps after it has read a page of each partition, so that every page makes progress. */
 const MIN_STEPS = 8;
 
 export interface MergedEvent extends Pick<PlacedEvent, 'event' | 'bytes'> {
@@ -72,7 +72,7 @@ export class MergedLogs {
     for (let bytes = 0, steps = 0; page.length < pageSize && bytes < MAX_PAGE_BYTES; steps++) {
       const partition = this.nextPartition();
       const scan = this.scans[partition];
-      if (!scan || (steps >= MIN_STEPS * this.scans.length && performance.now() > deadline)) break;
+      if (!scan || (steps >= MIN_STEPS + 2 * this.scans.length && performance.now() > deadline)) break;
       if (!scan.record) {
         await scan.load();
         this.catchUpWithScan(partition);
@@ -82,7 +82,9 @@ export class MergedLogs {
       const placed = this.take(partition, events instanceof Promise ? await events : events);
       const event = placed && select(placed.event);
       if (!event) continue;
-      const positions = this.positions.map((position, i) => (i === partition ? placed.next : position));
+      const positions = this.positions.map((position, i) =>
+        i === partition ? Math.max(position, placed.next) : position,
+      );
       page.push({ event, bytes: placed.bytes, partition, positions });
       bytes += placed.bytes;
     }
@@ -96,7 +98,7 @@ export class MergedLogs {
     const placed = newestFirst
       ? events.findLast(({ next }) => next <= position)
       : events.find(({ next }) => next > position);
-    if (placed && placed !== events.at(newestFirst ? 0 : -1)) {
+    if (placed && (newestFirst ? placed !== events[0] : offsetOf(placed.next) === offsetOf(position))) {
       this.positions[partition] = newestFirst ? placed.next - 1 : placed.next;
     } else {
       this.scans[partition]!.advance();

@@ -4,6 +4,7 @@ import { type Command } from '../../ledger/commands/commands';
 import { type Outcome, decodeLogRecord } from '../../ledger/commands/record-value';
 import { RecordType } from '../../log/chunk';
 import { type Ledger } from '../../partitions/ledger';
+import { awaitCommittedRounds } from './committed-rounds';
 
 export interface DecodedRecord {
   readonly offset: number;
@@ -20,6 +21,7 @@ export class NearbyRecords {
   /** The last additional page of each partition. */
   private readonly extra = new Map<number, readonly LogRecordView[]>();
   private readonly decoded = new Map<number, DecodedRecord>();
+  private delivered: Promise<void> | undefined;
   private extraBytes = EXTRA_PAGE_BYTES.min;
 
   constructor(
@@ -40,6 +42,12 @@ export class NearbyRecords {
     const record = this.decoded.get(offset) ?? decode(find(this.page, offset));
     if (record) this.decoded.set(offset, record);
     return record;
+  }
+
+  /** Resolves when all partitions have applied their parts of the page's requests. */
+  untilDelivered(): Promise<void> {
+    const partitions = Array.from({ length: this.ledger.partitionCount }, (_, partition) => partition);
+    return (this.delivered ??= awaitCommittedRounds(this.ledger, partitions, this.workMs));
   }
 
   private async read(partition: number, offset: number): Promise<LogRecordView | undefined> {

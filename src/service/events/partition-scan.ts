@@ -9,8 +9,8 @@ import { type PageEvents, type PlacedEvent } from './page-events';
 
 /** So few records are built without a search, because other readers have often built them already. */
 const MAX_UNSEARCHED_RECORDS = 256;
-/** The number of records that one step selects from. */
-const WINDOW_RECORDS = 8_192;
+/** The number of records that one step selects from. It grows while a search finds little. */
+const WINDOW_RECORDS = { min: 8_192, max: 32_768 };
 /** Building blocks the event loop, so only this many records are converted at a time. */
 const MAX_SLICE_RECORDS = 128;
 /** Slices double from this size, so that a slow node has its first events before the caller's deadline. */
@@ -24,6 +24,8 @@ const TRAILING_RECORDS = 8;
 export interface ScanOptions {
   readonly accounts: AccountSelection;
   readonly newestFirst?: boolean | undefined;
+  /** Also visits the last record of each search, so that a consumer can store its position. */
+  readonly reportsProgress?: boolean;
   readonly index?: IndexedRange | undefined;
   readonly pageBytes: number;
   readonly workMs: number;
@@ -36,6 +38,7 @@ export class PartitionScan {
   /** The selected offsets that are still to be visited, with the next one last. */
   private selected: number[] = [];
   private page: PageEvents | undefined;
+  private windowRecords = WINDOW_RECORDS.min;
   private sliceRecords = MIN_SLICE_RECORDS;
 
   /** The scan covers the offsets from `from` up to, but not including, `to`. The two shrink as it selects records. */
@@ -82,9 +85,9 @@ export class PartitionScan {
 
   private async select(): Promise<void> {
     const { index, newestFirst } = this.options;
-    const { offset } = this;
+    const { offset, windowRecords } = this;
     const isIndexed = index !== undefined && offset >= index.from && offset < index.to;
-    let [from, to] = isIndexed ? [index.from, index.to] : [offset + 1 - WINDOW_RECORDS, offset + WINDOW_RECORDS];
+    let [from, to] = isIndexed ? [index.from, index.to] : [offset + 1 - windowRecords, offset + windowRecords];
     if (index && offset < index.from) to = Math.min(to, index.from);
     if (index && offset >= index.to) from = Math.max(from, index.to);
     [from, to] = [Math.max(from, this.from), Math.min(to, this.to)];
@@ -102,8 +105,9 @@ export class PartitionScan {
         ? undefined
         : await EventPages.of(this.ledger).backlogShare.run(async () => log.findRecords?.(from, to, accounts.includes));
     if (!found) return Array.from({ length: to - from }, (_, i) => from + i);
-    // The last record lets a consumer store its progress.
-    return found.at(-1) === to - 1 ? found : [...found, to - 1];
+    this.windowRecords =
+      found.length < MAX_SLICE_RECORDS ? Math.min(WINDOW_RECORDS.max, 4 * this.windowRecords) : WINDOW_RECORDS.min;
+    return !this.options.reportsProgress || found.at(-1) === to - 1 ? found : [...found, to - 1];
   }
 
   private async readPage(): Promise<void> {

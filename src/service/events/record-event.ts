@@ -13,6 +13,7 @@ import { formatId } from '../../ledger/commands/identifiers';
 import { ResultCode, burnsId } from '../../ledger/commands/result-codes';
 import { type SplitRequest } from '../../ledger/commands/split-command';
 import { TransferFlag } from '../../ledger/commands/transfer-fields';
+import { withChange } from '../../ledger/labels/labels';
 import { commonLabels } from '../../ledger/transaction-views';
 import { accountEvent } from './account-event';
 import {
@@ -46,7 +47,7 @@ export function planEvent(record: DecodedRecord, nearby: NearbyRecords): EventPl
   if (command.kind === 'split') return command.request && planEmptySplit(command.request, record);
   if (!succeeded) return undefined;
   if (command.kind === 'open_account' || command.kind === 'update_account') return accountEvent(command, record);
-  if (command.kind === 'label_transfer') return planLabels(command);
+  if (command.kind === 'label_transfer') return planLabels(command, record, nearby);
   if (command.kind === 'expire_hold')
     return (rows) => expiryEvent(outcome.holdId, nearby.inPage(record.offset - 1), rows);
   // The other partitions get copies of a close.
@@ -179,14 +180,32 @@ function decisionFromRows(offset: number, rows: StoredRows): EventContent | unde
   return members[0]?.id === stored.id ? storedEvent({ id: storedId(stored.group) }, members, rows) : undefined;
 }
 
-function planLabels({ id, group, origin, change, seen }: LabelTransferCommand): EventPlan {
+async function planLabels(
+  { id, group, origin, change, seen }: LabelTransferCommand,
+  { offset, outcome: { timestamp } }: DecodedRecord,
+  nearby: NearbyRecords,
+): Promise<EventPlan> {
   if (origin || (group && group.index > 0)) return undefined;
-  return (rows) => {
-    const views: readonly (StoredTransfer | undefined)[] = group ? rows.members(formatId(group.id)) : [rows.expect(id)];
-    // The state has only the first and the newest labels, so those in the record replace the common first ones.
+  // Unless the records of all transfers follow here, other partitions may not have changed theirs yet.
+  for (let index = 1; group && index < group.size; index++) {
+    const { command } = nearby.inPage(offset + index) ?? {};
+    if (command?.kind !== 'label_transfer' || command.origin || command.group?.index !== index)
+      await nearby.untilDelivered();
+  }
+  return (current) => {
+    const rows = current.withLabelsAt(timestamp);
+    const first = rows.expect(id);
+    const views: readonly (StoredTransfer | undefined)[] = group ? rows.members(formatId(group.id)) : [first];
+    if (views.some((view) => view?.origin.changed?.time === timestamp))
+      return storedEvent(group, views, rows, (view) =>
+        labelledLeg(view, (view.origin.changed ?? view.origin).labels, change),
+      );
+    // Older rules did not store the time of a change, so the labels in the record replace the common first ones.
     const replaced = seen ? Object.keys(commonLabels(views.map((view) => view?.origin.labels ?? {}))) : [];
     const earlier = { ...Object.fromEntries(replaced.map((key) => [key, null])), ...seen };
-    return storedEvent(group, views, rows, (view) => labelledLeg(view, earlier, change));
+    return storedEvent(group, views, rows, (view) =>
+      labelledLeg(view, withChange(view.origin.labels, earlier), change),
+    );
   };
 }
 

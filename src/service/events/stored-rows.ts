@@ -16,25 +16,32 @@ const WITH_ORIGIN: PartsPage = { limit: 0, withOrigin: true };
  * `Ledger.lookUp`. A missing row does not throw, so that one pass asks for all rows that are on other nodes.
  */
 export class StoredRows {
-  /** The partitions whose state may be too old. Unless this stays empty, the answers must be discarded. */
-  readonly awaited = new Set<number>();
   private readonly transactions = new Map<string, readonly StoredTransfer[]>();
 
   /**
    * @param lastOffset the newest record of `partition` that the lookups are for
    * @param caughtUp the partitions that have applied everything that was committed before that record was read
+   * @param awaited collects the partitions whose state may be too old. Unless it stays empty, the answers must be discarded
    */
   constructor(
     private readonly ledger: Ledger,
     private readonly partition: number,
     private readonly lastOffset: number,
     private readonly caughtUp: ReadonlySet<number>,
+    readonly awaited = new Set<number>(),
+    private readonly parts = WITH_ORIGIN,
   ) {}
+
+  /** Returns the same lookups, which also fill in `origin.changed` for this time. */
+  withLabelsAt(labelsAt: number): StoredRows {
+    const { ledger, partition, lastOffset, caughtUp, awaited } = this;
+    return new StoredRows(ledger, partition, lastOffset, caughtUp, awaited, { ...WITH_ORIGIN, labelsAt });
+  }
 
   /** Finds a transfer that need not exist. */
   find(id: TransferId, partition = this.partition): StoredTransfer | undefined {
     const reader = this.ledger.readerOf(partition);
-    const found = reader.transferById(id, WITH_ORIGIN) as StoredTransfer | undefined;
+    const found = reader.transferById(id, this.parts) as StoredTransfer | undefined;
     const isRecent =
       partition === this.partition ? reader.nextOffset > this.lastOffset : found || this.caughtUp.has(partition);
     if (!isRecent) this.awaited.add(partition);
@@ -45,7 +52,7 @@ export class StoredRows {
   findAt(offset: number): StoredTransfer | undefined {
     const reader = this.ledger.readerOf(this.partition);
     if (reader.nextOffset <= offset) this.awaited.add(this.partition);
-    return reader.transferAtOffset(offset, WITH_ORIGIN) as StoredTransfer | undefined;
+    return reader.transferAtOffset(offset, this.parts) as StoredTransfer | undefined;
   }
 
   /** Finds a transfer that was committed, although its partition may not have stored it yet. */
@@ -92,7 +99,8 @@ export class StoredRows {
   }
 
   /** Returns the transaction that a transfer refers to. For the refund of a post, that is the transaction of the hold. */
-  referencedTransaction({ kind, refersTo, debitAccount, creditAccount, result }: StoredTransfer): string | undefined {
+  referencedTransaction(transfer: StoredTransfer): string | undefined {
+    const { kind, refersTo, debitAccount, creditAccount, result, offset } = transfer;
     // These refusals precede the search for the referenced transfer, which might be created later.
     if (
       refersTo === undefined ||
@@ -104,12 +112,14 @@ export class StoredRows {
       storedId(refersTo),
       this.ledger.partitionOf(kind === 'reversal' ? creditAccount : debitAccount),
     );
+    // A forced post can precede its hold.
+    if (kind === 'post' && referenced && referenced.offset > offset) return undefined;
     return (referenced?.kind === 'post' ? this.referencedTransaction(referenced) : undefined) ?? referenced?.group;
   }
 
   private readMembers(id: TransferId): readonly StoredTransfer[] {
     const partOf = (partition: number): TransactionView | undefined =>
-      this.ledger.readerOf(partition).transactionById(id, WITH_ORIGIN);
+      this.ledger.readerOf(partition).transactionById(id, this.parts);
     const own = partOf(this.partition);
     const members = [...(own?.members ?? [])];
     if (!own) this.awaited.add(this.partition);
