@@ -1,4 +1,4 @@
-/** Parses the columns `frozen` and `spending_limits`. */
+/** Parses the columns `frozen`, `locked` and `spending_limits`. */
 import { z } from 'zod';
 import { type Freeze, FREEZES } from '../ledger/commands/freezes';
 import {
@@ -35,6 +35,16 @@ export function readFreeze(value: unknown): Freeze {
   const freeze = FREEZES.find((one) => one === value);
   if (freeze === undefined) throw new RowError(`must be one of ${FREEZES.join(', ')}`);
   return freeze;
+}
+
+const LOCKS = ['freeze', 'limits', 'all'] as const;
+/** The settings of an account that only an administrator can change. */
+export type Lock = (typeof LOCKS)[number];
+
+export function readLock(value: unknown): Lock {
+  const lock = LOCKS.find((one) => one === value);
+  if (lock === undefined) throw new RowError(`must be one of ${LOCKS.join(', ')}`);
+  return lock;
 }
 
 /** Takes a list, or its JSON text. */

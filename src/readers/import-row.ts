@@ -1,6 +1,6 @@
 import { type Freeze } from '../ledger/commands/freezes';
 import { type Labels } from '../ledger/labels/labels';
-import { type ImportedSpendingLimit } from './control-values';
+import { type ImportedSpendingLimit, type Lock } from './control-values';
 import { type InputRecord } from './input-records';
 
 /** The fields that the columns of a file can set. They have the names and meanings of the client's `TransferInput`. */
@@ -63,8 +63,8 @@ export interface ImportRow {
   /** Fee transfer, applied atomically with `transfer`. */
   readonly fee?: NamedTransfer;
   readonly account?: ImportedAccountFields;
-  /** An account cannot be opened frozen or closed, so these need a second call. */
-  readonly controls?: { readonly frozen?: Freeze; readonly closed?: boolean };
+  /** An account cannot be opened frozen, closed or locked, so these need a second call. */
+  readonly controls?: { readonly frozen?: Freeze; readonly closed?: boolean; readonly lock?: Lock };
   readonly parseError?: string;
   /**
    * The line number of the record. For a row from a file of refused rows, this is the row's line number in the original

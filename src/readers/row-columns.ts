@@ -1,6 +1,6 @@
 /** Defines the columns of an import and how their values are parsed. Column names match the fields of the HTTP API. */
 import { readTime } from '../text/time-text';
-import { readFreeze, readSpendingLimits } from './control-values';
+import { readFreeze, readLock, readSpendingLimits } from './control-values';
 import { type Columns, readJsonValue, RowError, readText, type ValueReader, readTrimmedText } from './row-values';
 import { type TableOptions } from './formats/table-options';
 import { TRANSFER_ATTRIBUTES } from '../ledger/commands/transfer-attributes';
@@ -126,6 +126,7 @@ export const JSON_COLUMNS: Readonly<Record<ImportKind, Columns>> = {
     ...ACCOUNT_COLUMNS,
     ['labels', ['labels', readLabels]],
     ['closed', ['closed', readBoolean]],
+    ['locked', ['lock', readLock]],
     ['frozen', ['frozen', readFreeze]],
     ['spending_limits', ['spendingLimits', readSpendingLimits]],
   ]),

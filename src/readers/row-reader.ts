@@ -201,10 +201,15 @@ export class RowReader {
     }
   }
 
-  private accountOf({ frozen, closed, ...values }: Record<string, unknown>): Pick<ImportRow, 'account' | 'controls'> {
+  private accountOf({
+    frozen,
+    closed,
+    lock,
+    ...values
+  }: Record<string, unknown>): Pick<ImportRow, 'account' | 'controls'> {
     if (values['name'] === undefined) throw new RowError('name is missing');
     const account = { ledger: this.options.ledger ?? 'USD', ...values } as unknown as ImportedAccountFields;
-    const controls = definedFields({ frozen, closed }) as NonNullable<ImportRow['controls']>;
+    const controls = definedFields({ frozen, closed, lock }) as NonNullable<ImportRow['controls']>;
     return Object.keys(controls).length === 0 ? { account } : { account, controls };
   }
 

@@ -128,7 +128,9 @@ test.each([
   ).toBeGreaterThan(0);
   await source.client.updateAccounts([
     { account: frozen, frozen: 'credits', spendingLimits: [{ amount: '5', per: 'transaction' }] },
-    { account: closed, closed: true },
+    { account: closed, closed: true, locked: true },
+    { account: frozen, frozen: 'credits', locked: true },
+    { account: sales, minBalance: null, locked: true },
   ]);
   const end = (Date.now() + 1) * 1000;
   const [accounts, transfers] = [
@@ -139,12 +141,14 @@ test.each([
   await target.load(transfers);
   await target.client.accounting.setChart(code, chart);
   await target.load(accounts, '--controls');
-  for (const site of [source, target]) await site.load(transfers);
+  await target.load(transfers);
+  // Like a copy of version 0.3, the source has the transfers without the dates that the import adds.
+  await source.load(transfers.replace(/.*,expiry,.*\n/g, ''));
   await expectSame((site) => booksOf(site, history, end));
   await expectSame((site) => reconcile(site, lines));
   for (const { client } of [source, target]) await client.updateAccounts([{ account: closed, closed: false }]);
   for (const id of history.transactions)
-    for (const [i, part] of [{ amount: '1.01' }, {}].entries())
+    for (const [i, part] of [{ amount: '1.01' }, { share: '1/3' }, {}].entries())
       await expectSame(async ({ client }) => {
         const { result, transfers: legs } = await client.reverseTransaction(id, {
           id: `${id}-refund-${i}`,

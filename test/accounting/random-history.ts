@@ -71,6 +71,18 @@ export class RandomHistory {
     expect(await client.transaction({ id, transfers: [hold] })).toMatchObject({ result: 'ok' });
     for await (const _ of client.watchBalances([hold.debitAccount]))
       if ((await client.getTransfer(hold.id)).hold?.status === 'expired') break;
+    for (const more of [{}, {}, { ...this.payment(), pendingId: 'unknown' }]) {
+      const post = {
+        ...this.common(),
+        kind: 'post',
+        pendingId: hold.id,
+        amount: this.amount(9),
+        force: true,
+        ...more,
+      } as const;
+      expect(await client.transfer(post)).toMatchObject({ result: 'ok' });
+    }
+    this.transactions.push(id);
   }
 
   private async orders(pending: boolean): Promise<void> {

@@ -1,5 +1,6 @@
 /** The rows that `ledger transfers` and `ledger account list` print. */
 import { type AccountPage, type Labels, type ListedTransfer, type TransferView } from '../../client';
+import { type Lock } from '../../readers/control-values';
 import { descriptionOf } from '../../text/description';
 import { type Cell, timeText } from './output';
 
@@ -85,6 +86,11 @@ function spendingCell({ spendingLimits, spendingLimitsFromChart }: ListedAccount
   );
 }
 
+function lockCell({ freezeLocked, limitsLocked }: ListedAccount['account']): Lock | undefined {
+  if (freezeLocked) return limitsLocked ? 'all' : 'freeze';
+  return limitsLocked && 'limits';
+}
+
 export function accountExportRow(listedAccount: ListedAccount, withDetails: boolean): Cell[] {
   const { closed, importedTime, maxBalance, metadata, minBalance, userData } = listedAccount.account;
   return [
@@ -98,6 +104,7 @@ export function accountExportRow(listedAccount: ListedAccount, withDetails: bool
     labelsCell(listedAccount.account.labels),
     listedAccount.account.frozen,
     spendingCell(listedAccount.account),
+    lockCell(listedAccount.account),
     ...(withDetails ? [descriptionOf(metadata) || undefined] : []),
   ];
 }

@@ -35,6 +35,7 @@ export const ACCOUNT_EXPORT_COLUMNS = [
   'labels',
   'frozen',
   'spending_limits',
+  'locked',
 ];
 
 /** Returns the columns of an export. `--details` adds the metadata as text, which the import ignores. */
@@ -43,7 +44,7 @@ export function exportColumns(columns: readonly string[], withDetails: boolean):
 }
 
 /** The exports of earlier versions end before one of these columns. */
-const LATER_COLUMNS = ['labels', 'force', 'frozen'];
+const LATER_COLUMNS = ['labels', 'force', 'frozen', 'locked'];
 
 /** The headers that the import recognizes. */
 export const EXPORT_HEADERS = [TRANSFER_EXPORT_COLUMNS, ACCOUNT_EXPORT_COLUMNS]

@@ -16,7 +16,7 @@ import { EXPORT_HEADERS, TRANSFER_EXPORT_COLUMNS } from './export-columns';
 type Row = Readonly<Record<string, string>>;
 
 const ACCOUNT_FIELDS = ['ledger', 'min_balance', 'max_balance', 'user_data', 'metadata', 'imported_time', 'labels'];
-const CONTROL_FIELDS = ['closed', 'frozen', 'spending_limits'];
+const CONTROL_FIELDS = ['closed', 'frozen', 'spending_limits', 'locked'];
 /** Columns to import. The excluded columns describe the transfer's outcome in the source ledger. */
 const TRANSFER_FIELDS = TRANSFER_EXPORT_COLUMNS.filter(
   (name) => !['offset', 'time', 'result', 'balancing_limit', 'after_expiry'].includes(name),
@@ -44,7 +44,7 @@ export function exportColumnsOf(head: string): readonly string[] | undefined {
 
 /**
  * Writes the export to `path` as NDJSON. Every row keeps its line number, so that import errors refer to the right line
- * of the export. Closings, freezes and spending limits would refuse the old transfers, so they need `withControls`.
+ * of the export. Freezes and other controls would refuse the old transfers, so they need `withControls`.
  */
 export async function writeExportAsJson(
   columns: readonly string[],
@@ -122,9 +122,6 @@ class ExportConverter {
     // If an adjustment only set a timeout and that timeout no longer applies, the exported row has neither an amount
     // nor a timeout.
     if (kind === 'adjust' && !row['amount'] && !row['timeout_ms']) return undefined;
-    // The void that stands for the expiry has ended the hold, so nothing is left to post.
-    if (row['after_expiry'] === 'true')
-      return pickNonEmpty({ ...row, ...date, transaction, kind: 'plain', pending_id: '' }, TRANSFER_FIELDS);
     return pickNonEmpty(
       { ...row, ...date, transaction, kind: kind === 'reversal' ? 'plain' : (kind ?? '') },
       TRANSFER_FIELDS,

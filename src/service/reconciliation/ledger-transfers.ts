@@ -12,6 +12,9 @@ import { decodeMatches } from './match-labels';
 import { type ReconciledAccount } from './reconciliation-types';
 import { canNamePayment, normaliseReference } from './references';
 
+/** A line finds the posts of further holds only by their own ids and those of the holds. */
+const MAX_HOLDS = 500_000;
+
 export interface LedgerTransfer extends LedgerItem {
   readonly labelSuffix: string;
   /** The id of the transfer that this one reverses. */
@@ -23,6 +26,8 @@ export class LedgerTransfers {
   private readonly transfers: LedgerTransfer[] = [];
   /** A posted hold stays here until its post is added, because the post may be dated outside the range that is read. */
   private readonly holds = new Map<string, { item: LedgerTransfer; resolvedBy: string | undefined }>();
+  /** A forced post can follow any end of its hold, and still belongs to the hold's transaction. */
+  private readonly transactionsOfHolds = new Map<string, string>();
 
   constructor(
     private readonly account: ReconciledAccount,
@@ -34,7 +39,9 @@ export class LedgerTransfers {
   }
 
   add(transfer: PastTransfer): void {
-    const { id, hold, refersTo = '' } = transfer;
+    const { id, hold, group, refersTo = '' } = transfer;
+    if (hold && group !== undefined && this.transactionsOfHolds.size < MAX_HOLDS)
+      this.transactionsOfHolds.set(id, group);
     const item = this.itemOf(transfer);
     if (this.holds.get(refersTo)?.resolvedBy === id) this.holds.delete(refersTo);
     if (item.amount === 0n) return;
@@ -57,7 +64,7 @@ export class LedgerTransfers {
     const values = Object.entries(labels).flatMap(([key, value]) =>
       isMatchLabel(key) || key === PARTY_LABEL || key === REFERENCE_LABEL ? [] : [value],
     );
-    const groupOfHold = this.holds.get(refersTo ?? '')?.item.transaction;
+    const groupOfHold = this.transactionsOfHolds.get(refersTo ?? '');
     const names = values.filter((value) => value !== ledger && canNamePayment(value));
     const references = [id, group, refersTo, groupOfHold, ...names].map((one) => normaliseReference(one ?? ''));
     const otherAccount = creditAccount === name ? transfer.debitAccount : creditAccount;

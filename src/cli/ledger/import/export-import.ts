@@ -22,7 +22,7 @@ export function checkedExport(
 ): CheckedFile {
   if (controls > 0)
     session.output.printError(
-      `the freezes, spending limits and closings of ${controls} of these accounts are not set yet; import the transfers, and then this file again with --controls`,
+      `the freezes, spending limits, locks and closings of ${controls} of these accounts are not set yet; import the transfers, and then this file again with --controls`,
     );
   const notes: string[] = [];
   if (transactionIds > 0)

@@ -83,7 +83,11 @@ export function addImportOptions(command: Command): Command {
     .option('--save-profile <file>', 'save the parsing options to a profile file')
     .option('--list-profiles', 'list the built-in profiles', false)
     .option('--row-by-row', 'do not validate the whole file first; import the valid rows and refuse the others', false)
-    .option('--controls', 'only set the freezes, spending limits and closings of accounts that are already open', false)
+    .option(
+      '--controls',
+      'only set the freezes, spending limits, locks and closings of accounts that are already open',
+      false,
+    )
     .option(
       '--force',
       'copy the transfers of an export even if the present limits of their accounts refuse them',

@@ -1,4 +1,5 @@
 import {
+  type AccountChange,
   type AccountInput,
   ClientReason,
   type LedgerClient,
@@ -104,12 +105,9 @@ export class RowSender implements RowSink {
 
   /** Sets the controls that the accounts of the successful rows still lack, and returns the final results. */
   private async setControls(results: RowResult[]): Promise<RowResult[]> {
-    const updates = results.flatMap(({ row, result }, at) => {
-      const { account, controls } = row;
-      const spendingLimits = this.setsOnlyControls ? account?.spendingLimits : undefined;
-      if (!account || result !== 'ok' || (controls ?? spendingLimits) === undefined) return [];
-      return { at, row, change: { account: account.name, ...controls, ...definedFields({ spendingLimits }) } };
-    });
+    const updates = results.flatMap(({ row, result }, at) =>
+      result === 'ok' ? this.controlChangesOf(row).map((change) => ({ at, row, change })) : [],
+    );
     if (updates.length === 0) return results;
     const outcomes = await this.client.updateAccounts(updates.map(({ change }) => change));
     for (const [i, { at, row }] of updates.entries()) {
@@ -117,6 +115,20 @@ export class RowSender implements RowSink {
       if (result !== 'ok') results[at] = { row, result, message, replayed };
     }
     return results;
+  }
+
+  private controlChangesOf({ account, controls: { lock, ...controls } = {} }: ImportRow): AccountChange[] {
+    if (!account) return [];
+    const { name, spendingLimits } = account;
+    const settings = { ...controls, ...(this.setsOnlyControls && definedFields({ spendingLimits })) };
+    const changes: AccountChange[] = Object.keys(settings).length > 0 ? [{ account: name, ...settings }] : [];
+    // A change locks the settings that it names, or all if it names none.
+    const named = {
+      freeze: { frozen: controls.frozen ?? 'none' },
+      limits: { spendingLimits: spendingLimits ?? 'default' },
+      all: {},
+    } as const;
+    return lock ? [...changes, { account: name, ...named[lock], locked: true }] : changes;
   }
 
   private async sendMessages(rows: readonly ImportRow[], transfers: readonly NamedTransfer[]): Promise<RowResult[]> {
@@ -164,7 +176,9 @@ export function rowBytes(row: ImportRow): number {
   // For a bank statement, the account names come from options and not from the row. The row's text would therefore
   // understate the size of its transfers.
   if (row.origin) return transfersOf(row).reduce((sum, transfer) => sum + transferBytes(transfer), 0);
-  return row.record.raw.length + ROW_OVERHEAD_BYTES + ZONE_BYTES * (row.account?.spendingLimits?.length ?? 0);
+  const bytes = row.record.raw.length + ROW_OVERHEAD_BYTES + ZONE_BYTES * (row.account?.spendingLimits?.length ?? 0);
+  // A lock takes a change of its own.
+  return row.controls?.lock ? 2 * bytes : bytes;
 }
 
 /** Splits rows into parts that each fit in one call. */
