@@ -24,7 +24,9 @@ export function looksLikeDate(text: string): boolean {
 
 /** Returns whether a cell is a date that exists, with the day or the month first. */
 export function isCalendarDate(text: string): boolean {
-  return looksLikeDate(text) && !/^\d{9,}$/.test(text) && EITHER_ORDER.some((format) => format.localTime(text) > 0);
+  return (
+    looksLikeDate(text) && !/^(?!\d{8}$)\d+$/.test(text) && EITHER_ORDER.some((format) => format.localTime(text) > 0)
+  );
 }
 
 interface Example {

@@ -21,10 +21,13 @@ export class ColumnShape {
   /** How many more steps from one row to the next fit a running balance than contradict it. */
   private balanceSteps = 0;
 
+  /** @param isNamedDate whether the column's title says that it has dates, which may then be in any format */
+  constructor(private readonly isNamedDate: boolean) {}
+
   learn(text: string, texts: FieldTexts, line: number): void {
     if (/^[-–—]*$/.test(text)) return;
     this.cells++;
-    if (isCalendarDate(text)) {
+    if (this.isNamedDate ? /\d/.test(text) : isCalendarDate(text)) {
       this.dates++;
       if (text !== texts.get('effective_time')) this.firstOtherDate ??= line;
     }
@@ -45,8 +48,10 @@ export class ColumnShape {
     const size = roughSizeOf(text);
     this.hasOnlyAmounts = size !== undefined;
     if (size === undefined) return;
-    this.hasFraction ||= /[.,]\d\d?\D*$/.test(text);
-    const payment = ['amount', 'debit', 'credit'].map((field) => roughSizeOf(texts.get(field))).find(Boolean) ?? 0n;
+    this.hasFraction ||= /[.,](?:\d\d|[1-9])\D*$/.test(text);
+    const sizes = ['amount', 'debit', 'credit'].flatMap((field) => roughSizeOf(texts.get(field)) ?? []);
+    const payment = sizes.find(Boolean) ?? sizes[0];
+    if (payment === undefined) return;
     if (size > 0n && (size < payment || payment === 0n) && this.feeLikeLines.length < 2) this.feeLikeLines.push(line);
     const { previous } = this;
     if (previous && payment > 0n && previous.payment > 0n) {

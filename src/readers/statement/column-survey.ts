@@ -95,7 +95,7 @@ export class ColumnSurvey {
         words: new Map(),
         isFreeText: false,
         numbers: [],
-        shape: new ColumnShape(),
+        shape: new ColumnShape(/\bdate\b|datum|fecha|timestamp/.test(foldText(title))),
       };
     });
   }

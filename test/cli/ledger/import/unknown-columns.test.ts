@@ -83,7 +83,7 @@ test.each([
   ],
   ['Date,Amount,X|2025-05-02,100.00,|2025-05-03,70.00,K', "--map 'direction=X' --direction 'K=in' --direction '=out'"],
   ['Date Posted,Amount|2025-05-02,-30.00', "--map 'effective_time=Date Posted'"],
-  ['Date Posted,Amount|2025-05-02,-30.00', '--set effective_time='],
+  ['Date Posted,Amount|2 May,-30.00', '--set effective_time='],
   ['Date,Amount,X|2025-05-02,-30.00,1.50', '--set fee='],
 ])('%s stops, and the suggested %s settles it', async (lines, advice) => {
   const [own, file] = [node.newName(), lines.replaceAll('|', '\n')];
@@ -99,5 +99,11 @@ test('columns that cannot change the result are listed as not used', async () =>
   expect(await node.bank(node.newName(), file)).toMatchObject({
     exitCode: 0,
     stderr: expect.stringContaining('columns: Date (effective_time), Due (not used), Amount (amount), Left (not used)'),
+  });
+});
+
+test('a column of numbers has neither dates nor amounts', async () => {
+  expect(await node.bank(node.newName(), 'No,Cheque,Booking Date,Amount\n17,18.0,2025-05-02,-30.00')).toMatchObject({
+    exitCode: 0,
   });
 });
