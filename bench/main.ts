@@ -26,6 +26,7 @@ import { measureProjection, type ProjectionFigures, projectionText } from './pro
 import { optimiseEarly } from '../src/platform/tuning/early-optimisation';
 import { largeStateText, measureLargeState } from './large-state';
 import { estimateLatencySeconds, LATENCY_LINES, measureLatency } from './latency';
+import { addAppOptions, measureApp } from './app/command';
 import { addOrdersOptions, measureOrders } from './orders/command';
 import { onStep, sayDuration, sayResult } from './progress';
 import { type ClusterRun, machine, type Report, reportText } from './report';
@@ -76,6 +77,7 @@ function parse(argv: readonly string[]): (signal: AbortSignal) => Promise<string
     .enablePositionalOptions()
     .exitOverride()
     .action(actionFor(suite));
+  addAppOptions(program.command('app')).action(actionFor(measureApp));
   addOrdersOptions(program.command('orders')).action(actionFor(measureOrders));
   addCommands(program, actionFor);
   addArchiveCommand(program, actionFor);

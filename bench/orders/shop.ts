@@ -2,7 +2,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { ClusterProcess } from '../../src/bench/cluster-process';
 import { valueOf } from '../../src/bench/metrics-text';
-import { LedgerClient } from '../../src/client';
+import { LedgerClient, type SendInput } from '../../src/client';
 
 /** postgres-order.sql has the same number. */
 export const SELLERS = 1_000;
@@ -10,7 +10,7 @@ export const TIMEOUT_MS = 1_800_000;
 const LEDGER = 'EUR';
 const ITEMS_PER_CALL = 5_000;
 /** A prime that spreads consecutive orders over the buyers. */
-const BUYER_STRIDE = 7_919;
+export const BUYER_STRIDE = 7_919;
 /** An election would spoil a round, and the load can keep a node from the processor for seconds. */
 const ELECTION_FLAGS = ['--election-timeout', '5s-10s'];
 /** The caller has no permission on `*`, so the node has to check every account of an order. */
@@ -39,6 +39,25 @@ export interface ShopOptions {
   readonly isLimited?: boolean;
   /** Replaces the `ledger-node` program. */
   readonly program?: string;
+  /** Further flags for every node. */
+  readonly flags?: readonly string[];
+}
+
+/** Returns order number `n`. */
+export function orderOf(n: number, buyers: number): SendInput {
+  const [buyer, seller] = [(n * BUYER_STRIDE) % buyers, n % SELLERS];
+  return {
+    id: `order-${n}`,
+    ledger: LEDGER,
+    labels: { order: String(n), seller: String(seller) },
+    amount: '49.90',
+    from: [{ account: `customers:${buyer}:bonus` }, { account: `customers:${buyer}:cash` }],
+    to: [
+      { account: `sellers:${seller}:payable`, share: '85%' },
+      { account: 'income:fees', share: '12%' },
+      { account: 'tax:payable', share: 'remaining' },
+    ],
+  };
 }
 
 export class Shop {
@@ -54,7 +73,7 @@ export class Shop {
 
   static async start(options: ShopOptions): Promise<Shop> {
     const { nodes, partitions, database, isSecure } = options;
-    const flags = ['--partitions', String(partitions), ...(nodes > 1 ? ELECTION_FLAGS : [])];
+    const flags = ['--partitions', String(partitions), ...(nodes > 1 ? ELECTION_FLAGS : []), ...(options.flags ?? [])];
     const cluster = await ClusterProcess.start({
       nodes,
       database,
@@ -85,22 +104,7 @@ export class Shop {
   /** Places the next order, and resolves to 1, the number of orders. */
   async order(pending = false): Promise<number> {
     const n = this.orders++;
-    const [buyer, seller] = [(n * BUYER_STRIDE) % this.options.buyers, n % SELLERS];
-    expectOk(
-      await this.client.send({
-        id: `order-${n}`,
-        ledger: LEDGER,
-        labels: { order: String(n), seller: String(seller) },
-        amount: '49.90',
-        from: [{ account: `customers:${buyer}:bonus` }, { account: `customers:${buyer}:cash` }],
-        to: [
-          { account: `sellers:${seller}:payable`, share: '85%' },
-          { account: 'income:fees', share: '12%' },
-          { account: 'tax:payable', share: 'remaining' },
-        ],
-        pending,
-      }),
-    );
+    expectOk(await this.client.send({ ...orderOf(n, this.options.buyers), pending }));
     this.newestAcknowledged = Math.max(this.newestAcknowledged, n);
     return 1;
   }

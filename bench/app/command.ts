@@ -1,0 +1,192 @@
+/** `./scripts/bench app`: the reads, orders and events of an application, beside a small service over PostgreSQL. */
+import { mkdtempSync, readFileSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type Command } from 'commander';
+import { Client } from 'pg';
+import { runClosedLoop } from '../../src/bench/load/closed-loop';
+import { parseInteger, parseSeconds } from '../arguments';
+import { startServerProcess } from '../ceilings/server-process';
+import { findProgram } from '../comparison/command';
+import { type Rounds, median, medianRatio, runAlternating } from '../load/alternating-runs';
+import { type Load, type Rate } from '../load/load';
+import { figure, markdownTable } from '../orders/markdown-table';
+import { BUYER_STRIDE, SELLERS, Shop } from '../orders/shop';
+import { startPostgres } from '../peers/postgres';
+import { onStep, sayResult } from '../progress';
+import { machine, machineText } from '../report';
+import { allEvents, walletEvents, webhookRate, whileWatching } from './event-loads';
+import { type Application, type Sizes, ledgerApplication, loadOf, peerApplication } from './requests';
+
+const TRANSFERS_PER_ORDER = 3;
+const CLIENT_IN_FLIGHT = 256;
+const MAX_WARM_UP_SECONDS = 3;
+/** Every order updates the same two rows, whose old versions pile up within a transaction. */
+const PEER_ORDERS_PER_COMMIT = 50;
+const COMPARISONS = [
+  ['newest 20 transfers', 'newest', 16],
+  ['search by label', 'search', 16],
+  ['orders', 'order', 64],
+  ['ten reads per order', 'mix', 64],
+] as const;
+
+type AppFlags = Record<'nodes' | 'partitions' | 'transfers' | 'buyers' | 'watchers' | 'rounds' | 'seconds', string>;
+type AppOptions = Rounds & Sizes & Record<'nodes' | 'partitions' | 'watchers', number>;
+
+export function addAppOptions(command: Command): Command {
+  return command
+    .description('history, orders and events of an application over HTTP, beside a small service over PostgreSQL')
+    .option('--nodes <n>', 'nodes, which share one Postgres server', '3')
+    .option('--partitions <n>', 'partitions of the ledger', '1')
+    .option('--transfers <n>', 'transfers in the history before the first round', '1000000')
+    .option('--buyers <n>', 'buyers, with two accounts each', '5000')
+    .option('--watchers <n>', 'event streams, each for one wallet', '1000')
+    .option('--rounds <n>', 'rounds, after the warm-up', '3')
+    .option('--seconds <n>', 'seconds per load and round', '10');
+}
+
+export async function measureApp(flags: AppFlags, signal: AbortSignal): Promise<string> {
+  const buyers = parseInteger('--buyers', flags.buyers, 10, 1_000_000);
+  const transfers = parseInteger('--transfers', flags.transfers, TRANSFERS_PER_ORDER * buyers, 100_000_000);
+  const options = {
+    buyers,
+    orders: Math.ceil(transfers / TRANSFERS_PER_ORDER),
+    nodes: parseInteger('--nodes', flags.nodes, 1, 9),
+    partitions: parseInteger('--partitions', flags.partitions, 1, 64),
+    watchers: parseInteger('--watchers', flags.watchers, 1, 1_900),
+    rounds: parseInteger('--rounds', flags.rounds, 1, 100),
+    seconds: parseSeconds('--seconds', flags.seconds),
+    signal,
+  };
+  const { rounds, seconds, nodes, partitions } = options;
+  const table = await new AppRun(options).measure();
+  const setting = `Nodes: ${nodes}; partitions: ${partitions}; ${figure(transfers)} transfers; ${machineText(machine())}.`;
+  return `${table}\n\nMedians of ${rounds} alternating rounds of ${seconds} s. ${setting}`;
+}
+
+class AppRun {
+  private readonly cleanUps: (() => unknown)[] = [];
+  private readonly rows: string[][] = [];
+
+  constructor(private readonly options: AppOptions) {}
+
+  async measure(): Promise<string> {
+    const { options } = this;
+    try {
+      const peer = await this.startPeer();
+      const { shop, firstCursor } = await this.startShop();
+      const ledger = ledgerApplication(shop, options);
+      for (const [title, kind, connections] of COMPARISONS) {
+        const loads = [ledger, peer].map((application) => loadOf(application, kind, connections, options.signal));
+        await this.compare(`${title}, ${connections} connections`, 'the service over PostgreSQL', loads);
+      }
+      await this.measureEvents(shop, ledger, firstCursor);
+      return markdownTable(['load', 'per second', 'compared with', 'per second', 'ratio'], this.rows);
+    } finally {
+      for (const cleanUp of this.cleanUps.reverse()) await cleanUp();
+    }
+  }
+
+  private async measureEvents(shop: Shop, ledger: Application, firstCursor: string): Promise<void> {
+    const { watchers, rounds, seconds, signal } = this.options;
+    const orders = loadOf(ledger, 'order', 64, signal);
+    const clientOrders: Load = async (duration) => {
+      const startedAt = performance.now();
+      const { items } = await runClosedLoop({
+        inFlight: CLIENT_IN_FLIGHT,
+        seconds: duration,
+        signal,
+        call: () => shop.order(),
+      });
+      if (!signal.aborted) await shop.untilProjected();
+      return { perSecond: (1_000 * items) / (performance.now() - startedAt) };
+    };
+    await this.compare('newest 20 events of a wallet', 'its newest 20 transfers', [
+      walletEvents(shop, signal),
+      loadOf(ledger, 'newest', 16, signal),
+    ]);
+    await this.compare(`orders with ${figure(watchers)} watched accounts`, 'none', [
+      whileWatching(shop, watchers, orders),
+      orders,
+    ]);
+    const highest = await this.compare('one reader of all events', 'orders through the client', [
+      allEvents(shop, firstCursor, signal),
+      clientOrders,
+    ]);
+    onStep('a webhook');
+    const delivered = await webhookRate(shop, highest / 2, rounds * seconds, signal);
+    this.addRow('webhook to a receiver that takes 50 ms', [delivered], 'orders at half of that rate', [
+      { perSecond: highest / 2 },
+    ]);
+  }
+
+  /** Adds a row for two loads, and resolves to the rate of the second. */
+  private async compare(title: string, baseTitle: string, loads: readonly Load[]): Promise<number> {
+    onStep(title);
+    for (const load of loads) await load(Math.min(this.options.seconds, MAX_WARM_UP_SECONDS));
+    const [rates = [], base = []] = await runAlternating(loads, this.options);
+    this.options.signal.throwIfAborted();
+    this.addRow(title, rates, baseTitle, base);
+    return median(base, 'perSecond');
+  }
+
+  private addRow(title: string, rates: readonly Rate[], baseTitle: string, base: readonly Rate[]): void {
+    const [own, other] = [figure(median(rates, 'perSecond')), figure(median(base, 'perSecond'))];
+    this.rows.push([title, own, baseTitle, other, figure(medianRatio(rates, base), 2)]);
+    sayResult(`${title}: ${own} against ${other} per second`);
+  }
+
+  /** Resolves to the URL of a new server. */
+  private async startDatabase(statements: readonly string[]): Promise<string> {
+    const folder = mkdtempSync(join(tmpdir(), 'ledger-app-'));
+    this.cleanUps.push(() => rm(folder, { recursive: true, force: true, maxRetries: 3 }));
+    const server = await startPostgres(
+      { folder, command: findProgram('postgres'), signal: this.options.signal },
+      statements,
+    );
+    this.cleanUps.push(() => server.close());
+    return server.url;
+  }
+
+  private async startPeer(): Promise<Application> {
+    const { buyers, orders } = this.options;
+    onStep("writing the peer's history");
+    const url = await this.startDatabase([
+      readFileSync(join(__dirname, '../peers/postgres-order.sql'), 'utf8').replaceAll(':buyers', String(buyers)),
+      `do $$ begin for n in 0..${orders - 1} loop
+         perform place_order((n::bigint * ${BUYER_STRIDE} % ${buyers})::int, n % ${SELLERS}, 49.90);
+         if n % ${PEER_ORDERS_PER_COMMIT} = 0 then commit; end if;
+       end loop; end $$`,
+      'vacuum analyze',
+    ]);
+    const service = await startServerProcess(join(__dirname, '../peers/postgres-service.ts'), [url]);
+    this.cleanUps.push(() => service.stop());
+    return peerApplication(service.address, this.options);
+  }
+
+  private async startShop(): Promise<{ shop: Shop; firstCursor: string }> {
+    const { orders, signal } = this.options;
+    onStep("writing the ledger's history");
+    const database = await this.startDatabase([]);
+    const shop = await Shop.start({
+      ...this.options,
+      database,
+      isSecure: false,
+      flags: ['--webhook-allow', '127.0.0.1'],
+    });
+    this.cleanUps.push(() => shop.close());
+    const { nextCursor: firstCursor } = await shop.client.events.list({ after: 'latest' });
+    const placeOrders = async (): Promise<void> => {
+      while (shop.orders < orders && !signal.aborted) await shop.order();
+    };
+    await Promise.all(Array.from({ length: CLIENT_IN_FLIGHT }, placeOrders));
+    signal.throwIfAborted();
+    await shop.untilProjected();
+    // The peer's tables were vacuumed too.
+    const client = new Client(database);
+    await client.connect();
+    await client.query('vacuum analyze').finally(() => client.end());
+    return { shop, firstCursor };
+  }
+}

@@ -1,0 +1,86 @@
+/** The HTTP requests of a wallet application, to the ledger and to its peer. */
+import { runClosedLoop } from '../../src/bench/load/closed-loop';
+import { HttpClient } from '../load/http-calls';
+import { type Call, type Load } from '../load/load';
+import { BUYER_STRIDE, SELLERS, type Shop, orderOf } from '../orders/shop';
+
+const READS_PER_ORDER = 10;
+
+export interface Sizes {
+  readonly buyers: number;
+  /** The number of orders in the history, which is at least the number of buyers. */
+  readonly orders: number;
+}
+
+export interface Application extends Record<'newest' | 'search' | 'order', Call> {
+  readonly http: HttpClient;
+  /** Resolves when the history has all orders, so that a projection gains nothing by falling behind. */
+  readonly settle?: () => Promise<void>;
+}
+
+export function ledgerApplication(shop: Shop, sizes: Sizes): Application {
+  const http = new HttpClient(shop.cluster.node(0).addresses.http);
+  return {
+    http,
+    newest: (n) => list(http, `/api/v1/transfers?account=${walletOf(n, sizes)}&newest_first=true&page_size=20`),
+    search: (n) => list(http, `/api/v1/transfers?label=order=${oldOrder(n, sizes)}`),
+    async order() {
+      const { id, labels, ...send } = orderOf(shop.orders++, sizes.buyers);
+      await http.send('POST', '/api/v1/transactions', { id, labels, send });
+      return 1;
+    },
+    settle: () => shop.untilProjected(),
+  };
+}
+
+export function peerApplication(address: string, sizes: Sizes): Application {
+  const http = new HttpClient(address);
+  return {
+    http,
+    newest: (n) => list(http, `/transfers?account=${walletOf(n, sizes)}`),
+    search: (n) => list(http, `/transfers?order=${oldOrder(n, sizes)}`),
+    async order(n) {
+      await http.send('POST', '/orders', {
+        buyer: (n * BUYER_STRIDE) % sizes.buyers,
+        seller: n % SELLERS,
+        amount: '49.90',
+      });
+      return 1;
+    },
+  };
+}
+
+export type RequestKind = 'newest' | 'search' | 'order' | 'mix';
+
+export function loadOf(application: Application, kind: RequestKind, inFlight: number, signal: AbortSignal): Load {
+  const { newest, search, order } = application;
+  const mix: Call = (n) => (n % (READS_PER_ORDER + 1) === 0 ? order : n % 2 === 0 ? newest : search)(n);
+  return async (seconds) => {
+    const startedAt = performance.now();
+    const { items } = await runClosedLoop({
+      inFlight,
+      seconds,
+      signal,
+      call: kind === 'mix' ? mix : application[kind],
+    });
+    if (!signal.aborted && (kind === 'order' || kind === 'mix')) await application.settle?.();
+    // A server may close an idle connection just as the next round uses it.
+    application.http.disconnect();
+    return { perSecond: (1_000 * items) / (performance.now() - startedAt) };
+  };
+}
+
+export function walletOf(n: number, { buyers }: Pick<Sizes, 'buyers'>): string {
+  return `customers:${(n * BUYER_STRIDE) % buyers}:cash`;
+}
+
+/** The ledger's orders are numbered from 0, and the peer's from 1. */
+function oldOrder(n: number, { orders }: Sizes): number {
+  return 1 + ((n * BUYER_STRIDE) % (orders - 1));
+}
+
+async function list(http: HttpClient, path: string): Promise<number> {
+  const { transfers } = (await http.send('GET', path)) as { transfers: unknown[] };
+  if (transfers.length === 0) throw new Error(`${path} should have found transfers.`);
+  return 1;
+}
