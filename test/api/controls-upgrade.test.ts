@@ -62,3 +62,21 @@ test('the same client sends controls as soon as the rules have switched', async 
   const { balances } = await client.transfer({ ...PAYMENT, returnBalances: true });
   expect(balances?.map(({ posted }) => posted)).toEqual(['-2.00', '2.00']);
 });
+
+test('the fields of rules version 6 wait for that version', async () => {
+  const calls = [
+    () => client.reverseTransaction('old', { share: '50%' }),
+    () => client.reverseTransaction('old', { amount: '0.10', divide: 'in_order' }),
+    () => client.updateAccounts([{ account: 'a', locked: true }]),
+  ];
+  for (const call of calls) await expect(call()).rejects.toMatchObject({ reason: 'RULES_TOO_OLD' });
+  port.switchRules(6);
+  for (const call of calls) await call();
+});
+
+test('a forced post that names both accounts needs no hold', async () => {
+  expect(await client.post('unknown', { ...PAYMENT, force: true })).toMatchObject({ result: 'ok' });
+  const body = JSON.stringify({ id: 'clearing', from: 'a', to: 'b', amount: '1', force: true });
+  const response = await fetch(`${http.url}/api/v1/transfers/unknown/post`, { method: 'POST', body });
+  expect(await response.json()).toMatchObject({ amount_moved: '1.00' });
+});

@@ -63,6 +63,8 @@ test('the views show freezes, spending limits, overdrafts and forced transfers',
     expect((await rowsOf(`SELECT id FROM ledger.${from} AND force ORDER BY id`)).flat()).toEqual([
       'chargeback',
       'late ae',
+      'offline ae',
+      'second ae',
       'tip ae',
     ]);
 });

@@ -2,6 +2,7 @@ import { NodeError } from '../../src/errors/node-error';
 import { DEFAULT_LIMITS } from '../../src/group/limits';
 import { formatId } from '../../src/ledger/commands/identifiers';
 import { burnsId, ResultCode, resultName } from '../../src/ledger/commands/result-codes';
+import { RULES_6 } from '../../src/ledger/commands/rules-6';
 import { fullAccess } from '../../src/security/access';
 import { ANONYMOUS } from '../../src/security/caller';
 import type { CallContext } from '../../src/service/call-context';
@@ -36,8 +37,9 @@ const UNDECIDED: readonly string[] = [ResultCode.TRANSFER_UNDER_WAY, ResultCode.
 
 interface FlowRequest {
   readonly id: string;
-  /** Minor units; undefined for a refund of everything that is left. */
+  /** Minor units; undefined for a refund of a share, or of everything that is left. */
   readonly amount: bigint | undefined;
+  readonly isShare?: boolean;
   /** The send that this request refunds. */
   readonly refunds?: Sale;
   readonly call: (services: FlowServices, context: CallContext) => Promise<FlowResult>;
@@ -56,6 +58,8 @@ interface Sale {
 export class RefundClient {
   private readonly requests: FlowRequest[] = [];
   private readonly sales = new Map<string, Sale>();
+  /** The newest rules that a node has been seen to use. */
+  private rulesVersion = 0;
 
   constructor(
     private readonly world: CrossTransferClientWorld,
@@ -112,9 +116,15 @@ export class RefundClient {
   private newRefund(sale: Sale, amount: bigint | undefined): FlowRequest {
     const id = `flow-${this.requests.length}`;
     const fields = { ...DEFAULTS, id, transaction: sale.id, keep_rest: false };
-    const request = amount === undefined ? fields : { ...fields, amount: decimalOf(amount) };
+    const usesRules6 = amount !== undefined && this.rulesVersion >= RULES_6;
+    const isShare = usesRules6 && this.random.chance(0.25);
+    const request = {
+      ...fields,
+      ...(amount !== undefined && (isShare ? { share: `${amount}%` } : { amount: decimalOf(amount) })),
+      ...(usesRules6 && this.random.chance(0.3) && { divide: 'in_order' }),
+    };
     const call: FlowRequest['call'] = (services, context) => followUp(services, 'reverse', request, context);
-    return this.add({ id, amount, refunds: sale, call });
+    return this.add({ id, amount: isShare ? undefined : amount, isShare, refunds: sale, call });
   }
 
   private add(request: FlowRequest): FlowRequest {
@@ -129,6 +139,7 @@ export class RefundClient {
       const isRetry = request.answer !== undefined;
       const node = this.pick(nodes.filter(({ duty }) => duty !== 'spare'));
       const attempt = await requests.attempt(node, workMs + 50, ({ service: { ledger } }) => {
+        this.rulesVersion = Math.max(this.rulesVersion, ledger.reader.rulesVersion());
         const transfers = new TransferWrites(ledger, DEFAULT_LIMITS, new RefusalQuota());
         return request.call({ ledger, transfers }, contextOf(workMs)).catch(throwAsNodeError);
       });
@@ -166,7 +177,7 @@ export class RefundClient {
       left.set(original, sale ? left.get(original)! - amountMoved : amountMoved);
       if (left.get(original)! < 0n) violated('refunds', `${id} gave back more than ${original} had left`);
     }
-    if (sale) sale.isCleared ||= amount === undefined;
+    if (sale) sale.isCleared ||= amount === undefined && !request.isShare;
     else this.sales.set(id, { id, left, isCleared: false });
   }
 
@@ -182,6 +193,8 @@ function contextOf(workMs: number): CallContext {
 }
 
 function throwAsNodeError(error: unknown): never {
+  // This node has not applied the switch of the rules yet.
+  if (error instanceof ApiError && error.reason === 'RULES_TOO_OLD') throw new NodeError('NOT_READY', error.message);
   throw error instanceof ApiError && error.reason === 'OUTCOME_UNKNOWN'
     ? new NodeError(error.reason, error.message)
     : error;

@@ -37,9 +37,10 @@ export class CardWallet {
     return this.client.hold({ id, amount, timeoutMs: AUTHORIZATION_MS, ...between(wallet(customer), SCHEME) });
   }
 
-  /** The amount may include a tip, and the authorization may have expired. */
-  clear({ id, authorization, amount }) {
-    return this.client.post(authorization, { id, amount, force: true, returnBalances });
+  /** The amount may include a tip, and the authorization may have ended or not have arrived yet. */
+  clear({ id, customer, authorization, amount }) {
+    const accounts = between(wallet(customer), SCHEME);
+    return this.client.post(authorization, { id, amount, ...accounts, force: true, returnBalances });
   }
 
   /** The terminal has not asked for an authorization, so the wallet may become overdrawn. */

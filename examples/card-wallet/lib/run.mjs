@@ -42,7 +42,7 @@ async function payByCard(programme, step) {
   await step('Open authorizations', () => programme.openAuthorizations({ customer }), {
     describe: ({ transfers }) => transfers.map(({ id, hold }) => `${id} holds ${hold.amount}`),
   });
-  const withTip = { id: 'clearing-1', authorization: 'auth-1', amount: '55.00' };
+  const withTip = { id: 'clearing-1', customer, authorization: 'auth-1', amount: '55.00' };
   await step('The restaurant clears 55.00, with a tip', () => programme.clear(withTip), { losesLeader: true });
   await step('Left to spend today', () => programme.limits({ customer }), {
     describe: (limits) => limits.map(({ amountLeft, amount }) => `${amountLeft} of ${amount}`),

@@ -74,7 +74,7 @@ test.each([
   [['acc'], ['account']],
   [
     ['account', ''],
-    ['close', 'freeze', 'get', 'label', 'limits', 'list', 'open', 'reopen', 'unfreeze'],
+    ['close', 'freeze', 'get', 'label', 'limits', 'list', 'lock', 'open', 'reopen', 'unfreeze', 'unlock'],
   ],
   [
     ['--addr', 'account', 'mem'],

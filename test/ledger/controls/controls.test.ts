@@ -141,6 +141,20 @@ describe('a spending limit', () => {
     ]);
   });
 
+  test('counts a transaction that voids its own hold before it pays', () => {
+    ledger.do(
+      limit('card', { count: 1 }),
+      ...linked('t', hold('h', '1'), voids({ id: 'v', to: 'h' }), spend('a', '1')),
+    );
+    expect(ledger.results(spend('b', '1'))).toEqual([EXCEEDED]);
+  });
+
+  test('keeps its usage under another name of its time zone', () => {
+    const inZone = (name: string) => limit('card', { amount: '10', zone: timeZoneOf(name, ledger.time / 1000)! });
+    ledger.do(inZone('Europe/Berlin'), spend('a', '10'), inZone('Europe/Oslo'));
+    expect(ledger.results(spend('b', '1'))).toEqual([EXCEEDED]);
+  });
+
   test('of a chart applies to packed rows, and to the transfer that opens an account', () => {
     const entry = {
       pattern: '*',

@@ -1,5 +1,7 @@
+import { TransferKind } from '../../../src/proto/ledger-v1';
 import { newPartitions } from './race';
 import { FIRST_TIME } from './race-plan';
+import { Till } from './till';
 import { World } from './world';
 
 test.each([1, 4])('a full refund includes a capture that overtakes it, with %i partitions', async (partitions) => {
@@ -30,4 +32,30 @@ test.each([1, 4])('a full refund includes a capture that overtakes it, with %i p
   expect(first.result).toMatchObject({ result: 'ok', replayed: false });
   expect(again.result).toMatchObject({ result: 'ok', replayed: true });
   expect(balance).toMatchObject({ posted: '0', credits_posted: '60', debits_pending: '40' });
+});
+
+describe.each([1, 4])('with %i partitions, a full refund includes', (partitions) => {
+  const step = (id: string, kind: TransferKind, fields: object) => ({ id, kind, pending_id: 'hold', ...fields });
+  const part = (id: string, fields: object) => step(id, TransferKind.POST, { amount: '30', ...fields });
+
+  test.each([
+    [
+      'a capture after which the hold is topped up',
+      true,
+      [part('second', { keep_rest: true }), step('top-up', TransferKind.ADJUST, { amount: '70' })],
+    ],
+    ['a forced capture after the end of the hold', false, [part('second', { force: true })]],
+  ])('%s', async (_, keep_rest, transfers) => {
+    const till = await Till.open({ partitions });
+    await till.openAccounts([...'ab']);
+    const hold = { id: 'hold', group: 'order', debit_account: 'a', credit_account: 'b', amount: '100' };
+    await till.call('CreateTransfers', { transfers: [{ ...hold, kind: TransferKind.PENDING }] });
+    await till.call('CreateTransfers', { transfers: [part('first', { keep_rest })] });
+    jest.spyOn(till.world.ledger, 'submit').mockImplementationOnce(async (...write) => {
+      await till.world.attempts({ method: 'CreateTransfers', request: { transfers } }, 1);
+      return till.world.ledger.submit(...write);
+    });
+    await till.call('ReverseTransaction', { id: 'refund', transaction: 'order' });
+    expect(await till.balances([...'ab'], 'credits_posted')).toEqual([60, 60]);
+  });
 });

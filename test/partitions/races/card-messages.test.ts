@@ -1,0 +1,61 @@
+/** A card scheme repeats its messages and delivers them in any order. The card pays each clearing exactly once. */
+import { TransferKind } from '../../../src/proto/ledger-v1';
+import { SeededRandom } from '../../support/seeded-random';
+import { type Call } from '../../support/service-calls';
+import { testSeed } from '../../support/test-seed';
+import { testSize } from '../../support/test-size';
+import { Till } from './till';
+
+const SEED = testSeed('LEDGER_SEED');
+
+/** Returns the messages about one purchase, and what else may happen meanwhile. */
+function messagesOf(random: SeededRandom, card: string, clearings: readonly number[]): Call[] {
+  const pending_id = `${card} authorization`;
+  const message = (name: string, fields: object): Call => ({
+    method: 'CreateTransfers',
+    request: { transfers: [{ id: `${card} ${name}`, debit_account: card, credit_account: 'scheme', ...fields }] },
+  });
+  const optional = [
+    message('increase', { kind: TransferKind.ADJUST, pending_id, amount: '70' }),
+    message('partial reversal', { kind: TransferKind.VOID, pending_id, amount: '10', keep_rest: true }),
+    message('reversal', { kind: TransferKind.VOID, pending_id }),
+    { method: 'UpdateAccounts', request: { accounts: [{ account: card, frozen: 'all' }] } },
+    { method: 'AdvanceClock', request: { micros: 120_000_000 } },
+    { method: 'ExpireHolds', request: { micros: 120_000_000 } },
+  ];
+  const clearing = { kind: TransferKind.POST, pending_id, force: true };
+  return [
+    message('authorization', { kind: TransferKind.PENDING, amount: '40', timeout_ms: 60_000 }),
+    ...clearings.map((n, i) =>
+      message(`clearing ${i}`, { ...clearing, amount: `${n}`, keep_rest: random.chance(0.4) }),
+    ),
+    ...optional.filter(() => random.chance(0.4)),
+  ];
+}
+
+test.each([1, 4])(
+  `with %i partitions (repeat with LEDGER_SEED=${SEED})`,
+  async (partitions) => {
+    const [till, random] = [await Till.open({ partitions }), new SeededRandom(SEED + partitions)];
+    await till.openAccounts(['scheme']);
+    let total = 0;
+    for (let i = 0; i < testSize(200, 2_000) / partitions; i++) {
+      const card = `card${i}`;
+      await till.openAccounts([card], { no_min_balance: false, min_balance: `-${30 + random.below(100)}` });
+      const clearings = Array.from({ length: 1 + random.below(3) }, () => 1 + random.below(50));
+      const messages = messagesOf(random, card, clearings);
+      if (random.chance(0.5)) await till.call(messages[0]!.method, messages[0]!.request);
+      for (const left = [...messages, ...messages]; left.length > 0;) {
+        const { method, request } = left.splice(random.below(left.length), 1)[0]!;
+        const { results } = await till.call(method, request);
+        if (request.transfers?.[0].force) expect([request, results[0].result.result]).toEqual([request, 'ok']);
+      }
+      const cleared = clearings.reduce((a, b) => a + b);
+      expect(await till.balances([card, 'scheme'])).toEqual([-cleared, (total += cleared)]);
+    }
+    await till.call('ExpireHolds', { micros: 120_000_000 });
+    expect(await till.balances(['scheme'], 'credits_pending')).toEqual([0]);
+    for (const { leader } of till.world.partitions) leader.state.assertInvariants();
+  },
+  300_000,
+);
