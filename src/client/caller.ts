@@ -51,6 +51,8 @@ export type Target = 'leader' | 'follower';
 export interface CallLimits {
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;
+  /** Overrides the client's per-attempt timeout, for a call that is known to be slow. */
+  readonly attemptTimeoutMs?: number | undefined;
 }
 
 export interface CallPlan extends CallLimits {
@@ -60,8 +62,6 @@ export interface CallPlan extends CallLimits {
    * may have been applied.
    */
   readonly kind: 'read' | 'idempotent' | 'once';
-  /** Overrides the client's per-attempt timeout, for a call that is known to be slow. */
-  readonly attemptTimeoutMs?: number;
 }
 
 interface CallerOptions {
@@ -84,6 +84,13 @@ interface FailedAttempt {
 
 /** Minimum remaining time for starting an attempt. With less, the attempt could not succeed. */
 const MIN_ATTEMPT_MS = 2;
+/** The errors of an attempt that may only have needed more time. */
+const TIMEOUT_REASONS: ReadonlySet<string> = new Set([
+  ClientReason.DEADLINE,
+  CATCHING_UP_REASON,
+  'NO_ANSWER',
+  'OUTCOME_UNKNOWN',
+]);
 
 interface WriteOutcome {
   readonly result: string;
@@ -191,7 +198,7 @@ export class Caller {
       const hasStarted = outcome.result === IN_PROGRESS_RESULT;
       try {
         await unlessAborted(sleep(timers, MIN_BACKOFF_MS), signal);
-        const next = await write({ timeoutMs: deadline - now(), signal });
+        const next = await write({ timeoutMs: deadline - now(), signal, attemptTimeoutMs: 2 * attemptTimeoutMs });
         if (!hasStarted || next.result !== UNAVAILABLE_RESULT) outcome = next;
       } catch (error) {
         throw hasStarted && error instanceof LedgerError ? unknownOutcome(error) : error;
@@ -274,8 +281,10 @@ export class Caller {
     let errorToReport: LedgerError | undefined;
     // The addresses of the servers that cannot answer this call.
     const excludedAddresses = new Set<string>();
-    // How often each server's projection has run out of time. Such a server will soon be able to answer.
-    const projectionTimeouts = new Map<string, number>();
+    // How often each server has run out of time.
+    const timeouts = new Map<string, number>();
+    // A server whose projection is catching up will soon be able to answer.
+    let isAnyCatchingUp = false;
     let hasTriedNewToken = false;
     for (let tries = 0; ; tries++) {
       let failedAttempt = tries === 0 ? first : undefined;
@@ -286,7 +295,7 @@ export class Caller {
         // early.
         if (remainingMs < MIN_ATTEMPT_MS) throw timeoutError(timeoutMs, outcome.isUnknown, errorToReport);
         const server = this.serverFor(plan, tries, excludedAddresses);
-        const attemptMs = this.attemptMs(plan, remainingMs, projectionTimeouts.get(server.address));
+        const attemptMs = this.attemptMs(plan, remainingMs, timeouts.get(server.address));
         try {
           const answer = await unlessAborted(this.tryOnce(plan, server, attemptMs, attempt), signal);
           directory.answered(server);
@@ -306,14 +315,15 @@ export class Caller {
       }
       if (retryStrategyOf(lastError) === 'none' || (plan.kind === 'once' && outcome.isUnknown)) throw lastError;
       if (shouldReportDiskFull(lastError, deadline - now(), timeoutMs)) throw lastError;
-      if (lastError.reason === CATCHING_UP_REASON)
-        projectionTimeouts.set(connection.address, (projectionTimeouts.get(connection.address) ?? 0) + 1);
+      isAnyCatchingUp ||= lastError.reason === CATCHING_UP_REASON;
+      if (TIMEOUT_REASONS.has(lastError.reason))
+        timeouts.set(connection.address, (timeouts.get(connection.address) ?? 0) + 1);
       if (SERVER_SPECIFIC_REASONS.has(lastError.reason)) {
         const isNewlyExcluded = !excludedAddresses.has(connection.address);
         excludedAddresses.add(connection.address);
         const haveTriedAllServers = !isNewlyExcluded || excludedAddresses.size >= directory.connections().length;
         // Every server has been tried, and none can answer.
-        if (haveTriedAllServers && projectionTimeouts.size === 0) throw lastError;
+        if (haveTriedAllServers && !isAnyCatchingUp) throw lastError;
         if (isNewlyExcluded) continue;
       }
       await unlessAborted(this.prepareRetry(connection, lastError, tries, deadline - now()), signal);
@@ -340,12 +350,12 @@ export class Caller {
   /**
    * Returns the timeout of one attempt. A call that can be retried gets a short timeout per attempt, so that it can
    * move on to another server. Any other call gets all the remaining time.
-   * @param projectionTimeouts how often this server's projection has run out of time. Each time doubles the timeout,
-   * because a retry starts the query again, and a slow query would otherwise never finish
+   * @param timeouts how often this server has run out of time. Each time doubles the timeout, because a retry starts
+   * again, so a slow query or a request between distant nodes would otherwise never finish
    */
-  private attemptMs(plan: CallPlan, remainingMs: number, projectionTimeouts = 0): number {
+  private attemptMs(plan: CallPlan, remainingMs: number, timeouts = 0): number {
     const { kind, attemptTimeoutMs = this.options.attemptTimeoutMs } = plan;
-    return kind === 'once' ? remainingMs : Math.min(remainingMs, attemptTimeoutMs * 2 ** projectionTimeouts);
+    return kind === 'once' ? remainingMs : Math.min(remainingMs, attemptTimeoutMs * 2 ** timeouts);
   }
 
   private serverFor({ target }: CallPlan, tries: number, excludedAddresses: ReadonlySet<string>): ServerConnection {

@@ -351,11 +351,15 @@ export class LedgerCalls {
   }
 
   private batchedWrite<Response>(
-    { signal, timeoutMs }: CallLimits,
+    { signal, timeoutMs, attemptTimeoutMs }: CallLimits,
     method: Method<Response>,
     request: Buffer,
   ): Promise<Response> {
-    return this.caller.batched({ target: 'leader', kind: 'idempotent', timeoutMs, signal }, method, request);
+    return this.caller.batched(
+      { target: 'leader', kind: 'idempotent', timeoutMs, attemptTimeoutMs, signal },
+      method,
+      request,
+    );
   }
 
   private consistency(options: ReadOptions): OutgoingConsistency {

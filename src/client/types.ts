@@ -31,8 +31,8 @@ export interface ClientOptions extends CredentialOptions {
   /** Milliseconds until a call gives up, retries included. Default 10,000. */
   readonly timeoutMs?: number;
   /**
-   * Milliseconds after which an unanswered read goes to another server. Default 2,500. A server that was too slow for a
-   * history query gets twice as long when it is asked again.
+   * Milliseconds after which an unanswered read goes to another server. Default 2,500. A server that was too slow
+   * gets twice as long when it is asked again.
    */
   readonly attemptTimeoutMs?: number;
   /** Milliseconds between updates of the list of servers. Default 5,000. */

@@ -59,6 +59,13 @@ describe('a call that times out', () => {
   });
 });
 
+test('a write that outlasts an attempt, as it may between distant nodes, gets more time', async () => {
+  const plan = { target: 'leader', kind: 'idempotent', timeoutMs: 5_000, attemptTimeoutMs: 100 } as const;
+  expect(await caller.call(plan, async (_, timeoutMs) => (timeoutMs > 150 ? timeoutMs : unanswered(timeoutMs)))).toBe(
+    200,
+  );
+});
+
 test('a history query that outlasts an attempt gets twice as long on each server that is asked again', async () => {
   const timeoutsByServer = new Map<string, number[]>();
   const plan = { target: 'follower', kind: 'read', timeoutMs: 1_500, attemptTimeoutMs: 100 } as const;
