@@ -45,7 +45,9 @@ export class LastingFaults {
   constructor(private readonly sim: Simulation) {
     this.random = sim.random('lasting faults');
     this.nodes = sim.nodes.slice(0, sim.options.nodes);
-    this.roundTripMs = this.pick([0, this.random.below(MAX_ROUND_TRIP_MS), MAX_ROUND_TRIP_MS]);
+    // Reading partitions on other nodes about doubles the round trips of a request; see docs/deployment.md.
+    const longestMs = sim.options.spread ? MAX_ROUND_TRIP_MS / 2 : MAX_ROUND_TRIP_MS;
+    this.roundTripMs = this.pick([0, this.random.below(longestMs), longestMs]);
   }
 
   async run(): Promise<RunReport> {
