@@ -58,6 +58,8 @@ export class DiskFaults extends FaultInjector {
       damage.isHurtEverywhere = true;
       this.report('all', blocksOf === rowBlocks ? 'rows damaged on all replicas' : 'log damaged on all replicas');
     }
+    // The replicas must then repair each other before any of them has opened its log.
+    if (damage.isHurtEverywhere && this.random.chance(0.5)) for (const node of nodes) node.losePower(this.random);
   }
 
   /** Stops a machine and corrupts its last log write, so that no later durable entry reveals the corruption. */

@@ -189,7 +189,7 @@ export class FaultPlan extends FaultInjector {
       upgrade: [2, () => orders.upgrade()],
       rot: [2, () => disks.rot()],
       'rot-at-the-end': [2, () => disks.rotAtTheEnd()],
-      'rot-everywhere': [3, () => disks.rotEverywhere()],
+      'rot-everywhere': [8, () => disks.rotEverywhere()],
       'misdirected-write': [2, () => disks.misdirect()],
       ambush: [10, () => ambushes.lay()],
       away: [1, () => ambushes.stayAway()],
