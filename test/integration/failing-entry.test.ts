@@ -38,9 +38,10 @@ async function breakCluster(cluster: ClusterProcess, partitions: number): Promis
     await client.transfers(payments);
     const debitAccount = ACCOUNTS.find((name) => partitionOfKey(name, partitions) > 0) ?? 'a';
     const fatal = { debitAccount, creditAccount: 'bank', amount: '1', metadata: Buffer.from('fails-when-applied') };
-    const outcome = client.transfer(fatal);
-    const closed = untilAllFail(cluster).finally(() => client.close());
-    [entry] = await Promise.all([closed, expect(outcome).rejects.toThrow()]);
+    const outcome = Promise.allSettled([client.transfer(fatal)]);
+    entry = await untilAllFail(cluster);
+    await client.close();
+    expect(await outcome).toMatchObject([{ status: 'rejected' }]);
   });
   await Promise.all(cluster.nodes.map((node) => node.kill9()));
   return entry;
