@@ -1,10 +1,7 @@
-import { decodeCommands } from '../../src/ledger/commands/command-codec';
-import { iterateChunks } from '../../src/log/chunk';
-import { expectEqual, expectFacts, outcomeAt } from '../ledger/long-history/agreement';
-import { Model } from '../ledger/model/model';
 import { ALL_KINDS } from '../partitions/races/control-kinds';
 import { isRead } from '../partitions/races/kinds';
 import { MidnightCard } from '../partitions/races/midnight-card';
+import { expectModel } from '../partitions/races/model-check';
 import type { Partition } from '../partitions/races/partition';
 import { newPartitions } from '../partitions/races/race';
 import { FIRST_TIME, finalReads, type RacePlan } from '../partitions/races/race-plan';
@@ -112,6 +109,7 @@ export class RaceClient {
       const mismatch = await findMismatch(plan, { setup: [], attempts, afterwards, hasLag: true }, newReference, []);
       const calls = [...plan.scene.setup, ...plan.racers.map(({ call }) => call)];
       if (mismatch) violated('serial order', [...calls.map(show), mismatch.text].join('\n'));
+      // The serial order has the same answers as the cluster, so this also compares the cluster with the model.
       expectModel(reference[0]!);
     }
   }
@@ -141,20 +139,5 @@ export class RaceClient {
       if (answer) attempts.set(call, { call, answer, startedAt, endedAt: time.now });
     });
     await Promise.all(racing);
-  }
-}
-
-/** The serial order has the same answers as the cluster, so this also compares the cluster with the model. */
-function expectModel({ leader, log }: Partition): void {
-  const model = new Model();
-  try {
-    for (const { batch, payload, outcomes } of log) {
-      const commands = iterateChunks(payload).flatMap(({ body }) => decodeCommands(body));
-      for (const [i, expected] of model.applyAll(commands, batch.baseOffset, batch.time).entries())
-        expectEqual(outcomeAt(outcomes, i), expected, `outcome ${i} of ${show(commands)}`);
-    }
-    expectFacts(leader.state.reader, model.facts);
-  } catch (error) {
-    violated('the rules of money', (error as Error).message);
   }
 }

@@ -18,6 +18,7 @@ module.exports = [
   'ids/id-archive',
   'workloads/completeness',
   'workloads/row-ages',
+  'workloads/time-ages',
   'events/event-content',
   'events/random-requests',
 
