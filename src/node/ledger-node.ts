@@ -550,12 +550,14 @@ export class LedgerNode {
     this.groups.start();
     this.lifecycle.started('other Raft groups', () => this.groups?.stop());
     this.memberParts = this.openMemberParts(data, group, rpc, cluster);
-    if (ledgerGroups) {
-      ledgerGroups.start();
-      this.stuckPartitions = () => ledgerGroups.stuck.list();
-      this.lifecycle.started('partitions of the ledger', () => ledgerGroups.stop());
-    }
+    if (ledgerGroups) this.startLedgerGroups(ledgerGroups);
     return group;
+  }
+
+  private startLedgerGroups(ledgerGroups: LedgerGroups): void {
+    ledgerGroups.start();
+    this.stuckPartitions = () => ledgerGroups.stuck.list();
+    this.lifecycle.started('partitions of the ledger', () => ledgerGroups.stop());
   }
 
   private openMemberParts(data: DataDirectory, first: GroupRuntime, rpc: RpcPort, cluster: ClusterView): MemberParts {
