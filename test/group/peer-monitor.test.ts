@@ -112,3 +112,13 @@ test.each([
   await cluster.pass(5);
   expect([...checkLinks(cluster.monitor('a'), [], 300)].map(({ advice }) => advice)).toEqual(expected);
 });
+
+test.each([
+  [90, []],
+  [150, [expect.stringContaining('ledger partition replicas all')]],
+])('with partitions on other nodes, health judges a round trip of %i ms', (least, expected) => {
+  const monitor = { brokenLinks: [], roundTrips: () => [{ id: 'b', least }] } as unknown as Parameters<
+    typeof checkLinks
+  >[0];
+  expect([...checkLinks(monitor, [], 300, true)].map(({ advice }) => advice)).toEqual(expected);
+});

@@ -8,6 +8,8 @@ import { type Finding, groupsText } from './finding';
 /** A vote needs a round trip and a sync within the shortest election timeout. */
 const MAX_SHARE_OF_ELECTION_TIMEOUT = 0.8;
 const ADVISED_ROUND_TRIPS = 3;
+/** A request that reads partitions on other nodes takes up to twice as many round trips. */
+const MAX_REMOTE_PARTITION_MS = 100;
 
 type Member = Pick<MemberView, 'nodeId' | 'name' | 'zone'>;
 
@@ -15,6 +17,7 @@ export function* checkLinks(
   monitor: Pick<PeerMonitor, 'brokenLinks' | 'roundTrips'>,
   members: readonly Member[],
   minElectionMs: number,
+  readsRemotePartitions = false,
 ): Iterable<Finding> {
   const nameOf = (id: NodeId): string => members.find(({ nodeId }) => nodeId === id)?.name ?? id;
   if (monitor.brokenLinks.length > 0) {
@@ -31,6 +34,13 @@ export function* checkLinks(
       cause: 'round_trip_too_long',
       message: `A round trip to ${nameOf(farthest.id)} takes ${Math.round(farthest.least)} ms, so elections may not finish within their timeout of ${minElectionMs} ms.`,
       advice: `Raise --election-timeout to ${seconds}s-${2 * seconds}s on all nodes.`,
+    };
+  }
+  if (farthest && readsRemotePartitions && farthest.least > MAX_REMOTE_PARTITION_MS) {
+    yield {
+      cause: 'round_trip_too_long',
+      message: `A round trip to ${nameOf(farthest.id)} takes ${Math.round(farthest.least)} ms, so requests that read partitions on other nodes may time out.`,
+      advice: 'Raise the number of replicas with "ledger partition replicas all".',
     };
   }
 }

@@ -1,4 +1,5 @@
 import type { GroupRuntime } from '../../group/group-runtime';
+import { REPLICAS } from '../../ledger/metadata/replication';
 import type { DamagedFile } from '../../log/file-repairs';
 import type { CertificateExpiry } from '../../security/live-certificates';
 import type { Cluster, HealthProblem } from '../../service/backend';
@@ -43,13 +44,15 @@ export function nodeProblems(node: CheckedNode): HealthProblem[] {
   const groups = node.groups();
   const status = cluster.status();
   const members = cluster.members();
+  const isSpread =
+    ledgerPartitions > 1 && members.length > REPLICAS && groups[0]!.machine.reader.replication()?.replicas === REPLICAS;
   const findings: Record<HealthCheck, Iterable<Finding>> = {
     // Only the reports of all members together show whether a group has a majority.
     quorum: checkProgress(node.stuckPartitions(), ledgerPartitions),
     replicas: [
       ...checkReadiness(cluster),
       ...checkReplicas(groups, ledgerPartitions),
-      ...checkLinks(groups[0]!.peerMonitor, members, config.electionTimeout[0]),
+      ...checkLinks(groups[0]!.peerMonitor, members, config.electionTimeout[0], isSpread),
       ...checkZones(groups, members, ledgerPartitions),
     ],
     disks: [...checkDisk(groups, config.segmentBytes), ...checkFiles(config.dataDir, node.damagedFiles())],
