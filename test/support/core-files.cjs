@@ -38,6 +38,7 @@ module.exports = [
   'security/tenants/sends',
 
   // Crashes and damage of storage
+  'damage/repair-one-partition',
   'group/group-storage-crashes',
   'ids/id-damage',
   'ids/run-crashes',
