@@ -17,7 +17,7 @@ func (c *Client) Totals(ctx context.Context, request *ledgerv1.GetTotalsRequest)
 // Report returns a trial balance, a balance sheet or an income statement. It needs a projection.
 func (c *Client) Report(ctx context.Context, request *ledgerv1.GetReportRequest) (*ledgerv1.GetReportResponse, error) {
 	report, err := call[ledgerv1.GetReportResponse](ctx, c, plan{method: ledgerv1.Accounting_GetReport_FullMethodName}, request)
-	if err == nil && request.Kind == ledgerv1.ReportKind_BALANCE_SHEET && request.FiscalYearStart != "" && report.Earnings == nil {
+	if err == nil && request.Kind != ledgerv1.ReportKind_INCOME_STATEMENT && request.FiscalYearStart != "" && report.Earnings == nil {
 		return nil, tooOld("the start of the fiscal year")
 	}
 	return report, err

@@ -36,10 +36,10 @@ func (c *Client) OpenAccounts(ctx context.Context, accounts ...*ledgerv1.Account
 	return errors.Join(refusals...)
 }
 
-// UpdateAccount closes, reopens or freezes an account, or changes its limits or labels. It is not retried if the
-// outcome is unknown, because that could undo a later change.
+// UpdateAccount closes, reopens or freezes an account, or changes its limits or labels. The change takes effect at most
+// once, even if the client retries it.
 func (c *Client) UpdateAccount(ctx context.Context, update *ledgerv1.AccountUpdate) error {
-	p := plan{method: ledgerv1.Ledger_UpdateAccounts_FullMethodName, kind: once}
+	p := plan{method: ledgerv1.Ledger_UpdateAccounts_FullMethodName, kind: keyed}
 	request := &ledgerv1.UpdateAccountsRequest{Accounts: []*ledgerv1.AccountUpdate{update}}
 	response, err := call[ledgerv1.UpdateAccountsResponse](ctx, c, p, request)
 	if err != nil {

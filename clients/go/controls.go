@@ -11,12 +11,17 @@ import (
 	"ledger-node/clients/go/logv1"
 )
 
-// rulesWithControls is the first rules version with the controls. All nodes support a version before it becomes active.
-const rulesWithControls = 5
+// All nodes support a rules version before it becomes active.
+const newestRequiredRules = 6
 
-// confirmControls refuses a request with fields that an older node would silently ignore.
-func (c *Client) confirmControls(ctx context.Context, deadline time.Time, request proto.Message) *Error {
-	if c.nodes.knowsControls.Load() || !hasControls(request.ProtoReflect()) {
+// confirmRules refuses a request with fields that an older node would silently ignore.
+func (c *Client) confirmRules(ctx context.Context, deadline time.Time, request proto.Message) *Error {
+	known := c.nodes.rulesVersion.Load()
+	if known >= newestRequiredRules {
+		return nil
+	}
+	required := requiredRules(request.ProtoReflect())
+	if known >= required {
 		return nil
 	}
 	ctx, cancel := context.WithDeadline(ctx, deadline)
@@ -25,37 +30,50 @@ func (c *Client) confirmControls(ctx context.Context, deadline time.Time, reques
 	if err := c.retry(ctx, p, new(attempts), &logv1.GetServersRequest{ConfirmRules: true}, response); err != nil {
 		return err
 	}
-	if response.RulesVersion < rulesWithControls {
+	if response.RulesVersion < required {
 		return newError(codes.FailedPrecondition, ReasonRulesTooOld,
-			"Older nodes would ignore the controls in this request, so it was not sent. Upgrade all nodes.")
+			"Older nodes would ignore some fields of this request, so it was not sent. Upgrade all nodes.")
 	}
-	c.nodes.knowsControls.Store(true)
+	c.nodes.rulesReported(response.RulesVersion)
 	return nil
 }
 
-func hasControls(message protoreflect.Message) bool {
+// requiredRules returns the rules version that a request needs, or 0.
+func requiredRules(message protoreflect.Message) (version uint32) {
 	for field, value := range message.Range {
+		version = max(version, rulesOfField(field, value))
 		switch {
-		case isControl(field):
-			return true
 		case field.Message() == nil || field.IsMap():
 		case field.IsList():
 			for i := range value.List().Len() {
-				if hasControls(value.List().Get(i).Message()) {
-					return true
-				}
+				version = max(version, requiredRules(value.List().Get(i).Message()))
 			}
-		case hasControls(value.Message()):
-			return true
+		default:
+			version = max(version, requiredRules(value.Message()))
 		}
 	}
-	return false
+	return version
 }
 
-func isControl(field protoreflect.FieldDescriptor) bool {
+func rulesOfField(field protoreflect.FieldDescriptor, value protoreflect.Value) uint32 {
+	if field.ParentFile().Package() != "ledger.v1" {
+		return 0
+	}
 	switch field.Name() {
 	case "force", "return_balances", "frozen", "spending_limits", "overdrawn", "keep", "posted_less_holds_gte":
-		return field.ParentFile().Package() == "ledger.v1"
+		return 5
+	case "locked":
+		return 6
+	case "divide":
+		if value.String() != "proportional" {
+			return 6
+		}
 	}
-	return field.FullName() == "ledger.v1.SendDestination.max"
+	switch field.FullName() {
+	case "ledger.v1.SendDestination.max":
+		return 5
+	case "ledger.v1.FollowUpRequest.share":
+		return 6
+	}
+	return 0
 }

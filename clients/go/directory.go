@@ -45,8 +45,8 @@ type directory struct {
 	tokens *tokenCache
 	ctx    context.Context
 	close  context.CancelFunc
-	// knowsControls is true once a node has reported that the rules with the controls are active.
-	knowsControls atomic.Bool
+	// rulesVersion is the newest version that a node has reported as active.
+	rulesVersion atomic.Uint32
 
 	mu        sync.Mutex
 	nodes     []*node
@@ -198,6 +198,12 @@ func (d *directory) probeAll() {
 	}
 }
 
+func (d *directory) rulesReported(version uint32) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.rulesVersion.Store(max(d.rulesVersion.Load(), version))
+}
+
 func (d *directory) leaderNamed(name string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -255,9 +261,7 @@ func (d *directory) probe(lifetime context.Context, n *node) ([]*logv1.Server, *
 	if err != nil {
 		return nil, fromGRPC(err)
 	}
-	if response.RulesVersion >= rulesWithControls {
-		d.knowsControls.Store(true)
-	}
+	d.rulesReported(response.RulesVersion)
 	return response.Servers, nil
 }
 

@@ -15,9 +15,13 @@ type Event = ledgerv1.Event
 
 const eventRecordType = 2
 
-// ListEvents returns the next events, oldest first. Pass NextCursor as After to continue.
+// ListEvents returns the next events, oldest first unless NewestFirst is set. Pass NextCursor as After to continue.
 func (c *Client) ListEvents(ctx context.Context, request *ledgerv1.EventsRequest) (*ledgerv1.EventsResponse, error) {
-	return call[ledgerv1.EventsResponse](ctx, c, plan{method: ledgerv1.Events_ListEvents_FullMethodName}, request)
+	page, err := call[ledgerv1.EventsResponse](ctx, c, plan{method: ledgerv1.Events_ListEvents_FullMethodName}, request)
+	if err == nil && request.GetNewestFirst() && !page.NewestFirst {
+		return nil, tooOld("NewestFirst")
+	}
+	return page, err
 }
 
 // WatchEvents yields the events, and waits for more at the end. If a node fails, it continues on another without gaps or

@@ -24,16 +24,17 @@ func (c *Client) GetTransaction(ctx context.Context, id string, consistency ...*
 	return call[ledgerv1.GetTransactionResponse](ctx, c, p, request)
 }
 
-// LabelTransfer sets and deletes labels of a transfer. It is not retried if the outcome is unknown.
+// LabelTransfer sets and deletes labels of a transfer. The change takes effect at most once.
 func (c *Client) LabelTransfer(ctx context.Context, request *ledgerv1.LabelTransferRequest) (*ledgerv1.TransferView, error) {
-	p := plan{method: ledgerv1.Ledger_LabelTransfer_FullMethodName, kind: once, batched: true}
+	p := plan{method: ledgerv1.Ledger_LabelTransfer_FullMethodName, kind: keyed}
 	response, err := call[ledgerv1.GetTransferResponse](ctx, c, p, request)
 	return response.GetTransfer(), err
 }
 
 // LabelTransaction is like [Client.LabelTransfer], for all transfers of a transaction at once.
 func (c *Client) LabelTransaction(ctx context.Context, request *ledgerv1.LabelTransferRequest) (*ledgerv1.GetTransactionResponse, error) {
-	return ledgerv1.NewLedgerClient(c.Conn()).LabelTransaction(ctx, request)
+	p := plan{method: ledgerv1.Ledger_LabelTransaction_FullMethodName, kind: keyed}
+	return call[ledgerv1.GetTransactionResponse](ctx, c, p, request)
 }
 
 // Holds yields the open holds of an account, oldest first. An error is the last item.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
 	"google.golang.org/protobuf/proto"
 
 	"ledger-node/clients/go/ledgerv1"
@@ -19,7 +20,11 @@ const (
 	idempotent
 	// A write of this kind is not repeated if it may have been applied.
 	once
+	// A keyed write is idempotent if the ledger knows idempotency keys, and is otherwise made once.
+	keyed
 )
+
+const rulesWithKeys = 6
 
 // An attempt with less time than this would only turn a definite error into an unknown outcome.
 const minAttempt = 100 * time.Millisecond
@@ -89,8 +94,16 @@ func (c *Client) retry(ctx context.Context, p plan, state *attempts, request, re
 	if p.kind == read {
 		slots = c.readSlots
 	}
-	if err := c.confirmControls(ctx, deadline, request); err != nil {
+	if err := c.confirmRules(ctx, deadline, request); err != nil {
 		return err
+	}
+	if p.kind == keyed {
+		if p.kind = once; c.nodes.rulesVersion.Load() >= rulesWithKeys {
+			p.kind = idempotent
+		}
+	}
+	if p.kind == idempotent && !p.batched {
+		ctx = withIdempotencyKey(ctx)
 	}
 	if err := acquire(ctx, slots, deadline); err != nil {
 		return err
@@ -124,6 +137,15 @@ func (c *Client) retry(ctx context.Context, p plan, state *attempts, request, re
 		}
 	}
 	return contextError(ctx.Err())
+}
+
+// withIdempotencyKey gives all attempts one key, so that a delayed one cannot undo a later change. It replaces a key that
+// the context already has, which a service may have inherited from its own caller and may use for several calls.
+func withIdempotencyKey(ctx context.Context) context.Context {
+	inherited, _ := metadata.FromOutgoingContext(ctx)
+	headers := inherited.Copy()
+	headers.Set("idempotency-key", NewID())
+	return metadata.NewOutgoingContext(ctx, headers)
 }
 
 // blame takes a node out of use. One caller's short deadline says nothing about the node, so a probe decides in that case.

@@ -31,7 +31,7 @@ type stubStream struct {
 }
 
 func (s stubStream) SendMsg(request any) error {
-	if err := s.client.confirmControls(s.Context(), s.client.deadline(s.Context()), request.(proto.Message)); err != nil {
+	if err := s.client.confirmRules(s.Context(), s.client.deadline(s.Context()), request.(proto.Message)); err != nil {
 		return err
 	}
 	return s.ClientStream.SendMsg(request)

@@ -88,15 +88,21 @@ export class ScenarioCluster {
   }
 
   /** Reads the state of an account, a stream or the projection, bypassing the proxies and the clients under test. */
-  async observe({ account, stream, history }: Record<string, string>): Promise<object> {
-    const { GetBalance, ListTransfers } = clientDefinition('ledger.v1.Ledger');
+  async observe({ account, settings, stream, history }: Record<string, string>): Promise<object> {
+    const { GetAccount, GetBalance, ListTransfers } = clientDefinition('ledger.v1.Ledger');
     if (account) return (await this.observer.unary(GetBalance, { account }, CALL_TIMEOUT_MS)).balance!;
+    if (settings) return (await this.observer.unary(GetAccount, { name: settings }, CALL_TIMEOUT_MS)).account!;
     if (history) return this.observer.unary(ListTransfers, { account: history }, CALL_TIMEOUT_MS);
     const { DescribeStream } = clientDefinition('log.v1.Log');
     const { partitions, positions } = await this.observer.unary(DescribeStream, { name: stream }, CALL_TIMEOUT_MS);
     const total = (list: readonly { next_offset: unknown }[]) =>
       list.reduce((n, each) => n + Number(each.next_offset), 0);
     return { records: String(total(partitions)), committed: String(total(positions)) };
+  }
+
+  async freeze(account: string): Promise<void> {
+    const { UpdateAccounts } = clientDefinition('ledger.v1.Ledger');
+    await this.observer.unary(UpdateAccounts, { accounts: [{ account, frozen: 'all' }] }, CALL_TIMEOUT_MS);
   }
 
   /** Makes the next requests arrive together, even if the nodes are faster than the client. */

@@ -40,6 +40,7 @@ export class ScenarioRun {
     try {
       if (step.call) await this.start(step);
       else if (step.finish) await this.finish(this.activities.get(step.finish)!);
+      else if (step.freeze) await this.cluster.freeze(step.freeze);
       else if (step.received) await this.eventually(() => this.checkItems(step));
       else await this.eventually(async () => expect(await this.cluster.observe(step.until)).toMatchObject(step.is));
       if (this.failure) throw this.failure;

@@ -12,9 +12,11 @@ import { ScenarioRun, type Step } from './scenario-run';
 import { MISSING_GO, MISSING_PYTHON } from './toolchains';
 import { typescriptDriver } from './typescript-driver';
 
-type Script = Record<'connection' | 'setup' | 'controls', Step[]> & { scenarios: Record<string, Step[]> };
+type Script = Record<'connection' | 'setup' | 'controls' | 'fieldsOfRules6', Step[]> & {
+  scenarios: Record<string, Step[]>;
+};
 
-const { connection, setup, scenarios, controls }: Script = parse(
+const { connection, setup, scenarios, controls, fieldsOfRules6 }: Script = parse(
   readFileSync(join(__dirname, 'scenarios.yaml'), 'utf8'),
 );
 const disturbsOthers = ([, steps]: [string, Step[]]): boolean =>
@@ -104,6 +106,10 @@ test('every client sends the controls only after the rules have switched', async
       await expectAll(step, { error: 'RULES_TOO_OLD', message: expect.stringContaining('not sent') });
     port.switchRules(5);
     await expectAll(controls[0]!, { replayed: false });
+    for (const step of fieldsOfRules6)
+      await expectAll(step, { error: 'RULES_TOO_OLD', message: expect.stringContaining('not sent') });
+    port.switchRules(6);
+    expect(await answers(fieldsOfRules6[0]!)).toEqual(drivers.map(() => ({})));
   } finally {
     await answers({ call: 'close' }).finally(() => server.close());
   }

@@ -7,6 +7,7 @@
 # received  waits for the items of background calls. A number N stands for the values 0 to N-1. With `last`, the items
 #           must also ascend.
 # until     waits until an independent connection sees a state.
+# freeze    freezes an account through that connection.
 # event     changes the cluster; see scenario-cluster.ts.
 #
 # `$` is a prefix for this client and scenario, <i> numbers the repeats, and <NAME> counts the calls of a step.
@@ -36,6 +37,23 @@ scenarios:
     - { received: watcher, exactly: [$order 90.00, $refund 9.00] }
     - { received: member, including: [$order 90.00, $refund 9.00] }
     - { call: listEvents, account: $fees, gives: { types: [transaction.posted, transaction.reversed] } }
+    - {
+        call: listEvents,
+        account: $fees,
+        newestFirst: true,
+        gives: { types: [transaction.reversed, transaction.posted] },
+      }
+    - {
+        call: send,
+        id: $big,
+        from: $shop,
+        to: $bank,
+        fee: $fees,
+        amount: '500',
+        gives: { refused: insufficient_funds },
+      }
+    - { call: send, id: $small, from: $shop, to: $bank, fee: $fees, amount: '10', returnBalances: true }
+    - { received: watcher, including: [$big 500.00, $small 9.00 -81.00 10.00 71.00] }
 
   moves exact amounts and reports refusals:
     - { call: transfer, from: $shop, to: $bank, amount: '1', gives: { refused: insufficient_funds } }
@@ -68,6 +86,25 @@ scenarios:
     - { call: getTransaction, id: $order, gives: { posted: '50.00' } }
     - { call: reverseTransaction, of: $shipped, amount: '10' }
     - { call: balances, accounts: [$shop, $fees], gives: { posted: ['41.00', '4.00'] } }
+
+  captures in order, and refunds a share:
+    - { call: open, ledger: EUR, accounts: [$free] }
+    - { call: transfer, from: $bank, to: $free, amount: '40' }
+    - { call: send, id: $job, from: $free, backup: $bank, to: $shop, fee: $fees, amount: '100', pending: true }
+    - { call: voidTransaction, of: $job, share: 10%, divide: in_order }
+    - { call: postTransaction, of: $job, amount: '30', divide: in_order }
+    - { call: balance, account: $free, gives: { posted: '10.00' } }
+    - { call: getTransaction, id: $job, gives: { netPosted: '30.00' } }
+    - { call: reverseTransaction, id: $refund, of: $job, share: 1/3, times: 2 }
+    - { call: balance, account: $free, gives: { posted: '20.00' } }
+
+  books a clearing once if it precedes its authorization, and locks a freeze:
+    - &clearing { call: post, id: $clearing, of: $auth, from: $bank, to: $shop, amount: '40', force: true }
+    - { call: transfer, id: $auth, from: $bank, to: $shop, amount: '40', pending: true }
+    - *clearing
+    - { call: balance, account: $shop, gives: { posted: '40.00' } }
+    - { call: update, account: $shop, frozen: all, locked: true }
+    - { call: account, account: $shop, gives: { frozen: all, freezeLocked: true } }
 
   freezes an account, limits its spending, and forces payments:
     - { call: open, ledger: EUR, accounts: [$card], dailyLimit: '50' }
@@ -178,6 +215,16 @@ scenarios:
     - finish: unkeyed
     - { call: balance, account: $shop, gives: { posted: '102.00' } }
     - { until: { stream: $log }, is: { records: '3' } }
+
+  does not undo a later freeze when it retries an update:
+    - { call: update, account: $shop, frozen: debits }
+    - event: responses are lost
+    - { call: update, account: $shop, frozen: credits, as: update }
+    - { until: { settings: $shop }, is: { frozen: credits } }
+    - freeze: $shop
+    - event: connections are reset
+    - finish: update
+    - { call: account, account: $shop, gives: { frozen: all } }
 
   tries another node when the leader does not answer:
     - { call: connect, client: impatient, attemptTimeoutMs: 2000 }
@@ -290,3 +337,9 @@ controls:
   - { call: update, account: a, dailyLimit: none }
   - { call: update, account: a, frozen: all }
   - { call: accounts, overdrawn: true }
+
+# The same holds for these calls before rules version 6. A node that ignored a share would refund everything.
+fieldsOfRules6:
+  - { call: update, account: a, locked: false }
+  - { call: reverseTransaction, of: order, share: 50% }
+  - { call: postTransaction, of: order, amount: '1', divide: in_order }

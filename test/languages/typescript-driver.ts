@@ -44,8 +44,21 @@ function limitsOf(amount: string | undefined): { spendingLimits?: SpendingLimit[
 }
 
 const transactionsOf = ({ account }: Request) => ({ accounts: [account], types: ['transaction.*'] as const });
-const eventText = ({ data }: LedgerEvent): string =>
-  'transfers' in data ? `${data.id} ${data.transfers[0]!.amount_moved}` : '';
+
+function eventText({ data }: LedgerEvent): string {
+  if (!('transfers' in data)) return '';
+  const amount = data.requested?.amount ?? data.transfers[0]!.amount_moved;
+  return [data.id, amount, ...(data.balances ?? []).map(({ posted }) => posted).sort()].join(' ');
+}
+
+const followUpOf = ({ id, amount, share, divide, force, returnBalances }: Request) => ({
+  id,
+  amount,
+  share,
+  divide,
+  force,
+  returnBalances,
+});
 
 const CALLS: Record<string, Call> = {
   close: (c) => c.close(),
@@ -57,9 +70,9 @@ const CALLS: Record<string, Call> = {
       )
       .then(allDecided),
   closeAccount: (c, { account }) => c.updateAccounts([{ account, closed: true }]).then(allDecided),
-  update(c, { account, frozen, dailyLimit }) {
+  update(c, { account, frozen, locked, dailyLimit }) {
     const limits = dailyLimit === 'default' ? { spendingLimits: dailyLimit } : limitsOf(dailyLimit);
-    return c.updateAccounts([{ account, frozen, ...limits }]).then(allDecided);
+    return c.updateAccounts([{ account, frozen, locked, ...limits }]).then(allDecided);
   },
   transfer(c, { id, from, to, amount, pending, labels, floor, force, returnBalances }) {
     const details = { id, labels, force, returnBalances, if: floor && [{ account: from, postedLessHoldsGte: floor }] };
@@ -67,7 +80,8 @@ const CALLS: Record<string, Call> = {
       decided,
     );
   },
-  post: (c, { of, id, amount, force }) => c.post(of, { id, amount, force }).then(decided),
+  post: (c, { of, id, amount, force, from, to }) =>
+    c.post(of, { id, amount, force, debitAccount: from, creditAccount: to }).then(decided),
   adjust: (c, { of, amount }) => c.adjust(of, { amount }).then(decided),
   void: (c, { of }) => c.void(of).then(decided),
   reverse: (c, { of, amount }) => c.reverse(of, { amount }).then(decided),
@@ -78,19 +92,26 @@ const CALLS: Record<string, Call> = {
     ];
     return c.transaction({ id, transfers, force, returnBalances }).then(decided);
   },
-  send(c, { id, from, to, fee, amount, pending, keep, max, force, returnBalances }) {
+  send(c, { id, from, to, fee, amount, pending, keep, backup, max, force, returnBalances }) {
     const shares = [
       { account: to, share: '90%', max },
       { account: fee, share: 'remaining' },
     ];
     return c
-      .send({ id, amount, pending, from: [{ account: from, keep }], to: shares, force, returnBalances })
+      .send({
+        id,
+        amount,
+        pending,
+        from: [{ account: from, keep }, ...(backup ? [{ account: backup }] : [])],
+        to: shares,
+        force,
+        returnBalances,
+      })
       .then(decided);
   },
-  postTransaction: (c, { of, id, amount }) => c.postTransaction(of, { id, amount }).then(decided),
-  voidTransaction: (c, { of, id, amount }) => c.voidTransaction(of, { id, amount }).then(decided),
-  reverseTransaction: (c, { of, id, amount, force, returnBalances }) =>
-    c.reverseTransaction(of, { id, amount, force, returnBalances }).then(decided),
+  postTransaction: (c, r) => c.postTransaction(r.of, followUpOf(r)).then(decided),
+  voidTransaction: (c, r) => c.voidTransaction(r.of, followUpOf(r)).then(decided),
+  reverseTransaction: (c, r) => c.reverseTransaction(r.of, followUpOf(r)).then(decided),
   label: (c, r) => c.labelTransfer(r.id, r.labels),
   labelTransaction: (c, r) => c.labelTransaction(r.id, r.labels),
   createStream: (c, { stream, partitions, retentionMs }) => c.createStream(stream, partitions, { retentionMs }),
@@ -99,11 +120,17 @@ const CALLS: Record<string, Call> = {
   balance: (c, r) => c.balance(r.account, r.ownWrites ? { consistency: 'at-least' } : {}),
   balances: async (c, r) => ({ posted: (await c.balances(r.accounts)).balances.map((balance) => balance?.posted) }),
   async account(c, r) {
-    const { closed, frozen, spendingLimits = [] } = (await c.account(r.account)).account;
-    return { closed, frozen, left: spendingLimits.map((l) => `${l.amountLeft} ${l.countLeft} ${l.timeZone}`) };
+    const { closed, frozen, freezeLocked, spendingLimits = [] } = (await c.account(r.account)).account;
+    return {
+      closed,
+      frozen,
+      freezeLocked,
+      left: spendingLimits.map((l) => `${l.amountLeft} ${l.countLeft} ${l.timeZone}`),
+    };
   },
   getTransfer: (c, r) => c.getTransfer(r.id),
-  getTransaction: (c, r) => c.getTransaction(r.id),
+  getTransaction: (c, r) =>
+    c.getTransaction(r.id).then(({ posted, netTotals }) => ({ posted, netPosted: netTotals?.posted })),
   async accounts(c, r, emit) {
     for await (const { account } of c.iterateAccounts({ prefix: r.prefix, overdrawn: r.overdrawn, pageSize: 2 }))
       emit(account.name);
@@ -118,7 +145,11 @@ const CALLS: Record<string, Call> = {
     for await (const { balances } of c.watchBalances([r.account])) emit(balances[0]!.posted);
   },
   async listEvents(c, r) {
-    const { events, nextCursor, hasMore } = await c.events.list({ ...transactionsOf(r), after: r.after });
+    const { events, nextCursor, hasMore } = await c.events.list({
+      ...transactionsOf(r),
+      after: r.after,
+      newestFirst: r.newestFirst,
+    });
     return { types: events.map(({ type }) => type), next: nextCursor, hasMore };
   },
   async watchEvents(c, r, emit) {

@@ -279,8 +279,10 @@ type ChartEntrySpec struct {
 	MaxBalance *string `protobuf:"bytes,5,opt,name=max_balance,json=maxBalance,proto3,oneof" json:"max_balance,omitempty"`
 	// These apply to all matching accounts without spending limits of their own, including those that are already open.
 	SpendingLimits []*SpendingLimit `protobuf:"bytes,6,rep,name=spending_limits,json=spendingLimits,proto3" json:"spending_limits,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Only an administrator can give these accounts other limits than the entry's. Requires rules version 6.
+	Locked        *bool `protobuf:"varint,20,opt,name=locked,proto3,oneof" json:"locked,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ChartEntrySpec) Reset() {
@@ -353,6 +355,13 @@ func (x *ChartEntrySpec) GetSpendingLimits() []*SpendingLimit {
 		return x.SpendingLimits
 	}
 	return nil
+}
+
+func (x *ChartEntrySpec) GetLocked() bool {
+	if x != nil && x.Locked != nil {
+		return *x.Locked
+	}
+	return false
 }
 
 type SetChartRequest struct {
@@ -700,7 +709,8 @@ type GetReportRequest struct {
 	// Only accounts whose names begin with this text. Empty for all accounts.
 	Prefix      string       `protobuf:"bytes,7,opt,name=prefix,proto3" json:"prefix,omitempty"`
 	Consistency *Consistency `protobuf:"bytes,8,opt,name=consistency,proto3" json:"consistency,omitempty"`
-	// The month and day on which the fiscal year of a balance sheet begins. Default: "01-01".
+	// The month and day on which the fiscal year begins. A balance sheet defaults to "01-01". If it is set, a trial
+	// balance shows the income and expenses of earlier years as retained earnings.
 	FiscalYearStart string `protobuf:"bytes,9,opt,name=fiscal_year_start,json=fiscalYearStart,proto3" json:"fiscal_year_start,omitempty"`
 	// The zone of that day, such as "Europe/Paris" or "+02:00". Default: UTC.
 	TimeZone      string `protobuf:"bytes,10,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
@@ -1071,7 +1081,7 @@ func (x *UncoveredAccounts) GetNames() []string {
 	return nil
 }
 
-// The parts of net_income from before the fiscal year and from within it.
+// The net income from before the fiscal year and from within it.
 type Earnings struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	YearStart     int64                  `protobuf:"varint,1,opt,name=year_start,json=yearStart,proto3" json:"year_start,omitempty"`
@@ -2923,7 +2933,7 @@ const file_ledger_v1_accounting_proto_rawDesc = "" +
 	"\x0e_closed_before\"{\n" +
 	"\x13ListLedgersResponse\x12/\n" +
 	"\aledgers\x18\x01 \x03(\v2\x15.ledger.v1.LedgerInfoR\aledgers\x123\n" +
-	"\bposition\x18\x02 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"\xb5\x02\n" +
+	"\bposition\x18\x02 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"\xdd\x02\n" +
 	"\x0eChartEntrySpec\x12\x18\n" +
 	"\apattern\x18\x01 \x01(\tR\apattern\x12*\n" +
 	"\x04type\x18\x02 \x01(\x0e2\x16.ledger.v1.AccountTypeR\x04type\x12 \n" +
@@ -2932,11 +2942,13 @@ const file_ledger_v1_accounting_proto_rawDesc = "" +
 	"minBalance\x88\x01\x01\x12$\n" +
 	"\vmax_balance\x18\x05 \x01(\tH\x02R\n" +
 	"maxBalance\x88\x01\x01\x12A\n" +
-	"\x0fspending_limits\x18\x06 \x03(\v2\x18.ledger.v1.SpendingLimitR\x0espendingLimitsB\f\n" +
+	"\x0fspending_limits\x18\x06 \x03(\v2\x18.ledger.v1.SpendingLimitR\x0espendingLimits\x12\x1b\n" +
+	"\x06locked\x18\x14 \x01(\bH\x03R\x06locked\x88\x01\x01B\f\n" +
 	"\n" +
 	"_auto_openB\x0e\n" +
 	"\f_min_balanceB\x0e\n" +
-	"\f_max_balance\"x\n" +
+	"\f_max_balanceB\t\n" +
+	"\a_locked\"x\n" +
 	"\x0fSetChartRequest\x12\x16\n" +
 	"\x06ledger\x18\x01 \x01(\tR\x06ledger\x12\x16\n" +
 	"\x06strict\x18\x02 \x01(\bR\x06strict\x125\n" +

@@ -32,11 +32,15 @@ type EventsRequest struct {
 	// Instead of `after`: begin with the retained records that were written at or after this time.
 	FromTime *uint64 `protobuf:"varint,2,opt,name=from_time,json=fromTime,proto3,oneof" json:"from_time,omitempty"`
 	// An event must match one item of each list that is not empty. A type may end in `.*`, as in `transfer.*`.
-	Types    []string `protobuf:"bytes,3,rep,name=types,proto3" json:"types,omitempty"`
+	Types []string `protobuf:"bytes,3,rep,name=types,proto3" json:"types,omitempty"`
+	// Names, or patterns such as `wallets:*`.
 	Accounts []string `protobuf:"bytes,4,rep,name=accounts,proto3" json:"accounts,omitempty"`
 	Ledgers  []string `protobuf:"bytes,5,rep,name=ledgers,proto3" json:"ledgers,omitempty"`
 	// At most 1,000, and 100 by default.
-	PageSize      uint32 `protobuf:"varint,6,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
+	PageSize uint32 `protobuf:"varint,6,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
+	// Only for ListEvents: begin with the newest event. `after` then continues with older events, and `from_time`, which
+	// may be given with it, ends the list.
+	NewestFirst   bool `protobuf:"varint,7,opt,name=newest_first,json=newestFirst,proto3" json:"newest_first,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -113,13 +117,22 @@ func (x *EventsRequest) GetPageSize() uint32 {
 	return 0
 }
 
+func (x *EventsRequest) GetNewestFirst() bool {
+	if x != nil {
+		return x.NewestFirst
+	}
+	return false
+}
+
 type EventsResponse struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Events []*Event               `protobuf:"bytes,1,rep,name=events,proto3" json:"events,omitempty"`
 	// Pass this as `after` to continue, on any node. It is never empty.
 	NextCursor string `protobuf:"bytes,2,opt,name=next_cursor,json=nextCursor,proto3" json:"next_cursor,omitempty"`
 	// False if the page has reached everything that was acknowledged before it was requested.
-	HasMore       bool `protobuf:"varint,3,opt,name=has_more,json=hasMore,proto3" json:"has_more,omitempty"`
+	HasMore bool `protobuf:"varint,3,opt,name=has_more,json=hasMore,proto3" json:"has_more,omitempty"`
+	// Confirms the request's `newest_first`, which an older server ignores.
+	NewestFirst   bool `protobuf:"varint,4,opt,name=newest_first,json=newestFirst,proto3" json:"newest_first,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -171,6 +184,13 @@ func (x *EventsResponse) GetNextCursor() string {
 func (x *EventsResponse) GetHasMore() bool {
 	if x != nil {
 		return x.HasMore
+	}
+	return false
+}
+
+func (x *EventsResponse) GetNewestFirst() bool {
+	if x != nil {
+		return x.NewestFirst
 	}
 	return false
 }
@@ -232,10 +252,12 @@ type Event struct {
 	// Pass it as `after` to continue after this event. With several partitions, its text depends on the delivery.
 	Cursor string `protobuf:"bytes,4,opt,name=cursor,proto3" json:"cursor,omitempty"`
 	// Only the field that the type begins with is set.
-	Transfer      *EventTransfer    `protobuf:"bytes,5,opt,name=transfer,proto3" json:"transfer,omitempty"`
-	Transaction   *EventTransaction `protobuf:"bytes,6,opt,name=transaction,proto3" json:"transaction,omitempty"`
-	Account       *EventAccount     `protobuf:"bytes,7,opt,name=account,proto3" json:"account,omitempty"`
-	Period        *EventPeriod      `protobuf:"bytes,8,opt,name=period,proto3" json:"period,omitempty"`
+	Transfer    *EventTransfer    `protobuf:"bytes,5,opt,name=transfer,proto3" json:"transfer,omitempty"`
+	Transaction *EventTransaction `protobuf:"bytes,6,opt,name=transaction,proto3" json:"transaction,omitempty"`
+	Account     *EventAccount     `protobuf:"bytes,7,opt,name=account,proto3" json:"account,omitempty"`
+	Period      *EventPeriod      `protobuf:"bytes,8,opt,name=period,proto3" json:"period,omitempty"`
+	// If the request set `return_balances`: the balances after it, of those accounts that the reader may read.
+	Balances      []*EventBalance `protobuf:"bytes,9,rep,name=balances,proto3" json:"balances,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -326,6 +348,82 @@ func (x *Event) GetPeriod() *EventPeriod {
 	return nil
 }
 
+func (x *Event) GetBalances() []*EventBalance {
+	if x != nil {
+		return x.Balances
+	}
+	return nil
+}
+
+type EventBalance struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Account string                 `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
+	Ledger  string                 `protobuf:"bytes,2,opt,name=ledger,proto3" json:"ledger,omitempty"`
+	Posted  string                 `protobuf:"bytes,3,opt,name=posted,proto3" json:"posted,omitempty"`
+	// Not set if the account has no minimum balance.
+	Available     *string `protobuf:"bytes,4,opt,name=available,proto3,oneof" json:"available,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EventBalance) Reset() {
+	*x = EventBalance{}
+	mi := &file_ledger_v1_events_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EventBalance) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EventBalance) ProtoMessage() {}
+
+func (x *EventBalance) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_events_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EventBalance.ProtoReflect.Descriptor instead.
+func (*EventBalance) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_events_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *EventBalance) GetAccount() string {
+	if x != nil {
+		return x.Account
+	}
+	return ""
+}
+
+func (x *EventBalance) GetLedger() string {
+	if x != nil {
+		return x.Ledger
+	}
+	return ""
+}
+
+func (x *EventBalance) GetPosted() string {
+	if x != nil {
+		return x.Posted
+	}
+	return ""
+}
+
+func (x *EventBalance) GetAvailable() string {
+	if x != nil && x.Available != nil {
+		return *x.Available
+	}
+	return ""
+}
+
 // The fields of TransferView that never change. An expiry has the id and the labels of its hold.
 type EventTransfer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -365,7 +463,7 @@ type EventTransfer struct {
 
 func (x *EventTransfer) Reset() {
 	*x = EventTransfer{}
-	mi := &file_ledger_v1_events_proto_msgTypes[4]
+	mi := &file_ledger_v1_events_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -377,7 +475,7 @@ func (x *EventTransfer) String() string {
 func (*EventTransfer) ProtoMessage() {}
 
 func (x *EventTransfer) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_events_proto_msgTypes[4]
+	mi := &file_ledger_v1_events_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -390,7 +488,7 @@ func (x *EventTransfer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventTransfer.ProtoReflect.Descriptor instead.
 func (*EventTransfer) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_events_proto_rawDescGZIP(), []int{4}
+	return file_ledger_v1_events_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *EventTransfer) GetId() string {
@@ -585,15 +683,19 @@ type EventTransaction struct {
 	// A refused transaction lists only the transfer that failed.
 	Transfers []*EventTransfer `protobuf:"bytes,5,rep,name=transfers,proto3" json:"transfers,omitempty"`
 	// The transaction whose holds it changes, or that it refunds. Set only if all transfers refer to the same one.
-	PendingId     string `protobuf:"bytes,6,opt,name=pending_id,json=pendingId,proto3" json:"pending_id,omitempty"`
-	Reverses      string `protobuf:"bytes,7,opt,name=reverses,proto3" json:"reverses,omitempty"`
+	PendingId string `protobuf:"bytes,6,opt,name=pending_id,json=pendingId,proto3" json:"pending_id,omitempty"`
+	Reverses  string `protobuf:"bytes,7,opt,name=reverses,proto3" json:"reverses,omitempty"`
+	// Set only if the transaction was refused.
+	Requested *EventRequest `protobuf:"bytes,8,opt,name=requested,proto3" json:"requested,omitempty"`
+	// True if the transfers lack their labels and metadata, because those exceed 4 MiB together. Look the transfers up.
+	Abridged      bool `protobuf:"varint,9,opt,name=abridged,proto3" json:"abridged,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *EventTransaction) Reset() {
 	*x = EventTransaction{}
-	mi := &file_ledger_v1_events_proto_msgTypes[5]
+	mi := &file_ledger_v1_events_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -605,7 +707,7 @@ func (x *EventTransaction) String() string {
 func (*EventTransaction) ProtoMessage() {}
 
 func (x *EventTransaction) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_events_proto_msgTypes[5]
+	mi := &file_ledger_v1_events_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -618,7 +720,7 @@ func (x *EventTransaction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventTransaction.ProtoReflect.Descriptor instead.
 func (*EventTransaction) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_events_proto_rawDescGZIP(), []int{5}
+	return file_ledger_v1_events_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *EventTransaction) GetId() string {
@@ -670,6 +772,91 @@ func (x *EventTransaction) GetReverses() string {
 	return ""
 }
 
+func (x *EventTransaction) GetRequested() *EventRequest {
+	if x != nil {
+		return x.Requested
+	}
+	return nil
+}
+
+func (x *EventTransaction) GetAbridged() bool {
+	if x != nil {
+		return x.Abridged
+	}
+	return false
+}
+
+// What a refused transaction asked for, as far as the reader may see it.
+type EventRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// What the payers would have paid in total. Empty if the request does not say, or has several ledgers.
+	Amount string `protobuf:"bytes,1,opt,name=amount,proto3" json:"amount,omitempty"`
+	// Empty if it is unknown, or if there are several.
+	Ledger         string   `protobuf:"bytes,2,opt,name=ledger,proto3" json:"ledger,omitempty"`
+	DebitAccounts  []string `protobuf:"bytes,3,rep,name=debit_accounts,json=debitAccounts,proto3" json:"debit_accounts,omitempty"`
+	CreditAccounts []string `protobuf:"bytes,4,rep,name=credit_accounts,json=creditAccounts,proto3" json:"credit_accounts,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *EventRequest) Reset() {
+	*x = EventRequest{}
+	mi := &file_ledger_v1_events_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EventRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EventRequest) ProtoMessage() {}
+
+func (x *EventRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_events_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EventRequest.ProtoReflect.Descriptor instead.
+func (*EventRequest) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_events_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *EventRequest) GetAmount() string {
+	if x != nil {
+		return x.Amount
+	}
+	return ""
+}
+
+func (x *EventRequest) GetLedger() string {
+	if x != nil {
+		return x.Ledger
+	}
+	return ""
+}
+
+func (x *EventRequest) GetDebitAccounts() []string {
+	if x != nil {
+		return x.DebitAccounts
+	}
+	return nil
+}
+
+func (x *EventRequest) GetCreditAccounts() []string {
+	if x != nil {
+		return x.CreditAccounts
+	}
+	return nil
+}
+
 type EventLabelChange struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Set           []*Label               `protobuf:"bytes,1,rep,name=set,proto3" json:"set,omitempty"`
@@ -680,7 +867,7 @@ type EventLabelChange struct {
 
 func (x *EventLabelChange) Reset() {
 	*x = EventLabelChange{}
-	mi := &file_ledger_v1_events_proto_msgTypes[6]
+	mi := &file_ledger_v1_events_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -692,7 +879,7 @@ func (x *EventLabelChange) String() string {
 func (*EventLabelChange) ProtoMessage() {}
 
 func (x *EventLabelChange) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_events_proto_msgTypes[6]
+	mi := &file_ledger_v1_events_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -705,7 +892,7 @@ func (x *EventLabelChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventLabelChange.ProtoReflect.Descriptor instead.
 func (*EventLabelChange) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_events_proto_rawDescGZIP(), []int{6}
+	return file_ledger_v1_events_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *EventLabelChange) GetSet() []*Label {
@@ -739,13 +926,16 @@ type EventAccount struct {
 	Metadata       []byte            `protobuf:"bytes,11,opt,name=metadata,proto3,oneof" json:"metadata,omitempty"`
 	ImportedTime   *uint64           `protobuf:"varint,12,opt,name=imported_time,json=importedTime,proto3,oneof" json:"imported_time,omitempty"`
 	Subject        string            `protobuf:"bytes,13,opt,name=subject,proto3" json:"subject,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Whether only an administrator may change the freeze, or the limits.
+	FreezeLocked  *bool `protobuf:"varint,14,opt,name=freeze_locked,json=freezeLocked,proto3,oneof" json:"freeze_locked,omitempty"`
+	LimitsLocked  *bool `protobuf:"varint,15,opt,name=limits_locked,json=limitsLocked,proto3,oneof" json:"limits_locked,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *EventAccount) Reset() {
 	*x = EventAccount{}
-	mi := &file_ledger_v1_events_proto_msgTypes[7]
+	mi := &file_ledger_v1_events_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -757,7 +947,7 @@ func (x *EventAccount) String() string {
 func (*EventAccount) ProtoMessage() {}
 
 func (x *EventAccount) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_events_proto_msgTypes[7]
+	mi := &file_ledger_v1_events_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -770,7 +960,7 @@ func (x *EventAccount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventAccount.ProtoReflect.Descriptor instead.
 func (*EventAccount) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_events_proto_rawDescGZIP(), []int{7}
+	return file_ledger_v1_events_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *EventAccount) GetName() string {
@@ -864,6 +1054,20 @@ func (x *EventAccount) GetSubject() string {
 	return ""
 }
 
+func (x *EventAccount) GetFreezeLocked() bool {
+	if x != nil && x.FreezeLocked != nil {
+		return *x.FreezeLocked
+	}
+	return false
+}
+
+func (x *EventAccount) GetLimitsLocked() bool {
+	if x != nil && x.LimitsLocked != nil {
+		return *x.LimitsLocked
+	}
+	return false
+}
+
 type EventPeriod struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Ledger string                 `protobuf:"bytes,1,opt,name=ledger,proto3" json:"ledger,omitempty"`
@@ -876,7 +1080,7 @@ type EventPeriod struct {
 
 func (x *EventPeriod) Reset() {
 	*x = EventPeriod{}
-	mi := &file_ledger_v1_events_proto_msgTypes[8]
+	mi := &file_ledger_v1_events_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -888,7 +1092,7 @@ func (x *EventPeriod) String() string {
 func (*EventPeriod) ProtoMessage() {}
 
 func (x *EventPeriod) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_events_proto_msgTypes[8]
+	mi := &file_ledger_v1_events_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -901,7 +1105,7 @@ func (x *EventPeriod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventPeriod.ProtoReflect.Descriptor instead.
 func (*EventPeriod) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_events_proto_rawDescGZIP(), []int{8}
+	return file_ledger_v1_events_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *EventPeriod) GetLedger() string {
@@ -929,23 +1133,25 @@ var File_ledger_v1_events_proto protoreflect.FileDescriptor
 
 const file_ledger_v1_events_proto_rawDesc = "" +
 	"\n" +
-	"\x16ledger/v1/events.proto\x12\tledger.v1\x1a\x16ledger/v1/ledger.proto\x1a\x16ledger/v1/record.proto\"\xbe\x01\n" +
+	"\x16ledger/v1/events.proto\x12\tledger.v1\x1a\x16ledger/v1/ledger.proto\x1a\x16ledger/v1/record.proto\"\xe1\x01\n" +
 	"\rEventsRequest\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\tR\x05after\x12 \n" +
 	"\tfrom_time\x18\x02 \x01(\x04H\x00R\bfromTime\x88\x01\x01\x12\x14\n" +
 	"\x05types\x18\x03 \x03(\tR\x05types\x12\x1a\n" +
 	"\baccounts\x18\x04 \x03(\tR\baccounts\x12\x18\n" +
 	"\aledgers\x18\x05 \x03(\tR\aledgers\x12\x1b\n" +
-	"\tpage_size\x18\x06 \x01(\rR\bpageSizeB\f\n" +
+	"\tpage_size\x18\x06 \x01(\rR\bpageSize\x12!\n" +
+	"\fnewest_first\x18\a \x01(\bR\vnewestFirstB\f\n" +
 	"\n" +
-	"_from_time\"v\n" +
+	"_from_time\"\x99\x01\n" +
 	"\x0eEventsResponse\x12(\n" +
 	"\x06events\x18\x01 \x03(\v2\x10.ledger.v1.EventR\x06events\x12\x1f\n" +
 	"\vnext_cursor\x18\x02 \x01(\tR\n" +
 	"nextCursor\x12\x19\n" +
-	"\bhas_more\x18\x03 \x01(\bR\ahasMore\"5\n" +
+	"\bhas_more\x18\x03 \x01(\bR\ahasMore\x12!\n" +
+	"\fnewest_first\x18\x04 \x01(\bR\vnewestFirst\"5\n" +
 	"\tEventList\x12(\n" +
-	"\x06events\x18\x01 \x03(\v2\x10.ledger.v1.EventR\x06events\"\xaf\x02\n" +
+	"\x06events\x18\x01 \x03(\v2\x10.ledger.v1.EventR\x06events\"\xe4\x02\n" +
 	"\x05Event\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x12\n" +
@@ -954,7 +1160,15 @@ const file_ledger_v1_events_proto_rawDesc = "" +
 	"\btransfer\x18\x05 \x01(\v2\x18.ledger.v1.EventTransferR\btransfer\x12=\n" +
 	"\vtransaction\x18\x06 \x01(\v2\x1b.ledger.v1.EventTransactionR\vtransaction\x121\n" +
 	"\aaccount\x18\a \x01(\v2\x17.ledger.v1.EventAccountR\aaccount\x12.\n" +
-	"\x06period\x18\b \x01(\v2\x16.ledger.v1.EventPeriodR\x06period\"\xb7\x06\n" +
+	"\x06period\x18\b \x01(\v2\x16.ledger.v1.EventPeriodR\x06period\x123\n" +
+	"\bbalances\x18\t \x03(\v2\x17.ledger.v1.EventBalanceR\bbalances\"\x89\x01\n" +
+	"\fEventBalance\x12\x18\n" +
+	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
+	"\x06ledger\x18\x02 \x01(\tR\x06ledger\x12\x16\n" +
+	"\x06posted\x18\x03 \x01(\tR\x06posted\x12!\n" +
+	"\tavailable\x18\x04 \x01(\tH\x00R\tavailable\x88\x01\x01B\f\n" +
+	"\n" +
+	"_available\"\xb7\x06\n" +
 	"\rEventTransfer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12#\n" +
 	"\rdebit_account\x18\x02 \x01(\tR\fdebitAccount\x12%\n" +
@@ -985,7 +1199,7 @@ const file_ledger_v1_events_proto_rawDesc = "" +
 	"pending_id\x18\x17 \x01(\tR\tpendingId\x12\x1a\n" +
 	"\breverses\x18\x18 \x01(\tR\breverses\x12 \n" +
 	"\vtransaction\x18\x19 \x01(\tR\vtransaction\x12\x18\n" +
-	"\asubject\x18\x1a \x01(\tR\asubject\"\x97\x02\n" +
+	"\asubject\x18\x1a \x01(\tR\asubject\"\xea\x02\n" +
 	"\x10EventTransaction\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06result\x18\x02 \x01(\tR\x06result\x12(\n" +
@@ -994,10 +1208,17 @@ const file_ledger_v1_events_proto_rawDesc = "" +
 	"\ttransfers\x18\x05 \x03(\v2\x18.ledger.v1.EventTransferR\ttransfers\x12\x1d\n" +
 	"\n" +
 	"pending_id\x18\x06 \x01(\tR\tpendingId\x12\x1a\n" +
-	"\breverses\x18\a \x01(\tR\breverses\"P\n" +
+	"\breverses\x18\a \x01(\tR\breverses\x125\n" +
+	"\trequested\x18\b \x01(\v2\x17.ledger.v1.EventRequestR\trequested\x12\x1a\n" +
+	"\babridged\x18\t \x01(\bR\babridged\"\x8e\x01\n" +
+	"\fEventRequest\x12\x16\n" +
+	"\x06amount\x18\x01 \x01(\tR\x06amount\x12\x16\n" +
+	"\x06ledger\x18\x02 \x01(\tR\x06ledger\x12%\n" +
+	"\x0edebit_accounts\x18\x03 \x03(\tR\rdebitAccounts\x12'\n" +
+	"\x0fcredit_accounts\x18\x04 \x03(\tR\x0ecreditAccounts\"P\n" +
 	"\x10EventLabelChange\x12\"\n" +
 	"\x03set\x18\x01 \x03(\v2\x10.ledger.v1.LabelR\x03set\x12\x18\n" +
-	"\adeleted\x18\x02 \x03(\tR\adeleted\"\xd8\x04\n" +
+	"\adeleted\x18\x02 \x03(\tR\adeleted\"\xd0\x05\n" +
 	"\fEventAccount\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06ledger\x18\x02 \x01(\tR\x06ledger\x12$\n" +
@@ -1014,7 +1235,9 @@ const file_ledger_v1_events_proto_rawDesc = "" +
 	" \x01(\x04H\x04R\buserData\x88\x01\x01\x12\x1f\n" +
 	"\bmetadata\x18\v \x01(\fH\x05R\bmetadata\x88\x01\x01\x12(\n" +
 	"\rimported_time\x18\f \x01(\x04H\x06R\fimportedTime\x88\x01\x01\x12\x18\n" +
-	"\asubject\x18\r \x01(\tR\asubjectB\x0e\n" +
+	"\asubject\x18\r \x01(\tR\asubject\x12(\n" +
+	"\rfreeze_locked\x18\x0e \x01(\bH\aR\ffreezeLocked\x88\x01\x01\x12(\n" +
+	"\rlimits_locked\x18\x0f \x01(\bH\bR\flimitsLocked\x88\x01\x01B\x0e\n" +
 	"\f_min_balanceB\x0e\n" +
 	"\f_max_balanceB\t\n" +
 	"\a_closedB\t\n" +
@@ -1022,7 +1245,9 @@ const file_ledger_v1_events_proto_rawDesc = "" +
 	"\n" +
 	"_user_dataB\v\n" +
 	"\t_metadataB\x10\n" +
-	"\x0e_imported_time\"W\n" +
+	"\x0e_imported_timeB\x10\n" +
+	"\x0e_freeze_lockedB\x10\n" +
+	"\x0e_limits_locked\"W\n" +
 	"\vEventPeriod\x12\x16\n" +
 	"\x06ledger\x18\x01 \x01(\tR\x06ledger\x12\x16\n" +
 	"\x06before\x18\x02 \x01(\x04R\x06before\x12\x18\n" +
@@ -1045,45 +1270,49 @@ func file_ledger_v1_events_proto_rawDescGZIP() []byte {
 	return file_ledger_v1_events_proto_rawDescData
 }
 
-var file_ledger_v1_events_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
+var file_ledger_v1_events_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
 var file_ledger_v1_events_proto_goTypes = []any{
 	(*EventsRequest)(nil),    // 0: ledger.v1.EventsRequest
 	(*EventsResponse)(nil),   // 1: ledger.v1.EventsResponse
 	(*EventList)(nil),        // 2: ledger.v1.EventList
 	(*Event)(nil),            // 3: ledger.v1.Event
-	(*EventTransfer)(nil),    // 4: ledger.v1.EventTransfer
-	(*EventTransaction)(nil), // 5: ledger.v1.EventTransaction
-	(*EventLabelChange)(nil), // 6: ledger.v1.EventLabelChange
-	(*EventAccount)(nil),     // 7: ledger.v1.EventAccount
-	(*EventPeriod)(nil),      // 8: ledger.v1.EventPeriod
-	(*Label)(nil),            // 9: ledger.v1.Label
-	(*SpendingLimits)(nil),   // 10: ledger.v1.SpendingLimits
+	(*EventBalance)(nil),     // 4: ledger.v1.EventBalance
+	(*EventTransfer)(nil),    // 5: ledger.v1.EventTransfer
+	(*EventTransaction)(nil), // 6: ledger.v1.EventTransaction
+	(*EventRequest)(nil),     // 7: ledger.v1.EventRequest
+	(*EventLabelChange)(nil), // 8: ledger.v1.EventLabelChange
+	(*EventAccount)(nil),     // 9: ledger.v1.EventAccount
+	(*EventPeriod)(nil),      // 10: ledger.v1.EventPeriod
+	(*Label)(nil),            // 11: ledger.v1.Label
+	(*SpendingLimits)(nil),   // 12: ledger.v1.SpendingLimits
 }
 var file_ledger_v1_events_proto_depIdxs = []int32{
 	3,  // 0: ledger.v1.EventsResponse.events:type_name -> ledger.v1.Event
 	3,  // 1: ledger.v1.EventList.events:type_name -> ledger.v1.Event
-	4,  // 2: ledger.v1.Event.transfer:type_name -> ledger.v1.EventTransfer
-	5,  // 3: ledger.v1.Event.transaction:type_name -> ledger.v1.EventTransaction
-	7,  // 4: ledger.v1.Event.account:type_name -> ledger.v1.EventAccount
-	8,  // 5: ledger.v1.Event.period:type_name -> ledger.v1.EventPeriod
-	9,  // 6: ledger.v1.EventTransfer.labels:type_name -> ledger.v1.Label
-	6,  // 7: ledger.v1.EventTransfer.label_change:type_name -> ledger.v1.EventLabelChange
-	9,  // 8: ledger.v1.EventTransaction.labels:type_name -> ledger.v1.Label
-	6,  // 9: ledger.v1.EventTransaction.label_change:type_name -> ledger.v1.EventLabelChange
-	4,  // 10: ledger.v1.EventTransaction.transfers:type_name -> ledger.v1.EventTransfer
-	9,  // 11: ledger.v1.EventLabelChange.set:type_name -> ledger.v1.Label
-	10, // 12: ledger.v1.EventAccount.spending_limits:type_name -> ledger.v1.SpendingLimits
-	9,  // 13: ledger.v1.EventAccount.labels:type_name -> ledger.v1.Label
-	6,  // 14: ledger.v1.EventAccount.label_change:type_name -> ledger.v1.EventLabelChange
-	0,  // 15: ledger.v1.Events.ListEvents:input_type -> ledger.v1.EventsRequest
-	0,  // 16: ledger.v1.Events.WatchEvents:input_type -> ledger.v1.EventsRequest
-	1,  // 17: ledger.v1.Events.ListEvents:output_type -> ledger.v1.EventsResponse
-	1,  // 18: ledger.v1.Events.WatchEvents:output_type -> ledger.v1.EventsResponse
-	17, // [17:19] is the sub-list for method output_type
-	15, // [15:17] is the sub-list for method input_type
-	15, // [15:15] is the sub-list for extension type_name
-	15, // [15:15] is the sub-list for extension extendee
-	0,  // [0:15] is the sub-list for field type_name
+	5,  // 2: ledger.v1.Event.transfer:type_name -> ledger.v1.EventTransfer
+	6,  // 3: ledger.v1.Event.transaction:type_name -> ledger.v1.EventTransaction
+	9,  // 4: ledger.v1.Event.account:type_name -> ledger.v1.EventAccount
+	10, // 5: ledger.v1.Event.period:type_name -> ledger.v1.EventPeriod
+	4,  // 6: ledger.v1.Event.balances:type_name -> ledger.v1.EventBalance
+	11, // 7: ledger.v1.EventTransfer.labels:type_name -> ledger.v1.Label
+	8,  // 8: ledger.v1.EventTransfer.label_change:type_name -> ledger.v1.EventLabelChange
+	11, // 9: ledger.v1.EventTransaction.labels:type_name -> ledger.v1.Label
+	8,  // 10: ledger.v1.EventTransaction.label_change:type_name -> ledger.v1.EventLabelChange
+	5,  // 11: ledger.v1.EventTransaction.transfers:type_name -> ledger.v1.EventTransfer
+	7,  // 12: ledger.v1.EventTransaction.requested:type_name -> ledger.v1.EventRequest
+	11, // 13: ledger.v1.EventLabelChange.set:type_name -> ledger.v1.Label
+	12, // 14: ledger.v1.EventAccount.spending_limits:type_name -> ledger.v1.SpendingLimits
+	11, // 15: ledger.v1.EventAccount.labels:type_name -> ledger.v1.Label
+	8,  // 16: ledger.v1.EventAccount.label_change:type_name -> ledger.v1.EventLabelChange
+	0,  // 17: ledger.v1.Events.ListEvents:input_type -> ledger.v1.EventsRequest
+	0,  // 18: ledger.v1.Events.WatchEvents:input_type -> ledger.v1.EventsRequest
+	1,  // 19: ledger.v1.Events.ListEvents:output_type -> ledger.v1.EventsResponse
+	1,  // 20: ledger.v1.Events.WatchEvents:output_type -> ledger.v1.EventsResponse
+	19, // [19:21] is the sub-list for method output_type
+	17, // [17:19] is the sub-list for method input_type
+	17, // [17:17] is the sub-list for extension type_name
+	17, // [17:17] is the sub-list for extension extendee
+	0,  // [0:17] is the sub-list for field type_name
 }
 
 func init() { file_ledger_v1_events_proto_init() }
@@ -1094,14 +1323,15 @@ func file_ledger_v1_events_proto_init() {
 	file_ledger_v1_ledger_proto_init()
 	file_ledger_v1_record_proto_init()
 	file_ledger_v1_events_proto_msgTypes[0].OneofWrappers = []any{}
-	file_ledger_v1_events_proto_msgTypes[7].OneofWrappers = []any{}
+	file_ledger_v1_events_proto_msgTypes[4].OneofWrappers = []any{}
+	file_ledger_v1_events_proto_msgTypes[9].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ledger_v1_events_proto_rawDesc), len(file_ledger_v1_events_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   9,
+			NumMessages:   11,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

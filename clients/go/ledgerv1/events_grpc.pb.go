@@ -33,7 +33,7 @@ const (
 //
 // Named consumers and webhooks get the same events; see log.v1.RecordFilter.
 type EventsClient interface {
-	// Returns the next events of all partitions, oldest first. The caller sees only what it may read.
+	// Returns the next events of all partitions. The caller sees only what it may read.
 	ListEvents(ctx context.Context, in *EventsRequest, opts ...grpc.CallOption) (*EventsResponse, error)
 	// Like ListEvents, but continues with the next page, and waits for more at the end. A response without events reports
 	// progress.
@@ -83,7 +83,7 @@ type Events_WatchEventsClient = grpc.ServerStreamingClient[EventsResponse]
 //
 // Named consumers and webhooks get the same events; see log.v1.RecordFilter.
 type EventsServer interface {
-	// Returns the next events of all partitions, oldest first. The caller sees only what it may read.
+	// Returns the next events of all partitions. The caller sees only what it may read.
 	ListEvents(context.Context, *EventsRequest) (*EventsResponse, error)
 	// Like ListEvents, but continues with the next page, and waits for more at the end. A response without events reports
 	// progress.

@@ -1153,8 +1153,11 @@ type AccountUpdate struct {
 	Frozen *string `protobuf:"bytes,42,opt,name=frozen,proto3,oneof" json:"frozen,omitempty"`
 	// Replaces all spending limits of the account.
 	SpendingLimits *SpendingLimits `protobuf:"bytes,43,opt,name=spending_limits,json=spendingLimits,proto3" json:"spending_limits,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Locks or unlocks the freeze and the limits that this update names, or both if it names neither. Only an
+	// administrator can set this field, or change what is locked. Requires rules version 6.
+	Locked        *bool `protobuf:"varint,44,opt,name=locked,proto3,oneof" json:"locked,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *AccountUpdate) Reset() {
@@ -1262,6 +1265,13 @@ func (x *AccountUpdate) GetSpendingLimits() *SpendingLimits {
 		return x.SpendingLimits
 	}
 	return nil
+}
+
+func (x *AccountUpdate) GetLocked() bool {
+	if x != nil && x.Locked != nil {
+		return *x.Locked
+	}
+	return false
 }
 
 type UpdateAccountsRequest struct {
@@ -2137,8 +2147,11 @@ type Account struct {
 	Frozen *string `protobuf:"bytes,41,opt,name=frozen,proto3,oneof" json:"frozen,omitempty"`
 	// Not set if neither the account nor its chart entry states any.
 	SpendingLimits *SpendingLimits `protobuf:"bytes,42,opt,name=spending_limits,json=spendingLimits,proto3" json:"spending_limits,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Set if only an administrator can change the freeze, or the limits. The chart can lock the limits as well.
+	FreezeLocked  *bool `protobuf:"varint,43,opt,name=freeze_locked,json=freezeLocked,proto3,oneof" json:"freeze_locked,omitempty"`
+	LimitsLocked  *bool `protobuf:"varint,44,opt,name=limits_locked,json=limitsLocked,proto3,oneof" json:"limits_locked,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Account) Reset() {
@@ -2260,6 +2273,20 @@ func (x *Account) GetSpendingLimits() *SpendingLimits {
 		return x.SpendingLimits
 	}
 	return nil
+}
+
+func (x *Account) GetFreezeLocked() bool {
+	if x != nil && x.FreezeLocked != nil {
+		return *x.FreezeLocked
+	}
+	return false
+}
+
+func (x *Account) GetLimitsLocked() bool {
+	if x != nil && x.LimitsLocked != nil {
+		return *x.LimitsLocked
+	}
+	return false
 }
 
 type Balance struct {
@@ -4629,7 +4656,7 @@ type Hold struct {
 	ExpiresAt uint64 `protobuf:"varint,4,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"`
 	// Id of the transfer that posted or voided the hold.
 	ResolvedBy string `protobuf:"bytes,5,opt,name=resolved_by,json=resolvedBy,proto3" json:"resolved_by,omitempty"`
-	// Ids of the posts, voids and adjustments that changed the hold and left it open.
+	// Ids of the posts, voids and adjustments that left the hold open, and of the posts that followed `resolved_by`.
 	ChangedBy     []string `protobuf:"bytes,40,rep,name=changed_by,json=changedBy,proto3" json:"changed_by,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -5821,10 +5848,16 @@ type FollowUpRequest struct {
 	Transaction string `protobuf:"bytes,1,opt,name=transaction,proto3" json:"transaction,omitempty"`
 	// The id of the new transaction, and its idempotency key.
 	Id string `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
-	// A part of what is left, which is divided in proportion to what each transfer has left. Defaults to everything.
+	// What the net payers pay or get back. Defaults to everything that is left.
 	Amount *string `protobuf:"bytes,3,opt,name=amount,proto3,oneof" json:"amount,omitempty"`
-	// For a post with an amount: the rest stays on hold.
+	// For a post with an amount or a share: the rest stays on hold.
 	KeepRest bool `protobuf:"varint,4,opt,name=keep_rest,json=keepRest,proto3" json:"keep_rest,omitempty"`
+	// In place of an amount: a part of what is left in each ledger, such as `50%` or `1/3`. This field and the next
+	// require rules version 6. Older nodes ignore them, so check `rules_version` in GetServers first.
+	Share *string `protobuf:"bytes,5,opt,name=share,proto3,oneof" json:"share,omitempty"`
+	// `proportional`, which is the default, or `in_order`. With that, a post uses up the payers from first to last, and
+	// a void or reversal from last to first.
+	Divide *string `protobuf:"bytes,6,opt,name=divide,proto3,oneof" json:"divide,omitempty"`
 	// These four are copied to every transfer that the request makes.
 	Code          uint32 `protobuf:"varint,10,opt,name=code,proto3" json:"code,omitempty"`
 	UserData      uint64 `protobuf:"varint,11,opt,name=user_data,json=userData,proto3" json:"user_data,omitempty"`
@@ -5899,6 +5932,20 @@ func (x *FollowUpRequest) GetKeepRest() bool {
 		return x.KeepRest
 	}
 	return false
+}
+
+func (x *FollowUpRequest) GetShare() string {
+	if x != nil && x.Share != nil {
+		return *x.Share
+	}
+	return ""
+}
+
+func (x *FollowUpRequest) GetDivide() string {
+	if x != nil && x.Divide != nil {
+		return *x.Divide
+	}
+	return ""
 }
 
 func (x *FollowUpRequest) GetCode() uint32 {
@@ -6182,8 +6229,10 @@ type GetTransactionResponse struct {
 	// The transfers that the caller may read.
 	Transfers []*TransactionMember `protobuf:"bytes,6,rep,name=transfers,proto3" json:"transfers,omitempty"`
 	// Absent if the transaction was refused, or if its transfers are in several ledgers.
-	Totals        *TransactionTotals `protobuf:"bytes,7,opt,name=totals,proto3" json:"totals,omitempty"`
-	Position      *ReadPosition      `protobuf:"bytes,8,opt,name=position,proto3" json:"position,omitempty"`
+	Totals   *TransactionTotals `protobuf:"bytes,7,opt,name=totals,proto3" json:"totals,omitempty"`
+	Position *ReadPosition      `protobuf:"bytes,8,opt,name=position,proto3" json:"position,omitempty"`
+	// Like `totals`, for the net payers alone. The amount of a post, void or reversal is a part of these.
+	NetTotals     *TransactionTotals `protobuf:"bytes,9,opt,name=net_totals,json=netTotals,proto3" json:"net_totals,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6270,6 +6319,13 @@ func (x *GetTransactionResponse) GetTotals() *TransactionTotals {
 func (x *GetTransactionResponse) GetPosition() *ReadPosition {
 	if x != nil {
 		return x.Position
+	}
+	return nil
+}
+
+func (x *GetTransactionResponse) GetNetTotals() *TransactionTotals {
+	if x != nil {
+		return x.NetTotals
 	}
 	return nil
 }
@@ -6659,7 +6715,7 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\bposition\x18\x02 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"Z\n" +
 	"\x11OpenAccountResult\x12-\n" +
 	"\x06result\x18\x01 \x01(\v2\x15.ledger.v1.ItemResultR\x06result\x12\x16\n" +
-	"\x06handle\x18\x02 \x01(\x04R\x06handle\"\xd4\x03\n" +
+	"\x06handle\x18\x02 \x01(\x04R\x06handle\"\xfc\x03\n" +
 	"\rAccountUpdate\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
 	"\x06handle\x18\x02 \x01(\x04R\x06handle\x125\n" +
@@ -6675,9 +6731,11 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\x06labels\x18( \x03(\v2\x10.ledger.v1.LabelR\x06labels\x12#\n" +
 	"\rdelete_labels\x18) \x03(\tR\fdeleteLabels\x12\x1b\n" +
 	"\x06frozen\x18* \x01(\tH\x01R\x06frozen\x88\x01\x01\x12B\n" +
-	"\x0fspending_limits\x18+ \x01(\v2\x19.ledger.v1.SpendingLimitsR\x0espendingLimitsB\t\n" +
+	"\x0fspending_limits\x18+ \x01(\v2\x19.ledger.v1.SpendingLimitsR\x0espendingLimits\x12\x1b\n" +
+	"\x06locked\x18, \x01(\bH\x02R\x06locked\x88\x01\x01B\t\n" +
 	"\a_closedB\t\n" +
-	"\a_frozen\"M\n" +
+	"\a_frozenB\t\n" +
+	"\a_locked\"M\n" +
 	"\x15UpdateAccountsRequest\x124\n" +
 	"\baccounts\x18\x01 \x03(\v2\x18.ledger.v1.AccountUpdateR\baccounts\"~\n" +
 	"\x16UpdateAccountsResponse\x12/\n" +
@@ -6748,7 +6806,7 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\x06groups\x18\x03 \x03(\v2\x16.ledger.v1.GroupResultR\x06groups\x12.\n" +
 	"\bbalances\x18\x04 \x03(\v2\x12.ledger.v1.BalanceR\bbalances\x123\n" +
 	"\bposition\x18\x05 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\x12+\n" +
-	"\x05error\x18\x06 \x01(\v2\x15.ledger.v1.BatchErrorR\x05error\"\xe2\x03\n" +
+	"\x05error\x18\x06 \x01(\v2\x15.ledger.v1.BatchErrorR\x05error\"\xda\x04\n" +
 	"\aAccount\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06handle\x18\x02 \x01(\x04R\x06handle\x12\x16\n" +
@@ -6765,10 +6823,14 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	" \x01(\x04R\fimportedTime\x12(\n" +
 	"\x06labels\x18( \x03(\v2\x10.ledger.v1.LabelR\x06labels\x12\x1b\n" +
 	"\x06frozen\x18) \x01(\tH\x02R\x06frozen\x88\x01\x01\x12B\n" +
-	"\x0fspending_limits\x18* \x01(\v2\x19.ledger.v1.SpendingLimitsR\x0espendingLimitsB\x0e\n" +
+	"\x0fspending_limits\x18* \x01(\v2\x19.ledger.v1.SpendingLimitsR\x0espendingLimits\x12(\n" +
+	"\rfreeze_locked\x18+ \x01(\bH\x03R\ffreezeLocked\x88\x01\x01\x12(\n" +
+	"\rlimits_locked\x18, \x01(\bH\x04R\flimitsLocked\x88\x01\x01B\x0e\n" +
 	"\f_min_balanceB\x0e\n" +
 	"\f_max_balanceB\t\n" +
-	"\a_frozen\"\xd2\x02\n" +
+	"\a_frozenB\x10\n" +
+	"\x0e_freeze_lockedB\x10\n" +
+	"\x0e_limits_locked\"\xd2\x02\n" +
 	"\aBalance\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
 	"\x06ledger\x18\x02 \x01(\tR\x06ledger\x12#\n" +
@@ -7098,12 +7160,14 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\x03max\x18\x04 \x01(\tH\x02R\x03max\x88\x01\x01B\t\n" +
 	"\a_amountB\b\n" +
 	"\x06_shareB\x06\n" +
-	"\x04_max\"\xb4\x03\n" +
+	"\x04_max\"\x81\x04\n" +
 	"\x0fFollowUpRequest\x12 \n" +
 	"\vtransaction\x18\x01 \x01(\tR\vtransaction\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x1b\n" +
 	"\x06amount\x18\x03 \x01(\tH\x00R\x06amount\x88\x01\x01\x12\x1b\n" +
-	"\tkeep_rest\x18\x04 \x01(\bR\bkeepRest\x12\x12\n" +
+	"\tkeep_rest\x18\x04 \x01(\bR\bkeepRest\x12\x19\n" +
+	"\x05share\x18\x05 \x01(\tH\x01R\x05share\x88\x01\x01\x12\x1b\n" +
+	"\x06divide\x18\x06 \x01(\tH\x02R\x06divide\x88\x01\x01\x12\x12\n" +
 	"\x04code\x18\n" +
 	" \x01(\rR\x04code\x12\x1b\n" +
 	"\tuser_data\x18\v \x01(\x04R\buserData\x12\x1a\n" +
@@ -7116,7 +7180,9 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\adry_run\x18\x10 \x01(\bR\x06dryRun\x12\x14\n" +
 	"\x05force\x18\x11 \x01(\bR\x05force\x12'\n" +
 	"\x0freturn_balances\x18\x12 \x01(\bR\x0ereturnBalancesB\t\n" +
-	"\a_amount\"\xf2\x01\n" +
+	"\a_amountB\b\n" +
+	"\x06_shareB\t\n" +
+	"\a_divide\"\xf2\x01\n" +
 	"\x13TransactionResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12-\n" +
 	"\x06result\x18\x02 \x01(\v2\x15.ledger.v1.ItemResultR\x06result\x127\n" +
@@ -7131,7 +7197,7 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\x15GetTransactionRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x128\n" +
 	"\vconsistency\x18\x02 \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistency\x12\x1b\n" +
-	"\tpage_size\x18\x03 \x01(\rR\bpageSize\"\xc7\x02\n" +
+	"\tpage_size\x18\x03 \x01(\rR\bpageSize\"\x84\x03\n" +
 	"\x16GetTransactionResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06result\x18\x02 \x01(\tR\x06result\x12(\n" +
@@ -7140,7 +7206,9 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\ttimestamp\x18\x05 \x01(\x04R\ttimestamp\x12:\n" +
 	"\ttransfers\x18\x06 \x03(\v2\x1c.ledger.v1.TransactionMemberR\ttransfers\x124\n" +
 	"\x06totals\x18\a \x01(\v2\x1c.ledger.v1.TransactionTotalsR\x06totals\x123\n" +
-	"\bposition\x18\b \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"~\n" +
+	"\bposition\x18\b \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\x12;\n" +
+	"\n" +
+	"net_totals\x18\t \x01(\v2\x1c.ledger.v1.TransactionTotalsR\tnetTotals\"~\n" +
 	"\x11TransactionMember\x123\n" +
 	"\btransfer\x18\x01 \x01(\v2\x17.ledger.v1.TransferViewR\btransfer\x124\n" +
 	"\x06totals\x18\x02 \x01(\v2\x1c.ledger.v1.TransactionTotalsR\x06totals\"[\n" +
@@ -7449,74 +7517,75 @@ var file_ledger_v1_ledger_proto_depIdxs = []int32{
 	79,  // 108: ledger.v1.GetTransactionResponse.transfers:type_name -> ledger.v1.TransactionMember
 	80,  // 109: ledger.v1.GetTransactionResponse.totals:type_name -> ledger.v1.TransactionTotals
 	8,   // 110: ledger.v1.GetTransactionResponse.position:type_name -> ledger.v1.ReadPosition
-	58,  // 111: ledger.v1.TransactionMember.transfer:type_name -> ledger.v1.TransferView
-	80,  // 112: ledger.v1.TransactionMember.totals:type_name -> ledger.v1.TransactionTotals
-	5,   // 113: ledger.v1.ListHoldsRequest.side:type_name -> ledger.v1.Side
-	7,   // 114: ledger.v1.ListHoldsRequest.consistency:type_name -> ledger.v1.Consistency
-	58,  // 115: ledger.v1.ListHoldsResponse.transfers:type_name -> ledger.v1.TransferView
-	8,   // 116: ledger.v1.ListHoldsResponse.position:type_name -> ledger.v1.ReadPosition
-	84,  // 117: ledger.v1.LabelTransferRequest.labels:type_name -> ledger.v1.Label
-	10,  // 118: ledger.v1.Ledger.CreateLedgers:input_type -> ledger.v1.CreateLedgersRequest
-	15,  // 119: ledger.v1.Ledger.OpenAccounts:input_type -> ledger.v1.OpenAccountsRequest
-	19,  // 120: ledger.v1.Ledger.UpdateAccounts:input_type -> ledger.v1.UpdateAccountsRequest
-	23,  // 121: ledger.v1.Ledger.CreateTransfers:input_type -> ledger.v1.CreateTransfersRequest
-	27,  // 122: ledger.v1.Ledger.DryRun:input_type -> ledger.v1.DryRunRequest
-	27,  // 123: ledger.v1.Ledger.DryRunStream:input_type -> ledger.v1.DryRunRequest
-	31,  // 124: ledger.v1.Ledger.GetAccount:input_type -> ledger.v1.GetAccountRequest
-	34,  // 125: ledger.v1.Ledger.GetBalance:input_type -> ledger.v1.GetBalanceRequest
-	36,  // 126: ledger.v1.Ledger.GetBalances:input_type -> ledger.v1.GetBalancesRequest
-	57,  // 127: ledger.v1.Ledger.GetTransfer:input_type -> ledger.v1.GetTransferRequest
-	51,  // 128: ledger.v1.Ledger.ListAccounts:input_type -> ledger.v1.ListAccountsRequest
-	38,  // 129: ledger.v1.Ledger.GetProof:input_type -> ledger.v1.GetProofRequest
-	40,  // 130: ledger.v1.Ledger.GetHead:input_type -> ledger.v1.GetHeadRequest
-	42,  // 131: ledger.v1.Ledger.GetCheckpoint:input_type -> ledger.v1.GetCheckpointRequest
-	44,  // 132: ledger.v1.Ledger.GetConsistencyProof:input_type -> ledger.v1.GetConsistencyProofRequest
-	53,  // 133: ledger.v1.Ledger.ListTransfers:input_type -> ledger.v1.ListTransfersRequest
-	48,  // 134: ledger.v1.Ledger.ListSagas:input_type -> ledger.v1.ListSagasRequest
-	46,  // 135: ledger.v1.Ledger.WatchBalances:input_type -> ledger.v1.WatchBalancesRequest
-	61,  // 136: ledger.v1.Ledger.SubmitBatches:input_type -> ledger.v1.SubmitBatchRequest
-	65,  // 137: ledger.v1.Ledger.BatchCalls:input_type -> ledger.v1.BatchCallsRequest
-	71,  // 138: ledger.v1.Ledger.Send:input_type -> ledger.v1.SendRequest
-	74,  // 139: ledger.v1.Ledger.PostTransaction:input_type -> ledger.v1.FollowUpRequest
-	74,  // 140: ledger.v1.Ledger.VoidTransaction:input_type -> ledger.v1.FollowUpRequest
-	74,  // 141: ledger.v1.Ledger.ReverseTransaction:input_type -> ledger.v1.FollowUpRequest
-	77,  // 142: ledger.v1.Ledger.GetTransaction:input_type -> ledger.v1.GetTransactionRequest
-	83,  // 143: ledger.v1.Ledger.LabelTransfer:input_type -> ledger.v1.LabelTransferRequest
-	83,  // 144: ledger.v1.Ledger.LabelTransaction:input_type -> ledger.v1.LabelTransferRequest
-	81,  // 145: ledger.v1.Ledger.ListHolds:input_type -> ledger.v1.ListHoldsRequest
-	11,  // 146: ledger.v1.Ledger.CreateLedgers:output_type -> ledger.v1.CreateLedgersResponse
-	16,  // 147: ledger.v1.Ledger.OpenAccounts:output_type -> ledger.v1.OpenAccountsResponse
-	20,  // 148: ledger.v1.Ledger.UpdateAccounts:output_type -> ledger.v1.UpdateAccountsResponse
-	26,  // 149: ledger.v1.Ledger.CreateTransfers:output_type -> ledger.v1.CreateTransfersResponse
-	28,  // 150: ledger.v1.Ledger.DryRun:output_type -> ledger.v1.DryRunResponse
-	28,  // 151: ledger.v1.Ledger.DryRunStream:output_type -> ledger.v1.DryRunResponse
-	32,  // 152: ledger.v1.Ledger.GetAccount:output_type -> ledger.v1.GetAccountResponse
-	35,  // 153: ledger.v1.Ledger.GetBalance:output_type -> ledger.v1.GetBalanceResponse
-	37,  // 154: ledger.v1.Ledger.GetBalances:output_type -> ledger.v1.GetBalancesResponse
-	60,  // 155: ledger.v1.Ledger.GetTransfer:output_type -> ledger.v1.GetTransferResponse
-	52,  // 156: ledger.v1.Ledger.ListAccounts:output_type -> ledger.v1.ListAccountsResponse
-	39,  // 157: ledger.v1.Ledger.GetProof:output_type -> ledger.v1.GetProofResponse
-	41,  // 158: ledger.v1.Ledger.GetHead:output_type -> ledger.v1.SignedHead
-	43,  // 159: ledger.v1.Ledger.GetCheckpoint:output_type -> ledger.v1.GetCheckpointResponse
-	45,  // 160: ledger.v1.Ledger.GetConsistencyProof:output_type -> ledger.v1.GetConsistencyProofResponse
-	54,  // 161: ledger.v1.Ledger.ListTransfers:output_type -> ledger.v1.ListTransfersResponse
-	49,  // 162: ledger.v1.Ledger.ListSagas:output_type -> ledger.v1.ListSagasResponse
-	47,  // 163: ledger.v1.Ledger.WatchBalances:output_type -> ledger.v1.WatchBalancesResponse
-	62,  // 164: ledger.v1.Ledger.SubmitBatches:output_type -> ledger.v1.SubmitBatchResponse
-	67,  // 165: ledger.v1.Ledger.BatchCalls:output_type -> ledger.v1.BatchCallsResponse
-	75,  // 166: ledger.v1.Ledger.Send:output_type -> ledger.v1.TransactionResponse
-	75,  // 167: ledger.v1.Ledger.PostTransaction:output_type -> ledger.v1.TransactionResponse
-	75,  // 168: ledger.v1.Ledger.VoidTransaction:output_type -> ledger.v1.TransactionResponse
-	75,  // 169: ledger.v1.Ledger.ReverseTransaction:output_type -> ledger.v1.TransactionResponse
-	78,  // 170: ledger.v1.Ledger.GetTransaction:output_type -> ledger.v1.GetTransactionResponse
-	60,  // 171: ledger.v1.Ledger.LabelTransfer:output_type -> ledger.v1.GetTransferResponse
-	78,  // 172: ledger.v1.Ledger.LabelTransaction:output_type -> ledger.v1.GetTransactionResponse
-	82,  // 173: ledger.v1.Ledger.ListHolds:output_type -> ledger.v1.ListHoldsResponse
-	146, // [146:174] is the sub-list for method output_type
-	118, // [118:146] is the sub-list for method input_type
-	118, // [118:118] is the sub-list for extension type_name
-	118, // [118:118] is the sub-list for extension extendee
-	0,   // [0:118] is the sub-list for field type_name
+	80,  // 111: ledger.v1.GetTransactionResponse.net_totals:type_name -> ledger.v1.TransactionTotals
+	58,  // 112: ledger.v1.TransactionMember.transfer:type_name -> ledger.v1.TransferView
+	80,  // 113: ledger.v1.TransactionMember.totals:type_name -> ledger.v1.TransactionTotals
+	5,   // 114: ledger.v1.ListHoldsRequest.side:type_name -> ledger.v1.Side
+	7,   // 115: ledger.v1.ListHoldsRequest.consistency:type_name -> ledger.v1.Consistency
+	58,  // 116: ledger.v1.ListHoldsResponse.transfers:type_name -> ledger.v1.TransferView
+	8,   // 117: ledger.v1.ListHoldsResponse.position:type_name -> ledger.v1.ReadPosition
+	84,  // 118: ledger.v1.LabelTransferRequest.labels:type_name -> ledger.v1.Label
+	10,  // 119: ledger.v1.Ledger.CreateLedgers:input_type -> ledger.v1.CreateLedgersRequest
+	15,  // 120: ledger.v1.Ledger.OpenAccounts:input_type -> ledger.v1.OpenAccountsRequest
+	19,  // 121: ledger.v1.Ledger.UpdateAccounts:input_type -> ledger.v1.UpdateAccountsRequest
+	23,  // 122: ledger.v1.Ledger.CreateTransfers:input_type -> ledger.v1.CreateTransfersRequest
+	27,  // 123: ledger.v1.Ledger.DryRun:input_type -> ledger.v1.DryRunRequest
+	27,  // 124: ledger.v1.Ledger.DryRunStream:input_type -> ledger.v1.DryRunRequest
+	31,  // 125: ledger.v1.Ledger.GetAccount:input_type -> ledger.v1.GetAccountRequest
+	34,  // 126: ledger.v1.Ledger.GetBalance:input_type -> ledger.v1.GetBalanceRequest
+	36,  // 127: ledger.v1.Ledger.GetBalances:input_type -> ledger.v1.GetBalancesRequest
+	57,  // 128: ledger.v1.Ledger.GetTransfer:input_type -> ledger.v1.GetTransferRequest
+	51,  // 129: ledger.v1.Ledger.ListAccounts:input_type -> ledger.v1.ListAccountsRequest
+	38,  // 130: ledger.v1.Ledger.GetProof:input_type -> ledger.v1.GetProofRequest
+	40,  // 131: ledger.v1.Ledger.GetHead:input_type -> ledger.v1.GetHeadRequest
+	42,  // 132: ledger.v1.Ledger.GetCheckpoint:input_type -> ledger.v1.GetCheckpointRequest
+	44,  // 133: ledger.v1.Ledger.GetConsistencyProof:input_type -> ledger.v1.GetConsistencyProofRequest
+	53,  // 134: ledger.v1.Ledger.ListTransfers:input_type -> ledger.v1.ListTransfersRequest
+	48,  // 135: ledger.v1.Ledger.ListSagas:input_type -> ledger.v1.ListSagasRequest
+	46,  // 136: ledger.v1.Ledger.WatchBalances:input_type -> ledger.v1.WatchBalancesRequest
+	61,  // 137: ledger.v1.Ledger.SubmitBatches:input_type -> ledger.v1.SubmitBatchRequest
+	65,  // 138: ledger.v1.Ledger.BatchCalls:input_type -> ledger.v1.BatchCallsRequest
+	71,  // 139: ledger.v1.Ledger.Send:input_type -> ledger.v1.SendRequest
+	74,  // 140: ledger.v1.Ledger.PostTransaction:input_type -> ledger.v1.FollowUpRequest
+	74,  // 141: ledger.v1.Ledger.VoidTransaction:input_type -> ledger.v1.FollowUpRequest
+	74,  // 142: ledger.v1.Ledger.ReverseTransaction:input_type -> ledger.v1.FollowUpRequest
+	77,  // 143: ledger.v1.Ledger.GetTransaction:input_type -> ledger.v1.GetTransactionRequest
+	83,  // 144: ledger.v1.Ledger.LabelTransfer:input_type -> ledger.v1.LabelTransferRequest
+	83,  // 145: ledger.v1.Ledger.LabelTransaction:input_type -> ledger.v1.LabelTransferRequest
+	81,  // 146: ledger.v1.Ledger.ListHolds:input_type -> ledger.v1.ListHoldsRequest
+	11,  // 147: ledger.v1.Ledger.CreateLedgers:output_type -> ledger.v1.CreateLedgersResponse
+	16,  // 148: ledger.v1.Ledger.OpenAccounts:output_type -> ledger.v1.OpenAccountsResponse
+	20,  // 149: ledger.v1.Ledger.UpdateAccounts:output_type -> ledger.v1.UpdateAccountsResponse
+	26,  // 150: ledger.v1.Ledger.CreateTransfers:output_type -> ledger.v1.CreateTransfersResponse
+	28,  // 151: ledger.v1.Ledger.DryRun:output_type -> ledger.v1.DryRunResponse
+	28,  // 152: ledger.v1.Ledger.DryRunStream:output_type -> ledger.v1.DryRunResponse
+	32,  // 153: ledger.v1.Ledger.GetAccount:output_type -> ledger.v1.GetAccountResponse
+	35,  // 154: ledger.v1.Ledger.GetBalance:output_type -> ledger.v1.GetBalanceResponse
+	37,  // 155: ledger.v1.Ledger.GetBalances:output_type -> ledger.v1.GetBalancesResponse
+	60,  // 156: ledger.v1.Ledger.GetTransfer:output_type -> ledger.v1.GetTransferResponse
+	52,  // 157: ledger.v1.Ledger.ListAccounts:output_type -> ledger.v1.ListAccountsResponse
+	39,  // 158: ledger.v1.Ledger.GetProof:output_type -> ledger.v1.GetProofResponse
+	41,  // 159: ledger.v1.Ledger.GetHead:output_type -> ledger.v1.SignedHead
+	43,  // 160: ledger.v1.Ledger.GetCheckpoint:output_type -> ledger.v1.GetCheckpointResponse
+	45,  // 161: ledger.v1.Ledger.GetConsistencyProof:output_type -> ledger.v1.GetConsistencyProofResponse
+	54,  // 162: ledger.v1.Ledger.ListTransfers:output_type -> ledger.v1.ListTransfersResponse
+	49,  // 163: ledger.v1.Ledger.ListSagas:output_type -> ledger.v1.ListSagasResponse
+	47,  // 164: ledger.v1.Ledger.WatchBalances:output_type -> ledger.v1.WatchBalancesResponse
+	62,  // 165: ledger.v1.Ledger.SubmitBatches:output_type -> ledger.v1.SubmitBatchResponse
+	67,  // 166: ledger.v1.Ledger.BatchCalls:output_type -> ledger.v1.BatchCallsResponse
+	75,  // 167: ledger.v1.Ledger.Send:output_type -> ledger.v1.TransactionResponse
+	75,  // 168: ledger.v1.Ledger.PostTransaction:output_type -> ledger.v1.TransactionResponse
+	75,  // 169: ledger.v1.Ledger.VoidTransaction:output_type -> ledger.v1.TransactionResponse
+	75,  // 170: ledger.v1.Ledger.ReverseTransaction:output_type -> ledger.v1.TransactionResponse
+	78,  // 171: ledger.v1.Ledger.GetTransaction:output_type -> ledger.v1.GetTransactionResponse
+	60,  // 172: ledger.v1.Ledger.LabelTransfer:output_type -> ledger.v1.GetTransferResponse
+	78,  // 173: ledger.v1.Ledger.LabelTransaction:output_type -> ledger.v1.GetTransactionResponse
+	82,  // 174: ledger.v1.Ledger.ListHolds:output_type -> ledger.v1.ListHoldsResponse
+	147, // [147:175] is the sub-list for method output_type
+	119, // [119:147] is the sub-list for method input_type
+	119, // [119:119] is the sub-list for extension type_name
+	119, // [119:119] is the sub-list for extension extendee
+	0,   // [0:119] is the sub-list for field type_name
 }
 
 func init() { file_ledger_v1_ledger_proto_init() }

@@ -118,6 +118,12 @@ const (
 	ResultCode_DEBIT_ACCOUNT_FROZEN    ResultCode = 80
 	ResultCode_CREDIT_ACCOUNT_FROZEN   ResultCode = 81
 	ResultCode_SPENDING_LIMIT_EXCEEDED ResultCode = 82
+	// The amount or share cannot be divided among the transfers of the transaction.
+	ResultCode_AMOUNT_NOT_DIVISIBLE ResultCode = 83
+	// Only an administrator can change the freeze or the limits.
+	ResultCode_SETTING_LOCKED ResultCode = 84
+	// The idempotency key was used for another change.
+	ResultCode_EXISTS_WITH_DIFFERENT_CHANGE ResultCode = 85
 )
 
 // Enum value maps for ResultCode.
@@ -188,6 +194,9 @@ var (
 		80: "DEBIT_ACCOUNT_FROZEN",
 		81: "CREDIT_ACCOUNT_FROZEN",
 		82: "SPENDING_LIMIT_EXCEEDED",
+		83: "AMOUNT_NOT_DIVISIBLE",
+		84: "SETTING_LOCKED",
+		85: "EXISTS_WITH_DIFFERENT_CHANGE",
 	}
 	ResultCode_value = map[string]int32{
 		"OK":                                       0,
@@ -255,6 +264,9 @@ var (
 		"DEBIT_ACCOUNT_FROZEN":                     80,
 		"CREDIT_ACCOUNT_FROZEN":                    81,
 		"SPENDING_LIMIT_EXCEEDED":                  82,
+		"AMOUNT_NOT_DIVISIBLE":                     83,
+		"SETTING_LOCKED":                           84,
+		"EXISTS_WITH_DIFFERENT_CHANGE":             85,
 	}
 )
 
@@ -1161,6 +1173,7 @@ type OpenAccount struct {
 	// If absent, the account has the spending limits of its chart entry.
 	SpendingLimits *LoggedSpendingLimits `protobuf:"bytes,10,opt,name=spending_limits,json=spendingLimits,proto3" json:"spending_limits,omitempty"`
 	Labels         *Labels               `protobuf:"bytes,40,opt,name=labels,proto3" json:"labels,omitempty"`
+	Guard          *ChangeGuard          `protobuf:"bytes,99,opt,name=guard,proto3" json:"guard,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1272,6 +1285,13 @@ func (x *OpenAccount) GetLabels() *Labels {
 	return nil
 }
 
+func (x *OpenAccount) GetGuard() *ChangeGuard {
+	if x != nil {
+		return x.Guard
+	}
+	return nil
+}
+
 // Closes or reopens an account, or changes its limits. The update is atomic.
 type UpdateAccount struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1290,9 +1310,13 @@ type UpdateAccount struct {
 	Frozen uint32 `protobuf:"varint,8,opt,name=frozen,proto3" json:"frozen,omitempty"`
 	// If absent, the spending limits stay as they are.
 	SpendingLimits *LoggedSpendingLimits `protobuf:"bytes,9,opt,name=spending_limits,json=spendingLimits,proto3" json:"spending_limits,omitempty"`
-	Labels         *LabelChange          `protobuf:"bytes,40,opt,name=labels,proto3" json:"labels,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Whether only an administrator may change the freeze, or the limits: 0 for unchanged, 1 for yes, 2 for no.
+	FreezeLocked  uint32       `protobuf:"varint,10,opt,name=freeze_locked,json=freezeLocked,proto3" json:"freeze_locked,omitempty"`
+	LimitsLocked  uint32       `protobuf:"varint,11,opt,name=limits_locked,json=limitsLocked,proto3" json:"limits_locked,omitempty"`
+	Labels        *LabelChange `protobuf:"bytes,40,opt,name=labels,proto3" json:"labels,omitempty"`
+	Guard         *ChangeGuard `protobuf:"bytes,99,opt,name=guard,proto3" json:"guard,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *UpdateAccount) Reset() {
@@ -1388,9 +1412,30 @@ func (x *UpdateAccount) GetSpendingLimits() *LoggedSpendingLimits {
 	return nil
 }
 
+func (x *UpdateAccount) GetFreezeLocked() uint32 {
+	if x != nil {
+		return x.FreezeLocked
+	}
+	return 0
+}
+
+func (x *UpdateAccount) GetLimitsLocked() uint32 {
+	if x != nil {
+		return x.LimitsLocked
+	}
+	return 0
+}
+
 func (x *UpdateAccount) GetLabels() *LabelChange {
 	if x != nil {
 		return x.Labels
+	}
+	return nil
+}
+
+func (x *UpdateAccount) GetGuard() *ChangeGuard {
+	if x != nil {
+		return x.Guard
 	}
 	return nil
 }
@@ -1743,7 +1788,8 @@ type SetReplication struct {
 	// 3, or 0 for all nodes.
 	Replicas uint32 `protobuf:"varint,1,opt,name=replicas,proto3" json:"replicas,omitempty"`
 	// The id of the cluster, if the record is part of its bootstrap.
-	ClusterId     string `protobuf:"bytes,2,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
+	ClusterId     string       `protobuf:"bytes,2,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
+	Guard         *ChangeGuard `protobuf:"bytes,99,opt,name=guard,proto3" json:"guard,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1790,6 +1836,13 @@ func (x *SetReplication) GetClusterId() string {
 		return x.ClusterId
 	}
 	return ""
+}
+
+func (x *SetReplication) GetGuard() *ChangeGuard {
+	if x != nil {
+		return x.Guard
+	}
+	return nil
 }
 
 // Sets the deduplication window: how long ids are remembered, in milliseconds, or 0 for no limit. The system writes
@@ -1845,7 +1898,8 @@ type CreateAccessKey struct {
 	// SHA-256 hash of the key.
 	Hash []byte `protobuf:"bytes,2,opt,name=hash,proto3" json:"hash,omitempty"`
 	// The caller that created the key.
-	CreatedBy     string `protobuf:"bytes,3,opt,name=created_by,json=createdBy,proto3" json:"created_by,omitempty"`
+	CreatedBy     string       `protobuf:"bytes,3,opt,name=created_by,json=createdBy,proto3" json:"created_by,omitempty"`
+	Guard         *ChangeGuard `protobuf:"bytes,99,opt,name=guard,proto3" json:"guard,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1901,9 +1955,17 @@ func (x *CreateAccessKey) GetCreatedBy() string {
 	return ""
 }
 
+func (x *CreateAccessKey) GetGuard() *ChangeGuard {
+	if x != nil {
+		return x.Guard
+	}
+	return nil
+}
+
 type RevokeAccessKey struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Guard         *ChangeGuard           `protobuf:"bytes,99,opt,name=guard,proto3" json:"guard,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1945,9 +2007,17 @@ func (x *RevokeAccessKey) GetName() string {
 	return ""
 }
 
+func (x *RevokeAccessKey) GetGuard() *ChangeGuard {
+	if x != nil {
+		return x.Guard
+	}
+	return nil
+}
+
 type SetAccessPolicy struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Policy        string                 `protobuf:"bytes,1,opt,name=policy,proto3" json:"policy,omitempty"`
+	Guard         *ChangeGuard           `protobuf:"bytes,99,opt,name=guard,proto3" json:"guard,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1989,6 +2059,13 @@ func (x *SetAccessPolicy) GetPolicy() string {
 	return ""
 }
 
+func (x *SetAccessPolicy) GetGuard() *ChangeGuard {
+	if x != nil {
+		return x.Guard
+	}
+	return nil
+}
+
 // Adds a stream to the catalog. Catalog commands are system records of Raft group 0. The new stream's partitions are
 // assigned the next unused Raft group numbers.
 type CreateStream struct {
@@ -1999,7 +2076,8 @@ type CreateStream struct {
 	RetentionBytes uint64 `protobuf:"varint,3,opt,name=retention_bytes,json=retentionBytes,proto3" json:"retention_bytes,omitempty"`
 	RetentionMs    uint64 `protobuf:"varint,4,opt,name=retention_ms,json=retentionMs,proto3" json:"retention_ms,omitempty"`
 	// If true, the command only replaces the limits of an existing stream.
-	IsUpdate      bool `protobuf:"varint,5,opt,name=is_update,json=isUpdate,proto3" json:"is_update,omitempty"`
+	IsUpdate      bool         `protobuf:"varint,5,opt,name=is_update,json=isUpdate,proto3" json:"is_update,omitempty"`
+	Guard         *ChangeGuard `protobuf:"bytes,99,opt,name=guard,proto3" json:"guard,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2069,9 +2147,17 @@ func (x *CreateStream) GetIsUpdate() bool {
 	return false
 }
 
+func (x *CreateStream) GetGuard() *ChangeGuard {
+	if x != nil {
+		return x.Guard
+	}
+	return nil
+}
+
 type DeleteStream struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Guard         *ChangeGuard           `protobuf:"bytes,99,opt,name=guard,proto3" json:"guard,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2111,6 +2197,13 @@ func (x *DeleteStream) GetName() string {
 		return x.Name
 	}
 	return ""
+}
+
+func (x *DeleteStream) GetGuard() *ChangeGuard {
+	if x != nil {
+		return x.Guard
+	}
+	return nil
 }
 
 // Assigns a Raft group to a set of nodes. Only the nodes of a group's first assignment may bootstrap the group.
@@ -2174,6 +2267,7 @@ type CommitPositions struct {
 	// Name of the stream, or empty for the default stream.
 	Stream        string              `protobuf:"bytes,2,opt,name=stream,proto3" json:"stream,omitempty"`
 	Positions     []*ConsumerPosition `protobuf:"bytes,3,rep,name=positions,proto3" json:"positions,omitempty"`
+	Guard         *ChangeGuard        `protobuf:"bytes,99,opt,name=guard,proto3" json:"guard,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2225,6 +2319,13 @@ func (x *CommitPositions) GetStream() string {
 func (x *CommitPositions) GetPositions() []*ConsumerPosition {
 	if x != nil {
 		return x.Positions
+	}
+	return nil
+}
+
+func (x *CommitPositions) GetGuard() *ChangeGuard {
+	if x != nil {
+		return x.Guard
 	}
 	return nil
 }
@@ -2297,7 +2398,8 @@ type DeleteConsumer struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Consumer string                 `protobuf:"bytes,1,opt,name=consumer,proto3" json:"consumer,omitempty"`
 	// Name of the stream, or empty for the default stream.
-	Stream        string `protobuf:"bytes,2,opt,name=stream,proto3" json:"stream,omitempty"`
+	Stream        string       `protobuf:"bytes,2,opt,name=stream,proto3" json:"stream,omitempty"`
+	Guard         *ChangeGuard `protobuf:"bytes,99,opt,name=guard,proto3" json:"guard,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2346,6 +2448,13 @@ func (x *DeleteConsumer) GetStream() string {
 	return ""
 }
 
+func (x *DeleteConsumer) GetGuard() *ChangeGuard {
+	if x != nil {
+		return x.Guard
+	}
+	return nil
+}
+
 // Adds a webhook. Webhook commands are system records, which log consumers never receive.
 type CreateWebhook struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2360,7 +2469,8 @@ type CreateWebhook struct {
 	// The caller that created the webhook.
 	CreatedBy string `protobuf:"bytes,6,opt,name=created_by,json=createdBy,proto3" json:"created_by,omitempty"`
 	// Offsets of the first records to deliver from ledger partitions 1, 2 and so on.
-	Others        []uint64 `protobuf:"fixed64,7,rep,packed,name=others,proto3" json:"others,omitempty"`
+	Others        []uint64     `protobuf:"fixed64,7,rep,packed,name=others,proto3" json:"others,omitempty"`
+	Guard         *ChangeGuard `protobuf:"bytes,99,opt,name=guard,proto3" json:"guard,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2444,9 +2554,17 @@ func (x *CreateWebhook) GetOthers() []uint64 {
 	return nil
 }
 
+func (x *CreateWebhook) GetGuard() *ChangeGuard {
+	if x != nil {
+		return x.Guard
+	}
+	return nil
+}
+
 type DeleteWebhook struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Guard         *ChangeGuard           `protobuf:"bytes,99,opt,name=guard,proto3" json:"guard,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2488,12 +2606,20 @@ func (x *DeleteWebhook) GetName() string {
 	return ""
 }
 
+func (x *DeleteWebhook) GetGuard() *ChangeGuard {
+	if x != nil {
+		return x.Guard
+	}
+	return nil
+}
+
 type ReportWebhook struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// 0 for active, 1 for failing, 2 for paused.
-	State         uint32 `protobuf:"varint,2,opt,name=state,proto3" json:"state,omitempty"`
-	Reason        string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	State         uint32       `protobuf:"varint,2,opt,name=state,proto3" json:"state,omitempty"`
+	Reason        string       `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	Guard         *ChangeGuard `protobuf:"bytes,99,opt,name=guard,proto3" json:"guard,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2549,13 +2675,21 @@ func (x *ReportWebhook) GetReason() string {
 	return ""
 }
 
+func (x *ReportWebhook) GetGuard() *ChangeGuard {
+	if x != nil {
+		return x.Guard
+	}
+	return nil
+}
+
 type RotateWebhookSecret struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// The new 32-byte secret.
 	Secret []byte `protobuf:"bytes,2,opt,name=secret,proto3" json:"secret,omitempty"`
 	// Maximum time, in milliseconds, for which requests are also signed with the previous secrets.
-	OverlapMs     uint64 `protobuf:"varint,3,opt,name=overlap_ms,json=overlapMs,proto3" json:"overlap_ms,omitempty"`
+	OverlapMs     uint64       `protobuf:"varint,3,opt,name=overlap_ms,json=overlapMs,proto3" json:"overlap_ms,omitempty"`
+	Guard         *ChangeGuard `protobuf:"bytes,99,opt,name=guard,proto3" json:"guard,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2609,6 +2743,13 @@ func (x *RotateWebhookSecret) GetOverlapMs() uint64 {
 		return x.OverlapMs
 	}
 	return 0
+}
+
+func (x *RotateWebhookSecret) GetGuard() *ChangeGuard {
+	if x != nil {
+		return x.Guard
+	}
+	return nil
 }
 
 // Written in the payer's partition. Checks the payer and puts the amount on hold, or applies the payer's whole side if
@@ -4042,7 +4183,8 @@ type LabelTransfer struct {
 	Index       uint32 `protobuf:"varint,8,opt,name=index,proto3" json:"index,omitempty"`
 	Size        uint32 `protobuf:"varint,9,opt,name=size,proto3" json:"size,omitempty"`
 	// In the first record: the labels that all the transfers had when the node read them. Only events use them.
-	Seen          *Labels `protobuf:"bytes,10,opt,name=seen,proto3" json:"seen,omitempty"`
+	Seen          *Labels      `protobuf:"bytes,10,opt,name=seen,proto3" json:"seen,omitempty"`
+	Guard         *ChangeGuard `protobuf:"bytes,99,opt,name=guard,proto3" json:"guard,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4143,6 +4285,13 @@ func (x *LabelTransfer) GetSize() uint32 {
 func (x *LabelTransfer) GetSeen() *Labels {
 	if x != nil {
 		return x.Seen
+	}
+	return nil
+}
+
+func (x *LabelTransfer) GetGuard() *ChangeGuard {
+	if x != nil {
+		return x.Guard
 	}
 	return nil
 }
@@ -4380,6 +4529,12 @@ type SplitRequest struct {
 	ReturnBalances bool `protobuf:"varint,21,opt,name=return_balances,json=returnBalances,proto3" json:"return_balances,omitempty"`
 	// With force: the accounts whose limits still apply, because the caller lacks the permission.
 	UnforcedAccounts []string `protobuf:"bytes,22,rep,name=unforced_accounts,json=unforcedAccounts,proto3" json:"unforced_accounts,omitempty"`
+	// In place of an amount: a ratio of what is left. This field and the next two belong to rules version 6.
+	Share string `protobuf:"bytes,23,opt,name=share,proto3" json:"share,omitempty"`
+	// Whether the payers are used up one after the other.
+	InOrder bool `protobuf:"varint,24,opt,name=in_order,json=inOrder,proto3" json:"in_order,omitempty"`
+	// Replaces open_holds: all holds of the transaction. The record has no effect if one has had another post.
+	ListedHolds []*SplitListedHold `protobuf:"bytes,25,rep,name=listed_holds,json=listedHolds,proto3" json:"listed_holds,omitempty"`
 	// If true, the request is postponed with PARTITION_UNAVAILABLE while transfers in flight may change its legs.
 	MayWait bool `protobuf:"varint,100,opt,name=may_wait,json=mayWait,proto3" json:"may_wait,omitempty"`
 	// If true, a send that is refused as a whole is counted and listed like a refused transfer, and its outcome has accounts.
@@ -4575,6 +4730,27 @@ func (x *SplitRequest) GetUnforcedAccounts() []string {
 	return nil
 }
 
+func (x *SplitRequest) GetShare() string {
+	if x != nil {
+		return x.Share
+	}
+	return ""
+}
+
+func (x *SplitRequest) GetInOrder() bool {
+	if x != nil {
+		return x.InOrder
+	}
+	return false
+}
+
+func (x *SplitRequest) GetListedHolds() []*SplitListedHold {
+	if x != nil {
+		return x.ListedHolds
+	}
+	return nil
+}
+
 func (x *SplitRequest) GetMayWait() bool {
 	if x != nil {
 		return x.MayWait
@@ -4649,6 +4825,59 @@ func (x *SplitOpenHold) GetAmount() string {
 	return ""
 }
 
+type SplitListedHold struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// A number that grows with every post of the hold.
+	PostCount     uint64 `protobuf:"varint,2,opt,name=post_count,json=postCount,proto3" json:"post_count,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SplitListedHold) Reset() {
+	*x = SplitListedHold{}
+	mi := &file_ledger_v1_record_proto_msgTypes[45]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SplitListedHold) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SplitListedHold) ProtoMessage() {}
+
+func (x *SplitListedHold) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_record_proto_msgTypes[45]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SplitListedHold.ProtoReflect.Descriptor instead.
+func (*SplitListedHold) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{45}
+}
+
+func (x *SplitListedHold) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *SplitListedHold) GetPostCount() uint64 {
+	if x != nil {
+		return x.PostCount
+	}
+	return 0
+}
+
 type SplitSource struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Account string                 `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
@@ -4661,7 +4890,7 @@ type SplitSource struct {
 
 func (x *SplitSource) Reset() {
 	*x = SplitSource{}
-	mi := &file_ledger_v1_record_proto_msgTypes[45]
+	mi := &file_ledger_v1_record_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4673,7 +4902,7 @@ func (x *SplitSource) String() string {
 func (*SplitSource) ProtoMessage() {}
 
 func (x *SplitSource) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[45]
+	mi := &file_ledger_v1_record_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4686,7 +4915,7 @@ func (x *SplitSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SplitSource.ProtoReflect.Descriptor instead.
 func (*SplitSource) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{45}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *SplitSource) GetAccount() string {
@@ -4724,7 +4953,7 @@ type SplitDestination struct {
 
 func (x *SplitDestination) Reset() {
 	*x = SplitDestination{}
-	mi := &file_ledger_v1_record_proto_msgTypes[46]
+	mi := &file_ledger_v1_record_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4736,7 +4965,7 @@ func (x *SplitDestination) String() string {
 func (*SplitDestination) ProtoMessage() {}
 
 func (x *SplitDestination) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[46]
+	mi := &file_ledger_v1_record_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4749,7 +4978,7 @@ func (x *SplitDestination) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SplitDestination.ProtoReflect.Descriptor instead.
 func (*SplitDestination) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{46}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *SplitDestination) GetAccount() string {
@@ -4794,7 +5023,7 @@ type SplitTarget struct {
 
 func (x *SplitTarget) Reset() {
 	*x = SplitTarget{}
-	mi := &file_ledger_v1_record_proto_msgTypes[47]
+	mi := &file_ledger_v1_record_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4806,7 +5035,7 @@ func (x *SplitTarget) String() string {
 func (*SplitTarget) ProtoMessage() {}
 
 func (x *SplitTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[47]
+	mi := &file_ledger_v1_record_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4819,7 +5048,7 @@ func (x *SplitTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SplitTarget.ProtoReflect.Descriptor instead.
 func (*SplitTarget) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{47}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *SplitTarget) GetId() string {
@@ -4895,7 +5124,7 @@ type Outcome struct {
 
 func (x *Outcome) Reset() {
 	*x = Outcome{}
-	mi := &file_ledger_v1_record_proto_msgTypes[48]
+	mi := &file_ledger_v1_record_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4907,7 +5136,7 @@ func (x *Outcome) String() string {
 func (*Outcome) ProtoMessage() {}
 
 func (x *Outcome) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[48]
+	mi := &file_ledger_v1_record_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4920,7 +5149,7 @@ func (x *Outcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outcome.ProtoReflect.Descriptor instead.
 func (*Outcome) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{48}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Outcome) GetResult() ResultCode {
@@ -5063,14 +5292,15 @@ type SetChart struct {
 	Strict  bool                   `protobuf:"varint,2,opt,name=strict,proto3" json:"strict,omitempty"`
 	Entries []*ChartEntry          `protobuf:"bytes,3,rep,name=entries,proto3" json:"entries,omitempty"`
 	// 0 in partition 0. The copies in other partitions have the revision that partition 0 assigned.
-	Revision      uint64 `protobuf:"varint,4,opt,name=revision,proto3" json:"revision,omitempty"`
+	Revision      uint64       `protobuf:"varint,4,opt,name=revision,proto3" json:"revision,omitempty"`
+	Guard         *ChangeGuard `protobuf:"bytes,99,opt,name=guard,proto3" json:"guard,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SetChart) Reset() {
 	*x = SetChart{}
-	mi := &file_ledger_v1_record_proto_msgTypes[49]
+	mi := &file_ledger_v1_record_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5082,7 +5312,7 @@ func (x *SetChart) String() string {
 func (*SetChart) ProtoMessage() {}
 
 func (x *SetChart) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[49]
+	mi := &file_ledger_v1_record_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5095,7 +5325,7 @@ func (x *SetChart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetChart.ProtoReflect.Descriptor instead.
 func (*SetChart) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{49}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *SetChart) GetLedger() string {
@@ -5126,6 +5356,13 @@ func (x *SetChart) GetRevision() uint64 {
 	return 0
 }
 
+func (x *SetChart) GetGuard() *ChangeGuard {
+	if x != nil {
+		return x.Guard
+	}
+	return nil
+}
+
 type ChartEntry struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Pattern  string                 `protobuf:"bytes,1,opt,name=pattern,proto3" json:"pattern,omitempty"`
@@ -5135,13 +5372,14 @@ type ChartEntry struct {
 	DefaultMinBalance []byte                 `protobuf:"bytes,4,opt,name=default_min_balance,json=defaultMinBalance,proto3" json:"default_min_balance,omitempty"`
 	DefaultMaxBalance []byte                 `protobuf:"bytes,5,opt,name=default_max_balance,json=defaultMaxBalance,proto3" json:"default_max_balance,omitempty"`
 	SpendingLimits    []*LoggedSpendingLimit `protobuf:"bytes,6,rep,name=spending_limits,json=spendingLimits,proto3" json:"spending_limits,omitempty"`
+	Locked            bool                   `protobuf:"varint,7,opt,name=locked,proto3" json:"locked,omitempty"`
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
 
 func (x *ChartEntry) Reset() {
 	*x = ChartEntry{}
-	mi := &file_ledger_v1_record_proto_msgTypes[50]
+	mi := &file_ledger_v1_record_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5153,7 +5391,7 @@ func (x *ChartEntry) String() string {
 func (*ChartEntry) ProtoMessage() {}
 
 func (x *ChartEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[50]
+	mi := &file_ledger_v1_record_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5166,7 +5404,7 @@ func (x *ChartEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChartEntry.ProtoReflect.Descriptor instead.
 func (*ChartEntry) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{50}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ChartEntry) GetPattern() string {
@@ -5211,6 +5449,13 @@ func (x *ChartEntry) GetSpendingLimits() []*LoggedSpendingLimit {
 	return nil
 }
 
+func (x *ChartEntry) GetLocked() bool {
+	if x != nil {
+		return x.Locked
+	}
+	return false
+}
+
 // Refuses transfers with an earlier effective time. Every partition has this record.
 type ClosePeriod struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -5225,7 +5470,7 @@ type ClosePeriod struct {
 
 func (x *ClosePeriod) Reset() {
 	*x = ClosePeriod{}
-	mi := &file_ledger_v1_record_proto_msgTypes[51]
+	mi := &file_ledger_v1_record_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5237,7 +5482,7 @@ func (x *ClosePeriod) String() string {
 func (*ClosePeriod) ProtoMessage() {}
 
 func (x *ClosePeriod) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[51]
+	mi := &file_ledger_v1_record_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5250,7 +5495,7 @@ func (x *ClosePeriod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClosePeriod.ProtoReflect.Descriptor instead.
 func (*ClosePeriod) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{51}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ClosePeriod) GetLedger() string {
@@ -5289,7 +5534,7 @@ type SealPeriod struct {
 
 func (x *SealPeriod) Reset() {
 	*x = SealPeriod{}
-	mi := &file_ledger_v1_record_proto_msgTypes[52]
+	mi := &file_ledger_v1_record_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5301,7 +5546,7 @@ func (x *SealPeriod) String() string {
 func (*SealPeriod) ProtoMessage() {}
 
 func (x *SealPeriod) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[52]
+	mi := &file_ledger_v1_record_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5314,7 +5559,7 @@ func (x *SealPeriod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealPeriod.ProtoReflect.Descriptor instead.
 func (*SealPeriod) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{52}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *SealPeriod) GetLedger() string {
@@ -5367,7 +5612,7 @@ type LockRows struct {
 
 func (x *LockRows) Reset() {
 	*x = LockRows{}
-	mi := &file_ledger_v1_record_proto_msgTypes[53]
+	mi := &file_ledger_v1_record_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5379,7 +5624,7 @@ func (x *LockRows) String() string {
 func (*LockRows) ProtoMessage() {}
 
 func (x *LockRows) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[53]
+	mi := &file_ledger_v1_record_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5392,7 +5637,7 @@ func (x *LockRows) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LockRows.ProtoReflect.Descriptor instead.
 func (*LockRows) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{53}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *LockRows) GetEpoch() uint64 {
@@ -5434,7 +5679,7 @@ type CommitRound struct {
 
 func (x *CommitRound) Reset() {
 	*x = CommitRound{}
-	mi := &file_ledger_v1_record_proto_msgTypes[54]
+	mi := &file_ledger_v1_record_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5446,7 +5691,7 @@ func (x *CommitRound) String() string {
 func (*CommitRound) ProtoMessage() {}
 
 func (x *CommitRound) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[54]
+	mi := &file_ledger_v1_record_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5459,7 +5704,7 @@ func (x *CommitRound) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitRound.ProtoReflect.Descriptor instead.
 func (*CommitRound) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{54}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *CommitRound) GetEpoch() uint64 {
@@ -5489,7 +5734,7 @@ type RoundDelivery struct {
 
 func (x *RoundDelivery) Reset() {
 	*x = RoundDelivery{}
-	mi := &file_ledger_v1_record_proto_msgTypes[55]
+	mi := &file_ledger_v1_record_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5501,7 +5746,7 @@ func (x *RoundDelivery) String() string {
 func (*RoundDelivery) ProtoMessage() {}
 
 func (x *RoundDelivery) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[55]
+	mi := &file_ledger_v1_record_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5514,7 +5759,7 @@ func (x *RoundDelivery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoundDelivery.ProtoReflect.Descriptor instead.
 func (*RoundDelivery) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{55}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *RoundDelivery) GetPartition() uint32 {
@@ -5561,7 +5806,7 @@ type ApplyRound struct {
 
 func (x *ApplyRound) Reset() {
 	*x = ApplyRound{}
-	mi := &file_ledger_v1_record_proto_msgTypes[56]
+	mi := &file_ledger_v1_record_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5573,7 +5818,7 @@ func (x *ApplyRound) String() string {
 func (*ApplyRound) ProtoMessage() {}
 
 func (x *ApplyRound) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[56]
+	mi := &file_ledger_v1_record_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5586,7 +5831,7 @@ func (x *ApplyRound) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyRound.ProtoReflect.Descriptor instead.
 func (*ApplyRound) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{56}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ApplyRound) GetNumber() uint64 {
@@ -5647,7 +5892,7 @@ type RoundEffect struct {
 
 func (x *RoundEffect) Reset() {
 	*x = RoundEffect{}
-	mi := &file_ledger_v1_record_proto_msgTypes[57]
+	mi := &file_ledger_v1_record_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5659,7 +5904,7 @@ func (x *RoundEffect) String() string {
 func (*RoundEffect) ProtoMessage() {}
 
 func (x *RoundEffect) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[57]
+	mi := &file_ledger_v1_record_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5672,7 +5917,7 @@ func (x *RoundEffect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoundEffect.ProtoReflect.Descriptor instead.
 func (*RoundEffect) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{57}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *RoundEffect) GetResult() ResultCode {
@@ -5771,7 +6016,7 @@ type MovedId struct {
 
 func (x *MovedId) Reset() {
 	*x = MovedId{}
-	mi := &file_ledger_v1_record_proto_msgTypes[58]
+	mi := &file_ledger_v1_record_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5783,7 +6028,7 @@ func (x *MovedId) String() string {
 func (*MovedId) ProtoMessage() {}
 
 func (x *MovedId) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[58]
+	mi := &file_ledger_v1_record_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5796,7 +6041,7 @@ func (x *MovedId) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MovedId.ProtoReflect.Descriptor instead.
 func (*MovedId) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{58}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *MovedId) GetId() string {
@@ -5818,6 +6063,61 @@ func (x *MovedId) GetTo() uint32 {
 		return x.To
 	}
 	return 0
+}
+
+// Says when a command without an id must not be applied. It is written before the command's other fields.
+type ChangeGuard struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// 16 bytes that all attempts of the change share, followed by 8 bytes of a digest of its content.
+	Key []byte `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
+	// Set if the caller is not an administrator.
+	ObeysLocks    bool `protobuf:"varint,2,opt,name=obeys_locks,json=obeysLocks,proto3" json:"obeys_locks,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChangeGuard) Reset() {
+	*x = ChangeGuard{}
+	mi := &file_ledger_v1_record_proto_msgTypes[60]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChangeGuard) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChangeGuard) ProtoMessage() {}
+
+func (x *ChangeGuard) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_record_proto_msgTypes[60]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChangeGuard.ProtoReflect.Descriptor instead.
+func (*ChangeGuard) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{60}
+}
+
+func (x *ChangeGuard) GetKey() []byte {
+	if x != nil {
+		return x.Key
+	}
+	return nil
+}
+
+func (x *ChangeGuard) GetObeysLocks() bool {
+	if x != nil {
+		return x.ObeysLocks
+	}
+	return false
 }
 
 var File_ledger_v1_record_proto protoreflect.FileDescriptor
@@ -5882,7 +6182,7 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\tauto_open\x18\x03 \x01(\bR\bautoOpen\x12\x1a\n" +
 	"\brounding\x18\x04 \x01(\rR\brounding\x12.\n" +
 	"\x13default_min_balance\x18\x05 \x01(\fR\x11defaultMinBalance\x12.\n" +
-	"\x13default_max_balance\x18\x06 \x01(\fR\x11defaultMaxBalance\"\x84\x03\n" +
+	"\x13default_max_balance\x18\x06 \x01(\fR\x11defaultMaxBalance\"\xb2\x03\n" +
 	"\vOpenAccount\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06ledger\x18\x02 \x01(\tR\x06ledger\x12\x19\n" +
@@ -5897,7 +6197,8 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\rimported_time\x18\t \x01(\x04R\fimportedTime\x12H\n" +
 	"\x0fspending_limits\x18\n" +
 	" \x01(\v2\x1f.ledger.v1.LoggedSpendingLimitsR\x0espendingLimits\x12)\n" +
-	"\x06labels\x18( \x01(\v2\x11.ledger.v1.LabelsR\x06labels\"\xe3\x02\n" +
+	"\x06labels\x18( \x01(\v2\x11.ledger.v1.LabelsR\x06labels\x12,\n" +
+	"\x05guard\x18c \x01(\v2\x16.ledger.v1.ChangeGuardR\x05guard\"\xdb\x03\n" +
 	"\rUpdateAccount\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
 	"\x06handle\x18\x02 \x01(\x04R\x06handle\x12\x19\n" +
@@ -5909,8 +6210,12 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"maxBalance\x12\x16\n" +
 	"\x06closed\x18\a \x01(\rR\x06closed\x12\x16\n" +
 	"\x06frozen\x18\b \x01(\rR\x06frozen\x12H\n" +
-	"\x0fspending_limits\x18\t \x01(\v2\x1f.ledger.v1.LoggedSpendingLimitsR\x0espendingLimits\x12.\n" +
-	"\x06labels\x18( \x01(\v2\x16.ledger.v1.LabelChangeR\x06labels\"m\n" +
+	"\x0fspending_limits\x18\t \x01(\v2\x1f.ledger.v1.LoggedSpendingLimitsR\x0espendingLimits\x12#\n" +
+	"\rfreeze_locked\x18\n" +
+	" \x01(\rR\ffreezeLocked\x12#\n" +
+	"\rlimits_locked\x18\v \x01(\rR\flimitsLocked\x12.\n" +
+	"\x06labels\x18( \x01(\v2\x16.ledger.v1.LabelChangeR\x06labels\x12,\n" +
+	"\x05guard\x18c \x01(\v2\x16.ledger.v1.ChangeGuardR\x05guard\"m\n" +
 	"\x14LoggedSpendingLimits\x126\n" +
 	"\x06limits\x18\x01 \x03(\v2\x1e.ledger.v1.LoggedSpendingLimitR\x06limits\x12\x1d\n" +
 	"\n" +
@@ -5933,22 +6238,26 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\x06offset\x18\x05 \x01(\rR\x06offset\"\f\n" +
 	"\n" +
 	"ExpireHold\"\x12\n" +
-	"\x10UsePlacementKeys\"K\n" +
+	"\x10UsePlacementKeys\"y\n" +
 	"\x0eSetReplication\x12\x1a\n" +
 	"\breplicas\x18\x01 \x01(\rR\breplicas\x12\x1d\n" +
 	"\n" +
-	"cluster_id\x18\x02 \x01(\tR\tclusterId\"$\n" +
+	"cluster_id\x18\x02 \x01(\tR\tclusterId\x12,\n" +
+	"\x05guard\x18c \x01(\v2\x16.ledger.v1.ChangeGuardR\x05guard\"$\n" +
 	"\vSetDedupAge\x12\x15\n" +
-	"\x06age_ms\x18\x01 \x01(\x04R\x05ageMs\"X\n" +
+	"\x06age_ms\x18\x01 \x01(\x04R\x05ageMs\"\x86\x01\n" +
 	"\x0fCreateAccessKey\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04hash\x18\x02 \x01(\fR\x04hash\x12\x1d\n" +
 	"\n" +
-	"created_by\x18\x03 \x01(\tR\tcreatedBy\"%\n" +
+	"created_by\x18\x03 \x01(\tR\tcreatedBy\x12,\n" +
+	"\x05guard\x18c \x01(\v2\x16.ledger.v1.ChangeGuardR\x05guard\"S\n" +
 	"\x0fRevokeAccessKey\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\")\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12,\n" +
+	"\x05guard\x18c \x01(\v2\x16.ledger.v1.ChangeGuardR\x05guard\"W\n" +
 	"\x0fSetAccessPolicy\x12\x16\n" +
-	"\x06policy\x18\x01 \x01(\tR\x06policy\"\xab\x01\n" +
+	"\x06policy\x18\x01 \x01(\tR\x06policy\x12,\n" +
+	"\x05guard\x18c \x01(\v2\x16.ledger.v1.ChangeGuardR\x05guard\"\xd9\x01\n" +
 	"\fCreateStream\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1e\n" +
 	"\n" +
@@ -5956,25 +6265,29 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"partitions\x12'\n" +
 	"\x0fretention_bytes\x18\x03 \x01(\x04R\x0eretentionBytes\x12!\n" +
 	"\fretention_ms\x18\x04 \x01(\x04R\vretentionMs\x12\x1b\n" +
-	"\tis_update\x18\x05 \x01(\bR\bisUpdate\"\"\n" +
+	"\tis_update\x18\x05 \x01(\bR\bisUpdate\x12,\n" +
+	"\x05guard\x18c \x01(\v2\x16.ledger.v1.ChangeGuardR\x05guard\"P\n" +
 	"\fDeleteStream\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\"<\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12,\n" +
+	"\x05guard\x18c \x01(\v2\x16.ledger.v1.ChangeGuardR\x05guard\"<\n" +
 	"\n" +
 	"PlaceGroup\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x18\n" +
-	"\amembers\x18\x02 \x03(\tR\amembers\"\x80\x01\n" +
+	"\amembers\x18\x02 \x03(\tR\amembers\"\xae\x01\n" +
 	"\x0fCommitPositions\x12\x1a\n" +
 	"\bconsumer\x18\x01 \x01(\tR\bconsumer\x12\x16\n" +
 	"\x06stream\x18\x02 \x01(\tR\x06stream\x129\n" +
-	"\tpositions\x18\x03 \x03(\v2\x1b.ledger.v1.ConsumerPositionR\tpositions\"g\n" +
+	"\tpositions\x18\x03 \x03(\v2\x1b.ledger.v1.ConsumerPositionR\tpositions\x12,\n" +
+	"\x05guard\x18c \x01(\v2\x16.ledger.v1.ChangeGuardR\x05guard\"g\n" +
 	"\x10ConsumerPosition\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\rR\tpartition\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\rR\x05epoch\x12\x1f\n" +
 	"\vnext_offset\x18\x03 \x01(\x04R\n" +
-	"nextOffset\"D\n" +
+	"nextOffset\"r\n" +
 	"\x0eDeleteConsumer\x12\x1a\n" +
 	"\bconsumer\x18\x01 \x01(\tR\bconsumer\x12\x16\n" +
-	"\x06stream\x18\x02 \x01(\tR\x06stream\"\xb0\x01\n" +
+	"\x06stream\x18\x02 \x01(\tR\x06stream\x12,\n" +
+	"\x05guard\x18c \x01(\v2\x16.ledger.v1.ChangeGuardR\x05guard\"\xde\x01\n" +
 	"\rCreateWebhook\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03url\x18\x02 \x01(\tR\x03url\x12\x16\n" +
@@ -5983,18 +6296,22 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\x04from\x18\x05 \x01(\x04R\x04from\x12\x1d\n" +
 	"\n" +
 	"created_by\x18\x06 \x01(\tR\tcreatedBy\x12\x16\n" +
-	"\x06others\x18\a \x03(\x06R\x06others\"#\n" +
+	"\x06others\x18\a \x03(\x06R\x06others\x12,\n" +
+	"\x05guard\x18c \x01(\v2\x16.ledger.v1.ChangeGuardR\x05guard\"Q\n" +
 	"\rDeleteWebhook\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\"Q\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12,\n" +
+	"\x05guard\x18c \x01(\v2\x16.ledger.v1.ChangeGuardR\x05guard\"\x7f\n" +
 	"\rReportWebhook\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\rR\x05state\x12\x16\n" +
-	"\x06reason\x18\x03 \x01(\tR\x06reason\"`\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\x12,\n" +
+	"\x05guard\x18c \x01(\v2\x16.ledger.v1.ChangeGuardR\x05guard\"\x8e\x01\n" +
 	"\x13RotateWebhookSecret\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06secret\x18\x02 \x01(\fR\x06secret\x12\x1d\n" +
 	"\n" +
-	"overlap_ms\x18\x03 \x01(\x04R\toverlapMs\"\xf7\x05\n" +
+	"overlap_ms\x18\x03 \x01(\x04R\toverlapMs\x12,\n" +
+	"\x05guard\x18c \x01(\v2\x16.ledger.v1.ChangeGuardR\x05guard\"\xf7\x05\n" +
 	"\rStartCrossing\x126\n" +
 	"\btransfer\x18\x01 \x01(\v2\x1a.ledger.v1.TransferCommandR\btransfer\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\rR\x04from\x12\x0e\n" +
@@ -6129,7 +6446,7 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\tinherited\x18\x02 \x03(\v2\x10.ledger.v1.LabelR\tinherited\"]\n" +
 	"\vLabelChange\x12\"\n" +
 	"\x03set\x18\x01 \x03(\v2\x10.ledger.v1.LabelR\x03set\x12*\n" +
-	"\adeleted\x18\x02 \x03(\v2\x10.ledger.v1.LabelR\adeleted\"\xa0\x02\n" +
+	"\adeleted\x18\x02 \x03(\v2\x10.ledger.v1.LabelR\adeleted\"\xce\x02\n" +
 	"\rLabelTransfer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06offset\x18\x02 \x01(\x04R\x06offset\x12.\n" +
@@ -6141,7 +6458,8 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\x05index\x18\b \x01(\rR\x05index\x12\x12\n" +
 	"\x04size\x18\t \x01(\rR\x04size\x12%\n" +
 	"\x04seen\x18\n" +
-	" \x01(\v2\x11.ledger.v1.LabelsR\x04seen\"H\n" +
+	" \x01(\v2\x11.ledger.v1.LabelsR\x04seen\x12,\n" +
+	"\x05guard\x18c \x01(\v2\x16.ledger.v1.ChangeGuardR\x05guard\"H\n" +
 	"\n" +
 	"Conditions\x12:\n" +
 	"\n" +
@@ -6157,7 +6475,7 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\rR\x05index\x12\x12\n" +
 	"\x04size\x18\x03 \x01(\rR\x04size\x121\n" +
-	"\arequest\x18\x04 \x01(\v2\x17.ledger.v1.SplitRequestR\arequest\"\x94\a\n" +
+	"\arequest\x18\x04 \x01(\v2\x17.ledger.v1.SplitRequestR\arequest\"\x84\b\n" +
 	"\fSplitRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06action\x18\x02 \x01(\rR\x06action\x12\x16\n" +
@@ -6187,13 +6505,20 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"open_holds\x18\x13 \x03(\v2\x18.ledger.v1.SplitOpenHoldR\topenHolds\x12\x14\n" +
 	"\x05force\x18\x14 \x01(\bR\x05force\x12'\n" +
 	"\x0freturn_balances\x18\x15 \x01(\bR\x0ereturnBalances\x12+\n" +
-	"\x11unforced_accounts\x18\x16 \x03(\tR\x10unforcedAccounts\x12\x19\n" +
+	"\x11unforced_accounts\x18\x16 \x03(\tR\x10unforcedAccounts\x12\x14\n" +
+	"\x05share\x18\x17 \x01(\tR\x05share\x12\x19\n" +
+	"\bin_order\x18\x18 \x01(\bR\ainOrder\x12=\n" +
+	"\flisted_holds\x18\x19 \x03(\v2\x1a.ledger.v1.SplitListedHoldR\vlistedHolds\x12\x19\n" +
 	"\bmay_wait\x18d \x01(\bR\amayWait\x12#\n" +
 	"\rlists_refusal\x18i \x01(\bR\flistsRefusal\x12.\n" +
 	"\x13result_without_legs\x18k \x01(\rR\x11resultWithoutLegsJ\x04\bj\x10k\"7\n" +
 	"\rSplitOpenHold\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
-	"\x06amount\x18\x02 \x01(\tR\x06amount\"M\n" +
+	"\x06amount\x18\x02 \x01(\tR\x06amount\"@\n" +
+	"\x0fSplitListedHold\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1d\n" +
+	"\n" +
+	"post_count\x18\x02 \x01(\x04R\tpostCount\"M\n" +
 	"\vSplitSource\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x10\n" +
 	"\x03max\x18\x02 \x01(\tR\x03max\x12\x12\n" +
@@ -6232,12 +6557,13 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\x0ecredit_account\x18\x12 \x01(\tR\rcreditAccount\x12!\n" +
 	"\tunchanged\x18\x13 \x01(\bH\x00R\tunchanged\x88\x01\x01B\f\n" +
 	"\n" +
-	"_unchanged\"\x87\x01\n" +
+	"_unchanged\"\xb5\x01\n" +
 	"\bSetChart\x12\x16\n" +
 	"\x06ledger\x18\x01 \x01(\tR\x06ledger\x12\x16\n" +
 	"\x06strict\x18\x02 \x01(\bR\x06strict\x12/\n" +
 	"\aentries\x18\x03 \x03(\v2\x15.ledger.v1.ChartEntryR\aentries\x12\x1a\n" +
-	"\brevision\x18\x04 \x01(\x04R\brevision\"\x98\x02\n" +
+	"\brevision\x18\x04 \x01(\x04R\brevision\x12,\n" +
+	"\x05guard\x18c \x01(\v2\x16.ledger.v1.ChangeGuardR\x05guard\"\xb0\x02\n" +
 	"\n" +
 	"ChartEntry\x12\x18\n" +
 	"\apattern\x18\x01 \x01(\tR\apattern\x12*\n" +
@@ -6245,7 +6571,8 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\tauto_open\x18\x03 \x01(\bR\bautoOpen\x12.\n" +
 	"\x13default_min_balance\x18\x04 \x01(\fR\x11defaultMinBalance\x12.\n" +
 	"\x13default_max_balance\x18\x05 \x01(\fR\x11defaultMaxBalance\x12G\n" +
-	"\x0fspending_limits\x18\x06 \x03(\v2\x1e.ledger.v1.LoggedSpendingLimitR\x0espendingLimits\"Q\n" +
+	"\x0fspending_limits\x18\x06 \x03(\v2\x1e.ledger.v1.LoggedSpendingLimitR\x0espendingLimits\x12\x16\n" +
+	"\x06locked\x18\a \x01(\bR\x06locked\"Q\n" +
 	"\vClosePeriod\x12\x16\n" +
 	"\x06ledger\x18\x01 \x01(\tR\x06ledger\x12\x16\n" +
 	"\x06before\x18\x02 \x01(\x04R\x06before\x12\x12\n" +
@@ -6299,7 +6626,11 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\aMovedId\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
 	"\vtransaction\x18\x02 \x01(\bR\vtransaction\x12\x0e\n" +
-	"\x02to\x18\x03 \x01(\rR\x02to*\x94\x0f\n" +
+	"\x02to\x18\x03 \x01(\rR\x02to\"@\n" +
+	"\vChangeGuard\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\fR\x03key\x12\x1f\n" +
+	"\vobeys_locks\x18\x02 \x01(\bR\n" +
+	"obeysLocks*\xe4\x0f\n" +
 	"\n" +
 	"ResultCode\x12\x06\n" +
 	"\x02OK\x10\x00\x12\x1b\n" +
@@ -6369,7 +6700,10 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\x17TOO_MANY_CLOSED_PERIODS\x10I\x12\x18\n" +
 	"\x14DEBIT_ACCOUNT_FROZEN\x10P\x12\x19\n" +
 	"\x15CREDIT_ACCOUNT_FROZEN\x10Q\x12\x1b\n" +
-	"\x17SPENDING_LIMIT_EXCEEDED\x10R*j\n" +
+	"\x17SPENDING_LIMIT_EXCEEDED\x10R\x12\x18\n" +
+	"\x14AMOUNT_NOT_DIVISIBLE\x10S\x12\x12\n" +
+	"\x0eSETTING_LOCKED\x10T\x12 \n" +
+	"\x1cEXISTS_WITH_DIFFERENT_CHANGE\x10U*j\n" +
 	"\vAccountType\x12\x1c\n" +
 	"\x18ACCOUNT_TYPE_UNSPECIFIED\x10\x00\x12\t\n" +
 	"\x05ASSET\x10\x01\x12\r\n" +
@@ -6394,7 +6728,7 @@ func file_ledger_v1_record_proto_rawDescGZIP() []byte {
 }
 
 var file_ledger_v1_record_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_ledger_v1_record_proto_msgTypes = make([]protoimpl.MessageInfo, 59)
+var file_ledger_v1_record_proto_msgTypes = make([]protoimpl.MessageInfo, 61)
 var file_ledger_v1_record_proto_goTypes = []any{
 	(ResultCode)(0),              // 0: ledger.v1.ResultCode
 	(AccountType)(0),             // 1: ledger.v1.AccountType
@@ -6443,20 +6777,22 @@ var file_ledger_v1_record_proto_goTypes = []any{
 	(*Split)(nil),                // 44: ledger.v1.Split
 	(*SplitRequest)(nil),         // 45: ledger.v1.SplitRequest
 	(*SplitOpenHold)(nil),        // 46: ledger.v1.SplitOpenHold
-	(*SplitSource)(nil),          // 47: ledger.v1.SplitSource
-	(*SplitDestination)(nil),     // 48: ledger.v1.SplitDestination
-	(*SplitTarget)(nil),          // 49: ledger.v1.SplitTarget
-	(*Outcome)(nil),              // 50: ledger.v1.Outcome
-	(*SetChart)(nil),             // 51: ledger.v1.SetChart
-	(*ChartEntry)(nil),           // 52: ledger.v1.ChartEntry
-	(*ClosePeriod)(nil),          // 53: ledger.v1.ClosePeriod
-	(*SealPeriod)(nil),           // 54: ledger.v1.SealPeriod
-	(*LockRows)(nil),             // 55: ledger.v1.LockRows
-	(*CommitRound)(nil),          // 56: ledger.v1.CommitRound
-	(*RoundDelivery)(nil),        // 57: ledger.v1.RoundDelivery
-	(*ApplyRound)(nil),           // 58: ledger.v1.ApplyRound
-	(*RoundEffect)(nil),          // 59: ledger.v1.RoundEffect
-	(*MovedId)(nil),              // 60: ledger.v1.MovedId
+	(*SplitListedHold)(nil),      // 47: ledger.v1.SplitListedHold
+	(*SplitSource)(nil),          // 48: ledger.v1.SplitSource
+	(*SplitDestination)(nil),     // 49: ledger.v1.SplitDestination
+	(*SplitTarget)(nil),          // 50: ledger.v1.SplitTarget
+	(*Outcome)(nil),              // 51: ledger.v1.Outcome
+	(*SetChart)(nil),             // 52: ledger.v1.SetChart
+	(*ChartEntry)(nil),           // 53: ledger.v1.ChartEntry
+	(*ClosePeriod)(nil),          // 54: ledger.v1.ClosePeriod
+	(*SealPeriod)(nil),           // 55: ledger.v1.SealPeriod
+	(*LockRows)(nil),             // 56: ledger.v1.LockRows
+	(*CommitRound)(nil),          // 57: ledger.v1.CommitRound
+	(*RoundDelivery)(nil),        // 58: ledger.v1.RoundDelivery
+	(*ApplyRound)(nil),           // 59: ledger.v1.ApplyRound
+	(*RoundEffect)(nil),          // 60: ledger.v1.RoundEffect
+	(*MovedId)(nil),              // 61: ledger.v1.MovedId
+	(*ChangeGuard)(nil),          // 62: ledger.v1.ChangeGuard
 }
 var file_ledger_v1_record_proto_depIdxs = []int32{
 	4,  // 0: ledger.v1.LogRecord.create_ledger:type_name -> ledger.v1.CreateLedger
@@ -6483,64 +6819,81 @@ var file_ledger_v1_record_proto_depIdxs = []int32{
 	34, // 21: ledger.v1.LogRecord.settle_crossing:type_name -> ledger.v1.SettleCrossing
 	36, // 22: ledger.v1.LogRecord.finish_crossings:type_name -> ledger.v1.FinishCrossings
 	35, // 23: ledger.v1.LogRecord.resolve_crossing:type_name -> ledger.v1.ResolveCrossing
-	51, // 24: ledger.v1.LogRecord.set_chart:type_name -> ledger.v1.SetChart
-	53, // 25: ledger.v1.LogRecord.close_period:type_name -> ledger.v1.ClosePeriod
-	54, // 26: ledger.v1.LogRecord.seal_period:type_name -> ledger.v1.SealPeriod
+	52, // 24: ledger.v1.LogRecord.set_chart:type_name -> ledger.v1.SetChart
+	54, // 25: ledger.v1.LogRecord.close_period:type_name -> ledger.v1.ClosePeriod
+	55, // 26: ledger.v1.LogRecord.seal_period:type_name -> ledger.v1.SealPeriod
 	30, // 27: ledger.v1.LogRecord.claim_id:type_name -> ledger.v1.ClaimId
 	29, // 28: ledger.v1.LogRecord.check_crossing:type_name -> ledger.v1.CheckCrossing
 	44, // 29: ledger.v1.LogRecord.split:type_name -> ledger.v1.Split
 	41, // 30: ledger.v1.LogRecord.label_transfer:type_name -> ledger.v1.LabelTransfer
-	55, // 31: ledger.v1.LogRecord.lock_rows:type_name -> ledger.v1.LockRows
-	56, // 32: ledger.v1.LogRecord.commit_round:type_name -> ledger.v1.CommitRound
-	58, // 33: ledger.v1.LogRecord.apply_round:type_name -> ledger.v1.ApplyRound
+	56, // 31: ledger.v1.LogRecord.lock_rows:type_name -> ledger.v1.LockRows
+	57, // 32: ledger.v1.LogRecord.commit_round:type_name -> ledger.v1.CommitRound
+	59, // 33: ledger.v1.LogRecord.apply_round:type_name -> ledger.v1.ApplyRound
 	12, // 34: ledger.v1.LogRecord.use_placement_keys:type_name -> ledger.v1.UsePlacementKeys
 	13, // 35: ledger.v1.LogRecord.set_replication:type_name -> ledger.v1.SetReplication
-	50, // 36: ledger.v1.LogRecord.outcome:type_name -> ledger.v1.Outcome
+	51, // 36: ledger.v1.LogRecord.outcome:type_name -> ledger.v1.Outcome
 	3,  // 37: ledger.v1.LogRecord.seen:type_name -> ledger.v1.SeenOffset
 	7,  // 38: ledger.v1.OpenAccount.spending_limits:type_name -> ledger.v1.LoggedSpendingLimits
 	39, // 39: ledger.v1.OpenAccount.labels:type_name -> ledger.v1.Labels
-	7,  // 40: ledger.v1.UpdateAccount.spending_limits:type_name -> ledger.v1.LoggedSpendingLimits
-	40, // 41: ledger.v1.UpdateAccount.labels:type_name -> ledger.v1.LabelChange
-	8,  // 42: ledger.v1.LoggedSpendingLimits.limits:type_name -> ledger.v1.LoggedSpendingLimit
-	9,  // 43: ledger.v1.LoggedSpendingLimit.zone:type_name -> ledger.v1.LoggedTimeZone
-	10, // 44: ledger.v1.LoggedTimeZone.changes:type_name -> ledger.v1.LoggedOffsetChange
-	22, // 45: ledger.v1.CommitPositions.positions:type_name -> ledger.v1.ConsumerPosition
-	37, // 46: ledger.v1.StartCrossing.transfer:type_name -> ledger.v1.TransferCommand
-	31, // 47: ledger.v1.StartCrossing.proposal:type_name -> ledger.v1.Proposal
-	0,  // 48: ledger.v1.StartCrossing.payee_refusal:type_name -> ledger.v1.ResultCode
-	42, // 49: ledger.v1.CheckCrossing.condition:type_name -> ledger.v1.Conditions
-	37, // 50: ledger.v1.ReserveCrossing.transfer:type_name -> ledger.v1.TransferCommand
-	0,  // 51: ledger.v1.DecideCrossing.result:type_name -> ledger.v1.ResultCode
-	37, // 52: ledger.v1.ResolveCrossing.transfer:type_name -> ledger.v1.TransferCommand
-	39, // 53: ledger.v1.TransferCommand.labels:type_name -> ledger.v1.Labels
-	42, // 54: ledger.v1.TransferCommand.conditions:type_name -> ledger.v1.Conditions
-	38, // 55: ledger.v1.Labels.own:type_name -> ledger.v1.Label
-	38, // 56: ledger.v1.Labels.inherited:type_name -> ledger.v1.Label
-	38, // 57: ledger.v1.LabelChange.set:type_name -> ledger.v1.Label
-	38, // 58: ledger.v1.LabelChange.deleted:type_name -> ledger.v1.Label
-	40, // 59: ledger.v1.LabelTransfer.change:type_name -> ledger.v1.LabelChange
-	39, // 60: ledger.v1.LabelTransfer.seen:type_name -> ledger.v1.Labels
-	43, // 61: ledger.v1.Conditions.conditions:type_name -> ledger.v1.LoggedCondition
-	45, // 62: ledger.v1.Split.request:type_name -> ledger.v1.SplitRequest
-	47, // 63: ledger.v1.SplitRequest.sources:type_name -> ledger.v1.SplitSource
-	48, // 64: ledger.v1.SplitRequest.destinations:type_name -> ledger.v1.SplitDestination
-	49, // 65: ledger.v1.SplitRequest.targets:type_name -> ledger.v1.SplitTarget
-	39, // 66: ledger.v1.SplitRequest.labels:type_name -> ledger.v1.Labels
-	42, // 67: ledger.v1.SplitRequest.conditions:type_name -> ledger.v1.Conditions
-	46, // 68: ledger.v1.SplitRequest.open_holds:type_name -> ledger.v1.SplitOpenHold
-	0,  // 69: ledger.v1.Outcome.result:type_name -> ledger.v1.ResultCode
-	52, // 70: ledger.v1.SetChart.entries:type_name -> ledger.v1.ChartEntry
-	1,  // 71: ledger.v1.ChartEntry.type:type_name -> ledger.v1.AccountType
-	8,  // 72: ledger.v1.ChartEntry.spending_limits:type_name -> ledger.v1.LoggedSpendingLimit
-	57, // 73: ledger.v1.CommitRound.deliveries:type_name -> ledger.v1.RoundDelivery
-	59, // 74: ledger.v1.ApplyRound.effects:type_name -> ledger.v1.RoundEffect
-	60, // 75: ledger.v1.ApplyRound.moved_ids:type_name -> ledger.v1.MovedId
-	0,  // 76: ledger.v1.RoundEffect.result:type_name -> ledger.v1.ResultCode
-	77, // [77:77] is the sub-list for method output_type
-	77, // [77:77] is the sub-list for method input_type
-	77, // [77:77] is the sub-list for extension type_name
-	77, // [77:77] is the sub-list for extension extendee
-	0,  // [0:77] is the sub-list for field type_name
+	62, // 40: ledger.v1.OpenAccount.guard:type_name -> ledger.v1.ChangeGuard
+	7,  // 41: ledger.v1.UpdateAccount.spending_limits:type_name -> ledger.v1.LoggedSpendingLimits
+	40, // 42: ledger.v1.UpdateAccount.labels:type_name -> ledger.v1.LabelChange
+	62, // 43: ledger.v1.UpdateAccount.guard:type_name -> ledger.v1.ChangeGuard
+	8,  // 44: ledger.v1.LoggedSpendingLimits.limits:type_name -> ledger.v1.LoggedSpendingLimit
+	9,  // 45: ledger.v1.LoggedSpendingLimit.zone:type_name -> ledger.v1.LoggedTimeZone
+	10, // 46: ledger.v1.LoggedTimeZone.changes:type_name -> ledger.v1.LoggedOffsetChange
+	62, // 47: ledger.v1.SetReplication.guard:type_name -> ledger.v1.ChangeGuard
+	62, // 48: ledger.v1.CreateAccessKey.guard:type_name -> ledger.v1.ChangeGuard
+	62, // 49: ledger.v1.RevokeAccessKey.guard:type_name -> ledger.v1.ChangeGuard
+	62, // 50: ledger.v1.SetAccessPolicy.guard:type_name -> ledger.v1.ChangeGuard
+	62, // 51: ledger.v1.CreateStream.guard:type_name -> ledger.v1.ChangeGuard
+	62, // 52: ledger.v1.DeleteStream.guard:type_name -> ledger.v1.ChangeGuard
+	22, // 53: ledger.v1.CommitPositions.positions:type_name -> ledger.v1.ConsumerPosition
+	62, // 54: ledger.v1.CommitPositions.guard:type_name -> ledger.v1.ChangeGuard
+	62, // 55: ledger.v1.DeleteConsumer.guard:type_name -> ledger.v1.ChangeGuard
+	62, // 56: ledger.v1.CreateWebhook.guard:type_name -> ledger.v1.ChangeGuard
+	62, // 57: ledger.v1.DeleteWebhook.guard:type_name -> ledger.v1.ChangeGuard
+	62, // 58: ledger.v1.ReportWebhook.guard:type_name -> ledger.v1.ChangeGuard
+	62, // 59: ledger.v1.RotateWebhookSecret.guard:type_name -> ledger.v1.ChangeGuard
+	37, // 60: ledger.v1.StartCrossing.transfer:type_name -> ledger.v1.TransferCommand
+	31, // 61: ledger.v1.StartCrossing.proposal:type_name -> ledger.v1.Proposal
+	0,  // 62: ledger.v1.StartCrossing.payee_refusal:type_name -> ledger.v1.ResultCode
+	42, // 63: ledger.v1.CheckCrossing.condition:type_name -> ledger.v1.Conditions
+	37, // 64: ledger.v1.ReserveCrossing.transfer:type_name -> ledger.v1.TransferCommand
+	0,  // 65: ledger.v1.DecideCrossing.result:type_name -> ledger.v1.ResultCode
+	37, // 66: ledger.v1.ResolveCrossing.transfer:type_name -> ledger.v1.TransferCommand
+	39, // 67: ledger.v1.TransferCommand.labels:type_name -> ledger.v1.Labels
+	42, // 68: ledger.v1.TransferCommand.conditions:type_name -> ledger.v1.Conditions
+	38, // 69: ledger.v1.Labels.own:type_name -> ledger.v1.Label
+	38, // 70: ledger.v1.Labels.inherited:type_name -> ledger.v1.Label
+	38, // 71: ledger.v1.LabelChange.set:type_name -> ledger.v1.Label
+	38, // 72: ledger.v1.LabelChange.deleted:type_name -> ledger.v1.Label
+	40, // 73: ledger.v1.LabelTransfer.change:type_name -> ledger.v1.LabelChange
+	39, // 74: ledger.v1.LabelTransfer.seen:type_name -> ledger.v1.Labels
+	62, // 75: ledger.v1.LabelTransfer.guard:type_name -> ledger.v1.ChangeGuard
+	43, // 76: ledger.v1.Conditions.conditions:type_name -> ledger.v1.LoggedCondition
+	45, // 77: ledger.v1.Split.request:type_name -> ledger.v1.SplitRequest
+	48, // 78: ledger.v1.SplitRequest.sources:type_name -> ledger.v1.SplitSource
+	49, // 79: ledger.v1.SplitRequest.destinations:type_name -> ledger.v1.SplitDestination
+	50, // 80: ledger.v1.SplitRequest.targets:type_name -> ledger.v1.SplitTarget
+	39, // 81: ledger.v1.SplitRequest.labels:type_name -> ledger.v1.Labels
+	42, // 82: ledger.v1.SplitRequest.conditions:type_name -> ledger.v1.Conditions
+	46, // 83: ledger.v1.SplitRequest.open_holds:type_name -> ledger.v1.SplitOpenHold
+	47, // 84: ledger.v1.SplitRequest.listed_holds:type_name -> ledger.v1.SplitListedHold
+	0,  // 85: ledger.v1.Outcome.result:type_name -> ledger.v1.ResultCode
+	53, // 86: ledger.v1.SetChart.entries:type_name -> ledger.v1.ChartEntry
+	62, // 87: ledger.v1.SetChart.guard:type_name -> ledger.v1.ChangeGuard
+	1,  // 88: ledger.v1.ChartEntry.type:type_name -> ledger.v1.AccountType
+	8,  // 89: ledger.v1.ChartEntry.spending_limits:type_name -> ledger.v1.LoggedSpendingLimit
+	58, // 90: ledger.v1.CommitRound.deliveries:type_name -> ledger.v1.RoundDelivery
+	60, // 91: ledger.v1.ApplyRound.effects:type_name -> ledger.v1.RoundEffect
+	61, // 92: ledger.v1.ApplyRound.moved_ids:type_name -> ledger.v1.MovedId
+	0,  // 93: ledger.v1.RoundEffect.result:type_name -> ledger.v1.ResultCode
+	94, // [94:94] is the sub-list for method output_type
+	94, // [94:94] is the sub-list for method input_type
+	94, // [94:94] is the sub-list for extension type_name
+	94, // [94:94] is the sub-list for extension extendee
+	0,  // [0:94] is the sub-list for field type_name
 }
 
 func init() { file_ledger_v1_record_proto_init() }
@@ -6588,14 +6941,14 @@ func file_ledger_v1_record_proto_init() {
 		(*LogRecord_SetReplication)(nil),
 	}
 	file_ledger_v1_record_proto_msgTypes[35].OneofWrappers = []any{}
-	file_ledger_v1_record_proto_msgTypes[48].OneofWrappers = []any{}
+	file_ledger_v1_record_proto_msgTypes[49].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ledger_v1_record_proto_rawDesc), len(file_ledger_v1_record_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   59,
+			NumMessages:   61,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -379,7 +379,7 @@ type RecordFilter struct {
 	// Ledger codes. A record matches if it belongs to one of these ledgers.
 	Ledgers []string `protobuf:"bytes,3,rep,name=ledgers,proto3" json:"ledgers,omitempty"`
 	// Account names and handles. A record matches if the account is its payer or its payee, or is opened or updated by
-	// it. Refused records also match.
+	// it. Refused records also match. A name may be a pattern such as `wallets:*`.
 	Accounts []string `protobuf:"bytes,4,rep,name=accounts,proto3" json:"accounts,omitempty"`
 	Handles  []uint64 `protobuf:"varint,5,rep,packed,name=handles,proto3" json:"handles,omitempty"`
 	// Result names, such as `ok` or `insufficient_funds`.
@@ -1951,7 +1951,12 @@ type CreateWebhookRequest struct {
 	Filter *RecordFilter `protobuf:"bytes,3,opt,name=filter,proto3" json:"filter,omitempty"`
 	// Offset of the first record to deliver, in each ledger partition. If not set, delivery starts with the next record
 	// that is written.
-	From          *uint64 `protobuf:"varint,4,opt,name=from,proto3,oneof" json:"from,omitempty"`
+	From *uint64 `protobuf:"varint,4,opt,name=from,proto3,oneof" json:"from,omitempty"`
+	// From 1, the default, to 1,000. Above 1, each body is a JSON array of up to this many records or events, in order.
+	BatchSize *uint32 `protobuf:"varint,20,opt,name=batch_size,json=batchSize,proto3,oneof" json:"batch_size,omitempty"`
+	// The most requests at once for each ledger partition, from 1 to 64. The default is 1. Each payer's events stay in
+	// order.
+	Concurrency   *uint32 `protobuf:"varint,21,opt,name=concurrency,proto3,oneof" json:"concurrency,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2010,6 +2015,20 @@ func (x *CreateWebhookRequest) GetFilter() *RecordFilter {
 func (x *CreateWebhookRequest) GetFrom() uint64 {
 	if x != nil && x.From != nil {
 		return *x.From
+	}
+	return 0
+}
+
+func (x *CreateWebhookRequest) GetBatchSize() uint32 {
+	if x != nil && x.BatchSize != nil {
+		return *x.BatchSize
+	}
+	return 0
+}
+
+func (x *CreateWebhookRequest) GetConcurrency() uint32 {
+	if x != nil && x.Concurrency != nil {
+		return *x.Concurrency
 	}
 	return 0
 }
@@ -2169,7 +2188,10 @@ type Webhook struct {
 	// Caller that created the webhook, or empty if the caller was not authenticated.
 	CreatedBy string `protobuf:"bytes,10,opt,name=created_by,json=createdBy,proto3" json:"created_by,omitempty"`
 	// The `next_offset` of each ledger partition.
-	NextOffsets   []uint64 `protobuf:"varint,11,rep,packed,name=next_offsets,json=nextOffsets,proto3" json:"next_offsets,omitempty"`
+	NextOffsets []uint64 `protobuf:"varint,11,rep,packed,name=next_offsets,json=nextOffsets,proto3" json:"next_offsets,omitempty"`
+	// Set if the webhook was created with them.
+	BatchSize     *uint32 `protobuf:"varint,20,opt,name=batch_size,json=batchSize,proto3,oneof" json:"batch_size,omitempty"`
+	Concurrency   *uint32 `protobuf:"varint,21,opt,name=concurrency,proto3,oneof" json:"concurrency,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2279,6 +2301,20 @@ func (x *Webhook) GetNextOffsets() []uint64 {
 		return x.NextOffsets
 	}
 	return nil
+}
+
+func (x *Webhook) GetBatchSize() uint32 {
+	if x != nil && x.BatchSize != nil {
+		return *x.BatchSize
+	}
+	return 0
+}
+
+func (x *Webhook) GetConcurrency() uint32 {
+	if x != nil && x.Concurrency != nil {
+		return *x.Concurrency
+	}
+	return 0
 }
 
 type DeleteWebhookRequest struct {
@@ -2654,7 +2690,7 @@ const file_log_v1_log_proto_rawDesc = "" +
 	"\x06stream\x18\x03 \x01(\tR\x06stream\x12\x1c\n" +
 	"\tpartition\x18\x04 \x01(\rR\tpartition\x12\x1f\n" +
 	"\vmax_records\x18P \x01(\rR\n" +
-	"maxRecords\"\xcb\x01\n" +
+	"maxRecords\"\xd7\x01\n" +
 	"\fRecordFilter\x12\x14\n" +
 	"\x05types\x18\x01 \x03(\rR\x05types\x12\x1a\n" +
 	"\bcommands\x18\x02 \x03(\tR\bcommands\x12\x18\n" +
@@ -2663,7 +2699,7 @@ const file_log_v1_log_proto_rawDesc = "" +
 	"\ahandles\x18\x05 \x03(\x04R\ahandles\x12\x18\n" +
 	"\aresults\x18\x06 \x03(\tR\aresults\x12\x1f\n" +
 	"\vevent_types\x18\a \x03(\tR\n" +
-	"eventTypes\"\x84\x01\n" +
+	"eventTypesJ\x04\b\x14\x10\x15J\x04\b\x15\x10\x16\"\x84\x01\n" +
 	"\x0fConsumeResponse\x12&\n" +
 	"\x06record\x18\x02 \x01(\v2\x0e.log.v1.RecordR\x06record\x12\x1f\n" +
 	"\vnext_offset\x18\x03 \x01(\x04R\n" +
@@ -2772,19 +2808,24 @@ const file_log_v1_log_proto_rawDesc = "" +
 	"\x15DeleteConsumerRequest\x12\x1a\n" +
 	"\bconsumer\x18\x01 \x01(\tR\bconsumer\x12\x16\n" +
 	"\x06stream\x18\x02 \x01(\tR\x06stream\"\x18\n" +
-	"\x16DeleteConsumerResponse\"\x8c\x01\n" +
+	"\x16DeleteConsumerResponse\"\xf6\x01\n" +
 	"\x14CreateWebhookRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03url\x18\x02 \x01(\tR\x03url\x12,\n" +
 	"\x06filter\x18\x03 \x01(\v2\x14.log.v1.RecordFilterR\x06filter\x12\x17\n" +
-	"\x04from\x18\x04 \x01(\x04H\x00R\x04from\x88\x01\x01B\a\n" +
-	"\x05_from\"/\n" +
+	"\x04from\x18\x04 \x01(\x04H\x00R\x04from\x88\x01\x01\x12\"\n" +
+	"\n" +
+	"batch_size\x18\x14 \x01(\rH\x01R\tbatchSize\x88\x01\x01\x12%\n" +
+	"\vconcurrency\x18\x15 \x01(\rH\x02R\vconcurrency\x88\x01\x01B\a\n" +
+	"\x05_fromB\r\n" +
+	"\v_batch_sizeB\x0e\n" +
+	"\f_concurrency\"/\n" +
 	"\x15CreateWebhookResponse\x12\x16\n" +
 	"\x06secret\x18\x01 \x01(\tR\x06secret\"2\n" +
 	"\x13ListWebhooksRequest\x12\x1b\n" +
 	"\tfull_urls\x18\x01 \x01(\bR\bfullUrls\"C\n" +
 	"\x14ListWebhooksResponse\x12+\n" +
-	"\bwebhooks\x18\x01 \x03(\v2\x0f.log.v1.WebhookR\bwebhooks\"\xb5\x02\n" +
+	"\bwebhooks\x18\x01 \x03(\v2\x0f.log.v1.WebhookR\bwebhooks\"\x9f\x03\n" +
 	"\aWebhook\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03url\x18\x02 \x01(\tR\x03url\x12,\n" +
@@ -2800,7 +2841,12 @@ const file_log_v1_log_proto_rawDesc = "" +
 	"\n" +
 	"created_by\x18\n" +
 	" \x01(\tR\tcreatedBy\x12!\n" +
-	"\fnext_offsets\x18\v \x03(\x04R\vnextOffsets\"*\n" +
+	"\fnext_offsets\x18\v \x03(\x04R\vnextOffsets\x12\"\n" +
+	"\n" +
+	"batch_size\x18\x14 \x01(\rH\x00R\tbatchSize\x88\x01\x01\x12%\n" +
+	"\vconcurrency\x18\x15 \x01(\rH\x01R\vconcurrency\x88\x01\x01B\r\n" +
+	"\v_batch_sizeB\x0e\n" +
+	"\f_concurrency\"*\n" +
 	"\x14DeleteWebhookRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"\x17\n" +
 	"\x15DeleteWebhookResponse\")\n" +
@@ -2971,6 +3017,7 @@ func file_log_v1_log_proto_init() {
 	file_log_v1_log_proto_msgTypes[22].OneofWrappers = []any{}
 	file_log_v1_log_proto_msgTypes[25].OneofWrappers = []any{}
 	file_log_v1_log_proto_msgTypes[29].OneofWrappers = []any{}
+	file_log_v1_log_proto_msgTypes[33].OneofWrappers = []any{}
 	file_log_v1_log_proto_msgTypes[40].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

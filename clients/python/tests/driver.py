@@ -59,6 +59,11 @@ class Request:
     returnBalances: bool = False
     overdrawn: bool = False
     frozen: Literal["none", "debits", "credits", "all"] | None = None
+    locked: bool | None = None
+    newestFirst: bool = False
+    share: str | None = None
+    divide: Literal["in_order"] | None = None
+    backup: str | None = None
     keep: str | None = None
     max: str | None = None
     floor: str | None = None
@@ -96,6 +101,8 @@ def start(r: Request) -> object:
     retention = timedelta(milliseconds=r.retentionMs) or None
     limits = spending_limits(r.dailyLimit)
     sources = [ledger.Source(r.payer, keep=r.keep)] if r.keep else r.payer
+    if r.backup:
+        sources = [ledger.Source(r.payer), ledger.Source(r.backup)]
     conditions = [ledger.Condition(r.payer, posted_less_holds_gte=r.floor)] if r.floor else []
     calls: dict[str, Callable[[], object]] = {
         "close": c.close,
@@ -105,7 +112,10 @@ def start(r: Request) -> object:
         ),
         "closeAccount": lambda: c.update_account(r.account, closed=True),
         "update": lambda: c.update_account(
-            r.account, frozen=r.frozen, spending_limits="default" if r.dailyLimit == "default" else limits
+            r.account,
+            frozen=r.frozen,
+            locked=r.locked,
+            spending_limits="default" if r.dailyLimit == "default" else limits,
         ),
         "transfer": lambda: c.transfer(
             r.payer,
@@ -118,7 +128,7 @@ def start(r: Request) -> object:
             force=r.force,
             return_balances=r.returnBalances,
         ),
-        "post": lambda: c.post(r.of, amount, id=r.id, force=r.force),
+        "post": lambda: c.post(r.of, amount, debit_account=r.payer, credit_account=r.to, id=r.id, force=r.force),
         "adjust": lambda: c.adjust(r.of, amount),
         "void": lambda: c.void(r.of),
         "reverse": lambda: c.reverse(r.of, amount),
@@ -126,10 +136,16 @@ def start(r: Request) -> object:
         "send": lambda: c.send(
             sources, shares, amount, id=r.id, pending=r.pending, force=r.force, return_balances=r.returnBalances
         ),
-        "postTransaction": lambda: c.post_transaction(r.of, amount, id=r.id),
-        "voidTransaction": lambda: c.void_transaction(r.of, amount, id=r.id),
+        "postTransaction": lambda: c.post_transaction(r.of, amount or None, share=r.share, divide=r.divide, id=r.id),
+        "voidTransaction": lambda: c.void_transaction(r.of, amount or None, share=r.share, divide=r.divide, id=r.id),
         "reverseTransaction": lambda: c.reverse_transaction(
-            r.of, amount, id=r.id, force=r.force, return_balances=r.returnBalances
+            r.of,
+            amount or None,
+            share=r.share,
+            divide=r.divide,
+            id=r.id,
+            force=r.force,
+            return_balances=r.returnBalances,
         ),
         "label": lambda: c.label_transfer(r.id or "", r.labels),
         "labelTransaction": lambda: c.label_transaction(r.id or "", r.labels),
@@ -137,6 +153,12 @@ def start(r: Request) -> object:
         "createStream": lambda: c.create_stream(r.stream, partitions=r.partitions, retention_age=retention),
         "setRetention": lambda: c.set_retention(r.stream, retention_age=retention),
         "produce": lambda: c.produce(r.value, stream=r.stream, key=r.value, idempotency_key=r.id or ""),
+    }
+    return (calls | reads(c, r))[r.call]()
+
+
+def reads(c: EitherClient, r: Request) -> dict[str, Callable[[], object]]:
+    return {
         "balance": lambda: c.balance(
             r.account, consistency=ledger.at_least(c.consistency_token) if r.ownWrites else None
         ),
@@ -149,11 +171,12 @@ def start(r: Request) -> object:
         "watch": lambda: c.watch_balances(r.account),
         "consume": lambda: c.consume(r.stream),
         "join": lambda: c.join(r.consumer, stream=r.stream, start=r.start),
-        "listEvents": lambda: c.list_events(r.after, accounts=r.account, types="transaction.*"),
+        "listEvents": lambda: c.list_events(
+            r.after, newest_first=r.newestFirst, accounts=r.account, types="transaction.*"
+        ),
         "watchEvents": lambda: c.watch_events(accounts=r.account, types="transaction.*"),
         "joinEvents": lambda: c.join_events(r.consumer, accounts=r.account, types="transaction.*"),
     }
-    return calls[r.call]()
 
 
 def answer_of(value: object) -> dict[str, object]:
@@ -164,14 +187,14 @@ def answer_of(value: object) -> dict[str, object]:
             }
             return {"replayed": value.replayed, "moved": [leg.amount_moved for leg in value.legs], "balances": balances}
         case ledger.PastTransaction():
-            return {"posted": value.posted, "labels": value.labels}
+            return {"posted": value.posted, "labels": value.labels, "netPosted": value.net and value.net.posted}
         case ledger.Balance():
             return {"posted": value.posted}
         case list():
             return {"posted": [balance.posted for balance in value]}
         case ledger.Account():
             left = [f"{each.amount_left} {each.count_left} {each.time_zone}" for each in value.spending_limits]
-            return {"closed": value.closed, "frozen": value.frozen, "left": left}
+            return {"closed": value.closed, "frozen": value.frozen, "left": left, "freezeLocked": value.freeze_locked}
         case ledger.PastTransfer():
             return {"amount": value.amount, "force": value.force}
         case ProduceResponse():
@@ -191,7 +214,8 @@ def text_of(item: object) -> str:
         case ledger.PastTransfer():
             return item.id if item.change is None else str(item.change)
         case ledger.Event():
-            return f"{item.object_id} {item.transfers[0].amount_moved}"
+            amount = item.requested.amount if item.requested else item.transfers[0].amount_moved
+            return " ".join([item.object_id, str(amount), *sorted(str(balance.posted) for balance in item.balances)])
         case ledger.Record():
             return item.ledger_record.open_account.name if item.ledger_record else item.value.decode()
         case [ledger.Balance() as balance]:

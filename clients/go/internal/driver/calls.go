@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"slices"
+	"strings"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -18,7 +20,6 @@ import (
 var errHandler = errors.New("the handler failed")
 
 func (r request) write(ctx context.Context, c *ledger.Client) (object, error) {
-	followUp := &ledgerv1.FollowUpRequest{Transaction: r.Of, Id: r.ID, Amount: &r.Amount, Force: r.Force, ReturnBalances: r.ReturnBalances}
 	switch r.Call {
 	case "createLedger":
 		return nil, c.CreateLedger(ctx, &ledgerv1.LedgerSpec{Code: r.Ledger, Scale: 2})
@@ -31,7 +32,7 @@ func (r request) write(ctx context.Context, c *ledger.Client) (object, error) {
 	case "closeAccount":
 		return nil, c.UpdateAccount(ctx, &ledgerv1.AccountUpdate{Account: r.Account, Closed: proto.Bool(true)})
 	case "update":
-		return nil, c.UpdateAccount(ctx, &ledgerv1.AccountUpdate{Account: r.Account, Frozen: r.Frozen, SpendingLimits: r.spendingLimits()})
+		return nil, c.UpdateAccount(ctx, &ledgerv1.AccountUpdate{Account: r.Account, Frozen: r.Frozen, Locked: r.Locked, SpendingLimits: r.spendingLimits()})
 	case "transfer":
 		transfer := &ledger.Transfer{Id: r.ID, DebitAccount: r.From, CreditAccount: r.To, Amount: r.Amount, Labels: r.labels()}
 		transfer.Force, transfer.ReturnBalances = r.Force, r.ReturnBalances
@@ -43,7 +44,8 @@ func (r request) write(ctx context.Context, c *ledger.Client) (object, error) {
 		}
 		return paid(c.Transfer(ctx, transfer))
 	case "post":
-		return paid(c.Transfer(ctx, &ledger.Transfer{Id: r.ID, Kind: ledgerv1.TransferKind_POST, PendingId: r.Of, Amount: r.Amount, Force: r.Force}))
+		return paid(c.Transfer(ctx, &ledger.Transfer{Id: r.ID, Kind: ledgerv1.TransferKind_POST, PendingId: r.Of, Amount: r.Amount, Force: r.Force,
+			DebitAccount: r.From, CreditAccount: r.To}))
 	case "adjust":
 		return paid(c.Transfer(ctx, &ledger.Transfer{Kind: ledgerv1.TransferKind_ADJUST, PendingId: r.Of, Amount: r.Amount}))
 	case "void":
@@ -55,16 +57,15 @@ func (r request) write(ctx context.Context, c *ledger.Client) (object, error) {
 			&ledger.Transfer{DebitAccount: r.From, CreditAccount: r.To, Amount: r.Amount, Force: r.Force, ReturnBalances: r.ReturnBalances},
 			&ledger.Transfer{DebitAccount: r.From, CreditAccount: r.Fee, Amount: "1", Force: r.Force}))
 	case "send":
-		from := []*ledgerv1.SendSource{{Account: r.From, Keep: r.Keep}}
 		to := []*ledgerv1.SendDestination{{Account: r.To, Share: proto.String("90%"), Max: r.Max}, {Account: r.Fee, Share: proto.String("remaining")}}
-		return paid(c.Send(ctx, &ledgerv1.SendRequest{Id: r.ID, Amount: r.Amount, From: from, To: to, Pending: r.Pending,
+		return paid(c.Send(ctx, &ledgerv1.SendRequest{Id: r.ID, Amount: r.Amount, From: r.sources(), To: to, Pending: r.Pending,
 			Force: r.Force, ReturnBalances: r.ReturnBalances}))
 	case "postTransaction":
-		return paid(c.PostTransaction(ctx, followUp))
+		return paid(c.PostTransaction(ctx, r.followUp()))
 	case "voidTransaction":
-		return paid(c.VoidTransaction(ctx, followUp))
+		return paid(c.VoidTransaction(ctx, r.followUp()))
 	case "reverseTransaction":
-		return paid(c.ReverseTransaction(ctx, followUp))
+		return paid(c.ReverseTransaction(ctx, r.followUp()))
 	case "label":
 		_, err := c.LabelTransfer(ctx, &ledgerv1.LabelTransferRequest{Id: r.ID, Labels: r.labels()})
 		return nil, err
@@ -111,13 +112,13 @@ func (r request) read(ctx context.Context, c *ledger.Client) (object, error) {
 		for _, limit := range account.GetSpendingLimits().GetLimits() {
 			left = append(left, fmt.Sprint(limit.GetAmountLeft(), " ", limit.GetCountLeft(), " ", limit.TimeZone))
 		}
-		return object{"closed": account.GetClosed(), "frozen": account.GetFrozen(), "left": left}, err
+		return object{"closed": account.GetClosed(), "frozen": account.GetFrozen(), "left": left, "freezeLocked": account.GetFreezeLocked()}, err
 	case "getTransfer":
 		transfer, err := c.GetTransfer(ctx, r.ID)
 		return object{"amount": transfer.GetAmount(), "force": transfer.GetForce()}, err
 	case "getTransaction":
 		transaction, err := c.GetTransaction(ctx, r.ID)
-		return object{"posted": transaction.GetTotals().GetPosted()}, err
+		return object{"posted": transaction.GetTotals().GetPosted(), "netPosted": transaction.GetNetTotals().GetPosted()}, err
 	case "accounts":
 		accounts := c.Accounts(ctx, &ledgerv1.ListAccountsRequest{NamePrefix: r.Prefix, Overdrawn: r.Overdrawn, PageSize: 2})
 		return emit(r, accounts, func(a *ledgerv1.GetAccountResponse) string { return a.Account.Name })
@@ -147,10 +148,9 @@ func (r request) read(ctx context.Context, c *ledger.Client) (object, error) {
 
 func (r request) events(ctx context.Context, c *ledger.Client) (object, error) {
 	wanted := &ledgerv1.EventsRequest{Accounts: []string{r.Account}, Types: []string{"transaction.*"}}
-	text := func(e *ledger.Event) string { return e.Transaction.Id + " " + e.Transaction.Transfers[0].AmountMoved }
 	switch r.Call {
 	case "listEvents":
-		wanted.After = r.After
+		wanted.After, wanted.NewestFirst = r.After, r.NewestFirst
 		page, err := c.ListEvents(ctx, wanted)
 		types := []string{}
 		for _, event := range page.GetEvents() {
@@ -158,15 +158,43 @@ func (r request) events(ctx context.Context, c *ledger.Client) (object, error) {
 		}
 		return object{"types": types, "next": page.GetNextCursor(), "hasMore": page.GetHasMore()}, err
 	case "watchEvents":
-		return emit(r, c.WatchEvents(ctx, wanted), text)
+		return emit(r, c.WatchEvents(ctx, wanted), eventText)
 	case "joinEvents":
 		filter := &logv1.RecordFilter{Accounts: wanted.Accounts, EventTypes: wanted.Types}
 		return nil, c.JoinEvents(ctx, &logv1.JoinConsumerRequest{Consumer: r.Consumer, Filter: filter}, func(e *ledger.Event) error {
-			r.reply("item", text(e))
+			r.reply("item", eventText(e))
 			return nil
 		})
 	}
 	return nil, fmt.Errorf("there is no call %q", r.Call)
+}
+
+func (r request) followUp() *ledgerv1.FollowUpRequest {
+	followUp := &ledgerv1.FollowUpRequest{Transaction: r.Of, Id: r.ID, Share: r.Share, Divide: r.Divide, Force: r.Force, ReturnBalances: r.ReturnBalances}
+	if r.Amount != "" {
+		followUp.Amount = &r.Amount
+	}
+	return followUp
+}
+
+func (r request) sources() []*ledgerv1.SendSource {
+	sources := []*ledgerv1.SendSource{{Account: r.From, Keep: r.Keep}}
+	if r.Backup != nil {
+		sources = append(sources, &ledgerv1.SendSource{Account: *r.Backup})
+	}
+	return sources
+}
+
+func eventText(e *ledger.Event) string {
+	words := []string{e.Transaction.Id, e.Transaction.Requested.GetAmount()}
+	if e.Transaction.Requested == nil {
+		words[1] = e.Transaction.Transfers[0].AmountMoved
+	}
+	for _, balance := range e.Balances {
+		words = append(words, balance.Posted)
+	}
+	slices.Sort(words[2:])
+	return strings.Join(words, " ")
 }
 
 func (r request) labels() (labels []*ledgerv1.Label) {

@@ -29,6 +29,9 @@ type request struct {
 	Pending, Unlimited, OwnWrites                   bool
 	Force, ReturnBalances, Overdrawn                bool
 	Frozen, Keep, Max, Floor, DailyLimit            *string
+	Share, Divide, Backup                           *string
+	Locked                                          *bool
+	NewestFirst                                     bool
 	Partitions                                      uint32
 	RetentionMs                                     uint64
 }

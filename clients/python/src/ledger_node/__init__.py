@@ -11,7 +11,7 @@ from ._client import Client
 from ._consistency import at_least, stale
 from ._credentials import Tls, token_file
 from ._errors import CallFailed, LedgerError, OutcomeUnknown, Refused
-from ._events import Event, EventPage, EventTransfer
+from ._events import Event, EventPage, EventRequest, EventTransfer
 from ._ids import Id, new_id
 from ._inputs import UNLIMITED, Condition, Destination, Source, SpendingLimit, Transfer
 from ._names import Reason, Result
@@ -22,6 +22,7 @@ from ._views import (
     Balance,
     Hold,
     Leg,
+    NetTotals,
     PastTransaction,
     PastTransfer,
     Receipt,
@@ -45,11 +46,13 @@ __all__ = [
     "Destination",
     "Event",
     "EventPage",
+    "EventRequest",
     "EventTransfer",
     "Hold",
     "Id",
     "LedgerError",
     "Leg",
+    "NetTotals",
     "OutcomeUnknown",
     "PastTransaction",
     "PastTransfer",

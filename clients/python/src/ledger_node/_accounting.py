@@ -108,7 +108,7 @@ class AccountingCalls:
         if since is not None:
             setattr(request, "from", microseconds(since, time_zone))
         m = await self._caller.call(_ACCOUNTING + "GetReport", request, pb.GetReportResponse, "read", timeout)
-        if kind == "balance_sheet" and fiscal_year_start and not m.HasField("earnings"):
+        if kind != "income_statement" and fiscal_year_start and not m.HasField("earnings"):
             raise too_old("the start of the fiscal year")
         rows, types = list(map(_row_of, m.rows)), list(map(_row_of, m.types))
         return Report(rows, types, _row_of(m.total), Decimal(m.net_income), m.closed, m)

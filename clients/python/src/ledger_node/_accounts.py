@@ -86,14 +86,16 @@ class AccountCalls:
         max_balance: Limit = None,
         closed: bool | None = None,
         frozen: Freeze | None = None,
+        locked: bool | None = None,
         spending_limits: Sequence[SpendingLimit] | Literal["default"] | None = None,
         labels: Mapping[str, str] | None = None,
         delete_labels: Iterable[str] = (),
         timeout: float | None = None,
     ) -> None:
-        """Changes the given settings. After a lost response it is not retried, which could undo a later change.
+        """Changes the given settings. The change takes effect at most once, even if the client retries it.
 
         `spending_limits` replaces all of them: `[]` means none, and "default" means those of the chart.
+        With `locked`, only an administrator can change the freeze or limits of this call, or both if it has neither.
         """
         update = pb.AccountUpdate(
             account=account,
@@ -108,6 +110,8 @@ class AccountCalls:
         )
         if closed is not None:
             update.closed = closed
+        if locked is not None:
+            update.locked = locked
         request = pb.UpdateAccountsRequest(accounts=[update])
         response = await self._caller.call(
             LEDGER + "UpdateAccounts", request, pb.UpdateAccountsResponse, "once", timeout

@@ -75,7 +75,7 @@ class AsyncClient(AccountCalls, MoneyCalls, HistoryCalls, EventCalls, Accounting
     ) -> M:
         """Makes any unary call, such as "/log.v1.Log/ListStreams", with the messages of `ledger_node.proto`.
 
-        After a lost response, it is retried only if `kind` is "read" or "idempotent".
+        After a lost response, it is retried if `kind` is "read" or "idempotent", or the ledger recognizes the retry.
         """
         return await self._caller.call(method, request, response_type, kind, timeout)
 

@@ -12,9 +12,10 @@ from grpc import StatusCode
 
 from . import _errors as errors
 from ._consistency import SeenPositions
-from ._controls import RULES_WITH_CONTROLS, has_controls
+from ._controls import NEWEST_REQUIRED_RULES, required_rules
 from ._directory import Directory, backoff
 from ._errors import CallFailed
+from ._ids import new_id
 from ._link import Link
 from ._session import Session
 from ._values import seconds
@@ -29,8 +30,11 @@ Kind = Literal["read", "idempotent", "once"]
 LEDGER = "/ledger.v1.Ledger/"
 LOG = "/log.v1.Log/"
 _BATCHED_READS = "GetAccount", "GetBalance", "GetBalances", "GetTransfer", "GetTransaction"
-_BATCHED_WRITES = "CreateTransfers", "Send", "PostTransaction", "VoidTransaction", "ReverseTransaction", "LabelTransfer"
+_BATCHED_WRITES = "CreateTransfers", "Send", "PostTransaction", "VoidTransaction", "ReverseTransaction"
 _BATCHED = {LOG + "Produce", LOG + "Consume"} | {LEDGER + name for name in _BATCHED_READS + _BATCHED_WRITES}
+# From this rules version on, the ledger applies these calls at most once for each idempotency key.
+_RULES_WITH_KEYS = 6
+_KEYED = {LEDGER + name for name in ("UpdateAccounts", "LabelTransfer", "LabelTransaction")}
 # A larger request would delay the calls behind it, so it is sent as a unary call.
 _MAX_BATCHED_BYTES = 64 << 10
 # An attempt with less time than this would only turn a definite error into an unknown outcome.
@@ -102,10 +106,12 @@ class Caller:
         encoded, decode, state = request.SerializeToString(), response_type.FromString, Attempts()
         deadline = monotonic() + (self.timeout if timeout is None else seconds(timeout))
         is_write, is_unanswered, held = kind != "read", False, None
+        # All attempts share a key, so that a delayed one cannot undo a later change.
+        key = new_id() if method in _KEYED or (kind == "idempotent" and method not in _BATCHED) else None
         try:
             directory = self.session.directory()
-            if directory.rules_version < RULES_WITH_CONTROLS and has_controls(request):
-                await self._confirm_controls(directory, timeout)
+            if directory.rules_version < NEWEST_REQUIRED_RULES:
+                await self._confirm_rules(directory, required_rules(request), timeout)
             slots = directory.write_slots if is_write else directory.read_slots
             await (_wait_for_slot(slots, deadline) if slots.locked() else slots.acquire())
             held = slots
@@ -114,13 +120,15 @@ class Caller:
                 link = link or await directory.pick(deadline, is_write, state.avoid)
                 if (now := monotonic()) >= deadline:
                     raise errors.timed_out()
+                if key and directory.rules_version >= _RULES_WITH_KEYS:
+                    kind = "idempotent"
                 # Each timeout doubles the next attempt's time, because a slow query would otherwise never finish.
                 limit = math.inf if kind == "once" else self._attempt_timeout * (1 << min(state.timeouts, 8))
                 answer, end, is_unanswered = None, min(deadline, now + limit), is_write
                 if method in _BATCHED and len(encoded) <= _MAX_BATCHED_BYTES:
                     answer = await directory.batcher(link).call(method, encoded, end)
                 if answer is None:
-                    answer = await self._unary(link, method, encoded, end)
+                    answer = await self._unary(link, method, encoded, end, key)
                 if isinstance(answer, bytes):
                     response = decode(answer)
                     if id is None or (error := _undecided(response)) is None:
@@ -231,17 +239,19 @@ class Caller:
         else:
             directory.failed(link)
 
-    async def _confirm_controls(self, directory: Directory, timeout: float | None) -> None:
+    async def _confirm_rules(self, directory: Directory, required: int, timeout: float | None) -> None:
+        if directory.rules_version >= required:
+            return
         request = GetServersRequest(confirm_rules=True)
         response = await self.call(LOG + "GetServers", request, GetServersResponse, "read", timeout)
-        if response.rules_version < RULES_WITH_CONTROLS:
-            message = "Older nodes would ignore the controls in this request, so it was not sent. Upgrade all nodes."
+        if response.rules_version < required:
+            message = "Older nodes would ignore some fields of this request, so it was not sent. Upgrade all nodes."
             raise CallFailed(StatusCode.FAILED_PRECONDITION, "RULES_TOO_OLD", message)
         directory.rules_version = response.rules_version
 
-    async def _unary(self, link: Link, method: str, request: bytes, end: float) -> bytes | CallFailed:
+    async def _unary(self, link: Link, method: str, request: bytes, end: float, key: str | None) -> bytes | CallFailed:
         try:
-            return await link.unary(method, request, end - monotonic())
+            return await link.unary(method, request, end - monotonic(), key)
         except CallFailed as error:
             return error
 

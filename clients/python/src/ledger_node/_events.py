@@ -11,7 +11,8 @@ from ._arguments import names_wrong_arguments
 from ._errors import too_old
 from ._names import Result
 from ._streams import StreamCalls
-from ._values import Time, label_dict, microseconds, names, time_of
+from ._values import Time, label_dict, microseconds, names, optional_decimal, time_of
+from ._views import ResultingBalance
 from .proto import events_pb2 as pb
 from .proto.log_pb2 import RecordFilter
 
@@ -34,6 +35,16 @@ class EventTransfer:
 
 
 @dataclass(slots=True)
+class EventRequest:
+    """What a refused transaction asked for."""
+
+    amount: Decimal | None
+    ledger: str | None
+    debit_accounts: list[str]
+    credit_accounts: list[str]
+
+
+@dataclass(slots=True)
 class Event:
     id: str
     type: str
@@ -48,6 +59,21 @@ class Event:
     transfers: list[EventTransfer]
     message: pb.Event = field(repr=False)
     """The generated message, which has the remaining fields."""
+
+    @property
+    def balances(self) -> list[ResultingBalance]:
+        """If the request had `return_balances`: the balances after it that the reader may see."""
+        return [
+            ResultingBalance(b.account, Decimal(b.posted), optional_decimal(b.available)) for b in self.message.balances
+        ]
+
+    @property
+    def requested(self) -> EventRequest | None:
+        """None unless the event is that of a refused transaction."""
+        if not self.message.transaction.HasField("requested"):
+            return None
+        m = self.message.transaction.requested
+        return EventRequest(optional_decimal(m.amount), m.ledger or None, [*m.debit_accounts], [*m.credit_accounts])
 
 
 @dataclass(slots=True)
@@ -100,13 +126,23 @@ class EventCalls(StreamCalls):
         types: Iterable[str] = (),
         accounts: Iterable[str] = (),
         ledgers: Iterable[str] = (),
+        newest_first: bool = False,
+        since: Time | None = None,
         page_size: int = 100,
         timeout: float | None = None,
     ) -> EventPage:
-        """Returns the next events, oldest first. `after` is a cursor, a time, "latest", or empty for all events."""
+        """Returns the next events, oldest first. `after` is a cursor, a time, "latest", or empty for all events.
+
+        With `newest_first`, a cursor continues with older events, and `since` ends the list. An account may be a
+        pattern, such as "wallets:*".
+        """
         request = _request(after, types, accounts, ledgers)
-        request.page_size = page_size
+        request.MergeFrom(
+            pb.EventsRequest(page_size=page_size, newest_first=newest_first, from_time=microseconds(since))
+        )
         page = await self._caller.call(_EVENTS + "ListEvents", request, pb.EventsResponse, "read", timeout)
+        if newest_first and not page.newest_first:
+            raise too_old("newest_first")
         return EventPage([_event_of(event) for event in page.events], page.next_cursor, page.has_more)
 
     async def watch_events(

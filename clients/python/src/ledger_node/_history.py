@@ -41,7 +41,7 @@ class HistoryCalls:
         delete_labels: Iterable[str] = (),
         timeout: float | None = None,
     ) -> PastTransfer:
-        """Sets and deletes labels. After a lost response it is not retried, which could undo a later change."""
+        """Sets and deletes labels. The change takes effect at most once, even if the client retries it."""
         request = pb.LabelTransferRequest(id=id_text(id), labels=label_list(labels), delete_labels=names(delete_labels))
         response = await self._caller.call(LEDGER + "LabelTransfer", request, pb.GetTransferResponse, "once", timeout)
         return transfer_of(response.transfer)

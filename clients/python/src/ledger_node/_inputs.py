@@ -21,6 +21,7 @@ UNLIMITED: Final = Unlimited.UNLIMITED
 
 Limit = Amount | Unlimited | None
 Freeze = Literal["none", "debits", "credits", "all"]
+Divide = Literal["proportional", "in_order"]
 Period = Literal["transaction", "day", "week", "month"]
 
 

@@ -96,8 +96,10 @@ class Link:
         self._is_lost = self._is_lost or self._channel.get_state() != grpc.ChannelConnectivity.READY
         return not self._is_lost
 
-    async def unary(self, method: str, request: bytes, timeout: float) -> bytes:
+    async def unary(self, method: str, request: bytes, timeout: float, idempotency_key: str | None = None) -> bytes:
         metadata = await self._prepare(timeout)
+        if idempotency_key:
+            metadata += (("idempotency-key", idempotency_key),)
         call = self._channel.unary_unary(method, _raw, _raw)(request, timeout=timeout, metadata=metadata)
         grpc_objects.add(call)
         return await _translated(call)

@@ -12,6 +12,7 @@ from ._inputs import (
     Condition,
     Destination,
     Details,
+    Divide,
     Source,
     Transfer,
     add_details,
@@ -93,12 +94,22 @@ class MoneyCalls:
         *,
         id: Id | None = None,
         keep_rest: bool = False,
+        debit_account: str | None = None,
+        credit_account: str | None = None,
         timeout: float | None = None,
         **details: Unpack[Details],
     ) -> Receipt:
-        """Posts all or part of a hold, and releases the rest unless `keep_rest` is set."""
+        """Posts all or part of a hold, and releases the rest unless `keep_rest` is set.
+
+        With `force`, an amount and both accounts, it pays even if the hold is unknown.
+        """
         message = pb.Transfer(
-            kind=pb.POST, pending_id=id_text(hold), amount=optional_amount(amount), keep_rest=keep_rest
+            kind=pb.POST,
+            debit_account=debit_account,
+            credit_account=credit_account,
+            pending_id=id_text(hold),
+            amount=optional_amount(amount),
+            keep_rest=keep_rest,
         )
         return await self._single(message, id, details, timeout)
 
@@ -216,13 +227,22 @@ class MoneyCalls:
         amount: Amount | None = None,
         *,
         id: Id | None = None,
+        share: str | None = None,
+        divide: Divide | None = None,
         keep_rest: bool = False,
         timeout: float | None = None,
         **details: Unpack[Details],
     ) -> Receipt:
-        """Posts the holds of a transaction, in full or in part."""
+        """Posts a transaction's holds: all, an `amount` that the net payers pay, or a `share` such as "1/3".
+
+        With `divide="in_order"`, the sources of a send are used up from first to last.
+        """
         request = pb.FollowUpRequest(
-            transaction=id_text(transaction), amount=optional_amount(amount), keep_rest=keep_rest
+            transaction=id_text(transaction),
+            amount=optional_amount(amount),
+            share=share,
+            divide=divide,
+            keep_rest=keep_rest,
         )
         return await self._transact("PostTransaction", request, id, details, timeout)
 
@@ -232,11 +252,15 @@ class MoneyCalls:
         amount: Amount | None = None,
         *,
         id: Id | None = None,
+        share: str | None = None,
+        divide: Divide | None = None,
         timeout: float | None = None,
         **details: Unpack[Details],
     ) -> Receipt:
-        """Releases the holds of a transaction, in full or in part."""
-        request = pb.FollowUpRequest(transaction=id_text(transaction), amount=optional_amount(amount))
+        """Releases the holds of a transaction, in full or in part. The arguments are those of a refund."""
+        request = pb.FollowUpRequest(
+            transaction=id_text(transaction), amount=optional_amount(amount), share=share, divide=divide
+        )
         return await self._transact("VoidTransaction", request, id, details, timeout)
 
     async def reverse_transaction(
@@ -245,11 +269,18 @@ class MoneyCalls:
         amount: Amount | None = None,
         *,
         id: Id | None = None,
+        share: str | None = None,
+        divide: Divide | None = None,
         timeout: float | None = None,
         **details: Unpack[Details],
     ) -> Receipt:
-        """Refunds a transaction, in full or in part."""
-        request = pb.FollowUpRequest(transaction=id_text(transaction), amount=optional_amount(amount))
+        """Refunds all that is left of a transaction, an `amount` that its net payers get back, or a `share`.
+
+        With `divide="in_order"`, the sources of a send are refunded from last to first.
+        """
+        request = pb.FollowUpRequest(
+            transaction=id_text(transaction), amount=optional_amount(amount), share=share, divide=divide
+        )
         return await self._transact("ReverseTransaction", request, id, details, timeout)
 
     async def _single(self, transfer: pb.Transfer, id: Id | None, details: Details, timeout: float | None) -> Receipt:

@@ -87,6 +87,16 @@ class Account:
     message: pb.Account = field(repr=False)
     """The generated message, which has the remaining fields."""
 
+    @property
+    def freeze_locked(self) -> bool:
+        """True if only an administrator can change the freeze."""
+        return self.message.freeze_locked
+
+    @property
+    def limits_locked(self) -> bool:
+        """True if only an administrator can change the limits. The chart can lock them as well."""
+        return self.message.limits_locked
+
 
 def account_of(response: pb.GetAccountResponse) -> Account:
     m = response.account
@@ -226,6 +236,13 @@ def transfer_of(m: pb.TransferView, entry: pb.StatementEntry | None = None) -> P
 
 
 @dataclass(slots=True)
+class NetTotals:
+    held: Decimal
+    posted: Decimal
+    reversed: Decimal
+
+
+@dataclass(slots=True)
 class PastTransaction:
     """The totals are None if the transaction was refused or spans several ledgers."""
 
@@ -236,12 +253,16 @@ class PastTransaction:
     held: Decimal | None
     posted: Decimal | None
     reversed: Decimal | None
+    net: NetTotals | None = None
+    """The totals of the net payers, to which the amounts of posts and refunds refer. The others are gross."""
 
 
 def transaction_of(m: pb.GetTransactionResponse) -> PastTransaction:
     transfers = [transfer_of(member.transfer) for member in m.transfers]
-    totals = map(optional_decimal, (m.totals.held, m.totals.posted, m.totals.reversed))
-    return PastTransaction(m.id, cast(Result, m.result), label_dict(m.labels), transfers, *totals)
+    held, posted, reversed = map(optional_decimal, (m.totals.held, m.totals.posted, m.totals.reversed))
+    n = m.net_totals
+    net = NetTotals(Decimal(n.held), Decimal(n.posted), Decimal(n.reversed)) if m.HasField("net_totals") else None
+    return PastTransaction(m.id, cast(Result, m.result), label_dict(m.labels), transfers, held, posted, reversed, net)
 
 
 @dataclass(slots=True)

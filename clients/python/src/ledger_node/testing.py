@@ -1,5 +1,6 @@
 """Runs `ledger-node --dev` for an application's tests. With pytest, use the fixtures `ledger` and `ledger_node`."""
 
+import atexit
 import json
 import os
 import shutil
@@ -66,6 +67,7 @@ class TemporaryNode:
             self.advance_clock(timedelta(0))
             self.client = cleanup.enter_context(closing(Client(self.address, timeout=_TIMEOUT)))
             self._cleanup = cleanup.pop_all()
+        atexit.register(self._process.terminate)
 
     def advance_clock(self, step: timedelta | Time) -> datetime:
         """Moves the ledger's clock forward by a duration, or to a time.
@@ -85,6 +87,7 @@ class TemporaryNode:
 
     def stop(self) -> None:
         """Closes the client, stops the node and deletes its data."""
+        atexit.unregister(self._process.terminate)
         self._cleanup.close()
 
     def __enter__(self) -> Self:

@@ -51,20 +51,22 @@ class ListLedgersResponse(_message.Message):
     def __init__(self, ledgers: _Optional[_Iterable[_Union[LedgerInfo, _Mapping]]] = ..., position: _Optional[_Union[_ledger_pb2.ReadPosition, _Mapping]] = ...) -> None: ...
 
 class ChartEntrySpec(_message.Message):
-    __slots__ = ("pattern", "type", "auto_open", "min_balance", "max_balance", "spending_limits")
+    __slots__ = ("pattern", "type", "auto_open", "min_balance", "max_balance", "spending_limits", "locked")
     PATTERN_FIELD_NUMBER: _ClassVar[int]
     TYPE_FIELD_NUMBER: _ClassVar[int]
     AUTO_OPEN_FIELD_NUMBER: _ClassVar[int]
     MIN_BALANCE_FIELD_NUMBER: _ClassVar[int]
     MAX_BALANCE_FIELD_NUMBER: _ClassVar[int]
     SPENDING_LIMITS_FIELD_NUMBER: _ClassVar[int]
+    LOCKED_FIELD_NUMBER: _ClassVar[int]
     pattern: str
     type: _record_pb2.AccountType
     auto_open: bool
     min_balance: str
     max_balance: str
     spending_limits: _containers.RepeatedCompositeFieldContainer[_ledger_pb2.SpendingLimit]
-    def __init__(self, pattern: _Optional[str] = ..., type: _Optional[_Union[_record_pb2.AccountType, str]] = ..., auto_open: bool = ..., min_balance: _Optional[str] = ..., max_balance: _Optional[str] = ..., spending_limits: _Optional[_Iterable[_Union[_ledger_pb2.SpendingLimit, _Mapping]]] = ...) -> None: ...
+    locked: bool
+    def __init__(self, pattern: _Optional[str] = ..., type: _Optional[_Union[_record_pb2.AccountType, str]] = ..., auto_open: bool = ..., min_balance: _Optional[str] = ..., max_balance: _Optional[str] = ..., spending_limits: _Optional[_Iterable[_Union[_ledger_pb2.SpendingLimit, _Mapping]]] = ..., locked: bool = ...) -> None: ...
 
 class SetChartRequest(_message.Message):
     __slots__ = ("ledger", "strict", "accounts")

@@ -200,7 +200,7 @@ class OpenAccountResult(_message.Message):
     def __init__(self, result: _Optional[_Union[ItemResult, _Mapping]] = ..., handle: _Optional[int] = ...) -> None: ...
 
 class AccountUpdate(_message.Message):
-    __slots__ = ("account", "handle", "min_change", "min_balance", "max_change", "max_balance", "closed", "labels", "delete_labels", "frozen", "spending_limits")
+    __slots__ = ("account", "handle", "min_change", "min_balance", "max_change", "max_balance", "closed", "labels", "delete_labels", "frozen", "spending_limits", "locked")
     ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     HANDLE_FIELD_NUMBER: _ClassVar[int]
     MIN_CHANGE_FIELD_NUMBER: _ClassVar[int]
@@ -212,6 +212,7 @@ class AccountUpdate(_message.Message):
     DELETE_LABELS_FIELD_NUMBER: _ClassVar[int]
     FROZEN_FIELD_NUMBER: _ClassVar[int]
     SPENDING_LIMITS_FIELD_NUMBER: _ClassVar[int]
+    LOCKED_FIELD_NUMBER: _ClassVar[int]
     account: str
     handle: int
     min_change: LimitChange
@@ -223,7 +224,8 @@ class AccountUpdate(_message.Message):
     delete_labels: _containers.RepeatedScalarFieldContainer[str]
     frozen: str
     spending_limits: SpendingLimits
-    def __init__(self, account: _Optional[str] = ..., handle: _Optional[int] = ..., min_change: _Optional[_Union[LimitChange, str]] = ..., min_balance: _Optional[str] = ..., max_change: _Optional[_Union[LimitChange, str]] = ..., max_balance: _Optional[str] = ..., closed: bool = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., delete_labels: _Optional[_Iterable[str]] = ..., frozen: _Optional[str] = ..., spending_limits: _Optional[_Union[SpendingLimits, _Mapping]] = ...) -> None: ...
+    locked: bool
+    def __init__(self, account: _Optional[str] = ..., handle: _Optional[int] = ..., min_change: _Optional[_Union[LimitChange, str]] = ..., min_balance: _Optional[str] = ..., max_change: _Optional[_Union[LimitChange, str]] = ..., max_balance: _Optional[str] = ..., closed: bool = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., delete_labels: _Optional[_Iterable[str]] = ..., frozen: _Optional[str] = ..., spending_limits: _Optional[_Union[SpendingLimits, _Mapping]] = ..., locked: bool = ...) -> None: ...
 
 class UpdateAccountsRequest(_message.Message):
     __slots__ = ("accounts",)
@@ -374,7 +376,7 @@ class DryRunResponse(_message.Message):
     def __init__(self, accounts: _Optional[_Iterable[_Union[OpenAccountResult, _Mapping]]] = ..., transfers: _Optional[_Iterable[_Union[TransferResult, _Mapping]]] = ..., groups: _Optional[_Iterable[_Union[GroupResult, _Mapping]]] = ..., balances: _Optional[_Iterable[_Union[Balance, _Mapping]]] = ..., position: _Optional[_Union[ReadPosition, _Mapping]] = ..., error: _Optional[_Union[BatchError, _Mapping]] = ...) -> None: ...
 
 class Account(_message.Message):
-    __slots__ = ("name", "handle", "ledger", "min_balance", "max_balance", "closed", "user_data", "metadata", "opened_at", "imported_time", "labels", "frozen", "spending_limits")
+    __slots__ = ("name", "handle", "ledger", "min_balance", "max_balance", "closed", "user_data", "metadata", "opened_at", "imported_time", "labels", "frozen", "spending_limits", "freeze_locked", "limits_locked")
     NAME_FIELD_NUMBER: _ClassVar[int]
     HANDLE_FIELD_NUMBER: _ClassVar[int]
     LEDGER_FIELD_NUMBER: _ClassVar[int]
@@ -388,6 +390,8 @@ class Account(_message.Message):
     LABELS_FIELD_NUMBER: _ClassVar[int]
     FROZEN_FIELD_NUMBER: _ClassVar[int]
     SPENDING_LIMITS_FIELD_NUMBER: _ClassVar[int]
+    FREEZE_LOCKED_FIELD_NUMBER: _ClassVar[int]
+    LIMITS_LOCKED_FIELD_NUMBER: _ClassVar[int]
     name: str
     handle: int
     ledger: str
@@ -401,7 +405,9 @@ class Account(_message.Message):
     labels: _containers.RepeatedCompositeFieldContainer[_record_pb2.Label]
     frozen: str
     spending_limits: SpendingLimits
-    def __init__(self, name: _Optional[str] = ..., handle: _Optional[int] = ..., ledger: _Optional[str] = ..., min_balance: _Optional[str] = ..., max_balance: _Optional[str] = ..., closed: bool = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., opened_at: _Optional[int] = ..., imported_time: _Optional[int] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., frozen: _Optional[str] = ..., spending_limits: _Optional[_Union[SpendingLimits, _Mapping]] = ...) -> None: ...
+    freeze_locked: bool
+    limits_locked: bool
+    def __init__(self, name: _Optional[str] = ..., handle: _Optional[int] = ..., ledger: _Optional[str] = ..., min_balance: _Optional[str] = ..., max_balance: _Optional[str] = ..., closed: bool = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., opened_at: _Optional[int] = ..., imported_time: _Optional[int] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., frozen: _Optional[str] = ..., spending_limits: _Optional[_Union[SpendingLimits, _Mapping]] = ..., freeze_locked: bool = ..., limits_locked: bool = ...) -> None: ...
 
 class Balance(_message.Message):
     __slots__ = ("account", "ledger", "debits_posted", "credits_posted", "debits_pending", "credits_pending", "posted", "available", "version", "handle")
@@ -1026,11 +1032,13 @@ class SendDestination(_message.Message):
     def __init__(self, account: _Optional[str] = ..., amount: _Optional[str] = ..., share: _Optional[str] = ..., max: _Optional[str] = ...) -> None: ...
 
 class FollowUpRequest(_message.Message):
-    __slots__ = ("transaction", "id", "amount", "keep_rest", "code", "user_data", "metadata", "effective_time", "labels", "conditions", "dry_run", "force", "return_balances")
+    __slots__ = ("transaction", "id", "amount", "keep_rest", "share", "divide", "code", "user_data", "metadata", "effective_time", "labels", "conditions", "dry_run", "force", "return_balances")
     TRANSACTION_FIELD_NUMBER: _ClassVar[int]
     ID_FIELD_NUMBER: _ClassVar[int]
     AMOUNT_FIELD_NUMBER: _ClassVar[int]
     KEEP_REST_FIELD_NUMBER: _ClassVar[int]
+    SHARE_FIELD_NUMBER: _ClassVar[int]
+    DIVIDE_FIELD_NUMBER: _ClassVar[int]
     CODE_FIELD_NUMBER: _ClassVar[int]
     USER_DATA_FIELD_NUMBER: _ClassVar[int]
     METADATA_FIELD_NUMBER: _ClassVar[int]
@@ -1044,6 +1052,8 @@ class FollowUpRequest(_message.Message):
     id: str
     amount: str
     keep_rest: bool
+    share: str
+    divide: str
     code: int
     user_data: int
     metadata: bytes
@@ -1053,7 +1063,7 @@ class FollowUpRequest(_message.Message):
     dry_run: bool
     force: bool
     return_balances: bool
-    def __init__(self, transaction: _Optional[str] = ..., id: _Optional[str] = ..., amount: _Optional[str] = ..., keep_rest: bool = ..., code: _Optional[int] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., effective_time: _Optional[int] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., conditions: _Optional[_Iterable[_Union[Condition, _Mapping]]] = ..., dry_run: bool = ..., force: bool = ..., return_balances: bool = ...) -> None: ...
+    def __init__(self, transaction: _Optional[str] = ..., id: _Optional[str] = ..., amount: _Optional[str] = ..., keep_rest: bool = ..., share: _Optional[str] = ..., divide: _Optional[str] = ..., code: _Optional[int] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., effective_time: _Optional[int] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., conditions: _Optional[_Iterable[_Union[Condition, _Mapping]]] = ..., dry_run: bool = ..., force: bool = ..., return_balances: bool = ...) -> None: ...
 
 class TransactionResponse(_message.Message):
     __slots__ = ("id", "result", "transfers", "balances", "position")
@@ -1092,7 +1102,7 @@ class GetTransactionRequest(_message.Message):
     def __init__(self, id: _Optional[str] = ..., consistency: _Optional[_Union[Consistency, _Mapping]] = ..., page_size: _Optional[int] = ...) -> None: ...
 
 class GetTransactionResponse(_message.Message):
-    __slots__ = ("id", "result", "labels", "offset", "timestamp", "transfers", "totals", "position")
+    __slots__ = ("id", "result", "labels", "offset", "timestamp", "transfers", "totals", "position", "net_totals")
     ID_FIELD_NUMBER: _ClassVar[int]
     RESULT_FIELD_NUMBER: _ClassVar[int]
     LABELS_FIELD_NUMBER: _ClassVar[int]
@@ -1101,6 +1111,7 @@ class GetTransactionResponse(_message.Message):
     TRANSFERS_FIELD_NUMBER: _ClassVar[int]
     TOTALS_FIELD_NUMBER: _ClassVar[int]
     POSITION_FIELD_NUMBER: _ClassVar[int]
+    NET_TOTALS_FIELD_NUMBER: _ClassVar[int]
     id: str
     result: str
     labels: _containers.RepeatedCompositeFieldContainer[_record_pb2.Label]
@@ -1109,7 +1120,8 @@ class GetTransactionResponse(_message.Message):
     transfers: _containers.RepeatedCompositeFieldContainer[TransactionMember]
     totals: TransactionTotals
     position: ReadPosition
-    def __init__(self, id: _Optional[str] = ..., result: _Optional[str] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., offset: _Optional[int] = ..., timestamp: _Optional[int] = ..., transfers: _Optional[_Iterable[_Union[TransactionMember, _Mapping]]] = ..., totals: _Optional[_Union[TransactionTotals, _Mapping]] = ..., position: _Optional[_Union[ReadPosition, _Mapping]] = ...) -> None: ...
+    net_totals: TransactionTotals
+    def __init__(self, id: _Optional[str] = ..., result: _Optional[str] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., offset: _Optional[int] = ..., timestamp: _Optional[int] = ..., transfers: _Optional[_Iterable[_Union[TransactionMember, _Mapping]]] = ..., totals: _Optional[_Union[TransactionTotals, _Mapping]] = ..., position: _Optional[_Union[ReadPosition, _Mapping]] = ..., net_totals: _Optional[_Union[TransactionTotals, _Mapping]] = ...) -> None: ...
 
 class TransactionMember(_message.Message):
     __slots__ = ("transfer", "totals")

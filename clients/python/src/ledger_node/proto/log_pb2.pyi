@@ -317,15 +317,19 @@ class DeleteConsumerResponse(_message.Message):
     def __init__(self) -> None: ...
 
 class CreateWebhookRequest(_message.Message):
-    __slots__ = ("name", "url", "filter")
+    __slots__ = ("name", "url", "filter", "batch_size", "concurrency")
     NAME_FIELD_NUMBER: _ClassVar[int]
     URL_FIELD_NUMBER: _ClassVar[int]
     FILTER_FIELD_NUMBER: _ClassVar[int]
     FROM_FIELD_NUMBER: _ClassVar[int]
+    BATCH_SIZE_FIELD_NUMBER: _ClassVar[int]
+    CONCURRENCY_FIELD_NUMBER: _ClassVar[int]
     name: str
     url: str
     filter: RecordFilter
-    def __init__(self, name: _Optional[str] = ..., url: _Optional[str] = ..., filter: _Optional[_Union[RecordFilter, _Mapping]] = ..., **kwargs) -> None: ...
+    batch_size: int
+    concurrency: int
+    def __init__(self, name: _Optional[str] = ..., url: _Optional[str] = ..., filter: _Optional[_Union[RecordFilter, _Mapping]] = ..., batch_size: _Optional[int] = ..., concurrency: _Optional[int] = ..., **kwargs) -> None: ...
 
 class CreateWebhookResponse(_message.Message):
     __slots__ = ("secret",)
@@ -346,7 +350,7 @@ class ListWebhooksResponse(_message.Message):
     def __init__(self, webhooks: _Optional[_Iterable[_Union[Webhook, _Mapping]]] = ...) -> None: ...
 
 class Webhook(_message.Message):
-    __slots__ = ("name", "url", "filter", "state", "reason", "since", "next_offset", "lag", "created_at", "created_by", "next_offsets")
+    __slots__ = ("name", "url", "filter", "state", "reason", "since", "next_offset", "lag", "created_at", "created_by", "next_offsets", "batch_size", "concurrency")
     NAME_FIELD_NUMBER: _ClassVar[int]
     URL_FIELD_NUMBER: _ClassVar[int]
     FILTER_FIELD_NUMBER: _ClassVar[int]
@@ -358,6 +362,8 @@ class Webhook(_message.Message):
     CREATED_AT_FIELD_NUMBER: _ClassVar[int]
     CREATED_BY_FIELD_NUMBER: _ClassVar[int]
     NEXT_OFFSETS_FIELD_NUMBER: _ClassVar[int]
+    BATCH_SIZE_FIELD_NUMBER: _ClassVar[int]
+    CONCURRENCY_FIELD_NUMBER: _ClassVar[int]
     name: str
     url: str
     filter: RecordFilter
@@ -369,7 +375,9 @@ class Webhook(_message.Message):
     created_at: int
     created_by: str
     next_offsets: _containers.RepeatedScalarFieldContainer[int]
-    def __init__(self, name: _Optional[str] = ..., url: _Optional[str] = ..., filter: _Optional[_Union[RecordFilter, _Mapping]] = ..., state: _Optional[str] = ..., reason: _Optional[str] = ..., since: _Optional[int] = ..., next_offset: _Optional[int] = ..., lag: _Optional[int] = ..., created_at: _Optional[int] = ..., created_by: _Optional[str] = ..., next_offsets: _Optional[_Iterable[int]] = ...) -> None: ...
+    batch_size: int
+    concurrency: int
+    def __init__(self, name: _Optional[str] = ..., url: _Optional[str] = ..., filter: _Optional[_Union[RecordFilter, _Mapping]] = ..., state: _Optional[str] = ..., reason: _Optional[str] = ..., since: _Optional[int] = ..., next_offset: _Optional[int] = ..., lag: _Optional[int] = ..., created_at: _Optional[int] = ..., created_by: _Optional[str] = ..., next_offsets: _Optional[_Iterable[int]] = ..., batch_size: _Optional[int] = ..., concurrency: _Optional[int] = ...) -> None: ...
 
 class DeleteWebhookRequest(_message.Message):
     __slots__ = ("name",)

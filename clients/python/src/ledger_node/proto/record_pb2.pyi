@@ -74,6 +74,9 @@ class ResultCode(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     DEBIT_ACCOUNT_FROZEN: _ClassVar[ResultCode]
     CREDIT_ACCOUNT_FROZEN: _ClassVar[ResultCode]
     SPENDING_LIMIT_EXCEEDED: _ClassVar[ResultCode]
+    AMOUNT_NOT_DIVISIBLE: _ClassVar[ResultCode]
+    SETTING_LOCKED: _ClassVar[ResultCode]
+    EXISTS_WITH_DIFFERENT_CHANGE: _ClassVar[ResultCode]
 
 class AccountType(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = ()
@@ -148,6 +151,9 @@ TOO_MANY_CLOSED_PERIODS: ResultCode
 DEBIT_ACCOUNT_FROZEN: ResultCode
 CREDIT_ACCOUNT_FROZEN: ResultCode
 SPENDING_LIMIT_EXCEEDED: ResultCode
+AMOUNT_NOT_DIVISIBLE: ResultCode
+SETTING_LOCKED: ResultCode
+EXISTS_WITH_DIFFERENT_CHANGE: ResultCode
 ACCOUNT_TYPE_UNSPECIFIED: AccountType
 ASSET: AccountType
 LIABILITY: AccountType
@@ -262,7 +268,7 @@ class CreateLedger(_message.Message):
     def __init__(self, code: _Optional[str] = ..., scale: _Optional[int] = ..., auto_open: bool = ..., rounding: _Optional[int] = ..., default_min_balance: _Optional[bytes] = ..., default_max_balance: _Optional[bytes] = ...) -> None: ...
 
 class OpenAccount(_message.Message):
-    __slots__ = ("name", "ledger", "min_kind", "max_kind", "min_balance", "max_balance", "user_data", "metadata", "imported_time", "spending_limits", "labels")
+    __slots__ = ("name", "ledger", "min_kind", "max_kind", "min_balance", "max_balance", "user_data", "metadata", "imported_time", "spending_limits", "labels", "guard")
     NAME_FIELD_NUMBER: _ClassVar[int]
     LEDGER_FIELD_NUMBER: _ClassVar[int]
     MIN_KIND_FIELD_NUMBER: _ClassVar[int]
@@ -274,6 +280,7 @@ class OpenAccount(_message.Message):
     IMPORTED_TIME_FIELD_NUMBER: _ClassVar[int]
     SPENDING_LIMITS_FIELD_NUMBER: _ClassVar[int]
     LABELS_FIELD_NUMBER: _ClassVar[int]
+    GUARD_FIELD_NUMBER: _ClassVar[int]
     name: str
     ledger: str
     min_kind: int
@@ -285,10 +292,11 @@ class OpenAccount(_message.Message):
     imported_time: int
     spending_limits: LoggedSpendingLimits
     labels: Labels
-    def __init__(self, name: _Optional[str] = ..., ledger: _Optional[str] = ..., min_kind: _Optional[int] = ..., max_kind: _Optional[int] = ..., min_balance: _Optional[str] = ..., max_balance: _Optional[str] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., imported_time: _Optional[int] = ..., spending_limits: _Optional[_Union[LoggedSpendingLimits, _Mapping]] = ..., labels: _Optional[_Union[Labels, _Mapping]] = ...) -> None: ...
+    guard: ChangeGuard
+    def __init__(self, name: _Optional[str] = ..., ledger: _Optional[str] = ..., min_kind: _Optional[int] = ..., max_kind: _Optional[int] = ..., min_balance: _Optional[str] = ..., max_balance: _Optional[str] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., imported_time: _Optional[int] = ..., spending_limits: _Optional[_Union[LoggedSpendingLimits, _Mapping]] = ..., labels: _Optional[_Union[Labels, _Mapping]] = ..., guard: _Optional[_Union[ChangeGuard, _Mapping]] = ...) -> None: ...
 
 class UpdateAccount(_message.Message):
-    __slots__ = ("account", "handle", "min_kind", "max_kind", "min_balance", "max_balance", "closed", "frozen", "spending_limits", "labels")
+    __slots__ = ("account", "handle", "min_kind", "max_kind", "min_balance", "max_balance", "closed", "frozen", "spending_limits", "freeze_locked", "limits_locked", "labels", "guard")
     ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     HANDLE_FIELD_NUMBER: _ClassVar[int]
     MIN_KIND_FIELD_NUMBER: _ClassVar[int]
@@ -298,7 +306,10 @@ class UpdateAccount(_message.Message):
     CLOSED_FIELD_NUMBER: _ClassVar[int]
     FROZEN_FIELD_NUMBER: _ClassVar[int]
     SPENDING_LIMITS_FIELD_NUMBER: _ClassVar[int]
+    FREEZE_LOCKED_FIELD_NUMBER: _ClassVar[int]
+    LIMITS_LOCKED_FIELD_NUMBER: _ClassVar[int]
     LABELS_FIELD_NUMBER: _ClassVar[int]
+    GUARD_FIELD_NUMBER: _ClassVar[int]
     account: str
     handle: int
     min_kind: int
@@ -308,8 +319,11 @@ class UpdateAccount(_message.Message):
     closed: int
     frozen: int
     spending_limits: LoggedSpendingLimits
+    freeze_locked: int
+    limits_locked: int
     labels: LabelChange
-    def __init__(self, account: _Optional[str] = ..., handle: _Optional[int] = ..., min_kind: _Optional[int] = ..., max_kind: _Optional[int] = ..., min_balance: _Optional[str] = ..., max_balance: _Optional[str] = ..., closed: _Optional[int] = ..., frozen: _Optional[int] = ..., spending_limits: _Optional[_Union[LoggedSpendingLimits, _Mapping]] = ..., labels: _Optional[_Union[LabelChange, _Mapping]] = ...) -> None: ...
+    guard: ChangeGuard
+    def __init__(self, account: _Optional[str] = ..., handle: _Optional[int] = ..., min_kind: _Optional[int] = ..., max_kind: _Optional[int] = ..., min_balance: _Optional[str] = ..., max_balance: _Optional[str] = ..., closed: _Optional[int] = ..., frozen: _Optional[int] = ..., spending_limits: _Optional[_Union[LoggedSpendingLimits, _Mapping]] = ..., freeze_locked: _Optional[int] = ..., limits_locked: _Optional[int] = ..., labels: _Optional[_Union[LabelChange, _Mapping]] = ..., guard: _Optional[_Union[ChangeGuard, _Mapping]] = ...) -> None: ...
 
 class LoggedSpendingLimits(_message.Message):
     __slots__ = ("limits", "from_chart")
@@ -364,12 +378,14 @@ class UsePlacementKeys(_message.Message):
     def __init__(self) -> None: ...
 
 class SetReplication(_message.Message):
-    __slots__ = ("replicas", "cluster_id")
+    __slots__ = ("replicas", "cluster_id", "guard")
     REPLICAS_FIELD_NUMBER: _ClassVar[int]
     CLUSTER_ID_FIELD_NUMBER: _ClassVar[int]
+    GUARD_FIELD_NUMBER: _ClassVar[int]
     replicas: int
     cluster_id: str
-    def __init__(self, replicas: _Optional[int] = ..., cluster_id: _Optional[str] = ...) -> None: ...
+    guard: ChangeGuard
+    def __init__(self, replicas: _Optional[int] = ..., cluster_id: _Optional[str] = ..., guard: _Optional[_Union[ChangeGuard, _Mapping]] = ...) -> None: ...
 
 class SetDedupAge(_message.Message):
     __slots__ = ("age_ms",)
@@ -378,46 +394,56 @@ class SetDedupAge(_message.Message):
     def __init__(self, age_ms: _Optional[int] = ...) -> None: ...
 
 class CreateAccessKey(_message.Message):
-    __slots__ = ("name", "hash", "created_by")
+    __slots__ = ("name", "hash", "created_by", "guard")
     NAME_FIELD_NUMBER: _ClassVar[int]
     HASH_FIELD_NUMBER: _ClassVar[int]
     CREATED_BY_FIELD_NUMBER: _ClassVar[int]
+    GUARD_FIELD_NUMBER: _ClassVar[int]
     name: str
     hash: bytes
     created_by: str
-    def __init__(self, name: _Optional[str] = ..., hash: _Optional[bytes] = ..., created_by: _Optional[str] = ...) -> None: ...
+    guard: ChangeGuard
+    def __init__(self, name: _Optional[str] = ..., hash: _Optional[bytes] = ..., created_by: _Optional[str] = ..., guard: _Optional[_Union[ChangeGuard, _Mapping]] = ...) -> None: ...
 
 class RevokeAccessKey(_message.Message):
-    __slots__ = ("name",)
+    __slots__ = ("name", "guard")
     NAME_FIELD_NUMBER: _ClassVar[int]
+    GUARD_FIELD_NUMBER: _ClassVar[int]
     name: str
-    def __init__(self, name: _Optional[str] = ...) -> None: ...
+    guard: ChangeGuard
+    def __init__(self, name: _Optional[str] = ..., guard: _Optional[_Union[ChangeGuard, _Mapping]] = ...) -> None: ...
 
 class SetAccessPolicy(_message.Message):
-    __slots__ = ("policy",)
+    __slots__ = ("policy", "guard")
     POLICY_FIELD_NUMBER: _ClassVar[int]
+    GUARD_FIELD_NUMBER: _ClassVar[int]
     policy: str
-    def __init__(self, policy: _Optional[str] = ...) -> None: ...
+    guard: ChangeGuard
+    def __init__(self, policy: _Optional[str] = ..., guard: _Optional[_Union[ChangeGuard, _Mapping]] = ...) -> None: ...
 
 class CreateStream(_message.Message):
-    __slots__ = ("name", "partitions", "retention_bytes", "retention_ms", "is_update")
+    __slots__ = ("name", "partitions", "retention_bytes", "retention_ms", "is_update", "guard")
     NAME_FIELD_NUMBER: _ClassVar[int]
     PARTITIONS_FIELD_NUMBER: _ClassVar[int]
     RETENTION_BYTES_FIELD_NUMBER: _ClassVar[int]
     RETENTION_MS_FIELD_NUMBER: _ClassVar[int]
     IS_UPDATE_FIELD_NUMBER: _ClassVar[int]
+    GUARD_FIELD_NUMBER: _ClassVar[int]
     name: str
     partitions: int
     retention_bytes: int
     retention_ms: int
     is_update: bool
-    def __init__(self, name: _Optional[str] = ..., partitions: _Optional[int] = ..., retention_bytes: _Optional[int] = ..., retention_ms: _Optional[int] = ..., is_update: bool = ...) -> None: ...
+    guard: ChangeGuard
+    def __init__(self, name: _Optional[str] = ..., partitions: _Optional[int] = ..., retention_bytes: _Optional[int] = ..., retention_ms: _Optional[int] = ..., is_update: bool = ..., guard: _Optional[_Union[ChangeGuard, _Mapping]] = ...) -> None: ...
 
 class DeleteStream(_message.Message):
-    __slots__ = ("name",)
+    __slots__ = ("name", "guard")
     NAME_FIELD_NUMBER: _ClassVar[int]
+    GUARD_FIELD_NUMBER: _ClassVar[int]
     name: str
-    def __init__(self, name: _Optional[str] = ...) -> None: ...
+    guard: ChangeGuard
+    def __init__(self, name: _Optional[str] = ..., guard: _Optional[_Union[ChangeGuard, _Mapping]] = ...) -> None: ...
 
 class PlaceGroup(_message.Message):
     __slots__ = ("group", "members")
@@ -428,14 +454,16 @@ class PlaceGroup(_message.Message):
     def __init__(self, group: _Optional[int] = ..., members: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class CommitPositions(_message.Message):
-    __slots__ = ("consumer", "stream", "positions")
+    __slots__ = ("consumer", "stream", "positions", "guard")
     CONSUMER_FIELD_NUMBER: _ClassVar[int]
     STREAM_FIELD_NUMBER: _ClassVar[int]
     POSITIONS_FIELD_NUMBER: _ClassVar[int]
+    GUARD_FIELD_NUMBER: _ClassVar[int]
     consumer: str
     stream: str
     positions: _containers.RepeatedCompositeFieldContainer[ConsumerPosition]
-    def __init__(self, consumer: _Optional[str] = ..., stream: _Optional[str] = ..., positions: _Optional[_Iterable[_Union[ConsumerPosition, _Mapping]]] = ...) -> None: ...
+    guard: ChangeGuard
+    def __init__(self, consumer: _Optional[str] = ..., stream: _Optional[str] = ..., positions: _Optional[_Iterable[_Union[ConsumerPosition, _Mapping]]] = ..., guard: _Optional[_Union[ChangeGuard, _Mapping]] = ...) -> None: ...
 
 class ConsumerPosition(_message.Message):
     __slots__ = ("partition", "epoch", "next_offset")
@@ -448,15 +476,17 @@ class ConsumerPosition(_message.Message):
     def __init__(self, partition: _Optional[int] = ..., epoch: _Optional[int] = ..., next_offset: _Optional[int] = ...) -> None: ...
 
 class DeleteConsumer(_message.Message):
-    __slots__ = ("consumer", "stream")
+    __slots__ = ("consumer", "stream", "guard")
     CONSUMER_FIELD_NUMBER: _ClassVar[int]
     STREAM_FIELD_NUMBER: _ClassVar[int]
+    GUARD_FIELD_NUMBER: _ClassVar[int]
     consumer: str
     stream: str
-    def __init__(self, consumer: _Optional[str] = ..., stream: _Optional[str] = ...) -> None: ...
+    guard: ChangeGuard
+    def __init__(self, consumer: _Optional[str] = ..., stream: _Optional[str] = ..., guard: _Optional[_Union[ChangeGuard, _Mapping]] = ...) -> None: ...
 
 class CreateWebhook(_message.Message):
-    __slots__ = ("name", "url", "secret", "filter", "created_by", "others")
+    __slots__ = ("name", "url", "secret", "filter", "created_by", "others", "guard")
     NAME_FIELD_NUMBER: _ClassVar[int]
     URL_FIELD_NUMBER: _ClassVar[int]
     SECRET_FIELD_NUMBER: _ClassVar[int]
@@ -464,39 +494,47 @@ class CreateWebhook(_message.Message):
     FROM_FIELD_NUMBER: _ClassVar[int]
     CREATED_BY_FIELD_NUMBER: _ClassVar[int]
     OTHERS_FIELD_NUMBER: _ClassVar[int]
+    GUARD_FIELD_NUMBER: _ClassVar[int]
     name: str
     url: str
     secret: bytes
     filter: bytes
     created_by: str
     others: _containers.RepeatedScalarFieldContainer[int]
-    def __init__(self, name: _Optional[str] = ..., url: _Optional[str] = ..., secret: _Optional[bytes] = ..., filter: _Optional[bytes] = ..., created_by: _Optional[str] = ..., others: _Optional[_Iterable[int]] = ..., **kwargs) -> None: ...
+    guard: ChangeGuard
+    def __init__(self, name: _Optional[str] = ..., url: _Optional[str] = ..., secret: _Optional[bytes] = ..., filter: _Optional[bytes] = ..., created_by: _Optional[str] = ..., others: _Optional[_Iterable[int]] = ..., guard: _Optional[_Union[ChangeGuard, _Mapping]] = ..., **kwargs) -> None: ...
 
 class DeleteWebhook(_message.Message):
-    __slots__ = ("name",)
+    __slots__ = ("name", "guard")
     NAME_FIELD_NUMBER: _ClassVar[int]
+    GUARD_FIELD_NUMBER: _ClassVar[int]
     name: str
-    def __init__(self, name: _Optional[str] = ...) -> None: ...
+    guard: ChangeGuard
+    def __init__(self, name: _Optional[str] = ..., guard: _Optional[_Union[ChangeGuard, _Mapping]] = ...) -> None: ...
 
 class ReportWebhook(_message.Message):
-    __slots__ = ("name", "state", "reason")
+    __slots__ = ("name", "state", "reason", "guard")
     NAME_FIELD_NUMBER: _ClassVar[int]
     STATE_FIELD_NUMBER: _ClassVar[int]
     REASON_FIELD_NUMBER: _ClassVar[int]
+    GUARD_FIELD_NUMBER: _ClassVar[int]
     name: str
     state: int
     reason: str
-    def __init__(self, name: _Optional[str] = ..., state: _Optional[int] = ..., reason: _Optional[str] = ...) -> None: ...
+    guard: ChangeGuard
+    def __init__(self, name: _Optional[str] = ..., state: _Optional[int] = ..., reason: _Optional[str] = ..., guard: _Optional[_Union[ChangeGuard, _Mapping]] = ...) -> None: ...
 
 class RotateWebhookSecret(_message.Message):
-    __slots__ = ("name", "secret", "overlap_ms")
+    __slots__ = ("name", "secret", "overlap_ms", "guard")
     NAME_FIELD_NUMBER: _ClassVar[int]
     SECRET_FIELD_NUMBER: _ClassVar[int]
     OVERLAP_MS_FIELD_NUMBER: _ClassVar[int]
+    GUARD_FIELD_NUMBER: _ClassVar[int]
     name: str
     secret: bytes
     overlap_ms: int
-    def __init__(self, name: _Optional[str] = ..., secret: _Optional[bytes] = ..., overlap_ms: _Optional[int] = ...) -> None: ...
+    guard: ChangeGuard
+    def __init__(self, name: _Optional[str] = ..., secret: _Optional[bytes] = ..., overlap_ms: _Optional[int] = ..., guard: _Optional[_Union[ChangeGuard, _Mapping]] = ...) -> None: ...
 
 class StartCrossing(_message.Message):
     __slots__ = ("transfer", "to", "reversed", "group_digest", "proposal", "transaction_digest", "payee_refusal", "is_tentative", "allowance_minor", "follows", "is_cancelled", "is_ordered", "is_local", "is_retry", "available_minor", "payee_ledger", "payee_allowance_minor", "is_computed", "plain", "start")
@@ -757,7 +795,7 @@ class LabelChange(_message.Message):
     def __init__(self, set: _Optional[_Iterable[_Union[Label, _Mapping]]] = ..., deleted: _Optional[_Iterable[_Union[Label, _Mapping]]] = ...) -> None: ...
 
 class LabelTransfer(_message.Message):
-    __slots__ = ("id", "offset", "change", "incoming", "start", "transaction", "index", "size", "seen")
+    __slots__ = ("id", "offset", "change", "incoming", "start", "transaction", "index", "size", "seen", "guard")
     ID_FIELD_NUMBER: _ClassVar[int]
     OFFSET_FIELD_NUMBER: _ClassVar[int]
     CHANGE_FIELD_NUMBER: _ClassVar[int]
@@ -768,6 +806,7 @@ class LabelTransfer(_message.Message):
     INDEX_FIELD_NUMBER: _ClassVar[int]
     SIZE_FIELD_NUMBER: _ClassVar[int]
     SEEN_FIELD_NUMBER: _ClassVar[int]
+    GUARD_FIELD_NUMBER: _ClassVar[int]
     id: str
     offset: int
     change: LabelChange
@@ -777,7 +816,8 @@ class LabelTransfer(_message.Message):
     index: int
     size: int
     seen: Labels
-    def __init__(self, id: _Optional[str] = ..., offset: _Optional[int] = ..., change: _Optional[_Union[LabelChange, _Mapping]] = ..., incoming: bool = ..., start: _Optional[int] = ..., transaction: _Optional[str] = ..., index: _Optional[int] = ..., size: _Optional[int] = ..., seen: _Optional[_Union[Labels, _Mapping]] = ..., **kwargs) -> None: ...
+    guard: ChangeGuard
+    def __init__(self, id: _Optional[str] = ..., offset: _Optional[int] = ..., change: _Optional[_Union[LabelChange, _Mapping]] = ..., incoming: bool = ..., start: _Optional[int] = ..., transaction: _Optional[str] = ..., index: _Optional[int] = ..., size: _Optional[int] = ..., seen: _Optional[_Union[Labels, _Mapping]] = ..., guard: _Optional[_Union[ChangeGuard, _Mapping]] = ..., **kwargs) -> None: ...
 
 class Conditions(_message.Message):
     __slots__ = ("conditions",)
@@ -812,7 +852,7 @@ class Split(_message.Message):
     def __init__(self, id: _Optional[bytes] = ..., index: _Optional[int] = ..., size: _Optional[int] = ..., request: _Optional[_Union[SplitRequest, _Mapping]] = ...) -> None: ...
 
 class SplitRequest(_message.Message):
-    __slots__ = ("id", "action", "amount", "code", "user_data", "metadata", "effective_time", "sources", "destinations", "pending", "timeout_ms", "transaction", "keep_rest", "targets", "ledger", "labels", "conditions", "partitions", "open_holds", "force", "return_balances", "unforced_accounts", "may_wait", "lists_refusal", "result_without_legs")
+    __slots__ = ("id", "action", "amount", "code", "user_data", "metadata", "effective_time", "sources", "destinations", "pending", "timeout_ms", "transaction", "keep_rest", "targets", "ledger", "labels", "conditions", "partitions", "open_holds", "force", "return_balances", "unforced_accounts", "share", "in_order", "listed_holds", "may_wait", "lists_refusal", "result_without_legs")
     ID_FIELD_NUMBER: _ClassVar[int]
     ACTION_FIELD_NUMBER: _ClassVar[int]
     AMOUNT_FIELD_NUMBER: _ClassVar[int]
@@ -835,6 +875,9 @@ class SplitRequest(_message.Message):
     FORCE_FIELD_NUMBER: _ClassVar[int]
     RETURN_BALANCES_FIELD_NUMBER: _ClassVar[int]
     UNFORCED_ACCOUNTS_FIELD_NUMBER: _ClassVar[int]
+    SHARE_FIELD_NUMBER: _ClassVar[int]
+    IN_ORDER_FIELD_NUMBER: _ClassVar[int]
+    LISTED_HOLDS_FIELD_NUMBER: _ClassVar[int]
     MAY_WAIT_FIELD_NUMBER: _ClassVar[int]
     LISTS_REFUSAL_FIELD_NUMBER: _ClassVar[int]
     RESULT_WITHOUT_LEGS_FIELD_NUMBER: _ClassVar[int]
@@ -860,10 +903,13 @@ class SplitRequest(_message.Message):
     force: bool
     return_balances: bool
     unforced_accounts: _containers.RepeatedScalarFieldContainer[str]
+    share: str
+    in_order: bool
+    listed_holds: _containers.RepeatedCompositeFieldContainer[SplitListedHold]
     may_wait: bool
     lists_refusal: bool
     result_without_legs: int
-    def __init__(self, id: _Optional[str] = ..., action: _Optional[int] = ..., amount: _Optional[str] = ..., code: _Optional[int] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., effective_time: _Optional[int] = ..., sources: _Optional[_Iterable[_Union[SplitSource, _Mapping]]] = ..., destinations: _Optional[_Iterable[_Union[SplitDestination, _Mapping]]] = ..., pending: bool = ..., timeout_ms: _Optional[int] = ..., transaction: _Optional[str] = ..., keep_rest: bool = ..., targets: _Optional[_Iterable[_Union[SplitTarget, _Mapping]]] = ..., ledger: _Optional[str] = ..., labels: _Optional[_Union[Labels, _Mapping]] = ..., conditions: _Optional[_Union[Conditions, _Mapping]] = ..., partitions: _Optional[_Iterable[int]] = ..., open_holds: _Optional[_Iterable[_Union[SplitOpenHold, _Mapping]]] = ..., force: bool = ..., return_balances: bool = ..., unforced_accounts: _Optional[_Iterable[str]] = ..., may_wait: bool = ..., lists_refusal: bool = ..., result_without_legs: _Optional[int] = ...) -> None: ...
+    def __init__(self, id: _Optional[str] = ..., action: _Optional[int] = ..., amount: _Optional[str] = ..., code: _Optional[int] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., effective_time: _Optional[int] = ..., sources: _Optional[_Iterable[_Union[SplitSource, _Mapping]]] = ..., destinations: _Optional[_Iterable[_Union[SplitDestination, _Mapping]]] = ..., pending: bool = ..., timeout_ms: _Optional[int] = ..., transaction: _Optional[str] = ..., keep_rest: bool = ..., targets: _Optional[_Iterable[_Union[SplitTarget, _Mapping]]] = ..., ledger: _Optional[str] = ..., labels: _Optional[_Union[Labels, _Mapping]] = ..., conditions: _Optional[_Union[Conditions, _Mapping]] = ..., partitions: _Optional[_Iterable[int]] = ..., open_holds: _Optional[_Iterable[_Union[SplitOpenHold, _Mapping]]] = ..., force: bool = ..., return_balances: bool = ..., unforced_accounts: _Optional[_Iterable[str]] = ..., share: _Optional[str] = ..., in_order: bool = ..., listed_holds: _Optional[_Iterable[_Union[SplitListedHold, _Mapping]]] = ..., may_wait: bool = ..., lists_refusal: bool = ..., result_without_legs: _Optional[int] = ...) -> None: ...
 
 class SplitOpenHold(_message.Message):
     __slots__ = ("id", "amount")
@@ -872,6 +918,14 @@ class SplitOpenHold(_message.Message):
     id: str
     amount: str
     def __init__(self, id: _Optional[str] = ..., amount: _Optional[str] = ...) -> None: ...
+
+class SplitListedHold(_message.Message):
+    __slots__ = ("id", "post_count")
+    ID_FIELD_NUMBER: _ClassVar[int]
+    POST_COUNT_FIELD_NUMBER: _ClassVar[int]
+    id: str
+    post_count: int
+    def __init__(self, id: _Optional[str] = ..., post_count: _Optional[int] = ...) -> None: ...
 
 class SplitSource(_message.Message):
     __slots__ = ("account", "max", "keep")
@@ -950,32 +1004,36 @@ class Outcome(_message.Message):
     def __init__(self, result: _Optional[_Union[ResultCode, str]] = ..., replayed: bool = ..., debit_handle: _Optional[int] = ..., credit_handle: _Optional[int] = ..., amount_moved: _Optional[bytes] = ..., ledger: _Optional[str] = ..., scale: _Optional[int] = ..., offset: _Optional[int] = ..., timestamp: _Optional[int] = ..., opened_debit: bool = ..., opened_credit: bool = ..., amount_held: _Optional[bytes] = ..., amount_released: _Optional[bytes] = ..., hold: _Optional[int] = ..., hold_id: _Optional[bytes] = ..., hold_text_id: _Optional[str] = ..., debit_account: _Optional[str] = ..., credit_account: _Optional[str] = ..., unchanged: bool = ...) -> None: ...
 
 class SetChart(_message.Message):
-    __slots__ = ("ledger", "strict", "entries", "revision")
+    __slots__ = ("ledger", "strict", "entries", "revision", "guard")
     LEDGER_FIELD_NUMBER: _ClassVar[int]
     STRICT_FIELD_NUMBER: _ClassVar[int]
     ENTRIES_FIELD_NUMBER: _ClassVar[int]
     REVISION_FIELD_NUMBER: _ClassVar[int]
+    GUARD_FIELD_NUMBER: _ClassVar[int]
     ledger: str
     strict: bool
     entries: _containers.RepeatedCompositeFieldContainer[ChartEntry]
     revision: int
-    def __init__(self, ledger: _Optional[str] = ..., strict: bool = ..., entries: _Optional[_Iterable[_Union[ChartEntry, _Mapping]]] = ..., revision: _Optional[int] = ...) -> None: ...
+    guard: ChangeGuard
+    def __init__(self, ledger: _Optional[str] = ..., strict: bool = ..., entries: _Optional[_Iterable[_Union[ChartEntry, _Mapping]]] = ..., revision: _Optional[int] = ..., guard: _Optional[_Union[ChangeGuard, _Mapping]] = ...) -> None: ...
 
 class ChartEntry(_message.Message):
-    __slots__ = ("pattern", "type", "auto_open", "default_min_balance", "default_max_balance", "spending_limits")
+    __slots__ = ("pattern", "type", "auto_open", "default_min_balance", "default_max_balance", "spending_limits", "locked")
     PATTERN_FIELD_NUMBER: _ClassVar[int]
     TYPE_FIELD_NUMBER: _ClassVar[int]
     AUTO_OPEN_FIELD_NUMBER: _ClassVar[int]
     DEFAULT_MIN_BALANCE_FIELD_NUMBER: _ClassVar[int]
     DEFAULT_MAX_BALANCE_FIELD_NUMBER: _ClassVar[int]
     SPENDING_LIMITS_FIELD_NUMBER: _ClassVar[int]
+    LOCKED_FIELD_NUMBER: _ClassVar[int]
     pattern: str
     type: AccountType
     auto_open: bool
     default_min_balance: bytes
     default_max_balance: bytes
     spending_limits: _containers.RepeatedCompositeFieldContainer[LoggedSpendingLimit]
-    def __init__(self, pattern: _Optional[str] = ..., type: _Optional[_Union[AccountType, str]] = ..., auto_open: bool = ..., default_min_balance: _Optional[bytes] = ..., default_max_balance: _Optional[bytes] = ..., spending_limits: _Optional[_Iterable[_Union[LoggedSpendingLimit, _Mapping]]] = ...) -> None: ...
+    locked: bool
+    def __init__(self, pattern: _Optional[str] = ..., type: _Optional[_Union[AccountType, str]] = ..., auto_open: bool = ..., default_min_balance: _Optional[bytes] = ..., default_max_balance: _Optional[bytes] = ..., spending_limits: _Optional[_Iterable[_Union[LoggedSpendingLimit, _Mapping]]] = ..., locked: bool = ...) -> None: ...
 
 class ClosePeriod(_message.Message):
     __slots__ = ("ledger", "before", "salt")
@@ -1084,3 +1142,11 @@ class MovedId(_message.Message):
     transaction: bool
     to: int
     def __init__(self, id: _Optional[str] = ..., transaction: bool = ..., to: _Optional[int] = ...) -> None: ...
+
+class ChangeGuard(_message.Message):
+    __slots__ = ("key", "obeys_locks")
+    KEY_FIELD_NUMBER: _ClassVar[int]
+    OBEYS_LOCKS_FIELD_NUMBER: _ClassVar[int]
+    key: bytes
+    obeys_locks: bool
+    def __init__(self, key: _Optional[bytes] = ..., obeys_locks: bool = ...) -> None: ...
