@@ -38,7 +38,9 @@ const TIMEOUT_MS = 180_000;
 export async function runOrders(options: JobOptions): Promise<Coverage> {
   const cluster = await ClusterProcess.start({ nodes: 3, database: options.database });
   try {
-    const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS });
+    // On a busy machine, short attempts would send every order several times.
+    const timeouts = { timeoutMs: TIMEOUT_MS, attemptTimeoutMs: TIMEOUT_MS / 3 };
+    const client = await LedgerClient.connect({ addresses: cluster.addresses, ...timeouts });
     return await new OrderJob(cluster, client, options).run().finally(() => client.close());
   } catch (cause) {
     const logs = cluster.nodes.map((node) => `--- ${node.name}\n${node.log(2_000)}`);
