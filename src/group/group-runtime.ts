@@ -376,11 +376,13 @@ export class GroupRuntime {
     this.appliedSignal.notify();
     this.stopMaintenance?.();
     this.peerMonitor.ledgerReplicas.delete(this.replica);
-    const pendingStops = [this.maintenance.stop(), this.holdExpiry.stop(), this.replica.stop(), this.repairs.stop()];
+    const pendingStops = [this.maintenance.stop(), this.holdExpiry.stop(), this.replica.stop()];
     // Close the disk monitor now. The replica waits for its writes when it stops, and on a full disk those writes would
     // otherwise block forever.
     this.space.close();
     await Promise.all(pendingStops);
+    // A running replica would take the end of its wait for a repair as a failure.
+    await this.repairs.stop();
     this.isStopped = true;
     this.options.transport.closeGroup(this.id);
     await this.storage.close();

@@ -243,7 +243,10 @@ export class IdStore {
       const needed = this.repairOf(name);
       if (!needed) return;
       const { files, directory, copies } = this.options;
-      await (repair ??= needed).attempt([runsOnDisk(files, directory), ...(copies?.() ?? [])]);
+      await (repair ??= needed).attempt(
+        [runsOnDisk(files, directory), ...(copies?.() ?? [])],
+        () => this.repairs.isStopped,
+      );
       // The next read then opens the new file.
       await this.idArchive.runNamed(name)?.close();
     });

@@ -38,10 +38,10 @@ export class RunRepair {
   }
 
   /** Rejects with an IdFileDamageError that names the block if none of the places has a good copy of it. */
-  async attempt(places: readonly RunCopies[]): Promise<void> {
+  async attempt(places: readonly RunCopies[], isStopped: () => boolean): Promise<void> {
     const { folder, name, path, chainBefore } = this;
     const { files, directory } = folder;
-    const search = new CopySearch(places, name);
+    const search = new CopySearch(places, name, isStopped);
     const lengthsFrom = (this.lengthsFrom ??= await this.findLengthsFrom(search));
     const unit = (row: number): Promise<RunRows> => this.findRows(search, row, lengthsFrom);
     // As long as that block is lost, writing the blocks before it would be in vain.
@@ -59,7 +59,9 @@ export class RunRepair {
   }
 
   private async findLengthsFrom(search: CopySearch): Promise<number> {
-    for (const row of [this.name.first, this.name.first + this.name.count - 1]) {
+    const { first, count } = this.name;
+    // The value is the same in all runs that have extras, so the neighbours can provide it too.
+    for (const row of [first, first + count - 1, first + count, Math.max(0, first - 1)]) {
       const header = await search.find(row, async (copy) =>
         decodeRunHeader(copy.path, await readBytes(copy, 0, RUN_HEADER_BYTES), copy.name),
       );
@@ -85,6 +87,7 @@ class CopySearch {
   constructor(
     private readonly places: readonly RunCopies[],
     name: RunName,
+    private readonly isStopped: () => boolean,
   ) {
     this.copies = places.map((place) => new RunCopy(place, name));
   }
@@ -122,7 +125,7 @@ class CopySearch {
   }
 
   private async ask<T>(place: RunCopies, request: () => Promise<T>): Promise<T | undefined> {
-    if (this.failures.has(place)) return undefined;
+    if (this.failures.has(place) || this.isStopped()) return undefined;
     try {
       return await request();
     } catch (error) {

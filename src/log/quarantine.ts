@@ -4,13 +4,13 @@
  */
 import { join } from 'node:path';
 import type { FileSystem, ReadableFile } from '../platform/files';
-import { listIfExists } from '../platform/files';
+import { listIfExists, readBytes } from '../platform/files';
 import { withSalvagedFile } from '../platform/salvaged-file';
 import { BATCH_HEADER_BYTES, BATCH_MAGIC } from './batch';
 import { FLUSH_MARK_BYTES, FLUSH_MARK_MAGIC, isAllZero, readFlushMark, SEGMENT_ID_BYTES } from './flush-mark';
 import { recordedLoss, recordLoss } from './lost-entries';
 import { OUTCOMES_SUFFIX, RESET_MARKER_FILE, SegmentFiles } from './segment-files';
-import { firstIndexOf, SEGMENT_HEADER_BYTES } from './segment-header';
+import { decodeSegmentHeader, firstIndexOf, SEGMENT_HEADER_BYTES } from './segment-header';
 import { intactBatchAt, SegmentWindow } from './segment-window';
 
 export const QUARANTINED_NAME_PATTERN = /\.damaged-(\d+)$/;
@@ -36,12 +36,40 @@ export async function quarantineSegments(options: QuarantineOptions): Promise<st
   const segments = new SegmentFiles(files, dir, group);
   await recordLoss(segments, lostIndex);
   const names = await files.list(dir);
-  const number = Math.max(0, ...names.map((name) => Number(QUARANTINED_NAME_PATTERN.exec(name)?.[1] ?? 0))) + 1;
-  const quarantinedNames: string[] = [];
   const namesToQuarantine = names.filter(
     (name) => name === RESET_MARKER_FILE || (firstIndexOf(name) ?? 0) >= fromIndex,
   );
-  for (const name of namesToQuarantine.sort(byFirstIndex).reverse()) {
+  return renameSegments(segments, namesToQuarantine.sort(byFirstIndex).reverse(), names);
+}
+
+/**
+ * Renames the segments up to a damaged one, oldest first, if a snapshot at `coveredIndex` covers them all. That loses
+ * nothing that the node has acknowledged.
+ * @returns the new names, or none if the snapshot does not cover the damaged segment
+ */
+export async function quarantineCoveredSegments(
+  { dir, files, group }: Pick<QuarantineOptions, 'dir' | 'files' | 'group'>,
+  damagedFirstIndex: number,
+  coveredIndex: number,
+): Promise<string[]> {
+  const names = await files.list(dir);
+  const nextFirstIndex = names.map(firstIndexOf).find((index) => index !== undefined && index > damagedFirstIndex);
+  if (nextFirstIndex === undefined || nextFirstIndex > coveredIndex + 1) return [];
+  const segments = new SegmentFiles(files, dir, group);
+  const covered = names.filter((name) => (firstIndexOf(name) ?? Infinity) < nextFirstIndex);
+  return renameSegments(segments, covered, names);
+}
+
+/** @param names all files in the folder */
+async function renameSegments(
+  segments: SegmentFiles,
+  namesToQuarantine: readonly string[],
+  names: readonly string[],
+): Promise<string[]> {
+  const dir = segments.directory;
+  const number = Math.max(0, ...names.map((name) => Number(QUARANTINED_NAME_PATTERN.exec(name)?.[1] ?? 0))) + 1;
+  const quarantinedNames: string[] = [];
+  for (const name of namesToQuarantine) {
     // Rename the segment's outcomes file too. Otherwise it could be mistaken for the outcomes file of a later segment
     // with the same name.
     const quarantinedName = `${name}.damaged-${number}`;
@@ -65,6 +93,8 @@ function byFirstIndex(a: string, b: string): number {
 const STEP_BYTES = 64 * 1024;
 const ALIGNMENT = 8;
 const MARK_ID_AT = 8;
+/** The size that is assumed for a segment whose header is cut off. */
+const MAX_SEGMENT_BYTES = 2 ** 32;
 
 /**
  * Estimates the highest index that a damaged log may have contained.
@@ -82,8 +112,20 @@ export async function highestIndexIn(files: FileSystem, directory: string): Prom
   if (!last) return recordedLostIndex;
   // All earlier segments were complete before the last one was created.
   return withSalvagedFile(files, last.path, async (file) =>
-    Math.max(recordedLostIndex, await new HighestIndexScanner(file, await file.size(), last.firstIndex - 1).highest()),
+    Math.max(
+      recordedLostIndex,
+      (await new HighestIndexScanner(file, await file.size(), last.firstIndex - 1).highest()) +
+        (await entriesCutOff(file)),
+    ),
   );
+}
+
+/** Returns an upper bound for the number of entries in the missing end of a segment's file, or 0 if it has its full size. */
+export async function entriesCutOff(file: ReadableFile): Promise<number> {
+  const size = await file.size();
+  if (size < SEGMENT_HEADER_BYTES) return Math.ceil(MAX_SEGMENT_BYTES / BATCH_HEADER_BYTES);
+  const header = decodeSegmentHeader(await readBytes(file, 0, SEGMENT_HEADER_BYTES));
+  return typeof header === 'string' ? 0 : Math.ceil(Math.max(0, header.fileBytes - size) / BATCH_HEADER_BYTES);
 }
 
 class HighestIndexScanner {

@@ -188,7 +188,8 @@ export class SegmentFiles {
   }
 
   async removeFile(path: string): Promise<void> {
-    await this.files.unlink(path);
+    // Retention can reach a deleted segment before its repair does.
+    await unlinkIfExists(this.files, path);
     await this.syncDirectory();
   }
 

@@ -21,6 +21,7 @@ import {
 import { type LogDamage, LogDamageError } from './log-errors';
 import type { LogBoundary } from './log-store';
 import { recordLoss } from './lost-entries';
+import { entriesCutOff } from './quarantine';
 import { Segment } from './segment';
 import { SegmentFiles } from './segment-files';
 import { decodeSegmentHeader, firstIndexOf, SEGMENT_HEADER_BYTES, segmentName } from './segment-header';
@@ -160,7 +161,8 @@ class SegmentRepair {
     // The entries after `last` are lost, but the last flush mark shows that they may have been acknowledged. Record the
     // loss, so that this node takes it into account when it votes.
     const isLastSegment = (await this.firstIndexOfNextSegment(before)) === undefined;
-    const possible = Math.max(last, this.flushMarkBounds.possible) + (isLastSegment ? this.uncountedBatches : 0);
+    const unseen = isLastSegment ? this.uncountedBatches + (await entriesCutOff(this.source)) : 0;
+    const possible = Math.max(last, this.flushMarkBounds.possible) + unseen;
     if (possible > last) await recordLoss(this.files, possible);
     await this.files.replace({ ...plannedSegment, path: replacement?.path ?? damage.file }, async (file) => {
       const mark = Buffer.alloc(FLUSH_MARK_BYTES);

@@ -113,6 +113,11 @@ test('nodes that have all lost an entry name it, and start from their snapshots 
   await fixture.expectWholeLedger(await fixture.start());
 });
 
+test('the headers of the oldest segment and of a run can be lost on all nodes', async () => {
+  for (const n of ALL) for (const path of [firstRun(n), fixture.files(n, 0, 'log', '.log')[0]!]) flip(path, 70);
+  await fixture.expectWholeLedger(await fixture.start());
+});
+
 test('a run that every node has lost comes back from the archive', async () => {
   const archive = join(fixture.cluster.folder, 'archive');
   mkdirSync(archive);

@@ -13,6 +13,8 @@ interface Scenario {
   readonly damaged: () => Promise<DamagedMember>;
   /** Entries. */
   readonly left: number;
+  /** The term of the last lost entry, if the log still shows it. */
+  readonly term?: number;
 }
 
 /** Creates a member with a corrupt entry, whose peer has only part of what the member acknowledged. */
@@ -35,10 +37,12 @@ const scenarios: Record<string, Scenario> = {
   'all segments set aside': { damaged: () => rotten(1), left: 0 },
   'a new beginning, where the log continues a snapshot that is gone': {
     damaged: () => withoutSnapshot(false),
+    term: 1,
     left: 0,
   },
   'a new beginning, where the pointer still names the snapshot that is gone': {
     damaged: () => withoutSnapshot(true),
+    term: 1,
     left: 0,
   },
 };
@@ -61,13 +65,13 @@ async function starts(member: DamagedMember): Promise<boolean> {
  * @param entries minimum number of entries that must remain in the log
  * @returns the number of remaining entries
  */
-async function expectStart(member: DamagedMember, entries: number): Promise<number> {
+async function expectStart(member: DamagedMember, entries: number, term: number): Promise<number> {
   const storage = await member.open();
   const found = await readWholeLog(storage.log);
   expect(hex(found)).toEqual(hex(batches.slice(0, found.length)));
   expect(found.length).toBeGreaterThanOrEqual(entries);
   expect(found.length).toBeLessThan(batches.length);
-  expect(storage.mayHaveLost).toEqual({ index: batches.length, term: TERM });
+  expect(storage.mayHaveLost).toEqual({ index: batches.length, term });
   await storage.close();
   return found.length;
 }
@@ -76,7 +80,7 @@ describe('a power loss at any point of a startup that discards part of the log',
   test.each(Object.keys(scenarios))(
     '%s: the next startup knows what may be lost, and keeps the rest',
     async (name) => {
-      const { damaged, left } = scenarios[name]!;
+      const { damaged, left, term = TERM } = scenarios[name]!;
       const member = await damaged();
       const disk = member.files;
       for (let operations = 0; ; operations += 1) {
@@ -88,7 +92,7 @@ describe('a power loss at any point of a startup that discards part of the log',
         for (const [at, survival] of survivals.entries()) {
           member.files = files.afterPowerLoss(survival);
           try {
-            expect(await expectStart(member, await expectStart(member, left))).toBeGreaterThanOrEqual(left);
+            expect(await expectStart(member, await expectStart(member, left, term), term)).toBeGreaterThanOrEqual(left);
           } catch (error) {
             const context = `power lost after ${operations} operations, remains ${at}`;
             throw new Error(`${context}: ${String(error)}`, { cause: error });

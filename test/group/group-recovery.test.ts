@@ -173,6 +173,21 @@ describe('damage that no peer can repair', () => {
   });
 });
 
+test.each([0, 300])(
+  'a newest segment that is cut to %i bytes after a crash counts as a loss, even if a peer has its start',
+  async (bytes) => {
+    const batches = chainOf(20);
+    for (const peerEntries of [19, 4]) {
+      const member = await DamagedMember.make(batches);
+      member.truncateSegment(member.segments().at(-1)!, bytes);
+      member.peer(2, batches.slice(0, peerEntries), peerEntries);
+      const storage = await member.open();
+      expect(storage.mayHaveLost?.index).toBeGreaterThanOrEqual(20);
+      await storage.close();
+    }
+  },
+);
+
 describe('the end of the log, at a clean stop', () => {
   const batches = chainOf(20);
 
@@ -208,7 +223,8 @@ describe('a trimmed log whose snapshot is missing', () => {
     const storage = await member.open();
     expect(member.pauses).toBe(30);
     expect([storage.log.firstIndex, storage.log.lastIndex]).toEqual([1, 0]);
-    expect(storage.mayHaveLost).toEqual({ index: 20, term: TERM });
+    // With the stored term, this node could not vote for a peer that has exactly the same log.
+    expect(storage.mayHaveLost).toEqual({ index: 20, term: 1 });
     expect(storage.snapshotMeta).toMatchObject({ index: 0, configuration: { voters: [] } });
     expect(member.namesInLog().filter((name) => name.endsWith('.damaged-1')).length).toBeGreaterThan(0);
     await storage.close();

@@ -214,8 +214,6 @@ describe('damage to ids', () => {
   test.each<[string, (written: WrittenRuns, name: string) => void | Promise<void>]>([
     ['is missing', (written, name) => written.files.unlink(written.path(name))],
     ['is cut short', (written, name) => written.files.inode(written.path(name)).truncate(5_000)],
-    ['has another header', (written, name) => flip(written, name, 30)],
-    ['has another chain', (written, name) => flip(written, name, 70)],
   ])('a run that %s makes the snapshot unusable', async (_what, damage) => {
     const written = await WrittenRuns.make(2, [1, 1]);
     const { name } = written.attachments[1]!;
@@ -224,6 +222,15 @@ describe('damage to ids', () => {
     expect(error).toBeInstanceOf(SnapshotError);
     expect((error as SnapshotError).message).toContain(name);
     expect(written.files.openFiles).toBe(0);
+  });
+
+  test.each([30, 70])('at byte %i of the header of a run is repaired without a peer', async (position) => {
+    const written = await WrittenRuns.make(2, [1, 1]);
+    const { name } = written.attachments[1]!;
+    const intact = Buffer.from(written.files.inode(written.path(name)).bytes);
+    flip(written, name, position);
+    await (await written.open()).stop();
+    expect(written.files.inode(written.path(name)).bytes).toEqual(intact);
   });
 
   test('runs that are not contiguous are refused', async () => {

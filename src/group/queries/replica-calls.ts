@@ -1,4 +1,4 @@
-import { NodeError } from '../../errors/node-error';
+import { isRowDamage, NodeError } from '../../errors/node-error';
 import { type ArchivedRow } from '../../ledger/tables/row-archive';
 import { type FetchResult } from '../../projection/source';
 import { type Continuation } from '../../proof/consistency-proof';
@@ -228,7 +228,15 @@ export class ReplicaCalls implements ReplicaInterface {
       // Installing a snapshot skips states, and the caller may need one of those states.
       const hasGap = versions.at(-1)?.appliedIndex !== this.#options.replica.appliedIndex - 1;
       if (isTooLong || hasGap) this.#recordings.end(number);
-      else versions.push(this.ask(script));
+      else {
+        try {
+          versions.push(this.ask(script));
+        } catch (error) {
+          // A query must not make the applier fail. Its caller starts again when it finds the recording gone.
+          if (!isRowDamage(error)) throw error;
+          this.#recordings.end(number);
+        }
+      }
     }
   }
 

@@ -2,7 +2,7 @@ import { basename, join } from 'node:path';
 import { FIRST_STREAM_GROUP } from '../../ledger/metadata/catalog-table';
 import type { DamagedFile } from '../../log/file-repairs';
 import { LogDamageError, LogVersionError, type LogDamage } from '../../log/log-errors';
-import { highestIndexIn, quarantineSegments } from '../../log/quarantine';
+import { highestIndexIn, quarantineCoveredSegments, quarantineSegments } from '../../log/quarantine';
 import { firstIndexOf } from '../../log/segment-header';
 import { SegmentedLog } from '../../log/segmented-log';
 import type { WatchedDisk } from '../../platform/disk-space';
@@ -10,6 +10,8 @@ import type { EventLog } from '../../platform/environment';
 import type { FileSystem } from '../../platform/files';
 import { EMPTY_CONFIGURATION, isAtLeastAsUpToDate, type HardState, type LogPosition } from '../../raft/core';
 import { SEGMENTS_PER_AGE } from '../../raft/replica/age-retention';
+import type { LogBoundary } from '../../log/log-store';
+import { SnapshotError, SnapshotReader } from '../../raft/snapshot';
 import type { StableStore } from '../../raft/stable';
 import { LogRepair, type RepairPeers } from './log-repair';
 import { StartupError } from '../../platform/startup-error';
@@ -105,12 +107,13 @@ export class GroupRecovery {
   /**
    * Quarantines the whole log, because the log does not continue from any usable snapshot. The leader will resend
    * everything.
+   * @param mark see `lastAcknowledged`
    * @returns false if there is no other node to get the data from
    */
-  async startOver(why: string): Promise<boolean> {
+  async startOver(why: string, mark: LogPosition): Promise<boolean> {
     const { group, peers, data, events } = this.options;
     if (!peers || peers.alone()) return false;
-    const mark = await this.markLoss();
+    await data.stable.saveLossMark(group, mark);
     const setAside = await quarantineSegments({ ...this.location, fromIndex: 1, lostIndex: mark.index });
     // Clear the configuration. If this node kept a configuration that is older than the lost log, the node could elect
     // itself.
@@ -141,6 +144,26 @@ export class GroupRecovery {
     return mark;
   }
 
+  /** Returns the last entry that this node may have acknowledged. An open log knows its term, so the bound is tight. */
+  async lastAcknowledged(log: SegmentedLog): Promise<LogPosition> {
+    const end = (await this.possibleLoss(log)) ?? { index: log.lastIndex, term: log.lastTerm };
+    const { index, term } = laterPosition(end, this.options.data.stable.snapshot(this.options.group)) ?? end;
+    return { index, term };
+  }
+
+  /** Returns the end of the log before a damaged segment, if the newest snapshot ends exactly there. */
+  private async boundaryInSnapshot({ position, fromIndex }: LogDamage): Promise<LogBoundary | undefined> {
+    const { group, data } = this.options;
+    const pointer = data.stable.snapshot(group);
+    if (position > 0 || !pointer?.index || pointer.index !== fromIndex - 1) return undefined;
+    const path = join(data.groupFolder(group), 'snapshots', pointer.file);
+    return SnapshotReader.use(data.files, path, async ({ meta }) => meta).catch((error: unknown) => {
+      // The snapshot's own damage is handled once the log is open.
+      if (error instanceof SnapshotError) return undefined;
+      throw error;
+    });
+  }
+
   private tryToOpen(): Promise<SegmentedLog> {
     const { group, config, data, fatal, space } = this.options;
     return SegmentedLog.open({
@@ -160,7 +183,8 @@ export class GroupRecovery {
     const { group, peers, data, events } = this.options;
     const { damage } = error;
     const location = locationOf(damage);
-    const repair = new LogRepair({ ...this.location, peers: peers ?? NO_PEERS, events }, error);
+    const before = error.before ?? (await this.boundaryInSnapshot(damage));
+    const repair = new LogRepair({ ...this.location, peers: peers ?? NO_PEERS, events }, { damage, before });
     this.options.onStartupDamage?.({ file: damage.file, problem: error.message });
     if (!this.locallyRepairedLocations.has(location)) {
       this.locallyRepairedLocations.add(location);
@@ -172,8 +196,16 @@ export class GroupRecovery {
     const isRepeated = this.lastPeerRepairLocation === location;
     this.lastPeerRepairLocation = location;
     if (!isRepeated && (await repair.run(peers.pause)) === 'repaired') return;
-    const mark = await this.markLoss();
     const fromIndex = firstIndexOf(basename(damage.file)) ?? 1;
+    const covered = await quarantineCoveredSegments(this.location, fromIndex, data.stable.snapshot(group)?.index ?? 0);
+    if (covered.length > 0) {
+      events.warn(
+        { ...damage, setAside: covered },
+        'no peer has the missing entries: the oldest part of the log is quarantined',
+      );
+      return;
+    }
+    const mark = await this.markLoss();
     const setAside = await quarantineSegments({ ...this.location, fromIndex, lostIndex: mark.index });
     // The remaining log may end before a configuration change. This node would then fall back to the initial
     // configuration, and could elect itself.

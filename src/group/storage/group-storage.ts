@@ -132,8 +132,8 @@ export class GroupStorage {
       throw error;
     });
     if (snapshotMeta instanceof NoUsableSnapshotError) {
-      await close();
-      if (await recovery.startOver(snapshotMeta.message)) return GroupStorage.open(options);
+      const mark = await recovery.lastAcknowledged(log).finally(close);
+      if (await recovery.startOver(snapshotMeta.message, mark)) return GroupStorage.open(options);
       throw new StartupError(`${config.dataDir}: ${snapshotMeta.message}`, 1);
     }
     events.debug({ index: snapshotMeta.index, offset: machine.nextOffset }, 'the state is restored');
