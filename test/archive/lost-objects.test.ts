@@ -30,7 +30,7 @@ const until = (what: string, holds: () => unknown) => eventually(what, () => set
 const problems = async () => JSON.stringify(await client.health());
 
 function objects(group: number, folder: string, suffix = ''): string[] {
-  const parent = join(path, client.clusterId!, `${group}`, folder);
+  const parent = join(path, client.clusterId, `${group}`, folder);
   const names = readdirSync(parent).filter((name) => name.endsWith(suffix) && !name.endsWith('.tmp'));
   return names.sort().map((name) => join(parent, name));
 }
@@ -44,14 +44,14 @@ async function payAndArchive(count: number): Promise<void> {
   await client.transfers(Array.from({ length: count }, payment));
   const now = Date.now() * 1_000;
   for (const group of [0, 1]) {
-    const { heads } = new ArchivedLog(archive, client.clusterId!, group);
+    const { heads } = new ArchivedLog(archive, client.clusterId, group);
     await until('the upload', async () => (await heads.newest())!.completeUntil > now);
   }
 }
 
 async function damage(): Promise<string[]> {
   const found: string[] = [];
-  await verifyArchive(archive, client.clusterId!, {
+  await verifyArchive(archive, client.clusterId, {
     onDamage: (what) => found.push(what),
     onProgress: () => undefined,
   });

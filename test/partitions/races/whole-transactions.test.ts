@@ -17,8 +17,12 @@ let ids = 0;
 
 async function transact(group: string, legs: readonly Leg[], kind?: TransferKind): Promise<void> {
   const transfers = legs.map(([debit_account, credit_account, amount], i) => ({
-    ...{ id: `${group} ${i}`, group, kind },
-    ...{ debit_account, credit_account, amount: String(amount) },
+    id: `${group} ${i}`,
+    group,
+    kind,
+    debit_account,
+    credit_account,
+    amount: String(amount),
   }));
   expect((await till.call('CreateTransfers', { transfers })).results[0].result.result).toBe('ok');
 }
