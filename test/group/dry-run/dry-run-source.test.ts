@@ -31,6 +31,9 @@ async function go(batches: number): Promise<Uint32Array> {
   return Uint32Array.from(named);
 }
 
+/** A lookup returns its rows in the order in which its concurrent reads end. */
+const byRow = (rows: readonly { row: number }[] = []) => rows.toSorted((a, b) => a.row - b.row);
+
 describe('the rows that a dry run looks up outside its copy', () => {
   test('are those of the moment of the copy, with their extras, even if they have since left memory', async () => {
     const before = await go(10);
@@ -40,12 +43,12 @@ describe('the rows that a dry run looks up outside its copy', () => {
     expect(archived).toBeGreaterThan(500);
     const known = await lookUp(before);
     expect(known.filter(({ extras }) => extras !== undefined).length).toBeGreaterThan(100);
-    expect(known).toEqual(await first.lookUp(before));
+    expect(byRow(known)).toEqual(byRow(await first.lookUp(before)));
     const after = await go(10);
     expect(first.rows).toBeGreaterThan(archived + 500);
     const found = await lookUp(after);
     const all = (await first.lookUp(after)) ?? [];
-    expect(found).toEqual(all.filter(({ row }) => row < archived));
+    expect(byRow(found)).toEqual(byRow(all.filter(({ row }) => row < archived)));
     expect(all.length).toBeGreaterThan(found.length + 500);
     frames[Symbol.iterator]().return?.();
   });
