@@ -303,3 +303,14 @@ test('inherited labels cannot make an event too large for its readers', async ()
   ]);
   expect(JSON.stringify(events).length).toBeLessThan(2_000_000);
 });
+
+test.each([1, 4])(
+  'with %i partitions, a forced post that names itself as its hold has an event',
+  async (partitions) => {
+    await start(partitions);
+    const parties = { debit_account: 'a', credit_account: 'b', amount: '1' };
+    const post = transfers({ ...parties, id: 'x', pending_id: 'x', group: 'g', kind: TransferKind.POST, force: true });
+    const refund = { method: 'ReverseTransaction', request: { id: 'refund', transaction: 'g' } };
+    for (const call of [post, refund]) expect(await ledger.eventsOf(() => ledger.run(call))).toHaveLength(1);
+  },
+);

@@ -74,6 +74,9 @@ test('the contract: which refusals burn the id, and their status in each API', (
     ['debit_account_frozen', 'FAILED_PRECONDITION', 422, true],
     ['credit_account_frozen', 'FAILED_PRECONDITION', 422, true],
     ['spending_limit_exceeded', 'FAILED_PRECONDITION', 422, true],
+    ['amount_not_divisible', 'FAILED_PRECONDITION', 422, false],
+    ['setting_locked', 'FAILED_PRECONDITION', 422, false],
+    ['exists_with_different_change', 'ALREADY_EXISTS', 409, false],
   ]);
 });
 

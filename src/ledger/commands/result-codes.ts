@@ -291,7 +291,7 @@ const RESULT_DETAILS: Record<ResultCode, ResultDetails> = {
     'This part cannot be divided among the transfers: no account is a net payer, the share is less than one unit, or in_order was given for several payers whose money passes through an account.',
   ),
   [ResultCode.SETTING_LOCKED]: refusalDetails(
-    'The freeze or the limits are locked, so only an administrator can change them.',
+    'The freeze or the limits are locked, so only an administrator can change them. Spending limits from the chart must be locked in the chart.',
   ),
   [ResultCode.EXISTS_WITH_DIFFERENT_CHANGE]: {
     ...conflictDetails(''),

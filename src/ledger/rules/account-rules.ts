@@ -135,6 +135,8 @@ export class AccountRules {
     const isChanged = !this.equalsRow(requestedLimits, currentLimits);
     if (command.guard?.obeysLocks && this.breaksLock(handle, ledger, command, isChanged))
       return context.write(ResultCode.SETTING_LOCKED, 0, 0, handle, ledger);
+    if (this.locksLimitsOfChart(handle, ledger, command))
+      return context.write(ResultCode.SETTING_LOCKED, 0, 0, handle, ledger);
     if (isChanged && !this.isWithinLimits(handle, requestedLimits)) {
       context.write(ResultCode.LIMIT_VIOLATED, 0, 0, handle, ledger);
       return;
@@ -159,6 +161,17 @@ export class AccountRules {
     if (command.spendingLimits) this.tables.spendingPolicies.set(handle, command.spendingLimits);
     this.tables.accountsChangedAt = Math.max(context.offset, this.tables.nextOffset) + 1;
     context.write(ResultCode.OK, isRepeated ? OutcomeFlag.UNCHANGED : 0, 0, handle, ledger);
+  }
+
+  /** The account's lock cannot protect spending limits that others may change in the chart. */
+  private locksLimitsOfChart(handle: number, ledger: LedgerEntry, command: UpdateAccountCommand): boolean {
+    const { tables } = this;
+    const { spendingLimits, limitsLocked = spendingLimits === 'chart' && areLimitsLocked(tables, handle) } = command;
+    if (!limitsLocked || (spendingLimits ?? tables.spendingPolicies.settingOf(handle)) !== 'chart') return false;
+    const name = tables.accounts.name(handle);
+    return (
+      tables.spendingPolicies.ofName(ledger, name).limits.length > 0 && !isLockedByChart(tables, ledger.code, name)
+    );
   }
 
   private breaksLock(

@@ -223,11 +223,11 @@ export class TransferRules {
 
   /**
    * Checks whether a transfer may open an account that does not exist. This requires auto_open, and the command must
-   * specify the ledger and give the account by name. A transfer that refers to another one never
+   * specify the ledger and give the account by name. A transfer that refers to an existing one never
    * opens accounts, because the referenced transfer's accounts already exist.
    */
   private checkMissingAccount(fields: TransferFields, account: AccountFields, notFound: ResultCode): ResultCode {
-    if (fields.hasReference) return account.isGiven ? notFound : ResultCode.OK;
+    if (fields.hasReference && !this.holds.paysWithoutHold(fields)) return account.isGiven ? notFound : ResultCode.OK;
     const ledger = this.validator.requestedLedger;
     if (!account.hasName || ledger === undefined) return notFound;
     const { isAllowed, autoOpen } = this.openingPolicy(fields, account, ledger);

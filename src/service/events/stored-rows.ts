@@ -112,9 +112,10 @@ export class StoredRows {
       storedId(refersTo),
       this.ledger.partitionOf(kind === 'reversal' ? creditAccount : debitAccount),
     );
-    // A forced post can precede its hold.
-    if (kind === 'post' && referenced && referenced.offset > offset) return undefined;
-    return (referenced?.kind === 'post' ? this.referencedTransaction(referenced) : undefined) ?? referenced?.group;
+    // A forced post can precede its hold, or even name itself.
+    if (kind === 'post' && referenced && referenced.offset >= offset) return undefined;
+    const refundsPost = kind === 'reversal' && referenced?.kind === 'post';
+    return (refundsPost ? this.referencedTransaction(referenced) : undefined) ?? referenced?.group;
   }
 
   private readMembers(id: TransferId): readonly StoredTransfer[] {

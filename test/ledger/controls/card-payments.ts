@@ -25,7 +25,7 @@ export async function makeCardPayments(partitions: FundedPartitions): Promise<vo
   await partitions.untilIdle();
   for (const pair of ['ae', 'ac', 'ca']) {
     await submit(post({ id: `late ${pair}`, to: `fuel ${pair}` }), { force: true });
-    await submit(post({ id: `second ${pair}`, to: `meal ${pair}` }), { force: true });
+    await submit(post({ id: `second ${pair}`, to: `meal ${pair}`, amount: '1' }), { force: true });
     const parties = { debit: { name: pair[0] }, credit: { name: pair[1] } };
     await submit(post({ id: `offline ${pair}`, to: 'unknown', amount: '1' }), { force: true, ...parties });
   }

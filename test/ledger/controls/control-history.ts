@@ -24,10 +24,25 @@ const STARTS = [
   ['2026-10-31T01:00:01Z', 'America/Havana'],
 ] as const;
 
+const STEPS_PER_DAY = 86_400_000 / STEP_MS;
+
+/** Draws how many rows stay in memory, how fast time passes, and which kinds of requests are left out. */
+function drawSettings(seed: number) {
+  const random = new SeededRandom(~seed);
+  const gapStart = random.next();
+  return {
+    keptRows: random.pick([0, 0, 256, Infinity]),
+    /** With leaps, a hold outlives several periods of a spending limit. */
+    leapDays: [[0], [1, 2], [2, 14, 61]][seed % 3]!,
+    /** The dice that choose the kind of request never fall into this range. */
+    gap: [gapStart, gapStart + random.pick([0, 0, 0.2])] as const,
+  };
+}
+
 /** Gives random requests to the model, to one partition, and to four partitions whose rows are all on disk. */
 export class ControlHistory {
   readonly one = new LedgerUnderTest();
-  readonly four = new World(newPartitions({}, true), 0);
+  readonly four: World;
   /** The kinds of outcomes so far. */
   readonly seen = new Set<string>();
   private readonly model = new Model();
@@ -36,11 +51,14 @@ export class ControlHistory {
   private readonly sent: Command[][] = [];
   private readonly made: TransferId[] = [];
   private readonly transactions: TransferId[] = [];
+  private readonly settings: ReturnType<typeof drawSettings>;
   private time: number;
 
   constructor(seed: number) {
     const [start, zone] = STARTS[seed % STARTS.length]!;
     this.time = Date.parse(start) * 1000;
+    this.settings = drawSettings(seed);
+    this.four = new World(newPartitions({}, true, this.settings.keptRows), 0);
     this.random = new SeededRandom(seed);
     this.drawer = new ControlDrawer(
       this.random,
@@ -65,6 +83,7 @@ export class ControlHistory {
   private async step(): Promise<void> {
     const { drawer, made, random, transactions } = this;
     const [dice, { flows }] = [random.next(), drawer];
+    if (dice > this.settings.gap[0] && dice < this.settings.gap[1]) return this.step();
     if (dice < 0.15 || transactions.length === 0) return this.submit(drawer.send());
     const holds = made.filter((id) => this.model.facts.holdOf.has(keyOf(id)));
     const target = flows.pick([...holds.slice(-4), made.at(-1)!]);
@@ -132,7 +151,8 @@ export class ControlHistory {
   }
 
   private advance(): void {
-    this.one.time = this.time += (1 + this.random.below(5)) * STEP_MS * 1000;
+    const leap = this.random.chance(0.1) ? this.random.pick(this.settings.leapDays) * STEPS_PER_DAY : 0;
+    this.one.time = this.time += (leap + 1 + this.random.below(5)) * STEP_MS * 1000;
     this.four.setClock(this.time);
   }
 

@@ -70,8 +70,9 @@ describe('a forced request', () => {
       ledger.do(...expiry, update('shop', { closed: true }));
       const late = (id: string): Command => forced(post({ id, to: 'fuel' }));
       expect(
-        ledger.results(late('closed'), update('shop', { closed: false }), late('first'), late('first'), late('second')),
-      ).toEqual(['credit_account_closed', 'ok', 'ok', 'ok', 'ok']);
+        ledger.results(late('closed'), update('shop', { closed: false }), late('first'), late('first'), late('rest')),
+      ).toEqual(['credit_account_closed', 'ok', 'ok', 'ok', 'pending_transfer_already_posted']);
+      ledger.do(changed(late('second'), { amount: { minor: 1_000n } }));
       expect(ledger.balance('card')).toMatchObject({ posted: 8_000n, debitsPending: 0n });
     },
   );

@@ -6,7 +6,7 @@ const SEED = testSeed('LEDGER_SEED');
 const seen = new Set<string>();
 
 describe('random requests with controls', () => {
-  test.each(Array.from({ length: testSize(4, 60) }, (_, i) => SEED + i))(
+  test.each(Array.from({ length: testSize(9, 60) }, (_, i) => SEED + i))(
     'match the model with one and four partitions (LEDGER_SEED=%i npm test -- test/ledger/controls/random)',
     async (seed) => {
       const history = new ControlHistory(seed);

@@ -31,9 +31,10 @@ export function netDivision(
   { action, share, inOrder }: FollowUp,
   asked: bigint,
   mayExceed: boolean,
+  isExcess: boolean,
 ): bigint[] | string {
   const [left, wholes] = [legs.map((leg) => leg.left), legs.map((leg) => leg.whole)];
-  if (share === undefined && asked === sum(left)) return left;
+  if (share === undefined && asked === sum(left) && !mayExceed) return left;
   const payers = [...new Set(legs.map(({ from }) => from))].filter((name) => outflow([name], legs, wholes) > 0n);
   const net = outflow(payers, legs, left);
   const [above = 1n, below = 1n] = share?.split('/').map(BigInt) ?? [];
@@ -47,7 +48,7 @@ export function netDivision(
   if (legs.some(({ to }) => legs.some(({ from }) => from === to)))
     return inOrder && payers.length > 1 ? 'amount_not_divisible' : rounded(legs, payers, amount, net);
   if (!inOrder) return divided(amount, left);
-  const queue = payers.filter((payer) => outflow([payer], legs, left) > 0n);
+  const queue = payers.filter((payer) => outflow([payer], legs, left) > 0n).slice(isExcess ? -1 : 0);
   const parts = left.map(() => 0n);
   while (queue.length > 0) {
     const payer = action === 'post' ? queue.shift() : queue.pop();

@@ -221,6 +221,10 @@ export class Model {
     const areLimitsLocked = account.limitsLocked || entryOf(account.ledger, account.name)?.locked;
     if (command.guard?.obeysLocks && ((changesFreeze && account.freezeLocked) || (changesLimits && areLimitsLocked)))
       return this.answer('setting_locked');
+    const entry = entryOf(account.ledger, account.name);
+    const locks = command.limitsLocked ?? (setting === 'chart' && account.limitsLocked);
+    const inherits = (setting ?? account.spendingLimits ?? 'chart') === 'chart' && entry?.spendingLimits?.length;
+    if (locks && inherits && !entry.locked) return this.answer('setting_locked');
     const posted = account.credits - account.debits;
     const isBelow =
       min !== undefined && posted - account.debitsHeld < min && (account.min === undefined || min > account.min);

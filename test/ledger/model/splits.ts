@@ -149,8 +149,11 @@ function legsOfFollowUp(facts: Facts, request: SplitRequest, order: FollowUp, ti
     leftOf(facts, action, target, isForcedPost && (hasRules6 || !keepRest) ? 0 : time),
   );
   let left = states.map(([amount]) => amount);
-  if (hasRules6 && isForcedPost && sum(left) === 0n) {
-    left = targets.map(({ id }) => facts.holdOf.get(keyOf(id))?.amount ?? 0n);
+  const hasEnded = hasRules6 && isForcedPost && left.every((amount, i) => amount === 0n || isLate[i]);
+  const isExcess = hasEnded && states.some(([, why]) => why.endsWith('already_posted'));
+  if (isExcess && request.amount === undefined) return 'pending_transfer_already_posted';
+  if (isExcess || (hasEnded && sum(left) === 0n)) {
+    left = stored.map((one) => (one!.content.kind === 'pending' ? one!.outcome.amount : 0n));
     isLate.fill(true);
   }
   if (action === 'post' && states.some(([, why]) => why === 'pending_transfer_expired'))
@@ -170,7 +173,7 @@ function legsOfFollowUp(facts: Facts, request: SplitRequest, order: FollowUp, ti
     const [from, to] = hasRules6 ? [debit!.name, credit!.name] : ['payers', 'payees'];
     return { from, to, left: sum(left.filter(own)), whole: sum(wholes.filter(own)) };
   });
-  const shares = netDivision(originals, order, amount, isForcedPost);
+  const shares = netDivision(originals, order, amount, isForcedPost && request.amount !== undefined, isExcess);
   if (typeof shares === 'string') return shares;
   const legs = targets.flatMap(({ id: to, leg, debit, credit }, i): Leg[] => {
     const rest = shares[numbers.indexOf(leg)]!;

@@ -65,11 +65,17 @@ export function decide(facts: Facts, content: Content, time: number): Decision {
   return decision;
 }
 
+function isCompleteClearing({ force, kind, debit, credit, amount }: Content): boolean {
+  return Boolean(force && kind === 'post' && debit && credit && amount);
+}
+
 function firstError(facts: Facts, content: Content, time: number, decision: Decision): string {
   const { debit, credit } = decision;
   const refers = content.to !== '';
+  const isUnheld = facts.transfers.get(content.to)?.outcome.result !== 'ok';
   const missing = (ref: AccountRef | undefined, notFound: string): string | undefined => {
-    if (refers) return ref === undefined ? undefined : notFound;
+    if (refers && !(isCompleteClearing(content) && isUnheld && facts.ledgers.get(content.ledger)?.hasRules6))
+      return ref === undefined ? undefined : notFound;
     return missingAccountError(facts.ledgers.get(content.ledger), ref as AccountRef, notFound);
   };
   const accountError =
@@ -143,8 +149,7 @@ function holdError(facts: Facts, content: Content, time: number, decision: Decis
       ? 'period_closed'
       : newAmountError(content, decision, time);
   if (target === undefined || target.outcome.result !== 'ok') {
-    const isComplete = decision.debit && decision.credit && content.amount;
-    if (!isForcedPost || !isComplete || !decision.ledger!.hasRules6) return 'pending_transfer_not_found';
+    if (!isCompleteClearing(content) || !decision.ledger!.hasRules6) return 'pending_transfer_not_found';
     const error = amountError(content, decision);
     return error === 'ok' ? asPayment() : error;
   }
@@ -159,7 +164,9 @@ function holdError(facts: Facts, content: Content, time: number, decision: Decis
     return 'pending_transfer_amount_exceeded';
   const { hasRules6 } = hold.debit.ledger;
   if (hold.status === 'posted' || hold.status === 'voided')
-    return isForcedPost && hasRules6 ? asPayment() : `pending_transfer_already_${hold.status}`;
+    return isForcedPost && hasRules6 && (content.amount || hold.status === 'voided')
+      ? asPayment()
+      : `pending_transfer_already_${hold.status}`;
   const isLate = hold.status === 'expired' || hold.expiresAt <= time;
   if (isLate && (!isForcedPost || (content.keepRest && !hasRules6))) return 'pending_transfer_expired';
   if (isInClosedPeriod(hold.debit.ledger, content.effective, time)) return 'period_closed';

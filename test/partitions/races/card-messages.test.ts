@@ -59,3 +59,17 @@ test.each([1, 4])(
   },
   300_000,
 );
+
+test.each([1, 4])('with %i partitions, a clearing without a hold opens accounts', async (partitions) => {
+  const till = await Till.open({ partitions });
+  await till.call('CreateLedgers', { ledgers: [{ code: 'N', scale: 0, auto_open: true }] });
+  const fields = { kind: TransferKind.POST, pending_id: 'unknown', amount: '5', ledger: 'N', force: true };
+  for (const replayed of [false, true])
+    for (const id of ['ab', 'ae', 'ac', 'dh']) {
+      const transfers = [{ ...fields, id, debit_account: id[0], credit_account: id[1] }];
+      const { results } = await till.call('CreateTransfers', { transfers });
+      expect(results[0].result).toMatchObject({ result: 'ok', replayed });
+    }
+  expect(await till.balances([...'abcdeh'])).toEqual([-15, 5, 5, -5, 5, 5]);
+  for (const { leader } of till.world.partitions) leader.state.assertInvariants();
+});

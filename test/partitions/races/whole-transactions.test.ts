@@ -141,3 +141,56 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
     expect(await till.balances([...'abc'])).toEqual([0, 0, 0]);
   });
 });
+
+describe.each([1, 4])('with %i partitions, a forced capture', (partitions) => {
+  const force = (amount?: string, divide?: string) => follow(CAPTURE, 'order', { amount, divide, force: true });
+
+  beforeEach(async () => {
+    till = await Till.open({ partitions });
+    await till.openAccounts([...'abc']);
+  });
+
+  test('of the gross total charges that amount, and a further one needs an amount', async () => {
+    await transact(
+      'order',
+      [
+        ['a', 'b', 100],
+        ['b', 'c', 15],
+      ],
+      TransferKind.PENDING,
+    );
+    expect([await force('115'), await force()]).toEqual(['ok', 'pending_transfer_already_posted']);
+    expect(await till.balances(['a'])).toEqual([-115]);
+  });
+
+  test('keeps the proportions after an earlier one has left out a leg', async () => {
+    const to = [
+      { account: 'b', share: '95%' },
+      { account: 'c', share: '5%' },
+    ];
+    await till.call('Send', {
+      id: 'order',
+      amount: '100',
+      from: [{ account: 'a' }],
+      to,
+      pending: true,
+      timeout_ms: 1_000,
+    });
+    await till.call('ExpireHolds', { micros: 2_000_000 });
+    expect([await force('1'), await force('40')]).toEqual(['ok', 'ok']);
+    expect(await till.balances([...'bc'])).toEqual([39, 2]);
+  });
+
+  test('in order takes a further amount from the last payer', async () => {
+    await transact(
+      'order',
+      [
+        ['a', 'c', 30],
+        ['b', 'c', 70],
+      ],
+      TransferKind.PENDING,
+    );
+    expect([await force(), await force('20', 'in_order')]).toEqual(['ok', 'ok']);
+    expect(await till.balances([...'ab'])).toEqual([-30, -90]);
+  });
+});

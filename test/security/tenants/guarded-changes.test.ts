@@ -125,6 +125,8 @@ function testLocks(): void {
 
   test('a tenant cannot exempt itself from the locked limits of the chart', async () => {
     const entry = { pattern: 'a:*', type: 'liability' };
+    await must('POST /ledgers/USD/chart', { accounts: [{ ...entry, spending_limits: LIMITS }] });
+    expect(await http('PATCH /accounts/a:4', { locked: true })).toMatchObject(LOCKED);
     await must('POST /ledgers/USD/chart', { accounts: [{ ...entry, spending_limits: LIMITS, locked: true }] });
     expect(await asTenant('PATCH /accounts/a:4', { spending_limits: [] })).toMatchObject(LOCKED);
     expect(await asTenant('POST /accounts', { name: 'a:5', ledger: 'USD', spending_limits: [] })).toMatchObject(LOCKED);
