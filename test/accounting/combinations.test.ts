@@ -197,9 +197,9 @@ describe('a tenant', () => {
         effective_time: Date.UTC(2026, 0, 7) * 1000,
       });
     expect(await lagging(foreign, 'b', call(b, b.fees), `${statement}bank-3,2026-01-07,3.00\n`)).toMatchObject({
-      applied: { labelled: 0, booked: 0 },
+      applied: { labelled: 1, booked: 0 },
       matched: [{ by: 'earlier' }, { by: 'earlier' }, { by: 'reference' }],
-      refused: [{ line: 4, result: 'not_permitted' }],
+      refused: [],
     });
   });
 });
