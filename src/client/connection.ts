@@ -124,9 +124,12 @@ export class Connection {
   openServerStream<Request, Response>(
     method: MethodDefinition<Request, Response>,
     request: Request,
+    idempotencyKey?: string,
   ): ClientReadableStream<Response> {
     const { path, requestSerialize, responseDeserialize } = method;
-    return this.readyClient().makeServerStreamRequest(path, requestSerialize, responseDeserialize, request);
+    const metadata = new Metadata();
+    if (idempotencyKey !== undefined) metadata.set('idempotency-key', idempotencyKey);
+    return this.readyClient().makeServerStreamRequest(path, requestSerialize, responseDeserialize, request, metadata);
   }
 
   /** Whether a call that failed with `error` should be repeated once, because the client has a new access token. */

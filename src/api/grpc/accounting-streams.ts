@@ -60,7 +60,8 @@ function finiteStreamHandler<Request, Response>(
   responses: (request: Request, context: JobContext) => AsyncIterable<Response>,
 ): (call: SubscriptionCall<Request, Response>) => void {
   return subscriptionStream<Request, Response>(api, name, async (request, call, signal) => {
-    const context = { ...api.contextOf(call, api.stepBudget(call)), signal };
+    const idempotencyKey = call.metadata.get('idempotency-key')[0]?.toString();
+    const context = { ...api.contextOf(call, api.stepBudget(call)), signal, idempotencyKey };
     for await (const response of responses(request, context)) {
       context.access.revalidate();
       await writeAndFlush(call, response, signal);

@@ -13,10 +13,11 @@ export async function* finiteStream<Request, Response>(
   method: MethodDefinition<Request, Response>,
   request: Request,
   { connectMs, signal }: { readonly connectMs: number; readonly signal: AbortSignal | undefined },
+  idempotencyKey?: string,
 ): AsyncGenerator<Response, void, undefined> {
   await server.untilReady(connectMs);
   if (signal?.aborted) throw abortedError(signal);
-  const stream = server.openServerStream(method, request);
+  const stream = server.openServerStream(method, request, idempotencyKey);
   const cancel = (): void => stream.cancel();
   signal?.addEventListener('abort', cancel, { once: true });
   // The stream can end before its status arrives, and only the status says whether the response is complete.

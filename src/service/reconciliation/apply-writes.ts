@@ -1,4 +1,5 @@
 /** Stores the result of a reconciliation. Every write is idempotent, so a run that was interrupted can be repeated. */
+import { hash } from 'node:crypto';
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type TransferId } from '../../ledger/commands/identifiers';
 import { type OutcomeRow } from '../../ledger/commands/outcome-row';
@@ -51,7 +52,7 @@ export async function applyWrites(
     const stepContext = { ...context, receivedAt: performance.now() };
     const labelMatchedTransfer = async ({ line, transfer, update }: Exclude<Write, Booking>): Promise<void> => {
       try {
-        await labelTransfer(services, { id: transfer, ...update }, stepContext);
+        await labelTransfer(services, { id: transfer, ...update }, contextOfChange(stepContext, update));
         applied.labelled++;
       } catch (error) {
         if (!concernsOneTransfer(error)) throw error;
@@ -73,6 +74,13 @@ export async function applyWrites(
   }
   applied.refused.sort((a, b) => a.line - b.line);
   return applied;
+}
+
+/** A retry can arrive at another change for the same transfer, so each change has a key of its own. */
+function contextOfChange(context: JobContext, update: object): JobContext {
+  const { idempotencyKey: key, signal } = context;
+  const idempotencyKey = key && hash('sha256', JSON.stringify([key, update]));
+  return { ...context, idempotencyKey, isCancelled: () => signal.aborted };
 }
 
 /**
