@@ -32,6 +32,11 @@ export class Calendar {
     return time + this.offsetAt(time);
   }
 
+  /** Whether the zone differs from UTC in some season of the year that follows a time. */
+  differsFromUtc(time: number): boolean {
+    return [0, 120, 240].some((days) => this.offsetAt(time + days * DAY_MICROS) !== 0);
+  }
+
   /** Returns the local date of a time, as in `2026-12-31`. */
   dateAt(time: number): string {
     return dateText(this.localTime(time));

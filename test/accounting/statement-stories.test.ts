@@ -34,10 +34,12 @@ async function reconcile(file: string | Buffer, transfers: any[] = [], balance =
   reconciler.addTransfers(transfers);
   const { balances, report } = reconciler.compare({ days: 3, sides: ['credit'], balance });
   reconciler.planWrites(true);
-  const writes = reconciler.takeWrites(100).map((write) => ('transfer' in write ? write.transfer : write.amount));
+  const planned = reconciler.takeWrites(100);
+  const labels = planned.flatMap((write) => ('transfer' in write ? write.update.labels : []));
+  const writes = planned.map((write) => ('transfer' in write ? write.transfer : write.amount));
   const lists: Record<string, any[]> = {};
   for (let part; (part = reconciler.nextPart());) lists[part.list] = part.rows;
-  return { ...lists, balances, report, writes };
+  return { ...lists, balances, report, writes, labels };
 }
 
 test.each([
@@ -218,4 +220,25 @@ test.each([
     only_at_bank: [{ date: '2025-05-14' }],
     only_in_ledger: times.slice(1, 3).map((transfer) => ({ transfer, date: '2025-05-14' })),
   });
+});
+
+test.each([
+  ['Europe/Berlin', '05-11', { 'reconciled-on:bank': '2025-05-13' }],
+  ['Asia/Tokyo', '05-13T10:00Z', {}],
+  ['America/Los_Angeles', '05-14T02:00Z', {}],
+  ['America/Los_Angeles', '05-11', { 'reconciled-on:bank': '2025-05-15' }],
+])('a line that version 0.3 matched in %s to a transfer of %s is not booked again', async (zone, time, days) => {
+  const transfer = paid('p', 70, time, { labels: { 'reconciled:bank': 'line-of-another-format', ...days } });
+  expect(await reconcile(csv('Payment,70'), [transfer], 7000n, `time-zone: ${zone}`)).toMatchObject({
+    writes: [],
+    only_at_bank: [{ doubt: 'several_candidates', candidates: ['p'] }],
+  });
+});
+
+test('a match in a time zone keeps its exact day, so an equal payment of the next day is booked', async () => {
+  const [transfer, zone] = [paid('p', 70, '05-14'), 'time-zone: Europe/Berlin'];
+  const { labels } = await reconcile(csv('Payment,70'), [transfer], 7000n, zone);
+  const matched = [{ ...transfer, labels: Object.fromEntries(labels.map(({ key, value }) => [key, value])) }];
+  expect((await reconcile(csv('Other words,70'), matched, 7000n, zone)).writes).toEqual([]);
+  expect((await reconcile(csv('Payment,70').replace('-14', '-15'), matched, 7000n, zone)).writes).toEqual([7000n]);
 });

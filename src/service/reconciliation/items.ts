@@ -26,6 +26,8 @@ export interface LedgerItem extends Item {
   readonly reconciledWith: string | undefined;
   /** The bank's date of the payment, if the transfer was reconciled or came from a statement. */
   readonly clearedAt: number | undefined;
+  /** Whether that date was stored as a UTC day, so that the statement's zone may have the day before or after it. */
+  readonly isDayInexact?: boolean;
   /** Whether a person has undone a match of the transfer. Only a person can then match it. */
   readonly isUndone: boolean;
   readonly transaction: string | undefined;

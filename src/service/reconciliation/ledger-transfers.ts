@@ -8,15 +8,14 @@ import { openingId } from '../../readers/statement/statement-ids';
 import { type Calendar } from '../../text/calendar';
 import { mentionsCharge } from './bank-charges';
 import { type LedgerItem, sumOf } from './items';
-import { decodeMatches } from './match-labels';
+import { decodeMatches, type LabelledTransfer } from './match-labels';
 import { type ReconciledAccount } from './reconciliation-types';
 import { canNamePayment, normaliseReference } from './references';
 
 /** A line finds the posts of further holds only by their own ids and those of the holds. */
 const MAX_HOLDS = 500_000;
 
-export interface LedgerTransfer extends LedgerItem {
-  readonly labelSuffix: string;
+export interface LedgerTransfer extends LedgerItem, LabelledTransfer {
   /** The id of the transfer that this one reverses. */
   readonly reverses: string | undefined;
 }
@@ -72,6 +71,7 @@ export class LedgerTransfers {
     return {
       id,
       labelSuffix: labelSuffix(transfer),
+      isZoned: this.calendar.differsFromUtc(effectiveTime || timestamp),
       reverses: transfer.kind === 'reversal' ? refersTo : undefined,
       amount: creditAccount === name ? amount : -amount,
       time: this.calendar.localTime(effectiveTime || timestamp),
@@ -91,7 +91,7 @@ export class LedgerTransfers {
     const { parts, isUndone } = decodeMatches(name, item, transfer.labels ?? {});
     if (parts.length === 0 && !isUndone)
       return [isImported(name, transfer, item.time) ? { ...item, clearedAt: item.time } : item];
-    const matched = parts.map(({ id, amount, time }) => ({ ...item, amount, reconciledWith: id, clearedAt: time }));
+    const matched = parts.map(({ id, time, ...part }) => ({ ...item, ...part, reconciledWith: id, clearedAt: time }));
     const rest = item.amount - sumOf(parts);
     return rest === 0n ? matched : [...matched, { ...item, amount: rest, isUndone, mayIncludeCharges: true }];
   }

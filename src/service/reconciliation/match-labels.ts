@@ -1,6 +1,6 @@
 /**
  * Stores the matches of a transfer in its labels. One label has the id of the statement line or, for instalments, each
- * line's id and its amount in minor units. Another has the lines' dates, unless they equal the transfer's.
+ * line's id and its amount in minor units. Another has the lines' dates, unless they equal the transfer's in UTC.
  */
 import { type Labels } from '../../ledger/labels/labels';
 import { bankDaysLabel, DISTANT_LABEL, reconciledLabel } from '../../security/permissions/reconciled-label';
@@ -9,12 +9,15 @@ import { DAY_MICROS, midnightOf } from '../../text/calendar';
 import { type Item, NEARBY_DAYS, sizeOf, sumOf } from './items';
 
 /** A statement line, with the part of the transfer's amount that it paid. */
-export type Part = Pick<Item, 'id' | 'amount' | 'time'>;
+export type Part = Pick<Item, 'id' | 'amount' | 'time'> & { readonly isDayInexact?: boolean };
 
 export interface LabelledTransfer {
+  readonly id: string;
   readonly amount: bigint;
   readonly time: number;
   readonly labelSuffix: string;
+  /** Whether the statement's time zone differs from UTC. */
+  readonly isZoned: boolean;
 }
 
 export interface LabelUpdate {
@@ -27,6 +30,8 @@ export const MAX_INSTALMENTS = 12;
 const INSTALMENTS = 'instalments';
 /** Begins the value if a person has undone a match, which the next run would otherwise make again. */
 const UNDONE = 'match undone';
+/** Follows dates that are days of the statement's zone. Version 0.3 stores UTC days, and ignores this word. */
+const LOCAL = 'local';
 
 export function encodeMatches(
   account: string,
@@ -50,9 +55,11 @@ export function encodeMatches(
   if (!isComplete || parts.some((part) => Math.abs((part.time ?? Infinity) - time) >= NEARBY_DAYS * DAY_MICROS))
     labels.push(DISTANT_LABEL);
   const times = parts.map((part) => part.time ?? time);
-  if (times.every((one) => midnightOf(one) === midnightOf(time)))
+  if (!transfer.isZoned && times.every((one) => midnightOf(one) === midnightOf(time)))
     return { labels, delete_labels: [bankDaysLabel(account)] };
-  labels.push({ key: bankDaysLabel(account), value: times.map((one) => dateText(one)).join(' ') + labelSuffix });
+  const days = times.map((one) => dateText(one));
+  if (transfer.isZoned && !parts.some(({ isDayInexact }) => isDayInexact)) days.push(LOCAL);
+  labels.push({ key: bankDaysLabel(account), value: days.join(' ') + labelSuffix });
   return { labels, delete_labels: [] };
 }
 
@@ -69,12 +76,15 @@ export function decodeMatches(
   if (value === undefined) return { parts: [], isUndone: false };
   const days = ownValue(labels[bankDaysLabel(account)])?.split(' ') ?? [];
   const timeOf = (index: number): number => Date.parse(days[index] ?? '') * 1000 || time;
+  // A transfer that was made from its line has the line's time.
+  const isDayInexact = transfer.isZoned && !days.includes(LOCAL) && (value !== transfer.id || days.length > 0);
   const parts = [...value.matchAll(/ ([1-9]\d*)=([^ ]+)/g)].map(([, size = '', id = ''], index) => ({
     id: id.replaceAll('%20', ' ').replaceAll('%25', '%'),
     amount: amount < 0n ? -BigInt(size) : BigInt(size),
     time: timeOf(index),
+    isDayInexact,
   }));
   const isUndone = value.startsWith(UNDONE);
   const isList = (isUndone || value.startsWith(`${INSTALMENTS} `)) && sizeOf(sumOf(parts)) <= sizeOf(amount);
-  return { parts: isList ? parts : [{ id: value, amount, time: timeOf(0) }], isUndone };
+  return { parts: isList ? parts : [{ id: value, amount, time: timeOf(0), isDayInexact }], isUndone };
 }

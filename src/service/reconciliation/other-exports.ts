@@ -36,7 +36,8 @@ export function findInOtherExports<Line extends StatementLine, Transfer extends 
 ): Record<'certain' | 'possible', Map<Line, readonly Transfer[]>> {
   const others = new Set(stored.filter(([first]) => isWithin(first!.clearedAt!, period)).map(storedLine));
   const [certain, possible] = [new Map<Line, readonly Transfer[]>(), new Map<Line, readonly Transfer[]>()];
-  if (others.size === 0) return { certain, possible };
+  const inexact = stored.filter(hasInexactDay).map(storedLine);
+  if (others.size + inexact.length === 0) return { certain, possible };
   const mayBe = (line: Line, { references }: Item): boolean => {
     const names = ranks.namesOf(line);
     return names.length === 0 || references.some((one) => names.includes(one));
@@ -47,7 +48,7 @@ export function findInOtherExports<Line extends StatementLine, Transfer extends 
       item.time !== undefined && isWithin(item.time, wholeDays)
         ? namesOf(item).map((name) => `${midnightOf(item.time!)} ${item.amount} ${name}`)
         : [];
-    const othersByKey = groupByKeys([...others], keysOf);
+    const othersByKey = groupByKeys([...others], (other) => (hasInexactDay(other.transfers) ? [] : keysOf(other)));
     for (const [key, group] of groupByKeys(lines, keysOf)) {
       const open = group.filter((line) => !certain.has(line));
       const equal = othersByKey.get(key)?.filter((other) => others.has(other)) ?? [];
@@ -59,11 +60,21 @@ export function findInOtherExports<Line extends StatementLine, Transfer extends 
     }
   }
   const findNear = createAmountFinder([...others], windowMicros, MAX_RIVALS);
+  const findInexact = createAmountFinder(inexact.map(atMidnight), DAY_MICROS, MAX_RIVALS);
   for (const line of lines) {
-    const other = certain.has(line) ? undefined : findNear(line).find((one) => mayBe(line, one));
+    if (certain.has(line)) continue;
+    const other = [...findNear(line), ...findInexact(atMidnight(line))].find((one) => mayBe(line, one));
     if (other) possible.set(line, other.transfers);
   }
   return { certain, possible };
+}
+
+function hasInexactDay(transfers: readonly LedgerItem[]): boolean {
+  return transfers.some(({ isDayInexact }) => isDayInexact);
+}
+
+function atMidnight<T extends Item>(item: T): T {
+  return { ...item, time: item.time && midnightOf(item.time) };
 }
 
 function storedLine<Transfer extends LedgerItem>(transfers: readonly Transfer[]): StoredLine<Transfer> {

@@ -32,7 +32,9 @@ export class WritePlan {
       this.changes.get(transfer)?.parts ??
       this.itemsById
         .get(transfer)!
-        .flatMap(({ reconciledWith: id, amount, clearedAt: time }) => (id === undefined ? [] : { id, amount, time }))
+        .flatMap(({ reconciledWith: id, amount, clearedAt: time, isDayInexact = false }) =>
+          id === undefined ? [] : { id, amount, time, isDayInexact },
+        )
     );
   }
 
