@@ -1,23 +1,39 @@
 /** Finds out from its cells whether an unused column has dates or amounts. The file's formats are not known yet. */
 import { isCalendarDate } from '../formats/date-format';
+import { CURRENCIES } from '../profiles/column-mapping';
+import { signOf } from './row-amounts';
 import { type FieldTexts } from './statement-fields';
 
-const AMOUNT_PATTERN = /^[^\p{L}\d]{0,3}(?:[A-Z]{3} ?[+-]?)?(\d{1,3}(?:[.,'’\s]\d{3})+|\d+)(?:[.,](\d\d?))?\D{0,5}$/u;
+const AMOUNT_PATTERN = /^[^\d#*]{0,6}?(\d{1,3}(?:(?:,\d\d)*[.,'’\s]\d{3})+|\d+|(?=[.,]\d))(?:[.,](\d+))?[^\d%]{0,8}$/u;
+const MAX_AMOUNT_LENGTH = 60;
+/** These letters tell directions apart, even if the column has free text. */
+const MAX_DIRECTION_LETTERS = 2;
+const UNIT_PATTERN = /^(?:[cd]r|kr|zł|kč|ft|fr|rs|rp|lei|euros?|円|元|원|\p{L}{1,2}\$)$/iu;
+const EMPTY_PATTERN = /^(?:[-–—]*|n\/?a|null|nil|none)$/i;
+const MICROSECONDS_PATTERN = /^1\d{15}$/;
 
-/** Returns the size of an amount in hundredths. It is only good for comparing the cells of a file. */
+/** Returns the size of an amount in a tiny unit. It is only good for comparing the cells of a file. */
 function roughSizeOf(text = ''): bigint | undefined {
-  const [, whole, fraction = ''] = AMOUNT_PATTERN.exec(text) ?? [];
-  return whole === undefined ? undefined : BigInt(whole.replace(/\D/g, '') + fraction.padEnd(2, '0'));
+  const [, whole, fraction = ''] = (text.length <= MAX_AMOUNT_LENGTH && AMOUNT_PATTERN.exec(text)) || [];
+  if (whole === undefined) return undefined;
+  const isUnit = (word: string): boolean => CURRENCIES.has(word.toUpperCase()) || UNIT_PATTERN.test(word);
+  // Other letters make a whole number a reference, such as INV 17.
+  if (fraction === '' && text.match(/\p{L}+\$?/gu)?.every(isUnit) === false) return undefined;
+  return BigInt(whole.replace(/\D/g, '') + fraction.padEnd(18, '0'));
 }
 
 export class ColumnShape {
   private cells = 0;
   private dates = 0;
   private firstOtherDate: number | undefined;
-  private hasOnlyAmounts = true;
-  private hasFraction = false;
+  private amounts = 0;
+  /** Whether a number has decimals, which the number of a cheque or an account never has. */
+  hasFraction = false;
   private readonly feeLikeLines: number[] = [];
-  private previous: { readonly size: bigint; readonly payment: bigint } | undefined;
+  private repeatsPayments = true;
+  /** Whether the column has a figure, for each direction. It may repeat only the debits, or only the credits. */
+  private readonly isFilledByDirection = new Map<string, boolean>();
+  private previous: { readonly value: bigint; readonly payment: bigint } | undefined;
   /** How many more steps from one row to the next fit a running balance than contradict it. */
   private balanceSteps = 0;
 
@@ -25,13 +41,13 @@ export class ColumnShape {
   constructor(private readonly isNamedDate: boolean) {}
 
   learn(text: string, texts: FieldTexts, line: number): void {
-    if (/^[-–—]*$/.test(text)) return;
+    if (this.repeatsPayments) this.learnDirection(signOf(text) !== undefined, texts);
+    if (EMPTY_PATTERN.test(text)) return;
     this.cells++;
-    if (this.isNamedDate ? /\d/.test(text) : isCalendarDate(text)) {
+    if (this.isNamedDate ? /\d/.test(text) : isCalendarDate(text) || MICROSECONDS_PATTERN.test(text)) {
       this.dates++;
       if (text !== texts.get('effective_time')) this.firstOtherDate ??= line;
-    }
-    if (this.hasOnlyAmounts) this.learnAmount(text, texts, line);
+    } else this.learnAmount(text, texts, line);
   }
 
   /** If the column has dates, the first line on which it differs from the row's date. */
@@ -41,24 +57,41 @@ export class ColumnShape {
 
   /** If the column has amounts other than balances, the first lines on which it could have a fee or the payment. */
   get otherAmountLines(): readonly number[] {
-    return this.hasOnlyAmounts && this.hasFraction && this.balanceSteps <= 0 ? this.feeLikeLines : [];
+    return this.amounts * 2 >= this.cells && !this.repeatsPayments && this.balanceSteps <= 0 ? this.feeLikeLines : [];
+  }
+
+  private learnDirection(isFilled: boolean, texts: FieldTexts): void {
+    const direction = [signOf(texts.get('amount')), signOf(texts.get('debit')), signOf(texts.get('credit'))];
+    const key = [...direction, texts.get('direction')?.slice(0, MAX_DIRECTION_LETTERS)].join();
+    this.repeatsPayments = this.isFilledByDirection.get(key) !== !isFilled;
+    this.isFilledByDirection.set(key, isFilled);
   }
 
   private learnAmount(text: string, texts: FieldTexts, line: number): void {
     const size = roughSizeOf(text);
-    this.hasOnlyAmounts = size !== undefined;
     if (size === undefined) return;
-    this.hasFraction ||= /[.,](?:\d\d|[1-9])\D*$/.test(text);
-    const sizes = ['amount', 'debit', 'credit'].flatMap((field) => roughSizeOf(texts.get(field)) ?? []);
-    const payment = sizes.find(Boolean) ?? sizes[0];
+    const payment = paymentOf(texts);
+    const isIdentifier = /^0\d+$/.test(text) || (/^\d{6,}$/.test(text) && size > (payment ?? 0n));
+    if (isIdentifier) return;
+    this.amounts++;
+    this.hasFraction ||= /[.,](?:\d{2,}|[1-9])\D*$/.test(text);
     if (payment === undefined) return;
-    if (size > 0n && (size < payment || payment === 0n) && this.feeLikeLines.length < 2) this.feeLikeLines.push(line);
-    const { previous } = this;
+    const isNegative = signOf(text) === 'minus';
+    // A copy of the amounts still matters if only it has the signs.
+    const addsSign = isNegative && signOf(texts.get('amount')) === 'plus' && !texts.has('direction');
+    this.repeatsPayments &&= size === 0n || (size === payment && !addsSign);
+    if (size > 0n && this.feeLikeLines.length < 2) this.feeLikeLines.push(line);
+    const [value, previous] = [isNegative ? -size : size, this.previous];
     if (previous && payment > 0n && previous.payment > 0n) {
-      // The rows may be in either order, and the balance may change its sign.
-      const steps = [size - previous.size, previous.size - size, size + previous.size];
+      // The rows may be in either order.
+      const steps = [value - previous.value, previous.value - value];
       this.balanceSteps += steps.includes(payment) || steps.includes(previous.payment) ? 1 : -1;
     }
-    this.previous = { size, payment };
+    this.previous = { value, payment };
   }
+}
+
+function paymentOf(texts: FieldTexts): bigint | undefined {
+  const sizes = ['amount', 'debit', 'credit'].flatMap((field) => roughSizeOf(texts.get(field)) ?? []);
+  return sizes.find(Boolean) ?? sizes[0];
 }

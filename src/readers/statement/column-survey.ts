@@ -1,7 +1,7 @@
 /**
  * Looks for unmapped columns that could affect a row's amount, direction or date, or whether the row should be imported.
  */
-import { describeUnused, type HeaderMapping } from '../profiles/column-mapping';
+import { CURRENCIES, describeUnused, type HeaderMapping } from '../profiles/column-mapping';
 import { ColumnShape } from './column-shape';
 import { type Sign } from './column-sign';
 import { signOf } from './row-amounts';
@@ -26,9 +26,17 @@ const STATUS_NAME_PATTERN = /status|^(?:state|info|result|etat)$/;
 const FOREIGN_NAME_PATTERN = /orig|foreign|local|fremd|ursprung|exchange|source|target|merchant/;
 const DATE_NAME_PATTERN = /dat[aeu]|tag|fecha|time|valu|wert/;
 const VALUE_DATE_NAME_PATTERN = /valu|valeur|valor|wert/;
-/** Names of amounts that only describe the payment. */
-const INFORMATIVE_NAME_PATTERN =
-  /balance|saldo|solde|currency|wahrung|devise|kurs|\b(?:rate|price|quantity|time|tax|vat|gst|mwst|ust|tva|iva|btw)\b/;
+/** Names of figures that cannot be a further payment. A tax can be one, because the amount may not include it. */
+const INFORMATIVE_NAME_PATTERN = new RegExp(
+  'balance|saldo|solde|kontostand|currency|wahrung|devise|kurs|%|\\b(?:bal|price|quantity|qty|shares|time|latitude|longitude)\\b|' +
+    `(?:exchange|fx|conversion|interest|tax|vat) ?rate|(?:${FOREIGN_NAME_PATTERN.source})\\w* ?(?:amount|betrag)`,
+);
+/** Names of columns in which a whole number identifies or counts something. */
+const IDENTIFIER_NAME_PATTERN = new RegExp(
+  '#|n°|num(?:b?er|mer|ero)|refer|code|konto|beleg|categor|symbol|idx$|' +
+    '\\b(?:id|no|nr|num|ref|check|cheque|chq|serial|seq|sequence|line|row|index|account|card|invoice|order|receipt|batch|' +
+    'branch|mcc|sic|zip|blz|primanota|type|year|month|week|memo|notes?)\\W*$',
+);
 const NUMBER_PATTERN = /^\D{0,5}[\d.,' ]*[1-9][\d.,' ]*\D{0,5}$/;
 const FALSE_VALUE_PATTERN = /^(?:|no?|false|0|nein|non|nee|-)$/;
 
@@ -73,6 +81,8 @@ interface Column {
 export class ColumnSurvey {
   private header: HeaderMapping | undefined;
   private columns: readonly Column[] = [];
+  /** The value of `--ledger`, unless the header confirms it. */
+  private ledger: string | undefined;
   private hasMinus = false;
   private hasDates = false;
   /** The first line that has no non-zero amount, debit or credit. */
@@ -85,7 +95,8 @@ export class ColumnSurvey {
     private readonly statuses: Vocabulary<Status>,
   ) {}
 
-  begin(header: HeaderMapping): void {
+  begin(header: HeaderMapping, ledger: string | undefined): void {
+    this.ledger = header.currency === undefined ? ledger : undefined;
     this.header = header;
     this.columns = header.unusedColumns().map(({ index, title }) => {
       return {
@@ -151,7 +162,7 @@ export class ColumnSurvey {
     if (!header.isDecided('fee') && !header.has('net')) ambiguities.push(...this.feeAmbiguities());
     if (!header.isDecided('currency')) ambiguities.push(...this.currencyAmbiguities());
     ambiguities.push(...this.missingColumnAmbiguities(header), ...this.dateAmbiguities(header));
-    if (!header.isDecided('fee') && !header.has('net')) ambiguities.push(...this.amountAmbiguities());
+    if (!header.isSet('fee') && !header.has('net')) ambiguities.push(...this.amountAmbiguities(header));
     return { inferredColumns, ambiguities };
   }
 
@@ -239,10 +250,19 @@ export class ColumnSurvey {
     });
   }
 
-  private amountAmbiguities(): Ambiguity[] {
-    return this.columns.flatMap(({ name, title, shape: { otherAmountLines: lines } }) => {
-      if (lines.length === 0 || FOREIGN_NAME_PATTERN.test(name) || INFORMATIVE_NAME_PATTERN.test(name)) return [];
-      const advice = `add --map 'FIELD=${title}', where FIELD is fee, net, debit, credit or balance, or --set fee= if the column moves no money`;
+  private amountAmbiguities(header: HeaderMapping): Ambiguity[] {
+    const uses = header.columnUses();
+    const feeColumn = uses.find(({ usedAs }) => usedAs.includes('fee'))?.column;
+    return this.columns.flatMap(({ index, name, title, shape: { otherAmountLines: lines, hasFraction } }) => {
+      const isUsedAsText = uses[header.numberOf(index) - 1]?.usedAs.length !== 0;
+      const words = foldText(title.replace(/(?<=\p{Ll})(?=\p{Lu})/gu, ' '));
+      const isIdentifier = !hasFraction && (isUsedAsText || IDENTIFIER_NAME_PATTERN.test(words));
+      const isInformative = INFORMATIVE_NAME_PATTERN.test(name) && !FEE_NAME_PATTERN.test(name);
+      if (lines.length === 0 || isIdentifier || isInformative) return [];
+      const advice =
+        feeColumn === undefined
+          ? `add --map 'FIELD=${title}', where FIELD is amount, fee, net, debit, credit or balance, or --set fee= if the column moves no money`
+          : `include them in column ${feeColumn} if they are fees, or add --map 'net=${title}', or --map 'fee=${feeColumn}' --set fee= if the column moves no money`;
       return { lines, message: `column ${title} has amounts: ${advice}` };
     });
   }
@@ -273,13 +293,24 @@ export class ColumnSurvey {
   }
 
   private currencyAmbiguities(): Ambiguity[] {
-    const currencyCodes = new Set(Intl.supportedValuesOf('currency'));
+    const { ledger = '' } = this;
     return this.columns.flatMap(({ name, title, words }) => {
-      const [first, second, ...others] = [...words].filter(([text]) => text !== '');
-      if (!first || !second || FOREIGN_NAME_PATTERN.test(name)) return [];
-      if (![first, second, ...others].every(([text]) => currencyCodes.has(text.toUpperCase()))) return [];
-      const advice = `add --map 'currency=${title}', or --set currency= if all amounts are in one currency`;
-      return { lines: second[1].lines, message: `column ${title} has ${first[0]} and ${second[0]}: ${advice}` };
+      const codes = [...words].filter(([text]) => text !== '');
+      const [first, second] = codes;
+      if (!first || FOREIGN_NAME_PATTERN.test(name) || !codes.every(([text]) => CURRENCIES.has(text.toUpperCase())))
+        return [];
+      const advice = `add --map 'currency=${title}', or --set currency= if all amounts are in`;
+      if (second)
+        return {
+          lines: second[1].lines,
+          message: `column ${title} has ${first[0]} and ${second[0]}: ${advice} one currency`,
+        };
+      if (words.has('') || first[0] === ledger || !CURRENCIES.has(first[0]) || !CURRENCIES.has(ledger)) return [];
+      return {
+        lines: first[1].lines,
+        escapesBalances: true,
+        message: `column ${title} has ${first[0]}: ${advice} ${ledger}`,
+      };
     });
   }
 

@@ -83,7 +83,7 @@ export class StatementReader {
   ) {
     this.hasBalances = header.has('balance') || header.has('owed');
     this.partyColumn = this.hasBalances || options.rules.isBankFile ? undefined : partyColumn(header);
-    if (options.table.isLearning) options.rules.survey.begin(header);
+    if (options.table.isLearning) options.rules.survey.begin(header, options.ledger);
   }
 
   /** Reads a line above the header, where some banks put balances and totals. */

@@ -21,7 +21,7 @@ const LAYOUTS: [columns: string, ...options: string[]][] = [
   ['Date,Description,Amount,Fee', '--map', 'fee=Fee', '--map', 'fee=', '--set', 'fee_account=fees'],
 ];
 
-function randomRows(random: SeededRandom): Record<string, string>[] {
+function randomRows(random: SeededRandom, round: number): Record<string, string>[] {
   const dateOf = [
     (day: number) => `2025-05-${day}`,
     (day: number) => `${day}.05.2025`,
@@ -43,7 +43,9 @@ function randomRows(random: SeededRandom): Record<string, string>[] {
       Balance: decimal(balance),
       Currency: 'USD',
       Status: i === 1 ? 'Declined' : 'Completed',
-      Fee: decimal(1 + random.below(300)),
+      Fee: [decimal(1 + random.below(300)), `${1 + random.below(9)}`, decimal(size + 1 + random.below(300))][
+        round % 3
+      ]!,
     };
   });
 }
@@ -63,8 +65,8 @@ test.each(LAYOUTS.map(([columns, ...options]) => [columns, options] as const))(
   'renaming a column of %s changes nothing, or stops the import and is named',
   async (columns, options) => {
     const [random, header] = [new SeededRandom(seed), columns.split(',')];
-    for (let round = 0; round < testSize(2, 40); round++) {
-      const rows = randomRows(random).map((row) => header.map((name) => row[name] ?? ''));
+    for (let round = 0; round < testSize(3, 40); round++) {
+      const rows = randomRows(random, round).map((row) => header.map((name) => row[name] ?? ''));
       const original = await imported(header, rows, options);
       expect(original).toEqual({ ...original, exitCode: 0, hasWritten: true });
       for (const [i, renamed] of header.entries()) {
@@ -84,7 +86,17 @@ test.each([
   ['Date,Amount,X|2025-05-02,100.00,|2025-05-03,70.00,K', "--map 'direction=X' --direction 'K=in' --direction '=out'"],
   ['Date Posted,Amount|2025-05-02,-30.00', "--map 'effective_time=Date Posted'"],
   ['Date Posted,Amount|2 May,-30.00', '--set effective_time='],
-  ['Date,Amount,X|2025-05-02,-30.00,1.50', '--set fee='],
+  ...['1.50', '2', '45.00', '1500', '.5', '0.1250', 'R$ 2', '2 USD'].map((fee) => [
+    `Date,Amount,X|2025-05-02,-30.00,${fee}`,
+    '--set fee=',
+  ]),
+  ...['Tax', 'VAT', 'Rate', 'Foreign tax', 'Merchant discount', 'Card levy'].map((name) => [
+    `Date,Amount,${name}|2025-05-02,-30.00,2`,
+    '--set fee=',
+  ]),
+  ['Date,Amount,X|2025-05-02,-10.00,5|2025-05-03,-20.00,5', '--set fee='],
+  ['Date,Amount,X|2025-05-02,-10.00,n/a|2025-05-03,-20.00,20.00', '--set fee='],
+  ['Date,Amount,X|2025-05-02,-30.00,EUR', '--set currency='],
 ])('%s stops, and the suggested %s settles it', async (lines, advice) => {
   const [own, file] = [node.newName(), lines.replaceAll('|', '\n')];
   expect(await node.bank(own, file)).toMatchObject({ exitCode: 2, stderr: expect.stringContaining(advice) });
@@ -95,7 +107,7 @@ test.each([
 
 test('columns that cannot change the result are listed as not used', async () => {
   const file =
-    'Date,Due,Amount,Left,VAT,Cheque\n2025-05-02,2025-06-01,-30.00,5.00,2.10,7\n2025-05-03,2025-06-02,9.00,14.00,0.40,8';
+    'Date,Due,Amount,Left,Exchange Rate,Cheque\n2025-05-02,2025-06-01,-30.00,5.00,2.10,7\n2025-05-03,2025-06-02,9.00,14.00,0.40,8';
   expect(await node.bank(node.newName(), file)).toMatchObject({
     exitCode: 0,
     stderr: expect.stringContaining('columns: Date (effective_time), Due (not used), Amount (amount), Left (not used)'),
@@ -106,4 +118,25 @@ test('a column of numbers has neither dates nor amounts', async () => {
   expect(await node.bank(node.newName(), 'No,Cheque,Booking Date,Amount\n17,18.0,2025-05-02,-30.00')).toMatchObject({
     exitCode: 0,
   });
+});
+
+test('references, card numbers and a copy of the amounts are not fees', async () => {
+  const file = 'Date,Amount,Card No.,CheckId,A,B,C,D,E\n2025-05-02,-30.00,4417,12,INV 17,0017,88123456,30.00,19%';
+  expect(await node.bank(node.newName(), file)).toMatchObject({ exitCode: 0 });
+});
+
+test('a second column of amounts stops the import, and leaving it out keeps the fee', async () => {
+  const [own, file] = [node.newName(), 'Date,Amount,Fee,VAT\n2025-05-02,-30.00,1.19,0.19'];
+  const options = ['--map', 'fee=Fee', '--set', 'fee_account=fees'];
+  expect(await node.bank(own, file, ...options)).toMatchObject({
+    exitCode: 2,
+    stderr: expect.stringMatching(/VAT.*--set fee=/),
+  });
+  await node.bank(own, file, ...options, '--set', 'fee=');
+  expect(node.posted(own)).toBe('-31.19');
+});
+
+test('columns that repeat only the debits or only the credits are not fees', async () => {
+  const file = 'Date,Amount,A,B\n2025-05-02,-30,30,\n2025-05-03,8,0,8\n2025-05-04,-4,4,';
+  expect(await node.bank(node.newName(), file)).toMatchObject({ exitCode: 0 });
 });
