@@ -98,7 +98,7 @@ async function prepareExportFile(
   form: DetectOptions,
 ): Promise<ImportFile> {
   const path = join(form.folder, 'export');
-  const omissions = await writeExportAsJson(columns, open().stream, path, form);
+  const omissions = await writeExportAsJson(columns, () => open().stream, path, form);
   const bytes = sizeOf(path);
   const openJson = (): ImportInput => ({ stream: createReadStream(path), bytes });
   return { format: 'ndjson', records: 'lines', table: undefined, hasExactIds: true, omissions, open: openJson };

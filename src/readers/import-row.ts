@@ -65,6 +65,8 @@ export interface ImportRow {
   readonly account?: ImportedAccountFields;
   /** An account cannot be opened frozen, closed or locked, so these need a second call. */
   readonly controls?: { readonly frozen?: Freeze; readonly closed?: boolean; readonly lock?: Lock };
+  /** When the hold of a copied row must expire. The time that is left on sending replaces the transfer's timeout. */
+  readonly expiresAt?: number;
   readonly parseError?: string;
   /**
    * The line number of the record. For a row from a file of refused rows, this is the row's line number in the original

@@ -1,7 +1,9 @@
 /** Imports and copies between a cluster with one partition and one with four. Each test has its own ledger. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { PartitionOrder } from '../../src/cli/ledger/import/partition-order';
 import { LedgerClient } from '../../src/client';
+import { type ImportRow, type NamedTransfer } from '../../src/readers/import-row';
 import { dateText } from '../../src/text/time-text';
 import { ledger } from '../cli/ledger/run-command';
 import { ClusterProcess, STEADY } from '../support/cluster-process';
@@ -220,4 +222,28 @@ test('every row of a file has the same result with four partitions as with one',
     const refused = readFileSync(`${path}.refused`, 'utf8').match(/"line":\d+,"result":"\w+"/g);
     return [stdout, refused, await site.csv(`report trial-balance --ledger=${code}`)];
   });
+});
+
+test('rows that depend only on their neighbours, repeated rows and refunds share calls', async () => {
+  const { client } = four;
+  const countCalls = async (transfers: NamedTransfer[]): Promise<number> => {
+    let calls = 0;
+    const rows = transfers.map((transfer) => ({ transfer }) as ImportRow);
+    for await (const call of new PartitionOrder(client, false).callsOf(rows)) {
+      for (const { result } of await client.transfers(call.map(({ transfer }) => transfer!))) expect(result).toBe('ok');
+      calls++;
+    }
+    return calls;
+  };
+  const [bank, shop, wallets] = [`${code}:bank`, `${code}:shop`, Array.from({ length: 50 }, (_, i) => `${code}:${i}`)];
+  await client.openAccounts(
+    [bank, shop, ...wallets].map((name, i) => ({ name, ledger: code, minBalance: i ? '0' : '-50' })),
+  );
+  const payments = wallets.flatMap((wallet) => [
+    { id: `${wallet}-in`, debitAccount: bank, creditAccount: wallet, amount: '1' },
+    { id: `${wallet}-out`, debitAccount: wallet, creditAccount: shop, amount: '1' },
+  ]);
+  expect(await countCalls(payments)).toBe(2);
+  expect(await countCalls(payments)).toBeLessThan(10);
+  expect(await countCalls(wallets.map((wallet) => ({ id: `${wallet}-back`, reverses: `${wallet}-out` })))).toBe(1);
 });

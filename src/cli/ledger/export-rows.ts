@@ -104,7 +104,7 @@ export function accountExportRow(listedAccount: ListedAccount, withDetails: bool
     labelsCell(listedAccount.account.labels),
     listedAccount.account.frozen,
     spendingCell(listedAccount.account),
-    lockCell(listedAccount.account),
     ...(withDetails ? [descriptionOf(metadata) || undefined] : []),
+    lockCell(listedAccount.account),
   ];
 }

@@ -40,7 +40,9 @@ export const ACCOUNT_EXPORT_COLUMNS = [
 
 /** Returns the columns of an export. `--details` adds the metadata as text, which the import ignores. */
 export function exportColumns(columns: readonly string[], withDetails: boolean): readonly string[] {
-  return withDetails ? [...columns, 'description'] : columns;
+  if (!withDetails) return columns;
+  // The description keeps its position, so newer columns follow it.
+  return columns.toSpliced(columns.includes('locked') ? columns.indexOf('locked') : columns.length, 0, 'description');
 }
 
 /** The exports of earlier versions end before one of these columns. */

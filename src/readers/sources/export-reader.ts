@@ -8,12 +8,12 @@ import { createWriteStream } from 'node:fs';
 import { type Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { unescapeFormula } from '../../text/spreadsheet-text';
+import { calendarMicros } from '../../text/time-text';
 import { csvFields } from '../formats/csv-fields';
 import { type InputRecord, RecordSplitter, splitRecords } from '../input-records';
 import { UsageError } from '../../errors/command-errors';
 import { EXPORT_HEADERS, TRANSFER_EXPORT_COLUMNS } from './export-columns';
-
-type Row = Readonly<Record<string, string>>;
+import { type ExportRow as Row, ExportTransactions } from './export-transactions';
 
 const ACCOUNT_FIELDS = ['ledger', 'min_balance', 'max_balance', 'user_data', 'metadata', 'imported_time', 'labels'];
 const CONTROL_FIELDS = ['closed', 'frozen', 'spending_limits', 'locked'];
@@ -22,18 +22,23 @@ const TRANSFER_FIELDS = TRANSFER_EXPORT_COLUMNS.filter(
   (name) => !['offset', 'time', 'result', 'balancing_limit', 'after_expiry'].includes(name),
 );
 const IN_TRANSIT_PATTERN = /^in-transit:\d+:\d+:[\w.-]+$/;
-/**
- * Maximum number of remembered transaction ids. This is enough, because the rows of a multi-partition transaction are
- * at most seconds apart.
- */
-const MAX_REMEMBERED_TRANSACTIONS = 100_000;
+const MAX_DEADLINES = 5_000_000;
 
-/** What the import of an export leaves out. */
+/** When a hold expires in the source. The lines are those of the converted file. */
+export interface HoldDeadline {
+  readonly expiresAt: number;
+  /** The row that sets the timeout. */
+  readonly line: number;
+  /** The last row that needs the hold to be open. */
+  lastLine: number;
+}
+
+/** What the converted rows of an export leave out. */
 export interface ExportOmissions {
   /** The number of accounts whose controls are not set. */
   controls: number;
-  /** The number of transfers that lose their transaction. */
-  transactionIds: number;
+  /** The deadlines by the ids of their holds. */
+  readonly deadlines: Map<string, HoldDeadline>;
 }
 
 /** @returns the export's columns if the text starts with the header of an export, otherwise undefined */
@@ -43,33 +48,37 @@ export function exportColumnsOf(head: string): readonly string[] | undefined {
 }
 
 /**
- * Writes the export to `path` as NDJSON. Every row keeps its line number, so that import errors refer to the right line
- * of the export. Freezes and other controls would refuse the old transfers, so they need `withControls`.
+ * Writes the export to `path` as NDJSON. Except within interleaved transactions, every row keeps its line number, so that
+ * errors refer to the right line. Freezes and other controls would refuse the old transfers, so they need `withControls`.
  */
 export async function writeExportAsJson(
   columns: readonly string[],
-  input: Readable,
+  open: () => Readable,
   path: string,
   { signal, withControls = false }: { readonly signal: AbortSignal; readonly withControls?: boolean },
 ): Promise<ExportOmissions> {
-  const converter = new ExportConverter(columns, withControls);
-  async function* convert(parts: AsyncIterable<Buffer>): AsyncGenerator<string> {
-    for await (const records of splitRecords(parts, new RecordSplitter(true))) yield converter.convert(records);
-  }
-  await pipeline(input, convert, createWriteStream(path), { signal });
-  return converter.omissions;
+  const write = async (transactions: ExportTransactions): Promise<ExportOmissions> => {
+    const converter = new ExportConverter(columns, withControls, transactions);
+    async function* convert(parts: AsyncIterable<Buffer>): AsyncGenerator<string> {
+      for await (const records of splitRecords(parts, new RecordSplitter(true))) yield converter.convert(records);
+    }
+    await pipeline(open(), convert, createWriteStream(path), { signal });
+    return converter.omissions;
+  };
+  const firstPass = new ExportTransactions();
+  const omissions = await write(firstPass);
+  return firstPass.interleaved.size === 0 ? omissions : write(new ExportTransactions(firstPass.interleaved));
 }
 
 class ExportConverter {
-  readonly omissions: ExportOmissions = { controls: 0, transactionIds: 0 };
+  readonly omissions: ExportOmissions = { controls: 0, deadlines: new Map() };
   private line = 1;
   private time = '';
-  private transaction = '';
-  private readonly endedTransactions = new Set<string>();
 
   constructor(
     private readonly columns: readonly string[],
     private readonly withControls: boolean,
+    private readonly transactions: ExportTransactions,
   ) {}
 
   convert(records: readonly InputRecord[]): string {
@@ -79,10 +88,28 @@ class ExportConverter {
       const row = this.rowOf(record);
       const item = this.columns[0] === 'account' ? this.accountOf(row) : this.transferOf(row, record.line);
       if (!item) continue;
-      text += `${'\n'.repeat(record.line - this.line)}${JSON.stringify(item)}\n`;
-      this.line = record.line + 1;
+      const emptyLines = Math.max(0, record.line - this.transactions.waitingRows - this.line);
+      text += '\n'.repeat(emptyLines);
+      this.line += emptyLines;
+      for (const { time = '', ...due } of this.transactions.add(item, record.line)) {
+        this.noteDeadline(due, time);
+        text += `${JSON.stringify(due)}\n`;
+        this.line++;
+      }
     }
     return text;
+  }
+
+  private noteDeadline({ id = '', pending_id: hold = id, timeout_ms: timeout }: Row, time: string): void {
+    const {
+      line,
+      omissions: { deadlines },
+    } = this;
+    const [start, earlier] = [Number(timeout) > 0 ? calendarMicros(time) : undefined, deadlines.get(hold)];
+    if (start !== undefined) deadlines.set(hold, { expiresAt: start + Number(timeout) * 1000, line, lastLine: line });
+    else if (earlier) earlier.lastLine = line;
+    if (deadlines.size > MAX_DEADLINES)
+      throw new UsageError(`import: the export has more than ${MAX_DEADLINES} open holds; restore a backup instead`);
   }
 
   private rowOf({ bytes, line }: InputRecord): Row {
@@ -115,33 +142,14 @@ class ExportConverter {
       throw new UsageError(`import: line ${line} of the export is older than the line before it; ${advice}`);
     }
     this.time = time || this.time;
-    const transaction = this.transactionOf(row['transaction'] ?? '');
     // The copy gets a new timestamp, so only its effective time can keep it on its day.
     const date = { effective_time: row['effective_time'] || time };
     if (kind === 'expiry') return { id: expiryId(hold), kind: 'void', pending_id: hold, ...date };
     // If an adjustment only set a timeout and that timeout no longer applies, the exported row has neither an amount
     // nor a timeout.
     if (kind === 'adjust' && !row['amount'] && !row['timeout_ms']) return undefined;
-    return pickNonEmpty(
-      { ...row, ...date, transaction, kind: kind === 'reversal' ? 'plain' : (kind ?? '') },
-      TRANSFER_FIELDS,
-    );
-  }
-
-  /**
-   * Returns the transaction id under which a row is imported. In an export, other transfers can appear between the rows
-   * of a multi-partition transaction of rules version 4. The transaction's rows after such an interruption are imported as standalone
-   * transfers.
-   */
-  private transactionOf(id: string): string {
-    const { endedTransactions: ended, transaction: previous } = this;
-    if (id !== previous && previous !== '') {
-      if (ended.size >= MAX_REMEMBERED_TRANSACTIONS) ended.clear();
-      ended.add(previous);
-    }
-    this.transaction = id;
-    if (ended.has(id)) this.omissions.transactionIds++;
-    return ended.has(id) ? '' : id;
+    const fields = { ...row, ...date, kind: kind === 'reversal' ? 'plain' : (kind ?? '') };
+    return { ...pickNonEmpty(fields, TRANSFER_FIELDS), time };
   }
 }
 

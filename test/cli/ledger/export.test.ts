@@ -142,14 +142,17 @@ test('an export, imported into an empty ledger, gives the same balances', async 
   expect(Object.keys(expected)).toHaveLength(5 + NAMES.length + MANY);
   expect(await balancesOf(target.client)).toEqual(expected);
   for (const id of ['in', 'open', ' #N/A ', 'night', 'longer']) {
-    const { code, effectiveTime, metadata, timeoutMs, labels, timestamp } = await source.getTransfer(id);
+    const { code, effectiveTime, metadata, labels, timestamp } = await source.getTransfer(id);
     expect(await target.client.getTransfer(id)).toMatchObject({
       code,
       effectiveTime: effectiveTime || timestamp,
       metadata,
-      timeoutMs,
       ...(labels && { labels }),
     });
+  }
+  for (const id of ['open', 'stay']) {
+    const [original, copied] = [await source.getTransfer(id), await target.client.getTransfer(id)];
+    expect((copied.hold!.expiresAt - original.hold!.expiresAt) / 600e6).toBeCloseTo(0, 0);
   }
   expect(await copy(['transfers'], '--ignore-columns')).toMatchObject({ exitCode: 0 });
   expect(await balancesOf(target.client)).toEqual(expected);

@@ -20,7 +20,7 @@ export class CopiedRows implements RowSink {
 
   async submit(units: readonly RowUnit[], isWholeInput: boolean): Promise<RowResult[]> {
     const { force, dryRun, controls, resume } = this.options;
-    const sent = force ? units.map((unit) => ({ ...unit, rows: unit.rows.map(forced) })) : units;
+    const sent = force ? await this.forced(units) : units;
     const results = await this.next.submit(sent, isWholeInput);
     if (!dryRun && !controls) {
       // An interrupted import may have sent rows without correcting them.
@@ -31,6 +31,22 @@ export class CopiedRows implements RowSink {
       await this.removeDefaultMaximums(copied);
     }
     return this.withEarlierCopies(results);
+  }
+
+  /** No limit refuses a post or a void. A post needs force only if an earlier import's hold has expired here. */
+  private async forced(units: readonly RowUnit[]): Promise<RowUnit[]> {
+    const posts = units.flatMap(({ rows }) => rows.filter(({ transfer }) => transfer?.kind === 'post'));
+    const views = await lookUp(
+      this.client,
+      posts.map(({ transfer }) => transfer?.pendingId ?? ''),
+    );
+    const latePosts = new Set(posts.filter((_, i) => views[i]?.hold?.status === 'expired'));
+    const force = (row: ImportRow): ImportRow => {
+      const { transfer } = row;
+      if (!transfer || transfer.kind === 'void' || (transfer.kind === 'post' && !latePosts.has(row))) return row;
+      return { ...row, transfer: { ...transfer, force: true } };
+    };
+    return units.map((unit) => ({ ...unit, rows: unit.rows.map(force) }));
   }
 
   /** A post or reversal inherits labels, including those that its original got only afterwards in the source. */
@@ -72,7 +88,7 @@ export class CopiedRows implements RowSink {
 
   /**
    * Counts a row as a repeat if the ledger has the same transfer, but refuses the request as a different one. The
-   * source itself and copies of version 0.3 lack the date, and a copy may have been forced.
+   * source itself and copies of version 0.3 lack the date, and a copy may have been forced or have a shorter timeout.
    */
   private async withEarlierCopies(results: readonly RowResult[]): Promise<RowResult[]> {
     const conflicts = results.flatMap(({ row: { transfer }, result }) =>
@@ -91,14 +107,6 @@ export class CopiedRows implements RowSink {
       repeats.has(one.row.transfer) ? { ...one, result: 'ok', message: '', replayed: true } : one,
     );
   }
-}
-
-function forced(row: ImportRow): ImportRow {
-  const { transfer } = row;
-  // No limit refuses a post or a void.
-  return !transfer || transfer.kind === 'post' || transfer.kind === 'void'
-    ? row
-    : { ...row, transfer: { ...transfer, force: true } };
 }
 
 function isCopyOf(view: TransferView | undefined, transfer: NamedTransfer): boolean {

@@ -7,17 +7,19 @@ import { ValidationErrors } from '../../../readers/validation-errors';
 import { type Session } from '../session';
 import { checkAccounts } from './account-check';
 import { type CheckedFile } from './checked-file';
+import { CopiedHolds } from './copied-holds';
 import { CopiedRows } from './copied-rows';
 import { type ImportOptions } from './import-options';
 import { chunksOf } from './input-chunks';
-import { isDryRunUnavailable, RowDryRunner } from './row-dry-runner';
+import { isDryRunUnavailable } from './known-ids';
+import { RowDryRunner } from './row-dry-runner';
 
 /** Results that use up an id, although the transfer succeeded in the source. */
 const LIMIT_RESULT = /^(?:insufficient_funds|exceeds_max_balance|spending_limit_exceeded)$|_account_(?:frozen|closed)$/;
 
 export function checkedExport(
   { passes, skipped, check, errors }: ScannedFile,
-  { controls, transactionIds }: ExportOmissions,
+  { controls, deadlines }: ExportOmissions,
   { session, options }: { readonly session: Session; readonly options: ImportOptions },
 ): CheckedFile {
   if (controls > 0)
@@ -25,10 +27,6 @@ export function checkedExport(
       `the freezes, spending limits, locks and closings of ${controls} of these accounts are not set yet; import the transfers, and then this file again with --controls`,
     );
   const notes: string[] = [];
-  if (transactionIds > 0)
-    notes.push(
-      `warning: other rows separate ${transactionIds} transfers from their transactions, so they are copied on their own; refund them by their ids`,
-    );
   return {
     passes,
     skipped,
@@ -41,7 +39,10 @@ export function checkedExport(
       if (hasTransfers && !options.dryRun && !options.force && !options.controls)
         notes.push(...(await checkLimits(client, passes, session.terminal.signal)));
     },
-    wrapSink: (client, sink) => new CopiedRows(client, sink, options),
+    wrapSink: (client, sink) => {
+      const rows = new CopiedRows(client, sink, options);
+      return options.dryRun || deadlines.size === 0 ? rows : new CopiedHolds(client, rows, deadlines);
+    },
     report: () => Promise.resolve({ notes }),
   };
 }
@@ -49,13 +50,16 @@ export function checkedExport(
 /** Throws Refused if an account's present limits would refuse its history. Returns a note if that cannot be checked. */
 async function checkLimits(client: LedgerClient, passes: FilePasses, signal: AbortSignal): Promise<string[]> {
   const [dryRunner, refusals] = [new RowDryRunner(client), new ValidationErrors()];
-  refusals.hint = 'if the export is complete and a limit was tightened later, --force copies all rows';
+  refusals.hint =
+    'if the export is complete and a limit was tightened or a hold has expired since, --force copies all rows';
   const notes: string[] = [];
   try {
     for await (const { units, isWholeInput } of chunksOf(passes.file.open().stream, passes.reader)) {
       if (signal.aborted) throw interruptedError();
-      for (const { row, result, message, replayed } of await dryRunner.submit(units, isWholeInput))
-        if (!replayed && LIMIT_RESULT.test(result)) refusals.add(row.line, `${result}: ${message}`);
+      for (const { row, result, message, replayed } of await dryRunner.submit(units, isWholeInput)) {
+        const isLatePost = result === 'pending_transfer_expired' && row.transfer?.kind === 'post';
+        if (!replayed && (isLatePost || LIMIT_RESULT.test(result))) refusals.add(row.line, `${result}: ${message}`);
+      }
     }
   } catch (error) {
     if (!isDryRunUnavailable(error)) throw error;

@@ -148,12 +148,3 @@ function itemsOf({ units }: Part): DryRunInput {
     ),
   };
 }
-
-/**
- * Whether the error means that the dry run is not available. A dry run that spans several requests needs broad
- * permissions and a node that can copy its state.
- */
-export function isDryRunUnavailable(error: unknown): error is LedgerError {
-  if (!(error instanceof LedgerError)) return false;
-  return error.code === 'PERMISSION_DENIED' || /^(?:DRY_RUN_|LEDGER_PARTITIONED)/.test(error.reason);
-}

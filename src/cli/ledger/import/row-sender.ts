@@ -60,7 +60,10 @@ export class RowSender implements RowSink {
     let singleRows: ImportRow[] = [];
     const flush = async (): Promise<void> => {
       for (const part of partsOf(singleRows)) {
-        for await (const call of this.order.callsOf(part)) results.push(...(await this.sendStandaloneRows(call)));
+        const answered = new Map<ImportRow, RowResult>();
+        for await (const call of this.order.callsOf(part))
+          for (const result of await this.sendStandaloneRows(call)) answered.set(result.row, result);
+        results.push(...part.map((row) => answered.get(row)!));
       }
       singleRows = [];
     };
@@ -87,7 +90,7 @@ export class RowSender implements RowSink {
     const accounts = rows.flatMap(({ account }) => (account ? [account] : []));
     if (this.setsOnlyControls) return this.setControls(rows.map(okResult));
     if (accounts.length > 0) return this.setControls(await this.openAccounts(rows, accounts));
-    const transfers = rows.flatMap(({ transfer }) => (transfer ? [transfer] : []));
+    const transfers = rows.flatMap((row) => withTimeLeft(row).transfer ?? []);
     const packedTransfers = await this.rowPacker.pack(transfers);
     if (packedTransfers === undefined) return this.sendMessages(rows, transfers);
     return packedResults(rows, await this.client.submitRows(packTransfers(packedTransfers)));
@@ -148,7 +151,10 @@ export class RowSender implements RowSink {
       return rows.map((row) => (row.parseError === undefined ? linkedFailureResult(row) : malformedResult(row)));
     }
     try {
-      const outcome = await this.client.transaction({ id: transaction, transfers: rows.flatMap(transfersOf) });
+      const outcome = await this.client.transaction({
+        id: transaction,
+        transfers: rows.map(withTimeLeft).flatMap(transfersOf),
+      });
       return resultsByRow(rows, outcome.transfers);
     } catch (error) {
       if (!(error instanceof LedgerError) || error.code !== 'INVALID_ARGUMENT') throw error;
@@ -195,6 +201,16 @@ function partsOf(rows: readonly ImportRow[]): ImportRow[][] {
     parts[parts.length - 1]?.push(row);
   }
   return parts;
+}
+
+/** Returns the timeout that ends at a time, or at once if that has passed. */
+export function timeoutUntil(time: number): number {
+  return Math.max(1, Math.ceil(time / 1000) - Date.now());
+}
+
+function withTimeLeft(row: ImportRow): ImportRow {
+  const { transfer, expiresAt } = row;
+  return transfer && expiresAt ? { ...row, transfer: { ...transfer, timeoutMs: timeoutUntil(expiresAt) } } : row;
 }
 
 function okResult(row: ImportRow): RowResult {
