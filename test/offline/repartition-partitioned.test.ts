@@ -127,6 +127,10 @@ test('a ledger with three partitions, placement keys, holds and reversals become
     amount: '1',
   }));
   for (const hold of kept) await client.hold(hold);
+  // A new maximum has to be checked against the holds of other partitions.
+  for (const maxBalance of ['11', '10'])
+    for (const account of NAMES)
+      expect(await client.updateAccounts([{ account, maxBalance }])).toMatchObject([{ result: 'ok' }]);
   expect((await client.transaction(SALE)).result).toBe('ok');
   for (const send of SENDS) expect((await client.send(send)).result).toBe('ok');
   expect((await client.transaction(CAPTURE)).result).toBe('ok');

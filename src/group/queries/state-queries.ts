@@ -37,6 +37,7 @@ const QUERIES = {
   lastChanges: (reader, partition: number) => reader.rounds.lastChanges(partition),
   isLocked: (reader, name: string) => reader.rounds.isLocked(name),
   findChange: (reader, key: string) => reader.rounds.change(key),
+  hasIncomingHolds: (reader) => reader.rounds.hasIncomingHolds(),
   incomingHolds: (reader, handle: number) => reader.rounds.incomingHolds(handle),
   areHoldsOpen: (reader, starts: readonly number[]) => reader.rounds.areHoldsOpen(starts),
   copyAccount: (reader, account: AccountRef) => reader.rounds.account(account),

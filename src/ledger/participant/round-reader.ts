@@ -104,6 +104,10 @@ export class RoundReader {
     return findChange(this.tables, key);
   }
 
+  hasIncomingHolds(): boolean {
+    return this.tables.crossTransfers.hasIncomingHolds;
+  }
+
   incomingHolds(handle: number): ReadonlyMap<number, readonly number[]> {
     return incomingHoldsOf(this.tables, handle);
   }

@@ -234,7 +234,7 @@ export class LedgerReplay {
       case 'update_account': {
         const name =
           'name' in command.account ? command.account.name : this.nameOf(outcome.creditHandle || outcome.debitHandle);
-        add(ledger.partitionOf(name), { ...command, guard, account: { name } }, subject);
+        ledger.updateAccount(name, { ...command, guard }, subject);
         return true;
       }
       case 'label_transfer':

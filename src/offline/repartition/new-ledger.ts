@@ -1,5 +1,5 @@
 import { encodeCommand } from '../../ledger/commands/command-codec';
-import { type Command, type LabelTransferCommand } from '../../ledger/commands/commands';
+import { type Command, type LabelTransferCommand, type UpdateAccountCommand } from '../../ledger/commands/commands';
 import { formatId, normaliseId, type TransferId } from '../../ledger/commands/identifiers';
 import { decodeOutcomeRow } from '../../ledger/commands/outcome-row';
 import { ResultCode, resultName } from '../../ledger/commands/result-codes';
@@ -125,6 +125,14 @@ export class NewLedger {
     if (!home) return void this.queue.push(request);
     for (const [i, command] of commands.entries())
       home.add(RecordType.Ledger, encodeCommand(command), subject, (outcome) => check(outcome, i));
+  }
+
+  updateAccount(name: string, update: UpdateAccountCommand, subject: string): void {
+    const home = this.partitionOf(name);
+    this.submit(
+      { commands: [{ ...update, account: { name } }], subject, time: this.time, check: assertSucceeded },
+      update.max && home.mayAwaitExpiries ? undefined : home,
+    );
   }
 
   /** Writes a request although other partitions have used its ids. An id that its own partition has used stays taken. */

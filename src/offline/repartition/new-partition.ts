@@ -11,6 +11,7 @@ import type { BackupHeader, BackupSource } from '../../raft/backup';
 import { EMPTY_CONFIGURATION } from '../../raft/core';
 import { scratchMachine } from '../scratch-machine';
 import { SpooledLog } from './spooled-log';
+import { RULES_6 } from '../../ledger/commands/rules-6';
 import { COORDINATOR_VERSION } from '../../ledger/tables/tables';
 
 interface NewRecord {
@@ -52,6 +53,11 @@ export class NewPartition {
 
   get reader(): LedgerMachine['reader'] {
     return this.machine.reader;
+  }
+
+  /** Whether the partition may leave a check of a maximum balance to a round, as `held-credits.ts` explains. */
+  get mayAwaitExpiries(): boolean {
+    return this.reader.rulesVersion() >= RULES_6 && this.reader.rounds.hasIncomingHolds();
   }
 
   get nextOffset(): number {

@@ -125,6 +125,8 @@ export class TransferPlacer {
       ledger.submitWithReusedIds(request, reusedIds);
       return true;
     }
+    // A large transaction goes straight to its partition, which must know of the holds that are still queued.
+    if (isLarge) ledger.flushQueue();
     // A refusal may depend on a transfer in any partition.
     const home = succeeds ? this.homeOf(transfers.flatMap((transfer) => this.namesOf(transfer))) : undefined;
     if (home && (isLarge || ledger.canBuffer(home, time))) {
@@ -254,10 +256,16 @@ export class TransferPlacer {
     this.ledger.submit({ commands, subject, time: this.ledger.time, check: () => undefined });
   }
 
-  /** Returns the new partition of these accounts, if they are all known and in the same one. */
+  /** Returns the new partition of these accounts, if they are all in one that can decide a request on them alone. */
   private homeOf(names: readonly (string | undefined)[]): NewPartition | undefined {
     const [home, ...others] = names.map((name) => (name === undefined ? undefined : this.ledger.partitionOf(name)));
-    return others.every((other) => other === home) ? home : undefined;
+    if (!home || others.some((other) => other !== home)) return undefined;
+    const mayHaveMaximum = (name = ''): boolean => {
+      // A buffered record may be about to open the account.
+      const account = home.reader.rounds.account({ name });
+      return !account || account.maximum !== undefined;
+    };
+    return home.mayAwaitExpiries && names.some(mayHaveMaximum) ? undefined : home;
   }
 
   private namesOf({ command, outcome }: DecidedTransfer): (string | undefined)[] {
