@@ -26,9 +26,10 @@ const STATUS_NAME_PATTERN = /status|^(?:state|info|result|etat)$/;
 const FOREIGN_NAME_PATTERN = /orig|foreign|local|fremd|ursprung|exchange|source|target|merchant/;
 const DATE_NAME_PATTERN = /dat[aeu]|tag|fecha|time|valu|wert/;
 const VALUE_DATE_NAME_PATTERN = /valu|valeur|valor|wert/;
-/** Names of figures that cannot be a further payment. A tax can be one, because the amount may not include it. */
+/** Names of figures that only describe the payment. The amount on a statement includes its sales tax. */
 const INFORMATIVE_NAME_PATTERN = new RegExp(
   'balance|saldo|solde|kontostand|currency|wahrung|devise|kurs|%|\\b(?:bal|price|quantity|qty|shares|time|latitude|longitude)\\b|' +
+    '\\b(?:vat|gst|mwst|ust|tva|iva|btw|sales tax)\\b|^rate$|' +
     `(?:exchange|fx|conversion|interest|tax|vat) ?rate|(?:${FOREIGN_NAME_PATTERN.source})\\w* ?(?:amount|betrag)`,
 );
 /** Names of columns in which a whole number identifies or counts something. */

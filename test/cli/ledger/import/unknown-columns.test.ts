@@ -90,7 +90,7 @@ test.each([
     `Date,Amount,X|2025-05-02,-30.00,${fee}`,
     '--set fee=',
   ]),
-  ...['Tax', 'VAT', 'Rate', 'Foreign tax', 'Merchant discount', 'Card levy'].map((name) => [
+  ...['Tax', 'Foreign tax', 'Merchant discount', 'Card levy'].map((name) => [
     `Date,Amount,${name}|2025-05-02,-30.00,2`,
     '--set fee=',
   ]),
@@ -120,17 +120,23 @@ test('a column of numbers has neither dates nor amounts', async () => {
   });
 });
 
+test.each(['VAT', 'MwSt', 'Sales Tax', 'Rate'])('the column %s only describes the payment', async (name) => {
+  const own = node.newName();
+  expect(await node.bank(own, `Date,Amount,${name}\n2025-05-02,-30.00,2.10`)).toMatchObject({ exitCode: 0 });
+  expect(node.posted(own)).toBe('-30.00');
+});
+
 test('references, card numbers and a copy of the amounts are not fees', async () => {
   const file = 'Date,Amount,Card No.,CheckId,A,B,C,D,E\n2025-05-02,-30.00,4417,12,INV 17,0017,88123456,30.00,19%';
   expect(await node.bank(node.newName(), file)).toMatchObject({ exitCode: 0 });
 });
 
 test('a second column of amounts stops the import, and leaving it out keeps the fee', async () => {
-  const [own, file] = [node.newName(), 'Date,Amount,Fee,VAT\n2025-05-02,-30.00,1.19,0.19'];
+  const [own, file] = [node.newName(), 'Date,Amount,Fee,Levy\n2025-05-02,-30.00,1.19,0.19'];
   const options = ['--map', 'fee=Fee', '--set', 'fee_account=fees'];
   expect(await node.bank(own, file, ...options)).toMatchObject({
     exitCode: 2,
-    stderr: expect.stringMatching(/VAT.*--set fee=/),
+    stderr: expect.stringMatching(/Levy.*--set fee=/),
   });
   await node.bank(own, file, ...options, '--set', 'fee=');
   expect(node.posted(own)).toBe('-31.19');
