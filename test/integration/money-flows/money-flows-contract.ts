@@ -336,7 +336,7 @@ function concurrentParts(): void {
     ];
     expect((await client.transaction({ id, transfers })).result).toBe('ok');
     await eachThreeTimes(['2', '4'], (amount) => client.reverseTransaction(id, { id: id + amount, amount }));
-    expect(moved(await client.reverseTransaction(id))).toEqual(['7.00', '7.00']);
+    expect(moved(await client.reverseTransaction(id))).toEqual(['4.00', '4.00']);
     expect(await balances()).toEqual(BEFORE);
   });
 }
