@@ -79,7 +79,7 @@ const SHARED_WITH_CLIENT = [
   '^src/ledger/commands/',
   '^src/ledger/spending/(calendar|spending-limits)[.]ts$',
   '^src/ledger/.*-(codecs?|commands)[.]ts$',
-  '^src/ledger/(invariant|accounting/(chart|name-pattern)|labels/labels|splits/(split|leg-records))[.]ts$',
+  '^src/ledger/(invariant|accounting/(chart|name-pattern)|labels/labels|splits/(split|shares|leg-records))[.]ts$',
 ];
 
 const layerRules = MODULES.map((name, at) => {

@@ -9,7 +9,7 @@ import { ClientCredentials } from '../client/credentials';
 import { type MembersResponse } from '../proto/cluster-v1';
 import { clientDefinition } from '../proto/load';
 import { CertificateFolder } from '../security/certificate-folder';
-import { wantedVoterCount } from '../node/membership/membership-policy';
+import { wantedVoterCount } from '../group/topology';
 import { freePorts } from './free-ports';
 import { NodeProcess, type ExitStatus } from './node-process';
 

@@ -27,7 +27,7 @@ import { GroupRuntime, type GroupOptions } from '../group/group-runtime';
 import { type ReachedLimit, reachedLimit } from '../group/partition-limits';
 import { ClusterEntry } from './membership/cluster-entry';
 import { DuplicateGuard } from './membership/duplicate-guard';
-import { TopologyWatch } from './membership/topology';
+import { TopologyWatch } from '../group/topology';
 import { memberDetails } from './membership/introduction';
 import { JoinService } from './membership/join-service';
 import { LedgerGroups } from './groups/ledger-groups';

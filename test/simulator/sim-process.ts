@@ -10,7 +10,7 @@ import { NodeGroups } from '../../src/node/groups/node-groups';
 import { ClusterView } from '../../src/node/membership/cluster-view';
 import { JoinService } from '../../src/node/membership/join-service';
 import { MembershipLoop } from '../../src/node/membership/membership-loop';
-import { TopologyWatch } from '../../src/node/membership/topology';
+import { TopologyWatch } from '../../src/group/topology';
 import { NodeBackend } from '../../src/node/backend/node-backend';
 import { PeerAddresses } from '../../src/node/peers/peer-addresses';
 import { repairPeers } from '../../src/node/peers/repair-peers';

@@ -1,6 +1,6 @@
 import { REPLICAS } from '../../ledger/metadata/replication';
 import type { NodeId } from '../../raft/core';
-import { othersInZone, PLAIN_TOPOLOGY, type Topology, zoneGain } from '../membership/topology';
+import { othersInZone, PLAIN_TOPOLOGY, type Topology, zoneGain } from '../../group/topology';
 
 /** A group and the nodes that it is placed on. */
 export interface PlacedGroup {

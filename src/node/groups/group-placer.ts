@@ -14,7 +14,7 @@ import type { EventLog } from '../../platform/environment';
 import { EntryKind, type NodeId } from '../../raft/core';
 import { ReplicaError } from '../../raft/replica/errors';
 import type { Replica } from '../../raft/replica/replica';
-import { PLAIN_TOPOLOGY, type Topology } from '../membership/topology';
+import { PLAIN_TOPOLOGY, type Topology } from '../../group/topology';
 
 interface GroupPlacerOptions {
   /** The replica of group 0. */

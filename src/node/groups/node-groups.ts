@@ -14,7 +14,7 @@ import type { EventLog } from '../../platform/environment';
 import { IntervalTimers } from '../../platform/interval-timers';
 import type { Message, NodeId, Server } from '../../raft/core';
 import { CallError } from '../../raft/transport';
-import type { Topology } from '../membership/topology';
+import type { Topology } from '../../group/topology';
 import type { DataDirectory } from '../data/data-directory';
 import { CatalogWatch } from './catalog-watch';
 import { GroupBudgets, IDLE_CACHE_BYTES } from './group-budgets';

@@ -5,7 +5,7 @@ import type { Replica } from '../../raft/replica/replica';
 import { type Introduction, INTRODUCTION_SCHEMA } from './introduction';
 import { nextMembershipAction, type Candidate, type MembershipAction } from './membership-policy';
 import { currentMembers } from './current-members';
-import type { Topology } from './topology';
+import type { Topology } from '../../group/topology';
 import { decodeBody, encodeJson, PEER_CALLS } from '../../group/peers/peer-calls';
 import { messageOf } from '../../platform/error-text';
 

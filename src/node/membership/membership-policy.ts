@@ -1,6 +1,6 @@
 import { MAX_VOTERS } from '../../group/limits';
 import type { Configuration, NodeId, Server } from '../../raft/core/types';
-import { othersInZone, PLAIN_TOPOLOGY, type Topology, zoneGain } from './topology';
+import { othersInZone, PLAIN_TOPOLOGY, type Topology, wantedVoterCount, zoneGain } from '../../group/topology';
 
 /** A node as reported by gossip. */
 export interface Candidate {
@@ -110,17 +110,6 @@ function nextVoterChange(view: MembershipView): MembershipAction | undefined {
   if (best !== undefined && zoneGain(topology, voters, crowded, best) > 0)
     return { kind: 'promote', id: best, replaces: crowded };
   return wanted < Math.min(voters.length, MAX_VOTERS) ? { kind: 'demote', id: crowded } : undefined;
-}
-
-/**
- * Returns the largest number of these nodes that can vote while every zone has less than half of the votes. If there is no
- * such number, as many nodes as possible should vote.
- */
-export function wantedVoterCount(topology: Topology, nodes: readonly NodeId[]): number {
-  const placesInZone = nodes.map((id, i) => 1 + othersInZone(topology, id, nodes.slice(0, i)));
-  for (let count = MAX_VOTERS; count > 0; count--)
-    if (placesInZone.filter((place) => 2 * place < count).length >= count) return count;
-  return MAX_VOTERS;
 }
 
 function mayVote(view: MembershipView, learner: NodeId): boolean {

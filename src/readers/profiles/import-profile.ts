@@ -5,8 +5,9 @@ import { type DecimalMark } from '../formats/amount-format';
 import { columnName, type MappingRules } from './column-mapping';
 import { DATE_ORDERS } from '../formats/date-format';
 import { SIGNS } from '../statement/column-sign';
-import { ROW_ORDERS } from '../statement/row-order';
 import { DIRECTIONS, STATUS_CHOICES } from '../statement/words';
+
+export const ROW_ORDERS = ['oldest-first', 'newest-first'] as const;
 
 const texts = z.record(z.string(), z.union([z.string(), z.array(z.string()).min(1)]));
 const booleanSchema = z.stringbool({ truthy: ['true'], falsy: ['false'] });

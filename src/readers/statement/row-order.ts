@@ -7,8 +7,6 @@ import { type StatementEntry, type StatementObserver } from './statement-reader'
 import { type SummaryRow } from './summary-rows';
 import { type Status, type Vocabulary } from './words';
 
-export const ROW_ORDERS = ['oldest-first', 'newest-first'] as const;
-
 /** An account's last row that had a running balance, and the sum of the account's later rows. */
 interface BalanceAnchor {
   readonly balance: Decimal;

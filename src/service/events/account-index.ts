@@ -8,8 +8,7 @@ import { type Ledger } from '../../partitions/ledger';
 import { waitAtMost } from '../../platform/waiting';
 import { type AccountSelection } from '../follow/account-selection';
 import { awaitCommittedRounds } from './committed-rounds';
-import { offsetOf } from './event-cursor';
-import type { PositionRange } from './merged-logs';
+import { type PositionRange, offsetOf } from './event-cursor';
 
 export type IndexedRange = Pick<EventRecordsResult, 'from' | 'to' | 'offsets'>;
 

@@ -14,8 +14,23 @@ import { type EventType, type MoneyAction } from '../../proto/event-types';
 import { type Event, type Int64, type EventLabelChange, type EventTransfer, type Label } from '../../proto/ledger-v1';
 import { labelList } from '../ledger/label-items';
 import { type DecodedRecord } from './nearby-records';
-import type { Refusal } from './refused-request';
 import { type StoredTransfer } from './stored-rows';
+
+/** One transfer of a refused transaction, or a whole request that was refused before it had transfers. */
+export interface Attempt {
+  readonly from: readonly string[];
+  readonly to: readonly string[];
+  /** Each of these two is empty if it is not known. */
+  readonly ledger: string;
+  readonly amount: string;
+}
+
+/** The details behind `requested`, which decide who gets the event. They never leave the node. */
+export interface Refusal {
+  readonly attempts: readonly Attempt[];
+  /** The labels that all transfers of the request have. */
+  readonly labels: Labels;
+}
 
 export type Leg = EventTransfer<Int64>;
 export type EventMessage = Event<Int64> & { readonly refusal?: Refusal | undefined };

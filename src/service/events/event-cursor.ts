@@ -77,3 +77,9 @@ export class EventCursors {
     return `${form}_${numbers.map((number) => number.toString(RADIX)).join('-')}_${this.tag}`;
   }
 }
+
+/** For each partition, the first position to read and the position after the last. */
+export interface PositionRange {
+  readonly starts: readonly number[];
+  readonly ends: readonly number[];
+}

@@ -3,7 +3,7 @@ import { type Ledger } from '../../partitions/ledger';
 import { type Budget } from '../deadline';
 import { type IndexedRange } from './account-index';
 import { type EventMessage } from './event-content';
-import { offsetOf, positionOf } from './event-cursor';
+import { type PositionRange, offsetOf, positionOf } from './event-cursor';
 import { eventsNotRetained } from './event-start';
 import { type PlacedEvent } from './page-events';
 import { PartitionScan, type ScanOptions } from './partition-scan';
@@ -19,12 +19,6 @@ export interface MergedEvent extends Pick<PlacedEvent, 'event' | 'bytes'> {
   readonly partition: number;
   /** For each partition, the position at which the later events begin. */
   readonly positions: readonly number[];
-}
-
-/** For each partition, the first position to read and the position after the last. */
-export interface PositionRange {
-  readonly starts: readonly number[];
-  readonly ends: readonly number[];
 }
 
 interface MergeOptions extends Pick<ScanOptions, 'accounts' | 'newestFirst' | 'workMs' | 'buffer'> {

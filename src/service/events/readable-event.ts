@@ -3,8 +3,8 @@ import { type EventBalance } from '../../proto/ledger-v1';
 import { accountObject } from '../../security/permissions/objects';
 import { type Grants } from '../../security/permissions/permissions';
 import { labelList } from '../ledger/label-items';
-import { type EventMessage, type Leg } from './event-content';
-import { type Attempt, requestOf } from './refused-request';
+import { type Attempt, type EventMessage, type Leg } from './event-content';
+import { requestOf } from './refused-request';
 
 type MayRead = (ledger: string, name: string) => boolean;
 

@@ -1,27 +1,10 @@
 /** What a refused transaction asked for. The state stores only the transfer that failed, so this comes from the log. */
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type AccountRef, type ReferringCommand, type TransferCommand } from '../../ledger/commands/commands';
-import { type Labels } from '../../ledger/labels/labels';
 import { type SplitRequest, payeesOf, payersOf } from '../../ledger/splits/split';
 import { type EventRequest } from '../../proto/ledger-v1';
-import { type EventContent, atScale } from './event-content';
+import { type Attempt, type Refusal, type EventContent, atScale } from './event-content';
 import { type StoredRows } from './stored-rows';
-
-/** One transfer of a refused transaction, or a whole request that was refused before it had transfers. */
-export interface Attempt {
-  readonly from: readonly string[];
-  readonly to: readonly string[];
-  /** Each of these two is empty if it is not known. */
-  readonly ledger: string;
-  readonly amount: string;
-}
-
-/** The details behind `requested`, which decide who gets the event. They never leave the node. */
-export interface Refusal {
-  readonly attempts: readonly Attempt[];
-  /** The labels that all transfers of the request have. */
-  readonly labels: Labels;
-}
 
 /** No longer amount is valid, and a caller must not be able to make the node calculate with it. */
 const MAX_AMOUNT_LENGTH = 128;

@@ -1,4 +1,4 @@
-import { TopologyWatch } from '../../../src/node/membership/topology';
+import { TopologyWatch } from '../../../src/group/topology';
 import { configurationOf, idOf, leaderStatus } from './members';
 
 function watcher(zones = new Map<string, string>()) {

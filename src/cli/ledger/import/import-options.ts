@@ -5,10 +5,10 @@ import { BUILT_IN_PROFILES } from '../../../readers/profiles/built-in-profiles';
 import { DATE_ORDERS } from '../../../readers/formats/date-format';
 import { collectLastPairs, collectWordMeanings, collectPairs } from './repeated-pairs';
 import { SIGNS } from '../../../readers/statement/column-sign';
-import { ROW_ORDERS } from '../../../readers/statement/row-order';
 import { DIRECTIONS, STATUS_CHOICES } from '../../../readers/statement/words';
 import { type Side, SIDES } from '../../../readers/statement/money-in';
 import { OVERLAP_CHOICES, type OverlapChoice } from './statement/overlap';
+import { ROW_ORDERS } from '../../../readers/profiles/import-profile';
 
 export interface ImportOptions {
   readonly format?: string;

@@ -1,5 +1,6 @@
-import type { NodeId } from '../../raft/core';
-import type { Replica } from '../../raft/replica/replica';
+import type { NodeId } from '../raft/core';
+import type { Replica } from '../raft/replica/replica';
+import { MAX_VOTERS } from './limits';
 
 /** What decides where replicas and votes belong, apart from the load of the nodes. */
 export interface Topology {
@@ -65,4 +66,15 @@ export class TopologyWatch {
     }
     return awaitsZone && topology.zones.size > 0 ? undefined : topology;
   }
+}
+
+/**
+ * Returns the largest number of these nodes that can vote while every zone has less than half of the votes. If there is no
+ * such number, as many nodes as possible should vote.
+ */
+export function wantedVoterCount(topology: Topology, nodes: readonly NodeId[]): number {
+  const placesInZone = nodes.map((id, i) => 1 + othersInZone(topology, id, nodes.slice(0, i)));
+  for (let count = MAX_VOTERS; count > 0; count--)
+    if (placesInZone.filter((place) => 2 * place < count).length >= count) return count;
+  return MAX_VOTERS;
 }
