@@ -277,7 +277,7 @@ describe.each([...nightlyCases({ partitions: 1, nodes: 1 }), { partitions: 4, no
       expect((await client.balance(`${code}:income:1`)).posted).toBe('9.00');
       await client.openAccounts([{ name: 'till', ledger: code, metadata: Buffer.from('Front desk') }]);
       expect(await print('account list --prefix=till --output=csv --details')).toMatch(
-        /,description\n.*,Front desk\n$/,
+        /,description,locked\n.*,Front desk,\n$/,
       );
     });
 

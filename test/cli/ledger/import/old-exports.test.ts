@@ -66,8 +66,14 @@ test('a transaction that version 0.3 copied in pieces is not paid again', async 
 
 test('holds keep their deadlines, and an overdue one still gets its partial posts', async () => {
   const rows = [
-    ...[hold('open', 12), hold('leg', 12, { transaction: 'order' }), hold('used', 12), part('used')],
-    ...[hold('overdue', 9), hold('late', 9), part('late'), { ...part('late'), id: 'second-part' }],
+    hold('open', 12),
+    hold('leg', 12, { transaction: 'order' }),
+    hold('used', 12),
+    part('used'),
+    hold('overdue', 9),
+    hold('late', 9),
+    part('late'),
+    { ...part('late'), id: 'second-part' },
   ].map((row) => ({ ...row, to: 'hotel' }));
   for (let round = 0; round < 2; round++) expect(await load(rows)).toMatchObject({ exitCode: 0 });
   for (const id of ['open', 'leg', 'used'])
