@@ -65,7 +65,9 @@ async function consumeOne(
   if (page.records.length === 0 && offset >= page.nextOffset) {
     memory?.releaseLogRead();
     // The record may already be committed even though this node does not know it yet, so ask the leader.
-    if ((await log.leaderOffset(remainingMs())) > offset) page = await readPage();
+    const nextOffset = Math.max(await log.leaderOffset(remainingMs()), page.nextOffset);
+    // Clients take the end of the log from the error, so it must not be that of a node that is behind.
+    page = nextOffset > offset ? await readPage() : { ...page, nextOffset };
   }
   const record = page.records[0];
   if (record === undefined) throw offsetOutOfRange(offset, page);

@@ -151,6 +151,14 @@ describe('Consume refuses', () => {
     expect(largest).toMatchObject({ code: status.OUT_OF_RANGE, reason: 'OFFSET_BEYOND_END' });
   });
 
+  test("an offset beyond the end on a node that is behind, naming the leader's end", async () => {
+    await produce('known');
+    await produce('not applied yet');
+    const oldEnd = { records: [], firstOffset: 0, nextOffset: 1 };
+    jest.spyOn(port, 'readRecords').mockResolvedValueOnce(oldEnd);
+    expect(await failureOf(call(log, Consume, { offset: 100 }))).toMatchObject({ details: { next_offset: '2' } });
+  });
+
   test('an offset below what is retained, naming the first', async () => {
     await produce('a');
     await produce('b');
