@@ -1,6 +1,7 @@
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { blockPosition } from '../../src/ids/run-format';
+import { SLOT_BYTES } from '../../src/raft/stable/vote-slot';
 import { FAULTS } from './file-faults';
 import { ALL, payment, RepairFixture } from './repair-table';
 
@@ -140,10 +141,18 @@ describe.each(FAULTS)('%s', (fault) => {
     await fixture.expectCleanDirectories([1]);
   });
 
-  test('in the votes of a stopped node makes it a new member with its old log', async () => {
-    fixture.faults.inject(fault, join(fixture.cluster.dataDir(1), 'groups', '0', 'vote'), 35);
+  test.each(['older', 'newer'])('in the %s vote of a stopped node keeps its log', async (which) => {
+    const path = join(fixture.cluster.dataDir(1), 'groups', '0', 'vote');
+    // The slots alternate, so their order depends on the elections that have taken place.
+    const sequenceAt = (start: number) => Number(readFileSync(path).readBigUInt64LE(start + 16));
+    const [older, newer] = [0, SLOT_BYTES].sort((a, b) => sequenceAt(a) - sequenceAt(b));
+    const start = which === 'older' ? older! : newer!;
+    fixture.faults.inject(fault, path, start + 35);
     await fixture.expectWholeLedger(await fixture.start());
-    expect(fixture.cluster.members[1]!.events.all.some(({ message }) => message.includes('as a new'))).toBe(true);
+    // The loss of only the newer vote looks like a torn write, which the database completes.
+    const losesOlder = which === 'older' || fault === 'deletion' || (fault === 'truncation' && start === 0);
+    const isNewMember = fixture.cluster.members[1]!.events.all.some(({ message }) => message.includes('as a new'));
+    expect(isNewMember).toBe(losesOlder);
   });
 
   test('in the database of a running node is reported, and repaired by a restart', async () => {
