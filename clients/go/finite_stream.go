@@ -12,6 +12,9 @@ import (
 func receiveAll[T any](ctx context.Context, c *Client, kind callKind, open func(context.Context, *link) (grpc.ServerStreamingClient[T], error), handle func(*T) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	if kind == idempotent {
+		ctx = withIdempotencyKey(ctx)
+	}
 	var state attempts
 	for deadline := c.deadline(ctx); ; {
 		l, failure := c.nodes.pick(ctx, deadline, kind != read, state.avoid)

@@ -40,8 +40,8 @@ function csv(rows: string, header = 'Date,Description,Amount'): string {
   return path;
 }
 
-async function http(who: string, path: string, body?: string, node = follower) {
-  const headers = { authorization: `Bearer ${cluster.keys[who]}` };
+async function http(who: string, path: string, body?: string, node = follower, key?: string) {
+  const headers = { authorization: `Bearer ${cluster.keys[who]}`, ...(key && { 'idempotency-key': key }) };
   const response = await fetch(`http://${node.addresses.http}/api/v1/${path}`, {
     method: body ? 'POST' : 'GET',
     headers,
@@ -82,7 +82,7 @@ beforeAll(async () => {
   await root.accounting.setChart('USD', { accounts: [{ pattern: '*:bank:*', type: 'asset', minBalance: null }] });
   const names = [
     'a:other',
-    ...['shop', 'old', 'hand', 'club', 'long', 'closed', 'race'].map((name) => `a:bank:${name}`),
+    ...['shop', 'old', 'hand', 'club', 'long', 'closed', 'race', 'late'].map((name) => `a:bank:${name}`),
   ];
   await root.openAccounts(names.map((name) => ({ name, ledger: 'USD', minBalance: null })));
 });
@@ -163,6 +163,17 @@ test('a person matches instalments across statements, confirms a match and undoe
   });
   expect(await reconcile(bank, may)).toMatchObject(untouched);
   expect(await posted(bank)).toBe('-70.00');
+});
+
+test('a late retry of an unmatch does not undo a newer match', async () => {
+  const file = 'Date,Description,Amount\n2025-04-10,First,70';
+  const decide = (query: string, key?: string) =>
+    http('a', `accounts/a:bank:late/reconcile?${query}`, file, follower, key);
+  await book('a:bank:late', { id: 'bill-3', cents: 7000, day: 35 });
+  for (const [i, query] of ['match=2%3Dbill-3', 'unmatch=2', 'match=2%3Dbill-3'].entries())
+    expect(await decide(query, `key-${i}`)).toMatchObject({ applied: { labelled: 1 } });
+  expect(await decide('unmatch=2', 'key-1')).toMatchObject({ status: 200 });
+  expect(await decide('')).toMatchObject({ matched: [{ by: 'earlier' }] });
 });
 
 test('runs and decisions that arrive together at different nodes take turns', async () => {

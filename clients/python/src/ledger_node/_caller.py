@@ -162,11 +162,12 @@ class Caller:
         encoded, decode, state = request.SerializeToString(), response_type.FromString, Attempts()
         deadline = monotonic() + (self.timeout if timeout is None else seconds(timeout))
         is_write, directory = kind != "read", self.session.directory()
+        key = new_id() if kind == "idempotent" else None
         try:
             while True:
                 link, stream = await directory.pick(deadline, is_write, state.avoid), None
                 try:
-                    stream = await link.stream(method, encoded, timeout and deadline - monotonic())
+                    stream = await link.stream(method, encoded, timeout and deadline - monotonic(), key)
                     while (answer := await stream.read_or_end()) is not None:
                         state.was_accepted, state.may_have_been_applied = True, is_write
                         yield self._observed(decode(answer))

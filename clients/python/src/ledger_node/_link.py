@@ -97,15 +97,19 @@ class Link:
         return not self._is_lost
 
     async def unary(self, method: str, request: bytes, timeout: float, idempotency_key: str | None = None) -> bytes:
-        metadata = await self._prepare(timeout)
-        if idempotency_key:
-            metadata += (("idempotency-key", idempotency_key),)
+        metadata = await self._prepare(timeout, idempotency_key)
         call = self._channel.unary_unary(method, _raw, _raw)(request, timeout=timeout, metadata=metadata)
         grpc_objects.add(call)
         return await _translated(call)
 
-    async def stream(self, method: str, requests: bytes | AsyncIterator[bytes], timeout: float | None = None) -> Stream:
-        metadata = await self._prepare(PROBE_TIMEOUT)
+    async def stream(
+        self,
+        method: str,
+        requests: bytes | AsyncIterator[bytes],
+        timeout: float | None = None,
+        idempotency_key: str | None = None,
+    ) -> Stream:
+        metadata = await self._prepare(PROBE_TIMEOUT, idempotency_key)
         if isinstance(requests, bytes):
             return Stream(self._channel.unary_stream(method, _raw, _raw)(requests, timeout=timeout, metadata=metadata))
         return Stream(self._channel.stream_stream(method, _raw, _raw)(requests, metadata=metadata))
@@ -114,8 +118,8 @@ class Link:
         self._is_lost = True
         await self._channel.close(None)
 
-    async def _prepare(self, timeout: float) -> tuple[tuple[str, str], ...]:
+    async def _prepare(self, timeout: float, idempotency_key: str | None) -> tuple[tuple[str, str], ...]:
         metadata = await self._tokens.metadata(timeout)
         if self.cluster_id and not self.is_connected():
             raise unavailable("NOT_CONNECTED", f"The connection to {self.name} was lost.")
-        return metadata
+        return (*metadata, ("idempotency-key", idempotency_key)) if idempotency_key else metadata

@@ -109,6 +109,7 @@ export const RECONCILIATION_ROUTES = [
     id: 'reconcile',
     summary: 'Match a bank statement to the transfers of an account, and explain the difference',
     permission: RECONCILE,
+    isChange: true,
     query: {
       days: Integer.min(0)
         .max(MAX_DAYS)
