@@ -4,6 +4,7 @@ import { type Usage, keyOfPeriod, usageIn } from '../tables/spending-table';
 import type { Tables } from '../tables/tables';
 import { MICROS_PER_MINUTE, endOfPeriod, periodAt } from './calendar';
 import { type SpendingLimit } from './spending-limits';
+import { totalUsage } from './total-usage';
 
 export interface SpendingView {
   readonly isFromChart: boolean;
@@ -29,7 +30,7 @@ export function spendingViewOf({ spending, spendingPolicies }: Tables, handle: n
   if (isFromChart && limits.length === 0) return undefined;
   const states = limits.map(({ amount, meter }) => ({
     amount,
-    usages: meter ? [0, 1].map((period) => spending.get(handle, 0, keyOfPeriod(meter.key, period))) : [],
+    usages: meter ? [0, 1].map((period) => totalUsage(spending, handle, meter, period)) : [],
   }));
   return { isFromChart, limits: limits.map(({ limit }) => limit), states };
 }

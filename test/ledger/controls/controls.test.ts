@@ -150,10 +150,32 @@ describe('a spending limit', () => {
     expect(ledger.results(spend('b', '1'))).toEqual([EXCEEDED]);
   });
 
-  test('keeps its usage under another name of its time zone', () => {
-    const inZone = (name: string) => limit('card', { amount: '10', zone: timeZoneOf(name, ledger.time / 1000)! });
-    ledger.do(inZone('Europe/Berlin'), spend('a', '10'), inZone('Europe/Oslo'));
-    expect(ledger.results(spend('b', '1'))).toEqual([EXCEEDED]);
+  const inZones = (...names: string[]) =>
+    changed(update('card', {}), {
+      spendingLimits: names.map((name) => ({ per: 'day', amount: '10', zone: timeZoneOf(name, Date.UTC(2026, 0)) })),
+    });
+  const left = () => allowancesOf(ledger.state.reader.account('card')!, ledger.time).map((one) => one.amountLeft);
+
+  test.each([5, 6])('counts each payment once through any changes of its zones, from rules version %i on', (rules) => {
+    const [india, alias, other] = ['Asia/Kolkata', 'Asia/Colombo', 'Asia/Dubai'];
+    const lists = [[india], [alias], ['UTC', india], [alias, 'UTC'], [other, alias, 'UTC']];
+    for (const [first, ...later] of lists.flatMap((a) => lists.flatMap((b) => lists.map((c) => [a, b, c])))) {
+      ledger = LedgerUnderTest.underRules(rules, 'card', 'shop');
+      ledger.time = Date.parse('2026-05-01T10:00Z') * 1000;
+      ledger.do(pay('fund', 'bank', 'card', '100'), inZones(...first!), hold('h', '4'));
+      ledger.state.switchRules(6);
+      later.forEach((zones, i) => ledger.do(inZones(...zones), spend(`p${i}`, '3')));
+      expect(ledger.results(spend('more', '0.01'), voids({ id: 'v', to: 'h' }))).toEqual([EXCEEDED, 'ok']);
+      expect(left()).toEqual(later[1]!.map(() => 400n));
+    }
+  });
+
+  test('keeps the usage of each of two zones when they are renamed and reordered', () => {
+    ledger.time = Date.parse('2026-05-01T20:00Z') * 1000;
+    ledger.do(inZones('Asia/Kolkata', 'UTC'), spend('a', '4'));
+    ledger.time = Date.parse('2026-05-02T01:00Z') * 1000;
+    ledger.do(spend('b', '1'), inZones('Africa/Abidjan', 'Asia/Colombo'));
+    expect(left()).toEqual([900n, 500n]);
   });
 
   test('of a chart applies to packed rows, and to the transfer that opens an account', () => {

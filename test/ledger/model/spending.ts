@@ -19,12 +19,10 @@ export function periodName({ per, zone: { name } }: SpendingLimit, time: number)
 
 const meterOf = (period: string): string => period.slice(0, period.lastIndexOf(' '));
 
-/** A limit in a new zone goes on with the usage of the one that it has replaced. An account has one zone per period here. */
-function periodOf({ ledger, spent = [] }: Payer, limit: SpendingLimit, time: number): string {
+/** From rules version 6 on, usage belongs to the local date, whatever the zone. An account has one zone per period here. */
+function periodOf({ ledger }: Payer, limit: SpendingLimit, time: number): string {
   const own = periodName(limit, time);
-  const used = spent.flatMap(({ periods }) => periods.filter((one) => one.startsWith(limit.per)).map(meterOf));
-  const replaced = ledger.hasRules6 && !used.includes(meterOf(own)) ? used.at(-1) : undefined;
-  return replaced === undefined ? own : own.replace(meterOf(own), replaced);
+  return ledger.hasRules6 ? own.replace(limit.zone.name, 'local') : own;
 }
 
 /** A payment gives back only to the latest period in which it grew. */
