@@ -2,7 +2,11 @@ import { Use } from '../commands/access-set';
 import { type Delivery, type LockRowsCommand } from '../commands/round-commands';
 import { EVERYTHING_KEY, holdLockKey } from '../locks/lock-keys';
 
-/** What a partition remembers of the coordinator's rounds (docs/internals/cross-partition.md). */
+/**
+ * What a partition remembers of the coordinator's rounds (docs/internals/cross-partition.md). A participant is either
+ * unlocked or locked (`hasLocks`). While it is locked, the gate postpones each request that conflicts with a lock, and
+ * locked holds do not expire. Only a lock record with a higher epoch or sequence number changes the state; no timeout does.
+ */
 export class RoundTable {
   /** The offset at which rules version 5 took effect. Transfers that started earlier follow the older protocols. */
   firstOffset = 0;

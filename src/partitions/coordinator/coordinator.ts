@@ -2,6 +2,7 @@ import { NodeError } from '../../errors/node-error';
 import { type LeaderWrite } from '../../group/leader-write';
 import { accessOf } from '../../ledger/commands/definitions';
 import { type TransferId, formatId } from '../../ledger/commands/identifiers';
+import { invariant } from '../../ledger/invariant';
 import { COORDINATOR_VERSION } from '../../ledger/tables/tables';
 import { ReplicaError } from '../../raft/replica/errors';
 import { withTimeout } from '../cross/cross-transfer-clock';
@@ -18,6 +19,14 @@ const CLEAN_POLLS = 120;
 /** A call is answered this long before its deadline, so that the answer still reaches the caller. */
 const ANSWER_MARGIN_MS = 50;
 
+type CoordinatorState =
+  /** No call is open, and this node writes nothing. A call or an earlier epoch's leftovers begin an epoch on the leader. */
+  | { readonly name: 'standby' }
+  /** The epoch owns the queue and the scratch ledger. No other epoch begins here until its last step has returned. */
+  | { readonly name: 'coordinating'; readonly epoch: Epoch }
+  /** The node is shutting down, and no epoch begins again. */
+  | { readonly name: 'stopped' };
+
 /**
  * Runs on the leader of partition 0, and decides every request that no partition can decide alone. See
  * docs/internals/cross-partition.md.
@@ -26,10 +35,10 @@ export class Coordinator {
   private readonly queue = new RequestQueue();
   private readonly claims: IdClaims;
   private scratch: ScratchLedger | undefined;
-  private epoch: Epoch | undefined;
+  private state: CoordinatorState = { name: 'standby' };
+  /** The next epoch has a higher number than this, and than any in the log of partition 0. */
   private highestEpoch = 0;
   private cleanPolls = 0;
-  private isStopped = false;
   private cancelPoll = (): void => undefined;
 
   constructor(private readonly options: CoordinatorOptions) {
@@ -37,7 +46,7 @@ export class Coordinator {
   }
 
   start(): void {
-    if (this.isStopped) return;
+    if (this.state.name === 'stopped') return;
     void this.prepareClaims();
     this.cancelPoll = this.options.partitions.time.after(
       POLL_INTERVAL_MS,
@@ -46,9 +55,9 @@ export class Coordinator {
   }
 
   stop(): void {
-    this.isStopped = true;
     this.cancelPoll();
-    this.epoch?.end();
+    if (this.state.name === 'coordinating') this.state.epoch.end();
+    this.state = { name: 'stopped' };
   }
 
   /** Decides the commands of a write of the kind `request`. The outcomes are answers; see answers.ts. */
@@ -68,7 +77,7 @@ export class Coordinator {
 
   private get isActive(): boolean {
     const { isLeader, partitions } = this.options;
-    return !this.isStopped && isLeader() && partitions.reader(0).rulesVersion() >= COORDINATOR_VERSION;
+    return this.state.name !== 'stopped' && isLeader() && partitions.reader(0).rulesVersion() >= COORDINATOR_VERSION;
   }
 
   /** A caller must not be told that nothing was done if an earlier attempt is committed and has only not arrived. */
@@ -82,8 +91,10 @@ export class Coordinator {
 
   /** An epoch begins only when it is needed, so a ledger without such requests has no records of the coordinator. */
   private currentEpoch(): Epoch {
-    if (this.epoch) return this.epoch;
-    const epoch = (this.epoch = new Epoch(this.options, this.queue, (this.scratch ??= new ScratchLedger())));
+    if (this.state.name === 'coordinating') return this.state.epoch;
+    invariant(this.state.name === 'standby', 'A stopped coordinator must not begin an epoch.');
+    const epoch = new Epoch(this.options, this.queue, (this.scratch ??= new ScratchLedger()));
+    this.state = { name: 'coordinating', epoch };
     void this.run(epoch);
     return epoch;
   }
@@ -98,7 +109,7 @@ export class Coordinator {
     }
     epoch.end();
     this.highestEpoch = epoch.highestSeen;
-    this.epoch = undefined;
+    if (this.state.name === 'coordinating') this.state = { name: 'standby' };
     this.cleanPolls = 0;
     for (const call of this.queue.calls) this.close(call);
   }
@@ -128,13 +139,14 @@ export class Coordinator {
     const needsCleanUp = async (partition: number): Promise<boolean> => {
       const status = await partitions.lookUp(CHECK_TIMEOUT_MS, () => partitions.reader(partition).rounds.status());
       const isBehind = deliveries.some((one) => one.partition === partition && one.number > status.applied);
-      return this.isActive && !(this.epoch && status.epoch === epoch) && (status.hasLocks || isBehind);
+      const isInUse = this.state.name === 'coordinating' && status.epoch === epoch;
+      return this.isActive && !isInUse && (status.hasLocks || isBehind);
     };
     const check = async (partition: number): Promise<void> => {
       if (!(await needsCleanUp(partition))) return;
       // After a restart, this node may only be replaying a round that has ended long ago.
       await partitions.barrier([partition], { level: 'LINEARIZABLE' }, CHECK_TIMEOUT_MS);
-      if (!(await needsCleanUp(partition))) return;
+      if (!(await needsCleanUp(partition)) || !this.isActive) return;
       this.cleanPolls = 0;
       this.currentEpoch().cleanUp(partition);
     };

@@ -4,6 +4,7 @@ import { encodeCommand } from '../../ledger/commands/command-codec';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { type RoundCommand } from '../../ledger/commands/round-commands';
 import { withSeenOffsets } from '../../ledger/commands/seen-offsets';
+import { invariant } from '../../ledger/invariant';
 import { RecordType, countRecords, encodeValues } from '../../log/chunk';
 import { OUTCOME_ROW_BYTES } from '../../log/outcome-size';
 import { type EventLog } from '../../platform/environment';
@@ -26,22 +27,39 @@ export const STEP_TIMEOUT_MS = 5_000;
 /** Ends the work of a coordinator that has stopped, has lost the leadership, or has met a newer epoch. */
 export class EpochEnded extends Error {}
 
+type EpochState =
+  /** The record that begins the epoch is not accepted yet. Another node may own its number, so nothing else is written. */
+  | 'beginning'
+  /** Partition 0 has accepted the epoch, and commits no further round of an earlier one. */
+  | 'running'
+  /** No step is started or repeated, even if the node leads again. A write in flight may still be applied. */
+  | 'ended';
+
 /** Writes the records of one epoch, and repeats each until it is applied. */
 export class EpochWriter {
   epoch = 0;
-  private hasEnded = false;
+  private state: EpochState = 'beginning';
   /** The offset in each partition that later records depend on; see consistent-cut.ts. */
   private readonly seen = new Map<number, number>();
 
   constructor(readonly options: CoordinatorOptions) {}
 
   get isActive(): boolean {
-    this.hasEnded ||= !this.options.isLeader();
-    return !this.hasEnded;
+    if (this.state !== 'ended' && !this.options.isLeader()) this.end();
+    return this.state !== 'ended';
+  }
+
+  /** Resolves to the index of the record that begins the epoch. Rejects with EpochEnded if the number is taken. */
+  async begin(epoch: number): Promise<number> {
+    this.epoch = epoch;
+    const { isAccepted, index } = await this.write(0, { kind: 'commit_round', epoch, deliveries: [] });
+    if (!isAccepted) throw new EpochEnded();
+    if (this.state === 'beginning') this.state = 'running';
+    return index;
   }
 
   end(): void {
-    this.hasEnded = true;
+    this.state = 'ended';
   }
 
   see(partition: number, nextOffset: number): void {
@@ -58,6 +76,8 @@ export class EpochWriter {
     before: Buffer = Buffer.alloc(0),
     trace?: WriteTrace,
   ): Promise<Committed & { readonly isAccepted: boolean }> {
+    const begins = command.kind === 'commit_round' && command.deliveries.length === 0;
+    invariant(begins || this.state !== 'beginning', 'An epoch must be accepted before it locks or commits.');
     const seen = Array.from(this.seen, ([other, nextOffset]) => ({ partition: other, nextOffset }));
     const chunk = Buffer.concat([
       before,

@@ -20,22 +20,32 @@ interface PendingDelivery {
 }
 
 /**
- * The coordinator's connection to one partition. It has at most one write in flight, and always sends a committed
- * delivery before the next locks, so that no lock is released before its effects are applied.
+ * ```
+ * idle --deliver--> owing --update--> writing --answer--> idle
+ *   '---------------update--------------^
+ * ```
  */
+type LinkState =
+  /** The partition has applied every delivery and holds these locks. Only in this state may a round decide on its rows. */
+  | { readonly name: 'idle'; readonly held: Keys }
+  /** A delivery is committed but not sent. The next write carries it before its locks, which release the earlier ones. */
+  | { readonly name: 'owing'; readonly held: Keys; readonly pending: PendingDelivery }
+  /** One write is in flight, so the partition's locks are unknown. If the write fails, the epoch ends in this state. */
+  | { readonly name: 'writing'; readonly stallsAt: number };
+
+/** The coordinator's connection to one partition, for one epoch. */
 export class ParticipantLink {
-  /** The sequence number and the log index of the last lock record. */
+  /** The sequence number of the last lock record that was sent. The partition ignores records with lower numbers. */
   sequence = 0;
+  /** The log index of the last lock record that was answered. All deliveries before it have been applied. */
   index = 0;
-  /** The newest epoch that the partition has reported. */
+  /** The newer epoch for which the partition has refused a lock record, or 0. */
   epoch = 0;
+  /** The number of the last committed delivery. The partition lacks at most this one. */
   lastDelivery: number;
   /** Set if the partition must get a write even if the locks stay the same. */
   isDirty = false;
-  private held = NO_KEYS;
-  private pending: PendingDelivery | undefined;
-  /** When the write in flight counts as stalled. Undefined if there is no such write. */
-  private stallsAt: number | undefined;
+  private state: LinkState;
   private patienceMs = MIN_STALL_MS;
 
   /** @param inherited the last delivery of earlier epochs, which may or may not have arrived */
@@ -44,48 +54,50 @@ export class ParticipantLink {
     private readonly writer: EpochWriter,
     inherited: Delivery | undefined,
   ) {
-    this.pending = inherited && { delivery: inherited };
+    const pending = inherited && { delivery: inherited };
+    this.state = pending ? { name: 'owing', held: NO_KEYS, pending } : { name: 'idle', held: NO_KEYS };
     this.lastDelivery = inherited?.number ?? 0;
   }
 
   /** How much longer a round should wait for this partition. */
   get waitMs(): number {
-    return Math.max(0, (this.stallsAt ?? 0) - this.writer.options.partitions.time.now());
+    const { state, writer } = this;
+    return state.name === 'writing' ? Math.max(0, state.stallsAt - writer.options.partitions.time.now()) : 0;
   }
 
   get isStalled(): boolean {
-    return this.stallsAt !== undefined && this.waitMs === 0;
-  }
-
-  get isIdle(): boolean {
-    return this.stallsAt === undefined && this.pending === undefined;
+    return this.state.name === 'writing' && this.waitMs === 0;
   }
 
   holds(keys: Keys): boolean {
-    return this.isIdle && includesKeys(this.held, keys);
+    return this.state.name === 'idle' && includesKeys(this.state.held, keys);
   }
 
   /** Queues a committed delivery for the next `update`. */
   deliver(delivery: Delivery, trace: WriteTrace | undefined): Promise<Buffer | undefined> {
-    invariant(this.isIdle, 'A partition must have applied one round before the next one is decided.');
+    const { state } = this;
+    invariant(state.name === 'idle', 'A partition must have applied one round before the next one is decided.');
+    invariant(delivery.number > this.lastDelivery, 'The deliveries to a partition must have increasing numbers.');
     this.lastDelivery = delivery.number;
     this.isDirty = true;
-    return new Promise((done) => (this.pending = { delivery, trace, done }));
+    return new Promise((done) => (this.state = { ...state, name: 'owing', pending: { delivery, trace, done } }));
   }
 
   /** Starts a write if the partition lacks a delivery or has other locks. Resolves when that write has ended. */
   update(keys: Keys = NO_KEYS): Promise<void> | undefined {
-    const isSame = !this.isDirty && keys.size === this.held.size && includesKeys(this.held, keys);
-    return isSame || this.stallsAt !== undefined ? undefined : this.send(keys);
+    const { state } = this;
+    if (state.name === 'writing') return undefined;
+    const isSame = !this.isDirty && keys.size === state.held.size && includesKeys(state.held, keys);
+    return isSame ? undefined : this.send(keys, state.name === 'owing' ? state.pending : undefined);
   }
 
-  private async send(keys: Keys): Promise<void> {
-    const { partition, pending, writer } = this;
+  private async send(keys: Keys, pending: PendingDelivery | undefined): Promise<void> {
+    const { partition, writer } = this;
     const { partitions } = writer.options;
     const startedAt = partitions.time.now();
     const status = (): Promise<RoundStatus> =>
       partitions.lookUp(STEP_TIMEOUT_MS, () => partitions.reader(partition).rounds.status());
-    this.stallsAt = startedAt + this.patienceMs;
+    this.state = { name: 'writing', stallsAt: startedAt + this.patienceMs };
     this.isDirty = false;
     const hasArrived = pending && !pending.done && (await writer.retry(status)).applied >= pending.delivery.number;
     const locks = {
@@ -112,8 +124,7 @@ export class ParticipantLink {
       this.epoch = (await writer.retry(status)).epoch;
       throw new EpochEnded();
     }
-    this.held = keys;
-    this.pending = this.stallsAt = undefined;
+    this.state = { name: 'idle', held: keys };
     this.patienceMs = Math.min(Math.max(MIN_STALL_MS, 2 * (partitions.time.now() - startedAt)), 2 * STEP_TIMEOUT_MS);
   }
 }
