@@ -11,7 +11,7 @@ import { invalid } from '../errors';
 import { infoOf } from '../ledger/item-error';
 import { mayReadTransfer } from '../ledger/readable';
 import { retained } from '../limits/call-memory';
-import { hasCoordinator, runSplitUnderAnyRules } from './legacy/cross-partition-split';
+import { submitSplit } from './submit-split';
 import { type FlowResult, type FlowServices, refusedFlow } from './run-flow';
 import { fieldError, positiveDecimalOf, sharedFieldsOf } from './split-request';
 import { paymentsOf, transactionNotFound } from './transaction-state';
@@ -19,7 +19,7 @@ import { NO_PARTS } from '../../ledger/transfer-parts';
 import { readAt } from '../ledger/reads';
 import { RULES_6 } from '../../ledger/commands/rules-6';
 import { parseShare } from '../../ledger/splits/shares';
-import { confirmRules6 } from '../ledger/require-rules';
+import { confirmRules6, hasCoordinator } from '../ledger/require-rules';
 import { NodeError } from '../../errors/node-error';
 
 type Action = FollowUp['action'];
@@ -128,7 +128,7 @@ async function attempt(
   };
   const split = { ...sharedFields, order, amount, ledger: '' };
   const reversesAcross = action === 'reverse' && found.some(({ transfer }) => transfer.crossTransfer);
-  return runSplitUnderAnyRules(services, split, request.dry_run, context, reversesAcross);
+  return submitSplit(services, split, request.dry_run, context, reversesAcross);
 }
 
 function touchAccountsOf(reader: LedgerReader, transaction: TransferId): void {

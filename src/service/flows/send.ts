@@ -17,7 +17,7 @@ import { type SendDestination, type SendRequest } from '../../proto/ledger-v1';
 import { type Access } from '../../security/access';
 import { type CallContext } from '../call-context';
 import { knownState } from '../ledger/submit-items';
-import { runSplitUnderAnyRules } from './legacy/cross-partition-split';
+import { submitSplit } from './submit-split';
 import { type FlowResult, type FlowServices, splitRecords } from './run-flow';
 import { decimalOf, fieldError, positiveDecimalOf, sharedFieldsOf } from './split-request';
 
@@ -55,7 +55,7 @@ export async function send(services: FlowServices, request: SendRequest, context
   const ledger = foundLedger ?? (await findLedger());
   const finalOrder = ledger === foundLedger ? initialOrder : orderOf(request, ledger);
   const split = splitOf(sharedFields, finalOrder, ledger?.code ?? request.ledger);
-  return runSplitUnderAnyRules(services, split, request.dry_run, context);
+  return submitSplit(services, split, request.dry_run, context);
 }
 
 /**

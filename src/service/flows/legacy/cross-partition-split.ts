@@ -19,14 +19,13 @@ import {
   type SplitRequest,
 } from '../../../ledger/splits/split';
 import { requestDigest } from '../../../ledger/splits/split-codec';
-import { COORDINATOR_VERSION } from '../../../ledger/tables/tables';
 import { canCheckAtStart } from '../../../partitions/legacy/condition-routes';
 import { type Ledger } from '../../../partitions/ledger';
 import { authorizeDryRun, authorizeWrites, touchWrites } from '../../../security/permissions/write-authorization';
 import { type CallContext } from '../../call-context';
 import { infoOf } from '../../ledger/item-error';
 import { readAt } from '../../ledger/reads';
-import { requireMoneyFlows, confirmControls, lacksControls } from '../../ledger/require-rules';
+import { hasCoordinator, requireMoneyFlows } from '../../ledger/require-rules';
 import { knownState } from '../../ledger/submit-items';
 import { type TransferItem } from '../../ledger/transfer-item';
 import { currentLegs, firstUnmetCondition, legOfStoredTransfer } from './legs-from-reads';
@@ -49,37 +48,38 @@ interface Plan {
 }
 
 /**
- * Runs a split. Under rules version 4, this node computes the legs if no single partition can. Later, it only does so
- * for a retry of such a split.
+ * Runs a split on several partitions that have no coordinator yet. Resolves to undefined, and has done nothing, if they
+ * get one in the meantime.
  * @param reversesAcross whether the split reverses a cross-partition transfer
  */
-export async function runSplitUnderAnyRules(
+export async function runWithoutCoordinator(
   services: FlowServices,
   request: SplitRequest,
   isDryRun: boolean,
   context: CallContext,
-  reversesAcross = false,
-): Promise<FlowResult> {
-  const { ledger } = services;
-  if (lacksControls(ledger, [{ kind: 'split', id: request.id, index: 0, size: 1, request }]))
-    await confirmControls(ledger, context.budget);
-  if (ledger.partitionCount === 1) return runSplit(services, request, isDryRun, context);
-  if (!hasCoordinator(ledger) && (reversesAcross || needsSeveralPartitions(ledger, request)))
-    return runAcrossPartitions(services, request, isDryRun, context);
-  const result = await runSplit(services, request, isDryRun, context);
-  if (infoOf(result.outcome).name !== 'exists_with_different_transfers') return result;
-  // The request may be a retry whose first attempt ran across partitions.
-  if (!hasCoordinator(ledger)) return runAcrossPartitions(services, request, isDryRun, context);
-  const plan = await ledger.lookUp(context.budget.workMs, (reader) => planOf(request, reader));
-  return isComputedRetry(plan) ? runPlan(services, request, plan, isDryRun, context) : result;
+  reversesAcross: boolean,
+): Promise<FlowResult | undefined> {
+  if (!reversesAcross && !needsSeveralPartitions(services.ledger, request)) {
+    const result = await runSplit(services, request, isDryRun, context);
+    // The request may be a retry whose first attempt ran across partitions.
+    if (infoOf(result.outcome).name !== 'exists_with_different_transfers') return result;
+  }
+  return runAcrossPartitions(services, request, isDryRun, context);
+}
+
+/** Answers the retry of a split whose legs a node has computed under rules version 4, if the request is one. */
+export async function retryOfComputedSplit(
+  services: FlowServices,
+  request: SplitRequest,
+  isDryRun: boolean,
+  context: CallContext,
+): Promise<FlowResult | undefined> {
+  const plan = await services.ledger.lookUp(context.budget.workMs, (reader) => planOf(request, reader));
+  return isComputedRetry(plan) ? runPlan(services, request, plan, isDryRun, context) : undefined;
 }
 
 function isComputedRetry({ isIdUsed, legs, refused }: Plan): boolean {
   return isIdUsed && (refused !== undefined || typeof legs !== 'number');
-}
-
-export function hasCoordinator(ledger: Ledger): boolean {
-  return ledger.readerOf(0).rulesVersion() >= COORDINATOR_VERSION;
 }
 
 /** Whether the payers are in several partitions, or their partition may be unable to check one of the conditions. */
@@ -93,7 +93,7 @@ async function runAcrossPartitions(
   request: SplitRequest,
   isDryRun: boolean,
   context: CallContext,
-): Promise<FlowResult> {
+): Promise<FlowResult | undefined> {
   const { ledger } = services;
   const { access, budget, receivedAt } = context;
   // Every account is authorized, including those that get no leg, because the legs depend on all balances.
@@ -106,7 +106,7 @@ async function runAcrossPartitions(
       if (isDryRun) authorizeDryRun(access, writes, reader);
       return planOf(request, reader);
     });
-    if (hasCoordinator(ledger)) return runSplitUnderAnyRules(services, request, isDryRun, context);
+    if (hasCoordinator(ledger)) return undefined;
     const result = await runPlan(services, request, plan, isDryRun, context);
     const hasTime = performance.now() + 2 * pauseLimitMs < receivedAt + budget.workMs;
     if (!hasTime || !(await wasOutOfDate(plan, result, () => isUsedNow(ledger, request.id, context)))) return result;

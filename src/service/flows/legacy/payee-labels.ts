@@ -4,7 +4,7 @@ import { type TransferView } from '../../../ledger/reader';
 import { NO_PARTS } from '../../../ledger/transfer-parts';
 import { type Ledger } from '../../../partitions/ledger';
 import { errorForResult } from '../../errors';
-import { hasCoordinator } from './cross-partition-split';
+import { hasCoordinator } from '../../ledger/require-rules';
 
 /**
  * Returns the command that labels the payee's copy of a cross-partition transfer, or an empty list for other transfers.

@@ -1,0 +1,29 @@
+import { type SplitRequest } from '../../ledger/splits/split';
+import { type CallContext } from '../call-context';
+import { infoOf } from '../ledger/item-error';
+import { confirmControls, hasCoordinator, lacksControls } from '../ledger/require-rules';
+import { retryOfComputedSplit, runWithoutCoordinator } from './legacy/cross-partition-split';
+import { type FlowResult, type FlowServices, runSplit } from './run-flow';
+
+/**
+ * Runs a split. The legacy code is reached only under rules version 4, or if the id has other transfers.
+ * @param reversesAcross whether the split reverses a cross-partition transfer
+ */
+export async function submitSplit(
+  services: FlowServices,
+  request: SplitRequest,
+  isDryRun: boolean,
+  context: CallContext,
+  reversesAcross = false,
+): Promise<FlowResult> {
+  const { ledger } = services;
+  if (lacksControls(ledger, [{ kind: 'split', id: request.id, index: 0, size: 1, request }]))
+    await confirmControls(ledger, context.budget);
+  if (ledger.partitionCount > 1 && !hasCoordinator(ledger)) {
+    const result = await runWithoutCoordinator(services, request, isDryRun, context, reversesAcross);
+    if (result) return result;
+  }
+  const result = await runSplit(services, request, isDryRun, context);
+  if (ledger.partitionCount === 1 || infoOf(result.outcome).name !== 'exists_with_different_transfers') return result;
+  return (await retryOfComputedSplit(services, request, isDryRun, context)) ?? result;
+}
