@@ -18,6 +18,7 @@ import {
   unknownOutcome,
 } from './errors';
 import { IN_PROGRESS_RESULT, isUndecided, UNAVAILABLE_RESULT } from './undecided';
+import { exponentialDelay } from '../platform/exponential-delay';
 
 /** Backoff between attempts. It doubles with each attempt, and random jitter shortens it by up to half. */
 const MIN_BACKOFF_MS = 25;
@@ -396,7 +397,7 @@ export class Caller {
     remainingMs: number,
   ): Promise<void> {
     const { directory, random, timers } = this.options;
-    let backoffMs = Math.min(MAX_BACKOFF_MS, MIN_BACKOFF_MS * 2 ** Math.min(tries, 8)) * (0.5 + random() / 2);
+    let backoffMs = exponentialDelay(MIN_BACKOFF_MS, MAX_BACKOFF_MS, tries) * (0.5 + random() / 2);
     if (retryStrategyOf(error) === 'later' || SERVER_SPECIFIC_REASONS.has(error.reason))
       backoffMs = Math.max(backoffMs, error.retryAfterMs ?? 0);
     else {

@@ -15,6 +15,7 @@ import { ClientReason, closedError, isAuthError, LedgerError } from './errors';
 import { forwardedRoute, type NodeRoute } from './node-route';
 import { type ServerView } from './types';
 import { messageOf } from '../platform/error-text';
+import { exponentialDelay } from '../platform/exponential-delay';
 
 /** How long a failed server is avoided. The time doubles with each consecutive failure. */
 const MIN_AVOID_MS = 100;
@@ -226,7 +227,7 @@ export class Directory {
     if (entry?.connection !== connection) return;
     if (entry.reach === 'assumed' && !entry.seed) entry.reach = 'doubted';
     entry.failures += 1;
-    const backoffMs = Math.min(MAX_AVOID_MS, MIN_AVOID_MS * 2 ** Math.min(entry.failures - 1, 8));
+    const backoffMs = exponentialDelay(MIN_AVOID_MS, MAX_AVOID_MS, entry.failures - 1);
     const avoidMs = entry.failures < FAILURES_BEFORE_LONG_AVOID ? backoffMs : LONG_AVOID_MS;
     entry.avoidUntil = this.options.environment.now() + avoidMs;
   }

@@ -1,4 +1,5 @@
 import { type Clock, type EventLog, type Random } from '../platform/environment';
+import { exponentialDelay } from '../platform/exponential-delay';
 
 export interface ClusterContactOptions {
   readonly self: string;
@@ -77,8 +78,7 @@ export class ClusterContact {
 
   private join(now: number): void {
     const { retryMinMs, retryMaxMs, random, log } = this.options;
-    const delayMs =
-      Math.min(retryMaxMs, retryMinMs * 2 ** Math.min(this.joinAttempts, 20)) * (0.75 + 0.5 * random.next());
+    const delayMs = exponentialDelay(retryMinMs, retryMaxMs, this.joinAttempts) * (0.75 + 0.5 * random.next());
     const fields = { seeds: this.seeds, attempt: this.joinAttempts + 1, retryInMs: Math.round(delayMs) };
     if (this.joinAttempts === 0) log.info(fields, 'asking for the cluster');
     else log.warn(fields, 'no member of a cluster has answered yet; asking again');

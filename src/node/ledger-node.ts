@@ -14,7 +14,6 @@ import type { Identity } from '../raft/transport';
 import { createFirstLedger, needsFirstLedger } from '../group/first-ledger';
 import { ClusterView } from './membership/cluster-view';
 import { type NodeConfig } from './config/node-config';
-import { isLoopback } from './config/units';
 import { DataDirectory, FIRST_GROUP } from './data/data-directory';
 import { NodeCertificates } from './certificates';
 import { keepLogForConsumers } from './consumer-retention';
@@ -63,6 +62,7 @@ import { NodeTracer } from './tracing/node-tracer';
 import { SpanExporter } from './tracing/span-exporter';
 import { programVersion } from './version';
 import { WebhookDispatcher } from '../webhooks/webhook-dispatcher';
+import { isLoopback } from '../platform/loopback';
 
 /**
  * Overrides for parts of the node. Tests use them to simulate older versions and to set smaller file sizes and other

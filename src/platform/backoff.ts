@@ -1,4 +1,5 @@
 import type { Random } from './environment';
+import { exponentialDelay } from './exponential-delay';
 
 /**
  * Exponential backoff with jitter. The upper bound of the delay doubles with each failure. Each delay is chosen at
@@ -18,7 +19,7 @@ export class Backoff {
 
   /** Returns the number of milliseconds to wait before the next attempt. Call this after each failure. */
   next(): number {
-    const bound = Math.min(this.maxMs, this.minMs * 2 ** Math.min(this.failures, 30));
+    const bound = exponentialDelay(this.minMs, this.maxMs, this.failures);
     this.failures += 1;
     return bound * (1 - this.jitter + this.random.next() * this.jitter);
   }

@@ -2,11 +2,11 @@
  * Connects to the Postgres server that a URL specifies. Handles multiple hosts, TLS and authentication, and detects
  * connection poolers and standbys.
  */
-import { isIP } from 'node:net';
 import { Client } from 'pg';
 import { DatabaseLostError } from './database';
 import { parsePostgresUrl, type PostgresHost, type PostgresSettings, type SslMode } from './postgres-url';
 import { messageOf } from '../platform/error-text';
+import { isLoopback } from '../platform/loopback';
 
 interface ConnectOptions {
   /** The `application_name` that the server shows for the connection. */
@@ -107,10 +107,6 @@ function encryptionAttempts(mode: SslMode | undefined, { host }: PostgresHost): 
     default:
       return [true];
   }
-}
-
-function isLoopback(host: string): boolean {
-  return host === 'localhost' || host === '::1' || (isIP(host) === 4 && host.startsWith('127.'));
 }
 
 function clientFor(

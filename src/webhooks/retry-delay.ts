@@ -1,4 +1,5 @@
 /** Computes the delay before a webhook request is retried. All times are in milliseconds. */
+import { exponentialDelay } from '../platform/exponential-delay';
 
 const MIN_BACKOFF_MS = 500;
 const MAX_BACKOFF_MS = 300_000;
@@ -16,7 +17,7 @@ const JITTER = 0.25;
  * @param random a random number in [0, 1)
  */
 export function backoffMs(failures: number, random: number): number {
-  return Math.min(MAX_BACKOFF_MS, MIN_BACKOFF_MS * 2 ** (failures - 1)) * (1 - JITTER * random);
+  return exponentialDelay(MIN_BACKOFF_MS, MAX_BACKOFF_MS, failures - 1) * (1 - JITTER * random);
 }
 
 /**

@@ -3,10 +3,10 @@
  * (CORS, Fetch Standard 3.2). Other origins are not allowed, and no origin may write. The browser's cookies and client
  * certificates are never requested: the caller presents an access token.
  */
-import { isIP } from 'node:net';
 import { type IncomingMessage } from 'node:http';
 import { type Reply, text } from './reply';
 import { type Cluster } from '../../service/backend';
+import { isLoopback } from '../../platform/loopback';
 
 const READ_METHODS = new Set(['GET', 'HEAD', 'OPTIONS']);
 /** How long a browser may cache a preflight response, in seconds. */
@@ -60,8 +60,4 @@ function isEquivalentOrigin(origin: string, url: string): boolean {
   return (
     one.protocol === other.protocol && one.port === other.port && isLoopback(one.hostname) && isLoopback(other.hostname)
   );
-}
-
-function isLoopback(name: string): boolean {
-  return name === 'localhost' || name === '[::1]' || (isIP(name) === 4 && name.startsWith('127.'));
 }

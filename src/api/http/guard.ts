@@ -7,6 +7,7 @@ import { isIP } from 'node:net';
 import { type IncomingMessage } from 'node:http';
 import { ApiError } from '../../service/errors';
 import { type ConsoleCors } from './console-cors';
+import { isLoopback } from '../../platform/loopback';
 
 const WILDCARD_ADDRESSES = new Set(['0.0.0.0', '::']);
 
@@ -105,10 +106,6 @@ function parseHostName(host: string): string | undefined {
 
 function withoutBrackets(name: string): string {
   return name.startsWith('[') && name.endsWith(']') ? name.slice(1, -1) : name;
-}
-
-function isLoopback(name: string): boolean {
-  return name === '::1' || (isIP(name) === 4 && name.startsWith('127.'));
 }
 
 /**

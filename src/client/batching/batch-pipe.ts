@@ -21,6 +21,7 @@ import {
   retryStrategyOf,
   unknownOutcome,
 } from '../errors';
+import { exponentialDelay } from '../../platform/exponential-delay';
 
 /** Interval between checks for expired deadlines and unresponsive streams. */
 const SWEEP_INTERVAL_MS = 50;
@@ -216,8 +217,8 @@ export class BatchPipe {
   private scheduleRecovery(error: LedgerError): void {
     if (this.isRecovering || this.inFlight.size === 0) return;
     this.isRecovering = true;
-    const exponentialMs = MIN_BACKOFF_MS * 2 ** Math.min(this.failures++, 8);
-    const backoff = Math.min(MAX_BACKOFF_MS, exponentialMs) * (0.5 + this.options.random() / 2);
+    const exponentialMs = exponentialDelay(MIN_BACKOFF_MS, MAX_BACKOFF_MS, this.failures++);
+    const backoff = exponentialMs * (0.5 + this.options.random() / 2);
     const pauseMs =
       retryStrategyOf(error) === 'later'
         ? Math.min(MAX_RETRY_AFTER_MS, Math.max(backoff, error.retryAfterMs ?? 0))

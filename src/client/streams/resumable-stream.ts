@@ -3,6 +3,7 @@ import { type MethodDefinition, type ServiceError } from '@grpc/grpc-js';
 import { type Directory } from '../directory';
 import { type ClientEnvironment, sleep, type ServerConnection } from '../environment';
 import { ClientReason, fromServiceError, LedgerError, retryStrategyOf } from '../errors';
+import { exponentialDelay } from '../../platform/exponential-delay';
 
 /** Backoff between attempts to resume. It doubles with each attempt. */
 const MIN_BACKOFF_MS = 25;
@@ -67,7 +68,7 @@ export async function* resumableStream<T>(
       if (retryStrategyOf(error) === 'none' || hasTimedOut) throw error;
       directory.failed(connection);
       await directory.refresh().catch(() => undefined);
-      await sleep(environment.timers, Math.min(MAX_BACKOFF_MS, MIN_BACKOFF_MS * 2 ** Math.min(failures++, 8)));
+      await sleep(environment.timers, exponentialDelay(MIN_BACKOFF_MS, MAX_BACKOFF_MS, failures++));
     }
   }
 }

@@ -1,6 +1,7 @@
 import { formatAddress, type Address } from '../../discovery/address';
 import type { TlsFiles } from '../../security/tls-material';
-import { isLoopback, isWildcard, OptionError } from './units';
+import { isWildcard, OptionError } from './units';
+import { isLoopback } from '../../platform/loopback';
 
 type TlsFlags = Readonly<Partial<Record<`${'server' | 'peer'}-tls-${'cert' | 'key' | 'ca'}-file`, string | undefined>>>;
 

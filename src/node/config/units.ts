@@ -96,10 +96,6 @@ export function isWildcard(host: string): boolean {
   return /^(::ffff:)?[0.:]+$/i.test(host);
 }
 
-export function isLoopback(host: string): boolean {
-  return host === 'localhost' || host === '::1' || /^127\.\d+\.\d+\.\d+$/.test(host);
-}
-
 /** A host name in lower case, which may start with `*.` to match all subdomains. */
 export const HOST_NAME_PATTERN = /^(\*\.)?[a-z0-9_]([a-z0-9_.-]*[a-z0-9_])?$/;
 

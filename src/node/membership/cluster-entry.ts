@@ -7,7 +7,6 @@ import { StartupError } from '../../platform/startup-error';
 import type { Server } from '../../raft/core';
 import type { Identity, PeerTransport } from '../../raft/transport';
 import type { NodeConfig } from '../config/node-config';
-import { isLoopback } from '../config/units';
 import type { DataDirectory } from '../data/data-directory';
 import { searchForCluster, MAX_PAUSE_MS, type SearchResult } from './cluster-search';
 import { firstConfiguration, type BootstrapPlan } from './bootstrap-plan';
@@ -16,6 +15,7 @@ import { BootstrapVote, NO_BALLOT } from './bootstrap-vote';
 import type { BootstrapMode } from './introduction';
 import type { JoinService } from './join-service';
 import { Neighbours } from './neighbours';
+import { isLoopback } from '../../platform/loopback';
 
 export interface ClusterEntryOptions {
   readonly config: NodeConfig;

@@ -3,9 +3,10 @@ import { isLive, type GossipMember } from '../../discovery/member';
 import { decodeJson, encodeJson, PEER_CALLS } from '../../group/peers/peer-calls';
 import type { NodeId } from '../../raft/core';
 import type { NodeConfig } from '../config/node-config';
-import { isLoopback, isWildcard } from '../config/units';
+import { isWildcard } from '../config/units';
 import { type NeighboursOptions } from '../membership/neighbours';
 import { currentMembers } from '../membership/current-members';
+import { isLoopback } from '../../platform/loopback';
 
 interface PeerDetailsOptions extends Omit<NeighboursOptions, 'self'> {
   readonly self: NodeId;

@@ -1,13 +1,13 @@
 import { formatAddress } from '../../../src/discovery/address';
 import {
   OptionError,
-  isLoopback,
   isWildcard,
   parseAddress,
   parseDuration,
   parseDurationRange,
   parseSize,
 } from '../../../src/node/config/units';
+import { isLoopback } from '../../../src/platform/loopback';
 
 describe('durations', () => {
   test.each([
