@@ -12,6 +12,8 @@ import { MILLISECOND } from './virtual-time';
 const SEGMENT = /\.log$/;
 /** Roughly the size of one flush. */
 const END_BYTES = 400;
+/** A repair may wait for a peer for seconds, and snapshots are expensive. */
+const MAX_SNAPSHOTS = 10;
 
 /** Silent disk corruption: data that was durable changes without any error being reported. */
 export class DiskFaults extends FaultInjector {
@@ -34,7 +36,7 @@ export class DiskFaults extends FaultInjector {
 
   /** Damages a log entry and a block of rows on every replica of a group. No two replicas lose the same one. */
   rotEverywhere(): void {
-    const { damage, trace } = this.targets;
+    const { damage } = this.targets;
     const { group } = this.anyGroup();
     const nodes = this.inService.filter(({ members }) => members[group]!.running);
     if (nodes.length < 3 || !damage.isWhole || !nodes.every((node) => node.duty === 'serving' && damage.mayHurt(node)))
@@ -43,23 +45,55 @@ export class DiskFaults extends FaultInjector {
       const blocks = nodes.map((node) => blocksOf(node, group));
       const shared = [...blocks[0]!.keys()].filter((key) => blocks.every((own) => own.has(key)));
       if (shared.length < nodes.length) continue;
-      for (const [i, node] of nodes.entries()) {
-        const {
-          path,
-          position: start,
-          bytes,
-        } = blocks[i]!.get(shared.splice(this.random.below(shared.length), 1)[0]!)!;
-        const [position, mask] = [start + this.random.below(bytes), 1 << this.random.below(8)];
-        const value = node.disk.inode(path).byteAt(position)! ^ mask;
-        damage.hurts(node, [{ path, position, value }]);
-        node.disk.inode(path).rot(position, mask);
-        trace.add(node.name, `byte ${position} of ${path} is ${value} now`);
-      }
+      for (const [i, node] of nodes.entries())
+        this.flipBitIn(node, blocks[i]!.get(shared.splice(this.random.below(shared.length), 1)[0]!)!);
       damage.isHurtEverywhere = true;
       this.report('all', blocksOf === rowBlocks ? 'rows damaged on all replicas' : 'log damaged on all replicas');
     }
     // The replicas must then repair each other before any of them has opened its log.
     if (damage.isHurtEverywhere && this.random.chance(0.5)) for (const node of nodes) node.losePower(this.random);
+  }
+
+  /** Damages a log entry and a block of rows of a running replica, which then takes snapshots while it repairs them. */
+  rotDuringSnapshot(): void {
+    const node = this.mayBeHurt();
+    const { group } = this.anyGroup();
+    const storage = node?.members[group]!.running?.storage;
+    const life = node?.life;
+    if (!node?.running || !storage || !life || life.isPaused) return;
+    const blocks = [committedEntries, rowBlocks].flatMap((of) => this.any([...of(node, group).values()]) ?? []);
+    if (blocks.length === 0) return;
+    for (const block of blocks) this.flipBitIn(node, block);
+    this.report(node.name, 'bits flipped before a snapshot');
+    const isOpen = (): boolean => !storage.repairs.isStopped;
+    const takeSnapshots = async (): Promise<void> => {
+      for (let left = MAX_SNAPSHOTS; left > 0 && isOpen() && storage.repairs.list().length > 0; left--) {
+        await storage.snapshotter.take();
+        await life.sleep(this.random.below(10 * node.diskMicros));
+      }
+    };
+    // The node's own scrub would rarely get to these files before the run ends.
+    const scrub = async (): Promise<void> => {
+      const pace = (): Promise<void> => Promise.resolve();
+      for (const check of [
+        ...storage.log.scrubPass(pace),
+        ...storage.ids.scrubPasses().flatMap((pass) => [...pass(pace)]),
+      ]) {
+        const { found } = storage.repairs;
+        if (isOpen()) await check();
+        if (storage.repairs.found > found) await takeSnapshots();
+      }
+    };
+    // Other faults can make a check or a snapshot fail, which a node only logs too.
+    scrub().catch((error: unknown) => this.targets.trace.add(node.name, `the scrub ends early: ${String(error)}`));
+  }
+
+  private flipBitIn(node: SimNode, { path, position: start, bytes }: Block): void {
+    const [position, mask] = [start + this.random.below(bytes), 1 << this.random.below(8)];
+    const value = node.disk.inode(path).byteAt(position)! ^ mask;
+    this.targets.damage.hurts(node, [{ path, position, value }]);
+    node.disk.inode(path).rot(position, mask);
+    this.targets.trace.add(node.name, `byte ${position} of ${path} is ${value} now`);
   }
 
   /** Stops a machine and corrupts its last log write, so that no later durable entry reveals the corruption. */
@@ -141,7 +175,8 @@ export class DiskFaults extends FaultInjector {
   }
 }
 
-type Blocks = Map<number, Place & { readonly bytes: number }>;
+type Block = Place & { readonly bytes: number };
+type Blocks = Map<number, Block>;
 
 /** The applied entries by index. The last two flushes are left out, because a crash can make either the end of the log. */
 function committedEntries(node: SimNode, group: number): Blocks {

@@ -30,6 +30,7 @@ const DESCRIPTIONS: Record<FaultKind, string> = {
   upgrade: 'A node is upgraded or downgraded.',
   rot: 'Bits flip in any file.',
   'rot-everywhere': 'Bits flip on every replica of a group, each in another log entry and another block of rows.',
+  'rot-during-snapshot': 'Bits flip in the log and the rows of a replica, which takes snapshots during the repair.',
   'rot-at-the-end': 'Bits flip in the last write to the log.',
   'misdirected-write': 'A write goes to the wrong position or file.',
   ambush: 'A process crashes just before a chosen file operation.',
@@ -51,5 +52,5 @@ const DESCRIPTIONS: Record<FaultKind, string> = {
 
 /** The part of `./scripts/simulate --help` that explains the values of `--only` and `--without`. */
 export const FAULT_HELP = Object.entries(DESCRIPTIONS)
-  .map(([kind, description]) => `  ${kind.padEnd(18)} ${description}`)
+  .map(([kind, description]) => `  ${kind.padEnd(19)} ${description}`)
   .join('\n');

@@ -60,6 +60,7 @@ const RANDOM_KINDS = [
   'late-steps',
   'hung-disk',
   'distance',
+  'rot-during-snapshot',
 ] as const;
 type RandomKind = (typeof RANDOM_KINDS)[number];
 
@@ -190,6 +191,7 @@ export class FaultPlan extends FaultInjector {
       rot: [2, () => disks.rot()],
       'rot-at-the-end': [2, () => disks.rotAtTheEnd()],
       'rot-everywhere': [8, () => disks.rotEverywhere()],
+      'rot-during-snapshot': [3, () => disks.rotDuringSnapshot()],
       'misdirected-write': [2, () => disks.misdirect()],
       ambush: [10, () => ambushes.lay()],
       away: [1, () => ambushes.stayAway()],
