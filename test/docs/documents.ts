@@ -65,3 +65,18 @@ export function anchors(markdown: string): Set<string> {
   }
   return found;
 }
+
+export interface Example {
+  readonly block: Fence;
+  /** The expected output, taken from the block that follows the example. */
+  readonly output: string | undefined;
+}
+
+/** Returns the blocks of a page that are marked with `info`, in order. */
+export function examples(path: string, info = 'sh run', outputInfo = 'output'): Example[] {
+  const all = fences(read(path));
+  return all.flatMap((block, at) => {
+    const next = all[at + 1];
+    return block.info === info ? [{ block, output: next?.info === outputInfo ? next.text : undefined }] : [];
+  });
+}

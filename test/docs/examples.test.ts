@@ -1,25 +1,10 @@
 import { spawn } from 'node:child_process';
 import { nightlyCases } from '../support/test-size';
 import { DevNode } from './dev-node';
-import { ROOT, fences, read, type Fence } from './documents';
+import { ROOT, examples, type Example } from './documents';
 
 const START_DEADLINE = 120_000;
 const RUN_DEADLINE = 240_000;
-
-interface Example {
-  readonly block: Fence;
-  /** The expected output, taken from the block that follows the example. */
-  readonly output: string | undefined;
-}
-
-/** Returns the blocks marked `sh run`, in order. */
-function examples(path: string): Example[] {
-  const all = fences(read(path));
-  return all.flatMap((block, at) => {
-    const next = all[at + 1];
-    return block.info === 'sh run' ? [{ block, output: next?.info === 'output' ? next.text : undefined }] : [];
-  });
-}
 
 /**
  * Builds a pattern from expected output. `…` on its own line matches any lines, and within a line it matches any

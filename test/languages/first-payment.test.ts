@@ -1,5 +1,5 @@
 /** Installs each client as a user does, and runs the programs of the tutorial with it. */
-import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { LedgerClient } from '../../src/client';
@@ -47,7 +47,9 @@ afterAll(async () => {
 });
 
 test('TypeScript makes the first payment', async () => {
-  expect(await run(process.execPath, ['--input-type=module', '-e', program('js')], { cwd: ROOT })).toBe(OUTPUT);
+  mkdirSync(join(folder, 'node_modules'));
+  symlinkSync(ROOT, join(folder, 'node_modules/ledger-node-client'));
+  expect(await run(process.execPath, ['--input-type=module', '-e', program('js')], { cwd: folder })).toBe(OUTPUT);
 });
 
 describe.each(['path', ...nightlyCases('git URL')])('installed from a %s,', (source) => {
