@@ -44,6 +44,7 @@ test('--dev --demo starts with three months of orders, and serves their summary 
     expect(await get('search?q=%25')).toEqual({ accounts: [], transfers: [] });
     expect((await get('search?q=%00')).code).toBe('filter_invalid');
     await checkControlsAndStatement(rpc, statement);
+    expect((await get('streams')).streams).toMatchObject([{ name: 'shipments' }]);
     const hasWrites = (sample): boolean => sample.records_per_second > 0 && sample.write_p99_ms > 0;
     // On a fast machine, the demo data is complete before the first sample.
     const body = JSON.stringify({ from: 'Alice', to: 'Bob', amount: '1', ledger: 'USD' });

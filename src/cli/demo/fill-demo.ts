@@ -2,7 +2,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { LedgerClient } from '../../client';
 import { bankStatement } from './bank-statement';
-import { addControls, writeMarketplaceData } from './marketplace-data';
+import { addControls, addShipments, writeMarketplaceData } from './marketplace-data';
 
 const TIMEOUT_MS = 300_000;
 
@@ -19,6 +19,7 @@ export async function fillDemo(
   try {
     await writeMarketplaceData(client);
     await addControls(client);
+    await addShipments(client);
     if (!hasProjection) return {};
     // The console needs the projection, so the demo is ready only once the projection has caught up.
     await client.accounting.trialBalance('EUR', { depth: 1 });

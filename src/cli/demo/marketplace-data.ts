@@ -246,3 +246,10 @@ export async function addControls(client: LedgerClient): Promise<void> {
   ])
     await retryUntilComplete(() => client.transfer(transfer));
 }
+
+/** Adds a stream that announces the shipments of the first orders. */
+export async function addShipments(client: LedgerClient): Promise<void> {
+  await client.createStream('shipments', 2);
+  const orders = Array.from({ length: 20 }, (_, i) => `order-${FIRST_ORDER_NUMBER + i}`);
+  await Promise.all(orders.map((key) => client.stream('shipments').produce('shipped', { key, idempotencyKey: key })));
+}
