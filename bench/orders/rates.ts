@@ -1,5 +1,5 @@
 /** Compares the rate of orders in several set-ups and in PostgreSQL alone, in alternating rounds. */
-import { mkdtempSync, readFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -41,6 +41,9 @@ interface Line {
   readonly load: Load;
   readonly shop?: Shop;
 }
+
+/** Pauses the scrub of all clusters, because an idle one shares the processors too. See switchable-scrub.cjs. */
+const NO_SCRUB_MARKER = join(tmpdir(), `ledger-no-scrub-${process.pid}`);
 
 export class OrderRates {
   private readonly cleanUps: (() => Promise<void>)[] = [];
@@ -107,14 +110,16 @@ export class OrderRates {
       database,
       isSecure: setup === 'secure',
       isLimited: setup === 'limited',
-      ...(setup === 'unscrubbed' && { program: join(__dirname, 'unscrubbed-node.cjs') }),
+      ...(this.options.setups.includes('unscrubbed') && { program: join(__dirname, 'switchable-scrub.cjs') }),
     });
     this.cleanUps.push(() => shop.close());
     // A round lasts until the history is complete, so a projection gains nothing by falling behind.
     const load: Load = async (seconds) => {
+      if (setup === 'unscrubbed') writeFileSync(NO_SCRUB_MARKER, '');
       const startedAt = performance.now();
       const { items } = await runClosedLoop({ inFlight, seconds, signal, call: () => shop.order() });
       if (!signal.aborted) await shop.untilProjected();
+      await rm(NO_SCRUB_MARKER, { force: true });
       return { perSecond: (1_000 * items) / (performance.now() - startedAt) };
     };
     await load(this.warmUpSeconds);
