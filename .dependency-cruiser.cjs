@@ -82,6 +82,9 @@ const SHARED_WITH_CLIENT = [
   '^src/ledger/(invariant|accounting/(chart|name-pattern)|labels/labels|splits/(split|shares|leg-records))[.]ts$',
 ];
 
+/** The ledger's codecs take their field numbers from this file, which imports nothing. */
+const FIELD_TABLES = '^src/proto/generated/fields-v1[.]ts$';
+
 const layerRules = MODULES.map((name, at) => {
   const forbidden = [...(FORBIDDEN[name] ?? []), ...MODULES.slice(at + 1)];
   return {
@@ -89,7 +92,7 @@ const layerRules = MODULES.map((name, at) => {
     comment: `src/${name} may not import ${forbidden.join(', ')}: see the list at the top of this file.`,
     severity: 'error',
     from: { path: `^src/${name}/` },
-    to: { path: `^src/(${forbidden.join('|')})/` },
+    to: { path: `^src/(${forbidden.join('|')})/`, ...(name === 'ledger' && { pathNot: FIELD_TABLES }) },
   };
 }).filter(({ to }) => to.path !== '^src/()/');
 

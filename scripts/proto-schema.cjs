@@ -16,15 +16,18 @@ const PROTO_FILES = [
   'cluster/v1/cluster.proto',
 ];
 
-/** @returns {string} the text of src/proto/schema-v1.ts */
-function generateProtoSchema() {
+function loadDefinitions() {
   const root = new Root();
   root.resolvePath = (_importer, file) => join(PROTO_FOLDER, file);
-  root.loadSync(PROTO_FILES, { keepCase: true });
+  return root.loadSync(PROTO_FILES, { keepCase: true });
+}
+
+/** @returns {string} the text of src/proto/schema-v1.ts */
+function generateProtoSchema() {
   return `// Generated from proto by \`npm run generate\`. Do not edit.
 
 /** The published definitions in the JSON format of protobuf.js. */
-export const SCHEMA: object = ${literal(root.toJSON(), '')};
+export const SCHEMA: object = ${literal(loadDefinitions().toJSON(), '')};
 `;
 }
 
@@ -42,4 +45,4 @@ function literal(value, indent) {
   return `{\n${entries.map(([name, member]) => `${inner}${name}: ${literal(member, inner)},\n`).join('')}${indent}}`;
 }
 
-module.exports = { generateProtoSchema, PROTO_FILES, PROTO_FOLDER };
+module.exports = { generateProtoSchema, loadDefinitions, PROTO_FILES, PROTO_FOLDER };

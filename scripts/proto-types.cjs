@@ -10,6 +10,7 @@ const { execFileSync } = require('node:child_process');
 const { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } = require('node:fs');
 const { tmpdir } = require('node:os');
 const { dirname, join } = require('node:path');
+const { generateFieldTables } = require('./field-tables.cjs');
 const { generateProtoSchema } = require('./proto-schema.cjs');
 
 const ROOT = join(__dirname, '..');
@@ -35,6 +36,7 @@ function generateProtoTypes() {
     const packages = PACKAGES.map((name) => ({ name, ...joinPackage(name, join(folder, name, 'v1')) }));
     const texts = new Map(packages.map(({ name, text }) => [`src/proto/${name}-v1.ts`, text]));
     texts.set('src/proto/schema-v1.ts', generateProtoSchema());
+    texts.set('src/proto/generated/fields-v1.ts', generateFieldTables());
     return texts.set('src/proto/methods-v1.ts', unaryMethodsFile(packages.flatMap(({ methods }) => methods)));
   } finally {
     rmSync(folder, { recursive: true, force: true });

@@ -6,7 +6,6 @@ import { type TransferProof } from '../proof/transfer-proof';
 import { type ReadPosition as WirePosition, type SignedHead as WireHead } from '../proto/ledger-v1';
 import { clientDefinition } from '../proto/load';
 import { type Method } from './batching/call-batcher';
-import { SEND_METHOD } from './batching/send-codec';
 import { encodeTransaction, TRANSACTION_METHOD, transactionOutcome } from './batching/transaction-codec';
 import { type Caller, type CallLimits } from './caller';
 import { type UnaryMethod } from './connection';
@@ -124,16 +123,6 @@ export class LedgerCalls {
 
   send(id: string, input: SendInput, options: Timed<CallOptions>): Promise<FlowOutcome> {
     const request = LEDGER_SERVICE.Send.requestSerialize(sendToWire(id, input));
-    if (input.dryRun || input.returnBalances) return this.sendWithBalances(request, options);
-    return this.caller.untilDecided(options, (limits) =>
-      this.batchedWrite(limits, SEND_METHOD, request).then(({ outcome, offset }) => {
-        this.seen.observe(outcome.token, offset);
-        return outcome;
-      }),
-    );
-  }
-
-  private sendWithBalances(request: Buffer, options: Timed<CallOptions>): Promise<FlowOutcome> {
     return this.caller.untilDecided(options, (limits) =>
       this.batchedWrite(limits, LEDGER_SERVICE.Send, request).then((response) => {
         this.recordPosition(response.position);

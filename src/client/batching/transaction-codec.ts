@@ -65,7 +65,7 @@ function decodeResponse(bytes: Buffer): TransactionResponse {
   return response;
 }
 
-export function readPosition(reader: ProtobufReader, response: Pick<TransactionResponse, 'token' | 'offset'>): void {
+function readPosition(reader: ProtobufReader, response: TransactionResponse): void {
   const outerEnd = reader.enter();
   while (reader.next()) {
     if (reader.field === 1) response.token = reader.text();

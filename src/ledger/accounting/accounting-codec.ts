@@ -1,4 +1,5 @@
 /** The log format of `ledger.v1.SetChart`, `ClosePeriod` and `SealPeriod` (proto/ledger/v1/record.proto). */
+import { ChartEntryField } from '../../proto/generated/fields-v1';
 import {
   balanceLimit,
   blob,
@@ -6,7 +7,7 @@ import {
   commandCodec,
   convertedField,
   MALFORMED,
-  messageCodec,
+  recordCodec,
   messageListField,
   safeUint,
   text,
@@ -19,45 +20,45 @@ import { ACCOUNT_TYPES, type ChartEntry } from './chart';
 
 const TOTAL_PATTERN = /^-?\d{1,60}$/;
 
-const CHART_ENTRY_CODEC = messageCodec<ChartEntry>({
-  pattern: text(1),
+const CHART_ENTRY_CODEC = recordCodec<ChartEntry>(ChartEntryField, {
+  pattern: text,
   type: convertedField(
-    uint(2),
+    uint,
     (type) => ACCOUNT_TYPES.indexOf(type) + 1,
     (number) => ACCOUNT_TYPES[number - 1] ?? MALFORMED,
   ),
-  autoOpen: bool(3),
-  defaultMinBalance: balanceLimit(4),
-  defaultMaxBalance: balanceLimit(5),
+  autoOpen: bool,
+  defaultMinBalance: balanceLimit,
+  defaultMaxBalance: balanceLimit,
   spendingLimits: convertedField(
-    spendingLimitsField(6),
+    spendingLimitsField,
     (limits) => limits ?? [],
     (limits) => (limits.length > 0 ? limits : undefined),
   ),
-  locked: optionalFlag(7),
+  locked: optionalFlag,
 });
 
-export const SET_CHART_CODEC = commandCodec('set_chart', 60, {
-  ledger: text(1),
-  strict: bool(2),
-  entries: messageListField(3, CHART_ENTRY_CODEC),
-  revision: safeUint(4),
+export const SET_CHART_CODEC = commandCodec('set_chart', {
+  ledger: text,
+  strict: bool,
+  entries: messageListField(CHART_ENTRY_CODEC),
+  revision: safeUint,
 });
 
-export const CLOSE_PERIOD_CODEC = commandCodec('close_period', 61, {
-  ledger: text(1),
-  before: safeUint(2),
-  salt: blob(3),
+export const CLOSE_PERIOD_CODEC = commandCodec('close_period', {
+  ledger: text,
+  before: safeUint,
+  salt: blob,
 });
 
-export const SEAL_PERIOD_CODEC = commandCodec('seal_period', 62, {
-  ledger: text(1),
-  before: safeUint(2),
-  root: blob(3),
-  accounts: safeUint(4),
+export const SEAL_PERIOD_CODEC = commandCodec('seal_period', {
+  ledger: text,
+  before: safeUint,
+  root: blob,
+  accounts: safeUint,
   // A total over many accounts can exceed 128 bits, so it is written as text.
   totals: convertedField(
-    texts(5),
+    texts,
     (totals) => totals.map(String),
     (totals) => (totals.every((total) => TOTAL_PATTERN.test(total)) ? totals.map(BigInt) : MALFORMED),
   ),

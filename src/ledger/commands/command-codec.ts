@@ -6,11 +6,11 @@
 import { invariant } from '../invariant';
 import { type Command, type EncodedStep } from './commands';
 import { definitionOf, definitionOfField } from './definitions';
-import { LogRecordField } from './record-fields';
+import { LogRecordField } from '../../proto/generated/fields-v1';
 import { WireReader, WireType, WireWriter } from './wire';
 
 export type * from './commands';
-export { LogRecordField } from './record-fields';
+export { LogRecordField } from '../../proto/generated/fields-v1';
 export { decodeDecision, decodeEncodedStep } from './step-codec';
 export { decodeTransferCommand, decodeWithParties, encodeTransfer, withParties } from './transfer-command-codec';
 

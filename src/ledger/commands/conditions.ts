@@ -1,4 +1,5 @@
 /** Conditions on the version or the balance of an account. Their wire format is `ledger.v1.Conditions`. */
+import { LoggedConditionField as Field, WIRE_TYPES } from '../../proto/generated/fields-v1';
 import { powerOfTen } from './amounts';
 import { MessageFields } from './message-fields';
 import { WireWriter } from './wire';
@@ -80,17 +81,17 @@ export function encodeConditions(conditions: readonly Condition[]): Buffer {
 }
 
 function writeCondition(out: WireWriter, { account, test, value, number, partition }: Condition): void {
-  out.string(1, account);
-  out.uint(2, CONDITION_TESTS.indexOf(test));
-  out.string(3, value);
-  out.uint(4, number);
-  if (partition !== undefined) out.uint(5, partition + 1);
+  out.string(Field.ACCOUNT, account);
+  out.uint(Field.TEST, CONDITION_TESTS.indexOf(test));
+  out.string(Field.VALUE, value);
+  out.uint(Field.NUMBER, number);
+  if (partition !== undefined) out.uint(Field.PARTITION, partition + 1);
 }
 
 /** Returns undefined if the bytes are malformed. */
 export function decodeConditions(bytes: Uint8Array, start = 0, end = bytes.length): Condition[] | undefined {
   if (start === end) return [];
-  if (!scratch.list.read(bytes, start, end, 'b')) return undefined;
+  if (!scratch.list.read(bytes, start, end, WIRE_TYPES.Conditions)) return undefined;
   const conditions = scratch.list.decodeAll(1, readCondition);
   if (conditions.length > MAX_CONDITIONS) return undefined;
   return conditions.every((condition) => condition !== undefined) ? conditions : undefined;
@@ -98,11 +99,13 @@ export function decodeConditions(bytes: Uint8Array, start = 0, end = bytes.lengt
 
 function readCondition(bytes: Buffer, start: number, end: number): Condition | undefined {
   const message = scratch.condition;
-  if (!message.read(bytes, start, end, 'bnbnn') || !message.isText(1, 3)) return undefined;
-  const [test, value, number] = [CONDITION_TESTS[message.number(2)], message.text(3), message.number(4)];
+  if (!message.read(bytes, start, end, WIRE_TYPES.LoggedCondition) || !message.isText(Field.ACCOUNT, Field.VALUE))
+    return undefined;
+  const test = CONDITION_TESTS[message.number(Field.TEST)];
+  const [value, number] = [message.text(Field.VALUE), message.number(Field.NUMBER)];
   if (test === undefined || !isConditionValue(value) || number < 1 || number > MAX_CONDITIONS) return undefined;
-  const partition = message.number(5) - 1;
+  const partition = message.number(Field.PARTITION) - 1;
   if (partition >= PARTITION_LIMIT) return undefined;
-  const account = message.text(1);
+  const account = message.text(Field.ACCOUNT);
   return partition < 0 ? { account, test, value, number } : { account, test, value, number, partition };
 }

@@ -2,25 +2,24 @@
  * The one definition of each command. The client shares this table, so the rule that applies a command is in a second
  * exhaustive table, in ../command-rules.ts.
  */
+import { LogRecordField } from '../../proto/generated/fields-v1';
 import { CLOSE_PERIOD_CODEC, SEAL_PERIOD_CODEC, SET_CHART_CODEC } from '../accounting/accounting-codec';
 import { decodeLabelTransfer, encodeLabelTransfer } from '../labels/label-codec';
 import { METADATA_CODECS } from '../metadata/metadata-codecs';
 import { decodeSplit, writeSplit } from '../splits/split-codec';
 import { AccessSet, Use } from './access-set';
-import { decodeOpenAccount, decodeUpdateAccount, encodeOpenAccount, encodeUpdateAccount } from './account-codec';
+import { OPEN_ACCOUNT_CODEC, UPDATE_ACCOUNT_CODEC } from './account-codec';
 import { decodeClaim, encodeClaim } from './claim-codec';
 import { type Command, type ReferringCommand, type TransferCommand } from './commands';
 import { type CommandCodec, balanceLimit, bool, commandCodec, text, uint, validatedField } from './message-codec';
-import { MessageFields } from './message-fields';
-import { LogRecordField, withAddedField } from './record-fields';
 import { APPLY_ROUND_CODEC, COMMIT_ROUND_CODEC, LOCK_ROWS_CODEC } from './round-codec';
 import {
   CHECK_CROSSING_CODEC,
   FINISH_CROSSINGS_CODEC,
+  RESOLVE_CROSSING_CODEC,
+  SETTLE_CROSSING_CODEC,
   decodeDecision,
   decodeEncodedStep,
-  decodeResolveCrossTransfer,
-  decodeSettleCrossTransfer,
   withDecodedTransfer,
   writeCrossTransferCommand,
 } from './step-codec';
@@ -64,7 +63,7 @@ function encoded<C>(field: number, encode: (command: C) => Buffer, decode: Forma
   return { field, write: (out, command) => out.raw(encode(command)), decode };
 }
 
-function generic<K extends Kind>({ field, encode, decode }: CommandCodec<K>): Format<Command & { kind: K }> {
+function generic<K extends Kind>({ field, encode, decode }: CommandCodec<K>): Format<CommandOf<K>> {
   return encoded(field, encode, (bytes, start, end) => decode(bytes.subarray(start, end)));
 }
 
@@ -81,13 +80,6 @@ function guarded<C extends Command>({ field, write, decode }: Format<C>): Format
       const command = decode(bytes, found?.next ?? start, end);
       return command && found ? { ...command, guard: found.guard } : command;
     },
-  };
-}
-
-function fromFields(types: string, decode: (message: MessageFields) => Command | undefined): Format<Command>['decode'] {
-  return (bytes, start, end) => {
-    const message = new MessageFields();
-    return message.read(bytes, start, end, types) ? decode(message) : undefined;
   };
 }
 
@@ -120,58 +112,36 @@ const DEFINITIONS: { readonly [K in Kind]: Definition<CommandOf<K>> } = {
     'any',
     ({ id }, set) => set.addReference('label', id),
   ),
-  open_account: define(
-    guarded(
-      encoded(
-        LogRecordField.OPEN_ACCOUNT,
-        encodeOpenAccount,
-        fromFields(withAddedField('bbnnbbnbnb', 'b'), decodeOpenAccount),
-      ),
-    ),
-    1,
-    'any',
-    ({ name }, set) => set.addAccount({ name }, Use.EXCLUSIVE),
+  open_account: define(guarded(generic(OPEN_ACCOUNT_CODEC)), 1, 'any', ({ name }, set) =>
+    set.addAccount({ name }, Use.EXCLUSIVE),
   ),
-  update_account: define(
-    guarded(
-      encoded(
-        LogRecordField.UPDATE_ACCOUNT,
-        encodeUpdateAccount,
-        fromFields(withAddedField('bnnnbbnnbnn', 'b'), decodeUpdateAccount),
-      ),
-    ),
-    1,
-    'any',
-    (update, set) => set.addUpdate(update),
-  ),
+  update_account: define(guarded(generic(UPDATE_ACCOUNT_CODEC)), 1, 'any', (update, set) => set.addUpdate(update)),
   // The state chooses the hold, and skips holds that are locked.
-  expire_hold: define(generic(commandCodec('expire_hold', 5, {})), 1, 'any'),
+  expire_hold: define(generic(commandCodec('expire_hold', {})), 1, 'any'),
   create_ledger: define(
     generic(
-      commandCodec('create_ledger', 1, {
-        code: text(1),
-        scale: uint(2),
-        autoOpen: bool(3),
-        rounding: uint(4),
-        defaultMinBalance: balanceLimit(5),
-        defaultMaxBalance: balanceLimit(6),
+      commandCodec('create_ledger', {
+        code: text,
+        scale: uint,
+        autoOpen: bool,
+        rounding: uint,
+        defaultMinBalance: balanceLimit,
+        defaultMaxBalance: balanceLimit,
       }),
     ),
     1,
     'any',
   ),
   set_dedup_age: define(
-    generic(
-      commandCodec('set_dedup_age', 7, { ageMs: validatedField(uint(1), (ms) => Number.isSafeInteger(ms * 1000)) }),
-    ),
+    generic(commandCodec('set_dedup_age', { ageMs: validatedField(uint, (ms) => Number.isSafeInteger(ms * 1000)) })),
     1,
     'system',
   ),
-  use_placement_keys: define(generic(commandCodec('use_placement_keys', 70, {})), 4, 'system'),
+  use_placement_keys: define(generic(commandCodec('use_placement_keys', {})), 4, 'system'),
 
   // The projection needs the outcomes of these commands.
-  set_chart: define<CommandOf<'set_chart'>>(guarded(generic(SET_CHART_CODEC)), 4, 'records', accessEverything),
-  close_period: define<CommandOf<'close_period'>>(generic(CLOSE_PERIOD_CODEC), 4, 'records', accessEverything),
+  set_chart: define(guarded(generic(SET_CHART_CODEC)), 4, 'records', accessEverything),
+  close_period: define(generic(CLOSE_PERIOD_CODEC), 4, 'records', accessEverything),
   seal_period: define(generic(SEAL_PERIOD_CODEC), 4, 'records'),
 
   claim_id: define(
@@ -191,16 +161,9 @@ const DEFINITIONS: { readonly [K in Kind]: Definition<CommandOf<K>> } = {
     set.addAccount(transfer.credit, Use.CREDIT),
   ),
   decide_crossing: define(step(LogRecordField.DECIDE_CROSSING, decodeDecision), 3, 'records'),
-  settle_crossing: define(
-    step(LogRecordField.SETTLE_CROSSING, fromFields(withAddedField('nnnnn', 'n'), decodeSettleCrossTransfer)),
-    3,
-    'records',
-  ),
-  resolve_crossing: define(
-    step(LogRecordField.RESOLVE_CROSSING, fromFields('nnnnbbbn', decodeResolveCrossTransfer)),
-    3,
-    'records',
-    ({ transfer }, set) => set.addAccount(transfer?.credit, Use.UNCHECKED),
+  settle_crossing: define(generic(SETTLE_CROSSING_CODEC), 3, 'records'),
+  resolve_crossing: define(generic(RESOLVE_CROSSING_CODEC), 3, 'records', ({ transfer }, set) =>
+    set.addAccount(transfer?.credit, Use.UNCHECKED),
   ),
   finish_crossings: define(generic(FINISH_CROSSINGS_CODEC), 3, 'records'),
   check_crossing: define(generic(CHECK_CROSSING_CODEC), 4, 'records'),

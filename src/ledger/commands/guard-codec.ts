@@ -1,19 +1,19 @@
 /** The log format of `ledger.v1.ChangeGuard`, which is the first field of a command that has one. */
+import { ChangeGuardField, GUARD_FIELD } from '../../proto/generated/fields-v1';
 import type { ChangeGuard } from './commands';
-import { blob, convertedField, messageCodec, optionalFlag, validatedField } from './message-codec';
+import { blob, convertedField, recordCodec, optionalFlag, validatedField } from './message-codec';
 import { WireReader, WireType, type WireWriter } from './wire';
 
-const GUARD_FIELD = 99;
 export const CHANGE_ID_BYTES = 16;
 export const CHANGE_DIGEST_BYTES = 8;
 
-const GUARD_CODEC = messageCodec<ChangeGuard>({
+const GUARD_CODEC = recordCodec<ChangeGuard>(ChangeGuardField, {
   key: convertedField(
-    validatedField(blob(1), ({ length }) => length === 0 || length === CHANGE_ID_BYTES + CHANGE_DIGEST_BYTES),
+    validatedField(blob, ({ length }) => length === 0 || length === CHANGE_ID_BYTES + CHANGE_DIGEST_BYTES),
     (key) => Buffer.from(key ?? '', 'base64'),
     (bytes) => bytes.toString('base64') || undefined,
   ),
-  obeysLocks: optionalFlag(2),
+  obeysLocks: optionalFlag,
 });
 
 const reader = new WireReader();

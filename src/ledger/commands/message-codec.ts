@@ -1,4 +1,6 @@
 /** Derives the encoder and the decoder of a protobuf message from one list of its fields. */
+import { COMMAND_FIELDS } from '../../proto/generated/fields-v1';
+import { invariant } from '../invariant';
 import { i128FromBytes, i128ToBytes } from './amounts';
 import type { Command } from './commands';
 import { MessageFields } from './message-fields';
@@ -19,6 +21,10 @@ export interface MessageField<T> {
   read(message: MessageFields): Decoded<T>;
 }
 
+/** Says how a value is stored in a field with any number. */
+export type FieldType<T> = (number: number) => MessageField<T>;
+type FieldTypesOf<T> = { readonly [Key in keyof Required<T>]: FieldType<T[Key]> };
+
 /** The field for each property of a value. Fields are written in the order of this object. */
 type FieldsOf<T> = { readonly [Key in keyof Required<T>]: MessageField<T[Key]> };
 
@@ -28,10 +34,15 @@ export interface MessageCodec<T> {
   readonly decode: (bytes: Uint8Array) => T | undefined;
 }
 
-/** @param constants properties that every decoded value has, and that are not stored */
+/**
+ * Returns the codec of a message that has no .proto file, such as a snapshot frame.
+ * @param constants properties that every decoded value has, and that are not stored
+ */
 export function messageCodec<T>(fields: FieldsOf<T>, constants: object = {}): MessageCodec<T> {
   const entries = Object.entries<MessageField<unknown>>(fields) as [keyof T, MessageField<unknown>][];
   const types = entries.reduce((before, [, { number, type }]) => before.padEnd(number - 1, '-') + type, '');
+  // Copying an object that has all its properties is faster than adding them one by one.
+  const template = { ...constants, ...Object.fromEntries(entries.map(([key]) => [key, undefined])) };
   return {
     encode(value) {
       const out = new WireWriter();
@@ -41,32 +52,54 @@ export function messageCodec<T>(fields: FieldsOf<T>, constants: object = {}): Me
     decode(bytes) {
       const message = new MessageFields();
       if (!message.read(bytes, 0, bytes.length, types)) return undefined;
-      const value = { ...constants } as Record<keyof T, unknown>;
+      const value = { ...template } as Record<keyof T, unknown>;
       for (const [key, field] of entries) if ((value[key] = field.read(message)) === MALFORMED) return undefined;
       return value as T;
     },
   };
 }
 
-export interface CommandCodec<Kind extends Command['kind']> extends MessageCodec<Command & { kind: Kind }> {
-  readonly kind: Kind;
+/**
+ * Returns the codec of a message of record.proto. The property `userData` is stored in the field `USER_DATA`, unless
+ * its type is `storedIn` another field. Throws unless `types` has all fields of the message, in order.
+ */
+export function recordCodec<T>(
+  numbers: Readonly<Record<string, number>>,
+  types: FieldTypesOf<T>,
+  constants?: object,
+): MessageCodec<T> {
+  const fields = Object.entries<FieldType<unknown>>(types).map(
+    ([key, type]) => [key, type(numbers[key.replace(/[A-Z]/g, '_$&').toUpperCase()] ?? 0)] as const,
+  );
+  invariant(
+    fields.map(([, { number }]) => number).join() === Object.values(numbers).join(),
+    `A codec lists the fields ${Object.keys(types).join()}, but record.proto has ${Object.keys(numbers).join()}.`,
+  );
+  return messageCodec(Object.fromEntries(fields) as FieldsOf<T>, constants);
+}
+
+export function storedIn<T>(number: number, type: FieldType<T>): FieldType<T> {
+  return () => type(number);
+}
+
+export interface CommandCodec<Kind extends Command['kind']> extends MessageCodec<Extract<Command, { kind: Kind }>> {
   /** The number of the command's field in LogRecord. */
   readonly field: number;
 }
 
-export function commandCodec<Kind extends Command['kind']>(
+export function commandCodec<Kind extends Command['kind'] & keyof typeof COMMAND_FIELDS>(
   kind: Kind,
-  field: number,
-  fields: FieldsOf<Omit<Extract<Command, { kind: Kind }>, 'kind' | 'guard'>>,
+  types: FieldTypesOf<Omit<Extract<Command, { kind: Kind }>, 'kind' | 'guard'>>,
 ): CommandCodec<Kind> {
-  return { kind, field, ...messageCodec(fields, { kind }) } as unknown as CommandCodec<Kind>;
+  const [field, numbers] = COMMAND_FIELDS[kind];
+  return { field, ...recordCodec(numbers, types, { kind }) } as unknown as CommandCodec<Kind>;
 }
 
 function fieldType<T>(
   type: MessageField<T>['type'],
   write: (out: WireWriter, number: number, value: T) => void,
   read: (message: MessageFields, number: number) => Decoded<T>,
-): (number: number) => MessageField<T> {
+): FieldType<T> {
   return (number) => ({
     number,
     type,
@@ -79,6 +112,12 @@ export const uint = fieldType<number>(
   'n',
   (out, number, value) => out.uint(number, value),
   (message, number) => message.number(number),
+);
+
+export const long = fieldType<bigint>(
+  'n',
+  (out, number, value) => out.uint(number, value),
+  (message, number) => message.long(number),
 );
 
 export const blob = fieldType<Buffer>(
@@ -100,63 +139,109 @@ export const texts = fieldType<readonly string[]>(
 );
 
 /** A repeated field of nested messages. */
-export function messageListField<T>(number: number, codec: MessageCodec<T>): MessageField<readonly T[]> {
-  const write = (out: WireWriter, values: readonly T[]): void =>
-    values.forEach((value) => out.message(number, codec.encode(value)));
-  const read = (message: MessageFields): Decoded<readonly T[]> => {
-    const values = message.all(number).map(codec.decode);
-    return values.every((value) => value !== undefined) ? values : MALFORMED;
-  };
-  return { number, type: 'b', write, read };
+export function messageListField<T>(codec: MessageCodec<T>): FieldType<readonly T[]> {
+  return fieldType<readonly T[]>(
+    'b',
+    (out, number, values) => values.forEach((value) => out.message(number, codec.encode(value))),
+    (message, number) => {
+      const values = message.all(number).map(codec.decode);
+      return values.every((value) => value !== undefined) ? values : MALFORMED;
+    },
+  );
+}
+
+/** A nested message, for which an absent field differs from an empty one. */
+export function optionalMessage<T>(codec: MessageCodec<T>): FieldType<T | undefined> {
+  return fieldType<T | undefined>(
+    'b',
+    (out, number, value) => value !== undefined && out.message(number, codec.encode(value)),
+    (message, number) => (message.has(number) ? (codec.decode(message.bytes(number)) ?? MALFORMED) : undefined),
+  );
 }
 
 /** A field whose value is converted to another type for storage, and converted back when it is decoded. */
 export function convertedField<Stored, T>(
-  field: MessageField<Stored>,
+  type: FieldType<Stored>,
   toStored: (value: T) => Stored,
   fromStored: (stored: Stored) => Decoded<T>,
-): MessageField<T> {
-  const read = (message: MessageFields): Decoded<T> => {
-    const stored = field.read(message);
-    return stored === MALFORMED ? MALFORMED : fromStored(stored);
+): FieldType<T> {
+  return (number) => {
+    const field = type(number);
+    const read = (message: MessageFields): Decoded<T> => {
+      const stored = field.read(message);
+      return stored === MALFORMED ? MALFORMED : fromStored(stored);
+    };
+    return { ...field, write: (out, value) => field.write(out, toStored(value)), read };
   };
-  return { ...field, write: (out, value) => field.write(out, toStored(value)), read };
 }
 
 /** A field that is malformed unless its value passes a test. */
-export function validatedField<T>(field: MessageField<T>, isValid: (value: T) => boolean): MessageField<T> {
+export function validatedField<T>(type: FieldType<T>, isValid: (value: T) => boolean): FieldType<T> {
   return convertedField(
-    field,
+    type,
     (value: T) => value,
     (value) => (isValid(value) ? value : MALFORMED),
   );
 }
 
-export function safeUint(number: number): MessageField<number> {
-  return validatedField(uint(number), Number.isSafeInteger);
-}
-
-export function bool(number: number): MessageField<boolean> {
-  return convertedField(uint(number), Number, (value) => value !== 0);
-}
-
-/** A flag that is either absent or true. A stored false would hide the field from the check of the rules version. */
-export function optionalFlag(number: number): MessageField<boolean | undefined> {
-  return fieldType<boolean | undefined>(
-    'n',
-    (out, _, value) => out.bool(number, value === true),
-    (message) => (message.has(number) ? message.number(number) === 1 || MALFORMED : undefined),
-  )(number);
-}
-
-/** An optional signed integer of 16 bytes. */
-export function balanceLimit(number: number): MessageField<bigint | undefined> {
-  return convertedField(
-    validatedField(blob(number), ({ length }) => length === 0 || length === 16),
-    (limit) => (limit === undefined ? Buffer.alloc(0) : i128ToBytes(limit)),
-    (bytes) => (bytes.length === 0 ? undefined : i128FromBytes(bytes)),
+/** A value that is undefined if its field has protobuf's default value, which is `empty`. */
+export function optional<T>(type: FieldType<T>, empty: NoInfer<T>): FieldType<T | undefined> {
+  return convertedField<T, T | undefined>(
+    type,
+    (value) => value ?? empty,
+    (stored) => (stored === empty ? undefined : stored),
   );
 }
+
+const NO_BYTES = Buffer.alloc(0);
+
+/** A value that is undefined if its field has no bytes. */
+export function optionalBytes<T>(
+  encode: (value: T) => Buffer,
+  decode: (bytes: Buffer) => Decoded<T | undefined>,
+): FieldType<T | undefined> {
+  return convertedField<Buffer, T | undefined>(
+    blob,
+    (value) => (value === undefined ? NO_BYTES : encode(value)),
+    (bytes) => (bytes.length === 0 ? undefined : decode(bytes)),
+  );
+}
+
+/** An optional number that is stored plus 1, so that 0 can be distinguished from an absent value. */
+export function plusOne(type: FieldType<number>): FieldType<number | undefined> {
+  return convertedField(
+    type,
+    (value) => (value ?? -1) + 1,
+    (stored) => (stored === 0 ? undefined : stored - 1),
+  );
+}
+
+/** One of `values`, which is stored as its index. */
+export function choice<const T>(values: readonly T[]): FieldType<T> {
+  return convertedField(
+    uint,
+    (value: T) => values.indexOf(value),
+    (index) => (index < values.length ? (values[index] as T) : MALFORMED),
+  );
+}
+
+/** Like `choice`, but counts from 1. A stored 0 is malformed, because the check of the rules version would miss it. */
+export function optionalChoice<T>(values: readonly T[]): FieldType<T | undefined> {
+  return fieldType<T | undefined>(
+    'n',
+    (out, number, value) => out.uint(number, values.indexOf(value as T) + 1),
+    (message, number) => (message.has(number) ? (values[message.number(number) - 1] ?? MALFORMED) : undefined),
+  );
+}
+
+export const safeUint = validatedField(uint, Number.isSafeInteger);
+export const bool = convertedField<number, boolean>(uint, Number, (value) => value !== 0);
+/** A flag that is either absent or true. */
+export const optionalFlag = optionalChoice<boolean>([true]);
+/** An optional signed integer of 16 bytes. */
+export const balanceLimit = optionalBytes(i128ToBytes, (bytes) =>
+  bytes.length === 16 ? i128FromBytes(bytes) : MALFORMED,
+);
 
 const OFFSET_BYTES = 8;
 

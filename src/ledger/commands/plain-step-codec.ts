@@ -3,6 +3,7 @@
  * each such transfer. A step with any other field or encoding is declined, and is left to the general decoder in
  * step-codec.ts.
  */
+import { ReserveCrossingField as Reserve, StartCrossingField as Start } from '../../proto/generated/fields-v1';
 import { u128FromBytes } from './amounts';
 import { ByteRange, CanonicalReader } from './canonical-reader';
 import { type Encoded, type ReserveCrossTransferCommand, type StartCrossTransferCommand } from './commands';
@@ -19,10 +20,10 @@ export function decodePlainStart(
 ): Encoded<StartCrossTransferCommand> | undefined {
   const { transfer: range } = ranges;
   reader.reset(bytes, at, end);
-  if (!reader.range(1, range)) return undefined;
-  const from = reader.number(2);
-  const to = reader.number(3);
-  if (reader.number(9) === 0 || !reader.isAtEnd) return undefined;
+  if (!reader.range(Start.TRANSFER, range)) return undefined;
+  const from = reader.number(Start.FROM);
+  const to = reader.number(Start.TO);
+  if (reader.number(Start.PLAIN) === 0 || !reader.isAtEnd) return undefined;
   return {
     kind: 'start_crossing',
     transfer: copyOf(bytes, range.start, range.start + range.length),
@@ -59,17 +60,17 @@ export function decodePlainReservation(
 ): Encoded<ReserveCrossTransferCommand> | undefined {
   reader.reset(bytes, at, end);
   const command = new PlainReservation();
-  command.from = reader.number(1);
-  command.start = reader.number(2);
-  command.oldest = reader.number(3);
-  command.to = reader.number(4);
-  if (!reader.range(5, ranges.transfer)) return undefined;
-  command.ledger = reader.text(6) ?? '';
-  command.scale = reader.number(7);
-  if (!reader.range(8, ranges.amount) || ranges.amount.length !== AMOUNT_BYTES) return undefined;
-  command.subject = reader.text(9) ?? '';
-  if (reader.number(10) === 0) return undefined;
-  command.time = reader.number(11);
+  command.from = reader.number(Reserve.FROM);
+  command.start = reader.number(Reserve.START);
+  command.oldest = reader.number(Reserve.OLDEST);
+  command.to = reader.number(Reserve.TO);
+  if (!reader.range(Reserve.TRANSFER, ranges.transfer)) return undefined;
+  command.ledger = reader.text(Reserve.LEDGER) ?? '';
+  command.scale = reader.number(Reserve.SCALE);
+  if (!reader.range(Reserve.AMOUNT_MINOR, ranges.amount) || ranges.amount.length !== AMOUNT_BYTES) return undefined;
+  command.subject = reader.text(Reserve.SUBJECT) ?? '';
+  if (reader.number(Reserve.SETTLES) === 0) return undefined;
+  command.time = reader.number(Reserve.TIME);
   if (command.time === 0 || !reader.isAtEnd) return undefined;
   command.transfer = bytes.subarray(ranges.transfer.start, ranges.transfer.start + ranges.transfer.length);
   command.amount = u128FromBytes(bytes, ranges.amount.start);

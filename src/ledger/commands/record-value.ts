@@ -2,6 +2,7 @@
  * Builds the value that log consumers receive for a ledger record: a `ledger.v1.LogRecord` with the original command
  * and its outcome. The outcome lets consumers compute balances without implementing any ledger rules.
  */
+import { OutcomeField as Field } from '../../proto/generated/fields-v1';
 import { u128FromBytes, u128ToBytes } from './amounts';
 import { LogRecordField, decodeCommand, encodeCommand, type Command } from './command-codec';
 import { formatUuid, parseUuid } from './identifiers';
@@ -24,29 +25,6 @@ export type HoldLookup = (number: number) => { readonly amount: bigint; readonly
  * Looks up an account's name by its handle. Names never change, so the lookup may use any later state of the ledger.
  */
 export type AccountNameLookup = (handle: number) => string | undefined;
-
-/** Field numbers of ledger.v1.Outcome. */
-const Field = {
-  RESULT: 1,
-  REPLAYED: 2,
-  DEBIT_HANDLE: 3,
-  CREDIT_HANDLE: 4,
-  AMOUNT_MOVED: 5,
-  LEDGER: 6,
-  SCALE: 7,
-  OFFSET: 8,
-  TIMESTAMP: 9,
-  OPENED_DEBIT: 10,
-  OPENED_CREDIT: 11,
-  AMOUNT_HELD: 12,
-  AMOUNT_RELEASED: 13,
-  HOLD: 14,
-  HOLD_ID: 15,
-  HOLD_TEXT_ID: 16,
-  DEBIT_ACCOUNT: 17,
-  CREDIT_ACCOUNT: 18,
-  UNCHANGED: 19,
-} as const;
 
 /**
  * Returns the value of a record as the Consume call delivers it.

@@ -1,15 +1,17 @@
 /** The log format of the coordinator's records. */
+import { MovedIdField, RoundDeliveryField, RoundEffectField } from '../../proto/generated/fields-v1';
 import { formatId, normaliseId } from './identifiers';
 import {
   MALFORMED,
-  type MessageField,
   blob,
   bool,
   commandCodec,
   convertedField,
-  messageCodec,
+  recordCodec,
   messageListField,
+  optional,
   safeUint,
+  storedIn,
   text,
   texts,
   uint,
@@ -36,66 +38,60 @@ export function decodePositions(bytes: Buffer): readonly number[] {
 }
 
 /** Amounts are stored as digits, because most are far shorter than 16 bytes. */
-function signedAmount(number: number): MessageField<bigint> {
-  return convertedField(
-    text(number),
-    (value: bigint) => (value === 0n ? '' : String(value)),
-    (digits) => (INTEGER.test(digits) ? BigInt(digits) : MALFORMED),
-  );
-}
+const signedAmount = convertedField(
+  text,
+  (value: bigint) => (value === 0n ? '' : String(value)),
+  (digits) => (INTEGER.test(digits) ? BigInt(digits) : MALFORMED),
+);
+const amount = validatedField(signedAmount, (value) => value >= 0n);
+const balances = validatedField(text, (stored) => BALANCES.test(stored));
 
-const amount = (number: number): MessageField<bigint> => validatedField(signedAmount(number), (value) => value >= 0n);
-
-const EFFECT_CODEC = messageCodec<Effect>({
-  result: validatedField(uint(1), isResultCode),
-  isStored: bool(2),
-  hasDebit: bool(3),
-  hasCredit: bool(4),
-  ledger: safeUint(5),
-  amount: amount(6),
-  moved: amount(7),
-  detail: safeUint(8),
-  pending: signedAmount(9),
-  transactionNote: blob(10),
-  splitNote: blob(11),
-  balances: convertedField(
-    text(12),
-    (balances) => balances ?? '',
-    (stored) => (BALANCES.test(stored) ? stored || undefined : MALFORMED),
-  ),
+const EFFECT_CODEC = recordCodec<Effect>(RoundEffectField, {
+  result: validatedField(uint, isResultCode),
+  isStored: storedIn(RoundEffectField.STORED, bool),
+  hasDebit: bool,
+  hasCredit: bool,
+  ledger: storedIn(RoundEffectField.LEDGER_NUMBER, safeUint),
+  amount: storedIn(RoundEffectField.REQUESTED_UNITS, amount),
+  moved: storedIn(RoundEffectField.MOVED_UNITS, amount),
+  detail: safeUint,
+  pending: storedIn(RoundEffectField.PENDING_UNITS, signedAmount),
+  transactionNote: blob,
+  splitNote: blob,
+  balances: optional(balances, ''),
 });
 
-const MOVED_ID_CODEC = messageCodec<MovedId>({
-  id: convertedField(text(1), formatId, (id) => normaliseId(id) ?? MALFORMED),
-  isTransaction: bool(2),
-  to: safeUint(3),
+const MOVED_ID_CODEC = recordCodec<MovedId>(MovedIdField, {
+  id: convertedField(text, formatId, (id) => normaliseId(id) ?? MALFORMED),
+  isTransaction: storedIn(MovedIdField.TRANSACTION, bool),
+  to: safeUint,
 });
 
-export const DELIVERY_CODEC = messageCodec<Delivery>({
-  partition: safeUint(1),
-  number: safeUint(2),
-  mayOpenAccounts: bool(3),
-  chunks: blob(4),
+export const DELIVERY_CODEC = recordCodec<Delivery>(RoundDeliveryField, {
+  partition: safeUint,
+  number: safeUint,
+  mayOpenAccounts: bool,
+  chunks: blob,
 });
 
-export const LOCK_ROWS_CODEC = commandCodec('lock_rows', 50, {
-  epoch: safeUint(1),
-  sequence: safeUint(2),
-  keys: texts(3),
-  uses: blob(4),
+export const LOCK_ROWS_CODEC = commandCodec('lock_rows', {
+  epoch: safeUint,
+  sequence: safeUint,
+  keys: texts,
+  uses: blob,
 });
 
-export const COMMIT_ROUND_CODEC = commandCodec('commit_round', 51, {
-  epoch: safeUint(1),
-  deliveries: messageListField(2, DELIVERY_CODEC),
+export const COMMIT_ROUND_CODEC = commandCodec('commit_round', {
+  epoch: safeUint,
+  deliveries: messageListField(DELIVERY_CODEC),
 });
 
-export const APPLY_ROUND_CODEC = commandCodec('apply_round', 52, {
-  number: safeUint(1),
-  time: safeUint(2),
-  effects: messageListField(3, EFFECT_CODEC),
-  movedIds: messageListField(4, MOVED_ID_CODEC),
-  positions: convertedField(blob(5), encodePositions, (bytes) =>
+export const APPLY_ROUND_CODEC = commandCodec('apply_round', {
+  number: safeUint,
+  time: safeUint,
+  effects: messageListField(EFFECT_CODEC),
+  movedIds: messageListField(MOVED_ID_CODEC),
+  positions: convertedField(blob, encodePositions, (bytes) =>
     bytes.length % POSITION_BYTES !== 0 ? MALFORMED : bytes.length === 0 ? undefined : decodePositions(bytes),
   ),
 });

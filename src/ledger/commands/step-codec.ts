@@ -1,15 +1,23 @@
 /** The log format of the steps of cross-partition transfers. */
+import {
+  CheckCrossingField,
+  DecideCrossingField as Decide,
+  LogRecordField,
+  ProposalField,
+  ReserveCrossingField as Reserve,
+  ResolveCrossingField,
+  StartCrossingField as Start,
+  WIRE_TYPES,
+} from '../../proto/generated/fields-v1';
 import { u128FromBytes, u128ToBytes } from './amounts';
 import {
-  type CrossTransferCommand,
   type CrossTransferRequest,
   type DecideCrossTransferCommand,
   type Encoded,
   type EncodedStep,
   type MultiPayerTransaction,
+  type ProposalRef,
   type ReserveCrossTransferCommand,
-  type ResolveCrossTransferCommand,
-  type SettleCrossTransferCommand,
   type StartCrossTransferCommand,
 } from './commands';
 import { MAX_CONDITIONS, decodeConditions, encodeConditions } from './conditions';
@@ -17,143 +25,112 @@ import {
   MALFORMED,
   balanceLimit,
   blob,
+  bool,
   commandCodec,
   convertedField,
   decodeOffsets,
   encodeOffsets,
+  optional,
+  optionalBytes,
+  plusOne,
+  recordCodec,
   safeUint,
+  storedIn,
   text,
 } from './message-codec';
 import { MessageFields } from './message-fields';
 import { decodePlainReservation, decodePlainStart } from './plain-step-codec';
-import { FIELD_ADDED_IN_RULES_4, LogRecordField } from './record-fields';
 import { ResultCode, isResultCode } from './result-codes';
 import {
   type Writable,
   decodeTransferCommand,
   decodeWithParties,
+  encodeTransfer,
   writeMinor,
   writeTransfer,
 } from './transfer-command-codec';
-import { WireReader, WireType, WireWriter } from './wire';
+import { WireReader, WireType, type WireWriter } from './wire';
 
 /** Sharing these is safe, because decoding is synchronous and keeps no reference to them. */
 const scratch = { reader: new WireReader(), step: new MessageFields() };
 
-/** Field numbers of the options that make the transfers of a cross-partition transaction start in order. */
-const OrderField = { TENTATIVE: 100, ALLOWANCE: 101, FOLLOWS: 102, CANCELLED: 103, ORDERED: 104 } as const;
-
-const StartField = {
-  LOCAL: 105,
-  RETRY: 106,
-  AVAILABLE: 107,
-  PAYEE_LEDGER: 108,
-  PAYEE_ALLOWANCE: 109,
-  COMPUTED: 111,
-} as const;
-
-const DecideField = { KEEPS_ID_FREE: 100, NAMES_TRANSACTION: 101, FAILED_CONDITION: 102 } as const;
-
-const START_TYPES = `${'bnnnbbbnnn'.padEnd(99, '-')}nbnnnnnbnb-n`;
-
-const RESERVE_TYPES = `${'nnnnbbnbbnn'.padEnd(100, '-')}b`;
-
 const DIGEST_BYTES = 32;
 
-function writeMultiPayerTransaction(out: WireWriter, { digest, proposal }: MultiPayerTransaction): void {
-  out.bytes(5, digest);
-  if (proposal === undefined) return;
-  const proposalMessage = new WireWriter();
-  proposalMessage.uint(1, proposal.partition);
-  proposalMessage.uint(2, proposal.start);
-  proposalMessage.uint(3, proposal.oldest);
-  proposalMessage.string(4, proposal.subject);
-  out.message(6, proposalMessage.finish());
-}
+const PROPOSAL_CODEC = recordCodec<ProposalRef>(ProposalField, {
+  partition: safeUint,
+  start: safeUint,
+  oldest: safeUint,
+  subject: text,
+});
 
 function writeNestedTransfer(out: WireWriter, field: number, transfer: CrossTransferRequest | Buffer): void {
   if (transfer instanceof Uint8Array) out.message(field, transfer);
   else out.nested(field, writeTransfer, transfer);
 }
 
-/** Start steps and reserve steps both have an allowance. */
+/** Start steps and reserve steps both have an allowance, with the same field number. */
 type WithAllowance = Pick<ReserveCrossTransferCommand, 'allowance'>;
 
 function writeAllowance(out: WireWriter, { allowance }: WithAllowance): void {
-  if (allowance !== undefined) out.bytes(OrderField.ALLOWANCE, u128ToBytes(allowance));
+  if (allowance !== undefined) out.bytes(Start.ALLOWANCE_MINOR, u128ToBytes(allowance));
 }
 
 /** Reads the allowance into `command`. Returns false if the field is malformed. */
 function readAllowance(message: MessageFields, command: Writable<WithAllowance>): boolean {
-  const allowance = message.bytes(OrderField.ALLOWANCE);
+  const allowance = message.bytes(Start.ALLOWANCE_MINOR);
   if (allowance.length === 16) command.allowance = u128FromBytes(allowance);
   return allowance.length === 0 || allowance.length === 16;
 }
 
 export function writeCrossTransferCommand(
   out: WireWriter,
-  command: Exclude<CrossTransferCommand, { kind: 'check_crossing' | 'finish_crossings' }> | EncodedStep,
+  command: StartCrossTransferCommand | ReserveCrossTransferCommand | DecideCrossTransferCommand | EncodedStep,
 ): void {
   if (command.kind === 'start_crossing') {
-    writeNestedTransfer(out, 1, command.transfer);
-    out.uint(2, command.from);
-    out.uint(3, command.to);
-    out.uint(4, command.reversed ?? 0);
-    if (command.multiPayer) writeMultiPayerTransaction(out, command.multiPayer);
-    if (command.transactionDigest) out.bytes(7, command.transactionDigest);
-    out.uint(8, command.payeeRefusal ?? 0);
-    out.bool(9, command.isPlain === true);
-    out.uint(10, command.start ?? 0);
-    out.bool(OrderField.TENTATIVE, command.isTentative === true);
+    writeNestedTransfer(out, Start.TRANSFER, command.transfer);
+    out.uint(Start.FROM, command.from);
+    out.uint(Start.TO, command.to);
+    out.uint(Start.REVERSED, command.reversed ?? 0);
+    if (command.multiPayer) out.bytes(Start.GROUP_DIGEST, command.multiPayer.digest);
+    if (command.multiPayer?.proposal) out.message(Start.PROPOSAL, PROPOSAL_CODEC.encode(command.multiPayer.proposal));
+    if (command.transactionDigest) out.bytes(Start.TRANSACTION_DIGEST, command.transactionDigest);
+    out.uint(Start.PAYEE_REFUSAL, command.payeeRefusal ?? 0);
+    out.bool(Start.PLAIN, command.isPlain === true);
+    out.uint(Start.START, command.start ?? 0);
+    out.bool(Start.IS_TENTATIVE, command.isTentative === true);
     writeAllowance(out, command);
-    if (command.follows !== undefined) out.uint(OrderField.FOLLOWS, command.follows + 1);
-    out.bool(OrderField.CANCELLED, command.isCancelled === true);
-    out.bool(OrderField.ORDERED, command.isOrdered === true);
-    out.bool(StartField.LOCAL, command.isLocal === true);
-    out.bool(StartField.RETRY, command.isRetry === true);
-    if (command.available !== undefined) out.bytes(StartField.AVAILABLE, u128ToBytes(command.available));
-    out.uint(StartField.PAYEE_LEDGER, command.payeeLedger ?? 0);
+    if (command.follows !== undefined) out.uint(Start.FOLLOWS, command.follows + 1);
+    out.bool(Start.IS_CANCELLED, command.isCancelled === true);
+    out.bool(Start.IS_ORDERED, command.isOrdered === true);
+    out.bool(Start.IS_LOCAL, command.isLocal === true);
+    out.bool(Start.IS_RETRY, command.isRetry === true);
+    if (command.available !== undefined) out.bytes(Start.AVAILABLE_MINOR, u128ToBytes(command.available));
+    out.uint(Start.PAYEE_LEDGER, command.payeeLedger ?? 0);
     if (command.payeeAllowance !== undefined)
-      out.bytes(StartField.PAYEE_ALLOWANCE, u128ToBytes(command.payeeAllowance));
-    out.bool(StartField.COMPUTED, command.isComputed === true);
+      out.bytes(Start.PAYEE_ALLOWANCE_MINOR, u128ToBytes(command.payeeAllowance));
+    out.bool(Start.IS_COMPUTED, command.isComputed === true);
   } else if (command.kind === 'decide_crossing') {
-    out.uint(1, command.start);
-    out.uint(2, command.result);
-    out.bool(3, command.finishes === true);
-    out.bool(4, command.countsOnce === true);
-    out.bool(DecideField.KEEPS_ID_FREE, command.keepsIdFree === true);
-    out.bool(DecideField.NAMES_TRANSACTION, command.namesTransaction === true);
-    out.uint(DecideField.FAILED_CONDITION, command.failedCondition ?? 0);
+    out.uint(Decide.START, command.start);
+    out.uint(Decide.RESULT, command.result);
+    out.bool(Decide.FINISHES, command.finishes === true);
+    out.bool(Decide.COUNTS_ONCE, command.countsOnce === true);
+    out.bool(Decide.KEEPS_ID_FREE, command.keepsIdFree === true);
+    out.bool(Decide.NAMES_TRANSACTION, command.namesTransaction === true);
+    out.uint(Decide.FAILED_CONDITION, command.failedCondition ?? 0);
   } else {
-    out.uint(1, command.from);
-    out.uint(2, command.start);
-    out.uint(3, command.oldest);
-    if (command.kind === 'settle_crossing') {
-      out.bool(4, command.posts);
-      out.bool(5, command.countsOnce === true);
-      if (command.hold !== undefined) out.uint(FIELD_ADDED_IN_RULES_4, command.hold + 1);
-    } else if (command.kind === 'resolve_crossing') {
-      out.uint(4, command.hold);
-      out.bytes(5, u128ToBytes(command.amount));
-      if (command.transfer) out.nested(6, writeTransfer, command.transfer);
-      out.string(7, command.subject);
-      out.uint(8, command.time ?? 0);
-    } else {
-      out.uint(4, command.to);
-      writeNestedTransfer(out, 5, command.transfer);
-      out.string(6, command.ledger);
-      out.uint(7, command.scale);
-      writeMinor(out, 8, command.amount);
-      out.string(9, command.subject);
-      out.bool(10, command.settles === true);
-      out.uint(11, command.time ?? 0);
-      writeAllowance(out, command);
-    }
+    out.uint(Reserve.FROM, command.from);
+    out.uint(Reserve.START, command.start);
+    out.uint(Reserve.OLDEST, command.oldest);
+    out.uint(Reserve.TO, command.to);
+    writeNestedTransfer(out, Reserve.TRANSFER, command.transfer);
+    out.string(Reserve.LEDGER, command.ledger);
+    out.uint(Reserve.SCALE, command.scale);
+    writeMinor(out, Reserve.AMOUNT_MINOR, command.amount);
+    out.string(Reserve.SUBJECT, command.subject);
+    out.bool(Reserve.SETTLES, command.settles === true);
+    out.uint(Reserve.TIME, command.time ?? 0);
+    writeAllowance(out, command);
   }
-}
-
-function decodeOrigin(message: MessageFields): Pick<SettleCrossTransferCommand, 'from' | 'start' | 'oldest'> {
-  return { from: message.number(1), start: message.number(2), oldest: message.number(3) };
 }
 
 /**
@@ -173,8 +150,9 @@ export function decodeEncodedStep(
     : Buffer.isBuffer(bytes) && decodePlainReservation(bytes, start, end);
   if (plainStep) return plainStep;
   const { step: message } = scratch;
-  if (isStart) return message.read(bytes, start, end, START_TYPES) ? decodeStartCrossTransfer(message) : undefined;
-  return message.read(bytes, start, end, RESERVE_TYPES) ? decodeReserveCrossTransfer(message) : undefined;
+  if (isStart)
+    return message.read(bytes, start, end, WIRE_TYPES.StartCrossing) ? decodeStartCrossTransfer(message) : undefined;
+  return message.read(bytes, start, end, WIRE_TYPES.ReserveCrossing) ? decodeReserveCrossTransfer(message) : undefined;
 }
 
 export function withDecodedTransfer(
@@ -205,21 +183,27 @@ function amountIn(bytes: Buffer, start: number, end: number): bigint | undefined
 }
 
 function decodeStartCrossTransfer(message: MessageFields): Encoded<StartCrossTransferCommand> | undefined {
-  const transfer = message.bytes(1);
-  const [from, to, reversed] = [message.number(2), message.number(3), message.number(4)];
-  if (!message.areSafeIntegers(2, 3, 4, 10)) return undefined;
-  const multiPayer = decodeMultiPayerTransaction(message.bytes(5), message.has(6) ? message.bytes(6) : undefined);
-  const [transactionDigest, payeeRefusal] = [message.bytes(7), message.number(8)];
+  const transfer = message.bytes(Start.TRANSFER);
+  const [from, to, reversed] = [message.number(Start.FROM), message.number(Start.TO), message.number(Start.REVERSED)];
+  if (!message.areSafeIntegers(Start.FROM, Start.TO, Start.REVERSED, Start.START)) return undefined;
+  const multiPayer = decodeMultiPayerTransaction(
+    message.bytes(Start.GROUP_DIGEST),
+    message.has(Start.PROPOSAL) ? message.bytes(Start.PROPOSAL) : undefined,
+  );
+  const [transactionDigest, payeeRefusal] = [
+    message.bytes(Start.TRANSACTION_DIGEST),
+    message.number(Start.PAYEE_REFUSAL),
+  ];
   const isDigestValid = transactionDigest.length === 0 || transactionDigest.length === DIGEST_BYTES;
   if (multiPayer === 'malformed' || !isDigestValid || !isResultCode(payeeRefusal)) return undefined;
   const command: Writable<Encoded<StartCrossTransferCommand>> = { kind: 'start_crossing', transfer, from, to };
   if (reversed !== 0) command.reversed = reversed;
-  if (message.number(9) !== 0) command.isPlain = true;
-  if (message.number(10) !== 0) command.start = message.number(10);
+  if (message.number(Start.PLAIN) !== 0) command.isPlain = true;
+  if (message.number(Start.START) !== 0) command.start = message.number(Start.START);
   if (multiPayer) command.multiPayer = multiPayer;
   if (transactionDigest.length > 0) command.transactionDigest = transactionDigest;
   if (payeeRefusal !== ResultCode.OK) command.payeeRefusal = payeeRefusal;
-  return !message.hasFieldFrom(OrderField.TENTATIVE) || readOptionalStartFields(message, command) ? command : undefined;
+  return !message.hasFieldFrom(Start.IS_TENTATIVE) || readOptionalStartFields(message, command) ? command : undefined;
 }
 
 /** Reads the fields that only a few transfers have. Returns false if they are malformed. */
@@ -227,19 +211,19 @@ function readOptionalStartFields(
   message: MessageFields,
   command: Writable<Encoded<StartCrossTransferCommand>>,
 ): boolean {
-  const follows = message.number(OrderField.FOLLOWS) - 1;
+  const follows = message.number(Start.FOLLOWS) - 1;
   if (follows >= 0) command.follows = follows;
-  if (message.number(OrderField.TENTATIVE) !== 0) command.isTentative = true;
-  if (message.number(OrderField.CANCELLED) !== 0) command.isCancelled = true;
-  if (message.number(OrderField.ORDERED) !== 0) command.isOrdered = true;
-  if (message.number(StartField.LOCAL) !== 0) command.isLocal = true;
-  if (message.number(StartField.RETRY) !== 0) command.isRetry = true;
-  if (message.number(StartField.COMPUTED) !== 0) command.isComputed = true;
-  const [available, payeeLedger] = [message.bytes(StartField.AVAILABLE), message.number(StartField.PAYEE_LEDGER)];
+  if (message.number(Start.IS_TENTATIVE) !== 0) command.isTentative = true;
+  if (message.number(Start.IS_CANCELLED) !== 0) command.isCancelled = true;
+  if (message.number(Start.IS_ORDERED) !== 0) command.isOrdered = true;
+  if (message.number(Start.IS_LOCAL) !== 0) command.isLocal = true;
+  if (message.number(Start.IS_RETRY) !== 0) command.isRetry = true;
+  if (message.number(Start.IS_COMPUTED) !== 0) command.isComputed = true;
+  const [available, payeeLedger] = [message.bytes(Start.AVAILABLE_MINOR), message.number(Start.PAYEE_LEDGER)];
   if (available.length === 16) command.available = u128FromBytes(available);
   else if (available.length > 0) return false;
   if (payeeLedger !== 0) command.payeeLedger = payeeLedger;
-  const payeeAllowance = message.bytes(StartField.PAYEE_ALLOWANCE);
+  const payeeAllowance = message.bytes(Start.PAYEE_ALLOWANCE_MINOR);
   if (payeeAllowance.length === 16) command.payeeAllowance = u128FromBytes(payeeAllowance);
   else if (payeeAllowance.length > 0) return false;
   return Number.isSafeInteger(follows) && payeeLedger < 2 ** 32 && readAllowance(message, command);
@@ -252,35 +236,33 @@ function decodeMultiPayerTransaction(
   if (digest.length === 0 && bytes === undefined) return undefined;
   if (digest.length !== DIGEST_BYTES) return 'malformed';
   if (bytes === undefined) return { digest };
-  const proposalMessage = new MessageFields();
-  const isValidProposal =
-    proposalMessage.read(bytes, 0, bytes.length, 'nnnb') &&
-    proposalMessage.areSafeIntegers(1, 2, 3) &&
-    proposalMessage.isText(4);
-  if (!isValidProposal) return 'malformed';
-  const [partition, start, oldest] = [proposalMessage.number(1), proposalMessage.number(2), proposalMessage.number(3)];
-  return { digest, proposal: { partition, start, oldest, subject: proposalMessage.text(4) } };
+  const proposal = PROPOSAL_CODEC.decode(bytes);
+  return proposal ? { digest, proposal } : 'malformed';
 }
 
 function decodeReserveCrossTransfer(message: MessageFields): Encoded<ReserveCrossTransferCommand> | undefined {
-  const transfer = message.decode(5, viewOf);
-  const amount = message.decode(8, amountIn);
-  const settles = message.number(10) !== 0;
-  if (!message.isText(6, 9) || !message.areSafeIntegers(1, 2, 3, 4, 7, 11) || amount === undefined) return undefined;
-  const { from, start, oldest } = decodeOrigin(message);
+  const transfer = message.decode(Reserve.TRANSFER, viewOf);
+  const amount = message.decode(Reserve.AMOUNT_MINOR, amountIn);
+  const settles = message.number(Reserve.SETTLES) !== 0;
+  if (
+    !message.isText(Reserve.LEDGER, Reserve.SUBJECT) ||
+    !message.areSafeIntegers(Reserve.FROM, Reserve.START, Reserve.OLDEST, Reserve.TO, Reserve.SCALE, Reserve.TIME) ||
+    amount === undefined
+  )
+    return undefined;
   const command: Writable<Encoded<ReserveCrossTransferCommand>> = {
     kind: 'reserve_crossing',
-    from,
-    start,
-    oldest,
-    to: message.number(4),
+    from: message.number(Reserve.FROM),
+    start: message.number(Reserve.START),
+    oldest: message.number(Reserve.OLDEST),
+    to: message.number(Reserve.TO),
     transfer,
-    ledger: message.text(6),
-    scale: message.number(7),
+    ledger: message.text(Reserve.LEDGER),
+    scale: message.number(Reserve.SCALE),
     amount,
-    subject: message.text(9),
+    subject: message.text(Reserve.SUBJECT),
   };
-  if (message.number(11) !== 0) command.time = message.number(11);
+  if (message.number(Reserve.TIME) !== 0) command.time = message.number(Reserve.TIME);
   if (settles) command.settles = settles;
   return readAllowance(message, command) ? command : undefined;
 }
@@ -304,45 +286,16 @@ export function decodeDecision(bytes: Uint8Array, start: number, end: number): D
     const { field, type, value } = reader;
     const flag = value !== 0 || undefined;
     if (type !== WireType.VARINT) return undefined;
-    if (field === 1) command.start = value;
-    else if (field === 2) command.result = value;
-    else if (field === 3) command.finishes = flag;
-    else if (field === 4) command.countsOnce = flag;
-    else if (field === DecideField.KEEPS_ID_FREE) command.keepsIdFree = flag;
-    else if (field === DecideField.NAMES_TRANSACTION) command.namesTransaction = flag;
-    else if (field === DecideField.FAILED_CONDITION && value <= MAX_CONDITIONS) command.failedCondition = value;
+    if (field === Decide.START) command.start = value;
+    else if (field === Decide.RESULT) command.result = value;
+    else if (field === Decide.FINISHES) command.finishes = flag;
+    else if (field === Decide.COUNTS_ONCE) command.countsOnce = flag;
+    else if (field === Decide.KEEPS_ID_FREE) command.keepsIdFree = flag;
+    else if (field === Decide.NAMES_TRANSACTION) command.namesTransaction = flag;
+    else if (field === Decide.FAILED_CONDITION && value <= MAX_CONDITIONS) command.failedCondition = value;
     else return undefined;
   }
   return reader.malformed || !Number.isSafeInteger(command.start) ? undefined : command;
-}
-
-export function decodeSettleCrossTransfer(message: MessageFields): SettleCrossTransferCommand | undefined {
-  if (!message.areSafeIntegers(1, 2, 3, FIELD_ADDED_IN_RULES_4)) return undefined;
-  const hold = message.number(FIELD_ADDED_IN_RULES_4) - 1;
-  return {
-    kind: 'settle_crossing',
-    ...decodeOrigin(message),
-    posts: message.number(4) !== 0,
-    ...(message.number(5) !== 0 && { countsOnce: true }),
-    ...(hold >= 0 && { hold }),
-  };
-}
-
-export function decodeResolveCrossTransfer(message: MessageFields): ResolveCrossTransferCommand | undefined {
-  const [amount, bytes] = [message.bytes(5), message.bytes(6)];
-  const transfer = bytes.length === 0 ? undefined : decodeCrossTransferRequest(bytes, 0, bytes.length);
-  if (!message.isText(7) || !message.areSafeIntegers(1, 2, 3, 4, 8) || amount.length !== 16) return undefined;
-  if (bytes.length > 0 && !transfer) return undefined;
-  const [hold, subject] = [message.number(4), message.text(7)];
-  return {
-    kind: 'resolve_crossing',
-    ...decodeOrigin(message),
-    hold,
-    amount: u128FromBytes(amount),
-    transfer,
-    subject,
-    time: message.number(8) || undefined,
-  };
 }
 
 function decodeCrossTransferRequest(bytes: Buffer, start: number, end: number): CrossTransferRequest | undefined {
@@ -351,26 +304,46 @@ function decodeCrossTransferRequest(bytes: Buffer, start: number, end: number): 
   return command as CrossTransferRequest;
 }
 
-export const FINISH_CROSSINGS_CODEC = commandCodec('finish_crossings', 34, {
-  starts: convertedField(blob(1), encodeOffsets, (bytes) => decodeOffsets(bytes) ?? MALFORMED),
+const ORIGIN_FIELDS = { from: safeUint, start: safeUint, oldest: safeUint };
+const unsignedAmount = convertedField(blob, u128ToBytes, (bytes) => amountIn(bytes, 0, bytes.length) ?? MALFORMED);
+const signedAmount = convertedField(
+  balanceLimit,
+  (change: bigint): bigint | undefined => change,
+  (change) => change ?? MALFORMED,
+);
+
+export const SETTLE_CROSSING_CODEC = commandCodec('settle_crossing', {
+  ...ORIGIN_FIELDS,
+  posts: bool,
+  countsOnce: optional(bool, false),
+  hold: plusOne(safeUint),
 });
 
-export const CHECK_CROSSING_CODEC = commandCodec('check_crossing', 37, {
+export const RESOLVE_CROSSING_CODEC = commandCodec('resolve_crossing', {
+  ...ORIGIN_FIELDS,
+  hold: safeUint,
+  amount: storedIn(ResolveCrossingField.AMOUNT_MINOR, unsignedAmount),
+  transfer: optionalBytes(encodeTransfer, (bytes) => decodeCrossTransferRequest(bytes, 0, bytes.length) ?? MALFORMED),
+  subject: text,
+  time: optional(safeUint, 0),
+});
+
+export const FINISH_CROSSINGS_CODEC = commandCodec('finish_crossings', {
+  starts: convertedField(blob, encodeOffsets, (bytes) => decodeOffsets(bytes) ?? MALFORMED),
+});
+
+export const CHECK_CROSSING_CODEC = commandCodec('check_crossing', {
   condition: convertedField(
-    blob(1),
+    blob,
     (condition) => encodeConditions([condition]),
     (bytes) => {
       const [condition, ...others] = decodeConditions(bytes) ?? [];
       return condition && others.length === 0 ? condition : MALFORMED;
     },
   ),
-  change: convertedField(
-    balanceLimit(2),
-    (change: bigint): bigint | undefined => change,
-    (change) => change ?? MALFORMED,
-  ),
-  transaction: text(3),
-  from: safeUint(4),
-  start: safeUint(5),
-  to: safeUint(6),
+  change: storedIn(CheckCrossingField.CHANGE_MINOR, signedAmount),
+  transaction: text,
+  from: safeUint,
+  start: safeUint,
+  to: safeUint,
 });

@@ -1,3 +1,4 @@
+import { TransferCommandField } from '../../proto/generated/fields-v1';
 import { ResultCode } from './result-codes';
 
 /**
@@ -5,14 +6,13 @@ import { ResultCode } from './result-codes';
  * microseconds since the Unix epoch, where 0 means that it is absent. The code that validates, copies, imports and
  * prints transfers loops over this list instead of naming the attributes. Packed rows cannot have attributes.
  *
- * Add new attributes at the end, because stored digests of transactions depend on the order. CONTRIBUTING.md lists the
- * other files that a new attribute needs.
+ * Add new attributes at the end, because stored digests of transactions depend on the order.
  */
 export const TRANSFER_ATTRIBUTES = [
   {
     key: 'effectiveTime',
     name: 'effective_time',
-    commandField: 19,
+    commandField: TransferCommandField.EFFECTIVE_TIME,
     conflict: ResultCode.EXISTS_WITH_DIFFERENT_EFFECTIVE_TIME,
     label: 'effective at',
     help: 'when the transfer takes effect (default: now)',
@@ -20,7 +20,7 @@ export const TRANSFER_ATTRIBUTES = [
   {
     key: 'importedTime',
     name: 'imported_time',
-    commandField: 20,
+    commandField: TransferCommandField.IMPORTED_TIME,
     conflict: ResultCode.EXISTS_WITH_DIFFERENT_IMPORTED_TIME,
     label: 'imported time',
     help: 'for imported history: when the transfer happened in the previous system',

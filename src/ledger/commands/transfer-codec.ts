@@ -1,3 +1,4 @@
+import { TransferCommandField as Field, WIRE_TYPES } from '../../proto/generated/fields-v1';
 import { AmountForm, IdKind, type IdFields, SideBit, type TransferFields } from './transfer-fields';
 import { type WireReader, WireType } from './wire';
 import { areValidLabels } from '../labels/labels';
@@ -5,49 +6,15 @@ import { decodeConditions } from './conditions';
 import { TRANSFER_ATTRIBUTES } from './transfer-attributes';
 import { joinWords, SAFE_INTEGER_HIGH_WORD_LIMIT } from './words';
 
-/** Field numbers of ledger.v1.TransferCommand, except those in TRANSFER_ATTRIBUTES. */
-export const Field = {
-  ID: 1,
-  TEXT_ID: 2,
-  DEBIT_ACCOUNT: 3,
-  CREDIT_ACCOUNT: 4,
-  DEBIT_HANDLE: 5,
-  CREDIT_HANDLE: 6,
-  AMOUNT: 7,
-  AMOUNT_MINOR: 8,
-  LEDGER: 9,
-  CODE: 10,
-  USER_DATA: 11,
-  METADATA: 12,
-  FLAGS: 13,
-  TIMEOUT_MS: 14,
-  PENDING_ID: 15,
-  PENDING_TEXT_ID: 16,
-  REVERSES: 17,
-  REVERSES_TEXT_ID: 18,
-  GROUP_ID: 21,
-  GROUP_TEXT_ID: 22,
-  GROUP_INDEX: 23,
-  GROUP_SIZE: 24,
-  LABELS: 40,
-  CONDITIONS: 41,
-  FORCE: 42,
-  RETURN_BALANCES: 43,
-  UNFORCED_SIDES: 44,
-} as const;
+export { Field };
 
 /** The highest field number that the bit masks below cover. */
 const LAST_FIELD = Field.GROUP_SIZE;
 /** Bit n is set if field n is a VARINT. All others are BYTES. */
-const VARINT_FIELDS =
-  (1 << Field.DEBIT_HANDLE) |
-  (1 << Field.CREDIT_HANDLE) |
-  (1 << Field.CODE) |
-  (1 << Field.USER_DATA) |
-  (1 << Field.FLAGS) |
-  (1 << Field.TIMEOUT_MS) |
-  (1 << Field.GROUP_INDEX) |
-  (1 << Field.GROUP_SIZE);
+const VARINT_FIELDS = [...WIRE_TYPES.TransferCommand.slice(0, LAST_FIELD)].reduce(
+  (mask, type, i) => (type === 'n' ? mask | (2 << i) : mask),
+  0,
+);
 /** A command may contain at most one field of each pair. */
 const EXCLUSIVE_FIELD_PAIRS = [
   (1 << Field.ID) | (1 << Field.TEXT_ID),

@@ -14,7 +14,7 @@ export const WEBHOOK_CODEC = messageCodec<Webhook>({
   reason: text(8),
   since: uint(9),
   // This field exists since version 4 of the rules.
-  oldSecrets: messageListField(10, messageCodec<OldSecret>({ secret: blob(1), expiresAt: uint(2) })),
+  oldSecrets: messageListField(messageCodec<OldSecret>({ secret: blob(1), expiresAt: uint(2) }))(10),
 });
 
 export function decodeWebhook(frame: Buffer): Webhook {

@@ -7,7 +7,7 @@ import {
   type StartCrossTransferCommand,
 } from '../commands/commands';
 import { OutcomeFlag } from '../commands/outcome-row';
-import { LogRecordField } from '../commands/record-fields';
+import { LogRecordField } from '../../proto/generated/fields-v1';
 import { ResultCode } from '../commands/result-codes';
 import { type ApplyRoundCommand, type Effect, FIRST_DECIDED_START } from '../commands/round-commands';
 import { decodeEncodedStep } from '../commands/step-codec';

@@ -17,13 +17,13 @@ export interface TransactionNote {
 }
 
 export const TRANSACTION_NOTE_CODEC = messageCodec<TransactionNote>({
-  digest: validatedField(blob(1), ({ length }) => length === 4 * DIGEST_WORDS),
+  digest: validatedField(blob, ({ length }) => length === 4 * DIGEST_WORDS)(1),
   size: safeUint(2),
   failed: convertedField(
-    safeUint(3),
+    safeUint,
     (index: number) => index + 1,
     (stored) => stored - 1,
-  ),
+  )(3),
   result: safeUint(4),
   partitions: blob(5),
   offset: safeUint(6),

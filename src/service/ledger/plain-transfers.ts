@@ -4,8 +4,8 @@
  * declined here and handled by `transferBatch` instead. A test with random requests checks that both paths produce the
  * same records.
  */
+import { LogRecordField, TransferCommandField as Field, TransferField } from '../../proto/generated/fields-v1';
 import { MAX_DIGITS, MAX_SCALE } from '../../ledger/commands/amounts';
-import { LogRecordField } from '../../ledger/commands/command-codec';
 import { DecimalBytes } from '../../ledger/commands/decimal-bytes';
 import {
   formatId,
@@ -19,7 +19,6 @@ import {
 } from '../../ledger/commands/identifiers';
 import { isStorableRange, textOf } from '../../ledger/commands/message-fields';
 import { ResultCode } from '../../ledger/commands/result-codes';
-import { Field } from '../../ledger/commands/transfer-codec';
 import { WireReader, WireType, WireWriter } from '../../ledger/commands/wire';
 import { toBigInt64 } from '../../ledger/commands/words';
 import { METADATA_MAX_BYTES } from '../../ledger/rules/account-rules';
@@ -27,22 +26,13 @@ import { sameBytes } from '../../ledger/tables/byte-arena';
 import { IN_TRANSIT_PREFIX } from '../../placement/account-placement';
 import { MAX_LIST_ITEMS, MAX_WIRE_FIELDS } from '../../proto/field-limits';
 import { decodeConditions } from '../../ledger/commands/conditions';
-import { ListField, TransferLists } from './transfer-lists';
+import { TransferLists } from './transfer-lists';
 
-/** The numbers of the fields of `ledger.v1.Transfer` that a plain transfer may have. */
-const TransferField = {
-  ID: 1,
-  DEBIT: 2,
-  CREDIT: 3,
-  AMOUNT: 4,
-  LEDGER: 5,
-  CODE: 6,
-  USER_DATA: 7,
-  METADATA: 8,
-  GROUP: 18,
-};
 const REQUIRED_FIELDS_MASK =
-  (1 << TransferField.ID) | (1 << TransferField.DEBIT) | (1 << TransferField.CREDIT) | (1 << TransferField.AMOUNT);
+  (1 << TransferField.ID) |
+  (1 << TransferField.DEBIT_ACCOUNT) |
+  (1 << TransferField.CREDIT_ACCOUNT) |
+  (1 << TransferField.AMOUNT);
 /** Minimum length of a UUID in any notation. */
 const MIN_UUID_LENGTH = 32;
 /** Bytes that a record needs in addition to the transfer's message, for its length, tags and transaction fields. */
@@ -164,7 +154,7 @@ export class PlainTransferReader {
     // Accept the fields only in ascending order, because they are copied into the record in the order in which they are
     // read. Protobuf libraries write fields in this order.
     for (let previousField = 0; reader.next();) {
-      if (reader.field >= ListField.LABELS) {
+      if (reader.field >= TransferField.LABELS) {
         if (!this.addListItem(plain, index)) return false;
         continue;
       }
@@ -186,7 +176,7 @@ export class PlainTransferReader {
   private addListItem(plain: PlainTransfers, index: number): boolean {
     const { reader } = this;
     plain.listItems++;
-    plain.hasConditions ||= reader.field !== ListField.LABELS;
+    plain.hasConditions ||= reader.field !== TransferField.LABELS;
     if (reader.type !== WireType.BYTES || (plain.count + plain.listItems) * MAX_FIELDS_PER_ITEM > MAX_WIRE_FIELDS)
       return false;
     return (this.lists ??= new TransferLists(plain.request)).add(reader, index);
@@ -207,11 +197,11 @@ export class PlainTransferReader {
     switch (field) {
       case TransferField.ID:
         return this.writeId(out, Field.ID, Field.TEXT_ID);
-      case TransferField.DEBIT:
+      case TransferField.DEBIT_ACCOUNT:
         debit.start = start;
         debit.length = length;
         return this.writeName(out, Field.DEBIT_ACCOUNT);
-      case TransferField.CREDIT:
+      case TransferField.CREDIT_ACCOUNT:
         return !this.currentBytesEqual(debit) && this.writeName(out, Field.CREDIT_ACCOUNT);
       case TransferField.AMOUNT:
         return this.writeAmount(out, plain);

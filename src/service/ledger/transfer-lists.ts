@@ -1,4 +1,10 @@
 import {
+  ConditionField,
+  TransferCommandField as Field,
+  TransferField,
+  WIRE_TYPES,
+} from '../../proto/generated/fields-v1';
+import {
   CONDITION_TESTS,
   conditionsOfMember,
   encodeConditions,
@@ -6,7 +12,6 @@ import {
   type Condition,
 } from '../../ledger/commands/conditions';
 import { isStorableRange, MessageFields } from '../../ledger/commands/message-fields';
-import { Field } from '../../ledger/commands/transfer-codec';
 import { type WireReader, type WireWriter } from '../../ledger/commands/wire';
 import { encodeLabels, MAX_LABELS } from '../../ledger/labels/labels';
 import { sameBytes } from '../../ledger/tables/byte-arena';
@@ -17,9 +22,6 @@ import { conditionsOf, joinConditions } from './condition-items';
 import { ItemError } from './item-error';
 import { labelsOf } from './label-items';
 
-/** The numbers of the repeated fields of `ledger.v1.Transfer`. */
-export const ListField = { LABELS: 40, CONDITIONS: 41, GROUP_CONDITIONS: 43 } as const;
-const FIRST_TEST_FIELD = 2;
 const message = new MessageFields();
 
 /**
@@ -38,10 +40,12 @@ export class TransferLists {
 
   /** Adds the reader's current field to the transfer with this index. */
   add({ field, start, length }: WireReader, index: number): boolean {
-    if (field === ListField.LABELS) return this.labelRanges.push(start, length) <= 2 * MAX_LABELS;
+    if (field === TransferField.LABELS) return this.labelRanges.push(start, length) <= 2 * MAX_LABELS;
     // Some conditions of a transaction are stored with its first transfer, so they must be known by then.
     const list =
-      field === ListField.CONDITIONS ? this.own : field === ListField.GROUP_CONDITIONS && index === 0 && this.shared;
+      field === TransferField.CONDITIONS
+        ? this.own
+        : field === TransferField.GROUP_CONDITIONS && index === 0 && this.shared;
     if (!list) return false;
     const condition = readCondition(this.request, start, length);
     return condition !== undefined && list.push(condition) <= MAX_CONDITIONS;
@@ -90,7 +94,7 @@ function haveSameBytes(bytes: Buffer, a: readonly number[], b: readonly number[]
 function convertLabels(bytes: Buffer, ranges: readonly number[]): Buffer | undefined {
   const pairs: Label[] = [];
   for (let i = 0; i < ranges.length; i += 2) {
-    if (!readItem(bytes, ranges[i]!, ranges[i + 1]!, 'bb') || !message.isText(1, 2)) return undefined;
+    if (!readItem(bytes, ranges[i]!, ranges[i + 1]!, WIRE_TYPES.Label) || !message.isText(1, 2)) return undefined;
     const key = message.text(1);
     // The labels of a reconciliation need further permissions.
     if (isMatchLabel(key)) return undefined;
@@ -101,10 +105,10 @@ function convertLabels(bytes: Buffer, ranges: readonly number[]): Buffer | undef
 }
 
 function readCondition(bytes: Buffer, start: number, length: number): ConditionMessage | undefined {
-  if (!readItem(bytes, start, length, 'bnbbbb') || !message.decode(1, isStorableRange)) return undefined;
+  if (!readItem(bytes, start, length, WIRE_TYPES.Condition) || !message.decode(1, isStorableRange)) return undefined;
   const condition: ConditionMessage = { account: message.text(1) };
   CONDITION_TESTS.forEach((test, i) => {
-    const field = FIRST_TEST_FIELD + i;
+    const field = ConditionField.VERSION + i;
     if (message.has(field)) condition[test] = test === 'version' ? String(message.long(field)) : message.text(field);
   });
   return condition;
