@@ -1,8 +1,10 @@
 import { randomInt } from 'node:crypto';
+import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { gapsIn, type JobOptions, runOrders } from './order-job';
 
 const USAGE = `usage: ./scripts/orders [--orders N] [--visits N] [--kills N] [--metadata-bytes N] [--projection] [--seed N]
+                        [--upgrade-from DIR]
 
 Sends marketplace and card orders to three real nodes, and checks every answer and the balances against a model.
   --orders N          the number of orders (default 1000000)
@@ -11,12 +13,16 @@ Sends marketplace and card orders to three real nodes, and checks every answer a
   --metadata-bytes N  the metadata of each order, up to 1024; with more, rows leave memory sooner (default 0)
   --projection        runs the embedded Postgres of each node, which takes several times as long
   --seed N            decides the requests (default: random)
+  --upgrade-from DIR  begins with this built checkout of an earlier release; the first three kills upgrade the nodes
 `;
 
 function parse(argv: readonly string[]): Omit<JobOptions, 'onProgress'> {
   const [text, flag] = [{ type: 'string' }, { type: 'boolean' }] as const;
   const numbers = { orders: text, visits: text, kills: text, 'metadata-bytes': text, seed: text };
-  const { values } = parseArgs({ args: [...argv], options: { ...numbers, projection: flag, help: flag } });
+  const { values } = parseArgs({
+    args: [...argv],
+    options: { ...numbers, projection: flag, 'upgrade-from': text, help: flag },
+  });
   if (values.help) throw new RangeError('');
   const number = (name: keyof typeof numbers, fallback: number): number => {
     if (!/^\d{1,15}$/.test(values[name] ?? '0')) throw new RangeError(`--${name} must be a whole number.`);
@@ -29,6 +35,7 @@ function parse(argv: readonly string[]): Omit<JobOptions, 'onProgress'> {
     kills: number('kills', 6),
     metadataBytes: number('metadata-bytes', 0),
     seed: number('seed', randomInt(1_000_000)),
+    program: values['upgrade-from'] && resolve(values['upgrade-from'], 'dist/cli/ledger-node.js'),
     database: values.projection ? 'embedded' : 'off',
   };
 }

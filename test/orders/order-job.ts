@@ -1,8 +1,10 @@
 /** Runs the ledger's main job on three real nodes whose runs, caches and snapshots have their default sizes. */
+import { readdirSync } from 'node:fs';
 import { setTimeout } from 'node:timers/promises';
 import { valueOf } from '../../src/bench/metrics-text';
-import { type NodeProcess } from '../../src/bench/node-process';
+import { type NodeProcess, PROGRAM_PATH } from '../../src/bench/node-process';
 import { LedgerClient } from '../../src/client';
+import { RULES_VERSIONS } from '../../src/ledger/rules-versions';
 import { ClusterProcess } from '../support/cluster-process';
 import { SeededRandom } from '../support/seeded-random';
 import { CARDS, drawOrder, type Order, OTHER_ACCOUNTS, totalsAfter } from './order-model';
@@ -18,6 +20,8 @@ export interface JobOptions {
   /** Large metadata makes rows leave memory after fewer orders. */
   readonly metadataBytes: number;
   readonly database: string;
+  /** The program of an earlier release, with which the nodes begin. Each kill upgrades one of them. */
+  readonly program?: string | undefined;
   readonly onProgress: (text: string) => void;
 }
 
@@ -36,7 +40,7 @@ const TIMEOUT_MS = 180_000;
 
 /** Rejects at the first wrong answer, and if a node ends by itself or misses a prefetch. */
 export async function runOrders(options: JobOptions): Promise<Coverage> {
-  const cluster = await ClusterProcess.start({ nodes: 3, database: options.database });
+  const cluster = await ClusterProcess.start({ nodes: 3, database: options.database, program: options.program });
   try {
     // On a busy machine, short attempts would send every order several times.
     const timeouts = { timeoutMs: TIMEOUT_MS, attemptTimeoutMs: TIMEOUT_MS / 3 };
@@ -84,7 +88,8 @@ class OrderJob {
       const leader = await this.cluster.leader();
       const isKillDue = killed < kills && round * (kills + 1) >= (killed + 1) * rounds;
       // The leader and a follower take turns.
-      const victim = isKillDue ? this.cluster.node((leader + (killed++ % 2)) % 3) : undefined;
+      const victim = isKillDue ? (this.olderNodes()[0] ?? this.cluster.node((leader + (killed % 2)) % 3)) : undefined;
+      killed += Number(isKillDue);
       const count = Math.round((round * orders) / rounds) - this.orders.length;
       await this.runRound(count, this.cluster.node(leader), victim);
       for (const node of this.cluster.nodes) if (!node.isRunning) throw new Error(`${node.name} ended by itself.`);
@@ -92,12 +97,21 @@ class OrderJob {
     }
     await this.checkBalances();
     await this.checkNodes();
+    const { rulesVersion } = (await this.client.status())[0]!.status!.groups[0]!;
+    if (rulesVersion !== RULES_VERSIONS.length)
+      throw new Error(`The cluster is still at rules version ${rulesVersion}.`);
     return this.coverage;
+  }
+
+  private olderNodes(): NodeProcess[] {
+    return this.cluster.nodes.filter(({ program }) => program !== PROGRAM_PATH);
   }
 
   /** All random choices are made before the first request, so the seed alone decides what is sent. */
   private async runRound(count: number, leader: NodeProcess, victim: NodeProcess | undefined): Promise<void> {
-    const visits = this.drawVisits(Math.round((count * this.options.visits) / this.options.orders));
+    // A request for an older order can end a node of release 0.3.
+    const share = this.olderNodes().length > 0 ? 0 : this.options.visits / this.options.orders;
+    const visits = this.drawVisits(Math.round(count * share));
     const tasks = Array.from({ length: count }, () => this.drawNewOrder());
     for (const { action, order } of visits)
       tasks.splice(this.random.below(tasks.length), 0, () => this.requests[action](order));
@@ -107,6 +121,7 @@ class OrderJob {
       return runAll(tasks);
     }
     await leader.untilReady(TIMEOUT_MS);
+    if (visits.length === 0) return runAll(tasks);
     const placeBefore = await placesOn(leader);
     await runAll(tasks);
     const placeAfter = await placesOn(leader);
@@ -145,6 +160,11 @@ class OrderJob {
     if (!node.isRunning) throw new Error(`${node.name} ended by itself.`);
     this.options.onProgress(`kill -9 ${node.name}`);
     await node.kill9();
+    if (node.program !== PROGRAM_PATH) {
+      const runs = readdirSync(node.dataDir, { recursive: true }).filter((name) => String(name).endsWith('.rows'));
+      this.options.onProgress(`upgrading ${node.name}, which has ${runs.length} files of rows`);
+      node.program = PROGRAM_PATH;
+    }
     node.start();
   }
 
@@ -155,7 +175,7 @@ class OrderJob {
       const hashes = (await this.client.status({ stateHash: true })).map(({ status }) => status?.groups[0]?.stateHash);
       return hashes.length === 3 && hashes.every((hash) => hash && hash === hashes[0]);
     });
-    for (const node of this.cluster.nodes) {
+    for (const node of this.cluster.nodes.filter(({ program }) => program === PROGRAM_PATH)) {
       const misses = valueOf(await node.metrics(), 'ledger_prefetch_misses_total');
       if (misses !== 0) throw new Error(`${node.name} has missed ${misses} prefetches.`);
     }
