@@ -3,6 +3,8 @@
  * passed back as an argument.
  */
 import {
+  type AccountChange,
+  type AccountInput,
   type AccountView,
   type ListedTransfer,
   type TransactionOutcome,
@@ -12,62 +14,56 @@ import {
 
 type Fields = Readonly<Record<string, unknown>>;
 
-const RETURNED_TRANSFER_FIELDS: ReadonlySet<string> = new Set([
-  'afterExpiry',
-  'amountHeld',
-  'amountMoved',
-  'balances',
-  'changedHold',
-  'entry',
-  'failed',
-  'hold',
-  'message',
-  'nextPageToken',
-  'offset',
-  'position',
-  'replayed',
-  'result',
-  'reversedBy',
-  'subject',
-  'timestamp',
-  'token',
-  'transaction',
-] satisfies (keyof ListedTransfer | keyof TransferOutcome | keyof TransactionOutcome | 'position')[]);
-/**
- * Fields that, on their own, don't prove that an object was returned by the client. Such a field is more likely a
- * mistake in a request, such as `hold: true`, and a mistake must not be ignored.
- */
-const AMBIGUOUS_FIELDS: ReadonlySet<string> = new Set([
-  'balances',
-  'hold',
-  'message',
-  'subject',
-  'timestamp',
-  'transaction',
-]);
+type ReturnedTransferField = keyof ListedTransfer | keyof TransferOutcome | keyof TransactionOutcome | 'position';
 
-const RETURNED_ACCOUNT_FIELDS: ReadonlySet<string> = new Set([
-  'closed',
-  'freezeLocked',
-  'frozen',
-  'handle',
-  'importedTime',
-  'ledger',
-  'limitsLocked',
-  'metadata',
-  'name',
-  'openedAt',
-  'spendingLimitsFromChart',
-  'userData',
-] satisfies (keyof AccountView)[]);
+/**
+ * Whether each field proves on its own that an object was returned by the client. The others are more likely a mistake
+ * in a request, such as `hold: true`, and a mistake must not be ignored.
+ */
+const RETURNED_TRANSFER_FIELDS: Fields = {
+  afterExpiry: true,
+  amountHeld: true,
+  amountMoved: true,
+  balances: false,
+  changedHold: true,
+  entry: true,
+  failed: true,
+  hold: false,
+  message: false,
+  nextPageToken: true,
+  offset: true,
+  position: true,
+  replayed: true,
+  result: true,
+  reversedBy: true,
+  subject: false,
+  timestamp: false,
+  token: true,
+  transaction: false,
+} satisfies Record<Exclude<ReturnedTransferField, keyof TransferInput | 'transfers'>, boolean>;
+
+const RETURNED_ACCOUNT_FIELDS: Fields = {
+  closed: true,
+  freezeLocked: true,
+  frozen: true,
+  handle: true,
+  importedTime: true,
+  ledger: true,
+  limitsLocked: true,
+  metadata: true,
+  name: true,
+  openedAt: true,
+  spendingLimitsFromChart: true,
+  userData: true,
+} satisfies Record<Exclude<keyof AccountView, keyof AccountInput & keyof AccountChange>, true>;
 
 /** Returns true if the object is a transfer or outcome that the client returned, or a copy of one. */
 export function isReturnedTransfer(object: object): boolean {
-  return Object.keys(object).some((name) => RETURNED_TRANSFER_FIELDS.has(name) && !AMBIGUOUS_FIELDS.has(name));
+  return Object.keys(object).some((name) => RETURNED_TRANSFER_FIELDS[name] === true);
 }
 
 export function isFieldOfReturnedTransfer(name: string, object: Fields): boolean {
-  return RETURNED_TRANSFER_FIELDS.has(name) && (object[name] === '' || isReturnedTransfer(object));
+  return Object.hasOwn(RETURNED_TRANSFER_FIELDS, name) && (object[name] === '' || isReturnedTransfer(object));
 }
 
 /**
@@ -85,7 +81,7 @@ export function isReturnedAccount(object: object): boolean {
 }
 
 export function isFieldOfReturnedAccount(name: string, object: Fields): boolean {
-  return RETURNED_ACCOUNT_FIELDS.has(name) && (isReturnedAccount(object) || typeof object['handle'] === 'bigint');
+  return RETURNED_ACCOUNT_FIELDS[name] === true && (isReturnedAccount(object) || typeof object['handle'] === 'bigint');
 }
 
 /**

@@ -118,7 +118,7 @@ function limitTextOf(limit: string | null | undefined): string {
  * Converts a transfer to its wire message.
  * @param group id of the transaction that contains the transfer, or empty if there is none
  */
-export function transferToWire(id: string, transfer: DryRunTransfer, group: string): wire.TransferOut {
+export function transferToWire(id: string, transfer: DryRunTransfer, group: string): Required<wire.TransferOut> {
   return {
     id,
     group,
@@ -136,7 +136,7 @@ export function transferToWire(id: string, transfer: DryRunTransfer, group: stri
     ledger: transfer.ledger ?? '',
     code: transfer.code ?? 0,
     user_data: String(transfer.userData ?? 0),
-    ...(transfer.metadata && { metadata: Buffer.from(transfer.metadata) }),
+    metadata: Buffer.from(transfer.metadata ?? []),
     kind: KIND_NUMBERS[transfer.kind ?? 'plain'],
     pending_id: transfer.pendingId ?? '',
     timeout_ms: String(transfer.timeoutMs ?? 0),
