@@ -2,14 +2,15 @@
 import { createHash } from 'node:crypto';
 import { recordJson } from '../api/http/record-json';
 import { type LogRecordView } from '../group/node-port';
-import { reportedResult } from '../ledger/commands/record-roles';
+import { meaningOf } from '../ledger/commands/record-roles';
 import { decodeLogRecord, type LogRecord } from '../ledger/commands/record-value';
 import { RecordType } from '../log/chunk';
 import { type Ledger } from '../partitions/ledger';
-import { ResultCode, resultName } from '../ledger/commands/result-codes';
+import { resultName } from '../ledger/commands/result-codes';
 import { payersOf } from '../ledger/splits/split';
 import { eventJson } from '../proto/event-json';
 import { type EventMessage } from '../service/events/event-content';
+import { readCommitted } from '../service/events/nearby-records';
 
 const READ_TIMEOUT_MS = 5_000;
 
@@ -25,7 +26,7 @@ export interface WebhookEvent {
 /**
  * Builds the event for a record. Resolves to undefined for a replayed request, because the request changed nothing and
  * a receiver could mistake its event for a second payment. Also resolves to undefined for a record that a split
- * reserved and did not use, and for those that `reportedResult` leaves out.
+ * reserved and did not use, and for those that concern only the cluster.
  */
 export async function eventOf(
   ledger: Ledger,
@@ -33,14 +34,13 @@ export async function eventOf(
   record: LogRecordView,
 ): Promise<WebhookEvent | undefined> {
   const content = record.type === RecordType.Ledger ? decodeLogRecord(record.value) : undefined;
-  if (content?.outcome?.replayed || content?.outcome?.result === ResultCode.RECORD_UNUSED) return undefined;
-  const result = content?.outcome && reportedResult(content.command?.kind ?? '', content.outcome, record.timestamp);
-  if (content?.outcome && result === undefined) return undefined;
+  const meaning = content?.outcome && meaningOf(content.command?.kind ?? '', content.outcome, record.timestamp);
+  if (meaning && (meaning.result === undefined || meaning.tag === 'retry' || meaning.tag === 'unused')) return undefined;
   const isPartitioned = ledger.partitionCount > 1;
   const startRecord = content && (await findStartRecord(ledger, partition, content));
   const position = isPartitioned ? `${partition}-${record.offset}` : record.offset;
   const json: { outcome?: object } = recordJson(record, startRecord);
-  if (result !== undefined) json.outcome = { ...json.outcome, result: resultName(result) };
+  if (meaning?.result !== undefined) json.outcome = { ...json.outcome, result: resultName(meaning.result) };
   return {
     // The time is part of the id, because after a restore, a cluster may store different records at offsets that were
     // used before.
@@ -94,10 +94,5 @@ async function findStartRecord(
   // The decision about a whole multi-payer transaction concerns no account, and must not look like a payment.
   if (!outcome?.debitHandle) return undefined;
   const log = ledger.partition(command.kind === 'settle_crossing' ? command.from : partition);
-  const read = () => log.readRecords(command.start, 1, READ_TIMEOUT_MS);
-  const page = await read();
-  if (command.start < page.nextOffset) return page.records[0];
-  // This node's replica of the payer's partition is behind.
-  await log.leaderOffset(READ_TIMEOUT_MS);
-  return (await read()).records[0];
+  return (await readCommitted(log, command.start, 1, READ_TIMEOUT_MS)).records[0];
 }

@@ -1,4 +1,4 @@
-/** What a record means to a program outside the cluster. Webhooks and relays share this table. */
+/** What a record means to a program outside the cluster. Events, webhooks and relays share this interpretation. */
 import { type Command } from './commands';
 import { type SystemKind } from './definitions';
 import { ResultCode } from './result-codes';
@@ -35,21 +35,36 @@ export function roleOf(kind: string): Role | undefined {
   return ROLES[kind];
 }
 
+/** `result` is what to report for the record. A record without one concerns only the cluster. */
+export type RecordMeaning =
+  /** The first answer to a request, or to this partition's part of one. */
+  | { readonly tag: 'applied' | 'refused'; readonly result: ResultCode }
+  /** A request that was answered before, or a record that a split reserved and did not need. Neither changes anything. */
+  | { readonly tag: 'retry' | 'unused'; readonly result: ResultCode }
+  /** An attempt that changed nothing. The coordinator decides the request next. */
+  | { readonly tag: 'postponed'; readonly result?: undefined }
+  /** Work on a request that another record decides. */
+  | { readonly tag: 'step'; readonly result?: ResultCode.TRANSFER_UNDER_WAY };
+
 /**
- * Returns the result to report for a record, or undefined if the record is not reported. A postponed attempt is logged
- * as PARTITION_UNAVAILABLE, but it is no refusal, because the coordinator decides the request next.
+ * Interprets a stored outcome, whose fields can mislead: a postponed attempt is logged as a replayed refusal.
  * @param batchTime the time of the record's batch, in microseconds
  */
-export function reportedResult(
+export function meaningOf(
   kind: string,
   outcome: { readonly result: ResultCode; readonly replayed: boolean; readonly timestamp: number },
   batchTime: number,
-): ResultCode | undefined {
+): RecordMeaning {
   const { result, replayed, timestamp } = outcome;
-  if (roleOf(kind) === 'round' || (replayed && result === ResultCode.RECORD_UNUSED)) return undefined;
-  if (result !== ResultCode.PARTITION_UNAVAILABLE) return result;
-  if (replayed || kind === 'reserve_crossing') return undefined;
-  // The decision releases what the start has put on hold, so a receiver that adds up holds needs it. Under older rules,
-  // where a decision has the time of its batch, the caller got this result too.
-  return kind === 'decide_crossing' && timestamp !== batchTime ? ResultCode.TRANSFER_UNDER_WAY : result;
+  if (roleOf(kind) === 'round') return { tag: 'step' };
+  if (result === ResultCode.RECORD_UNUSED) return replayed ? { tag: 'postponed' } : { tag: 'unused', result };
+  if (result === ResultCode.PARTITION_UNAVAILABLE) {
+    if (replayed || kind === 'reserve_crossing') return { tag: 'postponed' };
+    // The decision releases what the start has put on hold, so a receiver that adds up holds needs it. Under older
+    // rules, where a decision has the time of its batch, the caller got the refusal too.
+    if (kind === 'decide_crossing' && timestamp !== batchTime) return { tag: 'step', result: ResultCode.TRANSFER_UNDER_WAY };
+  }
+  if (replayed) return { tag: 'retry', result };
+  if (result === ResultCode.TRANSFER_UNDER_WAY) return { tag: 'step', result };
+  return { tag: result === ResultCode.OK ? 'applied' : 'refused', result };
 }

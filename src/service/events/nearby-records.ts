@@ -1,6 +1,7 @@
 import { NodeError } from '../../errors/node-error';
 import { type GroupPort, type LogRecordView, type RecordPage } from '../../group/node-port';
 import { type Command } from '../../ledger/commands/commands';
+import { type RecordMeaning, meaningOf } from '../../ledger/commands/record-roles';
 import { type Outcome, decodeLogRecord } from '../../ledger/commands/record-value';
 import { RecordType } from '../../log/chunk';
 import { type Ledger } from '../../partitions/ledger';
@@ -11,6 +12,7 @@ export interface DecodedRecord {
   readonly subject: string;
   readonly command: Command;
   readonly outcome: Outcome;
+  readonly meaning: RecordMeaning['tag'];
 }
 
 /** Most requests need only a few more records, but a large transaction needs thousands. */
@@ -61,7 +63,9 @@ export class NearbyRecords {
 function decode(record: LogRecordView | undefined): DecodedRecord | undefined {
   if (record?.type !== RecordType.Ledger) return undefined;
   const { command, outcome } = decodeLogRecord(record.value) ?? {};
-  return command && outcome && { offset: record.offset, subject: record.subject ?? '', command, outcome };
+  if (!command || !outcome) return undefined;
+  const { offset, subject = '', timestamp } = record;
+  return { offset, subject, command, outcome, meaning: meaningOf(command.kind, outcome, timestamp).tag };
 }
 
 function find(records: readonly LogRecordView[], offset: number): LogRecordView | undefined {

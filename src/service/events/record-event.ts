@@ -38,9 +38,9 @@ export type EventPlan = EventContent | undefined | ((rows: StoredRows) => EventC
 type Transfer = TransferCommand | ReferringCommand;
 
 export function planEvent(record: DecodedRecord, nearby: NearbyRecords): EventPlan | Promise<EventPlan> {
-  const { command, outcome, subject } = record;
-  const succeeded = outcome.result === ResultCode.OK;
-  if (outcome.replayed || outcome.unchanged || !(succeeded || burnsId(outcome.result))) return undefined;
+  const { command, outcome, meaning, subject } = record;
+  const succeeded = meaning === 'applied';
+  if (outcome.unchanged || !(succeeded || (meaning === 'refused' && burnsId(outcome.result)))) return undefined;
   const transfer = payerSideOf(command);
   if (transfer) return succeeded ? planTransfer(transfer, record, nearby) : planRefusal(transfer, record, nearby);
   if (command.kind === 'decide_crossing') return planDecision(command.start, record, nearby);

@@ -1,6 +1,6 @@
 import { type ConsumedRecord, decodeLedgerRecord } from '../../../client';
 import { type ConsumedEvent } from '../../../client/streams/event-options';
-import { reportedResult } from '../../../ledger/commands/record-roles';
+import { meaningOf } from '../../../ledger/commands/record-roles';
 import { resultCodeByName, resultName } from '../../../ledger/commands/result-codes';
 import { LEDGER_RECORD_TYPE } from '../../record-json';
 import { json } from '../output';
@@ -69,7 +69,7 @@ function ledgerValue({ value, timestamp: batchTime }: ConsumedRecord): Buffer | 
   const logged = resultCodeByName(outcome?.result ?? '');
   if (!outcome || logged === undefined) return Buffer.from(json(record));
   const [replayed, timestamp] = [outcome['replayed'] === true, Number(outcome['timestamp'])];
-  const result = reportedResult(command, { result: logged, replayed, timestamp }, batchTime);
+  const { result } = meaningOf(command, { result: logged, replayed, timestamp }, batchTime);
   if (result === undefined) return undefined;
   return Buffer.from(json({ ...record, outcome: { ...outcome, result: resultName(result) } }));
 }
