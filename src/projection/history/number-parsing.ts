@@ -7,9 +7,10 @@ import { formatMinor } from '../../ledger/commands/amounts';
  */
 export function parseMinorUnits(text: string | null | undefined, scale: number): bigint {
   if (text === null || text === undefined) return 0n;
-  const [parseSafeInteger = '', fraction = ''] = text.split('.');
+  const point = text.indexOf('.');
+  const fraction = point < 0 ? '' : text.slice(point + 1);
   if (fraction.length > scale) throw new RangeError(`"${text}" has more than ${scale} digits after its point.`);
-  return BigInt(parseSafeInteger + fraction.padEnd(scale, '0'));
+  return BigInt((point < 0 ? text : text.slice(0, point)) + fraction.padEnd(scale, '0'));
 }
 
 export function formatAtScale(text: string | null | undefined, scale: number): string {

@@ -18,7 +18,7 @@ import { compareInList, type IndexScan, type ListedRow, readWindow } from './tra
 /**
  * Number of rows that a scan reads per statement. The number starts small, and grows if the filters reject most rows.
  */
-const INITIAL_WINDOW_ROWS = 64;
+const INITIAL_WINDOW_ROWS = 32;
 const MAX_WINDOW_ROWS = 4_096;
 /** Approximate size limit of a page, so that pages of transfers with long metadata have fewer rows. */
 const MAX_PAGE_BYTES = 1024 * 1024;
@@ -208,10 +208,8 @@ class Page {
     }
     const effect = effectOn(row, account);
     if (this.runningBalance !== undefined && !newestFirst) this.runningBalance += effect.change;
-    this.transfers.push({
-      ...transfer,
-      entry: entryOf(effect, this.runningBalance ?? (by === 'posting' ? effect.posted : undefined)),
-    });
+    const entry = entryOf(effect, this.runningBalance ?? (by === 'posting' ? effect.posted : undefined));
+    this.transfers.push(Object.assign(transfer, { entry }));
     if (this.runningBalance !== undefined && newestFirst) this.runningBalance -= effect.change;
   }
 }

@@ -3,7 +3,6 @@ import { type PastHold, type PastTransfer, type StatementEntry } from '../../led
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type TextRow } from '../database';
 import { subjectSql } from '../schema/callers';
-import { remoteAccountNameSql } from '../schema/cross-transfers';
 import { formatAtScale, parseMinorUnits, parseSafeInteger } from './number-parsing';
 import { microsSql } from './sql-fragments';
 import { TRANSFER_ATTRIBUTES, withAttributes } from '../../ledger/commands/transfer-attributes';
@@ -23,47 +22,67 @@ export const KIND_SQL = kindSql('t');
 
 const ATTRIBUTE_COLUMNS = TRANSFER_ATTRIBUTES.map(({ name }) => `${microsSql(`t.${name}`)} AS ${name}`);
 
-/** The columns selected from `t` and {@link JOINS}. Anything after offset $6 is treated as if it had not happened. */
+const IS_EXPIRY_SQL = `t.kind IN ('expiry', 'arrival_expiry')`;
+/** As a subquery, the parameter is parsed once instead of for each row. */
+const VISIBLE_SQL = '(SELECT $6::text::bigint)';
+
+/** A row names an account that the partition lacks. For an expiry, that name is in the row of the pending transfer. */
+function accountNameSql(side: 'debit' | 'credit'): string {
+  return `coalesce(CASE WHEN ${IS_EXPIRY_SQL} THEN h.unknown_${side} ELSE t.unknown_${side} END,
+                   (SELECT a.name FROM ledger.accounts a WHERE a.handle = t.${side}_account))`;
+}
+
+/**
+ * The columns selected from `t` and {@link JOINS}. Anything after offset $6 is treated as if it had not happened. $9 is
+ * the account of the list, if it has one.
+ */
 export const COLUMNS = `
        t.log_offset::text AS log_offset, ${microsSql('t.time')} AS time, ${ATTRIBUTE_COLUMNS.join(', ')},
        ${microsSql('t.expires_at')} AS expires_at, t.id, ${KIND_SQL} AS kind, t.result,
        t.debit_account::text AS debit_handle, t.credit_account::text AS credit_handle,
-       coalesce(${remoteAccountNameSql('t', 'debit')}, d.name) AS debit_account,
-       coalesce(${remoteAccountNameSql('t', 'credit')}, c.name) AS credit_account,
-       t.ledger, l.scale::text AS scale, dl.scale::text AS payer_scale, cl.scale::text AS payee_scale,
+       ${accountNameSql('debit')} AS debit_account, ${accountNameSql('credit')} AS credit_account,
+       t.ledger, (SELECT l.scale::text FROM ledger.ledgers l WHERE l.code = t.ledger) AS scale,
+       (SELECT l.scale::text FROM ledger.ledgers l
+         WHERE l.code = (SELECT a.ledger FROM ledger.accounts a WHERE a.handle = $9::text::bigint)) AS account_scale,
        coalesce(t.amount, t.unscaled_amount)::text AS amount,
        t.amount_moved::text AS amount_moved, t.amount_held::text AS amount_held,
        t.amount_released::text AS amount_released, t.code::text AS code, t.user_data::text AS user_data,
-       encode(t.metadata, 'hex') AS metadata, t.balancing::text AS balancing, t.force::text AS force, t.group_id, t.labels::text AS labels,
-       (CASE WHEN ${KIND_SQL} <> 'expiry' THEN t.refers_to ELSE (
-          SELECT p.id FROM ledger.holds e JOIN ledger.transfers p ON p.partition = e.partition AND p.log_offset = e.log_offset
-           WHERE e.partition = t.partition AND e.number = t.hold) END) AS refers_to,
-       t.payer_debits::text AS payer_debits, t.payer_credits::text AS payer_credits,
-       t.payee_debits::text AS payee_debits, t.payee_credits::text AS payee_credits,
-       h.number::text AS hold_number, h.amount::text AS hold_amount, ${microsSql('h.expires_at')} AS hold_expires_at,
-       (CASE WHEN h.ended_offset <= $6::text::bigint THEN CASE WHEN h.late_post_offset > $6::text::bigint THEN 'expired' ELSE h.status END
-             ELSE 'pending' END) AS hold_status,
-       (SELECT r.id FROM ledger.transfers r WHERE r.partition = t.partition AND r.log_offset = coalesce(h.late_post_offset, h.ended_offset)
-          AND coalesce(h.late_post_offset, h.ended_offset) <= $6::text::bigint) AS resolved_by,
-       (SELECT json_agg(r.id ORDER BY r.log_offset)::text FROM ledger.transfers r
-         WHERE r.refers_to = t.id AND t.result = 'ok' AND ${kindSql('r')} = 'reversal' AND r.result = 'ok'
-           AND r.log_offset <= $6::text::bigint) AS reversed_by,
+       encode(t.metadata, 'hex') AS metadata, t.balancing::text AS balancing, t.force::text AS force, t.group_id,
+       (CASE WHEN ${IS_EXPIRY_SQL} THEN h.other_id ELSE t.refers_to END) AS refers_to,
+       (CASE WHEN t.debit_account = $9::text::bigint THEN coalesce(t.payer_credits, 0) - coalesce(t.payer_debits, 0)
+             ELSE coalesce(t.payee_credits, 0) - coalesce(t.payee_debits, 0) END)::text AS posted,
+       (CASE WHEN NOT ${IS_EXPIRY_SQL} THEN h.fields END) AS hold,
+       array_to_json(nullif(ARRAY(
+         SELECT r.id FROM ledger.transfers r
+          WHERE r.refers_to = t.id AND t.result = 'ok' AND ${kindSql('r')} = 'reversal' AND r.result = 'ok'
+            AND r.log_offset <= ${VISIBLE_SQL} ORDER BY r.log_offset), '{}'))::text AS reversed_by,
        ${subjectSql('t')} AS subject`;
 
+/**
+ * Joins the row's hold and one other transfer: for an expiry the pending one, and otherwise the one that ended the hold.
+ * They share a lookup, because Postgres prepares each lookup for every part of the table, even if no row needs it.
+ */
 export const JOINS = `
-      LEFT JOIN ledger.accounts d ON d.handle = t.debit_account
-      LEFT JOIN ledger.accounts c ON c.handle = t.credit_account
-      LEFT JOIN ledger.ledgers l ON l.code = t.ledger
-      LEFT JOIN ledger.ledgers dl ON dl.code = d.ledger
-      LEFT JOIN ledger.ledgers cl ON cl.code = c.ledger
-      LEFT JOIN ledger.holds h ON h.partition = t.partition AND h.number = t.hold AND ${KIND_SQL} <> 'expiry'`;
+      LEFT JOIN LATERAL (
+        SELECT o.id AS other_id, o.unknown_debit, o.unknown_credit,
+               json_build_array(h.number::text, h.amount::text, ${microsSql('h.expires_at')}, o.id,
+                 CASE WHEN h.ended_offset <= $6::text::bigint THEN CASE WHEN h.late_post_offset > $6::text::bigint THEN 'expired' ELSE h.status END
+                      ELSE 'pending' END)::text AS fields
+          FROM ledger.holds h
+          LEFT JOIN LATERAL (
+            SELECT o.id, o.unknown_debit, o.unknown_credit FROM ledger.transfers o
+             WHERE o.partition = h.partition AND o.log_offset =
+               CASE WHEN ${IS_EXPIRY_SQL} THEN h.log_offset
+                    WHEN coalesce(h.late_post_offset, h.ended_offset) <= $6::text::bigint THEN coalesce(h.late_post_offset, h.ended_offset) END
+            OFFSET 0) o ON true
+         WHERE t.hold IS NOT NULL AND h.partition = t.partition AND h.number = t.hold OFFSET 0) h ON true`;
 
 export function transferOf(row: TextRow): PastTransfer {
   const text = (column: string): string => row[column] ?? '';
   const timestamp = parseSafeInteger(row['time']);
   const scale = row['scale'] === null ? 0 : parseSafeInteger(row['scale']);
   const expiresAt = optionalInteger(row['expires_at']);
-  const labels = row['earlier_labels'] ?? row['labels'];
+  const labels = row['labels'];
   const transfer: PastTransfer = {
     offset: parseSafeInteger(row['log_offset']),
     timestamp,
@@ -81,14 +100,14 @@ export function transferOf(row: TextRow): PastTransfer {
     userData: text('user_data'),
     metadata: text('metadata'),
     balancing: row['balancing'] === 'true',
-    ...(row['force'] === 'true' && { forced: true }),
     timeoutMs: expiresAt === undefined ? 0 : (expiresAt - timestamp) / MICROS_PER_MS,
-    ...(row['refers_to'] !== null && { refersTo: text('refers_to') }),
-    ...(row['group_id'] !== null && { group: text('group_id') }),
-    ...(row['hold_number'] !== null && holdFields(row, scale)),
     subject: text('subject'),
-    ...(labels && { labels: JSON.parse(labels) as Labels }),
     reversedBy: row['reversed_by'] === null ? [] : (JSON.parse(text('reversed_by')) as string[]),
+    ...(row['group_id'] !== null && { group: text('group_id') }),
+    ...(labels && { labels: JSON.parse(labels) as Labels }),
+    ...(row['force'] === 'true' && { forced: true }),
+    ...(row['refers_to'] !== null && { refersTo: text('refers_to') }),
+    ...(row['hold'] !== null && holdFields(row, scale)),
   };
   return withAttributes(transfer, ({ name }) => optionalInteger(row[name]));
 }
@@ -107,14 +126,13 @@ function holdFields(row: TextRow, scale: number): Pick<PastTransfer, 'hold' | 'h
 }
 
 function holdOf(row: TextRow, scale: number): PastHold {
-  const expiresAt = optionalInteger(row['hold_expires_at']);
-  const resolvedBy = row['resolved_by'] ?? undefined;
+  const [number, amount, expiresAt, resolvedBy = null, status] = JSON.parse(row['hold']!) as (string | null)[];
   return {
-    number: parseSafeInteger(row['hold_number']),
-    amount: formatAtScale(row['hold_amount'], scale),
-    status: (row['hold_status'] ?? 'pending') as PastHold['status'],
-    ...(expiresAt !== undefined && { expiresAt }),
-    ...(resolvedBy !== undefined && { resolvedBy }),
+    number: parseSafeInteger(number),
+    amount: formatAtScale(amount, scale),
+    status: status as PastHold['status'],
+    ...(expiresAt !== null && { expiresAt: parseSafeInteger(expiresAt) }),
+    ...(resolvedBy !== null && { resolvedBy }),
   };
 }
 
@@ -130,16 +148,15 @@ export interface Effect {
 
 export function effectOn(row: TextRow, account: number): Effect {
   const isPayer = row['debit_handle'] === String(account);
-  const side = isPayer ? 'payer' : 'payee';
   // Use the scale of the account's own ledger, since a refused transfer between two ledgers belongs to neither ledger.
-  const scale = parseSafeInteger(row[`${side}_scale`]);
+  const scale = parseSafeInteger(row['account_scale']);
   const minorUnitsOf = (column: string): bigint => (row['result'] === 'ok' ? parseMinorUnits(row[column], scale) : 0n);
   const moved = minorUnitsOf('amount_moved');
   return {
     side: isPayer ? 'debit' : 'credit',
     change: isPayer ? -moved : moved,
     pendingChange: minorUnitsOf('amount_held') - minorUnitsOf('amount_released'),
-    posted: parseMinorUnits(row[`${side}_credits`], scale) - parseMinorUnits(row[`${side}_debits`], scale),
+    posted: parseMinorUnits(row['posted'], scale),
     scale,
   };
 }

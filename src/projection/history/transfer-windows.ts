@@ -76,16 +76,31 @@ const FILTERS_SQL = `
        t.kind <> 'crossing' AND ($9::text IS NOT NULL OR NOT starts_with(t.kind, 'arrival_')) AND
        ($9::text IS NULL OR t.debit_account = $9::text::bigint AND $10::text IS DISTINCT FROM 'credit'
           OR t.credit_account = $9::text::bigint AND $10::text IS DISTINCT FROM 'debit')
-   AND ($11::text IS NULL OR t.ledger = $11::text)
+   AND ($13::text IS NULL OR (SELECT $13::text::jsonb) ? t.result)
+   AND ($17::text = 'all' OR t.effective_time IS NULL)
+   AND ($18::text IS NULL OR t.labels @> (SELECT $18::text::jsonb))`;
+
+/** Postgres prepares every condition for each run of a statement, so lists without these filters have their own. */
+const FURTHER_FILTERS_SQL = `
+       ($11::text IS NULL OR t.ledger = $11::text)
    AND ($12::text IS NULL OR ${KIND_SQL} = ANY (ARRAY(SELECT jsonb_array_elements_text($12::text::jsonb))))
-   AND ($13::text IS NULL OR t.result = ANY (ARRAY(SELECT jsonb_array_elements_text($13::text::jsonb))))
    AND ($14::text IS NULL OR t.code = ANY (ARRAY(SELECT jsonb_array_elements_text($14::text::jsonb)::bigint)))
    AND ($15::text IS NULL OR ${AMOUNT_SQL} >= $15::text::numeric)
    AND ($16::text IS NULL OR ${AMOUNT_SQL} <= $16::text::numeric)
-   AND ($17::text = 'all' OR t.effective_time IS NULL) AND
-  ($18::text IS NULL OR t.labels @> $18::text::jsonb)
    AND ($19::text IS NULL OR t.id = ANY (ARRAY(SELECT jsonb_array_elements_text($19::text::jsonb))))
    AND ($20::text IS NULL OR ${HAS_MATCH_SQL} = $21::text::boolean AND (t.amount_moved <> 0 OR ${IS_OPEN_HOLD_SQL}))`;
+
+function hasFurtherFilters({
+  ledger,
+  kinds,
+  codes,
+  minAmount,
+  maxAmount,
+  ids,
+  reconciled,
+}: PastTransfersQuery): boolean {
+  return (ledger ?? kinds ?? codes ?? minAmount ?? maxAmount ?? ids ?? reconciled) !== undefined;
+}
 
 /** Returns the condition for rows from the position ($3, $4) to the time $5, in the order of a column of times. */
 function timeRangeSql(time: string, newestFirst: boolean): string {
@@ -188,7 +203,7 @@ function restrictionOf({ index }: IndexScan, { account, scope }: PastTransfersQu
 const MIN_ROWS_OF_COMMON_LABEL = 2_000;
 const LABEL_MATCHES_SQL = `m AS MATERIALIZED (SELECT * FROM ledger.transfers_with_labels($2::text::jsonb, ${MIN_ROWS_OF_COMMON_LABEL})),`;
 
-function statementOf(scan: IndexScan, restriction: Restriction): HistoryStatement {
+function statementOf(scan: IndexScan, restriction: Restriction, isFiltered: boolean): HistoryStatement {
   const { index, sparse, hasEffectiveTime, sortsShifted, newestFirst, countsLabels } = scan;
   const range = rangeSql(scan);
   const columns = hasEffectiveTime ? ['effective_time', 'log_offset'] : ['log_offset'];
@@ -215,7 +230,8 @@ function statementOf(scan: IndexScan, restriction: Restriction): HistoryStatemen
   // Without statistics, the partition looks selective, and Postgres would read every row through the primary key.
   const partitionSql = `(t.partition = $1::text::integer)${hasEffectiveTime && !offsetsSql ? ' IS TRUE' : ''}`;
   const tableSql = index === 'ids' ? ROWS_OF_IDS_SQL : 'ledger.transfers';
-  const filtersSql = isWholeLog || sparse ? `${FILTERS_SQL} AND ${restrictionSql('t')}` : FILTERS_SQL;
+  // The planner drops the conditions after `true OR`, but they still give their parameters a type.
+  const filtersSql = `${FILTERS_SQL} AND (${!isFiltered} OR ${FURTHER_FILTERS_SQL}) AND ${isWholeLog || sparse ? restrictionSql('t') : 'true'}`;
   const indexName = `${sparse ?? index}${countsLabels ? ' counted' : ''}${restriction === 'none' ? '' : ` of ${restriction}`}`;
   const coveredSql = `${indexSql} AND ${restrictionSql('t')}`;
   const rowsSql = sortsShifted ? sortedWindowSql(coveredSql, newestFirst) : 'w';
@@ -228,7 +244,8 @@ function statementOf(scan: IndexScan, restriction: Restriction): HistoryStatemen
       ? `(${sideSql('debit')} UNION ALL ${sideSql('credit')}) t ORDER BY ${orderSql('t', newestFirst)} LIMIT $7::text::bigint`
       : `${tableSql} t WHERE ${partitionSql} AND ${condition}`;
   return {
-    name: `history transfers ${indexName}${hasEffectiveTime ? ' dated' : ''}${sortsShifted ? ' sorted' : ''}${newestFirst ? ' newest first' : ''}`,
+    // Postgres keeps only 63 bytes of a name, and the embedded one adds the schema.
+    name: `${isFiltered ? 'filter' : 'list'} ${indexName}${hasEffectiveTime ? ' dated' : ''}${sortsShifted ? ' sorted' : ''}${newestFirst ? ' desc' : ''}`,
     sql: `
 WITH ${countsLabels ? LABEL_MATCHES_SQL : ''} w AS MATERIALIZED (
   SELECT t.* FROM ${index === 'blocks' ? blockWindowSql(scan) : sourceSql})
@@ -236,19 +253,20 @@ SELECT e.seen::text, ${microsSql('z.time')} AS seen_time, z.log_offset::text AS 
        ${countsLabels ? ', (SELECT count(*) FROM m)::text AS label_matches' : ''}
   FROM (SELECT count(*) AS seen FROM w) e
   LEFT JOIN LATERAL (SELECT w.log_offset, ${endTimeSql} AS time
-                       FROM (SELECT * FROM w ORDER BY ${orderSql('w', !newestFirst)} LIMIT 1) w OFFSET 0) z ON true
+                       FROM (SELECT partition, log_offset, time, effective_time FROM w ORDER BY ${orderSql('w', !newestFirst)} LIMIT 1) w OFFSET 0) z ON true
   LEFT JOIN LATERAL (
-    SELECT ${COLUMNS}, ${EARLIER_LABELS_SQL} AS earlier_labels
+    SELECT ${COLUMNS}, coalesce(${EARLIER_LABELS_SQL}, t.labels::text) AS labels
       FROM (SELECT t.* FROM ${rowsSql} t WHERE ${filtersSql} ORDER BY ${listOrderSql} LIMIT $8::text::bigint) t
-      ${JOINS}) f ON true`,
+      ${JOINS} OFFSET 0) f ON true`,
   };
 }
 
 const STATEMENTS = new Map<string, HistoryStatement>();
 
-function cachedStatementOf(scan: IndexScan, restriction: Restriction): HistoryStatement {
-  const key = `${scan.sparse ?? scan.index} ${scan.hasEffectiveTime} ${scan.sortsShifted} ${scan.newestFirst} ${scan.countsLabels} ${restriction}`;
-  const statement = STATEMENTS.get(key) ?? statementOf(scan, restriction);
+function cachedStatementOf(scan: IndexScan, query: PastTransfersQuery): HistoryStatement {
+  const [restriction, isFiltered] = [restrictionOf(scan, query), hasFurtherFilters(query)];
+  const key = `${scan.sparse ?? scan.index} ${scan.hasEffectiveTime} ${scan.sortsShifted} ${scan.newestFirst} ${scan.countsLabels} ${restriction} ${isFiltered}`;
+  const statement = STATEMENTS.get(key) ?? statementOf(scan, restriction, isFiltered);
   STATEMENTS.set(key, statement);
   return statement;
 }
@@ -303,7 +321,7 @@ export async function readWindow(
     credit: numberParameter(account),
     bothSides: numberParameter(account),
   };
-  const foundRows = await database.rows(cachedStatementOf(scan, restrictionOf(scan, query)), [
+  const foundRows = await database.rows(cachedStatementOf(scan, query), [
     String(group),
     keys[scan.index],
     String(bounds.after.time),

@@ -877,13 +877,18 @@ $function$;
 
 CREATE OR REPLACE FUNCTION ledger.transfers_with_labels(wanted jsonb, max_rows bigint)
  RETURNS TABLE(log_offset bigint, effective_time timestamp with time zone)
- LANGUAGE sql
+ LANGUAGE plpgsql
  STABLE PARALLEL SAFE
  SET enable_bitmapscan TO 'on'
  SET enable_indexscan TO 'off'
  SET enable_seqscan TO 'off'
+ SET plan_cache_mode TO 'force_generic_plan'
+ SET max_parallel_workers_per_gather TO '0'
+ SET jit TO 'off'
 AS $function$
-  SELECT t.log_offset, t.effective_time FROM ledger.transfers t WHERE t.labels @> wanted LIMIT max_rows
+BEGIN
+  RETURN QUERY SELECT t.log_offset, t.effective_time FROM ledger.transfers t WHERE t.labels @> wanted LIMIT max_rows;
+END
 $function$;
 
 CREATE OR REPLACE PROCEDURE ledger.wait_for_offset(IN token text, IN timeout interval DEFAULT '00:00:05'::interval)

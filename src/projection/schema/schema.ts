@@ -16,6 +16,7 @@ import { TRANSFER_KIND_TABLES_SQL } from './transfer-kind-tables';
 import { TRANSFER_KIND_VIEWS_SQL } from './transfer-kind-views';
 import { TRANSFER_PARTS_MIGRATION } from './transfer-parts-tables';
 import { VIEWS_SQL } from './views';
+import { LABEL_SEARCH_PLAN_MIGRATION } from './label-search-plan';
 import { LABELS_MIGRATION } from './labels';
 import { NAME_GROUPS_MIGRATION } from './name-groups';
 import { REFUSED_PARTIES_MIGRATION } from './refused-parties';
@@ -192,6 +193,7 @@ export function schemaSteps(persistence: Database['persistence']): readonly Sche
     { name: 'a view of events', sql: FIRST_EVENTS_VIEW_MIGRATION },
     { name: 'an index of the accounts of a policy', sql: ACCOUNT_PATHS_MIGRATION },
     { name: 'the accounts of refused requests', sql: REFUSED_PARTIES_MIGRATION },
+    { name: 'one plan for all searches by label', sql: LABEL_SEARCH_PLAN_MIGRATION },
   ];
   if (persistence === 'LOGGED') return steps;
   return steps.map(({ name, sql }) => ({ name, sql: sql.replaceAll(CREATE_TABLE_PATTERN, 'CREATE UNLOGGED TABLE') }));
