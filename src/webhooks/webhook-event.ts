@@ -35,7 +35,8 @@ export async function eventOf(
 ): Promise<WebhookEvent | undefined> {
   const content = record.type === RecordType.Ledger ? decodeLogRecord(record.value) : undefined;
   const meaning = content?.outcome && meaningOf(content.command?.kind ?? '', content.outcome, record.timestamp);
-  if (meaning && (meaning.result === undefined || meaning.tag === 'retry' || meaning.tag === 'unused')) return undefined;
+  if (meaning && (meaning.result === undefined || meaning.tag === 'retry' || meaning.tag === 'unused'))
+    return undefined;
   const isPartitioned = ledger.partitionCount > 1;
   const startRecord = content && (await findStartRecord(ledger, partition, content));
   const position = isPartitioned ? `${partition}-${record.offset}` : record.offset;

@@ -1,4 +1,5 @@
 /** The building blocks of response schemas, and the registry of schemas that have a name in the OpenAPI document. */
+import { compileFunction } from 'node:vm';
 import { z } from 'zod';
 
 export const NAMED_SCHEMAS = z.registry<{ id: string }>();
@@ -37,12 +38,12 @@ export function view<Source>(): <Shape extends z.ZodRawShape>(
   return <Shape extends z.ZodRawShape>(fields: ViewFields<Source, Shape>) => {
     const entries = Object.entries<readonly [unknown, (source: Source) => unknown]>(fields);
     const shape = Object.fromEntries(entries.map(([name, [schema]]) => [name, schema]));
-    const json = (source: Source): object => {
-      // Copying an object that has all the keys is faster than adding them one by one.
-      const result = { ...shape };
-      for (const [name, [, valueOf]] of entries) result[name] = valueOf(source);
-      return result;
-    };
+    // An object literal with one call for each field is several times faster than a loop that all views share.
+    const properties = entries.map(([name], i) => `${JSON.stringify(name)}: getters[${i}](source)`);
+    const bind = compileFunction(`return (source) => ({ ${properties.join()} });`, ['getters']) as (
+      getters: unknown[],
+    ) => unknown;
+    const json = bind(entries.map(([, [, valueOf]]) => valueOf));
     return { shape, json } as View<Source, Shape>;
   };
 }

@@ -62,7 +62,8 @@ export function meaningOf(
     if (replayed || kind === 'reserve_crossing') return { tag: 'postponed' };
     // The decision releases what the start has put on hold, so a receiver that adds up holds needs it. Under older
     // rules, where a decision has the time of its batch, the caller got the refusal too.
-    if (kind === 'decide_crossing' && timestamp !== batchTime) return { tag: 'step', result: ResultCode.TRANSFER_UNDER_WAY };
+    if (kind === 'decide_crossing' && timestamp !== batchTime)
+      return { tag: 'step', result: ResultCode.TRANSFER_UNDER_WAY };
   }
   if (replayed) return { tag: 'retry', result };
   if (result === ResultCode.TRANSFER_UNDER_WAY) return { tag: 'step', result };

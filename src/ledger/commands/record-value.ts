@@ -4,7 +4,7 @@
  */
 import { OutcomeField as Field } from '../../proto/generated/fields-v1';
 import { u128FromBytes, u128ToBytes } from './amounts';
-import { LogRecordField, decodeCommand, encodeCommand, type Command } from './command-codec';
+import { LogRecordField, decodeCommand, decodeCommandAt, encodeCommand, type Command } from './command-codec';
 import { formatUuid, parseUuid } from './identifiers';
 import { invariant } from '../invariant';
 import { decodeOutcomeRow, isOutcomeRowSet, type OutcomeRow, isUnchangedRow } from './outcome-row';
@@ -25,6 +25,9 @@ export type HoldLookup = (number: number) => { readonly amount: bigint; readonly
  * Looks up an account's name by its handle. Names never change, so the lookup may use any later state of the ledger.
  */
 export type AccountNameLookup = (handle: number) => string | undefined;
+
+const USUAL_OUTCOME_BYTES = 128;
+const NO_FIELDS: readonly number[] = Array.from({ length: Math.max(...Object.values(Field)) + 1 }, () => 0);
 
 /**
  * Returns the value of a record as the Consume call delivers it.
@@ -48,14 +51,13 @@ export function recordValue(
   if (type === 0) return bytes;
   invariant(isOutcomeRowSet(outcomes, at), 'A record can only be returned after its outcome is known.');
   const row = decodeOutcomeRow(outcomes, at);
-  const record = new WireWriter();
+  const record = new WireWriter(bytes.length + USUAL_OUTCOME_BYTES);
   // The bytes of a malformed record may not be a protobuf message, so they go into a field of type bytes.
   if (row.result === ResultCode.MALFORMED_RECORD) record.message(LogRecordField.UNDECODABLE, bytes);
   else record.raw(commandValue(width, bytes));
-  record.message(
-    LogRecordField.OUTCOME,
-    encodeOutcome(row, ledgerCodes(row.ledgerNumber) ?? '', holds, names, isUnchangedRow(outcomes, at)),
-  );
+  const start = record.beginNested(LogRecordField.OUTCOME);
+  writeOutcome(record, row, ledgerCodes(row.ledgerNumber) ?? '', holds, names, isUnchangedRow(outcomes, at));
+  record.endNested(start);
   return record.finish();
 }
 
@@ -76,14 +78,14 @@ export function commandValue(width: number, bytes: Buffer): Buffer {
   return width === PACKED_ROW_BYTES ? encodeCommand(packedCommand(bytes)) : bytes;
 }
 
-function encodeOutcome(
+function writeOutcome(
+  out: WireWriter,
   row: OutcomeRow,
   ledger: string,
   holds: HoldLookup | undefined,
   names: AccountNameLookup | undefined,
   isUnchanged: boolean,
-): Buffer {
-  const out = new WireWriter();
+): void {
   out.uint(Field.RESULT, row.result);
   out.bool(Field.REPLAYED, row.replayed);
   out.uint(Field.DEBIT_HANDLE, row.debitHandle);
@@ -100,7 +102,6 @@ function encodeOutcome(
   out.string(Field.DEBIT_ACCOUNT, names?.(row.debitHandle) ?? '');
   out.string(Field.CREDIT_ACCOUNT, names?.(row.creditHandle) ?? '');
   out.bool(Field.UNCHANGED, isUnchanged);
-  return out.finish();
 }
 
 function encodeHold(out: WireWriter, row: OutcomeRow, holds: HoldLookup | undefined): void {
@@ -163,42 +164,41 @@ export interface LogRecord {
 export function decodeLogRecord(value: Buffer): LogRecord | undefined {
   const reader = new WireReader();
   reader.reset(value, 0, value.length);
-  const command = new WireWriter();
+  const command = new WireWriter(value.length);
   let undecodable: Buffer | undefined;
   let outcome: Outcome | undefined;
   while (reader.next()) {
-    const bytes = value.subarray(reader.start, reader.start + reader.length);
     if (reader.type !== WireType.BYTES) continue;
-    if (reader.field === LogRecordField.UNDECODABLE) undecodable = Buffer.from(bytes);
+    if (reader.field === LogRecordField.UNDECODABLE) undecodable = Buffer.from(value.subarray(reader.start, reader.at));
     else if (reader.field === LogRecordField.OUTCOME) {
-      outcome = decodeOutcome(bytes);
+      outcome = decodeOutcome(value, reader.start, reader.at);
       if (outcome === undefined) return undefined;
-    } else command.message(reader.field, bytes);
+    } else command.message(reader.field, value.subarray(reader.start, reader.at));
   }
   if (reader.malformed) return undefined;
-  return { command: decodeCommand(command.finish()), undecodable, outcome };
+  return { command: decodeCommandAt(command.memory, 0, command.length), undecodable, outcome };
 }
 
-function decodeOutcome(bytes: Buffer): Outcome | undefined {
+function decodeOutcome(bytes: Buffer, start: number, end: number): Outcome | undefined {
   const reader = new WireReader();
-  reader.reset(bytes, 0, bytes.length);
-  const numbersByField = new Map<number, number>();
-  const bytesByField = new Map<number, Buffer>();
+  reader.reset(bytes, start, end);
+  // By field number: the value of a varint, and the place of a field with a length.
+  const [numbers, starts, ends] = [NO_FIELDS.slice(), NO_FIELDS.slice(), NO_FIELDS.slice()];
   while (reader.next()) {
-    if (reader.type === WireType.VARINT) numbersByField.set(reader.field, reader.value);
+    if (reader.field >= NO_FIELDS.length) continue;
+    if (reader.type === WireType.VARINT) numbers[reader.field] = reader.value;
     else if (reader.type === WireType.BYTES) {
-      bytesByField.set(reader.field, bytes.subarray(reader.start, reader.start + reader.length));
+      starts[reader.field] = reader.start;
+      ends[reader.field] = reader.at;
     }
   }
   if (reader.malformed) return undefined;
-  const number = (field: number): number => numbersByField.get(field) ?? 0;
-  const text = (field: number): string => bytesByField.get(field)?.toString('utf8') ?? '';
-  const amount = (field: number): bigint => {
-    const amountBytes = bytesByField.get(field);
-    return amountBytes?.length === 16 ? u128FromBytes(amountBytes) : 0n;
-  };
+  const number = (field: number): number => numbers[field]!;
+  const length = (field: number): number => ends[field]! - starts[field]!;
+  const text = (field: number): string =>
+    length(field) === 0 ? '' : bytes.toString('utf8', starts[field], ends[field]);
+  const amount = (field: number): bigint => (length(field) === 16 ? u128FromBytes(bytes, starts[field]) : 0n);
   const offset = number(Field.OFFSET);
-  const holdId = bytesByField.get(Field.HOLD_ID);
   return {
     result: number(Field.RESULT),
     replayed: number(Field.REPLAYED) !== 0,
@@ -215,7 +215,10 @@ function decodeOutcome(bytes: Buffer): Outcome | undefined {
     amountHeld: amount(Field.AMOUNT_HELD),
     amountReleased: amount(Field.AMOUNT_RELEASED),
     hold: number(Field.HOLD),
-    holdId: holdId?.length === 16 ? formatUuid(holdId) : text(Field.HOLD_TEXT_ID),
+    holdId:
+      length(Field.HOLD_ID) === 16
+        ? formatUuid(bytes.subarray(starts[Field.HOLD_ID], ends[Field.HOLD_ID]))
+        : text(Field.HOLD_TEXT_ID),
     debitAccount: text(Field.DEBIT_ACCOUNT) || undefined,
     creditAccount: text(Field.CREDIT_ACCOUNT) || undefined,
     unchanged: number(Field.UNCHANGED) !== 0 || undefined,

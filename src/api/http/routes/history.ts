@@ -109,10 +109,11 @@ export const HISTORY_ROUTES = [
     },
     async handle(request, { node, limits }) {
       const page = await readPage(node, limits, request);
-      const transfers = page.answer.transfers.map((past) => ({
-        ...STORED_TRANSFER_VIEW.json(transferViewOf(past, node.ledger.reader)),
-        entry: past.entry && ENTRY_VIEW.json(past),
-      }));
+      const transfers = page.answer.transfers.map((past) =>
+        Object.assign(STORED_TRANSFER_VIEW.json(transferViewOf(past, node.ledger.reader)), {
+          entry: past.entry && ENTRY_VIEW.json(past),
+        }),
+      );
       return ok({ transfers, ...pageJson(page) });
     },
   }),
@@ -184,10 +185,9 @@ async function getStatement(
   const page = await readPages(node, limits, request, params.name);
   if (!page.account) throw new Error('A statement has no account.');
   if (format === 'csv') return csvReply(page, query);
-  const entries = page.answer.transfers.map((past) => ({
-    ...STATEMENT_LINE_VIEW.json(past),
-    ...ENTRY_VIEW.json(past),
-  }));
+  const entries = page.answer.transfers.map((past) =>
+    Object.assign(STATEMENT_LINE_VIEW.json(past), ENTRY_VIEW.json(past)),
+  );
   return ok({ ...namesOf(page.account), entries, ...pageJson(page) });
 }
 
