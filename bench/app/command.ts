@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { type Command } from 'commander';
 import { Client } from 'pg';
 import { runClosedLoop } from '../../src/bench/load/closed-loop';
-import { parseInteger, parseSeconds } from '../arguments';
+import { parseInteger, parseNames, parseSeconds } from '../arguments';
 import { startServerProcess } from '../ceilings/server-process';
 import { findProgram } from '../comparison/command';
 import { type Rounds, median, medianRatio, runAlternating } from '../load/alternating-runs';
@@ -22,8 +22,8 @@ import { type Application, type Sizes, ledgerApplication, loadOf, peerApplicatio
 const TRANSFERS_PER_ORDER = 3;
 const CLIENT_IN_FLIGHT = 256;
 const MAX_WARM_UP_SECONDS = 3;
-/** Every order updates the same two rows, whose old versions pile up within a transaction. */
-const PEER_ORDERS_PER_COMMIT = 50;
+const GROWTH_FACTOR = 10;
+const PARTS = ['growth', 'requests', 'events'];
 const COMPARISONS = [
   ['newest 20 transfers', 'newest', 16],
   ['search by label', 'search', 16],
@@ -31,8 +31,13 @@ const COMPARISONS = [
   ['ten reads per order', 'mix', 64],
 ] as const;
 
-type AppFlags = Record<'nodes' | 'partitions' | 'transfers' | 'buyers' | 'watchers' | 'rounds' | 'seconds', string>;
-type AppOptions = Rounds & Sizes & Record<'nodes' | 'partitions' | 'watchers', number>;
+type AppFlags = Record<
+  'nodes' | 'partitions' | 'transfers' | 'buyers' | 'watchers' | 'parts' | 'rounds' | 'seconds',
+  string
+>;
+type AppOptions = Rounds &
+  Sizes &
+  Record<'nodes' | 'partitions' | 'watchers', number> & { readonly parts: readonly string[] };
 
 export function addAppOptions(command: Command): Command {
   return command
@@ -42,6 +47,7 @@ export function addAppOptions(command: Command): Command {
     .option('--transfers <n>', 'transfers in the history before the first round', '1000000')
     .option('--buyers <n>', 'buyers, with two accounts each', '5000')
     .option('--watchers <n>', 'event streams, each for one wallet', '1000')
+    .option('--parts <list>', 'the groups of loads to run', PARTS.join())
     .option('--rounds <n>', 'rounds, after the warm-up', '3')
     .option('--seconds <n>', 'seconds per load and round', '10');
 }
@@ -50,6 +56,7 @@ export async function measureApp(flags: AppFlags, signal: AbortSignal): Promise<
   const buyers = parseInteger('--buyers', flags.buyers, 10, 1_000_000);
   const transfers = parseInteger('--transfers', flags.transfers, TRANSFERS_PER_ORDER * buyers, 100_000_000);
   const options = {
+    parts: parseNames('--parts', flags.parts, PARTS),
     buyers,
     orders: Math.ceil(transfers / TRANSFERS_PER_ORDER),
     nodes: parseInteger('--nodes', flags.nodes, 1, 9),
@@ -74,17 +81,36 @@ class AppRun {
   async measure(): Promise<string> {
     const { options } = this;
     try {
-      const peer = await this.startPeer();
-      const { shop, firstCursor } = await this.startShop();
+      const { shop, firstCursor } = await this.startShop(options);
       const ledger = ledgerApplication(shop, options);
-      for (const [title, kind, connections] of COMPARISONS) {
-        const loads = [ledger, peer].map((application) => loadOf(application, kind, connections, options.signal));
-        await this.compare(`${title}, ${connections} connections`, 'the service over PostgreSQL', loads);
-      }
-      await this.measureEvents(shop, ledger, firstCursor);
+      if (options.parts.includes('growth')) await this.measureGrowth(shop);
+      if (options.parts.includes('requests')) await this.measureRequests(ledger);
+      if (options.parts.includes('events')) await this.measureEvents(shop, ledger, firstCursor);
       return markdownTable(['load', 'per second', 'compared with', 'per second', 'ratio'], this.rows);
     } finally {
       for (const cleanUp of this.cleanUps.reverse()) await cleanUp();
+    }
+  }
+
+  /** The smaller ledger has a tenth of the buyers and orders, so a wallet has as many orders in both. */
+  private async measureGrowth(shop: Shop): Promise<void> {
+    const { buyers, orders, signal } = this.options;
+    const sizes = { buyers: Math.ceil(buyers / GROWTH_FACTOR), orders: Math.ceil(orders / GROWTH_FACTOR) };
+    const earlierCleanUps = this.cleanUps.length;
+    const shops = [shop, (await this.startShop(sizes)).shop];
+    const base = 'a tenth of the unrelated history';
+    const transfers = shops.map((one) => loadOf(ledgerApplication(one, sizes), 'newest', 16, signal));
+    await this.compare("a wallet's newest 20 transfers", base, transfers);
+    const events = shops.map((one) => walletEvents(one, sizes, signal));
+    await this.compare('all events of a wallet', base, events);
+    for (const cleanUp of this.cleanUps.splice(earlierCleanUps).reverse()) await cleanUp();
+  }
+
+  private async measureRequests(ledger: Application): Promise<void> {
+    const peer = await this.startPeer();
+    for (const [title, kind, connections] of COMPARISONS) {
+      const loads = [ledger, peer].map((application) => loadOf(application, kind, connections, this.options.signal));
+      await this.compare(`${title}, ${connections} connections`, 'the service over PostgreSQL', loads);
     }
   }
 
@@ -102,10 +128,6 @@ class AppRun {
       if (!signal.aborted) await shop.untilProjected();
       return { perSecond: (1_000 * items) / (performance.now() - startedAt) };
     };
-    await this.compare('newest 20 events of a wallet', 'its newest 20 transfers', [
-      walletEvents(shop, signal),
-      loadOf(ledger, 'newest', 16, signal),
-    ]);
     await this.compare(`orders with ${figure(watchers)} watched accounts`, 'none', [
       whileWatching(shop, watchers, orders),
       orders,
@@ -133,8 +155,9 @@ class AppRun {
 
   private addRow(title: string, rates: readonly Rate[], baseTitle: string, base: readonly Rate[]): void {
     const [own, other] = [figure(median(rates, 'perSecond')), figure(median(base, 'perSecond'))];
-    this.rows.push([title, own, baseTitle, other, figure(medianRatio(rates, base), 2)]);
-    sayResult(`${title}: ${own} against ${other} per second`);
+    const ratio = figure(medianRatio(rates, base), 2);
+    this.rows.push([title, own, baseTitle, other, ratio]);
+    sayResult(`${title}: ${own} against ${other} per second, ratio ${ratio}`);
   }
 
   /** Resolves to the URL of a new server. */
@@ -154,10 +177,15 @@ class AppRun {
     onStep("writing the peer's history");
     const url = await this.startDatabase([
       readFileSync(join(__dirname, '../peers/postgres-order.sql'), 'utf8').replaceAll(':buyers', String(buyers)),
-      `do $$ begin for n in 0..${orders - 1} loop
-         perform place_order((n::bigint * ${BUYER_STRIDE} % ${buyers})::int, n % ${SELLERS}, 49.90);
-         if n % ${PEER_ORDERS_PER_COMMIT} = 0 then commit; end if;
-       end loop; end $$`,
+      // These are the rows that `place_order` would insert, which takes several times as long.
+      `insert into transactions (id, labels)
+         select 'order-' || k, jsonb_build_object('order', k::text, 'seller', (k % ${SELLERS})::text) from generate_series(1, ${orders}) k`,
+      `insert into transfers (transaction, debit, credit, amount)
+         select k, buyer.id, leg.credit, leg.amount from generate_series(1, ${orders}::bigint) k
+           join accounts buyer on buyer.name = 'customers:' || k * ${BUYER_STRIDE} % ${buyers} || ':cash'
+           join accounts seller on seller.name = 'sellers:' || k % ${SELLERS} || ':payable',
+           lateral (values (seller.id, 42.41), (1, 5.98), (2, 1.51)) leg (credit, amount) order by k`,
+      `select setval('orders', ${orders})`,
       'vacuum analyze',
     ]);
     const service = await startServerProcess(join(__dirname, '../peers/postgres-service.ts'), [url]);
@@ -165,12 +193,13 @@ class AppRun {
     return peerApplication(service.address, this.options);
   }
 
-  private async startShop(): Promise<{ shop: Shop; firstCursor: string }> {
-    const { orders, signal } = this.options;
-    onStep("writing the ledger's history");
+  private async startShop({ buyers, orders }: Sizes): Promise<{ shop: Shop; firstCursor: string }> {
+    const { signal } = this.options;
+    onStep(`writing ${figure(orders)} orders to a ledger`);
     const database = await this.startDatabase([]);
     const shop = await Shop.start({
       ...this.options,
+      buyers,
       database,
       isSecure: false,
       flags: ['--webhook-allow', '127.0.0.1'],

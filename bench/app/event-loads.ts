@@ -8,7 +8,7 @@ import { runClosedLoop } from '../../src/bench/load/closed-loop';
 import { runFixedRate } from '../load/fixed-rate';
 import { type Load, type Rate } from '../load/load';
 import { type Shop, TIMEOUT_MS } from '../orders/shop';
-import { walletOf } from './requests';
+import { type Sizes, walletOf } from './requests';
 
 const RECEIVER_MS = 50;
 const WEBHOOK = { format: 'events', batchSize: 100, concurrency: 8 } as const;
@@ -43,16 +43,16 @@ export function allEvents({ client }: Shop, first: string, signal: AbortSignal):
   return (seconds) => runClosedLoop({ inFlight: 1, seconds, signal, call });
 }
 
-export function walletEvents({ client, options }: Shop, signal: AbortSignal): Load {
+/** Lists all events of one wallet after another. The rate counts the lists. */
+export function walletEvents({ client }: Shop, sizes: Sizes, signal: AbortSignal): Load {
   let wallet = 0;
   const call = async (): Promise<number> => {
-    const query = { accounts: [walletOf(wallet++, options)], newestFirst: true, pageSize: 20 };
-    let page = await client.events.list(query);
-    for (let count = page.events.length; count < query.pageSize && page.hasMore; count += page.events.length)
-      page = await client.events.list({ ...query, after: page.nextCursor });
+    const accounts = [walletOf(wallet++, sizes)];
+    let page = await client.events.list({ accounts });
+    while (page.hasMore) page = await client.events.list({ accounts, after: page.nextCursor });
     return 1;
   };
-  return (seconds) => runClosedLoop({ inFlight: 16, seconds, signal, call });
+  return (seconds) => runClosedLoop({ inFlight: 4, seconds, signal, call });
 }
 
 /** Places orders at a fixed rate. The result counts the time until a slow receiver has all their events. */
