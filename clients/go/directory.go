@@ -47,6 +47,8 @@ type directory struct {
 	close  context.CancelFunc
 	// rulesVersion is the newest version that a node has reported as active.
 	rulesVersion atomic.Uint32
+	// partitions is the newest answer that describes several partitions.
+	partitions atomic.Pointer[logv1.GetServersResponse]
 
 	mu        sync.Mutex
 	nodes     []*node
@@ -126,6 +128,29 @@ func (d *directory) pick(ctx context.Context, deadline time.Time, wantsLeader bo
 			return nil, err
 		}
 	}
+}
+
+func (d *directory) placement() placement { return placement{d.partitions.Load()} }
+
+// pickNamed is like pick, but prefers the node with this name.
+func (d *directory) pickNamed(ctx context.Context, deadline time.Time, name string, wantsLeader bool, avoid []*link) (*link, *Error) {
+	if name != "" && d.ctx.Err() == nil {
+		if l := d.usableLink(name); l != nil && !slices.Contains(avoid, l) {
+			return l, nil
+		}
+	}
+	return d.pick(ctx, deadline, wantsLeader, avoid)
+}
+
+func (d *directory) usableLink(name string) *link {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, n := range d.nodes {
+		if n.link != nil && n.link.name == name && n.link.usable.Load() {
+			return n.link
+		}
+	}
+	return nil
 }
 
 func (d *directory) bestLocked(wantsLeader bool, avoid []*link) *link {
@@ -262,6 +287,10 @@ func (d *directory) probe(lifetime context.Context, n *node) ([]*logv1.Server, *
 		return nil, fromGRPC(err)
 	}
 	d.rulesReported(response.RulesVersion)
+	// A node that knows no leader may be cut off.
+	if response.LedgerPartitions > 1 && slices.ContainsFunc(response.Servers, (*logv1.Server).GetIsLeader) {
+		d.partitions.Store(response)
+	}
 	return response.Servers, nil
 }
 

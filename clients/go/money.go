@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -37,7 +38,7 @@ type Leg struct {
 func (c *Client) Transfer(ctx context.Context, transfer *Transfer) (*Receipt, error) {
 	if transfer.Id == "" {
 		transfer = proto.CloneOf(transfer)
-		transfer.Id = NewID()
+		transfer.Id = c.nodes.placement().newID(transfer)
 	}
 	return c.createTransfers(ctx, transfer.Id, []*Transfer{transfer})
 }
@@ -45,8 +46,13 @@ func (c *Client) Transfer(ctx context.Context, transfer *Transfer) (*Receipt, er
 // Transaction makes all of the transfers or none. An empty id is generated. Transfers without an id derive theirs from
 // the transaction's, so that is the only one to store. Force applies to one transfer, and ReturnBalances to all.
 func (c *Client) Transaction(ctx context.Context, id string, transfers ...*Transfer) (*Receipt, error) {
+	placement := c.nodes.placement()
+	partition := placement.partitionOf(&ledgerv1.CreateTransfersRequest{Transfers: transfers})
 	if id == "" {
-		id = NewID()
+		id = inPartition(NewID(), partition)
+	}
+	if !placement.GetPlacesIds() {
+		partition = noPartition
 	}
 	derive := idDeriver(id)
 	members := make([]*Transfer, len(transfers))
@@ -54,7 +60,7 @@ func (c *Client) Transaction(ctx context.Context, id string, transfers ...*Trans
 		members[i] = proto.CloneOf(transfer)
 		members[i].Group = id
 		if transfer.Id == "" {
-			members[i].Id = derive(i)
+			members[i].Id = inPartition(derive(i), partition)
 		}
 	}
 	return c.createTransfers(ctx, id, members)
@@ -64,7 +70,7 @@ func (c *Client) Transaction(ctx context.Context, id string, transfers ...*Trans
 func (c *Client) Send(ctx context.Context, request *ledgerv1.SendRequest) (*Receipt, error) {
 	if request.Id == "" {
 		request = proto.CloneOf(request)
-		request.Id = NewID()
+		request.Id = c.nodes.placement().newID(request)
 	}
 	return c.transact(ctx, plan{ledgerv1.Ledger_Send_FullMethodName, idempotent, true, request.Id}, request)
 }
@@ -87,7 +93,7 @@ func (c *Client) ReverseTransaction(ctx context.Context, request *ledgerv1.Follo
 func (c *Client) followUp(ctx context.Context, method string, request *ledgerv1.FollowUpRequest) (*Receipt, error) {
 	if request.Id == "" {
 		request = proto.CloneOf(request)
-		request.Id = NewID()
+		request.Id = c.nodes.placement().newID(request)
 	}
 	return c.transact(ctx, plan{method, idempotent, true, request.Id}, request)
 }
@@ -103,7 +109,7 @@ func (c *Client) createTransfers(ctx context.Context, id string, transfers []*Tr
 	for i, result := range response.Results {
 		balances = result.Balances // The last transfer has those of the whole transaction.
 		t := transfers[i]
-		legs[i] = Leg{t.Id, t.DebitAccount, t.CreditAccount, result.AmountMoved, result.AmountHeld}
+		legs[i] = Leg{cmp.Or(result.GetStoredId(), t.Id), t.DebitAccount, t.CreditAccount, result.AmountMoved, result.AmountHeld}
 	}
 	failed := 0
 	if len(response.Groups) > 0 {

@@ -110,7 +110,7 @@ func (c *Client) retry(ctx context.Context, p plan, state *attempts, request, re
 	}
 	defer func() { <-slots }()
 	for ctx.Err() == nil {
-		l, err := c.nodes.pick(ctx, deadline, p.kind != read, state.avoid)
+		l, err := c.nodes.pickNamed(ctx, deadline, c.nodes.placement().leaderOf(request), p.kind != read, state.avoid)
 		if err != nil {
 			return err
 		}

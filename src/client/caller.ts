@@ -19,6 +19,7 @@ import {
 } from './errors';
 import { IN_PROGRESS_RESULT, isUndecided, UNAVAILABLE_RESULT } from './undecided';
 import { exponentialDelay } from '../platform/exponential-delay';
+import { likelyPartition, type PartitionHints } from '../ledger/commands/id-placement';
 
 /** Backoff between attempts. It doubles with each attempt, and random jitter shortens it by up to half. */
 const MIN_BACKOFF_MS = 25;
@@ -58,6 +59,8 @@ export interface CallLimits {
 
 export interface CallPlan extends CallLimits {
   readonly target: Target;
+  /** The partition whose leader gets a write, or the first attempt at a read. */
+  readonly partition?: number | undefined;
   /**
    * Decides whether the call is retried. An `idempotent` write is safe to retry. A `once` write is not retried if it
    * may have been applied.
@@ -117,6 +120,11 @@ export class Caller {
     return this.callUntil(this.options.now() + plan.timeoutMs, plan, attempt);
   }
 
+  /** Returns the partition that probably decides a request, or undefined if that is unknown. */
+  partitionOf(hints: PartitionHints): number | undefined {
+    return likelyPartition(hints, this.options.directory.placement);
+  }
+
   /** Whether `input` has fields that some servers may ignore. If so, it may be sent only after `confirmControls`. */
   mustConfirm(input: unknown): boolean {
     const { rulesVersion } = this.options.directory;
@@ -156,7 +164,7 @@ export class Caller {
     const canUseFastPath = !this.closed && plan.signal === undefined && plan.timeoutMs >= MIN_ATTEMPT_MS;
     if (!canUseFastPath || !window.tryEnter()) return this.waitThenCallBatched(window, deadline, plan, method, request);
     // Nearly all calls succeed at once, so the first attempt is made without the state of the retry loop.
-    const connection = plan.target === 'leader' ? directory.forWrite() : this.forRead();
+    const connection = this.preferredServer(plan);
     if (!connection.isReady) return this.callBatchedInWindow(window, deadline, plan, method, request);
     const attemptDeadline = deadline - plan.timeoutMs + this.attemptMs(plan, plan.timeoutMs);
     return this.batcherOf(connection)
@@ -359,9 +367,18 @@ export class Caller {
     return kind === 'once' ? remainingMs : Math.min(remainingMs, attemptTimeoutMs * 2 ** timeouts);
   }
 
-  private serverFor({ target }: CallPlan, tries: number, excludedAddresses: ReadonlySet<string>): ServerConnection {
-    if (target === 'leader') return this.options.directory.forWrite();
-    return tries === 0 ? this.forRead() : this.serverForRetriedRead(excludedAddresses);
+  private serverFor(plan: CallPlan, tries: number, excludedAddresses: ReadonlySet<string>): ServerConnection {
+    return plan.target === 'leader' || tries === 0
+      ? this.preferredServer(plan)
+      : this.serverForRetriedRead(excludedAddresses);
+  }
+
+  private preferredServer({ target, partition }: CallPlan): ServerConnection {
+    const { directory } = this.options;
+    if (target === 'leader') return directory.forWrite(partition);
+    // Another server may lack the partition.
+    const leader = partition !== undefined && directory.hasPartitionLeaders ? directory.leader(partition) : undefined;
+    return leader ?? this.forRead();
   }
 
   /**

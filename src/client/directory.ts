@@ -87,7 +87,7 @@ export class Directory {
   private closed = false;
   private readonly closeController = new AbortController();
   private leaderAddress: string | undefined;
-  /** The address of each ledger partition's leader. It is empty if every server holds every partition. */
+  /** The address of each ledger partition's leader. It is empty if all writes are to go to one server. */
   private partitionLeaders: readonly (string | undefined)[] = [];
   private refreshedAt = -Infinity;
   /** The id of the client's cluster. If the caller did not supply an id, this is undefined until the first response. */
@@ -362,6 +362,7 @@ export class Directory {
         this.placement = {
           partitions: response.ledger_partitions,
           hasKeys: response.placement_keys,
+          placesIds: response.places_ids,
           skipsFirst: response.first_partition_empty,
         };
       const servers = response.servers.slice(0, MAX_SERVERS).map((server) => ({

@@ -110,21 +110,22 @@ export class LedgerCalls {
     transfers: readonly DryRunTransfer[],
     ids: readonly string[],
     options: Timed<CallOptions>,
+    partition: number | undefined,
   ): Promise<TransactionOutcome> {
     // This method is not async, because an async function would keep the transfers in memory while the call waits.
     const request = encodeTransaction(id, transfers, ids);
     return this.caller.untilDecided(options, (limits) =>
-      this.batchedWrite(limits, TRANSACTION_METHOD, request).then((response) => {
+      this.batchedWrite(limits, TRANSACTION_METHOD, request, partition).then((response) => {
         this.seen.observe(response.token, response.offset);
         return transactionOutcome(response, id, ids);
       }),
     );
   }
 
-  send(id: string, input: SendInput, options: Timed<CallOptions>): Promise<FlowOutcome> {
+  send(id: string, input: SendInput, options: Timed<CallOptions>, partition: number | undefined): Promise<FlowOutcome> {
     const request = LEDGER_SERVICE.Send.requestSerialize(sendToWire(id, input));
     return this.caller.untilDecided(options, (limits) =>
-      this.batchedWrite(limits, LEDGER_SERVICE.Send, request).then((response) => {
+      this.batchedWrite(limits, LEDGER_SERVICE.Send, request, partition).then((response) => {
         this.recordPosition(response.position);
         return flowOutcome(response);
       }),
@@ -140,7 +141,12 @@ export class LedgerCalls {
   ): Promise<FlowOutcome> {
     const request = LEDGER_SERVICE[method].requestSerialize(followUpToWire(id, transaction, input));
     return this.caller.untilDecided(options, async (limits) => {
-      const response = await this.batchedWrite(limits, LEDGER_SERVICE[method], request);
+      const response = await this.batchedWrite(
+        limits,
+        LEDGER_SERVICE[method],
+        request,
+        this.caller.partitionOf({ reference: transaction }),
+      );
       this.recordPosition(response.position);
       return flowOutcome(response);
     });
@@ -148,7 +154,12 @@ export class LedgerCalls {
 
   async getTransaction(id: string, options: Timed<GetTransactionOptions>): Promise<TransactionView> {
     const request = { id, consistency: this.consistency(options), ...pageToWire(options) };
-    const response = await this.batchedRead(options, LEDGER_SERVICE.GetTransaction, request);
+    const response = await this.batchedRead(
+      options,
+      LEDGER_SERVICE.GetTransaction,
+      request,
+      this.caller.partitionOf({ reference: id }),
+    );
     this.recordPosition(response.position);
     return transactionView(response);
   }
@@ -158,12 +169,22 @@ export class LedgerCalls {
     change: LabelChange,
     options: Timed<CallOptions>,
   ): Promise<TransferView & { readonly position: ReadPosition }> {
-    const response = await this.write(options, LEDGER_SERVICE.LabelTransfer, { id, ...labelChangeToWire(change) });
+    const response = await this.write(
+      options,
+      LEDGER_SERVICE.LabelTransfer,
+      { id, ...labelChangeToWire(change) },
+      this.caller.partitionOf({ reference: id }),
+    );
     return printable({ ...transferView(response.transfer), position: this.recordPosition(response.position) });
   }
 
   async labelTransaction(id: string, change: LabelChange, options: Timed<CallOptions>): Promise<TransactionView> {
-    const response = await this.write(options, LEDGER_SERVICE.LabelTransaction, { id, ...labelChangeToWire(change) });
+    const response = await this.write(
+      options,
+      LEDGER_SERVICE.LabelTransaction,
+      { id, ...labelChangeToWire(change) },
+      this.caller.partitionOf({ reference: id }),
+    );
     this.recordPosition(response.position);
     return transactionView(response);
   }
@@ -196,7 +217,12 @@ export class LedgerCalls {
     options: Timed<ReadOptions>,
   ): Promise<{ readonly account: AccountView; readonly balance: BalanceView; readonly position: ReadPosition }> {
     const request = { name, consistency: this.consistency(options) };
-    const response = await this.batchedRead(options, LEDGER_SERVICE.GetAccount, request);
+    const response = await this.batchedRead(
+      options,
+      LEDGER_SERVICE.GetAccount,
+      request,
+      this.caller.partitionOf({ payer: name }),
+    );
     const { account, balance, position } = response;
     return { account: accountView(account), balance: balanceView(balance), position: this.recordPosition(position) };
   }
@@ -207,7 +233,12 @@ export class LedgerCalls {
   ): Promise<BalanceView & { readonly position: ReadPosition }> {
     const at = options.at ? pointToWire(options.at) : null;
     const request = { account: name, consistency: this.consistency(options), at };
-    const response = await this.batchedRead(options, LEDGER_SERVICE.GetBalance, request);
+    const response = await this.batchedRead(
+      options,
+      LEDGER_SERVICE.GetBalance,
+      request,
+      this.caller.partitionOf({ payer: name }),
+    );
     // Use `Object.assign`, because V8 is many times slower when a property follows an object spread.
     return Object.assign(balanceView(response.balance), { position: this.recordPosition(response.position) });
   }
@@ -233,7 +264,12 @@ export class LedgerCalls {
     options: Timed<GetTransferOptions>,
   ): Promise<TransferView & { readonly position: ReadPosition }> {
     const request = { id, consistency: this.consistency(options), ...pageToWire(options) };
-    const response = await this.batchedRead(options, LEDGER_SERVICE.GetTransfer, request);
+    const response = await this.batchedRead(
+      options,
+      LEDGER_SERVICE.GetTransfer,
+      request,
+      this.caller.partitionOf({ reference: id }),
+    );
     return printable({ ...transferView(response.transfer), position: this.recordPosition(response.position) });
   }
 
@@ -322,18 +358,20 @@ export class LedgerCalls {
     options: CallLimits,
     method: UnaryMethod<Request, Response>,
     request: Request,
+    partition?: number,
   ): Promise<Response> {
     const { signal, timeoutMs } = options;
-    return this.caller.unary({ target: 'leader', kind: 'idempotent', timeoutMs, signal }, method, request);
+    return this.caller.unary({ target: 'leader', partition, kind: 'idempotent', timeoutMs, signal }, method, request);
   }
 
   private batchedRead<Request, Response>(
     { signal, timeoutMs }: Timed<CallOptions>,
     method: MethodDefinition<Request, Response>,
     request: Request,
+    partition?: number,
   ): Promise<Response> {
     return this.caller.batched(
-      { target: 'follower', kind: 'read', timeoutMs, signal },
+      { target: 'follower', partition, kind: 'read', timeoutMs, signal },
       method,
       method.requestSerialize(request),
     );
@@ -343,9 +381,10 @@ export class LedgerCalls {
     { signal, timeoutMs, attemptTimeoutMs }: CallLimits,
     method: Method<Response>,
     request: Buffer,
+    partition?: number,
   ): Promise<Response> {
     return this.caller.batched(
-      { target: 'leader', kind: 'idempotent', timeoutMs, attemptTimeoutMs, signal },
+      { target: 'leader', partition, kind: 'idempotent', timeoutMs, attemptTimeoutMs, signal },
       method,
       request,
     );

@@ -11,11 +11,12 @@ import { fieldsOf } from './shape';
 /**
  * Returns the id of each transfer, and derives any missing id from the id of the transaction.
  * @param transaction the id of the transaction
+ * @param home see `idDeriver`
  */
-export function transferIdsOf(transaction: string, transfers: readonly TransferInput[]): string[] {
+export function transferIdsOf(transaction: string, transfers: readonly TransferInput[], home?: number): string[] {
   if (transfers.every(({ id }) => typeof id === 'string')) return transfers.map(({ id }) => id!);
   // Different spellings of the same transaction id must produce the same transfer ids.
-  const derive = idDeriver(normaliseId(transaction) ?? { kind: 'text', text: transaction });
+  const derive = idDeriver(normaliseId(transaction) ?? { kind: 'text', text: transaction }, home);
   return transfers.map(({ id }, i) => id ?? formatId(derive(i)));
 }
 

@@ -3,8 +3,8 @@
  * one partition. An id that belongs to a partition other than the payer's must first be claimed from that partition, at
  * the cost of one more commit.
  */
-import { normaliseName } from '../ledger/commands/identifiers';
-import { partitionOfAccount, partitionOfHandle, type Placement } from '../placement/account-placement';
+import { likelyPartition } from '../ledger/commands/id-placement';
+import { partitionOfHandle, type Placement } from '../placement/account-placement';
 import { type TransferInput } from './types';
 import { uuidV7, uuidV7EndingIn } from './uuid-v7';
 
@@ -29,29 +29,29 @@ export function uuidForHandle(handle: unknown): string {
 
 /** Returns a new id for a transfer that has not been validated yet. */
 export function newTransferId(transfer: TransferInput, placement: Placement): string {
-  const partition = placement.partitions <= 1 ? undefined : payerPartition(transfer, placement);
+  return newIdIn(placement.partitions <= 1 ? undefined : payerPartition(transfer, placement));
+}
+
+/** Returns a new id that belongs to the partition, if one is given. */
+export function newIdIn(partition: number | undefined): string {
   return partition === undefined ? uuidV7() : uuidForPartition(partition);
 }
 
-/**
- * Returns the payer's partition, or undefined if the transfer names no valid payer. The transfer has not been validated
- * yet.
- */
-export function payerPartition({ debitAccount, debitHandle }: TransferInput, placement: Placement): number | undefined {
-  return partitionOfParty(debitAccount, debitHandle, placement);
+/** Returns the payer's partition, or undefined if it is unknown. The transfer has not been validated yet. */
+export function payerPartition(transfer: TransferInput, placement: Placement): number | undefined {
+  return partitionOfParty(transfer.debitAccount, transfer.debitHandle, transfer, placement);
 }
 
 /** Like `payerPartition`, but for the payee. */
-export function payeePartition(
-  { creditAccount, creditHandle }: TransferInput,
-  placement: Placement,
-): number | undefined {
-  return partitionOfParty(creditAccount, creditHandle, placement);
+export function payeePartition(transfer: TransferInput, placement: Placement): number | undefined {
+  return partitionOfParty(transfer.creditAccount, transfer.creditHandle, transfer, placement);
 }
 
-function partitionOfParty(account: unknown, handle: unknown, placement: Placement): number | undefined {
-  const name = typeof account === 'string' ? normaliseName(account) : undefined;
-  if (name !== undefined) return partitionOfAccount(name, placement);
-  const partition = partitionOfHandle(Number(handle));
-  return partition >= 0 && partition < placement.partitions ? partition : undefined;
+function partitionOfParty(
+  payer: string | undefined,
+  handle: unknown,
+  { pendingId, reverses }: TransferInput,
+  placement: Placement,
+): number | undefined {
+  return likelyPartition({ payer, payerHandle: Number(handle), reference: pendingId ?? reverses }, placement);
 }

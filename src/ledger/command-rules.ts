@@ -86,7 +86,7 @@ const legacyStep: Rule<Parameters<CrossTransferRules['apply']>[0]> = (step, { le
 const setting: Rule<CommandOf<'use_placement_keys' | 'set_dedup_age'>> = (command, { tables }, context) => {
   if (tables.ledgers.count === 0) {
     if (command.kind === 'set_dedup_age') tables.dedupAge = command.ageMs * 1000;
-    else tables.notes.add(NoteKind.PLACEMENT_KEYS, noteKey(0), new Uint8Array(0));
+    else tables.notes.add(NoteKind.PLACEMENT_KEYS, noteKey(0), Uint8Array.from(command.placesIds ? [1] : []));
   }
   context.writeResult(ResultCode.OK);
 };

@@ -169,6 +169,7 @@ export class LedgerNode {
       problems: () => this.health?.ownProblems() ?? [],
       memory: () => this.memory.uses,
       callsRefused: () => this.apiServers.refused(),
+      requestPaths: () => this.backend.ledger.pathCounts,
       writeTimes: () => this.backend.ledger.writeTimes,
       calls: () => this.calls,
       nameOf: (id) => this.memberParts?.cluster.nameOf(id) ?? id,

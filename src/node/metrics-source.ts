@@ -13,6 +13,7 @@ type PassThroughMetric =
   | 'certificateExpiries'
   | 'callsRefused'
   | 'writeTimes'
+  | 'requestPaths'
   | 'calls'
   | 'webhookPosts'
   | 'problems'

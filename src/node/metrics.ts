@@ -14,6 +14,8 @@ import type { CallMonitor } from './tracing/call-monitor';
 export interface MetricsSource {
   groups(): readonly GroupMetrics[];
   transferResults(): ReadonlyMap<string, number>;
+  /** The number of requests that this node has routed, by path. */
+  requestPaths?(): Readonly<Record<string, number>>;
   accounts(): number;
   projectionLagRecords(): number;
   writeTimes(): Pick<WriteTimes, 'bounds' | 'counts' | 'sum'>;
@@ -153,6 +155,12 @@ export class NodeMetrics {
       'Transfers applied by this node since it started, by result.',
       'result',
       () => source.transferResults(),
+    );
+    this.addCounts(
+      'ledger_routed_requests_total',
+      'Requests that this node has routed among several partitions, by path.',
+      'path',
+      () => new Map(Object.entries(source.requestPaths?.() ?? {})),
     );
     this.add('ledger_health_problems', 'Problems that this node reports to "ledger health".', ['check', 'cause'], () =>
       (source.problems?.() ?? []).map(({ check, cause }) => [{ check, cause }, 1]),

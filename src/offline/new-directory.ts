@@ -43,6 +43,7 @@ interface NewDirectoryOptions {
   /** The new data directory, which must not exist yet. After a failure, the caller must remove it. */
   readonly dataDir: string;
   readonly nodeName: string;
+  readonly clusterId?: string | undefined;
   readonly files: FileSystem;
   /** Called with the number of bytes of each write. */
   readonly onBytes: (bytes: number) => void;
@@ -64,7 +65,7 @@ interface GroupWriterOptions extends Omit<NewDirectoryOptions, 'nodeName'> {
 
 export async function makeDirectory(options: NewDirectoryOptions): Promise<NewDirectory> {
   const { dataDir, files, nodeName } = options;
-  const clusterId = randomBytes(CLUSTER_ID_BYTES).toString('hex');
+  const clusterId = options.clusterId ?? newClusterId();
   const nodeId = randomBytes(NODE_ID_BYTES).toString('hex');
   const server = { id: nodeId, name: nodeName, rpcAddr: UNKNOWN_ADDRESS };
   // Only the first group stores addresses. The other groups look up addresses in the first group.
@@ -280,4 +281,8 @@ function writeOutcomes(
 ): void {
   const at = (baseOffset - firstOffset) * OUTCOME_ROW_BYTES;
   if (count > 0) outcomes.write(baseOffset, rows.subarray(at, at + count * OUTCOME_ROW_BYTES));
+}
+
+export function newClusterId(): string {
+  return randomBytes(CLUSTER_ID_BYTES).toString('hex');
 }

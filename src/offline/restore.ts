@@ -12,6 +12,8 @@ export interface RestoreOptions {
   /** The new data directory, which must either not exist or be empty. */
   readonly dataDir: string;
   readonly nodeName: string;
+  /** The id of the new cluster, if the source was written for it. Default: a new id. */
+  readonly clusterId?: string | undefined;
   readonly files: FileSystem;
   readonly onProgress: OnProgress;
   /** The approximate size of the source; 0 if unknown. */
@@ -56,6 +58,7 @@ export async function createVerifiedDirectory(options: RestoreOptions, directory
       source,
       dataDir: directory,
       nodeName,
+      clusterId: options.clusterId,
       files,
       onBytes: (writtenBytes) => {
         bytes += writtenBytes;

@@ -12,7 +12,7 @@ import { word } from '../ledger/commands/words';
 import { isPlainTransfer } from '../ledger/participant/plain-transfer-steps';
 import { partitionOfEncodedName, type Placement } from '../placement/account-placement';
 import { type WantedId } from './id-claims';
-import { HOME_PARTITION_BYTE_AT } from './id-placement';
+import { HOME_PARTITION_BYTE_AT } from '../ledger/commands/id-placement';
 
 const LENGTH_BYTES = 4;
 const UUID_BYTES = 16;

@@ -15,7 +15,7 @@ import { type TransferId } from '../ledger/commands/identifiers';
 import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../ledger/commands/outcome-row';
 import { ResultCode } from '../ledger/commands/result-codes';
 import { COORDINATOR_VERSION, PARTITION_GUARANTEES_VERSION } from '../ledger/tables/tables';
-import { homeOfId } from './id-placement';
+import { homeOfId } from '../ledger/commands/id-placement';
 import { type PartitionSet } from './partition-set';
 import { NodeError } from '../errors/node-error';
 import { type CrossTransferPartition } from './cross/cross-transfer';
@@ -110,7 +110,9 @@ export class IdClaims {
         ? []
         : [{ wanted, command: { kind: 'claim_id', id, isTransaction, from, to, generation } }];
     };
-    let steps = ids.flatMap((wanted) => claimStepsFor(wanted, homeOfId(wanted.id, this.partitions.count), 0));
+    let steps = ids.flatMap((wanted) =>
+      claimStepsFor(wanted, homeOfId(wanted.id, this.partitions.combinedReader.placement), 0),
+    );
     steps.push(...used.flatMap((wanted) => claimStepsFor(wanted, wanted.partition, 0)));
     for (let round = 0; steps.length > 0 && round < MAX_STEPS; round++) {
       steps = (await this.submit(steps, remainingMs())).flatMap(([{ wanted, command }, outcome]) => {

@@ -21,6 +21,13 @@ import { type OutcomeRow } from '../ledger/commands/outcome-row';
 import { type ResultInfo } from '../ledger/commands/result-codes';
 import { type LedgerReader } from '../ledger/reader';
 import { type AsOf, type HistoryQuery, type HistoryResultOf } from '../ledger/history';
+import { type TransferId } from '../ledger/commands/identifiers';
+
+/**
+ * The number of requests that a node has routed, by the way they were decided: by one partition, by one partition after
+ * a claim of an id, as a plain transfer between two partitions, or by the coordinator.
+ */
+export type PathCounts = Record<'local' | 'claimed' | 'plain' | 'coordinated', number>;
 
 /** Measures what a call waits for. */
 export interface WaitRecorder {
@@ -80,6 +87,8 @@ export interface Ledger extends ReadPort, Pick<GroupPort, 'reader' | 'barrier' |
   readonly partitionCount: number;
   /** Histogram of write latencies, which the service layer records. */
   readonly writeTimes: WriteTimes;
+  /** These stay zero with one partition, which needs no routing. */
+  readonly pathCounts: Readonly<PathCounts>;
   /** During a shortage, `submit` and `submitRows` refuse what would add to memory. `submitRecords` does not check. */
   readonly memoryShortage: FindShortage;
 
@@ -96,6 +105,11 @@ export interface Ledger extends ReadPort, Pick<GroupPort, 'reader' | 'barrier' |
    * @param names normalized account names, at least one
    */
   ofAccounts(names: readonly string[]): WatchPort;
+  /**
+   * Returns a port for reading the transfer or transaction with this id, its parts and its accounts, but no balances.
+   * The port's callback may be called twice. An invalid id is left to the callback.
+   */
+  ofId(id: TransferId | undefined): ReadPort;
   /** Returns a port for reading one partition. The port also accepts consistency tokens that cover other partitions. */
   readsOf(partition: number): ReadPort;
 

@@ -35,6 +35,7 @@ export class PartitionSet {
     (partition, nextOffset) => this.port(partition).hasSameAccountsAs?.(nextOffset) === true,
   );
   private allHaveLedgers = false;
+  private isKnownToClaim = false;
   /** The answers fetched from other nodes for the current read. Set only while an attempt at that read is running. */
   attempts: QueryAttempts | undefined;
   /**
@@ -54,6 +55,8 @@ export class PartitionSet {
       reader: (partition) => this.reader(partition),
       onUnknownPlacement: () => source.onUnknownPlacement?.(),
       reliesOnClaims: (partition) => this.reliesOnClaims && source.holds?.(partition) === false,
+      hasUniqueIds: () => this.hasOnlyClaimedIds,
+      lacksAnswers: (partition) => this.attempts?.incomplete.some((one) => one.partition === partition) === true,
     };
     this.combinedReader = new PartitionedReader(this.states);
   }
@@ -64,7 +67,11 @@ export class PartitionSet {
 
   /** Whether it is known that every id that is used outside its home partition has a claim. */
   get hasOnlyClaimedIds(): boolean {
-    return this.source.reader(0).inFlight.hasOnlyClaimedIds(this.source.clusterId);
+    return (this.isKnownToClaim ||= this.source.reader(0).inFlight.hasOnlyClaimedIds(this.source.clusterId));
+  }
+
+  get placesIds(): boolean {
+    return this.count > 1 && this.combinedReader.placesIds();
   }
 
   /** Whether this node knows of a partition that has switched to rules version 5. */

@@ -20,6 +20,8 @@ export interface Placement {
    * Whether partition 0 is kept free of accounts. Unlike the other partitions, partition 0 is replicated on every node.
    */
   readonly skipsFirst?: boolean;
+  /** Whether ids are placed with the accounts; see ledger/commands/id-placement.ts. It implies `hasKeys`. */
+  readonly placesIds?: boolean;
 }
 
 export const SINGLE_PARTITION: Placement = { partitions: 1, hasKeys: false };

@@ -3127,6 +3127,7 @@ export interface TransferResult<N = string> {
   amount_moved: string;
   amount_held: string;
   balances: Balance<N>[];
+  stored_id?: string;
 }
 
 export interface TransferResultOut {
@@ -3134,6 +3135,7 @@ export interface TransferResultOut {
   amount_moved?: string;
   amount_held?: string;
   balances?: BalanceOut[];
+  stored_id?: string;
 }
 
 export interface TransferView<N = string> {
@@ -3296,9 +3298,13 @@ export interface UpdateAccountsResponseOut {
   position?: ReadPositionOut | null;
 }
 
-export type UsePlacementKeys = object;
+export interface UsePlacementKeys {
+  places_ids: boolean;
+}
 
-export type UsePlacementKeysOut = object;
+export interface UsePlacementKeysOut {
+  places_ids?: boolean;
+}
 
 export interface WatchBalancesRequest<N = string> {
   accounts: string[];

@@ -169,6 +169,7 @@ export interface GetServersResponse {
   servers: Server[];
   ledger_partitions: number;
   placement_keys: boolean;
+  places_ids: boolean;
   partition_leaders: string[];
   first_partition_empty: boolean;
   rules_version: number;
@@ -178,6 +179,7 @@ export interface GetServersResponseOut {
   servers?: ServerOut[];
   ledger_partitions?: number;
   placement_keys?: boolean;
+  places_ids?: boolean;
   partition_leaders?: string[];
   first_partition_empty?: boolean;
   rules_version?: number;

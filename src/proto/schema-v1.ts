@@ -103,6 +103,7 @@ export const SCHEMA: object = {
                 servers: {"rule":"repeated","type":"Server","id":1},
                 ledger_partitions: {"type":"uint32","id":30},
                 placement_keys: {"type":"bool","id":70},
+                places_ids: {"type":"bool","id":71},
                 partition_leaders: {"rule":"repeated","type":"string","id":110},
                 first_partition_empty: {"type":"bool","id":111},
                 rules_version: {"type":"uint32","id":120},
@@ -639,11 +640,17 @@ export const SCHEMA: object = {
               },
             },
             TransferResult: {
+              oneofs: {
+                _stored_id: {
+                  oneof: ["stored_id"],
+                },
+              },
               fields: {
                 result: {"type":"ItemResult","id":1},
                 amount_moved: {"type":"string","id":2},
                 amount_held: {"type":"string","id":3},
                 balances: {"rule":"repeated","type":"Balance","id":4},
+                stored_id: {"type":"string","id":5,"options":{"proto3_optional":true}},
               },
             },
             GroupResult: {
@@ -1517,6 +1524,7 @@ export const SCHEMA: object = {
             },
             UsePlacementKeys: {
               fields: {
+                places_ids: {"type":"bool","id":1},
               },
             },
             SetReplication: {

@@ -2,9 +2,9 @@ import { packTransfers, partitionOfKey, uuidForPartition } from '../../src/clien
 import { newTransferId } from '../../src/client/transfer-ids';
 import { normaliseId } from '../../src/ledger/commands/identifiers';
 import { globalHandle } from '../../src/placement/account-placement';
-import { homeOfId } from '../../src/partitions/id-placement';
+import { homeOfId } from '../../src/ledger/commands/id-placement';
 
-const homeOf = (id: string, count: number): number => homeOfId(normaliseId(id)!, count);
+const homeOf = (id: string, count: number): number => homeOfId(normaliseId(id)!, { partitions: count, hasKeys: false });
 
 test.each([2, 3, 64])("a generated id belongs to the payer's partition among %i", (count) => {
   const placement = { partitions: count, hasKeys: false };

@@ -38,6 +38,15 @@ const CAPTURE: Parameters<LedgerClient['transaction']>[0] = {
     { debitAccount: NAMES[7]!, creditAccount: NAMES[4]!, amount: '1' },
   ],
 };
+/** Each shop has a local order, and one that is refused until its buyer gets money. Half of the ids have no key. */
+const ORDERS = [0, 1, 2, 3, 4, 5].flatMap((shop) =>
+  ['rich', 'poor'].map((buyer) => ({
+    id: `${shop % 2 ? shop : `{shop-${shop}}`}:${buyer}`,
+    from: [{ account: `{shop-${shop}}:${buyer}` }],
+    to: [{ account: `{shop-${shop}}:${buyer}:seller` }],
+    amount: '1',
+  })),
+);
 const CALLERS = 12;
 const CALLS = 12;
 
@@ -134,6 +143,13 @@ test('a ledger with three partitions, placement keys, holds and reversals become
   expect((await client.transaction(SALE)).result).toBe('ok');
   for (const send of SENDS) expect((await client.send(send)).result).toBe('ok');
   expect((await client.transaction(CAPTURE)).result).toBe('ok');
+  await client.openAccounts(
+    ORDERS.flatMap(({ from, to }) => [...from, ...to]).map(({ account: name }) => ({ name, ledger: 'USD' })),
+  );
+  const fund = ({ from }) => client.transfer({ debitAccount: 'bank', creditAccount: from[0].account, amount: '5' });
+  await Promise.all(ORDERS.filter(({ id }) => id.endsWith('rich')).map(fund));
+  const orders = await Promise.all(ORDERS.map((order) => client.send(order)));
+  await Promise.all(ORDERS.map(fund));
   for (let round = 0; round < 5; round++) await sendDuringTransaction(round);
   const sent: [TransferInput, string][] = [];
   await Promise.all(Array.from({ length: CALLERS }, (_, i) => write(new SeededRandom(seed + i), i, sent)));
@@ -176,6 +192,19 @@ test('a ledger with three partitions, placement keys, holds and reversals become
     expect(await client.transaction(transaction)).toMatchObject({ result: 'ok', replayed: true });
   for (const send of SENDS) expect(await client.send(send)).toMatchObject({ result: 'ok', replayed: true });
   expect(await client.getTransaction('sale')).toMatchObject({ posted: '33.00' });
+  for (const [i, order] of ORDERS.entries()) {
+    const [retry, legs] = [await client.send(order), orders[i]!.transfers.map(({ id }) => ({ id }))];
+    if (order.id.endsWith('rich')) expect(retry).toMatchObject({ result: 'ok', replayed: true, transfers: legs });
+    else expect(retry.result).toMatch(/^exists|insufficient_funds/);
+    const others = ORDERS.filter((other) => other !== order);
+    const reuses = others.flatMap((other) => [
+      client.send({ ...other, id: order.id }),
+      ...legs.map(({ id }) =>
+        client.transfer({ id, debitAccount: other.from[0]!.account, creditAccount: other.to[0]!.account, amount: '1' }),
+      ),
+    ]);
+    for (const { result } of await Promise.all(reuses)) expect(result).toMatch(/^exists/);
+  }
   expect(await balances()).toEqual(before);
   await expectPlacedByKeys(2);
   for (const { id } of kept) expect(await client.post(id)).toMatchObject({ result: 'ok', amountMoved: '1.00' });

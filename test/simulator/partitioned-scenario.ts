@@ -17,7 +17,7 @@ import { expectRestorable } from './restore-checks';
 import { expectProjectedBalances } from './row-checks';
 import { RECOVERY_SECONDS, Scenario, SETUP_SECONDS } from './scenario';
 import type { Simulation } from './simulation';
-import { isSpreadEvenly, setReplication } from './spread-partitions';
+import { isSpreadEvenly, setReplication, usePlacementKeys } from './spread-partitions';
 import { ON_ALL_NODES, REPLICAS } from '../../src/ledger/metadata/replication';
 import { readBalances } from './cross-transfer-reader';
 
@@ -36,7 +36,9 @@ const RESTORES = 3;
 export class PartitionedScenario extends Scenario {
   private readonly crossing: CrossTransferClientWorld;
   private readonly refunds: RefundClient;
-  private readonly races = new RaceClient(this.sim);
+  /** Whether accounts and ids are placed by their keys, which only a cluster that starts with the newest rules can do. */
+  private readonly hasKeys = this.sim.options.rules === undefined && this.sim.random('placement keys').chance(0.3);
+  private readonly races = new RaceClient(this.sim, this.hasKeys);
   private readonly books = BooksClient.of(this.sim);
 
   constructor(sim: Simulation) {
@@ -57,6 +59,7 @@ export class PartitionedScenario extends Scenario {
     const { sim } = this;
     const { accounts, history } = this.crossing;
     await sim.until('leader in every partition', SETUP_SECONDS, () => this.agree());
+    if (this.hasKeys) await this.finish('placement keys', SETUP_SECONDS, usePlacementKeys(sim));
     await this.finish('first ledger', SETUP_SECONDS, this.setUp(CREATE_LEDGERS));
     const shared = [...LIBRARY_ACCOUNTS, ...RICH_ACCOUNTS];
     const openings = shared.map((name, at) => openAccount(name, at === 0 ? { max: '90' } : {}));

@@ -46,7 +46,10 @@ export class RaceClient {
   private readonly createLedger: Call;
   private readonly card = new MidnightCard('card', LEDGER);
 
-  constructor(private readonly sim: Simulation) {
+  constructor(
+    private readonly sim: Simulation,
+    private readonly hasKeys = false,
+  ) {
     this.random = sim.random('client races');
     this.caller = new ServiceCaller(sim, 'races', this.random);
     this.families = this.random.pick([FAMILIES, [this.random.pick(FAMILIES)]]);
@@ -116,7 +119,12 @@ export class RaceClient {
 
   private newPlan(): RacePlan {
     const family = this.random.pick(this.families);
-    const scene = new Scene(this.random, this.races.length, family.includes('forced') ? FORCED_LEDGER : LEDGER);
+    const scene = new Scene(
+      this.random,
+      this.races.length,
+      family.includes('forced') ? FORCED_LEDGER : LEDGER,
+      this.hasKeys,
+    );
     scene.setup[0] = this.createLedger;
     for (const name of [...scene.accounts, scene.bank, scene.unopened]) this.sim.history.apart.add(name);
     // No month ends during a run, so the serial runs need no clock.

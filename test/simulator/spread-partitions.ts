@@ -5,15 +5,26 @@ import { REPLICAS } from '../../src/ledger/metadata/replication';
 import { encodeValues, RecordType } from '../../src/log/chunk';
 import type { Simulation } from './simulation';
 import { MILLISECOND } from './virtual-time';
+import { keyedPlacement } from '../support/keyed-placement';
+import { type SubmitRequest } from '../../src/group/node-port';
 
 const ATTEMPTS = 200;
 const DEADLINE_MS = 1_000;
 const PAUSE_MS = 100;
 
-/** Repeats the command until it is accepted, which needs the newest rules. Resolves to false if it never is. */
-export async function setReplication({ nodes, requests, clusterId }: Simulation, replicas: number): Promise<boolean> {
+export function usePlacementKeys(sim: Simulation): Promise<boolean> {
+  sim.trace.add('setup', 'placement keys');
+  return submitSetting(sim, keyedPlacement(sim.clusterId));
+}
+
+export function setReplication(sim: Simulation, replicas: number): Promise<boolean> {
+  const { clusterId } = sim;
   const chunk = encodeValues(RecordType.Ledger, [encodeCommand({ kind: 'set_replication', replicas, clusterId })]);
-  const request = { type: 1, kind: 'system', chunk, count: 1, subject: '' } as const;
+  return submitSetting(sim, { type: 1, kind: 'system', chunk, count: 1, subject: '' });
+}
+
+/** Repeats the request until it is accepted, which needs the newest rules. Resolves to false if it never is. */
+async function submitSetting({ nodes, requests }: Simulation, request: SubmitRequest): Promise<boolean> {
   for (let i = 0; i < ATTEMPTS; i++) {
     const attempt = await requests.attempt(nodes[i % nodes.length]!, DEADLINE_MS, ({ writes }) =>
       writes.submit(request, DEADLINE_MS),

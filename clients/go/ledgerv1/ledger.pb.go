@@ -1764,7 +1764,10 @@ type TransferResult struct {
 	AmountHeld string `protobuf:"bytes,3,opt,name=amount_held,json=amountHeld,proto3" json:"amount_held,omitempty"`
 	// With return_balances: the balances as of this write, for the accounts that the caller may read. Only account,
 	// ledger, posted and available are set. In a `group`, the last transfer has the balances of the whole transaction.
-	Balances      []*Balance `protobuf:"bytes,4,rep,name=balances,proto3" json:"balances,omitempty"`
+	Balances []*Balance `protobuf:"bytes,4,rep,name=balances,proto3" json:"balances,omitempty"`
+	// Set only for a retry whose id was derived from its `group`, if the first attempt derived an id with another last
+	// byte, as after repartitioning. It is the id under which the transfer is stored.
+	StoredId      *string `protobuf:"bytes,5,opt,name=stored_id,json=storedId,proto3,oneof" json:"stored_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1825,6 +1828,13 @@ func (x *TransferResult) GetBalances() []*Balance {
 		return x.Balances
 	}
 	return nil
+}
+
+func (x *TransferResult) GetStoredId() string {
+	if x != nil && x.StoredId != nil {
+		return *x.StoredId
+	}
+	return ""
 }
 
 // The overall result of a transaction (transfers that share a `group`).
@@ -6779,13 +6789,16 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\x05force\x18, \x01(\bR\x05force\x12'\n" +
 	"\x0freturn_balances\x18- \x01(\bR\x0ereturnBalances\"K\n" +
 	"\x16CreateTransfersRequest\x121\n" +
-	"\ttransfers\x18\x01 \x03(\v2\x13.ledger.v1.TransferR\ttransfers\"\xb3\x01\n" +
+	"\ttransfers\x18\x01 \x03(\v2\x13.ledger.v1.TransferR\ttransfers\"\xe3\x01\n" +
 	"\x0eTransferResult\x12-\n" +
 	"\x06result\x18\x01 \x01(\v2\x15.ledger.v1.ItemResultR\x06result\x12!\n" +
 	"\famount_moved\x18\x02 \x01(\tR\vamountMoved\x12\x1f\n" +
 	"\vamount_held\x18\x03 \x01(\tR\n" +
 	"amountHeld\x12.\n" +
-	"\bbalances\x18\x04 \x03(\v2\x12.ledger.v1.BalanceR\bbalances\"\x96\x01\n" +
+	"\bbalances\x18\x04 \x03(\v2\x12.ledger.v1.BalanceR\bbalances\x12 \n" +
+	"\tstored_id\x18\x05 \x01(\tH\x00R\bstoredId\x88\x01\x01B\f\n" +
+	"\n" +
+	"_stored_id\"\x96\x01\n" +
 	"\vGroupResult\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12-\n" +
 	"\x06result\x18\x02 \x01(\v2\x15.ledger.v1.ItemResultR\x06result\x12\x14\n" +
@@ -7598,6 +7611,7 @@ func file_ledger_v1_ledger_proto_init() {
 	file_ledger_v1_ledger_proto_msgTypes[5].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[7].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[11].OneofWrappers = []any{}
+	file_ledger_v1_ledger_proto_msgTypes[17].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[22].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[23].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[26].OneofWrappers = []any{}

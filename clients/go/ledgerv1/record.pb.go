@@ -1746,7 +1746,9 @@ func (*ExpireHold) Descriptor() ([]byte, []int) {
 // Places accounts by the key in braces in their names (docs/partitions.md). The system writes this record when a
 // cluster is created, and it has no offset.
 type UsePlacementKeys struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Whether the key in a text id selects the id's partition too.
+	PlacesIds     bool `protobuf:"varint,1,opt,name=places_ids,json=placesIds,proto3" json:"places_ids,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1779,6 +1781,13 @@ func (x *UsePlacementKeys) ProtoReflect() protoreflect.Message {
 // Deprecated: Use UsePlacementKeys.ProtoReflect.Descriptor instead.
 func (*UsePlacementKeys) Descriptor() ([]byte, []int) {
 	return file_ledger_v1_record_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *UsePlacementKeys) GetPlacesIds() bool {
+	if x != nil {
+		return x.PlacesIds
+	}
+	return false
 }
 
 // Sets the number of nodes that hold each partition of the ledger other than partition 0. It has no offset. If it
@@ -6237,8 +6246,10 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\x0eminute_of_week\x18\x04 \x01(\rR\fminuteOfWeek\x12\x16\n" +
 	"\x06offset\x18\x05 \x01(\rR\x06offset\"\f\n" +
 	"\n" +
-	"ExpireHold\"\x12\n" +
-	"\x10UsePlacementKeys\"y\n" +
+	"ExpireHold\"1\n" +
+	"\x10UsePlacementKeys\x12\x1d\n" +
+	"\n" +
+	"places_ids\x18\x01 \x01(\bR\tplacesIds\"y\n" +
 	"\x0eSetReplication\x12\x1a\n" +
 	"\breplicas\x18\x01 \x01(\rR\breplicas\x12\x1d\n" +
 	"\n" +

@@ -585,8 +585,11 @@ type GetServersResponse struct {
 	LedgerPartitions uint32 `protobuf:"varint,30,opt,name=ledger_partitions,json=ledgerPartitions,proto3" json:"ledger_partitions,omitempty"`
 	// Whether the part of an account's name in braces selects its partition.
 	PlacementKeys bool `protobuf:"varint,70,opt,name=placement_keys,json=placementKeys,proto3" json:"placement_keys,omitempty"`
+	// Whether a text id belongs to the same partition as an account of that name. The last byte of a derived id is then
+	// the partition of the transaction's first payer.
+	PlacesIds bool `protobuf:"varint,71,opt,name=places_ids,json=placesIds,proto3" json:"places_ids,omitempty"`
 	// For each partition of the ledger, the id of the server that leads it, or an empty string if that is unknown. The list
-	// is empty if the partitions are kept on all servers.
+	// is empty if the partitions are kept on all servers, unless places_ids is set.
 	PartitionLeaders []string `protobuf:"bytes,110,rep,name=partition_leaders,json=partitionLeaders,proto3" json:"partition_leaders,omitempty"`
 	// True if partition 0 has no accounts. An account is then in partition 1 + hash % (ledger_partitions - 1).
 	FirstPartitionEmpty bool `protobuf:"varint,111,opt,name=first_partition_empty,json=firstPartitionEmpty,proto3" json:"first_partition_empty,omitempty"`
@@ -644,6 +647,13 @@ func (x *GetServersResponse) GetLedgerPartitions() uint32 {
 func (x *GetServersResponse) GetPlacementKeys() bool {
 	if x != nil {
 		return x.PlacementKeys
+	}
+	return false
+}
+
+func (x *GetServersResponse) GetPlacesIds() bool {
+	if x != nil {
+		return x.PlacesIds
 	}
 	return false
 }
@@ -2706,11 +2716,13 @@ const file_log_v1_log_proto_rawDesc = "" +
 	"nextOffset\x12(\n" +
 	"\arecords\x18P \x03(\v2\x0e.log.v1.RecordR\arecords\"8\n" +
 	"\x11GetServersRequest\x12#\n" +
-	"\rconfirm_rules\x18x \x01(\bR\fconfirmRules\"\x98\x02\n" +
+	"\rconfirm_rules\x18x \x01(\bR\fconfirmRules\"\xb7\x02\n" +
 	"\x12GetServersResponse\x12(\n" +
 	"\aservers\x18\x01 \x03(\v2\x0e.log.v1.ServerR\aservers\x12+\n" +
 	"\x11ledger_partitions\x18\x1e \x01(\rR\x10ledgerPartitions\x12%\n" +
-	"\x0eplacement_keys\x18F \x01(\bR\rplacementKeys\x12+\n" +
+	"\x0eplacement_keys\x18F \x01(\bR\rplacementKeys\x12\x1d\n" +
+	"\n" +
+	"places_ids\x18G \x01(\bR\tplacesIds\x12+\n" +
 	"\x11partition_leaders\x18n \x03(\tR\x10partitionLeaders\x122\n" +
 	"\x15first_partition_empty\x18o \x01(\bR\x13firstPartitionEmpty\x12#\n" +
 	"\rrules_version\x18x \x01(\rR\frulesVersion\"P\n" +

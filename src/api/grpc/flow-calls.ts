@@ -1,5 +1,5 @@
 /** Handlers for sends, whole transactions and the labels of transfers. */
-import { formatId } from '../../ledger/commands/identifiers';
+import { formatId, normaliseId } from '../../ledger/commands/identifiers';
 import { resultName } from '../../ledger/commands/result-codes';
 
 import { type TransactionResponseOut, type GetTransactionResponseOut } from '../../proto/ledger-v1';
@@ -30,8 +30,11 @@ export function flowCalls(api: GrpcApi): UnaryHandlers<'partial'> {
     VoidTransaction: async (request, context) => flowToWire(await followUp(services, 'void', request, context)),
     ReverseTransaction: async (request, context) => flowToWire(await followUp(services, 'reverse', request, context)),
     async GetTransaction(request, { access, budget }) {
-      const read = await readAt(ledger, decodeConsistency(request.consistency), budget, (reader) =>
-        readableTransaction(reader, access, request.id, requestedPage(request.page_size, '', api.limits)),
+      const read = await readAt(
+        ledger.ofId(normaliseId(request.id)),
+        decodeConsistency(request.consistency),
+        budget,
+        (reader) => readableTransaction(reader, access, request.id, requestedPage(request.page_size, '', api.limits)),
       );
       return transactionToWire(read);
     },
@@ -43,7 +46,7 @@ export function flowCalls(api: GrpcApi): UnaryHandlers<'partial'> {
   };
 }
 
-function transactionToWire({ value, position }: Read<TransactionState>): GetTransactionResponseOut {
+function transactionToWire({ value, position }: Read<TransactionState>): Required<GetTransactionResponseOut> {
   const { id, offset, timestamp, totals = null, netTotals: net_totals = null } = value;
   const transfers = value.transfers.map((leg) => ({
     transfer: transferToWire(leg.transfer),
@@ -53,7 +56,7 @@ function transactionToWire({ value, position }: Read<TransactionState>): GetTran
   return { id, result: resultName(value.result), labels, offset, timestamp, transfers, totals, net_totals, position };
 }
 
-export function flowToWire({ id, outcome, legs, balances, position }: FlowResult): TransactionResponseOut {
+export function flowToWire({ id, outcome, legs, balances, position }: FlowResult): Required<TransactionResponseOut> {
   const transfers = legs.map((leg) => {
     const [debit_account, credit_account] = partiesOf(leg);
     return { id: formatId(leg.command.id), debit_account, credit_account, result: transferResult(leg.outcome) };

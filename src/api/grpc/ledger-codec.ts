@@ -18,7 +18,7 @@ import {
 } from '../../proto/ledger-v1';
 import { type Int64 } from '../../proto/log-v1';
 import { invalid } from '../../service/errors';
-import { infoOf, ItemError } from '../../service/ledger/item-error';
+import { infoOf, ItemError, storedIdOf } from '../../service/ledger/item-error';
 import { type Consistency } from '../../group/node-port';
 import { atLeast, type AccountState } from '../../service/ledger/reads';
 import { returnedBalancesOf } from '../../service/ledger/returned-balances';
@@ -58,12 +58,14 @@ export function openAccountResult(outcome: OutcomeRow | ItemError): OpenAccountR
 
 export function transferResult(outcome: OutcomeRow | ItemError): TransferResult<Int64> {
   const isHeld = !(outcome instanceof ItemError) && outcome.effect === 'held';
-  return {
+  const storedId = storedIdOf(outcome);
+  const result = {
     result: itemResult(outcome),
     amount_moved: amountMoved(outcome),
     amount_held: isHeld ? formatMinor(outcome.amount, outcome.scale) : '',
     balances: returnedBalancesToWire(outcome) ?? NO_BALANCES,
   };
+  return storedId === undefined ? result : { ...result, stored_id: storedId };
 }
 
 const NO_BALANCES: Balance<Int64>[] = [];

@@ -188,7 +188,7 @@ function transferReadHandlers(api: GrpcApi): UnaryHandlers {
       const id = checkedId(request.id, 'id');
       const page = requestedPage(request.page_size, request.page_token, api.limits);
       const { value, position } = await readAt(
-        ledger,
+        ledger.ofId(id),
         decodeConsistency(request.consistency),
         context.budget,
         (reader) => transferWithParts(reader, context.access, id, page),

@@ -83,18 +83,21 @@ function getServers(api: GrpcApi): GetServersResponse {
     // The placement of accounts is unknown until the first ledger has been applied.
     ledger_partitions: partitionCount > 1 && reader.ledgerByNumber(1) ? partitionCount : 0,
     placement_keys: reader.hasPlacementKeys(),
+    places_ids: reader.placesIds(),
     rules_version: api.node.ledger.readerOf(0).rulesVersion(),
     first_partition_empty: replication?.isFromStart === true,
-    partition_leaders: replication ? partitionLeaders(api, servers.length) : [],
+    partition_leaders: replication || reader.placesIds() ? partitionLeaders(api, servers.length) : [],
   };
 }
 
 /**
- * Returns the name of each partition's leader. Returns an empty list if the partitions are on all servers. Clients then
- * send all transfers to one server, because such a ledger applies them in the order of the calls.
+ * Returns the name of each partition's leader. Returns an empty list if the partitions are on all servers and ids are
+ * not placed. Clients then send all transfers to one server, because such a ledger applies them in the order of the calls.
  */
 function partitionLeaders(api: GrpcApi, servers: number): string[] {
   const { partitions = [], isSpread = false } = api.node.cluster.status({ placement: true }).placement ?? {};
-  const isDivided = partitions.length > 1 && (isSpread || partitions.some(({ nodes }) => nodes.length < servers));
+  const isDivided =
+    partitions.length > 1 &&
+    (isSpread || api.node.ledger.reader.placesIds() || partitions.some(({ nodes }) => nodes.length < servers));
   return isDivided ? partitions.map(({ leader }) => leader) : [];
 }

@@ -38,6 +38,7 @@ export interface BatchItem {
   replayed: boolean;
   amountMoved: string;
   amountHeld: string;
+  storedId?: string;
   balances?: ResultingBalance[];
 }
 
@@ -238,6 +239,7 @@ export function readTransferResult(reader: ProtobufReader): BatchItem {
     else if (reader.field === 2) item.amountMoved = reader.text();
     else if (reader.field === 3) item.amountHeld = reader.text();
     else if (reader.field === 4) (item.balances ??= []).push(readBalance(reader));
+    else if (reader.field === 5) item.storedId = reader.text();
     else reader.skip();
   }
   reader.leave(outerEnd);

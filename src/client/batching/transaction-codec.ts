@@ -43,7 +43,17 @@ export function transactionOutcome(
   const { token } = response;
   const transfers = response.items.map((item, i) => {
     const { result, message, offset, timestamp, replayed, amountMoved, amountHeld } = item;
-    return { id: ids[i] ?? '', result, message, offset, timestamp, replayed, amountMoved, amountHeld, token };
+    return {
+      id: item.storedId ?? ids[i] ?? '',
+      result,
+      message,
+      offset,
+      timestamp,
+      replayed,
+      amountMoved,
+      amountHeld,
+      token,
+    };
   });
   const { result, message, offset, timestamp, replayed } = response.result;
   const failedIndex = response.failedIndex < 0 ? undefined : response.failedIndex;

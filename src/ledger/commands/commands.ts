@@ -193,6 +193,8 @@ export interface SetDedupAgeCommand {
  */
 export interface UsePlacementKeysCommand {
   readonly kind: 'use_placement_keys';
+  /** Whether ids are placed too; see id-placement.ts. Only a cluster that starts with rules version 6 has this. */
+  readonly placesIds?: boolean | undefined;
 }
 
 /** Adds an access key. Commands for access keys and the policy are system records, and require rules version 3. */

@@ -11,7 +11,16 @@ import { AccessSet, Use } from './access-set';
 import { OPEN_ACCOUNT_CODEC, UPDATE_ACCOUNT_CODEC } from './account-codec';
 import { decodeClaim, encodeClaim } from './claim-codec';
 import { type Command, type ReferringCommand, type TransferCommand } from './commands';
-import { type CommandCodec, balanceLimit, bool, commandCodec, text, uint, validatedField } from './message-codec';
+import {
+  type CommandCodec,
+  balanceLimit,
+  bool,
+  commandCodec,
+  optionalFlag,
+  text,
+  uint,
+  validatedField,
+} from './message-codec';
 import { APPLY_ROUND_CODEC, COMMIT_ROUND_CODEC, LOCK_ROWS_CODEC } from './round-codec';
 import {
   CHECK_CROSSING_CODEC,
@@ -137,7 +146,7 @@ const DEFINITIONS: { readonly [K in Kind]: Definition<CommandOf<K>> } = {
     1,
     'system',
   ),
-  use_placement_keys: define(generic(commandCodec('use_placement_keys', {})), 4, 'system'),
+  use_placement_keys: define(generic(commandCodec('use_placement_keys', { placesIds: optionalFlag })), 4, 'system'),
 
   // The projection needs the outcomes of these commands.
   set_chart: define(guarded(generic(SET_CHART_CODEC)), 4, 'records', accessEverything),

@@ -1,6 +1,7 @@
 import { hash } from 'node:crypto';
 import { timeOfIdMs } from './id-time';
 import { formatId, type TransferId, UUID_TEXT_LENGTH, writeUuidText } from './identifiers';
+import { HOME_PARTITION_BYTE_AT } from './id-placement';
 
 const UUID_BYTES = 16;
 const TIME_BYTES = 6;
@@ -13,12 +14,15 @@ const scratchHashInput = Buffer.alloc(UUID_TEXT_LENGTH + 2, '\n');
  * transaction's id, a line feed and `part`. `part` is usually the transfer's index. If the transaction's id contains a
  * timestamp, the derived id is a version 7 UUID with the same timestamp, because clusters with --dedup-age need ids
  * with timestamps. Otherwise the derived id is a version 8 UUID (RFC 9562, 5.7 and 5.8).
+ * @param home the partition that the ids are to belong to, which replaces their last byte. A ledger that places ids
+ * uses the partition of the first payer
  */
-export function idDeriver(transaction: TransferId): (part: number | string) => TransferId {
+export function idDeriver(transaction: TransferId, home?: number): (part: number | string) => TransferId {
   const timeMs = timeOfIdMs(transaction);
   return (part) => {
     const bytes = Buffer.allocUnsafe(UUID_BYTES);
     writeDerivedId(transaction, timeMs, part, bytes);
+    if (home !== undefined) bytes[HOME_PARTITION_BYTE_AT] = home;
     return { kind: 'uuid', bytes };
   };
 }

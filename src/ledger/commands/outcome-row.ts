@@ -29,6 +29,7 @@ import { invariant } from '../invariant';
 import { ResultCode } from './result-codes';
 import { highWord, joinSigned, joinWords, lowWord, wordsOf } from './words';
 import { OUTCOME_ROW_BYTES } from '../../log/outcome-size';
+import { type TransferId } from './identifiers';
 
 export { OUTCOME_ROW_BYTES };
 export const OUTCOME_ROW_WORDS = 16;
@@ -119,6 +120,8 @@ export interface OutcomeRow {
   readonly condition?: number | undefined;
   /** Set if the record is a leg of a split. */
   readonly leg?: LegMark | undefined;
+  /** The transfer's id, if it is not that of the command; see partitions/stored-ids.ts. It is not part of the row. */
+  readonly storedId?: TransferId | undefined;
 }
 
 /** The outcome of one leg of a split. */

@@ -77,6 +77,8 @@ export class LedgerReplay {
       for (const partition of this.ledger.partitions) await partition.spool();
     }
     this.accounting.finish();
+    this.transfers.burnTransactionIds();
+    this.ledger.claims.write(this.ledger.time);
     const blockedPartition = this.old.find(({ next }) => next !== undefined);
     if (blockedPartition) {
       throw new StartupError(
@@ -269,8 +271,7 @@ export class LedgerReplay {
         break;
       }
       case 'claim_id':
-        // Claims are not replayed, because every node can look up the used ids in its own replicas of the new
-        // partitions.
+        // Claims are not replayed, because ids have other homes now; see new-claims.ts.
         break;
       case 'set_replication':
         // The setting is not replayed, because the new partitions start on all nodes and partition 0 has accounts.

@@ -14,6 +14,8 @@ import { type NewPartition } from './new-partition';
 import { type NewRequest, NewRounds } from './new-rounds';
 import { splitNoteRecords } from './split-note-records';
 import { NO_PARTS } from '../../ledger/transfer-parts';
+import { NewClaims } from './new-claims';
+import { ON_ALL_NODES } from '../../ledger/metadata/replication';
 
 /** Flush threshold per partition. It is far below the entry size limit, even if a transfer becomes several records. */
 const MAX_BUFFERED_BYTES = 512 << 10;
@@ -26,6 +28,7 @@ const MAX_QUEUED_REQUESTS = 1_000;
  */
 export class NewLedger {
   readonly reader: PartitionedReader;
+  readonly claims: NewClaims;
   private readonly rounds: NewRounds;
   private queue: NewRequest[] = [];
   /** These wait until their transactions are written, because only then is their partition known. */
@@ -38,11 +41,16 @@ export class NewLedger {
   /** The latest of those timestamps so far. */
   time = 0;
 
-  constructor(readonly partitions: readonly NewPartition[]) {
+  /** @param clusterId the id of the new cluster, provided that it gets the claims of all its ids */
+  constructor(
+    readonly partitions: readonly NewPartition[],
+    readonly clusterId: string,
+  ) {
     this.reader = new PartitionedReader({
       partitionCount: partitions.length,
       reader: (number) => this.at(number).reader,
     });
+    this.claims = new NewClaims(partitions, this.reader);
     this.rounds = new NewRounds(partitions, this.reader);
   }
 
@@ -54,10 +62,11 @@ export class NewLedger {
     return this.at(this.reader.partitionOf(account));
   }
 
-  /** Makes the new ledger place accounts by their keys. Call this before the first ledger is created. */
+  /** Makes the new ledger place accounts and ids by their keys. Call this before the first ledger is created. */
   usePlacementKeys(): void {
     if (this.reader.hasPlacementKeys()) return;
-    add(this.at(0), { kind: 'use_placement_keys' }, '');
+    add(this.at(0), { kind: 'use_placement_keys', placesIds: true }, '');
+    add(this.at(0), { kind: 'set_replication', replicas: ON_ALL_NODES, clusterId: this.clusterId }, '');
     this.at(0).write(BatchKind.System, this.time);
   }
 
@@ -90,6 +99,7 @@ export class NewLedger {
       for (const record of splitNoteRecords(id, note)) owner?.add(RecordType.Ledger, encodeCommand(record));
     }
     this.writeBuffers();
+    if (this.claims.isFull) this.claims.write(this.time);
   }
 
   private writeBuffers(): void {
@@ -122,6 +132,7 @@ export class NewLedger {
   submit(request: NewRequest, home = this.partitions.length === 1 ? this.at(0) : undefined): void {
     const { commands, subject, time, check } = request;
     if (home || this.queue[0]?.time !== time) this.flushQueue();
+    this.claims.add(commands);
     if (!home) return void this.queue.push(request);
     for (const [i, command] of commands.entries())
       home.add(RecordType.Ledger, encodeCommand(command), subject, (outcome) => check(outcome, i));
@@ -138,6 +149,7 @@ export class NewLedger {
   /** Writes a request although other partitions have used its ids. An id that its own partition has used stays taken. */
   submitWithReusedIds(request: NewRequest, ids: readonly WantedId[]): void {
     this.flush();
+    this.claims.areComplete = false;
     const free = ids.filter(
       ({ id, isTransaction, partition }) => !this.at(partition).reader.inFlight.isUsed(id, isTransaction),
     );

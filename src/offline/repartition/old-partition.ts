@@ -53,6 +53,8 @@ export class OldPartition {
   private bytesAhead = 0;
   /** The rules that decided the current batch. The machine may have read further. */
   rulesVersion = 0;
+  /** Whether the first entry of the log activates a rules version. */
+  beginsWithRules = false;
   /** The rounds that have been read and not replayed, in order. Only partition 0 has any. */
   readonly rounds: OldRound[] = [];
 
@@ -107,6 +109,7 @@ export class OldPartition {
     const step = await this.batches.next();
     if (step.done === true) return false;
     const header = readHeader(step.value);
+    this.beginsWithRules ||= header.index === 1 && header.kind === BatchKind.Version;
     await this.machine.prepare(step.value, header);
     const outcomes = this.machine.apply(step.value, header);
     const rulesVersion = this.machine.reader.rulesVersion();

@@ -11,6 +11,7 @@ import { NewPartition } from './new-partition';
 import { withDecisionsSettled } from './old-cross-transfers';
 import { OldPartition } from './old-partition';
 import { SpooledLog } from './spooled-log';
+import { newClusterId } from '../new-directory';
 
 interface RepartitionOptions extends RestoreOptions {
   /** Number of ledger partitions in the new cluster. */
@@ -45,8 +46,17 @@ export async function repartition(options: RepartitionOptions): Promise<Repartit
   try {
     for (let number = 0; number < count; number++) partitions.push(await NewPartition.open(number, files, folder));
     const { logs, last } = await oldLogs(source, folder, spools);
-    const { ledgers, changedRefusals } = await replay(options, folder, logs, new NewLedger(partitions));
-    const restored = await restore({ ...options, source: await chainSources(partitions, source.header, last) });
+    const { ledgers, changedRefusals, clusterId } = await replay(
+      options,
+      folder,
+      logs,
+      new NewLedger(partitions, newClusterId()),
+    );
+    const restored = await restore({
+      ...options,
+      clusterId,
+      source: await chainSources(partitions, source.header, last),
+    });
     return { ...restored, ledgers, changedRefusals };
   } finally {
     for (const openResource of [...partitions, ...spools]) await openResource.close();
@@ -97,11 +107,11 @@ async function* batchesOf(source: BackupSource, onBytes: (bytes: number) => void
 }
 
 async function replay(
-  { files, onProgress, expectedBytes, placementKeys = false }: RepartitionOptions,
+  { source, files, onProgress, expectedBytes, placementKeys = false }: RepartitionOptions,
   folder: string,
   logs: readonly BackupSource[],
   ledger: NewLedger,
-): Promise<Pick<RepartitionResult, 'ledgers' | 'changedRefusals'>> {
+): Promise<Pick<RepartitionResult, 'ledgers' | 'changedRefusals'> & Pick<RestoreOptions, 'clusterId'>> {
   let doneBytes = 0;
   const onBytes = (bytes: number): void => onProgress((doneBytes += bytes), expectedBytes, 'replaying');
   const snapshots = join(folder, 'none', 'snapshots');
@@ -112,8 +122,14 @@ async function replay(
     if (placementKeys) ledger.usePlacementKeys();
     const ledgerReplay = new LedgerReplay(oldPartitions, ledger);
     await ledgerReplay.run();
+    // A cluster's own log begins with its members, so only `repartition` writes one that begins like this.
+    const wasRepartitioned = oldPartitions[0]?.beginsWithRules === true;
+    const mayHaveLooseLegs =
+      wasRepartitioned && !ledgerReplay.oldReader.inFlight.hasOnlyClaimedIds(source.header.clusterId);
+    // Under another id, the cluster does not rely on claims, and looks for used ids in all partitions.
+    const clusterId = ledger.claims.areComplete && !mayHaveLooseLegs ? ledger.clusterId : undefined;
     const ledgers = withDecisionsSettled(oldPartitions, () => compareAccounts(ledgerReplay.oldReader, ledger.reader));
-    return { ledgers, changedRefusals: ledgerReplay.transfers.changedRefusals };
+    return { ledgers, clusterId, changedRefusals: ledgerReplay.transfers.changedRefusals };
   } finally {
     for (const { machine } of oldPartitions) await machine.close();
   }

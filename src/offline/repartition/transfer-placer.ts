@@ -23,6 +23,8 @@ import { type NewLedger } from './new-ledger';
 import { type NewPartition } from './new-partition';
 import { type SplitCommand } from '../../ledger/commands/split-command';
 import { legTransfer } from '../../ledger/splits/split';
+import { derivedId } from '../../ledger/commands/derived-id';
+import { BatchKind } from '../../log/batch';
 
 export type AnyTransfer = TransferCommand | ReferringCommand;
 
@@ -59,6 +61,8 @@ type Transfers = readonly [DecidedTransfer, ...DecidedTransfer[]];
 export class TransferPlacer {
   /** Number of refused transfers for which a retry now returns a different reason. */
   changedRefusals = 0;
+  /** The requests that were not copied as a transaction. */
+  private readonly dissolved: { readonly id: TransferId; readonly subject: string }[] = [];
 
   constructor(
     private readonly ledger: NewLedger,
@@ -88,6 +92,7 @@ export class TransferPlacer {
       if (first.splitNote && first.command.group) this.ledger.keepSplitNote(first.command.group.id, first.splitNote);
       return;
     }
+    if (first.command.group) this.noteDissolved(first.command.group.id, first.subject);
     // Any other transaction is split into separate transfers. If a client retries the transaction, it is told that the
     // transfers already exist.
     for (const { command, ...rest } of transfers) {
@@ -109,6 +114,29 @@ export class TransferPlacer {
     const [source] = request.order.sources;
     this.changedRefusals++;
     this.burnId(id, source && { name: source.account }, subject);
+    this.noteDissolved(request.id, subject);
+  }
+
+  /** The id is copied, because it refers to a whole batch of the old log. */
+  private noteDissolved(id: TransferId, subject: string): void {
+    if (this.ledger.reader.placesIds())
+      this.dissolved.push({ id: id.kind === 'uuid' ? { ...id, bytes: Buffer.from(id.bytes) } : id, subject });
+  }
+
+  /**
+   * Uses up the ids of the transactions that were not copied as such, because a retry derives other ids for its
+   * transfers if ids are placed. Call this last: under older rules, a later attempt may have succeeded with the same id.
+   */
+  burnTransactionIds(): void {
+    const { ledger } = this;
+    ledger.beginBatch(BatchKind.Records, ledger.time);
+    for (const { id, subject } of this.dissolved) {
+      if (this.oldReader.partitionsWith(id, true).length === 0 || ledger.reader.partitionsWith(id, true).length > 0)
+        continue;
+      this.burnId(derivedId(id, 'spent'), undefined, subject, { id, index: 0, size: 1 });
+      ledger.flushIfFull();
+    }
+    ledger.flush();
   }
 
   /** Places a request as it was. Returns false, and writes nothing, if it would get other results. */
@@ -219,6 +247,7 @@ export class TransferPlacer {
       partition.add(RecordType.Ledger, encodeCommand(step), step.kind === 'start_crossing' ? subject : '', (row) => {
         if (row.result !== ResultCode.TRANSFER_UNDER_WAY) assertSameOutcome(old, row);
       });
+    this.ledger.claims.add([transfer]);
     const start = add(payer, { kind: 'start_crossing', transfer, from, to, isPlain: true });
     const money = { ledger: ledger.code, scale: ledger.scale, amount: outcome.amount };
     add(payee, {
@@ -249,10 +278,15 @@ export class TransferPlacer {
   }
 
   /** Uses up an id by writing a transfer that the ledger refuses. */
-  private burnId(id: TransferId, payer: AccountRef | undefined, subject: string): void {
+  private burnId(
+    id: TransferId,
+    payer: AccountRef | undefined,
+    subject: string,
+    group?: TransferCommand['group'],
+  ): void {
     const parties = { debit: payer ?? { handle: UNUSED_HANDLE + 1 }, credit: { handle: UNUSED_HANDLE } };
     const rest = { ledger: '', code: 0, userData: 0n, metadata: Buffer.alloc(0), flags: 0 };
-    const commands = [{ kind: 'transfer', id, amount: { minor: 1n }, ...parties, ...rest } as const];
+    const commands = [{ kind: 'transfer', id, group, amount: { minor: 1n }, ...parties, ...rest } as const];
     this.ledger.submit({ commands, subject, time: this.ledger.time, check: () => undefined });
   }
 

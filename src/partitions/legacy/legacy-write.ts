@@ -14,7 +14,7 @@ import {
   outcomesOf,
 } from '../call-writer';
 import { type IdClaims, type WantedId } from '../id-claims';
-import { homeOfId } from '../id-placement';
+import { homeOfId } from '../../ledger/commands/id-placement';
 import { type Outcome } from '../ledger';
 import { type PartitionSet } from '../partition-set';
 import { touchRoutingData } from '../reads/routed-data';
@@ -129,7 +129,7 @@ export class LegacyWrite {
     isRetry: boolean,
   ): Promise<readonly RoutedUnit[]> {
     const isInHomePartition = ({ id, partition }: WantedId): boolean =>
-      !isRetry && homeOfId(id, this.partitions.count) === partition;
+      !isRetry && homeOfId(id, this.partitions.combinedReader.placement) === partition;
     const { unused, shared } = await this.route([], (router) => {
       const ids = round.flatMap((unit) => unit.ids).filter((one) => !isInHomePartition(one));
       const usedIds = new Set(ids.filter((one) => router.isUsedIn(one.id, one.isTransaction, one.partition)));

@@ -26,6 +26,7 @@ export class AccountsPort implements WatchPort {
     private readonly set: PartitionSet,
     private readonly partitions: readonly number[],
     private readonly names: readonly string[] = [],
+    private readonly newView = () => new CommittedView(set.states),
   ) {}
 
   async read<T>(
@@ -68,7 +69,14 @@ export class AccountsPort implements WatchPort {
     caller?: string,
   ): Promise<ReadResult<T>> {
     const { set, partitions } = this;
-    const remote = new RemoteRead({ set, awaited: partitions, consistency, remainingMs, caller });
+    const remote = new RemoteRead({
+      set,
+      awaited: partitions,
+      consistency,
+      remainingMs,
+      caller,
+      newView: this.newView,
+    });
     for (let pauseMs = MIN_LOOKUP_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, MAX_LOOKUP_PAUSE_MS)) {
       const result = await remote.run(read);
       if (result) {
@@ -119,7 +127,7 @@ export class AccountsPort implements WatchPort {
    * error of `read` is discarded.
    */
   private tryRead<T>(involved: readonly number[], read: (reader: LedgerReader) => T): ReadResult<T> | undefined {
-    const view = new CommittedView(this.set.source);
+    const view = this.newView();
     try {
       const result = { position: this.position(involved), value: read(view) };
       return view.mustWait ? undefined : result;

@@ -135,8 +135,8 @@ export class CommittedView extends PartitionedReader {
     return this.isLocked(partition, name) && this.undelivered(partition, concernsRead) !== undefined;
   }
 
-  private noteIfUndelivered(id: string): void {
-    this.mustWait ||= this.partitions().some((partition) => this.undelivered(partition, ({ ids }) => ids.has(id)));
+  protected noteIfUndelivered(id: string, partitions = this.partitions()): void {
+    this.mustWait ||= partitions.some((partition) => this.undelivered(partition, ({ ids }) => ids.has(id)));
   }
 
   private withUndelivered(balance: BalanceView): BalanceView {
@@ -181,7 +181,7 @@ export class CommittedView extends PartitionedReader {
     return isFound;
   }
 
-  private noteIfInFlight(id: TransferId, isTransaction: boolean): undefined {
+  protected noteIfInFlight(id: TransferId, isTransaction: boolean): undefined {
     this.mustWait ||= this.partitions().some((partition) => this.inFlightIn(partition).isInFlight(id, isTransaction));
     return undefined;
   }

@@ -5,7 +5,7 @@ import { type LedgerReader } from '../../ledger/reader';
 import { SlotQueue } from '../../platform/slot-queue';
 import { pause } from '../cross/cross-transfer-clock';
 import { type PartitionSet } from '../partition-set';
-import { CommittedView } from './committed-view';
+import { type CommittedView } from './committed-view';
 import { QueryAttempts, resultOf } from './query-attempts';
 import { fetchCut, isConsistent, isTemporary } from './recorded-cut';
 
@@ -31,6 +31,7 @@ interface RemoteReadOptions {
   readonly awaited: readonly number[];
   readonly consistency: Consistency;
   readonly remainingMs: () => number;
+  readonly newView: () => CommittedView;
   readonly caller?: string | undefined;
 }
 
@@ -68,7 +69,7 @@ export class RemoteRead {
     const { set, remainingMs } = this.options;
     if (attempts.answered.length > 0) await attempts.fetch(attempts.answered, remainingMs());
     for (let hasConsistentCut = false; ;) {
-      const view = new CommittedView(set.states);
+      const view = this.options.newView();
       const attempt = set.attempt(attempts, () => read(view));
       if (!attempt) {
         await this.fetchMissing();

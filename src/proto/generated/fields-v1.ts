@@ -154,6 +154,7 @@ export const ExpireHoldField = {
 } as const;
 
 export const UsePlacementKeysField = {
+  PLACES_IDS: 1,
 } as const;
 
 export const SetReplicationField = {
@@ -637,7 +638,7 @@ export const WIRE_TYPES = {
   LoggedTimeZone: 'bnb',
   LoggedOffsetChange: 'nnnnn',
   ExpireHold: '',
-  UsePlacementKeys: '',
+  UsePlacementKeys: 'n',
   SetReplication: 'nb',
   SetDedupAge: 'n',
   CreateAccessKey: 'bbb',

@@ -81,7 +81,7 @@ async function attempt(
   if (request.amount !== undefined) positiveDecimalOf(request.amount, 'amount', undefined);
   if (request.keep_rest && (action === 'reverse' || (request.amount ?? request.share) === undefined))
     throw fieldError('keep_rest_invalid', 'keep_rest');
-  // A reversal must see every post of the transaction's holds, in all partitions. A post or void needs only the list of
+  // A reversal must see every post of the transaction's holds. A post or void needs only the list of
   // holds, and that list never changes once the transaction is known.
   const { access, budget } = context;
   const findIn = (reader: LedgerReader, isCurrent: boolean): FoundTargets | undefined =>
@@ -102,7 +102,8 @@ async function attempt(
   const known =
     action === 'reverse' ? undefined : await ledger.lookUp(budget.workMs, (reader) => findIn(reader, false));
   const current =
-    known ?? (await readAt(ledger, { level: 'LINEARIZABLE' }, budget, (reader) => findIn(reader, true))).value;
+    known ??
+    (await readAt(ledger.ofId(transaction), { level: 'LINEARIZABLE' }, budget, (reader) => findIn(reader, true))).value;
   if (current === undefined) throw transactionNotFound();
   const { candidates, holds } = current;
   const found =
@@ -203,7 +204,7 @@ async function targetsOfRetry(
   { budget }: CallContext,
 ): Promise<TargetTransfer[]> {
   // A linearizable read waits for a first attempt that is still in flight.
-  const { value: earlier } = await readAt(ledger, { level: 'LINEARIZABLE' }, budget, (reader) =>
+  const { value: earlier } = await readAt(ledger.ofId(id), { level: 'LINEARIZABLE' }, budget, (reader) =>
     reader.transactionById(id, NO_PARTS),
   );
   if (earlier === undefined) {

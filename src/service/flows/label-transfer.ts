@@ -36,7 +36,7 @@ export async function labelTransfer(
     budget.memory?.retain(() => transferWithParts(reader, access, id, RESPONSE_PAGE));
     return readableTransfer(reader, access, reader.transferById(id, NO_PARTS));
   };
-  const { value: transfer } = await readAt(ledger, { level: 'LINEARIZABLE' }, budget, findTransfer);
+  const { value: transfer } = await readAt(ledger.ofId(id), { level: 'LINEARIZABLE' }, budget, findTransfer);
   const seen = ledger.reader.rulesVersion() >= CONTROLS_VERSION ? (transfer.labels ?? {}) : undefined;
   const command: LabelTransferCommand = { kind: 'label_transfer', id, offset: transfer.offset, change, seen };
   const payeeCommands = await ledger.lookUp(budget.workMs, () => payeeLabelCommands(ledger, transfer, command));
@@ -47,7 +47,7 @@ export async function labelTransfer(
   );
   const refusedOutcome = outcomes.find((outcome) => !isOk(outcome));
   if (refusedOutcome !== undefined) throw errorForResult(infoOf(refusedOutcome), 'labels');
-  return readAt(ledger, { level: 'AT_LEAST', token: position.token }, budget, (reader) =>
+  return readAt(ledger.ofId(id), { level: 'AT_LEAST', token: position.token }, budget, (reader) =>
     transferWithParts(reader, access, id, RESPONSE_PAGE),
   );
 }
@@ -62,7 +62,7 @@ export async function labelTransaction(
   const { id, change } = checkedChange(request);
   const stateIn = (reader: LedgerReader): TransactionState =>
     readableTransaction(reader, access, request.id, RESPONSE_PAGE);
-  const { value: commands } = await readAt(ledger, { level: 'LINEARIZABLE' }, budget, (reader) => {
+  const { value: commands } = await readAt(ledger.ofId(id), { level: 'LINEARIZABLE' }, budget, (reader) => {
     // This refuses a caller that may not see the transaction, and charges the response before the write.
     retained(budget.memory, () => stateIn(reader));
     const members = reader.transactionById(id, NO_PARTS)?.members ?? [];
@@ -87,7 +87,7 @@ export async function labelTransaction(
   const { outcomes, position } = await transfers.submit(guarded, 'labels', context);
   const outcome = decidingOutcome(outcomes);
   if (!isOk(outcome)) throw errorForResult(infoOf(outcome), 'labels');
-  return readAt(ledger, { level: 'AT_LEAST', token: position.token }, budget, stateIn);
+  return readAt(ledger.ofId(id), { level: 'AT_LEAST', token: position.token }, budget, stateIn);
 }
 
 function checkedChange(request: LabelTransferRequest): Pick<LabelTransferCommand, 'id' | 'change'> {

@@ -7,7 +7,7 @@ import { idDeriver } from '../../ledger/commands/derived-id';
 import { formatId, type TransferId } from '../../ledger/commands/identifiers';
 import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../../ledger/commands/outcome-row';
 import { ResultCode } from '../../ledger/commands/result-codes';
-import { legTransfer, maxLegsOf, type SplitCommand, type SplitRequest } from '../../ledger/splits/split';
+import { legTransfer, maxLegsOf, payersOf, type SplitCommand, type SplitRequest } from '../../ledger/splits/split';
 import { type Ledger } from '../../partitions/ledger';
 import { authorizeDryRun, touchWrites } from '../../security/permissions/write-authorization';
 import { type CallContext } from '../call-context';
@@ -17,10 +17,10 @@ import { ItemError } from '../ledger/item-error';
 import { type AccountState, readAt, type ReadPosition, stateOf } from '../ledger/reads';
 import { requireMoneyFlows } from '../ledger/require-rules';
 import { mergeOutcomes } from '../ledger/submit-items';
-import { decidingMember } from '../ledger/transfer-batch';
+import { decidingMember, homeOfDerivedIds } from '../ledger/transfer-batch';
 import { type TransferItem } from '../ledger/transfer-item';
 import { type TransferWrites } from '../ledger/transfer-writes';
-import { type TransferView } from '../../ledger/reader';
+import { type LedgerReader, type TransferView } from '../../ledger/reader';
 
 export interface FlowServices {
   readonly ledger: Ledger;
@@ -59,15 +59,15 @@ export async function runSplit(
   isDryRun: boolean,
   context: CallContext,
 ): Promise<FlowResult> {
-  const records = splitRecords(request);
+  const records = splitRecords(request, services.ledger.reader);
   return splitResult(request, records, await apply(services, records, isDryRun, context));
 }
 
 /** Returns the log records of a split: one record for each transfer that the split could make. */
-export function splitRecords(request: SplitRequest): readonly SplitCommand[] {
+export function splitRecords(request: SplitRequest, reader: LedgerReader): readonly SplitCommand[] {
   const size = maxLegsOf(request.order);
   const records: SplitCommand[] = [];
-  const deriveLegId = idDeriver(request.id);
+  const deriveLegId = idDeriver(request.id, homeOfDerivedIds({ payer: payersOf(request.order)[0] }, reader));
   for (let index = 0; index < size; index++) {
     records.push({
       kind: 'split',
@@ -93,7 +93,10 @@ export function splitResult(
   for (const { id, index } of records) {
     const outcome = explainedOutcomes[index];
     if (outcome === undefined || outcome instanceof ItemError || outcome.leg === undefined) break;
-    legs.push({ command: legTransfer(request, outcome.leg, { id, index, size: outcome.leg.size }), outcome });
+    legs.push({
+      command: legTransfer(request, outcome.leg, { id: outcome.storedId ?? id, index, size: outcome.leg.size }),
+      outcome,
+    });
   }
   const outcome = decidingOutcome(legs.length === 0 ? explainedOutcomes.slice(0, 1) : legs.map((leg) => leg.outcome));
   return { id: formatId(request.id), outcome, legs, balances, position };

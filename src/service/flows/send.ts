@@ -35,8 +35,11 @@ interface CheckedOrder {
 export class CheckedSend {
   readonly records: readonly SplitCommand[];
 
-  constructor(readonly split: SplitRequest) {
-    this.records = splitRecords(split);
+  constructor(
+    readonly split: SplitRequest,
+    reader: LedgerReader,
+  ) {
+    this.records = splitRecords(split, reader);
   }
 
   get count(): number {
@@ -66,7 +69,7 @@ export async function send(services: FlowServices, request: SendRequest, context
 export function knownSend(request: SendRequest, reader: LedgerReader, access: Access): CheckedSend | undefined {
   const sharedFields = checkedFieldsOf(request, reader);
   const ledger = ledgerOf(request, reader, access);
-  return ledger && new CheckedSend(splitOf(sharedFields, orderOf(request, ledger), ledger.code));
+  return ledger && new CheckedSend(splitOf(sharedFields, orderOf(request, ledger), ledger.code), reader);
 }
 
 /** Validates the fields whose validity does not depend on the ledger's settings. */

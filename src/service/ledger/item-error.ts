@@ -8,6 +8,7 @@ import {
 import { type ResultingBalance } from '../../ledger/resulting-balances';
 import { type AccountUse } from '../../security/permissions/write-authorization';
 import { errorForResult } from '../errors';
+import { formatId } from '../../ledger/commands/identifiers';
 
 /** An invalid item of a batch, refused before it reaches the log. */
 export class ItemError {
@@ -61,4 +62,9 @@ export function infoOf(outcome: ExplainedOutcome | ItemError): ResultInfo {
 export function unwrapOrThrow<T>(value: T | ItemError): T {
   if (value instanceof ItemError) throw errorForResult(value.info, value.field);
   return value;
+}
+
+/** Returns the id of a retried transfer, if its first attempt has derived another one. */
+export function storedIdOf(outcome: OutcomeRow | ItemError): string | undefined {
+  return outcome instanceof ItemError || !outcome.storedId ? undefined : formatId(outcome.storedId);
 }

@@ -50,8 +50,11 @@ export async function withReturnedBalances(
 ): Promise<SubmittedItems> {
   const requests = items.flatMap((item, i) => requestAt(i, item, submitted.outcomes[i]) ?? []);
   if (requests.length === 0) return submitted;
-  const { value } = await readAt(ledger, { level: 'AT_LEAST', token: submitted.position.token }, budget, (reader) =>
-    requests.map((request) => resultingBalances(transfersOf(request, reader))),
+  const { value } = await readAt(
+    ledger.ofId(requests[0]?.id),
+    { level: 'AT_LEAST', token: submitted.position.token },
+    budget,
+    (reader) => requests.map((request) => resultingBalances(transfersOf(request, reader))),
   ).catch(askForRetry);
   const mayRead = (one: ResultingBalance): boolean =>
     access.grants.allows('read', accountObject('read', one.ledger.code, one.account));

@@ -14,6 +14,7 @@ import { asksForBalances } from './returned-balances';
 import { checkedId, transferCommand, type TransferItem } from './transfer-item';
 import { conditionsOfMember } from '../../ledger/commands/conditions';
 import { conditionsOf, joinConditions } from './condition-items';
+import { likelyPartition, type PartitionHints } from '../../ledger/commands/id-placement';
 
 /** Consecutive transfers of a call that belong to the same transaction. */
 export interface TransactionSpan {
@@ -40,7 +41,7 @@ export interface TransferBatch {
  * transaction failed.
  */
 export function transferBatch(items: readonly Transfer[], reader: LedgerReader): TransferBatch {
-  const commands = withDerivedIds(items).map((item) =>
+  const commands = withDerivedIds(items, reader).map((item) =>
     item.group_conditions?.length && !item.group ? itemError('group_invalid', 'group') : transferCommand(item, reader),
   );
   const groups = transactionSpans(items);
@@ -58,16 +59,24 @@ export function transferBatch(items: readonly Transfer[], reader: LedgerReader):
 }
 
 /** Gives each transfer of a transaction that has no id the id that the clients would derive for it. */
-export function withDerivedIds(items: readonly Transfer[]): readonly Transfer[] {
+export function withDerivedIds(items: readonly Transfer[], reader: LedgerReader): readonly Transfer[] {
   if (items.every(({ id }) => id !== '')) return items;
   const result = [...items];
   for (const { parsedId, first, count } of transactionSpans(items)) {
     if (parsedId === undefined) continue;
-    const derive = idDeriver(parsedId);
+    const { debit_account: payer, debit_handle, pending_id, reverses } = items[first] as Transfer;
+    const hints = { payer, payerHandle: Number(debit_handle), reference: pending_id || reverses };
+    const derive = idDeriver(parsedId, homeOfDerivedIds(hints, reader));
     for (const [index, item] of items.slice(first, first + count).entries())
       if (item.id === '') result[first + index] = { ...item, id: formatId(derive(index)) };
   }
   return result;
+}
+
+/** Returns the partition that a request's derived ids belong to, or undefined if the ledger does not place ids. */
+export function homeOfDerivedIds(hints: PartitionHints, reader: LedgerReader): number | undefined {
+  const placement = 'placement' in reader && reader.placesIds() ? reader.placement : undefined;
+  return placement && likelyPartition(hints, placement);
 }
 
 function transactionSpans(items: readonly Transfer[]): ParsedSpan[] {

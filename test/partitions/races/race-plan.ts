@@ -44,9 +44,9 @@ export interface RacePlan {
 }
 
 /** @param only the kinds to draw from; all by default */
-export function planRace(seed: number, only?: readonly string[], hasControls = true): RacePlan {
+export function planRace(seed: number, only?: readonly string[], hasControls = true, hasKeys = false): RacePlan {
   const [random, number] = [new SeededRandom(seed), seed % RACES_PER_BLOCK];
-  const scene = new Scene(random, number);
+  const scene = new Scene(random, number, undefined, hasKeys);
   const startTime = startTimeOf(seed);
   const family =
     only ??

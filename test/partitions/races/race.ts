@@ -7,12 +7,14 @@ import { drawSizes } from '../../support/drawn-sizes';
 import { type RareStates } from '../../support/rare-states';
 import { SeededRandom } from '../../support/seeded-random';
 import { planPair } from './pair-plan';
-import { Partition } from './partition';
+import { CLUSTER_ID, Partition } from './partition';
 import { PHASE, planRace, type RacePlan, RACES_PER_BLOCK } from './race-plan';
 import { findMismatch, type History } from './serial-orders';
 import { type Problem, storedProblems } from './stored-state';
 import { show } from './trace';
 import { type Fault, World } from './world';
+import { keyedPlacement } from '../../support/keyed-placement';
+import { RULES_6 } from '../../../src/ledger/commands/rules-6';
 
 export interface RaceOptions {
   readonly partitions?: number;
@@ -20,6 +22,8 @@ export interface RaceOptions {
   readonly kinds?: readonly string[];
   /** Whether to go through all pairs of kinds instead of drawing the calls. */
   readonly pairs?: boolean;
+  /** Whether accounts and ids have placement keys. By default, they have them in every fourth block. */
+  readonly keys?: boolean;
   readonly states?: RareStates;
   readonly faults?: readonly Fault[];
   /** Names of checks and of fields to leave out, to look past a known fault while debugging. */
@@ -53,7 +57,13 @@ function drawPartitions(seed: number, options: RaceOptions): Partition[] {
   const block = Math.floor(seed / RACES_PER_BLOCK);
   const random = new SeededRandom(block);
   drawSizes(random);
-  return newPartitions(options, block % 3 !== 0, random.pick([0, 0, 128, 1_024, Infinity]));
+  const partitions = newPartitions(options, block % 3 !== 0, random.pick([0, 0, 128, 1_024, Infinity]));
+  if (hasKeys(seed, options)) partitions[0]!.commit(keyedPlacement(CLUSTER_ID), 0);
+  return partitions;
+}
+
+function hasKeys(seed: number, { keys, pairs, rulesVersion }: RaceOptions): boolean {
+  return keys ?? (!pairs && (rulesVersion ?? RULES_6) >= RULES_6 && Math.floor(seed / RACES_PER_BLOCK) % 4 === 3);
 }
 
 function drawTiming(seed: number): World['timing'] {
@@ -92,7 +102,7 @@ export async function* runRaces(first: number, count: number, options: RaceOptio
     if (seed % RACES_PER_BLOCK === 0) [partitions, references] = [drawPartitions(seed, options), []];
     const plan = options.pairs
       ? planPair(seed)
-      : planRace(seed, options.kinds, (options.rulesVersion ?? Infinity) >= CONTROLS_VERSION);
+      : planRace(seed, options.kinds, (options.rulesVersion ?? Infinity) >= CONTROLS_VERSION, hasKeys(seed, options));
     if (cluster?.partitions !== partitions || seed % RACES_PER_START === 0) cluster = new World(partitions, 0, seed);
     const world = cluster;
     world.setClock(plan.startTime - PHASE);

@@ -35,6 +35,7 @@ export class Scene {
     readonly random: SeededRandom,
     private readonly number: number,
     readonly ledger = `L${number}`,
+    private readonly hasKeys = false,
   ) {
     this.bank = this.name('bank');
     this.accounts = [...'abcd'].slice(0, this.pick([2, 3, 3, 4])).map((letter) => this.name(letter));
@@ -74,9 +75,14 @@ export class Scene {
     return String(this.floor + this.pick(available));
   }
 
-  /** The last letter is random, and so is the partition that the name or id belongs to. */
+  /**
+   * The last letter is random, and so is the partition that the name or id belongs to.
+   * With placement keys, most names and ids have the scene's key, and the others have another key or none.
+   */
   name(stem: string): string {
-    return `${stem}${this.number}-${this.names++}${this.pick([...'wxyz'])}`;
+    const shop = this.hasKeys ? this.maybe(0.85, [0, 0, 0, 0, 0, 1]) : undefined;
+    const key = shop === undefined ? '' : `{shop-${this.number + shop}}`;
+    return `${key}${stem}${this.number}-${this.names++}${this.pick([...'wxyz'])}`;
   }
 
   /** @param target makes the new transfer one that later calls may refer to */

@@ -17,6 +17,8 @@ const LOCATIONS = new Set([
   'resets_at',
 ]);
 
+const DERIVED_ID = /^\w{8}-\w{4}-[78]\w{3}-\w{4}-\w{10}0\w$/;
+
 const SHOWN_ORDERS = 6;
 
 export interface History {
@@ -45,6 +47,9 @@ function isCompared(key: string, ignored: readonly string[]): boolean {
 
 export function differenceOf(actual: any, serial: any, ignored: readonly string[]): Difference | undefined {
   if (actual === serial) return undefined;
+  // With placement keys, the last byte of a derived id is a partition.
+  if (typeof actual === 'string' && DERIVED_ID.test(actual) && String(serial).startsWith(actual.slice(0, -2)))
+    return undefined;
   const areObjects = actual && serial && typeof actual === 'object' && typeof serial === 'object';
   if (!areObjects || actual.length !== serial.length || actual.error !== serial.error)
     return { path: [], text: `${show(actual)}, but serially ${show(serial)}` };

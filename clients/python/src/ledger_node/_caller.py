@@ -116,7 +116,8 @@ class Caller:
             await (_wait_for_slot(slots, deadline) if slots.locked() else slots.acquire())
             held = slots
             while True:
-                link = directory.ready_leader() if is_write and not state.avoid else None
+                leader = directory.placement.leader_of(request)
+                link = directory.ready_leader(leader) if (is_write or leader) and not state.avoid else None
                 link = link or await directory.pick(deadline, is_write, state.avoid)
                 if (now := monotonic()) >= deadline:
                     raise errors.timed_out()

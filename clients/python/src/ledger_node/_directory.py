@@ -18,6 +18,7 @@ from ._batcher import MAX_BATCH_CALLS, Batcher
 from ._credentials import Tls, TokenCache
 from ._errors import CallFailed, blames_node, client_closed, is_temporary, unavailable
 from ._link import PROBE_TIMEOUT, Link
+from ._placement import Placement
 from .proto.log_pb2 import GetServersResponse
 
 _PROBE_INTERVAL = 5
@@ -55,6 +56,7 @@ class Directory:
         self.tokens = tokens
         self.is_closed = False
         self.rules_version = 0
+        self.placement = Placement(GetServersResponse())
         self.read_slots = asyncio.Semaphore(_MAX_IN_FLIGHT)
         self.write_slots = asyncio.Semaphore(_MAX_IN_FLIGHT)
         self._seeds = seeds
@@ -87,11 +89,11 @@ class Directory:
         self._reads += 1
         return links[self._reads // MAX_BATCH_CALLS % len(links)]
 
-    def ready_leader(self) -> Link | None:
-        """Returns what `pick` would for the first attempt of a write, if that is the leader and needs no waiting."""
+    def ready_leader(self, partition_leader: str | None) -> Link | None:
+        """Returns the leader of a partition or else of the cluster, if it can be used without waiting."""
         if self._is_cluster_certain:
             for link in self._usable:
-                if link.name == self._leader:
+                if link.name == (partition_leader or self._leader):
                     return link
         return None
 
@@ -208,6 +210,8 @@ class Directory:
             # A node that knows no leader may be cut off, so its list is no reason to forget other nodes.
             if server.is_leader:
                 self._leader, self._listed = server.id, {listed.rpc_addr for listed in response.servers}
+                if response.ledger_partitions > 1:
+                    self.placement = Placement(response)
 
     async def _connect(self, address: str) -> Link:
         link = Link(address, self._tls, self.tokens)

@@ -31,13 +31,13 @@ def id_text(id: Id) -> str:
     raise TypeError(f"An id must be a str or a UUID, not {id!r}.")
 
 
-def id_or_new(id: Id | None) -> str:
+def id_or_new(id: Id | None, partition: int | None) -> str:
     if id == "":
         raise ValueError("An id must not be empty. Leave it out to have one generated.")
-    return new_id() if id is None else id_text(id)
+    return _in_partition(new_id(), partition) if id is None else id_text(id)
 
 
-def derived_ids(transaction: str, count: int) -> list[str]:
+def derived_ids(transaction: str, count: int, partition: int | None) -> list[str]:
     """Derives the ids of a transaction's transfers, in the same way as the other clients.
 
     The ids inherit the transaction's time, which --dedup-age requires.
@@ -47,7 +47,19 @@ def derived_ids(transaction: str, count: int) -> list[str]:
     else:
         canonical, ms = _parse(transaction)
         prefix = "" if ms is None else _time_prefix(ms)
-    return [_stamp(sha256(f"{canonical}\n{index}".encode()).hexdigest(), prefix) for index in range(count)]
+    ids = [_stamp(sha256(f"{canonical}\n{index}".encode()).hexdigest(), prefix) for index in range(count)]
+    return ids if partition is None else [_in_partition(id, partition) for id in ids]
+
+
+def uuid_digits(id: str) -> str | None:
+    """Returns the hexadecimal digits of a UUID in any notation, or None for a text id."""
+    body = id[1:-1].lower() if id[:1] + id[-1:] == "{}" else id.lower().removeprefix("urn:uuid:")
+    return body.replace("-", "") if _UUID.fullmatch(body) else None
+
+
+def _in_partition(uuid: str, partition: int | None) -> str:
+    """The last byte of a UUID selects its partition, which can use it without a claim."""
+    return uuid if partition is None else f"{uuid[:-2]}{partition:02x}"
 
 
 @lru_cache(maxsize=1)
@@ -65,9 +77,7 @@ def _parse(id: str) -> tuple[str, int | None]:
     """Returns the canonical form of an id, and the milliseconds in a UUIDv7, ULID or KSUID."""
     if not id.isascii():
         return id, None
-    body = id[1:-1].lower() if id[:1] + id[-1:] == "{}" else id.lower().removeprefix("urn:uuid:")
-    if _UUID.fullmatch(body):
-        d = body.replace("-", "")
+    if d := uuid_digits(id):
         ms = int(d[:12], 16) if d[12] == "7" and d[16] in "89ab" else None
         return f"{d[:8]}-{d[8:12]}-{d[12:16]}-{d[16:20]}-{d[20:]}", ms
     if len(id) == 26 and (ulid := _number(id.upper(), _ULID_DIGITS, 128)) is not None:

@@ -57,7 +57,7 @@ class MoneyCalls:
             balancing=balancing,
             **details,
         )
-        id = id_or_new(id)
+        id = id_or_new(id, self._caller.session.placement.of_account(debit_account))
         return await self._create(transfers_request([transfer], [id], ""), id, timeout)
 
     async def hold(
@@ -170,11 +170,14 @@ class MoneyCalls:
         timeout: float | None = None,
     ) -> Receipt:
         """Makes all of the transfers or none. Transfers without an id derive theirs from the transaction's."""
-        id = id_or_new(id)
         members = list(transfers)
         if not members:
             raise ValueError("A transaction needs at least one transfer.")
-        request = transfers_request(members, derived_ids(id, len(members)), id)
+        placement = self._caller.session.placement
+        partition = placement.of_account(members[0]._debit_account)
+        id = id_or_new(id, partition)
+        ids = derived_ids(id, len(members), partition if placement.places_ids else None)
+        request = transfers_request(members, ids, id)
         if force:
             for member in request.transfers:
                 member.force = force
@@ -284,7 +287,7 @@ class MoneyCalls:
         return await self._transact("ReverseTransaction", request, id, details, timeout)
 
     async def _single(self, transfer: pb.Transfer, id: Id | None, details: Details, timeout: float | None) -> Receipt:
-        transfer.id = id = id_or_new(id)
+        transfer.id = id = id_or_new(id, self._caller.session.placement.partition_of(transfer))
         add_details(transfer, details)
         return await self._create(pb.CreateTransfersRequest(transfers=[transfer]), id, timeout)
 
@@ -304,7 +307,7 @@ class MoneyCalls:
         details: Details,
         timeout: float | None,
     ) -> Receipt:
-        request.id = id = id_or_new(id)
+        request.id = id = id_or_new(id, self._caller.session.placement.partition_of(request))
         add_details(request, details)
         response = await self._caller.call(LEDGER + name, request, pb.TransactionResponse, "idempotent", timeout, id)
         require_ok(response.result, id)

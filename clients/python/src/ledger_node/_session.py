@@ -9,6 +9,7 @@ from contextlib import suppress
 
 from ._directory import Directory
 from ._errors import client_closed
+from ._placement import Placement
 from ._process import require_poller, require_threads
 
 
@@ -29,6 +30,10 @@ class Session:
         if loop is not self._loop or self.is_closed or self._directory.is_closed:
             self._move_to(loop)
         return self._directory
+
+    @property
+    def placement(self) -> Placement:
+        return self._directory.placement
 
     def _is_connected(self) -> bool:
         return bool(self._loop and not (self._loop.is_closed() or self._directory.is_closed))

@@ -121,7 +121,7 @@ class Leg:
 
 def _leg_of(transfer: pb.Transfer | pb.TransactionLeg, result: pb.TransferResult) -> Leg:
     moved, held = Decimal(result.amount_moved or _ZERO), Decimal(result.amount_held or _ZERO)
-    return Leg(transfer.id, transfer.debit_account, transfer.credit_account, moved, held)
+    return Leg(result.stored_id or transfer.id, transfer.debit_account, transfer.credit_account, moved, held)
 
 
 @dataclass(slots=True)

@@ -13,7 +13,7 @@ import { type FlowResult } from '../../../service/flows/run-flow';
 import { send } from '../../../service/flows/send';
 import { readableTransaction, type TransactionState } from '../../../service/flows/transaction-state';
 import { dryRun } from '../../../service/ledger/dry-run';
-import { type ItemError, unwrapOrThrow } from '../../../service/ledger/item-error';
+import { type ItemError, unwrapOrThrow, storedIdOf } from '../../../service/ledger/item-error';
 import { labelsOf } from '../../../service/ledger/label-items';
 import { readAt, type Read } from '../../../service/ledger/reads';
 import { checkCount } from '../../../service/ledger/submit-items';
@@ -179,7 +179,7 @@ export const TRANSACTION_ROUTES = [
           request,
         );
       }
-      const items = withDerivedIds(membersOf(request, id, services.limits.batchBytes));
+      const items = withDerivedIds(membersOf(request, id, services.limits.batchBytes), ledger.reader);
       checkCount(items.length, services.limits, 'transfers');
       return body.dry_run ? dryRunTransaction(services, items, request) : commitTransaction(services, items, request);
     },
@@ -192,7 +192,7 @@ export const TRANSACTION_ROUTES = [
     responses: { 200: ['The transaction.', StoredTransactionSchema], 404: 'There is no such transaction.' },
     async handle({ params, query, budget, access }, { node, limits }) {
       const page = requestedPage(wholeNumber(query, 'page_size'), '', limits);
-      const read = await readAt(node.ledger, consistencyOf(query), budget, (reader) =>
+      const read = await readAt(node.ledger.ofId(normaliseId(params.id)), consistencyOf(query), budget, (reader) =>
         readableTransaction(reader, access, params.id, page),
       );
       return ok(storedTransactionJson(read));
@@ -316,7 +316,7 @@ async function commitTransaction(
   const { commands, groups } = await ledger.lookUp(context.budget.workMs, (reader) => transferBatch(items, reader));
   const { outcomes, position } = await transfers.submit(commands, 'transfers', context);
   const legs = outcomes.map((outcome, i) => ({
-    id: items[i]?.id ?? '',
+    id: storedIdOf(outcome) ?? items[i]?.id ?? '',
     command: commands[i] as TransferItem,
     outcome,
   }));
@@ -330,7 +330,7 @@ async function dryRunTransaction(
 ): Promise<TransactionReply> {
   const answer = await dryRun(node.ledger, limits, { accounts: [], transfers }, { level: 'LINEARIZABLE' }, context);
   const results = answer.transfers.map((outcome, i) =>
-    TRANSFER_RESULT_VIEW.json({ id: transfers[i]?.id ?? '', outcome }),
+    TRANSFER_RESULT_VIEW.json({ id: storedIdOf(outcome) ?? transfers[i]?.id ?? '', outcome }),
   );
   return dryRunReply(
     { ...resultOf(answer.groups, answer.transfers), balances: answer.balances, position: answer.position },

@@ -103,7 +103,7 @@ export const TRANSFER_ROUTES = [
     async handle({ params, query, budget, access }, { node, limits }) {
       const id = checkedId(params.request_id, 'request_id');
       const page = requestedPage(wholeNumber(query, 'page_size'), query.get('page_token') ?? '', limits);
-      const { value, position } = await readAt(node.ledger, consistencyOf(query), budget, (reader) =>
+      const { value, position } = await readAt(node.ledger.ofId(id), consistencyOf(query), budget, (reader) =>
         transferWithParts(reader, access, id, page),
       );
       return ok({ ...STORED_TRANSFER_VIEW.json(value), as_of: position });

@@ -97,7 +97,7 @@ async function runAcrossPartitions(
   const { ledger } = services;
   const { access, budget, receivedAt } = context;
   // Every account is authorized, including those that get no leg, because the legs depend on all balances.
-  const writes = { commands: splitRecords(request), lookedUp: [] };
+  const writes = { commands: splitRecords(request, ledger.reader), lookedUp: [] };
   await authorizeWrites(access, writes, knownState(ledger, budget));
   for (let pauseLimitMs = MIN_PAUSE_LIMIT_MS; ; pauseLimitMs = Math.min(2 * pauseLimitMs, MAX_PAUSE_LIMIT_MS)) {
     const { value: plan } = await readAt(ledger, { level: 'LINEARIZABLE' }, budget, (reader) => {

@@ -314,16 +314,18 @@ class CreateTransfersRequest(_message.Message):
     def __init__(self, transfers: _Optional[_Iterable[_Union[Transfer, _Mapping]]] = ...) -> None: ...
 
 class TransferResult(_message.Message):
-    __slots__ = ("result", "amount_moved", "amount_held", "balances")
+    __slots__ = ("result", "amount_moved", "amount_held", "balances", "stored_id")
     RESULT_FIELD_NUMBER: _ClassVar[int]
     AMOUNT_MOVED_FIELD_NUMBER: _ClassVar[int]
     AMOUNT_HELD_FIELD_NUMBER: _ClassVar[int]
     BALANCES_FIELD_NUMBER: _ClassVar[int]
+    STORED_ID_FIELD_NUMBER: _ClassVar[int]
     result: ItemResult
     amount_moved: str
     amount_held: str
     balances: _containers.RepeatedCompositeFieldContainer[Balance]
-    def __init__(self, result: _Optional[_Union[ItemResult, _Mapping]] = ..., amount_moved: _Optional[str] = ..., amount_held: _Optional[str] = ..., balances: _Optional[_Iterable[_Union[Balance, _Mapping]]] = ...) -> None: ...
+    stored_id: str
+    def __init__(self, result: _Optional[_Union[ItemResult, _Mapping]] = ..., amount_moved: _Optional[str] = ..., amount_held: _Optional[str] = ..., balances: _Optional[_Iterable[_Union[Balance, _Mapping]]] = ..., stored_id: _Optional[str] = ...) -> None: ...
 
 class GroupResult(_message.Message):
     __slots__ = ("group", "result", "first", "count", "failed")

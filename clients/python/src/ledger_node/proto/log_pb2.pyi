@@ -101,20 +101,22 @@ class GetServersRequest(_message.Message):
     def __init__(self, confirm_rules: bool = ...) -> None: ...
 
 class GetServersResponse(_message.Message):
-    __slots__ = ("servers", "ledger_partitions", "placement_keys", "partition_leaders", "first_partition_empty", "rules_version")
+    __slots__ = ("servers", "ledger_partitions", "placement_keys", "places_ids", "partition_leaders", "first_partition_empty", "rules_version")
     SERVERS_FIELD_NUMBER: _ClassVar[int]
     LEDGER_PARTITIONS_FIELD_NUMBER: _ClassVar[int]
     PLACEMENT_KEYS_FIELD_NUMBER: _ClassVar[int]
+    PLACES_IDS_FIELD_NUMBER: _ClassVar[int]
     PARTITION_LEADERS_FIELD_NUMBER: _ClassVar[int]
     FIRST_PARTITION_EMPTY_FIELD_NUMBER: _ClassVar[int]
     RULES_VERSION_FIELD_NUMBER: _ClassVar[int]
     servers: _containers.RepeatedCompositeFieldContainer[Server]
     ledger_partitions: int
     placement_keys: bool
+    places_ids: bool
     partition_leaders: _containers.RepeatedScalarFieldContainer[str]
     first_partition_empty: bool
     rules_version: int
-    def __init__(self, servers: _Optional[_Iterable[_Union[Server, _Mapping]]] = ..., ledger_partitions: _Optional[int] = ..., placement_keys: bool = ..., partition_leaders: _Optional[_Iterable[str]] = ..., first_partition_empty: bool = ..., rules_version: _Optional[int] = ...) -> None: ...
+    def __init__(self, servers: _Optional[_Iterable[_Union[Server, _Mapping]]] = ..., ledger_partitions: _Optional[int] = ..., placement_keys: bool = ..., places_ids: bool = ..., partition_leaders: _Optional[_Iterable[str]] = ..., first_partition_empty: bool = ..., rules_version: _Optional[int] = ...) -> None: ...
 
 class Server(_message.Message):
     __slots__ = ("id", "rpc_addr", "is_leader")

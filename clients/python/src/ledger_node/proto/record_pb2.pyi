@@ -374,8 +374,10 @@ class ExpireHold(_message.Message):
     def __init__(self) -> None: ...
 
 class UsePlacementKeys(_message.Message):
-    __slots__ = ()
-    def __init__(self) -> None: ...
+    __slots__ = ("places_ids",)
+    PLACES_IDS_FIELD_NUMBER: _ClassVar[int]
+    places_ids: bool
+    def __init__(self, places_ids: bool = ...) -> None: ...
 
 class SetReplication(_message.Message):
     __slots__ = ("replicas", "cluster_id", "guard")

@@ -1,0 +1,102 @@
+/**
+ * Gives a retry the derived ids of its first attempt. The last byte of such an id is either a part of the hash or a
+ * partition (see derived-id.ts), so it can differ after `repartition` or an import, and between versions of a client.
+ * The id of the transaction keeps such a retry from moving money, but the rules would take it for another request.
+ */
+import { type Command } from '../ledger/commands/commands';
+import { idDeriver } from '../ledger/commands/derived-id';
+import { HOME_PARTITION_BYTE_AT } from '../ledger/commands/id-placement';
+import { type TransferId, normaliseId } from '../ledger/commands/identifiers';
+import { NO_PARTS } from '../ledger/transfer-parts';
+import { type Outcome } from './ledger';
+import { type PartitionSet } from './partition-set';
+import { unitsOf } from './requests';
+
+/**
+ * Replaces the derived ids of the requests that are stored with other ones. All other commands stay the same objects.
+ * Call this in a lookup.
+ */
+export function withStoredIds(commands: readonly Command[], partitions: PartitionSet): readonly Command[] {
+  return unitsOf(commands).flatMap(({ commands: request }) => {
+    const transaction = transactionOf(request[0]);
+    if (!transaction) return request;
+    const derive = idDeriver(transaction);
+    const plainIds = request.map((command, index) => {
+      const id = derive(index);
+      return isVariant(idOf(command), id) ? id : undefined;
+    });
+    const storedId = plainIds.some(Boolean) ? firstDeriver(transaction, plainIds, partitions) : undefined;
+    return request.map((command, index) => {
+      const id = plainIds[index] && storedId?.(index);
+      return id && lastByteOf(id) !== lastByteOf(idOf(command)) ? ({ ...command, id } as Command) : command;
+    });
+  });
+}
+
+/** Adds the ids that `withStoredIds` has replaced to the outcomes. */
+export function reportStoredIds<O extends Outcome>(
+  outcomes: readonly O[],
+  given: readonly Command[],
+  adopted: readonly Command[],
+): O[] {
+  return outcomes.map((outcome, i) =>
+    given[i] === adopted[i] || !('result' in outcome) ? outcome : { ...outcome, storedId: idOf(adopted[i]) },
+  );
+}
+
+/**
+ * Returns how the first attempt has derived its ids, or undefined if there was none.
+ * @param plainIds for each command with a derived id, the variant without a partition
+ */
+function firstDeriver(
+  transaction: TransferId,
+  plainIds: readonly (TransferId | undefined)[],
+  partitions: PartitionSet,
+): ((index: number) => TransferId) | undefined {
+  // The combined view would refuse an id that an old release has used twice.
+  const parts =
+    partitions.placesIds && partitions.hasOnlyClaimedIds
+      ? [partitions.wholeReader.transactionById(transaction, NO_PARTS) ?? []].flat()
+      : partitions.all.flatMap(
+          (partition) => partitions.reader(partition).transactionById(transaction, NO_PARTS) ?? [],
+        );
+  if (parts.length === 0) {
+    const isUsed = (id: TransferId | undefined): boolean =>
+      id !== undefined && partitions.combinedReader.partitionsWith(id).length > 0;
+    return mayHaveLooseLegs(partitions) && plainIds.some(isUsed) ? idDeriver(transaction) : undefined;
+  }
+  for (const { index, transfer } of parts.flatMap(({ members }) => members)) {
+    const [id, plain] = [normaliseId(transfer.id), plainIds[index]];
+    if (isVariant(id, plain) && lastByteOf(id) !== lastByteOf(plain)) return idDeriver(transaction, lastByteOf(id));
+  }
+  return idDeriver(transaction);
+}
+
+/**
+ * Whether only the ids of its transfers may keep a request from being made twice. Without placed ids, `repartition`
+ * copies some requests without the id of their transaction. The ids must then be looked up before the write.
+ */
+export function mayHaveLooseLegs(partitions: PartitionSet): boolean {
+  return partitions.placesIds && !partitions.hasOnlyClaimedIds;
+}
+
+function transactionOf(command: Command | undefined): TransferId | undefined {
+  if (command?.kind === 'split') return command.request?.id;
+  return command?.kind === 'transfer' || command?.kind === 'refer' ? command.group?.id : undefined;
+}
+
+function idOf(command: Command | undefined): TransferId | undefined {
+  return command?.kind === 'split' || command?.kind === 'transfer' || command?.kind === 'refer'
+    ? command.id
+    : undefined;
+}
+
+/** Whether two ids are UUIDs that differ at most in their last byte. */
+function isVariant(a: TransferId | undefined, b: TransferId | undefined): boolean {
+  const end = HOME_PARTITION_BYTE_AT;
+  return a?.kind === 'uuid' && b?.kind === 'uuid' && a.bytes.compare(b.bytes, 0, end, 0, end) === 0;
+}
+
+function lastByteOf(id: TransferId | undefined): number | undefined {
+  return id?.kind === 'uuid' ? id.bytes[HOME_PARTITION_BYTE_AT] : undefined;
+}

@@ -1,0 +1,200 @@
+/** With placement keys, a request whose accounts and ids share a key involves one partition. */
+import { transferIdsOf } from '../../src/client/transaction-ids';
+import { uuidForPartition } from '../../src/client/transfer-ids';
+import { NodeError } from '../../src/errors/node-error';
+import { partitionOfKey } from '../../src/placement/key-partition';
+import { TransferKind } from '../../src/proto/ledger-v1';
+import { createLedger, openAccount } from '../ledger/ledger-under-test';
+import { keyedPlacement } from '../support/keyed-placement';
+import { type Answer, hasSucceeded, serviceOf } from '../support/service-calls';
+import { InMemoryPartitions } from './in-memory-partitions';
+import { SingleNodePort } from '../support/single-node-port';
+import { encodeToken } from '../../src/placement/consistency-token';
+import { type Consistency } from '../../src/group/node-port';
+
+/** Returns a text that belongs to the partition, both among 4 and among 16. */
+function textIn(partition: number, stem: string): string {
+  for (let n = 100; ; n++) if (partitionOfKey(`${stem}${n}`, 16) === partition) return `${stem}${n}`;
+}
+
+const [SHOP, OTHER] = [1, 2].map((partition) => `{${textIn(partition, 'shop-')}}`) as [string, string];
+
+/** Has real tokens, which a read after a write needs. It never lags. */
+class NumberedPort extends SingleNodePort {
+  constructor(private readonly number: number) {
+    super();
+  }
+
+  override tokenFor(index: number): string {
+    return encodeToken(this.info.clusterId, { group: this.number, index });
+  }
+
+  override async barrier(consistency: Consistency): Promise<void> {
+    await this.beforeRead(consistency);
+  }
+}
+
+let partitions: InMemoryPartitions;
+let call: (method: string, request: object) => Promise<Answer>;
+
+async function start({ count = 4, placesIds = true, isRestored = false } = {}): Promise<void> {
+  partitions = new InMemoryPartitions(count, undefined, (number) => new NumberedPort(number));
+  const first = partitions.groups[0]!;
+  await first.submit(keyedPlacement(isRestored ? 'f'.repeat(32) : first.info.clusterId, placesIds), 1_000);
+  await partitions.submit(createLedger('USD'));
+  for (const shop of [SHOP, OTHER])
+    await partitions.submit(
+      openAccount(`${shop}buyer`, { min: 'none' }),
+      openAccount(`${shop}seller`),
+      openAccount(`${shop}fees`),
+    );
+  const service = serviceOf(partitions.ledger, setImmediate);
+  call = (method, request) => service({ method, request }, 20_000);
+  await call('Send', order(`${SHOP}first`));
+}
+
+afterEach(() => {
+  partitions.stop();
+  expect(partitions.errors).toEqual([]);
+});
+
+function order(id: string, shop = SHOP, feesOf = shop): object {
+  const to = [
+    { account: `${shop}seller`, share: '90%' },
+    { account: `${feesOf}fees`, share: 'remaining' },
+  ];
+  return { id, amount: '10', from: [{ account: `${shop}buyer` }], to };
+}
+
+function payment(id: string, fields = {}): object {
+  return { id, debit_account: `${SHOP}buyer`, credit_account: `${SHOP}seller`, amount: '1', ...fields };
+}
+
+/** Resolves to the number of records in each commit of the work, by partition. */
+async function commitsOf(work: () => Promise<unknown>): Promise<Record<number, number[]>> {
+  for (const { submitted } of partitions.groups) submitted.length = 0;
+  await work();
+  const counts = partitions.groups.map(
+    ({ submitted }, number) => [number, submitted.map(({ count }) => count)] as const,
+  );
+  return Object.fromEntries(counts.filter(([, commits]) => commits.length > 0));
+}
+
+test.each([false, true])(
+  'each takes one commit while the other partitions are down (restored: %s)',
+  async (isRestored) => {
+    await start({ isRestored });
+    for (const group of partitions.groups.slice(2))
+      group.beforeCommit = group.beforeRead = () =>
+        Promise.reject(new NodeError('NO_LEADER', 'The partition is down.'));
+    const labels = [{ key: 'invoice', value: '7' }];
+    const writes: [string, object][] = [
+      ['Send', { ...order(`${SHOP}order`), return_balances: true }],
+      ['Send', order(uuidForPartition(1))],
+      ['Send', { ...order(`${SHOP}held`), pending: true }],
+      ['PostTransaction', { id: `${SHOP}capture`, transaction: `${SHOP}held`, amount: '5', keep_rest: true }],
+      ['VoidTransaction', { id: `${SHOP}release`, transaction: `${SHOP}held` }],
+      ['ReverseTransaction', { id: `${SHOP}refund`, transaction: `${SHOP}held` }],
+      ['LabelTransaction', { id: `${SHOP}order`, labels }],
+      ['CreateTransfers', { transfers: [0, 1].map(() => payment('', { group: `${SHOP}both` })) }],
+      ['CreateTransfers', { transfers: [payment(`${SHOP}hold`, { kind: TransferKind.PENDING })] }],
+      ['CreateTransfers', { transfers: [{ id: `${SHOP}post`, kind: TransferKind.POST, pending_id: `${SHOP}hold` }] }],
+      ['CreateTransfers', { transfers: [{ group: `${SHOP}back`, reverses: `${SHOP}post` }] }],
+      ['LabelTransfer', { id: `${SHOP}hold`, labels }],
+    ];
+    for (const [method, request] of [...writes, ...writes]) {
+      let answer: Answer;
+      const commits = await commitsOf(async () => (answer = await call(method, request)));
+      expect({ request, isOk: hasSucceeded(answer) || answer, commits }).toEqual({
+        request,
+        isOk: true,
+        commits: { 1: [expect.any(Number)] },
+      });
+    }
+    const { transfers } = await call('GetTransaction', { id: `${SHOP}held` });
+    const { id } = transfers[0].transfer;
+    expect(await call('GetTransfer', { id })).toMatchObject({ transfer: { id } });
+  },
+);
+
+test('an order writes the same records and bytes with 4 and with 16 partitions', async () => {
+  const written: Buffer[][] = [];
+  for (const count of [4, 16]) {
+    await start({ count });
+    expect(await commitsOf(() => call('Send', order(`${SHOP}order`)))).toEqual({ 1: [2] });
+    written.push(partitions.groups[1]!.submitted.map(({ chunk }) => chunk));
+    partitions.stop();
+  }
+  expect(written[1]).toEqual(written[0]);
+});
+
+test.each([textIn(2, 'order-'), `${OTHER}order`, `${'1'.repeat(30)}02`])(
+  'the id %s costs one claim, and is used once',
+  async (id) => {
+    await start();
+    expect(await commitsOf(() => call('Send', order(id)))).toEqual({ 1: [2], 2: [1] });
+    expect((await call('Send', order(id))).result).toMatchObject({ result: 'ok', replayed: true });
+    expect((await call('Send', order(id, OTHER))).result.result).toBe('exists_with_different_transfers');
+    expect((await call('GetTransaction', { id })).transfers).toHaveLength(2);
+  },
+);
+
+test('no other partition can use the id of a local order or of its leg', async () => {
+  await start();
+  const { transfers } = await call('Send', order(`${SHOP}order`));
+  expect((await call('Send', order(`${SHOP}order`, OTHER))).result.result).toBe('exists_with_different_transfers');
+  const reuse = payment(transfers[0].id, { debit_account: `${OTHER}buyer`, credit_account: `${OTHER}fees` });
+  expect((await call('CreateTransfers', { transfers: [reuse] })).results[0].result.result).toMatch(/^exists_with/);
+});
+
+test('a cluster from an older release keeps the homes and the derivation of its ids', async () => {
+  await start({ placesIds: false });
+  const id = textIn(3, SHOP);
+  expect(await commitsOf(() => call('CreateTransfers', { transfers: [payment(id)] }))).toEqual({ 1: [1], 3: [1] });
+  expect((await call('Send', order(id))).transfers.map((leg) => leg.id)).toEqual(transferIdsOf(id, [{}, {}]));
+});
+
+describe.each([
+  ['ok', {}],
+  ['ok', { credit_account: `${OTHER}seller` }],
+  ['insufficient_funds', { debit_account: `${SHOP}fees`, amount: '500' }],
+])('a transaction with the result %s and %j', (result, fields) => {
+  test.each([
+    [undefined, 1],
+    [1, undefined],
+  ])('is recognized if its ids were derived for %s and then for %s', async (...homes) => {
+    await start();
+    const group = `${SHOP}both`;
+    const [first, second] = homes.map((home) => transferIdsOf(group, [{}, {}], home));
+    const request = (ids: string[], amount = '1') => ({
+      transfers: [payment(ids[0]!, { group, amount }), payment(ids[1]!, { group, ...fields })],
+    });
+    await call('CreateTransfers', request(first!));
+    for (const method of ['CreateTransfers', 'DryRun']) {
+      const retry = await call(method, request(second!));
+      expect(retry.groups[0].result).toMatchObject({ result, replayed: true });
+      expect((retry.results ?? retry.transfers).map((one) => one.stored_id)).toEqual(first);
+    }
+    const other = await call('CreateTransfers', request(second!, '2'));
+    expect(other.groups[0].result.result).toBe('exists_with_different_transfers');
+  });
+});
+
+test('a send whose legs were copied as separate transfers is not made again', async () => {
+  await start({ isRestored: true });
+  await call('CreateTransfers', { transfers: transferIdsOf(`${SHOP}old`, [{}]).map((id) => payment(id)) });
+  expect((await call('Send', order(`${SHOP}old`))).result.result).toMatch(/^exists/);
+});
+
+test('each request is counted under its path', async () => {
+  await start();
+  const { local } = partitions.ledger.pathCounts;
+  await call('Send', order(`${SHOP}local`));
+  await call('Send', order(`${OTHER}claimed`));
+  await call('Send', order(`${SHOP}coordinated`, SHOP, OTHER));
+  for (const newId of [() => uuidForPartition(1), () => SHOP + uuidForPartition(0)])
+    await call('CreateTransfers', {
+      transfers: [payment(newId()), payment(newId(), { credit_account: `${OTHER}fees` })],
+    });
+  expect(partitions.ledger.pathCounts).toEqual({ local: local + 3, claimed: 1, plain: 2, coordinated: 1 });
+});
