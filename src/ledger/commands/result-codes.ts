@@ -269,7 +269,7 @@ const RESULT_DETAILS: Record<ResultCode, ResultDetails> = {
     'A transfer or an account has at most 32 labels, with 2,048 bytes of keys and values in all, including inherited ones.',
   ),
   [ResultCode.CONDITION_FAILED]: burningRefusal('A condition of the request was not met.'),
-  [ResultCode.SOURCE_UNLIMITED]: malformed('To send everything, each source needs a minimum balance or a max.'),
+  [ResultCode.SOURCE_UNLIMITED]: malformed('To send everything, each source needs a minimum balance, a keep or a max.'),
   [ResultCode.SEND_AMOUNTS_MISMATCH]: malformed(
     'The fixed amounts must not exceed the amount, and must add up to it if no destination has a share.',
   ),
