@@ -229,16 +229,44 @@ test.each([
   ['America/Los_Angeles', '05-11', { 'reconciled-on:bank': '2025-05-15' }],
 ])('a line that version 0.3 matched in %s to a transfer of %s is not booked again', async (zone, time, days) => {
   const transfer = paid('p', 70, time, { labels: { 'reconciled:bank': 'line-of-another-format', ...days } });
-  expect(await reconcile(csv('Payment,70'), [transfer], 7000n, `time-zone: ${zone}`)).toMatchObject({
-    writes: [],
-    only_at_bank: [{ doubt: 'several_candidates', candidates: ['p'] }],
-  });
+  for (const options of [`time-zone: ${zone}`, ''])
+    expect(await reconcile(csv('Payment,70'), [transfer], 7000n, options)).toMatchObject({
+      writes: [],
+      only_at_bank: [{ doubt: 'several_candidates', candidates: ['p'] }],
+    });
 });
 
-test('a match in a time zone keeps its exact day, so an equal payment of the next day is booked', async () => {
-  const [transfer, zone] = [paid('p', 70, '05-14'), 'time-zone: Europe/Berlin'];
-  const { labels } = await reconcile(csv('Payment,70'), [transfer], 7000n, zone);
-  const matched = [{ ...transfer, labels: Object.fromEntries(labels.map(({ key, value }) => [key, value])) }];
-  expect((await reconcile(csv('Other words,70'), matched, 7000n, zone)).writes).toEqual([]);
-  expect((await reconcile(csv('Payment,70').replace('-14', '-15'), matched, 7000n, zone)).writes).toEqual([7000n]);
+test('the balance shows that a line is not the one that version 0.3 matched on the day before', async () => {
+  const transfer = paid('p', 70, '05-13', { labels: { 'reconciled:bank': 'line' } });
+  expect((await reconcile('Date,Amount,Balance\n2025-05-14,70,140', [transfer], 7000n)).writes).toEqual([7000n]);
+});
+
+test.each([
+  ['05-13T22:00Z', '', []],
+  ['05-15T06:47Z', '', []],
+  ['05-14', 'time-zone: America/Los_Angeles', []],
+  ['05-13', '', [7000n]],
+  ['05-12T22:00Z', 'time-zone: Europe/Berlin', [7000n]],
+])('a line that was booked at %s is told from that of the next day with "%s"', async (time, options, writes) => {
+  const booked = paid('line', 70, time, { labels: { 'reconciled:bank': 'line' } });
+  expect((await reconcile(csv('Payment,70'), [booked], 7000n, options)).writes).toEqual(writes);
+});
+
+test.each(['Europe/Berlin', 'UTC'])(
+  'a match in %s keeps its day, so an equal payment of the next is booked',
+  async (name) => {
+    const [transfer, zone] = [paid('p', 70, '05-14'), `time-zone: ${name}`];
+    const { labels } = await reconcile(csv('Payment,70'), [transfer], 7000n, zone);
+    const matched = [{ ...transfer, labels: Object.fromEntries(labels.map(({ key, value }) => [key, value])) }];
+    expect((await reconcile(csv('Other words,70'), matched, 7000n, zone)).writes).toEqual([]);
+    expect((await reconcile(csv('Payment,70').replace('-14', '-15'), matched, 7000n, zone)).writes).toEqual([7000n]);
+  },
+);
+
+test.each([
+  ['Asia/Shanghai', '2025-01-31'],
+  ['Europe/Berlin', '2025-02-01'],
+])('an evening in CST belongs, in %s, to %s', async (zone, day) => {
+  const { report } = await reconcile('Date,Amount\n2025-01-31 20:00 CST,70', [], 0n, `time-zone: ${zone}`);
+  expect(report.last_day).toBe(day);
 });

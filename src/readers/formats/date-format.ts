@@ -102,7 +102,7 @@ export class DateFormat {
   }
 
   private parse(dateText: string): number | string {
-    const { text, name, zone = this.zone } = splitZone(dateText.trim().replace(WEEKDAY_PATTERN, ''));
+    const { text, name, zone = this.zone } = splitZone(dateText.trim().replace(WEEKDAY_PATTERN, ''), this.zone);
     if (name !== undefined && !zone) {
       return `${JSON.stringify(dateText)} has the zone ${name}, which is unknown or ambiguous: add --time-zone, such as Europe/London`;
     }

@@ -42,6 +42,8 @@ const ABBREVIATIONS: Readonly<Record<string, string>> = {
 const TRAILING_ZONE = /(?<=[\dM]) +\(?((?:UTC|GMT)[+-][\d:]+|[A-Z]{3,4}|[A-Z]+(?:\/[\w+-]+){1,2})\)?$/i;
 /** Size limit of the zone cache. There are about 600 zone names. */
 const MAX_ZONES = 1000;
+/** China and Taiwan also write CST, which `--time-zone` tells apart from the American zone. */
+const CHINA_OFFSET_MICROS = 8 * 3_600_000_000;
 const zones = new Map<string, Calendar | undefined>();
 
 export interface ZonedText {
@@ -56,10 +58,12 @@ export interface ZonedText {
 }
 
 /** Separates a trailing zone name from a time, as in `07:45 PST`, `07:45 GMT+1` and `07:45 America/Los_Angeles`. */
-export function splitZone(text: string): ZonedText {
+export function splitZone(text: string, fileZone?: Calendar): ZonedText {
   const zoneMatch = TRAILING_ZONE.exec(text);
   const name = zoneMatch?.[1];
   if (!zoneMatch || name === undefined) return { text };
+  if (name.toUpperCase() === 'CST' && fileZone?.localTime(0) === CHINA_OFFSET_MICROS)
+    return { text: text.slice(0, zoneMatch.index), name, zone: fileZone };
   if (!zones.has(name) && zones.size < MAX_ZONES) zones.set(name, zoneNamed(name));
   return { text: text.slice(0, zoneMatch.index), name, zone: zones.get(name) };
 }

@@ -14,6 +14,7 @@ import {
   sumOf,
 } from './items';
 import { type ReferenceRanks } from './reference-ranks';
+import { createShiftedFinder } from './shifted-days';
 
 export const DOUBTS = ['several_candidates', 'amount_differs', 'possible_match', 'balances_agree'] as const;
 export type Doubt = (typeof DOUBTS)[number];
@@ -62,10 +63,12 @@ export function findDoubts(
   const outstanding = possiblyOutstanding(transfers, evidence);
   for (const [line, stored] of evidence.possiblyStored) note(line, 'several_candidates', stored);
   noteNamed(lines, transfers, evidence, note);
+  const findShifted = createShiftedFinder(transfers.filter((one) => mayBeShiftedOut(one, evidence)));
   const findNear = createAmountFinder(outstanding, evidence.windowMicros, MAX_CANDIDATES);
   const findAnywhere = createAmountFinder(outstanding, Infinity, MAX_CANDIDATES);
   for (const line of lines) {
     note(line, 'several_candidates', findNear(line));
+    note(line, 'several_candidates', findShifted(line));
     note(line, 'possible_match', findAnywhere(line));
   }
   const width = Number.isFinite(evidence.period.end) ? Math.max(GROUP_MICROS, evidence.windowMicros) : Infinity;
@@ -89,6 +92,16 @@ type Note = (line: StatementLine, doubt: Doubt, candidates: readonly LedgerItem[
  */
 function isAvailable({ clearedAt }: LedgerItem, period: Period): boolean {
   return clearedAt === undefined || isWithin(clearedAt, period);
+}
+
+/** Whether a transfer was reconciled next to the period. An explained opening balance confirms the day before it. */
+function mayBeShiftedOut({ clearedAt }: LedgerItem, { period, balances }: Evidence): boolean {
+  const start = period.start - (balances?.unexplained === 0n ? 0 : DAY_MICROS);
+  return (
+    clearedAt !== undefined &&
+    !isWithin(clearedAt, period) &&
+    isWithin(clearedAt, { start, end: period.end + DAY_MICROS })
+  );
 }
 
 /** If the carried transfers explain the opening balance, no other is outstanding, unless another one offsets it. */

@@ -26,8 +26,10 @@ export interface LedgerItem extends Item {
   readonly reconciledWith: string | undefined;
   /** The bank's date of the payment, if the transfer was reconciled or came from a statement. */
   readonly clearedAt: number | undefined;
-  /** Whether that date was stored as a UTC day, so that the statement's zone may have the day before or after it. */
+  /** Whether that date may be a day of another zone, so that the statement has the day before or after it. */
   readonly isDayInexact?: boolean;
+  /** Whether the statement's time zone differs from UTC. */
+  readonly isZoned?: boolean;
   /** Whether a person has undone a match of the transfer. Only a person can then match it. */
   readonly isUndone: boolean;
   readonly transaction: string | undefined;

@@ -16,6 +16,7 @@ import { canNamePayment, normaliseReference } from './references';
 const MAX_HOLDS = 500_000;
 
 export interface LedgerTransfer extends LedgerItem, LabelledTransfer {
+  readonly isZoned: boolean;
   /** The id of the transfer that this one reverses. */
   readonly reverses: string | undefined;
 }

@@ -1,11 +1,11 @@
 /**
  * Stores the matches of a transfer in its labels. One label has the id of the statement line or, for instalments, each
- * line's id and its amount in minor units. Another has the lines' dates, unless they equal the transfer's in UTC.
+ * line's id and its amount in minor units. Another has the lines' dates.
  */
 import { type Labels } from '../../ledger/labels/labels';
 import { bankDaysLabel, DISTANT_LABEL, reconciledLabel } from '../../security/permissions/reconciled-label';
 import { dateText } from '../../text/time-text';
-import { DAY_MICROS, midnightOf } from '../../text/calendar';
+import { DAY_MICROS } from '../../text/calendar';
 import { type Item, NEARBY_DAYS, sizeOf, sumOf } from './items';
 
 /** A statement line, with the part of the transfer's amount that it paid. */
@@ -30,8 +30,11 @@ export const MAX_INSTALMENTS = 12;
 const INSTALMENTS = 'instalments';
 /** Begins the value if a person has undone a match, which the next run would otherwise make again. */
 const UNDONE = 'match undone';
-/** Follows dates that are days of the statement's zone. Version 0.3 stores UTC days, and ignores this word. */
-const LOCAL = 'local';
+
+/** Returns the word that follows the dates. Version 0.3 ignores it, and stores UTC days whatever the statement's zone. */
+function zoneWord({ isZoned }: LabelledTransfer): string {
+  return isZoned ? 'local' : 'utc';
+}
 
 export function encodeMatches(
   account: string,
@@ -54,11 +57,9 @@ export function encodeMatches(
   ];
   if (!isComplete || parts.some((part) => Math.abs((part.time ?? Infinity) - time) >= NEARBY_DAYS * DAY_MICROS))
     labels.push(DISTANT_LABEL);
-  const times = parts.map((part) => part.time ?? time);
-  if (!transfer.isZoned && times.every((one) => midnightOf(one) === midnightOf(time)))
-    return { labels, delete_labels: [bankDaysLabel(account)] };
-  const days = times.map((one) => dateText(one));
-  if (transfer.isZoned && !parts.some(({ isDayInexact }) => isDayInexact)) days.push(LOCAL);
+  if (parts.length === 0) return { labels, delete_labels: [bankDaysLabel(account)] };
+  const days = parts.map((part) => dateText(part.time ?? time));
+  if (!parts.some(({ isDayInexact }) => isDayInexact)) days.push(zoneWord(transfer));
   labels.push({ key: bankDaysLabel(account), value: days.join(' ') + labelSuffix });
   return { labels, delete_labels: [] };
 }
@@ -77,7 +78,7 @@ export function decodeMatches(
   const days = ownValue(labels[bankDaysLabel(account)])?.split(' ') ?? [];
   const timeOf = (index: number): number => Date.parse(days[index] ?? '') * 1000 || time;
   // A transfer that was made from its line has the line's time.
-  const isDayInexact = transfer.isZoned && !days.includes(LOCAL) && (value !== transfer.id || days.length > 0);
+  const isDayInexact = !days.includes(zoneWord(transfer)) && (value !== transfer.id || days.length > 0);
   const parts = [...value.matchAll(/ ([1-9]\d*)=([^ ]+)/g)].map(([, size = '', id = ''], index) => ({
     id: id.replaceAll('%20', ' ').replaceAll('%25', '%'),
     amount: amount < 0n ? -BigInt(size) : BigInt(size),

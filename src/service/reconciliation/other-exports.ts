@@ -69,8 +69,9 @@ export function findInOtherExports<Line extends StatementLine, Transfer extends 
   return { certain, possible };
 }
 
+/** In UTC, a stored day is probably right, so it only keeps lines from being booked; see shifted-days.ts. */
 function hasInexactDay(transfers: readonly LedgerItem[]): boolean {
-  return transfers.some(({ isDayInexact }) => isDayInexact);
+  return transfers.some(({ isDayInexact, isZoned }) => isDayInexact && isZoned);
 }
 
 function atMidnight<T extends Item>(item: T): T {
