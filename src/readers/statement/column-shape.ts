@@ -9,7 +9,9 @@ const MAX_AMOUNT_LENGTH = 60;
 /** These letters tell directions apart, even if the column has free text. */
 const MAX_DIRECTION_LETTERS = 2;
 const UNIT_PATTERN = /^(?:[cd]r|kr|zł|kč|ft|fr|rs|rp|lei|euros?|円|元|원|\p{L}{1,2}\$)$/iu;
-const EMPTY_PATTERN = /^(?:[-–—]*|n\/?a|null|nil|none)$/i;
+export const EMPTY_PATTERN = /^(?:[-–—]*|n\/?a|null|nil|none)$/i;
+const PAYMENT_FIELDS = ['amount', 'debit', 'credit'];
+const MIN_COUNTED_ROWS = 4;
 const MICROSECONDS_PATTERN = /^1\d{15}$/;
 
 /** Returns the size of an amount in a tiny unit. It is only good for comparing the cells of a file. */
@@ -36,6 +38,13 @@ export class ColumnShape {
   private previous: { readonly value: bigint; readonly payment: bigint } | undefined;
   /** How many more steps from one row to the next fit a running balance than contradict it. */
   private balanceSteps = 0;
+  /** Whether a cell has only an amount with decimals. The other cells may then be words such as "free". */
+  private hasBareAmount = false;
+  /** Whether all numbers have four or more bare digits, beside payments with decimals, as those of cards or cheques do. */
+  private hasOnlyCodes = true;
+  private exceedsPayment = false;
+  /** The last number, if all have counted up by one from row to row, and the same for counting down. */
+  private counters: readonly (number | undefined)[] = [undefined, undefined];
 
   /** @param isNamedDate whether the column's title says that it has dates, which may then be in any format */
   constructor(private readonly isNamedDate: boolean) {}
@@ -57,7 +66,11 @@ export class ColumnShape {
 
   /** If the column has amounts other than balances, the first lines on which it could have a fee or the payment. */
   get otherAmountLines(): readonly number[] {
-    return this.amounts * 2 >= this.cells && !this.repeatsPayments && this.balanceSteps <= 0 ? this.feeLikeLines : [];
+    const isCounter = this.amounts >= MIN_COUNTED_ROWS && this.counters.some(Number.isInteger);
+    if (isCounter || (this.hasOnlyCodes && this.exceedsPayment)) return [];
+    return (this.hasBareAmount || this.amounts * 2 >= this.cells) && !this.repeatsPayments && this.balanceSteps <= 0
+      ? this.feeLikeLines
+      : [];
   }
 
   private learnDirection(isFilled: boolean, texts: FieldTexts): void {
@@ -65,6 +78,15 @@ export class ColumnShape {
     const key = [...direction, texts.get('direction')?.slice(0, MAX_DIRECTION_LETTERS)].join();
     this.repeatsPayments = this.isFilledByDirection.get(key) !== !isFilled;
     this.isFilledByDirection.set(key, isFilled);
+  }
+
+  private learnNumbering(text: string, texts: FieldTexts): void {
+    const hasDecimals = PAYMENT_FIELDS.some((field) => /[.,]\d\d?\D*$/.test(texts.get(field) ?? ''));
+    this.hasOnlyCodes &&= hasDecimals && /^\d{4,}$/.test(text);
+    const number = /^\d+$/.test(text) ? Number(text) : NaN;
+    this.counters = this.counters.map((last, i) =>
+      last === undefined || number === last + (i === 0 ? 1 : -1) ? number : NaN,
+    );
   }
 
   private learnAmount(text: string, texts: FieldTexts, line: number): void {
@@ -75,7 +97,10 @@ export class ColumnShape {
     if (isIdentifier) return;
     this.amounts++;
     this.hasFraction ||= /[.,](?:\d{2,}|[1-9])\D*$/.test(text);
+    this.hasBareAmount ||= /^\P{L}*[.,]\d\d\P{L}?$/u.test(text);
+    this.learnNumbering(text, texts);
     if (payment === undefined) return;
+    this.exceedsPayment ||= payment > 0n && size > payment;
     const isNegative = signOf(text) === 'minus';
     // A copy of the amounts still matters if only it has the signs.
     const addsSign = isNegative && signOf(texts.get('amount')) === 'plus' && !texts.has('direction');
@@ -92,6 +117,6 @@ export class ColumnShape {
 }
 
 function paymentOf(texts: FieldTexts): bigint | undefined {
-  const sizes = ['amount', 'debit', 'credit'].flatMap((field) => roughSizeOf(texts.get(field)) ?? []);
+  const sizes = PAYMENT_FIELDS.flatMap((field) => roughSizeOf(texts.get(field)) ?? []);
   return sizes.find(Boolean) ?? sizes[0];
 }

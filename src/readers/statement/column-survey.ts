@@ -2,7 +2,8 @@
  * Looks for unmapped columns that could affect a row's amount, direction or date, or whether the row should be imported.
  */
 import { CURRENCIES, describeUnused, type HeaderMapping } from '../profiles/column-mapping';
-import { ColumnShape } from './column-shape';
+import { currencyCode } from '../formats/amount-format';
+import { ColumnShape, EMPTY_PATTERN } from './column-shape';
 import { type Sign } from './column-sign';
 import { signOf } from './row-amounts';
 import { type FieldTexts } from './statement-fields';
@@ -19,6 +20,23 @@ const DIRECTION_NAME_PATTERN = new RegExp(
 const TYPE_NAME_PATTERN = /\btype\b|typ$|\btipo\b|art$|soort$|^(?:transaction|kind|nature|operation)$/;
 const FEE_NAME_PATTERN =
   /\b(?:fees?|charges?|commissions?|commission[ei]|comision(?:es)?|frais|kosten|spesen|withholding)\b|gebuhr|entgelt/;
+/** Names of other money that may come on top of the amount, whatever else the name says. */
+const COST_NAME_PATTERN =
+  /\b(?:costs?|mark.?up|margin|spread|surcharges?|levy|duty|withheld|deduct\w+|discount|penalty|tip)\b|provision|aufschlag|kosten\b/;
+/** The amount on a statement includes its sales tax, but the tax on a separate fee may be separate too. */
+const SALES_TAX_NAME_PATTERN = /\b(?:vat|gst|hst|mwst|ust|tva|iva|btw|sales tax)\b/;
+/** Names of columns whose words say who paid, for what, where or how. */
+const DESCRIPTIVE_NAME_PATTERN = new RegExp(
+  'name|naam|descri|beschreib|omschrijving|[ck]ategor|comment|kommentar|party|benefici|auftraggeber|empfanger|begunstigt|' +
+    'zweck|libelle|concepto|causale|narrati|mededeling|currency|wahrung|status|holder|refer|account|konto|' +
+    '\\b(?:nom|nombre|nome|payee|payer|sender|recipient|merchant|vendor|supplier|customer|client|kunde|donor|member|tenant|' +
+    'user|owner|from|to|by|memo|notes?|notiz|remarks?|details?|particulars|text|message|subject|purpose|labels?|tags?|' +
+    'project|department|product|item|plan|campaign|fund|bank|bic|branch|store|shop|address|location|city|town|region|' +
+    'state|country|channel|method|source|card|ref|id|month|weekday)\\b',
+);
+/** A word for a direction is short, has no digits, and is one of a few. */
+const DIRECTION_SHAPE_PATTERN = /^[^\s\d@]*(?: [^\s\d@]+){0,2}$/;
+const MAX_UNREPEATED_DIRECTIONS = 4;
 const STATUS_FLAG_PATTERN =
   /^(?:is )?(?:pending|void(?:ed)?|cancell?ed|reversed|reversal|deleted|failed|declined|storno|storniert)\??$/;
 const POSTED_NAME_PATTERN = /^(?:is )?(?:posted|booked|completed|settled|gebucht)\??$/;
@@ -26,16 +44,17 @@ const STATUS_NAME_PATTERN = /status|^(?:state|info|result|etat)$/;
 const FOREIGN_NAME_PATTERN = /orig|foreign|local|fremd|ursprung|exchange|source|target|merchant/;
 const DATE_NAME_PATTERN = /dat[aeu]|tag|fecha|time|valu|wert/;
 const VALUE_DATE_NAME_PATTERN = /valu|valeur|valor|wert/;
-/** Names of figures that only describe the payment. The amount on a statement includes its sales tax. */
+/** Names of figures that only describe the payment. */
 const INFORMATIVE_NAME_PATTERN = new RegExp(
   'balance|saldo|solde|kontostand|currency|wahrung|devise|kurs|%|\\b(?:bal|price|quantity|qty|shares|time|latitude|longitude)\\b|' +
-    '\\b(?:vat|gst|mwst|ust|tva|iva|btw|sales tax)\\b|^rate$|' +
+    '\\b(?:points|miles|units|limit|included|incl|thereof|davon|subtotal)\\b|^rate$|' +
     `(?:exchange|fx|conversion|interest|tax|vat) ?rate|(?:${FOREIGN_NAME_PATTERN.source})\\w* ?(?:amount|betrag)`,
 );
 /** Names of columns in which a whole number identifies or counts something. */
 const IDENTIFIER_NAME_PATTERN = new RegExp(
   '#|n°|num(?:b?er|mer|ero)|refer|code|konto|beleg|categor|symbol|idx$|' +
     '\\b(?:id|no|nr|num|ref|check|cheque|chq|serial|seq|sequence|line|row|index|account|card|invoice|order|receipt|batch|' +
+    'count|items|store|terminal|customer|member|page|statement|period|day|entry|document|voucher|auth|trace|cent(?:er|re)|' +
     'branch|mcc|sic|zip|blz|primanota|type|year|month|week|memo|notes?)\\W*$',
 );
 const NUMBER_PATTERN = /^\D{0,5}[\d.,' ]*[1-9][\d.,' ]*\D{0,5}$/;
@@ -51,6 +70,8 @@ export interface Ambiguity {
   readonly message: string;
   /** Set if the balances would add up either way, as they do with wrong dates. */
   readonly escapesBalances?: boolean;
+  /** Set if only the shape of the cells raises the doubt. A first balance that equals its row's amount then settles it. */
+  readonly isByShape?: boolean;
 }
 
 export interface SurveyResult {
@@ -147,7 +168,10 @@ export class ColumnSurvey {
       else
         ambiguities.push(
           ...this.columns.flatMap(
-            (candidate) => this.directionAmbiguity(candidate) ?? this.markAmbiguity(candidate) ?? [],
+            (candidate) =>
+              this.directionAmbiguity(candidate) ??
+              this.markAmbiguity(candidate) ??
+              this.wordAmbiguities(candidate, header),
           ),
         );
     }
@@ -208,8 +232,7 @@ export class ColumnSurvey {
     const outgoingWord = wordsOfPositiveRows.find(([candidate]) => candidate !== '-' && this.isOutgoing(candidate));
     const [text, word] = outgoingWord ?? (hasDirectionOrTypeName || isPairOfMarks ? unknownWord : undefined) ?? [];
     if (!word) return undefined;
-    const advice = `add --map 'direction=${title}', with --direction '${text}=out' or =in for each word, or --set direction=in if all money came in`;
-    return { lines: word.lines, message: `no amount has a minus, and column ${title} says ${text}: ${advice}` };
+    return { lines: word.lines, message: unknownDirectionMessage(title, text) };
   }
 
   /** Reports a column that marks some rows, such as the credits, although the signs say that the others came in. */
@@ -232,6 +255,25 @@ export class ColumnSurvey {
     return { lines, message: `column ${title} marks only some rows with ${mark}: ${advice}` };
   }
 
+  /** If nothing in a file says that money went out, any unknown column of a few words may be what says it. */
+  private wordAmbiguities({ index, title, words, isFreeText }: Column, header: HeaderMapping): Ambiguity[] {
+    if (
+      this.hasMinus ||
+      isFreeText ||
+      isUsedAsText(header, index) ||
+      DESCRIPTIVE_NAME_PATTERN.test(wordsOfTitle(title))
+    )
+      return [];
+    const entries = [...words].filter(([, { signs }]) => signs.size > 0);
+    const areFew = entries.length <= MAX_UNREPEATED_DIRECTIONS || entries.some(([, { lines }]) => lines.length > 1);
+    if (!areFew || !entries.every(([text]) => DIRECTION_SHAPE_PATTERN.test(text))) return [];
+    return entries.flatMap(([text, { lines }]) => {
+      const meaning = this.directions.meaningOf(text) ?? this.statuses.meaningOf(text);
+      if (meaning || EMPTY_PATTERN.test(text) || CURRENCIES.has(currencyCode(text))) return [];
+      return { lines, message: unknownDirectionMessage(title, text), isByShape: true };
+    });
+  }
+
   private dateAmbiguities(header: HeaderMapping): Ambiguity[] {
     if (header.isSet('effective_time') || header.has('imported_time')) return [];
     const fallback = header.fallbackColumnOf('effective_time');
@@ -252,19 +294,19 @@ export class ColumnSurvey {
   }
 
   private amountAmbiguities(header: HeaderMapping): Ambiguity[] {
-    const uses = header.columnUses();
-    const feeColumn = uses.find(({ usedAs }) => usedAs.includes('fee'))?.column;
-    return this.columns.flatMap(({ index, name, title, shape: { otherAmountLines: lines, hasFraction } }) => {
-      const isUsedAsText = uses[header.numberOf(index) - 1]?.usedAs.length !== 0;
-      const words = foldText(title.replace(/(?<=\p{Ll})(?=\p{Lu})/gu, ' '));
-      const isIdentifier = !hasFraction && (isUsedAsText || IDENTIFIER_NAME_PATTERN.test(words));
-      const isInformative = INFORMATIVE_NAME_PATTERN.test(name) && !FEE_NAME_PATTERN.test(name);
-      if (lines.length === 0 || isIdentifier || isInformative) return [];
+    const feeColumn = header.columnUses().find(({ usedAs }) => usedAs.includes('fee'))?.column;
+    return this.columns.flatMap(({ index, name, title, numbers, shape }) => {
+      const words = wordsOfTitle(title);
+      const isCost = FEE_NAME_PATTERN.test(words) || COST_NAME_PATTERN.test(words);
+      const lines = isCost ? numbers : shape.otherAmountLines;
+      const isIdentifier = !shape.hasFraction && (isUsedAsText(header, index) || IDENTIFIER_NAME_PATTERN.test(words));
+      const isInformative = INFORMATIVE_NAME_PATTERN.test(name) || (!feeColumn && SALES_TAX_NAME_PATTERN.test(name));
+      if (lines.length === 0 || isIdentifier || (isInformative && !isCost)) return [];
       const advice =
         feeColumn === undefined
           ? `add --map 'FIELD=${title}', where FIELD is amount, fee, net, debit, credit or balance, or --set fee= if the column moves no money`
           : `include them in column ${feeColumn} if they are fees, or add --map 'net=${title}', or --map 'fee=${feeColumn}' --set fee= if the column moves no money`;
-      return { lines, message: `column ${title} has amounts: ${advice}` };
+      return { lines, message: `column ${title} has amounts: ${advice}`, isByShape: true };
     });
   }
 
@@ -332,4 +374,18 @@ export class ColumnSurvey {
       },
     ];
   }
+}
+
+function wordsOfTitle(title: string): string {
+  return foldText(title.replace(/(?<=\p{Ll})(?=\p{Lu})/gu, ' '));
+}
+
+/** Whether the options put the column into an account's name or another text, or filter by it. */
+function isUsedAsText(header: HeaderMapping, index: number): boolean {
+  return header.columnUses()[header.numberOf(index) - 1]?.usedAs.length !== 0;
+}
+
+function unknownDirectionMessage(title: string, word = ''): string {
+  const advice = `add --map 'direction=${title}', with --direction '${word}=out' or =in for each word, or --set direction=in if all money came in`;
+  return `no amount has a minus, and column ${title} says ${word}: ${advice}`;
 }

@@ -118,10 +118,11 @@ export class StatementAudit implements StatementObserver {
     const accountAudits = [...this.accountAudits.values()];
     for (const { balances } of accountAudits) balances.finish();
     this.totals.finish(accountAudits.map(({ sums }) => sums));
-    const isCovered = (line: number): boolean =>
-      accountAudits.every(({ balances, first }) => first === undefined || balances.covers(line));
+    const isCovered = (line: number, trustsZero: boolean): boolean =>
+      accountAudits.every(({ balances, first }) => first === undefined || balances.covers(line, trustsZero));
     const unresolvedAmbiguity = ambiguities.find(
-      ({ lines, escapesBalances = false }) => escapesBalances || !this.isConsistent || !lines.some(isCovered),
+      ({ lines, escapesBalances = false, isByShape = false }) =>
+        escapesBalances || !this.isConsistent || !lines.some((line) => isCovered(line, isByShape)),
     );
     if (unresolvedAmbiguity)
       throw new UsageError(`import: line ${unresolvedAmbiguity.lines[0]}: ${unresolvedAmbiguity.message}`);

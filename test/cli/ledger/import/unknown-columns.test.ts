@@ -43,7 +43,7 @@ function randomRows(random: SeededRandom, round: number): Record<string, string>
       Balance: decimal(balance),
       Currency: 'USD',
       Status: i === 1 ? 'Declined' : 'Completed',
-      Fee: [decimal(1 + random.below(300)), `${1 + random.below(9)}`, decimal(size + 1 + random.below(300))][
+      Fee: [decimal(1 + random.below(300)), `${1 + 2 * random.below(5)}`, decimal(size + 1 + random.below(300))][
         round % 3
       ]!,
     };
@@ -86,16 +86,18 @@ test.each([
   ['Date,Amount,X|2025-05-02,100.00,|2025-05-03,70.00,K', "--map 'direction=X' --direction 'K=in' --direction '=out'"],
   ['Date Posted,Amount|2025-05-02,-30.00', "--map 'effective_time=Date Posted'"],
   ['Date Posted,Amount|2 May,-30.00', '--set effective_time='],
-  ...['1.50', '2', '45.00', '1500', '.5', '0.1250', 'R$ 2', '2 USD'].map((fee) => [
+  ...['1.50', '2', '45.00', '150', '.5', '0.1250', 'R$ 2', '2 USD'].map((fee) => [
     `Date,Amount,X|2025-05-02,-30.00,${fee}`,
     '--set fee=',
   ]),
-  ...['Tax', 'Foreign tax', 'Merchant discount', 'Card levy'].map((name) => [
-    `Date,Amount,${name}|2025-05-02,-30.00,2`,
-    '--set fee=',
-  ]),
+  ...['Tax', 'Foreign tax', 'Merchant discount', 'Card levy', 'Currency conversion cost', 'FxRateMarkup'].map(
+    (name) => [`Date,Amount,${name}|2025-05-02,-30.00,2`, '--set fee='],
+  ),
   ['Date,Amount,X|2025-05-02,-10.00,5|2025-05-03,-20.00,5', '--set fee='],
   ['Date,Amount,X|2025-05-02,-10.00,n/a|2025-05-03,-20.00,20.00', '--set fee='],
+  ['Date,Amount,X|2025-05-02,-10.00,free|2025-05-03,-10.00,free|2025-05-04,-10.00,0.50', '--set fee='],
+  ['Date,Amount,Surcharge|2025-05-02,-30.00,30.00', '--set fee='],
+  ['Date,Amount,X|2025-05-02,-30,1500', '--set fee='],
   ['Date,Amount,X|2025-05-02,-30.00,EUR', '--set currency='],
 ])('%s stops, and the suggested %s settles it', async (lines, advice) => {
   const [own, file] = [node.newName(), lines.replaceAll('|', '\n')];
@@ -145,4 +147,38 @@ test('a second column of amounts stops the import, and leaving it out keeps the 
 test('columns that repeat only the debits or only the credits are not fees', async () => {
   const file = 'Date,Amount,A,B\n2025-05-02,-30,30,\n2025-05-03,8,0,8\n2025-05-04,-4,4,';
   expect(await node.bank(node.newName(), file)).toMatchObject({ exitCode: 0 });
+});
+
+test.each([
+  ['Uttag', 'Insättning', '-30.00'],
+  ['支出', '收入', '-30.00'],
+  ['Para çıkışı', '', '-30.00'],
+  ['Uttag', 'Uttag', '-170.00'],
+])('the unknown directions "%s" and "%s" in an unknown column stop the import', async (out, other, balance) => {
+  const [own, file] = [node.newName(), `Date,Amount,Zorp\n2025-05-02,100.00,${out}\n2025-05-03,70.00,${other}`];
+  expect(await node.bank(own, file)).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('direction=Zorp') });
+  await node.bank(own, file, '--map', 'direction=Zorp', '--direction', `${other}=in`, '--direction', `${out}=out`);
+  expect(node.posted(own)).toBe(balance);
+});
+
+test.each([
+  'Date,Amount,Payer,Category,X,Y|2025-05-02,10.00,Ann,Gifts,usd,A-1|2025-05-03,20.00,Bob,Dues,usd,A-2',
+  'Date,Amount,X|2025-05-02,40.00,Blue|2025-05-03,-10.00,Green',
+  'Date,Amount,X,Balance|2025-05-02,10.00,Blue,10.00|2025-05-03,20.00,Green,30.00',
+  'Date,Amount,Tax,Balance|2025-05-02,30.00,2.10,30.00',
+  'Date,Amount,Tax,X,Balance|2025-05-02,40.00,2.10,,40.00|2025-05-03,-10.00,,7,30.00',
+  'Date,Amount,Tax included,Points,X|2025-05-02,30.00,2.10,3,4417',
+  'Date,Amount,X|2025-05-02,6.00,1|2025-05-03,7.00,2|2025-05-04,8.00,3|2025-05-05,9.00,4',
+])('%s needs no option', async (lines) => {
+  const own = node.newName();
+  expect(await node.bank(own, lines.replaceAll('|', '\n'))).toMatchObject({ exitCode: 0 });
+  expect(node.posted(own)).toBe('30.00');
+});
+
+test('balances prove nothing about the rows after the last of them', async () => {
+  const file = 'Date,Amount,Fee,Balance\n2025-05-02,40.00,,40.00\n2025-05-03,-10.00,,30.00\n2025-05-04,-5.00,1.00,';
+  expect(await node.bank(node.newName(), file)).toMatchObject({
+    exitCode: 2,
+    stderr: expect.stringContaining('fee=Fee'),
+  });
 });
