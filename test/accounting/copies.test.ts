@@ -161,6 +161,35 @@ test.each([
       });
 });
 
+test('a card cannot spend the limit of its chart entry again in a copy', async () => {
+  const [card, shop] = [`${code}:card`, `${code}:shop`];
+  const timeZone = new Date().getUTCHours() % 23 === 0 ? 'Asia/Tokyo' : 'UTC';
+  const chart = {
+    accounts: [{ pattern: card, type: 'liability', spendingLimits: [{ amount: '100', per: 'day', timeZone }] }],
+  } as const;
+  const pay = async ({ client }: Site, amount: string, more = {}) =>
+    (await client.transfer({ debitAccount: card, creditAccount: shop, amount, ...more })).result;
+  await one.client.openAccounts([card, shop].map((name) => ({ name, ledger: code, minBalance: null })));
+  await pay(one, '500');
+  await one.client.accounting.setChart(code, chart);
+  await pay(one, '60', { effectiveTime: Date.parse('2024-01-01') * 1000 });
+  await pay(one, '30', { kind: 'pending', id: `${code}-hold` });
+  await four.load(await one.csv(`account list --ledger=${code}`));
+  const transfers = await one.csv(`transfers --ledger=${code} --details`);
+  await four.client.updateAccounts([{ account: card, spendingLimits: [] }]);
+  expect(await four.run('import', four.file(transfers))).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringContaining('spending_used'),
+  });
+  // An import that was killed leaves this limit behind.
+  await four.client.updateAccounts([{ account: card, spendingLimits: [{ count: 2 ** 32 - 1, per: 'day', timeZone }] }]);
+  await four.load(transfers);
+  await four.client.accounting.setChart(code, chart);
+  expect(await pay(four, '10.01')).toBe('spending_limit_exceeded');
+  await four.client.transfer({ kind: 'void', pendingId: `${code}-hold` });
+  expect([await pay(four, '40.01'), await pay(four, '40')]).toEqual(['spending_limit_exceeded', 'ok']);
+});
+
 test('a limit that was tightened stops a copy before it uses an id, and --force completes it', async () => {
   const [a, b] = [`${code}:a`, `${code}:b`];
   await one.client.openAccounts([a, b].map((name) => ({ name, ledger: code, minBalance: '-50' })));
@@ -230,7 +259,8 @@ test('rows that depend only on their neighbours, repeated rows and refunds share
     let calls = 0;
     const rows = transfers.map((transfer) => ({ transfer }) as ImportRow);
     for await (const call of new PartitionOrder(client, false).callsOf(rows)) {
-      for (const { result } of await client.transfers(call.map(({ transfer }) => transfer!))) expect(result).toBe('ok');
+      for (const { result } of await client.transfers(call.rows.map(({ transfer }) => transfer!)))
+        expect(result).toBe('ok');
       calls++;
     }
     return calls;
@@ -246,4 +276,20 @@ test('rows that depend only on their neighbours, repeated rows and refunds share
   expect(await countCalls(payments)).toBe(2);
   expect(await countCalls(payments)).toBeLessThan(10);
   expect(await countCalls(wallets.map((wallet) => ({ id: `${wallet}-back`, reverses: `${wallet}-out` })))).toBe(1);
+});
+
+test('a statement keeps its order with four partitions, although its rows share calls', async () => {
+  const names = ['bank', 0, 1, 2, 3, 4].map((name) => `${code}:${name}`);
+  await four.client.openAccounts(names.map((name) => ({ name, ledger: code, minBalance: null })));
+  const ids = Array.from({ length: 120 }, (_, i) => `${code}-${i}`);
+  const file = [
+    'Transaction ID,Date,Amount,Payee',
+    ...ids.map((id, i) => `${id},2025-05-14,${i % 2 ? -1 : 2},${i % 5}`),
+  ];
+  const flags = ['--profile=bank', `--own-account=${names[0]}`, `--set=counter_account=${code}:{Payee}`];
+  for (let round = 0; round < 2; round++) await four.load(file.join('\n'), ...flags);
+  const transfers = await four.statement(names[0]!);
+  expect(transfers.map(({ id }) => id)).toEqual(ids);
+  // The transfers of a round have the same timestamp.
+  expect(new Set(transfers.map(({ timestamp }) => timestamp)).size).toBeLessThan(ids.length / 2);
 });

@@ -7,6 +7,7 @@ export class RandomHistory {
   readonly transactions: string[] = [];
   readonly accounts: string[];
   private count = 0;
+  private timeZone: string | undefined;
 
   constructor(
     private readonly client: LedgerClient,
@@ -25,11 +26,24 @@ export class RandomHistory {
     for (const creditAccount of accounts.slice(1))
       await client.transfer({ ...this.common(), debitAccount: accounts[0]!, creditAccount, amount: '300' });
     for (let round = 0; round < rounds; round++) {
+      await this.limitSpending(round);
       await this.payments();
       await this.holds();
       await this.latePosts();
       await Promise.all([this.orders(false), this.orders(true)]);
     }
+  }
+
+  /** The limits begin at different points of the history, so each has another usage. */
+  private async limitSpending(round: number): Promise<void> {
+    // It is about noon in this zone, so no period ends during the test.
+    const hours = new Date().getUTCHours() - 12;
+    this.timeZone ??= `Etc/GMT${hours < 0 ? '' : '+'}${hours}`;
+    const { timeZone } = this;
+    const limits = (['month', 'day', 'week'] as const).map((per) => ({ per, timeZone, amount: '9000', count: 900 }));
+    await this.client.updateAccounts(
+      this.accounts.map((account, i) => ({ account, spendingLimits: limits.slice(0, round + (i % 2)) })),
+    );
   }
 
   private async payments(): Promise<void> {

@@ -270,7 +270,7 @@ describe.each([...nightlyCases({ partitions: 1, nodes: 1 }), { partitions: 4, no
       ).toEqual([14, 14, 14, 14]);
       expect(await (await http(`accounts/${code}:asset:1/statement?format=csv&details=true`)).text()).toBe(stdout);
       const transfers = await print('transfers --output=csv --details');
-      expect(transfers).toMatch(/,description\n.*,'=Plumber\n$/);
+      expect(transfers).toMatch(/,description,spending_used\n.*,'=Plumber,\n$/);
       const path = join(cluster.folder, 'transfers.csv');
       writeFileSync(path, transfers);
       expect(await run(`import ${path}`)).toMatchObject({ exitCode: 0 });

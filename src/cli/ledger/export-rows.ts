@@ -50,7 +50,7 @@ export function transferListRow(transfer: ListedTransfer): Cell[] {
   return [offset, timeText(timestamp), id, kindOf(transfer), debitAccount, creditAccount, amount, ledger, result];
 }
 
-export function transferExportRow(transfer: ListedTransfer, withDetails: boolean): Cell[] {
+export function transferExportRow(transfer: ListedTransfer, withDetails: boolean, spendingUsed: Cell): Cell[] {
   const { effectiveTime, importedTime } = transfer;
   return [
     ...transferListRow(transfer),
@@ -69,6 +69,7 @@ export function transferExportRow(transfer: ListedTransfer, withDetails: boolean
     transfer.force,
     transfer.afterExpiry,
     ...(withDetails ? [descriptionOf(transfer.metadata) || undefined] : []),
+    spendingUsed,
   ];
 }
 

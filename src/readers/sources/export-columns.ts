@@ -23,6 +23,7 @@ export const TRANSFER_EXPORT_COLUMNS = [
   'keep_rest',
   'force',
   'after_expiry',
+  'spending_used',
 ];
 export const ACCOUNT_EXPORT_COLUMNS = [
   ...ACCOUNT_LIST_COLUMNS,
@@ -42,11 +43,12 @@ export const ACCOUNT_EXPORT_COLUMNS = [
 export function exportColumns(columns: readonly string[], withDetails: boolean): readonly string[] {
   if (!withDetails) return columns;
   // The description keeps its position, so newer columns follow it.
-  return columns.toSpliced(columns.includes('locked') ? columns.indexOf('locked') : columns.length, 0, 'description');
+  const newer = columns.findIndex((name) => name === 'locked' || name === 'spending_used');
+  return columns.toSpliced(newer < 0 ? columns.length : newer, 0, 'description');
 }
 
 /** The exports of earlier versions end before one of these columns. */
-const LATER_COLUMNS = ['labels', 'force', 'frozen', 'locked'];
+const LATER_COLUMNS = ['labels', 'force', 'frozen', 'locked', 'spending_used'];
 
 /** The headers that the import recognizes. */
 export const EXPORT_HEADERS = [TRANSFER_EXPORT_COLUMNS, ACCOUNT_EXPORT_COLUMNS]

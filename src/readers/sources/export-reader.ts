@@ -13,13 +13,14 @@ import { csvFields } from '../formats/csv-fields';
 import { type InputRecord, RecordSplitter, splitRecords } from '../input-records';
 import { UsageError } from '../../errors/command-errors';
 import { EXPORT_HEADERS, TRANSFER_EXPORT_COLUMNS } from './export-columns';
+import { type CountedPeriod, ExportSpending } from './export-spending';
 import { type ExportRow as Row, ExportTransactions } from './export-transactions';
 
 const ACCOUNT_FIELDS = ['ledger', 'min_balance', 'max_balance', 'user_data', 'metadata', 'imported_time', 'labels'];
 const CONTROL_FIELDS = ['closed', 'frozen', 'spending_limits', 'locked'];
 /** Columns to import. The excluded columns describe the transfer's outcome in the source ledger. */
 const TRANSFER_FIELDS = TRANSFER_EXPORT_COLUMNS.filter(
-  (name) => !['offset', 'time', 'result', 'balancing_limit', 'after_expiry'].includes(name),
+  (name) => !['offset', 'time', 'result', 'balancing_limit', 'after_expiry', 'spending_used'].includes(name),
 );
 const IN_TRANSIT_PATTERN = /^in-transit:\d+:\d+:[\w.-]+$/;
 const MAX_DEADLINES = 5_000_000;
@@ -39,6 +40,10 @@ export interface ExportOmissions {
   controls: number;
   /** The deadlines by the ids of their holds. */
   readonly deadlines: Map<string, HoldDeadline>;
+  /** The periods of spending limits that are partly used, by the names of their accounts. */
+  readonly spending: ReadonlyMap<string, readonly CountedPeriod[]>;
+  /** Whether the file has spending limits, and comes from a version that does not export their usage. */
+  lacksUsage: boolean;
 }
 
 /** @returns the export's columns if the text starts with the header of an export, otherwise undefined */
@@ -63,7 +68,7 @@ export async function writeExportAsJson(
       for await (const records of splitRecords(parts, new RecordSplitter(true))) yield converter.convert(records);
     }
     await pipeline(open(), convert, createWriteStream(path), { signal });
-    return converter.omissions;
+    return { ...converter.omissions, spending: converter.spending.finish() };
   };
   const firstPass = new ExportTransactions();
   const omissions = await write(firstPass);
@@ -71,7 +76,8 @@ export async function writeExportAsJson(
 }
 
 class ExportConverter {
-  readonly omissions: ExportOmissions = { controls: 0, deadlines: new Map() };
+  readonly omissions: Omit<ExportOmissions, 'spending'> = { controls: 0, deadlines: new Map(), lacksUsage: false };
+  readonly spending = new ExportSpending();
   private line = 1;
   private time = '';
 
@@ -86,6 +92,7 @@ class ExportConverter {
     for (const record of records) {
       if (record.line === 1 || record.bytes.length === 0) continue;
       const row = this.rowOf(record);
+      if (row['spending_used']) this.spending.addUsage(row['from'] ?? '', row['spending_used'], record.line);
       const item = this.columns[0] === 'account' ? this.accountOf(row) : this.transferOf(row, record.line);
       if (!item) continue;
       const emptyLines = Math.max(0, record.line - this.transactions.waitingRows - this.line);
@@ -93,6 +100,7 @@ class ExportConverter {
       this.line += emptyLines;
       for (const { time = '', ...due } of this.transactions.add(item, record.line)) {
         this.noteDeadline(due, time);
+        this.spending.addRow(due, this.line, time);
         text += `${JSON.stringify(due)}\n`;
         this.line++;
       }
@@ -127,6 +135,7 @@ class ExportConverter {
     if (IN_TRANSIT_PATTERN.test(name)) return undefined;
     const controls = pickNonEmpty({ ...row, closed: row['closed']?.replace(/^false$/i, '') ?? '' }, CONTROL_FIELDS);
     const hasControls = Object.keys(controls).length > 0;
+    this.omissions.lacksUsage ||= !('locked' in row) && /day|week|month/.test(row['spending_limits'] ?? '');
     if (this.withControls) return hasControls ? { name, ...pickNonEmpty(row, ['ledger']), ...controls } : undefined;
     if (hasControls) this.omissions.controls++;
     return { name, ...pickNonEmpty(row, ACCOUNT_FIELDS) };

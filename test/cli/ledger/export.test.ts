@@ -161,7 +161,10 @@ test('an export, imported into an empty ledger, gives the same balances', async 
 test('an export of version 0.1.0, which has no labels, is still recognized', async () => {
   const { stdout } = await atSource(['--output', 'csv', 'transfers', '--id', 'payout']);
   const file = join(folder, 'old.csv');
-  writeFileSync(file, stdout.replace(',labels,keep_rest,force,after_expiry', '').replace(/,,,,(\r?\n)$/, '$1'));
+  writeFileSync(
+    file,
+    stdout.replace(',labels,keep_rest,force,after_expiry,spending_used', '').replace(/,,,,,(\r?\n)$/, '$1'),
+  );
   expect(await atTarget(['import', file])).toMatchObject({ exitCode: 0 });
 });
 

@@ -14,6 +14,7 @@ import { type Point } from '../../../text/time-text';
 import { rangeEndParser, rejectTimesParsedAsOffsets, wholeNumberParser } from '../arguments';
 import { addConsistencyOptions, type ConsistencyOptions, consistencyOf } from '../consistency';
 import { DETAILS_OPTION, kindOf, transferExportRow, transferListRow } from '../export-rows';
+import { ExportUsage } from '../export-usage';
 import { type Cell, timeText } from '../output';
 import { oneOf, type Session } from '../session';
 import { throwIfInterrupted } from '../terminal';
@@ -269,17 +270,20 @@ async function transfers(session: Session, options: ListOptions): Promise<void> 
   const columns = exportColumns(TRANSFER_EXPORT_COLUMNS, options.details);
   if (isCsv && options.limit === undefined) {
     return session.connected((client) =>
-      output.longCsv(columns, exportRows(pagesOf(session, client, query, options), options.details)),
+      output.longCsv(columns, exportRows(client, pagesOf(session, client, query, options), options.details)),
     );
   }
-  const page = await session.withClient((client) => client.listTransfers({ ...query, pageSize: options.limit ?? 100 }));
+  const [page, usages] = await session.withClient(async (client) => {
+    const listed = await client.listTransfers({ ...query, pageSize: options.limit ?? 100 });
+    return [listed, await new ExportUsage(client).cellsOf(isCsv ? listed.transfers : [])] as const;
+  });
   const { nextPageToken, position } = page;
   rejectTimesParsedAsOffsets(options, position.offset);
   output.list(
     { transfers: page.transfers.map(entryJson), nextPageToken, ...position },
     isCsv ? columns : TRANSFER_LIST_COLUMNS,
     page.transfers.map((transfer) =>
-      isCsv ? transferExportRow(transfer, options.details) : transferListRow(transfer),
+      isCsv ? transferExportRow(transfer, options.details, usages.get(transfer)) : transferListRow(transfer),
     ),
   );
   if (output.json) return;
@@ -287,8 +291,16 @@ async function transfers(session: Session, options: ListOptions): Promise<void> 
   if (nextPageToken !== '') output.note(`more: --page-token ${nextPageToken}`);
 }
 
-async function* exportRows(pages: AsyncIterable<TransferPage>, withDetails: boolean): AsyncGenerator<Cell[][]> {
-  for await (const page of pages) yield page.transfers.map((transfer) => transferExportRow(transfer, withDetails));
+async function* exportRows(
+  client: LedgerClient,
+  pages: AsyncIterable<TransferPage>,
+  withDetails: boolean,
+): AsyncGenerator<Cell[][]> {
+  const usage = new ExportUsage(client);
+  for await (const page of pages) {
+    const cells = await usage.cellsOf(page.transfers);
+    yield page.transfers.map((transfer) => transferExportRow(transfer, withDetails, cells.get(transfer)));
+  }
 }
 
 const KINDS = ['plain', 'pending', 'post', 'void', 'adjust', 'reversal', 'expiry'];

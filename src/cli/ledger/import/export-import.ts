@@ -9,6 +9,7 @@ import { checkAccounts } from './account-check';
 import { type CheckedFile } from './checked-file';
 import { CopiedHolds } from './copied-holds';
 import { CopiedRows } from './copied-rows';
+import { checkSpending, CopiedSpending } from './copied-spending';
 import { type ImportOptions } from './import-options';
 import { chunksOf } from './input-chunks';
 import { isDryRunUnavailable } from './known-ids';
@@ -19,12 +20,16 @@ const LIMIT_RESULT = /^(?:insufficient_funds|exceeds_max_balance|spending_limit_
 
 export function checkedExport(
   { passes, skipped, check, errors }: ScannedFile,
-  { controls, deadlines }: ExportOmissions,
+  { controls, deadlines, spending, lacksUsage }: ExportOmissions,
   { session, options }: { readonly session: Session; readonly options: ImportOptions },
 ): CheckedFile {
   if (controls > 0)
     session.output.printError(
       `the freezes, spending limits, locks and closings of ${controls} of these accounts are not set yet; import the transfers, and then this file again with --controls`,
+    );
+  if (lacksUsage)
+    session.output.printError(
+      'the exports of version 0.3 do not say what is used of a spending limit, so the limits start unused; export both files with this version to keep that',
     );
   const notes: string[] = [];
   return {
@@ -35,12 +40,14 @@ export function checkedExport(
     prepare: async (client, isResumed) => {
       if (isResumed || options.rowByRow) return;
       await checkAccounts(client, check, errors);
+      notes.push(...(await checkSpending(client, spending)));
       const hasTransfers = check.lastLine > 0;
       if (hasTransfers && !options.dryRun && !options.force && !options.controls)
         notes.push(...(await checkLimits(client, passes, session.terminal.signal)));
     },
     wrapSink: (client, sink) => {
-      const rows = new CopiedRows(client, sink, options);
+      const counts = spending.size > 0 && !options.dryRun && !options.controls;
+      const rows = new CopiedRows(client, counts ? new CopiedSpending(client, sink, spending) : sink, options);
       return options.dryRun || deadlines.size === 0 ? rows : new CopiedHolds(client, rows, deadlines);
     },
     report: () => Promise.resolve({ notes }),

@@ -12,7 +12,7 @@ export interface Payment {
   readonly accounts: Readonly<Record<Side, string>>;
   /** The most that the row takes from the room of its accounts. */
   readonly amount: Decimal;
-  /** Only the plain payments of one payer are recorded in the order of their call. */
+  /** Without the coordinator, only the plain payments of one payer are recorded in the order of their call. */
   readonly plainPayer: string | undefined;
 }
 

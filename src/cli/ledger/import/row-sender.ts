@@ -6,13 +6,14 @@ import {
   LedgerError,
   packTransfers,
   type RowsOutcome,
+  whyUnsendable,
 } from '../../../client';
 import { resultInfo } from '../../../ledger/commands/result-codes';
 import { definedFields } from '../../../platform/values';
 import { UsageError } from '../terminal';
 import { type RowUnit } from './input-chunks';
 import { PackableRows } from './packable-rows';
-import { PartitionOrder } from './partition-order';
+import { type Call, PartitionOrder } from './partition-order';
 import { type ImportRow, type NamedTransfer, transfersOf } from '../../../readers/import-row';
 import { transferBytes } from './known-ids';
 
@@ -78,9 +79,9 @@ export class RowSender implements RowSink {
     return results;
   }
 
-  private async sendStandaloneRows(rows: readonly ImportRow[]): Promise<RowResult[]> {
+  private async sendStandaloneRows({ rows, needsCoordinator }: Call): Promise<RowResult[]> {
     const validRows = rows.filter(({ parseError }) => parseError === undefined);
-    const outcomes = await this.sendValidRows(validRows);
+    const outcomes = await (needsCoordinator ? this.sendCoordinated(validRows) : this.sendValidRows(validRows));
     let next = 0;
     return rows.map((row) => (row.parseError === undefined ? (outcomes[next++] as RowResult) : malformedResult(row)));
   }
@@ -94,6 +95,20 @@ export class RowSender implements RowSink {
     const packedTransfers = await this.rowPacker.pack(transfers);
     if (packedTransfers === undefined) return this.sendMessages(rows, transfers);
     return packedResults(rows, await this.client.submitRows(packTransfers(packedTransfers)));
+  }
+
+  /** Sends transfers in one call that the coordinator decides; see partition-order.ts. */
+  private async sendCoordinated(rows: readonly ImportRow[]): Promise<RowResult[]> {
+    const transfers = rows.map((row) => ({ ...withTimeLeft(row).transfer!, returnBalances: true }));
+    const problems = transfers.map(whyUnsendable);
+    const outcomes = await this.client.transfers(transfers.filter((_, i) => problems[i] === undefined));
+    let next = 0;
+    return rows.map((row, i) => {
+      const problem = problems[i];
+      if (problem !== undefined) return { ...malformedResult(row), message: problem };
+      const { result, message, replayed } = outcomes[next++]!;
+      return { row, result, message, replayed };
+    });
   }
 
   private async openAccounts(rows: readonly ImportRow[], accounts: readonly AccountInput[]): Promise<RowResult[]> {
