@@ -89,7 +89,10 @@ async function booksOf(site: Site, { accounts, transactions }: RandomHistory, en
     }));
     books.push(entries);
   }
-  for (const id of transactions) books.push((await site.client.getTransaction(id)).totals);
+  for (const id of transactions) {
+    const { held, posted, reversed, netTotals, labels } = await site.client.getTransaction(id);
+    books.push({ id, held, posted, reversed, netTotals, labels });
+  }
   return books;
 }
 
@@ -157,7 +160,7 @@ test.each([
           force: true,
           ...part,
         });
-        return [id, result, legs.map((leg) => [leg.debitAccount, leg.creditAccount, leg.amountMoved])];
+        return [id, result, legs.map((leg) => [leg.from, leg.to, leg.amountMoved])];
       });
 });
 
