@@ -20,7 +20,7 @@ import { catchUpText, measureCatchUp } from './faults/catch-up';
 import { failoverText, measureFailover } from './faults/failover';
 import { measureRestart, restartText } from './faults/restart';
 import { MAX_TOKEN_POSITIONS } from '../src/placement/consistency-token';
-import { MEASURED_HEADER, measuredRow, measurePartitionCosts } from './partitions/partition-costs';
+import { MEASURED_HEADER, measuredRow, measureOrderCosts, measurePartitionCosts } from './partitions/partition-costs';
 import { type MixResult, PartitionedCluster } from './partitions/partitioned-cluster';
 import { measureProjection, type ProjectionFigures, projectionText } from './projection/measure';
 import { optimiseEarly } from '../src/platform/tuning/early-optimisation';
@@ -125,8 +125,13 @@ function addCommands(program: Command, actionFor: ActionFactory): void {
     .command('partitions')
     .description('what partitions cost, compared with one partition on three nodes; takes about six minutes')
     .option('--partitions <n>', 'partitions on three nodes', '4')
-    .option('--wide <n>', 'nodes and partitions of a larger cluster; 0 leaves it out', '9')
-    .option('--wide-heartbeat <ms>', 'heartbeat interval of both clusters in that comparison', '75')
+    .option('--wide <n>', 'nodes and partitions of a larger cluster; 0 leaves it out', '6')
+    .option('--transfers', 'send single transfers instead of orders with placement keys')
+    .option(
+      '--wide-heartbeat <ms>',
+      'with --transfers: heartbeat interval in the comparison with the larger cluster',
+      '75',
+    )
     .option('--rounds <n>', 'rounds, after the warm-up', '3')
     .option('--seconds <n>', 'seconds per load and round', '3')
     .action(actionFor(partitionCosts));
@@ -272,10 +277,12 @@ async function partitioned(options: Options, counts: string, signal: AbortSignal
 }
 
 function partitionCosts(
-  options: Record<'partitions' | 'wide' | 'wideHeartbeat' | 'rounds' | 'seconds', string>,
+  options: Record<'partitions' | 'wide' | 'wideHeartbeat' | 'rounds' | 'seconds', string> & {
+    readonly transfers?: boolean;
+  },
   signal: AbortSignal,
 ): Promise<string> {
-  return measurePartitionCosts({
+  return (options.transfers ? measurePartitionCosts : measureOrderCosts)({
     partitions: parseInteger('--partitions', options.partitions, 2, MAX_TOKEN_POSITIONS),
     wideNodes: parseInteger('--wide', options.wide, 0, 9),
     wideHeartbeatMs: parseInteger('--wide-heartbeat', options.wideHeartbeat, 5, 2_500),

@@ -22,6 +22,9 @@ const ACCOUNTS = 1_000;
  * node of the cluster. The code that runs once per log entry takes several times as long to be optimized.
  */
 const WARM_UP_TRANSFERS_PER_NODE = 400_000;
+const WARM_UP_ORDERS_PER_NODE = 30_000;
+const SHOPS = 200;
+const ORDERS_IN_FLIGHT_PER_PARTITION = 256;
 const MAX_WARM_UP_ROUNDS = 30;
 /** The partitions divide the transfers in flight among them, so the ratios depend on this number. */
 const IN_FLIGHT = 8_192;
@@ -62,6 +65,44 @@ export function measurePartitionCosts(options: PartitionCostOptions): Promise<st
     }
     const [measured, ratios] = [parts.flatMap((part) => part.measured), parts.flatMap((part) => part.ratios)];
     return [...MEASURED_HEADER, ...measured, '', ...RATIO_HEADER, ...ratios].join('\n');
+  });
+}
+
+/** Like `measurePartitionCosts`, for orders with placement keys. Each partition has the same number in flight. */
+export function measureOrderCosts(options: PartitionCostOptions): Promise<string> {
+  const orders = { hasOrders: true, accounts: SHOPS };
+  const [measured, ratios] = [MEASURED_HEADER.map((line) => line.replaceAll('transfer', 'order')), [...RATIO_HEADER]];
+  const compare = async (
+    one: PartitionedCluster,
+    nodes: number,
+    partitions: number,
+    shares: number[],
+  ): Promise<void> => {
+    onStep(`${partitions} partitions on ${nodes} nodes`);
+    const inFlight = ORDERS_IN_FLIGHT_PER_PARTITION;
+    const shape = { ...shapeOf(nodes, partitions, nodes > 3), ...orders };
+    const [base = [], ...results] = await PartitionedCluster.use(shape, (several) => {
+      const loads = shares.map((crossShare): Load => [several, { crossShare, inFlight: inFlight * partitions }]);
+      return alternate([[one, { crossShare: 0, inFlight }], ...loads], options);
+    });
+    measured.push(measuredRow('1 partition on 3 nodes', base));
+    results.forEach((result, i) => {
+      const name = `${partitions} partitions on ${nodes} nodes, ${100 * shares[i]!} % cross-partition`;
+      measured.push(measuredRow(name, result));
+      ratios.push(
+        ratioRow(`${name}: rate`, medianRatio(result, base)),
+        ratioRow(`${name}: CPU time of the busiest node`, busiest(result, 'cpuMicros') / busiest(base, 'cpuMicros')),
+      );
+    });
+  };
+  onStep('1 partition on 3 nodes');
+  return PartitionedCluster.use({ ...shapeOf(3, 1, false), ...orders }, async (one) => {
+    await compare(one, 3, options.partitions, [0]);
+    if (options.wideNodes > 0 && !options.signal.aborted) {
+      sayResult(measured.join('\n'));
+      await compare(one, options.wideNodes, options.wideNodes, [0, 0.05]);
+    }
+    return [...measured, '', ...ratios].join('\n');
   });
 }
 
@@ -155,7 +196,7 @@ async function alternate(loads: readonly Load[], rounds: Rounds): Promise<Result
 async function warmUp(cluster: PartitionedCluster, mix: Mix, { seconds, signal }: Rounds): Promise<void> {
   for (let round = 0; round < MAX_WARM_UP_ROUNDS && !signal.aborted; round++) {
     await cluster.run(mix, seconds, signal);
-    if (cluster.transfersPerNode >= WARM_UP_TRANSFERS_PER_NODE) return;
+    if (cluster.transfersPerNode >= (cluster.hasOrders ? WARM_UP_ORDERS_PER_NODE : WARM_UP_TRANSFERS_PER_NODE)) return;
   }
 }
 

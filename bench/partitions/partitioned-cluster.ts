@@ -1,9 +1,9 @@
-/** A cluster with accounts in every partition, and a load of single transfers within and across its partitions. */
+/** A cluster with accounts in every partition, and a load of transfers or orders within and across its partitions. */
 import { existsSync } from 'node:fs';
 import { ClusterProcess } from '../../src/bench/cluster-process';
 import { type LoadResult, runClosedLoop } from '../../src/bench/load/closed-loop';
 import { waitForPlacement } from '../../src/bench/spread-cluster';
-import { LedgerClient, partitionOfKey } from '../../src/client';
+import { LedgerClient, partitionOfKey, type SendInput } from '../../src/client';
 import { expectOk } from '../load/client-calls';
 import { bytesWrittenBy, cpuSecondsOf } from '../process-usage';
 
@@ -13,6 +13,8 @@ export interface ClusterShape {
   readonly accounts: number;
   /** Whether each partition is on three nodes. Partition 0 then has no accounts. */
   readonly isSpread?: boolean;
+  /** Whether the load consists of orders. The cluster then has placement keys, and `accounts` counts the shops. */
+  readonly hasOrders?: boolean;
   /** Overrides the default heartbeat interval. */
   readonly heartbeatMs?: number;
 }
@@ -36,6 +38,7 @@ export interface MixResult extends LoadResult {
 }
 
 const SPREAD_TIMEOUT_MS = 600_000;
+const BUYERS_PER_SHOP = 50;
 const OPEN_BATCH_SIZE = 1_000;
 const MICROS_PER_SECOND = 1_000_000;
 
@@ -45,23 +48,27 @@ export class PartitionedCluster {
   private constructor(
     private readonly cluster: ClusterProcess,
     private readonly client: LedgerClient,
-    /** The account names of each partition. */
+    /** The account names or the placement keys of each partition. */
     private readonly accounts: readonly (readonly string[])[],
+    readonly hasOrders: boolean,
   ) {}
 
   /** Starts a cluster, passes it to `measure`, and stops it. */
   static async use<T>(shape: ClusterShape, measure: (cluster: PartitionedCluster) => Promise<T>): Promise<T> {
     const flags = ['--log-level', 'warn', '--partitions', String(shape.partitions)];
     if (shape.isSpread) flags.push('--partition-replicas', '3');
+    if (shape.hasOrders) flags.push('--placement-keys');
     if (shape.heartbeatMs) flags.push('--heartbeat-interval', `${shape.heartbeatMs}ms`);
     // Many nodes on a few cores answer each other late, which must not cause elections during the measurement.
-    if (shape.isSpread || shape.heartbeatMs) flags.push('--election-timeout', '5s-10s');
+    if (shape.isSpread || shape.heartbeatMs || shape.hasOrders) flags.push('--election-timeout', '5s-10s');
     const cluster = await ClusterProcess.start({ nodes: shape.nodes, database: 'off', flags });
     let client: LedgerClient | undefined;
     try {
       client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
       if (shape.isSpread) await waitForPlacement(client, shape.nodes, SPREAD_TIMEOUT_MS);
-      return await measure(new PartitionedCluster(cluster, client, await openAccounts(client, shape)));
+      return await measure(
+        new PartitionedCluster(cluster, client, await openAccounts(client, shape), shape.hasOrders === true),
+      );
     } catch (error) {
       throw new Error(`The measurement of ${shape.partitions} partitions failed.\n${cluster.logs()}`, { cause: error });
     } finally {
@@ -78,6 +85,11 @@ export class PartitionedCluster {
   async run({ crossShare, inFlight }: Mix, seconds: number, signal: AbortSignal): Promise<MixResult> {
     const call = async (n: number): Promise<number> => {
       const [debitAccount, creditAccount] = accountsOfCall(this.accounts, crossShare, n);
+      if (this.hasOrders)
+        return expectOk(
+          'send',
+          (await this.client.send(this.orderOf(this.transfers + n, debitAccount, creditAccount))).result,
+        );
       return expectOk('transfer', (await this.client.transfer({ debitAccount, creditAccount, amount: '0.01' })).result);
     };
     const before = this.usage();
@@ -89,6 +101,25 @@ export class PartitionedCluster {
       diskBytes: (diskBytes - before[i]!.diskBytes) / result.items,
     }));
     return { ...result, nodes };
+  }
+
+  /** The order of examples/marketplace. It pays another shop's seller only if that shop is in another partition. */
+  private orderOf(n: number, shop: string, other: string): SendInput {
+    const { length: count } = this.accounts;
+    const seller = partitionOfKey(shop, count) === partitionOfKey(other, count) ? shop : other;
+    const buyer = Math.floor(Math.random() * BUYERS_PER_SHOP);
+    return {
+      id: `{${shop}}:order-${n}`,
+      ledger: 'USD',
+      labels: { order: String(n), seller },
+      amount: '49.90',
+      from: [{ account: `{${shop}}:${buyer}:bonus` }, { account: `{${shop}}:${buyer}:cash` }],
+      to: [
+        { account: `{${seller}}:payable`, share: '85%' },
+        { account: `{${shop}}:fees`, share: '12%' },
+        { account: `{${shop}}:tax`, share: 'remaining' },
+      ],
+    };
   }
 
   private usage(): NodeCost[] {
@@ -128,11 +159,19 @@ async function openAccounts(client: LedgerClient, shape: ClusterShape): Promise<
     const names = byPartition[partitionOfKey(`bench-${i}`, partitions)]!;
     if (names.length < perPartition) names.push(`bench-${i}`);
   }
-  const names = byPartition.flat();
+  const names = byPartition.flat().flatMap((name) => (shape.hasOrders ? accountsOfShop(name) : name));
   for (let at = 0; at < names.length; at += OPEN_BATCH_SIZE) {
-    const page = names.slice(at, at + OPEN_BATCH_SIZE).map((name) => ({ name, ledger: 'USD', minBalance: null }));
+    // The bonus accounts stay empty, so that every order has three legs.
+    const page = names
+      .slice(at, at + OPEN_BATCH_SIZE)
+      .map((name) => ({ name, ledger: 'USD', minBalance: name.endsWith(':bonus') ? '0' : null }));
     const refused = (await client.openAccounts(page)).find(({ result }) => result !== 'ok');
     if (refused) throw new Error(`An account could not be opened: ${refused.result}: ${refused.message}`);
   }
   return byPartition;
+}
+
+function accountsOfShop(shop: string): string[] {
+  const buyers = Array.from({ length: BUYERS_PER_SHOP }, (_, buyer) => [`${buyer}:bonus`, `${buyer}:cash`]);
+  return ['payable', 'fees', 'tax', ...buyers.flat()].map((name) => `{${shop}}:${name}`);
 }
