@@ -65,6 +65,11 @@ export class IdClaims {
 
   constructor(private readonly partitions: PartitionSet) {}
 
+  /** Whether `prepare` has found that all partitions have the coordinator's rules. */
+  get areCurrent(): boolean {
+    return this.version >= COORDINATOR_VERSION;
+  }
+
   /**
    * Resolves to the rules version that all partitions have. This method also brings this node's replicas up to date. Only
    * the replicas show the ids that have no claim (after an upgrade, a restore or `repartition`). The replicas are

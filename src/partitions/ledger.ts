@@ -97,6 +97,8 @@ export interface Ledger extends ReadPort, Pick<GroupPort, 'reader' | 'barrier' |
    * the placement rule is not known yet.
    */
   partitionOf(account: string): number;
+  /** Whether this node has a replica of the partition at the moment. */
+  holds(partition: number): boolean;
   /** Returns the log and state of one partition. Throws a NodeError if it does not exist or is not available yet. */
   partition(number: number): GroupPort;
   /**
@@ -135,6 +137,17 @@ export interface Ledger extends ReadPort, Pick<GroupPort, 'reader' | 'barrier' |
    * @param records parts of a chunk's body, which together contain `count` records
    */
   submitRecords(records: readonly Buffer[], count: number, options: WriteOptions): Promise<RecordResults>;
+  /** Returns the partition that needs no other for this call, if it is one send or transaction and ids are placed. */
+  localPartitionOf(commands: readonly Command[]): number | undefined;
+  /**
+   * Commits calls with the same `localPartitionOf` as one chunk. A call that the partition postpones gets a promise, so
+   * that it does not delay the others. This does not check for a shortage of memory.
+   */
+  submitLocal(
+    partition: number,
+    calls: readonly (readonly Command[])[],
+    options: WriteOptions,
+  ): Promise<readonly (CommandResults | Promise<CommandResults>)[]>;
   /** Like `submit`, for packed rows whose format has already been validated. */
   submitRows(rows: Buffer, options: WriteOptions): Promise<PackedResult>;
 

@@ -198,3 +198,33 @@ test('each request is counted under its path', async () => {
     });
   expect(partitions.ledger.pathCounts).toEqual({ local: local + 3, claimed: 1, plain: 2, coordinated: 1 });
 });
+
+test('concurrent orders share one commit in each partition', async () => {
+  await start();
+  const orders = [SHOP, OTHER, SHOP, OTHER, SHOP].map((shop, i) => order(`${shop}${i}`, shop));
+  let answers: Answer[] = [];
+  const commits = await commitsOf(async () => (answers = await Promise.all(orders.map((one) => call('Send', one)))));
+  expect(commits).toEqual({ 1: [6], 2: [4] });
+  for (const { id, transfers, position } of answers) {
+    const stored = await call('GetTransaction', { id });
+    expect(stored.transfers[1].transfer).toMatchObject({ id: transfers[1].id, offset: position.offset });
+  }
+});
+
+test('an order that waits for the coordinator does not delay the others of its commit', async () => {
+  await start();
+  await partitions.submit(
+    openAccount(`${SHOP}b:buyer`, { min: 'none' }),
+    openAccount(`${SHOP}b:seller`),
+    openAccount(`${SHOP}b:fees`),
+  );
+  const round = partitions.holdBack(0, 'commit_round');
+  const locking = call('Send', { ...order(`${SHOP}across`, SHOP, OTHER), return_balances: true });
+  await round.arrived;
+  const postponed = call('Send', order(`${SHOP}postponed`));
+  expect(hasSucceeded(await call('Send', order(`${SHOP}free`, `${SHOP}b:`)))).toBe(true);
+  round.release();
+  for (const { result } of await Promise.all([locking, postponed]))
+    expect(result).toMatchObject({ result: 'ok', replayed: false });
+  expect(partitions.ledger.pathCounts.coordinated).toBe(2);
+});

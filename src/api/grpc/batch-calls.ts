@@ -108,20 +108,25 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
     const sharedContext = this.api.contextOf(this.call, this.api.stepBudget(this.call));
     this.hasStartedCalls = true;
     let path = '';
-    let group: ActiveCall[] = [];
+    // Calls that are local to different partitions cannot affect each other, so their groups are open at the same time.
+    const groups = new Map<number | undefined, ActiveCall[]>();
+    const runGroups = (): void => {
+      for (const group of groups.values()) void this.runCalls(group, sharedContext);
+      groups.clear();
+    };
     calls.forEach((call, i) => {
       if (call.method !== '') path = call.method;
       // The first call does not count against the rate limit, because the message that contains the calls has already
       // been counted.
       const activeCall = this.open(call, path, sharedContext.access, i === 0);
       if (activeCall === undefined) return;
-      if (group.length > 0 && !this.canJoinGroup(group, activeCall)) {
-        void this.runCalls(group, sharedContext);
-        group = [];
-      }
-      group.push(activeCall);
+      const partition = this.groupHandlerOf(activeCall.method)?.partitionOf?.(activeCall.request);
+      const group = groups.get(partition);
+      if (group && this.canJoinGroup(group, activeCall)) return void group.push(activeCall);
+      if (group || partition === undefined || groups.has(undefined)) runGroups();
+      groups.set(partition, [activeCall]);
     });
-    if (group.length > 0) void this.runCalls(group, sharedContext);
+    runGroups();
   }
 
   protected isFull(): boolean {

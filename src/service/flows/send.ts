@@ -20,6 +20,7 @@ import { knownState } from '../ledger/submit-items';
 import { submitSplit } from './submit-split';
 import { type FlowResult, type FlowServices, splitRecords } from './run-flow';
 import { decimalOf, fieldError, positiveDecimalOf, sharedFieldsOf } from './split-request';
+import { type Ledger } from '../../partitions/ledger';
 
 /** The special amount that means "everything that the sources have available". */
 const ALL_AVAILABLE_AMOUNT = 'all';
@@ -34,6 +35,8 @@ interface CheckedOrder {
 /** A valid send that has not been authorized yet. */
 export class CheckedSend {
   readonly records: readonly SplitCommand[];
+  /** With several partitions, the one that decides the send alone. */
+  partition: number | undefined;
 
   constructor(
     readonly split: SplitRequest,
@@ -70,6 +73,18 @@ export function knownSend(request: SendRequest, reader: LedgerReader, access: Ac
   const sharedFields = checkedFieldsOf(request, reader);
   const ledger = ledgerOf(request, reader, access);
   return ledger && new CheckedSend(splitOf(sharedFields, orderOf(request, ledger), ledger.code), reader);
+}
+
+/** Like `knownSend`, for a ledger with several partitions. Returns undefined unless the send is local to one of them. */
+export function localSend(request: SendRequest, ledger: Ledger, access: Access): CheckedSend | undefined {
+  const isHeld = ({ account }: { account: string }): boolean =>
+    ledger.holds(ledger.partitionOf(normaliseName(account) ?? ''));
+  // The permission to force depends on the current limits of the accounts, which takes a read.
+  if (request.force || (request.ledger === '' && !(request.from.every(isHeld) && request.to.every(isHeld))))
+    return undefined;
+  const send = knownSend(request, ledger.reader, access);
+  if (send) send.partition = ledger.localPartitionOf(send.records);
+  return send?.partition === undefined ? undefined : send;
 }
 
 /** Validates the fields whose validity does not depend on the ledger's settings. */

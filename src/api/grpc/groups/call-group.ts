@@ -34,6 +34,8 @@ export interface GroupHandler<Request, Response> {
    * @param access the permissions of the stream
    */
   decode?(bytes: Buffer, access: Access): Request | undefined;
+  /** Returns the one of several partitions that the request is local to. Each partition has its own groups. */
+  partitionOf?(request: Request): number | undefined;
   /** Whether `next` may be in the group that begins with `first`. */
   canJoin(first: Request, next: Request): boolean;
   /**

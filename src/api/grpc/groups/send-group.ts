@@ -5,7 +5,7 @@ import { MalformedRequest } from '../../../proto/malformed';
 import { type Access } from '../../../security/access';
 import { type CallContext } from '../../../service/call-context';
 import { splitResult } from '../../../service/flows/run-flow';
-import { CheckedSend, knownSend } from '../../../service/flows/send';
+import { CheckedSend, knownSend, localSend } from '../../../service/flows/send';
 import { flowToWire } from '../flow-calls';
 import { type GrpcApi } from '../grpc-api';
 import { type FailedCall, type GroupHandler, mapSettledCalls } from './call-group';
@@ -17,12 +17,17 @@ export class SendGroup implements GroupHandler<CheckedSend, TransactionResponseO
 
   decode(bytes: Buffer, access: Access): CheckedSend | undefined {
     const { limits, node, transfers } = this.api;
+    const mayBeLocal = node.ledger.partitionCount > 1 && node.ledger.reader.placesIds();
     // A caller that may not send at all must be told so, and must not get the errors of validation.
-    if (!transfers.canSubmitTogether || !access.grants.allowsAny('transfer')) return undefined;
+    if (!(mayBeLocal || transfers.canSubmitTogether) || !access.grants.allowsAny('transfer')) return undefined;
     const request = this.method.requestDeserialize(bytes) as SendRequest | MalformedRequest;
     if (request instanceof MalformedRequest || request.dry_run) return undefined;
-    const send = knownSend(request, node.ledger.reader, access);
+    const send = mayBeLocal ? localSend(request, node.ledger, access) : knownSend(request, node.ledger.reader, access);
     return send && send.count <= limits.batchItems ? send : undefined;
+  }
+
+  partitionOf(request: object): number | undefined {
+    return request instanceof CheckedSend ? request.partition : undefined;
   }
 
   canJoin(first: object, next: object): boolean {
