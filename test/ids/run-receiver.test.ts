@@ -18,5 +18,6 @@ describe('a receiver of runs', () => {
     await receiver.finishReceive(second.name);
     expect(files.openFiles).toBe(0);
     expect([await receiver.has(first.name), await receiver.has(second.name)]).toEqual([false, true]);
+    expect(files.namesIn(DIRECTORY)).toEqual([second.name]);
   });
 });

@@ -1,14 +1,16 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { linked, pending, update } from '../ledger/ledger-under-test';
+import { linked, pending, reversal, update } from '../ledger/ledger-under-test';
 import { FundedPartitions, pay } from './funded-partitions';
 
 test.each([
   ['a payment within its partition', [pay('p', 'f', 'b', '50')]],
   ['a payment from another partition', [pay('p', 'd', 'b', '50')]],
   ['a transaction', linked('t', pay('p', 'd', 'b', '25'), pay('q', 'c', 'b', '25'))],
+  ['a reversal', [reversal({ id: 'p', to: 'spent' })]],
   ['a lower maximum', [update('b', { max: '100' })]],
 ])('%s waits until the payee has learned that a hold has expired', async (_, commands) => {
   const partitions = await FundedPartitions.start();
+  await partitions.submit(pay('spent', 'b', 'd', '50'), pay('refill', 'bank', 'b', '50'));
   await partitions.submit(update('b', { max: '150' }));
   await partitions.submit(pending({ id: 'h', from: 'a', to: 'b', amount: '50', timeoutMs: 60_000 }));
   await partitions.untilIdle();

@@ -2,7 +2,7 @@ import { type Command } from '../../../src/ledger/commands/commands';
 import { normaliseId } from '../../../src/ledger/commands/identifiers';
 import { UTC } from '../../../src/ledger/spending/calendar';
 import { Policy } from '../../../src/security/permissions/policy';
-import { authorizeDryRun } from '../../../src/security/permissions/write-authorization';
+import { authorizeDryRun, authorizeWrites } from '../../../src/security/permissions/write-authorization';
 import { createLedger, linked, openAccount, pending, post, reversal, update } from '../../ledger/ledger-under-test';
 import { recordsOf, sendOf } from '../../ledger/money-flows/flow-drawer';
 import { pay } from '../../partitions/funded-partitions';
@@ -64,5 +64,38 @@ describe.each([1, 4])('with %i partitions, a caller who may force only the accou
     expect(await partitions.results(...authorized)).toEqual([result]);
     // The retry comes from a caller who may force everything.
     expect(await partitions.results(...commands)).toEqual([`${result} again`]);
+  });
+
+  test.each([
+    ['transfer', [forced(pay('x', 'a', 'c'))]],
+    ['tip', TIP],
+  ])('may retry a forced %s after the payee was frozen', async (_, commands) => {
+    const access = accessUnder(await Policy.read(POLICY), 'cards');
+    const submit = () =>
+      partitions.results(...authorizeDryRun(access, { commands, lookedUp: [] }, partitions.ledger.reader));
+    expect([await submit(), await partitions.results(frozen), await submit()]).toEqual([['ok'], ['ok'], ['ok again']]);
+  });
+
+  test('has the limits of both accounts fetched in advance', async () => {
+    const { reader } = partitions.ledger;
+    const account = jest.fn();
+    await authorizeWrites(
+      accessUnder(await Policy.read(POLICY), 'cards'),
+      { commands: [forced(pay('x', 'a', 'c'))], lookedUp: [] },
+      {
+        prefetch: (touch) => touch(Object.assign(Object.create(reader), { account })),
+        lookUp: async (read) => read(reader),
+        readCurrent: async (read) => read(reader),
+        catchUp: async () => undefined,
+      },
+    );
+    expect(new Set(account.mock.calls.flat())).toEqual(new Set(['a', 'c']));
+  });
+
+  test('may name an unknown handle, because it may transfer between all accounts', async () => {
+    const commands = [forced(changed(pay('x', 'a', 'c'), { credit: { handle: 99 } }))];
+    const access = accessUnder(await Policy.read(POLICY), 'cards');
+    const authorized = authorizeDryRun(access, { commands, lookedUp: [] }, partitions.ledger.reader);
+    expect(await partitions.results(...authorized)).toEqual(['credit_account_not_found']);
   });
 });
