@@ -78,29 +78,14 @@ const FILTERS_SQL = `
           OR t.credit_account = $9::text::bigint AND $10::text IS DISTINCT FROM 'debit')
    AND ($13::text IS NULL OR (SELECT $13::text::jsonb) ? t.result)
    AND ($17::text = 'all' OR t.effective_time IS NULL)
-   AND ($18::text IS NULL OR t.labels @> (SELECT $18::text::jsonb))`;
-
-/** Postgres prepares every condition for each run of a statement, so lists without these filters have their own. */
-const FURTHER_FILTERS_SQL = `
-       ($11::text IS NULL OR t.ledger = $11::text)
+   AND ($18::text IS NULL OR t.labels @> (SELECT $18::text::jsonb))
+   AND ($11::text IS NULL OR t.ledger = $11::text)
    AND ($12::text IS NULL OR ${KIND_SQL} = ANY (ARRAY(SELECT jsonb_array_elements_text($12::text::jsonb))))
    AND ($14::text IS NULL OR t.code = ANY (ARRAY(SELECT jsonb_array_elements_text($14::text::jsonb)::bigint)))
    AND ($15::text IS NULL OR ${AMOUNT_SQL} >= $15::text::numeric)
    AND ($16::text IS NULL OR ${AMOUNT_SQL} <= $16::text::numeric)
    AND ($19::text IS NULL OR t.id = ANY (ARRAY(SELECT jsonb_array_elements_text($19::text::jsonb))))
    AND ($20::text IS NULL OR ${HAS_MATCH_SQL} = $21::text::boolean AND (t.amount_moved <> 0 OR ${IS_OPEN_HOLD_SQL}))`;
-
-function hasFurtherFilters({
-  ledger,
-  kinds,
-  codes,
-  minAmount,
-  maxAmount,
-  ids,
-  reconciled,
-}: PastTransfersQuery): boolean {
-  return (ledger ?? kinds ?? codes ?? minAmount ?? maxAmount ?? ids ?? reconciled) !== undefined;
-}
 
 /** Returns the condition for rows from the position ($3, $4) to the time $5, in the order of a column of times. */
 function timeRangeSql(time: string, newestFirst: boolean): string {
@@ -203,7 +188,7 @@ function restrictionOf({ index }: IndexScan, { account, scope }: PastTransfersQu
 const MIN_ROWS_OF_COMMON_LABEL = 2_000;
 const LABEL_MATCHES_SQL = `m AS MATERIALIZED (SELECT * FROM ledger.transfers_with_labels($2::text::jsonb, ${MIN_ROWS_OF_COMMON_LABEL})),`;
 
-function statementOf(scan: IndexScan, restriction: Restriction, isFiltered: boolean): HistoryStatement {
+function statementOf(scan: IndexScan, restriction: Restriction): HistoryStatement {
   const { index, sparse, hasEffectiveTime, sortsShifted, newestFirst, countsLabels } = scan;
   const range = rangeSql(scan);
   const columns = hasEffectiveTime ? ['effective_time', 'log_offset'] : ['log_offset'];
@@ -230,8 +215,7 @@ function statementOf(scan: IndexScan, restriction: Restriction, isFiltered: bool
   // Without statistics, the partition looks selective, and Postgres would read every row through the primary key.
   const partitionSql = `(t.partition = $1::text::integer)${hasEffectiveTime && !offsetsSql ? ' IS TRUE' : ''}`;
   const tableSql = index === 'ids' ? ROWS_OF_IDS_SQL : 'ledger.transfers';
-  // The planner drops the conditions after `true OR`, but they still give their parameters a type.
-  const filtersSql = `${FILTERS_SQL} AND (${!isFiltered} OR ${FURTHER_FILTERS_SQL}) AND ${isWholeLog || sparse ? restrictionSql('t') : 'true'}`;
+  const filtersSql = isWholeLog || sparse ? `${FILTERS_SQL} AND ${restrictionSql('t')}` : FILTERS_SQL;
   const indexName = `${sparse ?? index}${countsLabels ? ' counted' : ''}${restriction === 'none' ? '' : ` of ${restriction}`}`;
   const coveredSql = `${indexSql} AND ${restrictionSql('t')}`;
   const rowsSql = sortsShifted ? sortedWindowSql(coveredSql, newestFirst) : 'w';
@@ -245,7 +229,7 @@ function statementOf(scan: IndexScan, restriction: Restriction, isFiltered: bool
       : `${tableSql} t WHERE ${partitionSql} AND ${condition}`;
   return {
     // Postgres keeps only 63 bytes of a name, and the embedded one adds the schema.
-    name: `${isFiltered ? 'filter' : 'list'} ${indexName}${hasEffectiveTime ? ' dated' : ''}${sortsShifted ? ' sorted' : ''}${newestFirst ? ' desc' : ''}`,
+    name: `history ${indexName}${hasEffectiveTime ? ' dated' : ''}${sortsShifted ? ' sorted' : ''}${newestFirst ? ' desc' : ''}`,
     sql: `
 WITH ${countsLabels ? LABEL_MATCHES_SQL : ''} w AS MATERIALIZED (
   SELECT t.* FROM ${index === 'blocks' ? blockWindowSql(scan) : sourceSql})
@@ -263,10 +247,9 @@ SELECT e.seen::text, ${microsSql('z.time')} AS seen_time, z.log_offset::text AS 
 
 const STATEMENTS = new Map<string, HistoryStatement>();
 
-function cachedStatementOf(scan: IndexScan, query: PastTransfersQuery): HistoryStatement {
-  const [restriction, isFiltered] = [restrictionOf(scan, query), hasFurtherFilters(query)];
-  const key = `${scan.sparse ?? scan.index} ${scan.hasEffectiveTime} ${scan.sortsShifted} ${scan.newestFirst} ${scan.countsLabels} ${restriction} ${isFiltered}`;
-  const statement = STATEMENTS.get(key) ?? statementOf(scan, restriction, isFiltered);
+function cachedStatementOf(scan: IndexScan, restriction: Restriction): HistoryStatement {
+  const key = `${scan.sparse ?? scan.index} ${scan.hasEffectiveTime} ${scan.sortsShifted} ${scan.newestFirst} ${scan.countsLabels} ${restriction}`;
+  const statement = STATEMENTS.get(key) ?? statementOf(scan, restriction);
   STATEMENTS.set(key, statement);
   return statement;
 }
@@ -321,7 +304,7 @@ export async function readWindow(
     credit: numberParameter(account),
     bothSides: numberParameter(account),
   };
-  const foundRows = await database.rows(cachedStatementOf(scan, query), [
+  const foundRows = await database.rows(cachedStatementOf(scan, restrictionOf(scan, query)), [
     String(group),
     keys[scan.index],
     String(bounds.after.time),
