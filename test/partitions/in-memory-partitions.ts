@@ -114,7 +114,8 @@ export class InMemoryPartitions {
 
   /** Like `takeOver`, for the coordinator. */
   replaceCoordinator(): void {
-    const isLeader = (): boolean => this.coordinators.at(-1) === coordinator || coordinator['epoch'] !== undefined;
+    const isLeader = (): boolean =>
+      this.coordinators.at(-1) === coordinator || coordinator['state'].name === 'coordinating';
     const coordinator: Coordinator = new Coordinator({
       partitions: new PartitionSet(this.source, time),
       port: (number) => this.source.port(number),
