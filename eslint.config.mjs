@@ -5,7 +5,7 @@ import { houseRules } from './scripts/lint/house-rules.mjs';
 import { pureModuleRules } from './scripts/lint/pure-modules.mjs';
 
 export default defineConfig([
-  globalIgnores(['node_modules/', '**/dist/', 'coverage/', 'data/', 'src/proto/**/*-v1.ts']),
+  globalIgnores(['node_modules/', '**/dist/', 'coverage/', 'data/', 'src/proto/generated/']),
   {
     // Otherwise a comment could switch off the rule that forbids such comments.
     linterOptions: { noInlineConfig: true },

@@ -14,7 +14,7 @@ import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync } f
 import { dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { BuildStamp } from './build-stamp.mjs';
+import { BuildStamp } from './build/build-stamp.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const dist = join(root, 'dist');
@@ -51,7 +51,7 @@ async function run(program, ...args) {
 
 async function buildPrograms() {
   if (!(await run(TSC, '-p', 'tsconfig.json', ...WITHOUT_TYPES))) return false;
-  const { bundleNode } = await import('./bundle-node.mjs');
+  const { bundleNode } = await import('./build/bundle-node.mjs');
   await bundleNode(root);
   markExecutable();
   return true;
@@ -59,7 +59,7 @@ async function buildPrograms() {
 
 async function buildAssets() {
   return (
-    (await run('scripts/empty-postgres.mjs')) &&
+    (await run('scripts/build/empty-postgres.mjs')) &&
     (await run('node_modules/vite/bin/vite.js', 'build', '--config', 'src/console/vite.config.mjs'))
   );
 }

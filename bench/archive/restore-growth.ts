@@ -6,7 +6,7 @@ import { join, resolve } from 'node:path';
 import { Archive } from '../../src/archive/archive';
 import { planRestore } from '../../src/archive/restore-source';
 import { RowMaker } from '../../src/bench/load/row-maker';
-import { PACKED_ROW_BYTES } from '../../src/ledger/commands/packed-rows';
+import { PACKED_ROW_BYTES } from '../../src/ledger/codecs/packed-rows';
 import { memoryOf } from '../process-memory';
 import { type LoadedCluster, TIMEOUT_MS, untilArchived, withCluster } from './loaded-cluster';
 

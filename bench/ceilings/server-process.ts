@@ -1,7 +1,7 @@
 import { fork } from 'node:child_process';
 import { join } from 'node:path';
 
-const TYPESCRIPT_LOADER = join(__dirname, '..', '..', 'scripts', 'load-typescript.cjs');
+const TYPESCRIPT_LOADER = join(__dirname, '..', '..', 'scripts', 'run', 'load-typescript.cjs');
 
 export interface EchoServer {
   readonly address: string;

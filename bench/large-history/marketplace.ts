@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { RowMaker } from '../../src/bench/load/row-maker';
 import { type LedgerClient, type TransferInput } from '../../src/client';
-import { PACKED_ROW_BYTES } from '../../src/ledger/commands/packed-rows';
+import { PACKED_ROW_BYTES } from '../../src/ledger/codecs/packed-rows';
 import { expectOk } from '../load/client-calls';
 
 export const LEDGER = 'EUR';

@@ -1,7 +1,7 @@
 import { BatchKind, NO_HASH, payloadOf, readHeader, sealBatch } from '../../src/log/batch';
 import { encodeRows, encodeValues, RecordType } from '../../src/log/chunk';
-import { encodeCommand } from '../../src/ledger/commands/command-codec';
-import { type PackedTransfer, writePackedRow, PACKED_ROW_BYTES } from '../../src/ledger/commands/packed-rows';
+import { encodeCommand } from '../../src/ledger/codecs/command-codec';
+import { type PackedTransfer, writePackedRow, PACKED_ROW_BYTES } from '../../src/ledger/codecs/packed-rows';
 import { LedgerState } from '../../src/ledger/state';
 import { type FetchResult, type FetchedBatch, type ProjectionSource } from '../../src/projection/source';
 

@@ -8,7 +8,7 @@ const require = createRequire(import.meta.url);
  * @param {{ port?: number, settings?: Record<string, string | number> }} [options]
  */
 export async function startPostgres(options) {
-  require('../../scripts/load-typescript.cjs');
+  require('../../scripts/run/load-typescript.cjs');
   const postgres = await require('../../test/support/postgres.ts').start(options);
   onInterrupt(() => postgres.stop());
   return postgres;

@@ -1,5 +1,5 @@
-import { type Command, decodeCommand } from '../ledger/commands/command-codec';
-import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../ledger/commands/outcome-row';
+import { type Command, decodeCommand } from '../ledger/codecs/command-codec';
+import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../ledger/records/outcome-row';
 import { decidedRecord } from '../ledger/splits/leg-records';
 import { BatchKind, payloadOf } from '../log/batch';
 import { chunksIfValid, RecordType } from '../log/chunk';

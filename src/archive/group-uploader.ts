@@ -1,5 +1,5 @@
 import { type StoredEntry } from '../group/storage/stored-entries';
-import { type SeenOffset } from '../ledger/commands/seen-offsets';
+import { type SeenOffset } from '../ledger/codecs/seen-offsets';
 import { type BatchHeader, readHeader } from '../log/batch';
 import { boundaryAfter, continuityViolation } from '../log/continuity';
 import { dependentEntry } from '../partitions/consistent-cut';

@@ -8,8 +8,8 @@
  * As on disk, outcomes are left out if they can be derived from the batch itself.
  */
 import { z } from 'zod';
-import { OUTCOME_ROW_BYTES } from '../ledger/commands/outcome-row';
-import { type SeenOffset } from '../ledger/commands/seen-offsets';
+import { OUTCOME_ROW_BYTES } from '../ledger/records/outcome-row';
+import { type SeenOffset } from '../ledger/codecs/seen-offsets';
 import { readExpandedRows } from '../group/storage/plain-outcomes';
 import { type StoredEntry } from '../group/storage/stored-entries';
 import { type BatchHeader, readHeader, verifyBatch } from '../log/batch';

@@ -1,5 +1,5 @@
 /** Finds where the log of each group ends in a restore. All functions reject with ArchiveError. */
-import { type SeenOffset } from '../ledger/commands/seen-offsets';
+import { type SeenOffset } from '../ledger/codecs/seen-offsets';
 import { type BatchHeader } from '../log/batch';
 import { consistentCut, dependentEntry, type PartitionEnd, type PartitionLog } from '../partitions/consistent-cut';
 import { ArchiveError } from './archive-error';

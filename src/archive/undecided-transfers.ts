@@ -7,8 +7,8 @@
  * - Up to rules version 4, a cross-partition transfer starts before its timestamp, which is that of its decision.
  */
 import { type ProposalRef } from '../ledger/commands/commands';
-import { committedRound } from '../ledger/commands/committed-round';
-import { roleOf } from '../ledger/commands/record-roles';
+import { committedRound } from '../ledger/records/committed-round';
+import { roleOf } from '../ledger/records/record-roles';
 import { ResultCode } from '../ledger/commands/result-codes';
 import { BatchKind } from '../log/batch';
 import { type PartitionEnd } from '../partitions/consistent-cut';

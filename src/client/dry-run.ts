@@ -1,14 +1,14 @@
 /** Dry runs, either in a single call or streamed in parts against a copy of one node's state. */
 import { type ClientDuplexStream, type ServiceError, status } from '@grpc/grpc-js';
 import { clientDefinition } from '../proto/load';
-import { type BatchError, type DryRunRequestOut, type DryRunResponse } from '../proto/ledger-v1';
+import { type BatchError, type DryRunRequestOut, type DryRunResponse } from '../proto/generated/ledger-v1';
 import { dryRunInput } from './arguments';
-import { type Caller } from './caller';
+import { type Caller } from './transport/caller';
 import { type ServerConnection } from './environment';
 import { ClientReason, type ErrorCode, fromServiceError, LedgerError } from './errors';
 import { type SeenPosition } from './seen-position';
 import { checked } from './shape';
-import { uuidV7 } from './uuid-v7';
+import { uuidV7 } from './ids/uuid-v7';
 import {
   accountSpecToWire,
   balanceView,

@@ -3,9 +3,9 @@
  */
 import { type ServiceError } from '@grpc/grpc-js';
 import { raceAbort } from '../platform/waiting';
-import { Connection, type ConnectionEvents } from './connection';
+import { Connection, type ConnectionEvents } from './transport/connection';
 import { abortedError, ClientReason, LedgerError, unknownOutcome } from './errors';
-import { checkPort } from './port-check';
+import { checkPort } from './transport/port-check';
 
 /** Timers, with times in milliseconds. Each returned function cancels its timer. */
 export interface Timers {

@@ -26,9 +26,9 @@ export {
 } from '../proof/consistency-proof';
 export type { SignedHead } from '../proof/signed-head';
 export { startTemporaryNode, type TemporaryNode, type TemporaryNodeOptions } from './temporary-node';
-export { newKsuid } from './ksuid';
-export { uuidForPartition } from './transfer-ids';
-export { uuidV7 } from './uuid-v7';
+export { newKsuid } from './ids/ksuid';
+export { uuidForPartition } from './ids/transfer-ids';
+export { uuidV7 } from './ids/uuid-v7';
 export { decodeLedgerRecord, type LedgerRecord } from './streams/ledger-record';
 export { type ErrorReason, resultName, type ResultName } from './names';
 export { whyUnsendable } from './arguments';

@@ -3,14 +3,14 @@ import { type MethodDefinition } from '@grpc/grpc-js';
 import { type Continuation } from '../proof/consistency-proof';
 import { type SignedHead } from '../proof/signed-head';
 import { type TransferProof } from '../proof/transfer-proof';
-import { type ReadPosition as WirePosition, type SignedHead as WireHead } from '../proto/ledger-v1';
+import { type ReadPosition as WirePosition, type SignedHead as WireHead } from '../proto/generated/ledger-v1';
 import { clientDefinition } from '../proto/load';
 import { type Method } from './batching/call-batcher';
 import { encodeTransaction, TRANSACTION_METHOD, transactionOutcome } from './batching/transaction-codec';
-import { type Caller, type CallLimits } from './caller';
-import { type UnaryMethod } from './connection';
+import { type Caller, type CallLimits } from './transport/caller';
+import { type UnaryMethod } from './transport/connection';
 import { dryRunRequest, dryRunOutcomes } from './dry-run';
-import { type NodeRoute } from './node-route';
+import { type NodeRoute } from './transport/node-route';
 import { LedgerError } from './errors';
 import { type SeenPosition } from './seen-position';
 import {

@@ -1,6 +1,6 @@
 /** Converts spending limits to and from the messages of ledger.proto. */
 import { definedFields } from '../platform/values';
-import type * as wire from '../proto/ledger-v1';
+import type * as wire from '../proto/generated/ledger-v1';
 import { type AccountChange, type SpendingLimit, type SpendingLimitView } from './types';
 
 export function spendingLimitToWire({ amount, count, per, timeZone = '' }: SpendingLimit): wire.SpendingLimit {

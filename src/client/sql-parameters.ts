@@ -1,6 +1,6 @@
 /** Converts the parameters of an SQL statement to Postgres's text format. */
 import { types } from 'node:util';
-import { type SqlValue } from '../proto/cluster-v1';
+import { type SqlValue } from '../proto/generated/cluster-v1';
 import { type SqlParameter } from './types';
 
 /**

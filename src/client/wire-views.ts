@@ -1,7 +1,7 @@
 /** Converts between the messages of proto/ledger/v1 and the client's own types. */
-import * as wire from '../proto/ledger-v1';
-import { ConsistencyLevel } from '../proto/ledger-v1';
-import { type Int64 } from '../proto/log-v1';
+import * as wire from '../proto/generated/ledger-v1';
+import { ConsistencyLevel } from '../proto/generated/ledger-v1';
+import { type Int64 } from '../proto/generated/log-v1';
 import { KIND_NUMBERS } from './batching/batch-codec';
 import { LedgerError } from './errors';
 import { isReturnedAccount, requestedAmount } from './returned-fields';

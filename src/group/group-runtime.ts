@@ -2,7 +2,7 @@ import type { StreamRetention } from '../ledger/metadata/stream-retention';
 import type { KeyObject } from 'node:crypto';
 import { join } from 'node:path';
 import type { RunCopies } from '../ids/run-copies';
-import type { FileRepairs } from '../log/file-repairs';
+import type { FileRepairs } from '../log/repair/file-repairs';
 import { DiskSpace, reserveBytesFor, type WatchedDisk } from '../platform/disk-space';
 import { FIRST_STREAM_GROUP } from '../ledger/metadata/catalog-table';
 import type { LogBoundary } from '../log/log-store';

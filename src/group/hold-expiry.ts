@@ -1,4 +1,4 @@
-import { encodeCommand } from '../ledger/commands/command-codec';
+import { encodeCommand } from '../ledger/codecs/command-codec';
 import type { LedgerReader } from '../ledger/reader';
 import { encodeValues, RecordType } from '../log/chunk';
 import { EntryKind } from '../raft/core';

@@ -1,5 +1,5 @@
-import { hashWords } from '../ledger/tables/hash-index';
-import { word } from '../ledger/commands/words';
+import { hashWords } from '../ledger/containers/hash-index';
+import { word } from '../ledger/codecs/words';
 
 const ID_WORDS = 4;
 /** The seed that makes the second hash of an id independent of the first. */

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { type Pace, pacedFile, type ScrubPass } from '../log/scrub';
+import { type Pace, pacedFile, type ScrubPass } from '../log/repair/scrub';
 import { listIfExists, type ReadableFile } from '../platform/files';
 import type { IdArchive } from './id-archive';
 import { FileIndex } from './id-index';

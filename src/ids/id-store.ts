@@ -1,11 +1,11 @@
 import { basename, join } from 'node:path';
-import { FileRepairs } from '../log/file-repairs';
-import type { ScrubPass } from '../log/scrub';
+import { FileRepairs } from '../log/repair/file-repairs';
+import type { ScrubPass } from '../log/repair/scrub';
 import { isDiskFull } from '../platform/files';
 import { invariant } from '../ledger/invariant';
 import { CHAIN_ROWS, chainStart } from '../ledger/tables/row-chain';
 import type { ArchivedRow } from '../ledger/tables/row-archive';
-import { type CapturedRows } from '../ledger/tables/paged-rows';
+import { type CapturedRows } from '../ledger/containers/paged-rows';
 import { type TransferTable } from '../ledger/tables/transfer-table';
 import type { EventLog } from '../platform/environment';
 import { type Attachment, SnapshotError } from '../raft/snapshot';

@@ -1,6 +1,7 @@
 /** Finds accounts by name prefix and by label, with a bounded amount of work per step. */
 import { invariant } from './invariant';
-import { encodeLabels, type Labels } from './labels/labels';
+import { type Labels } from './labels/labels';
+import { encodeLabels } from './labels/labels-codec';
 import { encodedLabelsOfAccount } from './labels/stored-labels';
 import { Posting } from './rules/posting';
 import { type ReadScope, ScopeSearch } from './scope-search';

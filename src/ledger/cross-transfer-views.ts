@@ -1,8 +1,8 @@
-import { decodeWithParties } from './commands/command-codec';
+import { decodeWithParties } from './codecs/command-codec';
 import { type CrossTransferRequest } from './commands/commands';
 import { hasDeferredCondition } from './commands/conditions';
-import { Field } from './commands/transfer-codec';
-import { WireReader } from './commands/wire';
+import { Field } from './codecs/transfer-codec';
+import { WireReader } from './codecs/wire';
 import { invariant } from './invariant';
 import {
   type IncomingCrossTransfer,

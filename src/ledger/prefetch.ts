@@ -1,5 +1,5 @@
 import type { Chunk } from '../log/chunk';
-import { decodeTransferCommand, type Command } from './commands/command-codec';
+import { decodeTransferCommand, type Command } from './codecs/command-codec';
 import { followsCurrentRules } from './cross-transfer-views';
 import type { IdCollector } from './id-collector';
 import { type OpenCrossTransfer } from './tables/cross-transfer-table';

@@ -3,7 +3,7 @@ import { prefetch, type Prefetch, isMigrationStep } from './prefetch';
 import { periodMovements, type PeriodMovements } from './accounting/period-movements';
 import { type Chunk, chunksIfValid, RecordType } from '../log/chunk';
 import { IdCollector } from './id-collector';
-import { OUTCOME_ROW_BYTES } from './commands/outcome-row';
+import { OUTCOME_ROW_BYTES } from './records/outcome-row';
 import { invariant } from './invariant';
 import { type LedgerReader, StateReader } from './reader';
 import { type LedgerBatch, RecordApplier } from './record-applier';

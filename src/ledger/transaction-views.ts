@@ -1,8 +1,9 @@
 /** Finds the transfers of a transaction by its id. */
 import { formatId, type TransferId } from './commands/identifiers';
 import { ResultCode } from './commands/result-codes';
-import { idFieldsOf } from './commands/transfer-fields';
-import { allLabels, includesLabels, type Labels } from './labels/labels';
+import { idFieldsOf } from './codecs/transfer-fields';
+import { includesLabels, type Labels } from './labels/labels';
+import { allLabels } from './labels/labels-codec';
 import { transactionLabelsOf } from './labels/stored-labels';
 import { decodeSplitNote } from './splits/split-note';
 import { noteKey, NoteKind } from './tables/note-table';

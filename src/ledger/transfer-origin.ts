@@ -1,6 +1,7 @@
 /** What a stored transfer did when it was decided. Every later state gives the same answer, which events rely on. */
-import { TransferFlag } from './commands/transfer-fields';
-import { allLabels, type Labels } from './labels/labels';
+import { TransferFlag } from './codecs/transfer-fields';
+import { type Labels } from './labels/labels';
+import { allLabels } from './labels/labels-codec';
 import { type PastLabels, labelsOfTransferAt } from './labels/stored-labels';
 import { HoldStatus } from './tables/hold-table';
 import { type Tables } from './tables/tables';

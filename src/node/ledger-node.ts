@@ -34,7 +34,7 @@ import { NodeGroups } from './groups/node-groups';
 import { ClusterHealth, serveHealth } from './health/cluster-health';
 import { startupProblems } from './health/node-problems';
 import { NodeScrub } from './data/node-scrub';
-import type { DamagedFile } from '../log/file-repairs';
+import type { DamagedFile } from '../log/repair/file-repairs';
 import { Lifecycle } from './lifecycle';
 import { MembershipLoop } from './membership/membership-loop';
 import { loadNodeKey, type NodeKey, temporaryNodeKey } from './data/node-key';

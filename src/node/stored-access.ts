@@ -1,5 +1,5 @@
 import type { GroupRuntime } from '../group/group-runtime';
-import { decodeCommands } from '../ledger/commands/command-codec';
+import { decodeCommands } from '../ledger/codecs/command-codec';
 import type { Command } from '../ledger/commands/commands';
 import type { LedgerReader } from '../ledger/reader';
 import { BatchKind, payloadOf, readHeader } from '../log/batch';

@@ -3,7 +3,7 @@ import { BatchKind, payloadOf } from '../log/batch';
 import { boundaryAfter, INITIAL_BOUNDARY } from '../log/continuity';
 import type { FileSystem } from '../platform/files';
 import type { LogBoundary } from '../log/log-store';
-import { OUTCOME_ROW_BYTES } from '../ledger/commands/outcome-row';
+import { OUTCOME_ROW_BYTES } from '../ledger/records/outcome-row';
 import { FIRST_GROUP } from '../node/data/data-directory';
 import { IDS_DIRECTORY } from '../ids/id-store';
 import { fileSize } from '../platform/files';

@@ -3,14 +3,14 @@ import { BatchKind, type BatchHeader, payloadOf } from '../log/batch';
 import { ChunkFormatError, iterateChunks, RecordType } from '../log/chunk';
 import { decodeProducedRecord, type ProducedRecord } from '../log/produced-record';
 import type { FileSystem } from '../platform/files';
-import { decodeCommand } from '../ledger/commands/command-codec';
+import { decodeCommand } from '../ledger/codecs/command-codec';
 import {
   decodeOutcomeRow,
   firstCorruptOutcome,
   isOutcomeRowSet,
   OUTCOME_ROW_BYTES,
-} from '../ledger/commands/outcome-row';
-import { commandValue, recordValue } from '../ledger/commands/record-value';
+} from '../ledger/records/outcome-row';
+import { commandValue, recordValue } from '../ledger/records/record-value';
 import { FIRST_GROUP } from '../node/data/data-directory';
 import { ConfigurationFormatError, decodeConfiguration, type Configuration } from '../raft/core';
 import { groupFolder } from '../raft/stable/group-folders';

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { FileSystem } from '../platform/files';
 import { StartupError } from '../platform/startup-error';
-import type { SeenOffset } from '../ledger/commands/seen-offsets';
+import type { SeenOffset } from '../ledger/codecs/seen-offsets';
 import { consistentCut, dependentEntry, type DependentEntry, type PartitionLog } from '../partitions/consistent-cut';
 import { groupFolder } from '../raft/stable/group-folders';
 import type { OnFinding } from './finding';

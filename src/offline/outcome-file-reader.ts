@@ -2,7 +2,7 @@ import { type FileSystem, type RandomAccessFile, undefinedIfMissing } from '../p
 import { readExpandedRows } from '../group/storage/plain-outcomes';
 import { readHeader } from '../log/batch';
 import { OUTCOMES_SUFFIX } from '../log/segment-files';
-import { OUTCOME_ROW_BYTES } from '../ledger/commands/outcome-row';
+import { OUTCOME_ROW_BYTES } from '../ledger/records/outcome-row';
 
 /** Reads the outcome files of segments. */
 export class OutcomeFileReader {

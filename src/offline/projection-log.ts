@@ -3,7 +3,7 @@ import type { GroupHistory } from '../group/storage/group-archive';
 import type { LogBoundary } from '../log/log-store';
 import { firstMissingOutcome } from '../group/storage/outcome-manager';
 import type { FileSystem } from '../platform/files';
-import { firstCorruptOutcome, OUTCOME_ROW_BYTES } from '../ledger/commands/outcome-row';
+import { firstCorruptOutcome, OUTCOME_ROW_BYTES } from '../ledger/records/outcome-row';
 import type { FetchResult, FetchedBatch, ProjectionSource } from '../projection/source';
 import { StartupError } from '../platform/startup-error';
 import { groupFolder } from '../raft/stable/group-folders';

@@ -8,7 +8,7 @@ import { BatchKind, type BatchHeader, payloadOf } from '../log/batch';
 import { isAllZero } from '../log/flush-mark';
 import type { FileSystem } from '../platform/files';
 import { InvariantViolation } from '../ledger/invariant';
-import { OUTCOME_ROW_BYTES, isOutcomeRowSet } from '../ledger/commands/outcome-row';
+import { OUTCOME_ROW_BYTES, isOutcomeRowSet } from '../ledger/records/outcome-row';
 import type { BoundedState } from './bounded-state';
 import type { OnFinding } from './finding';
 import type { OutcomeFileReader } from './outcome-file-reader';

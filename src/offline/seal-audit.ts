@@ -4,7 +4,7 @@ import { type SealPeriodCommand } from '../ledger/accounting/accounting-commands
 import { type ClosedPeriod } from '../ledger/accounting/accounting-table';
 import { type PeriodMovements } from '../ledger/accounting/period-movements';
 import { formatMinor } from '../ledger/commands/amounts';
-import { decodeCommand } from '../ledger/commands/command-codec';
+import { decodeCommand } from '../ledger/codecs/command-codec';
 import { type LedgerView } from '../ledger/reader';
 import { chunksIfValid, RecordType } from '../log/chunk';
 import { isReservedName } from '../placement/account-placement';

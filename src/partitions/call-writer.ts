@@ -1,9 +1,9 @@
 import { NodeError } from '../errors/node-error';
 import { type Committed, type SubmitRequest } from '../group/node-port';
-import { encodeCommands } from '../ledger/commands/command-codec';
+import { encodeCommands } from '../ledger/codecs/command-codec';
 import { type Command } from '../ledger/commands/commands';
-import { type OutcomeRow } from '../ledger/commands/outcome-row';
-import { PACKED_ROW_BYTES } from '../ledger/commands/packed-rows';
+import { type OutcomeRow } from '../ledger/records/outcome-row';
+import { PACKED_ROW_BYTES } from '../ledger/codecs/packed-rows';
 import { ResultCode, resultCodeByName, resultInfo } from '../ledger/commands/result-codes';
 import { RecordType, encodeRecords, encodeRows } from '../log/chunk';
 import { OUTCOME_ROW_BYTES } from '../log/outcome-size';

@@ -8,7 +8,7 @@
  * records. So if the ends of all partitions are read after some point in time, the cut keeps everything that was
  * committed before that point.
  */
-import { type SeenOffset, readSeenOffsets } from '../ledger/commands/seen-offsets';
+import { type SeenOffset, readSeenOffsets } from '../ledger/codecs/seen-offsets';
 import { BatchKind, payloadOf, readHeader } from '../log/batch';
 import { chunksIfValid, RecordType } from '../log/chunk';
 

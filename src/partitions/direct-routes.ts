@@ -3,12 +3,12 @@
  * part of a transaction, gives its accounts by name, and has a UUID whose home is the payer's partition. A call that
  * contains only such transfers can be written in one round, without claiming ids.
  */
-import { CommandRange, writeEncodedStart } from '../ledger/commands/command-codec';
+import { CommandRange, writeEncodedStart } from '../ledger/codecs/command-codec';
 import { type TransferCommand } from '../ledger/commands/commands';
-import { decodeTransfer } from '../ledger/commands/transfer-codec';
-import { type AccountFields, IdKind, TransferFields } from '../ledger/commands/transfer-fields';
-import { WireReader, WireWriter } from '../ledger/commands/wire';
-import { word } from '../ledger/commands/words';
+import { decodeTransfer } from '../ledger/codecs/transfer-codec';
+import { type AccountFields, IdKind, TransferFields } from '../ledger/codecs/transfer-fields';
+import { WireReader, WireWriter } from '../ledger/codecs/wire';
+import { word } from '../ledger/codecs/words';
 import { isPlainTransfer } from '../ledger/participant/plain-transfer-steps';
 import { partitionOfEncodedName, type Placement } from '../placement/account-placement';
 import { type WantedId } from './id-claims';

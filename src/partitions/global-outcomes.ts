@@ -1,6 +1,6 @@
 /** Converts the outcome that one partition has written to the outcome that a ledger with one partition would give. */
 import { type AccountRef } from '../ledger/commands/commands';
-import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../ledger/commands/outcome-row';
+import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../ledger/records/outcome-row';
 import { ResultCode } from '../ledger/commands/result-codes';
 import { type AccountView, type LedgerReader } from '../ledger/reader';
 import { globalHandle } from '../placement/account-placement';

@@ -9,7 +9,7 @@ import { type Command, type UpdateAccountCommand } from '../ledger/commands/comm
 import { accessOf } from '../ledger/commands/definitions';
 import { type TransferId } from '../ledger/commands/identifiers';
 import { MEMORY_FULL_RESULT, type ResultInfo } from '../ledger/commands/result-codes';
-import { TransferFlag } from '../ledger/commands/transfer-fields';
+import { TransferFlag } from '../ledger/codecs/transfer-fields';
 import { type LabelChange, type Labels } from '../ledger/labels/labels';
 import { type LedgerReader } from '../ledger/reader';
 import { isSameSpendingSetting } from '../ledger/spending/spending-limits';

@@ -12,7 +12,7 @@
  */
 import { type ClaimIdCommand } from '../ledger/commands/commands';
 import { type TransferId } from '../ledger/commands/identifiers';
-import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../ledger/commands/outcome-row';
+import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../ledger/records/outcome-row';
 import { ResultCode } from '../ledger/commands/result-codes';
 import { COORDINATOR_VERSION, PARTITION_GUARANTEES_VERSION } from '../ledger/tables/tables';
 import { homeOfId } from '../ledger/commands/id-placement';

@@ -17,7 +17,7 @@ import {
 } from '../group/node-port';
 import { type WriteTimes } from '../group/write-times';
 import { type Command } from '../ledger/commands/commands';
-import { type OutcomeRow } from '../ledger/commands/outcome-row';
+import { type OutcomeRow } from '../ledger/records/outcome-row';
 import { type ResultInfo } from '../ledger/commands/result-codes';
 import { type LedgerReader } from '../ledger/reader';
 import { type AsOf, type HistoryQuery, type HistoryResultOf } from '../ledger/history';

@@ -1,11 +1,11 @@
 /**
  * Splits packed rows across the partitions of a ledger. Each partition gets its own rows, with partition-local handles.
  */
-import { decodeOutcomeRow, OUTCOME_ROW_BYTES, OutcomeFlag, type OutcomeRow } from '../ledger/commands/outcome-row';
+import { decodeOutcomeRow, OUTCOME_ROW_BYTES, OutcomeFlag, type OutcomeRow } from '../ledger/records/outcome-row';
 import { resultCodeByName, type ResultInfo } from '../ledger/commands/result-codes';
 import { u128ToBytes } from '../ledger/commands/amounts';
 import { type TransferCommand } from '../ledger/commands/commands';
-import { PACKED_ROW_BYTES, readPackedRow } from '../ledger/commands/packed-rows';
+import { PACKED_ROW_BYTES, readPackedRow } from '../ledger/codecs/packed-rows';
 import { invariant } from '../ledger/invariant';
 import { type TransferId } from '../ledger/commands/identifiers';
 

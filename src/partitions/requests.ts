@@ -1,5 +1,5 @@
 /** A request is what succeeds or fails as a whole: one command, or all records of a transaction or a split. */
-import { encodeCommands } from '../ledger/commands/command-codec';
+import { encodeCommands } from '../ledger/codecs/command-codec';
 import { type AccountRef, type Command, type EncodedStep } from '../ledger/commands/commands';
 import { unitSize } from '../ledger/commands/definitions';
 import { type TransferId, mapKeyOf } from '../ledger/commands/identifiers';

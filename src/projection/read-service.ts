@@ -1,6 +1,6 @@
 import { type Database } from './database';
 import { yieldToEventLoop } from '../platform/waiting';
-import { PostgresPool } from './postgres-pool';
+import { PostgresPool } from './postgres/postgres-pool';
 import { readCancelledError, type ReadResult, ReadRefusedError, type ReadRequest, readRows } from './read-rows';
 import { SlotQueue } from '../platform/slot-queue';
 

@@ -5,8 +5,8 @@
 import { mkdir, rename, rm } from 'node:fs/promises';
 import { type ProjectorIdentity, tryLock } from './checkpoint';
 import { type Database, FULL_SCAN_TIMEOUT_MS, type ProjectionTarget, type Queries, type Transaction } from './database';
-import { EmbeddedDatabase } from './embedded-database';
-import { PostgresDatabase } from './postgres-database';
+import { EmbeddedDatabase } from './embedded/embedded-database';
+import { PostgresDatabase } from './postgres/postgres-database';
 import { ProjectionSession } from './session';
 import { NamedSchema } from './schema/named-schema';
 import { createUnionViews, createUnionViewsIn, schemaOf } from './schema/union-schema';

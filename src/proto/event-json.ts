@@ -1,6 +1,6 @@
 /** Converts an event's message to JSON. Servers and clients share this, so that every delivery has the same content. */
 import { type AccountEventData, type EventLabels, type LedgerEvent, type TransferEventData } from './event-types';
-import { type Event, type EventAccount, type EventTransfer, type Int64, type Label } from './ledger-v1';
+import { type Event, type EventAccount, type EventTransfer, type Int64, type Label } from './generated/ledger-v1';
 
 export function eventJson(event: Event<Int64>): LedgerEvent {
   const { id, type, time, cursor } = event;

@@ -4,18 +4,18 @@
  */
 import { fromJSON, type MessageTypeDefinition, type PackageDefinition } from '@grpc/proto-loader';
 import { type MethodDefinition, type ServiceDefinition } from '@grpc/grpc-js';
-import { type ClusterDefinition, type Messages as ClusterMessages } from './cluster-v1';
+import { type ClusterDefinition, type Messages as ClusterMessages } from './generated/cluster-v1';
 import { withCompiledCodecs } from './codec/service-codecs';
 import {
   type AccountingDefinition,
   type LedgerDefinition,
   type Messages as LedgerMessages,
   type EventsDefinition,
-} from './ledger-v1';
-import { type LogDefinition, type Messages as LogMessages } from './log-v1';
+} from './generated/ledger-v1';
+import { type LogDefinition, type Messages as LogMessages } from './generated/log-v1';
 import { MalformedRequest } from './malformed';
 import { OversizedRequest } from './oversized';
-import { SCHEMA } from './schema-v1';
+import { SCHEMA } from './generated/schema-v1';
 import { checkWire, compileShape, type MessageType, withoutLists } from './wire-check';
 import { messageOf } from '../platform/error-text';
 

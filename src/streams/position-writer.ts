@@ -2,8 +2,8 @@ import {
   type CommitPositionsCommand,
   type DeleteConsumerCommand,
   encodeCommand,
-} from '../ledger/commands/command-codec';
-import { decodeOutcomeRow, OUTCOME_ROW_BYTES } from '../ledger/commands/outcome-row';
+} from '../ledger/codecs/command-codec';
+import { decodeOutcomeRow, OUTCOME_ROW_BYTES } from '../ledger/records/outcome-row';
 import { type ResultCode } from '../ledger/commands/result-codes';
 import { encodeValues, RecordType } from '../log/chunk';
 import { type CoreStatus, EntryKind } from '../raft/core';

@@ -1,6 +1,6 @@
 /** Reads a zone's offsets from this node's time zone database, so that a command can take them to the state machine. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { type Writable } from '../ledger/commands/transfer-command-codec';
+import { type Writable } from '../ledger/codecs/transfer-command-codec';
 import {
   MINUTES_PER_DAY,
   MINUTES_PER_WEEK,

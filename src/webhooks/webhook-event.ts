@@ -1,9 +1,9 @@
 /** Builds what a webhook posts for a log record or a typed event. */
 import { createHash } from 'node:crypto';
-import { recordJson } from '../api/http/record-json';
+import { recordJson } from '../api/http/json/record-json';
 import { type LogRecordView } from '../group/node-port';
-import { meaningOf } from '../ledger/commands/record-roles';
-import { decodeLogRecord, type LogRecord } from '../ledger/commands/record-value';
+import { meaningOf } from '../ledger/records/record-roles';
+import { decodeLogRecord, type LogRecord } from '../ledger/records/record-value';
 import { RecordType } from '../log/chunk';
 import { type Ledger } from '../partitions/ledger';
 import { resultName } from '../ledger/commands/result-codes';

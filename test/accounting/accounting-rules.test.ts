@@ -1,8 +1,8 @@
 import { MAX_CLOSED_PERIODS } from '../../src/ledger/accounting/accounting-rules';
 import { type ChartEntry } from '../../src/ledger/accounting/chart';
 import { PatternList } from '../../src/ledger/accounting/name-pattern';
-import { type Command, decodeCommand, encodeCommand } from '../../src/ledger/commands/command-codec';
-import { TransferFlag } from '../../src/ledger/commands/transfer-fields';
+import { type Command, decodeCommand, encodeCommand } from '../../src/ledger/codecs/command-codec';
+import { TransferFlag } from '../../src/ledger/codecs/transfer-fields';
 import { LedgerState } from '../../src/ledger/state';
 import { Tables } from '../../src/ledger/tables/tables';
 import {

@@ -3,7 +3,7 @@ import { ACCOUNT_TYPES } from '../../src/ledger/accounting/chart';
 import { type Command, type ReferringCommand, type TransferCommand } from '../../src/ledger/commands/commands';
 import { normaliseId, type TransferId } from '../../src/ledger/commands/identifiers';
 import { type Send, type SplitRequest } from '../../src/ledger/commands/split-command';
-import { TransferFlag } from '../../src/ledger/commands/transfer-fields';
+import { TransferFlag } from '../../src/ledger/codecs/transfer-fields';
 import { createLedger, linked, openAccount } from '../ledger/ledger-under-test';
 import { FlowDrawer } from '../ledger/money-flows/flow-drawer';
 import { type SeededRandom } from '../support/seeded-random';

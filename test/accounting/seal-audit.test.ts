@@ -1,4 +1,4 @@
-import { encodeCommand } from '../../src/ledger/commands/command-codec';
+import { encodeCommand } from '../../src/ledger/codecs/command-codec';
 import { encodeValues, RecordType } from '../../src/log/chunk';
 import { type Finding } from '../../src/offline/finding';
 import { SealAudit } from '../../src/offline/seal-audit';

@@ -2,7 +2,7 @@ import { DEFAULT_LIMITS } from '../../src/group/limits';
 import { type AccountView } from '../../src/ledger/reader';
 import { type CallContext } from '../../src/service/call-context';
 import { readAccountPage } from '../../src/service/ledger/account-pages';
-import { encodeCommand } from '../../src/ledger/commands/command-codec';
+import { encodeCommand } from '../../src/ledger/codecs/command-codec';
 import { encodeValues } from '../../src/log/chunk';
 import { openAccount } from '../ledger/ledger-under-test';
 import { backendOf, SingleNodePort } from '../support/single-node-port';

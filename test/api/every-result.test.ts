@@ -1,7 +1,7 @@
 import { type Client } from '@grpc/grpc-js';
 import { uuidV7 } from '../../src/client';
 import { ResultCode, resultInfo } from '../../src/ledger/commands/result-codes';
-import { TransferKind, type TransferOut } from '../../src/proto/ledger-v1';
+import { TransferKind, type TransferOut } from '../../src/proto/generated/ledger-v1';
 import { clientDefinition } from '../../src/proto/load';
 import { call, GrpcTestServer, HttpTestServer } from '../support/api-servers';
 import { SingleNodePort } from '../support/single-node-port';

@@ -2,9 +2,9 @@
  * The direct path for plain transfers must write the same records as the general one, and decline what that refuses.
  */
 import fc from 'fast-check';
-import { encodeCommand, type TransferCommand } from '../../src/ledger/commands/command-codec';
+import { encodeCommand, type TransferCommand } from '../../src/ledger/codecs/command-codec';
 import { encodeRecords, encodeValues, RecordType } from '../../src/log/chunk';
-import { type CreateTransfersRequest, type TransferOut } from '../../src/proto/ledger-v1';
+import { type CreateTransfersRequest, type TransferOut } from '../../src/proto/generated/ledger-v1';
 import { serverDefinition } from '../../src/proto/load';
 import { ItemError } from '../../src/service/ledger/item-error';
 import { PlainTransferReader } from '../../src/service/ledger/plain-transfers';

@@ -1,4 +1,4 @@
-import { type Command, encodeCommand, type TransferCommand } from '../../src/ledger/commands/command-codec';
+import { type Command, encodeCommand, type TransferCommand } from '../../src/ledger/codecs/command-codec';
 import { encodeValues } from '../../src/log/chunk';
 import { ledger } from '../cli/ledger/run-command';
 import { InMemoryCluster } from '../client/in-memory-cluster';

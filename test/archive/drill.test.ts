@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { LedgerClient, type TransferInput, verifyProof } from '../../src/client';
-import { PostgresDatabase } from '../../src/projection/postgres-database';
+import { PostgresDatabase } from '../../src/projection/postgres/postgres-database';
 import { schemaOf } from '../../src/projection/schema/union-schema';
 import { runCommand } from '../cli/node-command';
 import { eventually } from '../node/groups/streams';

@@ -6,7 +6,7 @@ import { chooseCluster, planRestore, RestoreSource } from '../../src/archive/res
 import { FolderStore } from '../../src/archive/store/folder-store';
 import { verifyArchive } from '../../src/archive/verify-archive';
 import { Keyring } from '../../src/discovery/keyring';
-import { decodeOutcomeRow } from '../../src/ledger/commands/outcome-row';
+import { decodeOutcomeRow } from '../../src/ledger/records/outcome-row';
 
 const KEY = Buffer.from(Array.from({ length: 32 }, (_, i) => i)).toString('base64');
 

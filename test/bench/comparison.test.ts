@@ -7,7 +7,7 @@ const ROOT = join(__dirname, '../..');
 
 /** Runs `./scripts/bench` without installing and building first. */
 function bench(...argv: string[]) {
-  const script = "require('./scripts/launcher.cjs').run('bench', process.argv.slice(1))";
+  const script = "require('./scripts/run/launcher.cjs').run('bench', process.argv.slice(1))";
   return spawnSync(process.execPath, ['-e', script, '--', ...argv], { cwd: ROOT, encoding: 'utf8' });
 }
 

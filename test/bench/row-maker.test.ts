@@ -1,5 +1,5 @@
 import { RowMaker } from '../../src/bench/load/row-maker';
-import { readPackedRow } from '../../src/ledger/commands/packed-rows';
+import { readPackedRow } from '../../src/ledger/codecs/packed-rows';
 
 const PREFIX = Buffer.from('0102030405060708', 'hex');
 const HANDLES = [7n, 8n, (3n << 32n) + 9n];

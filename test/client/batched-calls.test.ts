@@ -1,6 +1,6 @@
 /** Concurrent transactions, reads and produces share one stream, and each keeps its own outcome and retry rules. */
 import { type LedgerClient, type LedgerError } from '../../src/client';
-import { Connection } from '../../src/client/connection';
+import { Connection } from '../../src/client/transport/connection';
 import { clientDefinition } from '../../src/proto/load';
 import { eventually, InMemoryCluster } from './in-memory-cluster';
 

@@ -1,6 +1,6 @@
 import { type LedgerError } from '../../src/client';
-import { Caller } from '../../src/client/caller';
-import { Directory } from '../../src/client/directory';
+import { Caller } from '../../src/client/transport/caller';
+import { Directory } from '../../src/client/transport/directory';
 import { systemEnvironment } from '../../src/client/environment';
 import { ClientReason, LedgerError as ErrorOfCalls } from '../../src/client/errors';
 import { InMemoryCluster } from './in-memory-cluster';

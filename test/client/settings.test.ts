@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { clientSettings } from '../../src/client';
 import { contextsFile, writeContexts } from '../../src/client/contexts';
-import { ClientCredentials } from '../../src/client/credentials';
+import { ClientCredentials } from '../../src/client/transport/credentials';
 import { settingsWithOverrides } from '../../src/client/settings';
 import { Authority } from '../../src/security/authority';
 

@@ -1,5 +1,5 @@
 import { packTransfers, partitionOfKey, uuidForPartition } from '../../src/client';
-import { newTransferId } from '../../src/client/transfer-ids';
+import { newTransferId } from '../../src/client/ids/transfer-ids';
 import { normaliseId } from '../../src/ledger/commands/identifiers';
 import { globalHandle } from '../../src/placement/account-placement';
 import { homeOfId } from '../../src/ledger/commands/id-placement';

@@ -7,7 +7,7 @@ const PATIENCE = 120_000;
 
 /** Starts the program that `./scripts/quickstart` runs once everything is installed and built. */
 async function startQuickstart() {
-  const quickstart = spawn(process.execPath, ['scripts/quickstart.mjs'], { stdio: ['ignore', 'pipe', 'inherit'] });
+  const quickstart = spawn(process.execPath, ['scripts/run/quickstart.mjs'], { stdio: ['ignore', 'pipe', 'inherit'] });
   let said = '';
   await new Promise<void>((resolve, reject) => {
     quickstart.once('exit', () => reject(new Error(`The quickstart has ended:\n${said}`)));

@@ -1,5 +1,5 @@
 /**
- * Generates the tables of docs/errors.md from the catalogue behind `ledger errors`. `node scripts/errors-page.cjs`
+ * Generates the tables of docs/errors.md from the catalogue behind `ledger errors`. `node scripts/generate/errors-page.cjs`
  * writes them.
  */
 import { explain, explainedNames, type Explanation } from '../../src/cli/ledger/errors/explain';

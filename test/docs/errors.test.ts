@@ -22,7 +22,7 @@ function rows(): Map<string, string[]> {
 const ROWS = rows();
 
 describe('docs/errors.md', () => {
-  test('has the tables that `node scripts/errors-page.cjs` writes', () => {
+  test('has the tables that `node scripts/generate/errors-page.cjs` writes', () => {
     const page = read('docs/errors.md');
     expect(page).toBe(withTables(page));
   });

@@ -1,6 +1,6 @@
 /** Indexes, searches of the log and shared delivery must give every reader the events of a plain scan. */
 import { AccountRecords } from '../../src/group/storage/account-records';
-import { OUTCOME_ROW_BYTES } from '../../src/ledger/commands/outcome-row';
+import { OUTCOME_ROW_BYTES } from '../../src/ledger/records/outcome-row';
 import { iterateChunks } from '../../src/log/chunk';
 import { type Ledger } from '../../src/partitions/ledger';
 import { HistoryService } from '../../src/projection/history/history-service';

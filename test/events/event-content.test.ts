@@ -1,7 +1,7 @@
 /** What the events of a card's life contain. Accounts a, d, c and b are in partitions 0 to 3. */
 import { EventSchema } from '../../src/api/http/event-schema';
 import { normaliseId } from '../../src/ledger/commands/identifiers';
-import { TransferKind } from '../../src/proto/ledger-v1';
+import { TransferKind } from '../../src/proto/generated/ledger-v1';
 import { EventCursors, positionOf } from '../../src/service/events/event-cursor';
 import { listEvents } from '../../src/service/events/list-events';
 import { eventJson } from '../../src/proto/event-json';

@@ -1,6 +1,6 @@
 import { withOutcomes } from '../../src/group/storage/batch-outcomes';
 import { OutcomeDamageError, readWithRepair } from '../../src/group/storage/outcome-manager';
-import { OUTCOME_ROW_BYTES } from '../../src/ledger/commands/outcome-row';
+import { OUTCOME_ROW_BYTES } from '../../src/ledger/records/outcome-row';
 import { BatchKind } from '../../src/log/batch';
 import { BatchChain } from '../support/batch-chain';
 

@@ -3,7 +3,7 @@ import { LedgerMachine } from '../../src/group/ledger-machine';
 import { OutcomeManager, type OutcomeDamageError } from '../../src/group/storage/outcome-manager';
 import { ProjectionFeed } from '../../src/group/projection-feed';
 import { RecordReader } from '../../src/group/storage/record-reader';
-import { encodeCommand } from '../../src/ledger/commands/command-codec';
+import { encodeCommand } from '../../src/ledger/codecs/command-codec';
 import { readHeader } from '../../src/log/batch';
 import { encodeValues, RecordType } from '../../src/log/chunk';
 import { OutcomeStore } from '../../src/log/outcomes';

@@ -1,4 +1,4 @@
-import { encodeCommand, type Command } from '../../src/ledger/commands/command-codec';
+import { encodeCommand, type Command } from '../../src/ledger/codecs/command-codec';
 import { BatchKind } from '../../src/log/batch';
 import { encodeRows, encodeValues } from '../../src/log/chunk';
 import { LedgerMachine } from '../../src/group/ledger-machine';

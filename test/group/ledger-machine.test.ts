@@ -1,6 +1,6 @@
-import { encodeCommand } from '../../src/ledger/commands/command-codec';
+import { encodeCommand } from '../../src/ledger/codecs/command-codec';
 import type { Tables } from '../../src/ledger/tables/tables';
-import { OUTCOME_ROW_BYTES } from '../../src/ledger/commands/outcome-row';
+import { OUTCOME_ROW_BYTES } from '../../src/ledger/records/outcome-row';
 import { RULES_VERSIONS } from '../../src/ledger/rules-versions';
 import { BatchKind, readHeader, type BatchHeader } from '../../src/log/batch';
 import { encodeValues } from '../../src/log/chunk';

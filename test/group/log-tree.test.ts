@@ -1,4 +1,4 @@
-import { encodeCommand } from '../../src/ledger/commands/command-codec';
+import { encodeCommand } from '../../src/ledger/codecs/command-codec';
 import { SnapshotFormatError } from '../../src/ledger/snapshot/snapshot-format';
 import { BatchKind, readHeader } from '../../src/log/batch';
 import { encodeValues } from '../../src/log/chunk';

@@ -1,5 +1,5 @@
-import { encodeCommand } from '../../src/ledger/commands/command-codec';
-import { OUTCOME_ROW_BYTES } from '../../src/ledger/commands/outcome-row';
+import { encodeCommand } from '../../src/ledger/codecs/command-codec';
+import { OUTCOME_ROW_BYTES } from '../../src/ledger/records/outcome-row';
 import type { FetchedBatch } from '../../src/projection/source';
 import { encodeValues, RecordType } from '../../src/log/chunk';
 import { LogDamageError } from '../../src/log/log-errors';

@@ -1,8 +1,8 @@
 import { OutcomeManager, OutcomeDamageError, firstMissingOutcome } from '../../src/group/storage/outcome-manager';
 import { LedgerMachine } from '../../src/group/ledger-machine';
-import { encodeCommand } from '../../src/ledger/commands/command-codec';
-import { isOutcomeRowSet, OUTCOME_ROW_BYTES } from '../../src/ledger/commands/outcome-row';
-import type { PackedTransfer } from '../../src/ledger/commands/packed-rows';
+import { encodeCommand } from '../../src/ledger/codecs/command-codec';
+import { isOutcomeRowSet, OUTCOME_ROW_BYTES } from '../../src/ledger/records/outcome-row';
+import type { PackedTransfer } from '../../src/ledger/codecs/packed-rows';
 import { RULES_VERSIONS } from '../../src/ledger/rules-versions';
 import { readHeader } from '../../src/log/batch';
 import { encodeRows, encodeValues, RecordType } from '../../src/log/chunk';

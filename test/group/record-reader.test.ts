@@ -1,6 +1,6 @@
 import type { RecordPage } from '../../src/group/node-port';
-import { encodeCommand } from '../../src/ledger/commands/command-codec';
-import { OUTCOME_ROW_BYTES } from '../../src/ledger/commands/outcome-row';
+import { encodeCommand } from '../../src/ledger/codecs/command-codec';
+import { OUTCOME_ROW_BYTES } from '../../src/ledger/records/outcome-row';
 import { LedgerState } from '../../src/ledger/state';
 import { BatchKind, payloadOf, readHeader } from '../../src/log/batch';
 import { encodeValues, RecordType } from '../../src/log/chunk';

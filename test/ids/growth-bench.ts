@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { LedgerMachine } from '../../src/group/ledger-machine';
 import { IdStore } from '../../src/ids/id-store';
 import { RunThread } from '../../src/ids/run-thread';
-import { type Command, encodeCommands } from '../../src/ledger/commands/command-codec';
+import { type Command, encodeCommands } from '../../src/ledger/codecs/command-codec';
 import { derivedId } from '../../src/ledger/commands/derived-id';
 import type { TransferId } from '../../src/ledger/commands/identifiers';
 import { ResultCode } from '../../src/ledger/commands/result-codes';

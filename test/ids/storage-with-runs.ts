@@ -1,4 +1,4 @@
-import { type Command, encodeCommand } from '../../src/ledger/commands/command-codec';
+import { type Command, encodeCommand } from '../../src/ledger/codecs/command-codec';
 import { encodeRulesVersion, RULES_VERSIONS } from '../../src/ledger/rules-versions';
 import { BatchKind } from '../../src/log/batch';
 import { encodeRows, encodeValues } from '../../src/log/chunk';

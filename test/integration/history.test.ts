@@ -1,7 +1,7 @@
 import { Client, credentials, type ServiceError, status } from '@grpc/grpc-js';
 import { LedgerClient, type TransferPage } from '../../src/client';
 import { utcText } from '../../src/service/history/statement-csv';
-import { type GetBalanceResponse, TimeBasis } from '../../src/proto/ledger-v1';
+import { type GetBalanceResponse, TimeBasis } from '../../src/proto/generated/ledger-v1';
 import { clientDefinition } from '../../src/proto/load';
 import { ledger } from '../cli/ledger/run-command';
 import { ClusterProcess, STEADY } from '../support/cluster-process';

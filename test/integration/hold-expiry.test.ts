@@ -1,7 +1,7 @@
 import { ClusterProcess, STEADY } from '../support/cluster-process';
 import { WallClock } from '../support/wall-clock';
 import { decodeLedgerRecord, LedgerClient } from '../../src/client';
-import { HoldStatus, TransferKind } from '../../src/proto/ledger-v1';
+import { HoldStatus, TransferKind } from '../../src/proto/generated/ledger-v1';
 import { NodeConnections } from './node-connections';
 
 const HOLDS = 20;

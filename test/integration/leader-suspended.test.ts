@@ -1,5 +1,5 @@
 import { LedgerClient, LedgerError } from '../../src/client';
-import { Connection } from '../../src/client/connection';
+import { Connection } from '../../src/client/transport/connection';
 import { clientDefinition } from '../../src/proto/load';
 import { Findings } from '../soak/findings';
 import { SoakCluster } from '../soak/soak-cluster';

@@ -3,8 +3,8 @@ import { type AddressInfo, connect, createServer, type Server, type Socket } fro
 import { setTimeout as pause } from 'node:timers/promises';
 import { type ClusterProcess } from '../../src/bench/cluster-process';
 import { LedgerClient } from '../../src/client';
-import { Connection } from '../../src/client/connection';
-import { type CreateTransfersResponse, type TransferOut, type TransferView } from '../../src/proto/ledger-v1';
+import { Connection } from '../../src/client/transport/connection';
+import { type CreateTransfersResponse, type TransferOut, type TransferView } from '../../src/proto/generated/ledger-v1';
 import { clientDefinition } from '../../src/proto/load';
 
 const LEDGER = clientDefinition('ledger.v1.Ledger');

@@ -8,7 +8,7 @@ import { Agent, request as httpRequest } from 'node:http';
 import { type ClientHttp2Session, connect } from 'node:http2';
 import { gzipSync } from 'node:zlib';
 import { status } from '@grpc/grpc-js';
-import { type BatchCallsResponse, TransferKind } from '../../src/proto/ledger-v1';
+import { type BatchCallsResponse, TransferKind } from '../../src/proto/generated/ledger-v1';
 import { decodeRpcStatus } from '../../src/proto/rpc-status';
 import { ACTIONS } from '../../src/security/permissions/objects';
 import { framed, prefix, RawCall, type RawStatus } from '../api/grpc/raw-call';

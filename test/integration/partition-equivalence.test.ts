@@ -1,7 +1,7 @@
 import { LedgerClient, type ListedTransfer, partitionOfKey } from '../../src/client';
 import { checkProjection, rebuildProjection } from '../../src/offline/projection';
 import { NodeFiles } from '../../src/platform/node-files';
-import { PostgresDatabase } from '../../src/projection/postgres-database';
+import { PostgresDatabase } from '../../src/projection/postgres/postgres-database';
 import { ClusterProcess } from '../support/cluster-process';
 import { start, type TestPostgres } from '../support/postgres';
 import { nightlyTest } from '../support/test-size';

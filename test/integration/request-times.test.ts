@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { LedgerClient, type ListedTransfer, parseKeys, partitionOfKey, verifyProof } from '../../src/client';
 import { checkProjection } from '../../src/offline/projection';
 import { NodeFiles } from '../../src/platform/node-files';
-import { PostgresDatabase } from '../../src/projection/postgres-database';
+import { PostgresDatabase } from '../../src/projection/postgres/postgres-database';
 import { ledger } from '../cli/ledger/run-command';
 import { succeed } from '../deploy/program';
 import { ROOT } from '../docs/documents';

@@ -1,6 +1,6 @@
 import { ClusterProcess, STEADY } from '../support/cluster-process';
 import { LedgerClient, LedgerError } from '../../src/client';
-import { TransferKind, type TransferOut } from '../../src/proto/ledger-v1';
+import { TransferKind, type TransferOut } from '../../src/proto/generated/ledger-v1';
 import { clientDefinition } from '../../src/proto/load';
 import { ResponseDroppingProxy, NodeConnections, type Outcome } from './node-connections';
 

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { setTimeout as pause } from 'node:timers/promises';
 import { LedgerClient } from '../../src/client';
-import { ClientCredentials } from '../../src/client/credentials';
+import { ClientCredentials } from '../../src/client/transport/credentials';
 import { AUDIENCE, ISSUER, TokenIssuer } from '../security/support/token-issuer';
 import { WallClock } from '../support/wall-clock';
 import { startLoneNode } from './lone-node';

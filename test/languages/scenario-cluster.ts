@@ -1,7 +1,7 @@
 import { renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Connection } from '../../src/client/connection';
-import { ClientCredentials } from '../../src/client/credentials';
+import { Connection } from '../../src/client/transport/connection';
+import { ClientCredentials } from '../../src/client/transport/credentials';
 import { clientDefinition } from '../../src/proto/load';
 import { AUDIENCE, ISSUER, TokenIssuer } from '../security/support/token-issuer';
 import { ClusterProcess, STEADY } from '../support/cluster-process';

@@ -3,8 +3,8 @@ import {
   type CreateLedgerCommand,
   encodeCommand,
   type OpenAccountCommand,
-} from '../../src/ledger/commands/command-codec';
-import { type OutcomeRow } from '../../src/ledger/commands/outcome-row';
+} from '../../src/ledger/codecs/command-codec';
+import { type OutcomeRow } from '../../src/ledger/records/outcome-row';
 import { ResultCode, resultName } from '../../src/ledger/commands/result-codes';
 import { createLedger, LedgerUnderTest, openAccount, transfer } from './ledger-under-test';
 

@@ -1,4 +1,4 @@
-import { type Command, encodeCommand } from '../../src/ledger/commands/command-codec';
+import { type Command, encodeCommand } from '../../src/ledger/codecs/command-codec';
 import { parseUuid } from '../../src/ledger/commands/identifiers';
 import { resultName } from '../../src/ledger/commands/result-codes';
 import { LedgerState } from '../../src/ledger/state';

@@ -12,9 +12,9 @@ import {
   u128FromBytes,
   u128ToBytes,
 } from '../../src/ledger/commands/amounts';
-import { DecimalBytes } from '../../src/ledger/commands/decimal-bytes';
+import { DecimalBytes } from '../../src/ledger/codecs/decimal-bytes';
 import { ResultCode, resultName } from '../../src/ledger/commands/result-codes';
-import { toBigInt128 } from '../../src/ledger/commands/words';
+import { toBigInt128 } from '../../src/ledger/codecs/words';
 import { check } from './random-runs';
 import { testSize } from '../support/test-size';
 

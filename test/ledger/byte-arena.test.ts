@@ -1,4 +1,4 @@
-import { ARENA_PAGE_BYTES, ByteArena } from '../../src/ledger/tables/byte-arena';
+import { ARENA_PAGE_BYTES, ByteArena } from '../../src/ledger/containers/byte-arena';
 import { InvariantViolation } from '../../src/ledger/invariant';
 
 describe('the arena', () => {

@@ -1,4 +1,4 @@
-import { type Command, encodeCommand } from '../../src/ledger/commands/command-codec';
+import { type Command, encodeCommand } from '../../src/ledger/codecs/command-codec';
 import { resultName } from '../../src/ledger/commands/result-codes';
 import {
   MAX_GROUP_MEMBERS,

@@ -5,7 +5,7 @@ import {
   decodeCommand,
   encodeCommand,
   type TransferCommand,
-} from '../../src/ledger/commands/command-codec';
+} from '../../src/ledger/codecs/command-codec';
 import {
   createLedger,
   crossTransferCommands,

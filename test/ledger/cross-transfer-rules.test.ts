@@ -1,11 +1,11 @@
-import { type Command, type CrossTransferRequest, type TransferCommand } from '../../src/ledger/commands/command-codec';
+import { type Command, type CrossTransferRequest, type TransferCommand } from '../../src/ledger/codecs/command-codec';
 import { ResultCode, resultName } from '../../src/ledger/commands/result-codes';
-import { type Outcome, decodeLogRecord, recordValue } from '../../src/ledger/commands/record-value';
-import { TransferFlag } from '../../src/ledger/commands/transfer-fields';
+import { type Outcome, decodeLogRecord, recordValue } from '../../src/ledger/records/record-value';
+import { TransferFlag } from '../../src/ledger/codecs/transfer-fields';
 import { LedgerState } from '../../src/ledger/state';
 import { Tables } from '../../src/ledger/tables/tables';
 import { encodeValues, iterateChunks } from '../../src/log/chunk';
-import { encodeCommand } from '../../src/ledger/commands/command-codec';
+import { encodeCommand } from '../../src/ledger/codecs/command-codec';
 import {
   createLedger,
   crossTransferCommands,

@@ -1,4 +1,4 @@
-import { type Command, encodeCommand } from '../../src/ledger/commands/command-codec';
+import { type Command, encodeCommand } from '../../src/ledger/codecs/command-codec';
 import { LedgerState } from '../../src/ledger/state';
 import { encodeRows, encodeValues } from '../../src/log/chunk';
 import { Operations } from './long-history/operations';

@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { type Command, encodeCommand } from '../../src/ledger/commands/command-codec';
+import { type Command, encodeCommand } from '../../src/ledger/codecs/command-codec';
 import { derivedId } from '../../src/ledger/commands/derived-id';
 import type { TransferId } from '../../src/ledger/commands/identifiers';
 import { runPrefetchSync } from '../../src/ledger/prefetch';

@@ -1,4 +1,4 @@
-import { HashIndex, hashBytes, hashWords } from '../../src/ledger/tables/hash-index';
+import { HashIndex, hashBytes, hashWords } from '../../src/ledger/containers/hash-index';
 
 /** Returns all numbers stored under a hash, probing the slots in the same way as the tables do. */
 function numbersWithHash(index: HashIndex, hash: number): number[] {

@@ -1,4 +1,4 @@
-import { IntegerMap } from '../../src/ledger/tables/integer-map';
+import { IntegerMap } from '../../src/ledger/containers/integer-map';
 import { SeededRandom } from '../support/seeded-random';
 import { testSeed } from '../support/test-seed';
 

@@ -6,16 +6,16 @@ import {
   type LimitSpec,
   type ReferringCommand,
   type TransferCommand,
-} from '../../src/ledger/commands/command-codec';
+} from '../../src/ledger/codecs/command-codec';
 import { normaliseId, type TransferId } from '../../src/ledger/commands/identifiers';
-import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../../src/ledger/commands/outcome-row';
-import { type PackedTransfer } from '../../src/ledger/commands/packed-rows';
+import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../../src/ledger/records/outcome-row';
+import { type PackedTransfer } from '../../src/ledger/codecs/packed-rows';
 import { type BalanceView } from '../../src/ledger/reader';
 import { resultName } from '../../src/ledger/commands/result-codes';
 import { RULES_VERSIONS } from '../../src/ledger/rules-versions';
 import { LedgerState } from '../../src/ledger/state';
 import { Tables } from '../../src/ledger/tables/tables';
-import { TransferFlag } from '../../src/ledger/commands/transfer-fields';
+import { TransferFlag } from '../../src/ledger/codecs/transfer-fields';
 import { encodeRows, encodeValues } from '../../src/log/chunk';
 import { encodePackedRows } from '../support/record-bytes';
 

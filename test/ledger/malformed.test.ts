@@ -1,7 +1,7 @@
 import fc from 'fast-check';
-import { encodeCommand } from '../../src/ledger/commands/command-codec';
+import { encodeCommand } from '../../src/ledger/codecs/command-codec';
 import { InvariantViolation } from '../../src/ledger/invariant';
-import { OUTCOME_ROW_BYTES } from '../../src/ledger/commands/outcome-row';
+import { OUTCOME_ROW_BYTES } from '../../src/ledger/records/outcome-row';
 import { ResultCode } from '../../src/ledger/commands/result-codes';
 import { LedgerState } from '../../src/ledger/state';
 import { encodeRows, encodeValues } from '../../src/log/chunk';

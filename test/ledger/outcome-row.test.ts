@@ -4,7 +4,7 @@ import {
   isOutcomeRowSet,
   writeOutcomeChecksums,
   type OutcomeRow,
-} from '../../src/ledger/commands/outcome-row';
+} from '../../src/ledger/records/outcome-row';
 import { encodeOutcomeRow } from '../support/record-bytes';
 
 const row: OutcomeRow = {

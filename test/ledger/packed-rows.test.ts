@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { MAX_MINOR } from '../../src/ledger/commands/amounts';
-import { MAX_ROWS, readPackedRow, validateRows, writePackedRow } from '../../src/ledger/commands/packed-rows';
+import { MAX_ROWS, readPackedRow, validateRows, writePackedRow } from '../../src/ledger/codecs/packed-rows';
 import { packed } from './ledger-under-test';
 import { encodePackedRows } from '../support/record-bytes';
 

@@ -1,4 +1,4 @@
-import { PagedRows } from '../../src/ledger/tables/paged-rows';
+import { PagedRows } from '../../src/ledger/containers/paged-rows';
 
 function filled(rows: number): PagedRows {
   const table = new PagedRows(3, 2);

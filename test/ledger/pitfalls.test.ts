@@ -1,4 +1,4 @@
-import { encodeCommand } from '../../src/ledger/commands/command-codec';
+import { encodeCommand } from '../../src/ledger/codecs/command-codec';
 import { LedgerState } from '../../src/ledger/state';
 import { encodeValues } from '../../src/log/chunk';
 import { LedgerUnderTest, openAccount, transfer, uuid } from './ledger-under-test';

@@ -1,4 +1,4 @@
-import { type Command, encodeCommand, type PartitionPosition } from '../../src/ledger/commands/command-codec';
+import { type Command, encodeCommand, type PartitionPosition } from '../../src/ledger/codecs/command-codec';
 import { resultName } from '../../src/ledger/commands/result-codes';
 import { MAX_POSITIONS } from '../../src/ledger/metadata/position-rules';
 import { LedgerState } from '../../src/ledger/state';

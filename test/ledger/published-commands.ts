@@ -7,7 +7,7 @@ import {
   type CrossTransferCommand,
   type DeleteConsumerCommand,
   type WebhookCommand,
-} from '../../src/ledger/commands/command-codec';
+} from '../../src/ledger/codecs/command-codec';
 import { type TransferId } from '../../src/ledger/commands/identifiers';
 
 /** Converts a command to the message defined by the published .proto file. */

@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { type Command, type TransferCommand } from '../../src/ledger/commands/command-codec';
+import { type Command, type TransferCommand } from '../../src/ledger/codecs/command-codec';
 import { formatId } from '../../src/ledger/commands/identifiers';
 import {
   createLedger,

@@ -1,12 +1,12 @@
 import fc from 'fast-check';
-import { type Outcome, recordValue } from '../../src/ledger/commands/record-value';
+import { type Outcome, recordValue } from '../../src/ledger/records/record-value';
 import { LedgerState } from '../../src/ledger/state';
 import { iterateChunks } from '../../src/log/chunk';
 import { LedgerUnderTest, pending, post } from './ledger-under-test';
 import { publishedCodec } from './published-codec';
 import { histories } from './random-histories';
 import { check } from './random-runs';
-import { decodeLogRecord } from '../../src/ledger/commands/record-value';
+import { decodeLogRecord } from '../../src/ledger/records/record-value';
 
 interface Sums {
   debits: bigint;

@@ -2,7 +2,7 @@
  * A hand-written decoder accepts every field of its generated table, so it could ignore a new field. If this test lists
  * a field, write and read it in the codec, and add it to an example. `recordCodec` checks the other messages itself.
  */
-import { decodeCommand, encodeCommand } from '../../src/ledger/commands/command-codec';
+import { decodeCommand, encodeCommand } from '../../src/ledger/codecs/command-codec';
 import { fieldsOf } from '../support/proto-fields';
 import { publishedCodec } from './published-codec';
 

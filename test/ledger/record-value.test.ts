@@ -1,6 +1,6 @@
-import { type Command, decodeCommand, encodeCommand } from '../../src/ledger/commands/command-codec';
+import { type Command, decodeCommand, encodeCommand } from '../../src/ledger/codecs/command-codec';
 import { InvariantViolation } from '../../src/ledger/invariant';
-import { decodeLogRecord, recordValue } from '../../src/ledger/commands/record-value';
+import { decodeLogRecord, recordValue } from '../../src/ledger/records/record-value';
 import { ResultCode } from '../../src/ledger/commands/result-codes';
 import { createLedger, LedgerUnderTest, openAccount, packed, transfer, uuid, uuidBytes } from './ledger-under-test';
 import { publishedCodec } from './published-codec';

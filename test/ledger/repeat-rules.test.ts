@@ -1,5 +1,5 @@
 import { normaliseId } from '../../src/ledger/commands/identifiers';
-import { type OutcomeRow } from '../../src/ledger/commands/outcome-row';
+import { type OutcomeRow } from '../../src/ledger/records/outcome-row';
 import { ResultCode, resultName } from '../../src/ledger/commands/result-codes';
 import { createLedger, LedgerUnderTest, openAccount, packed, transfer, uuid } from './ledger-under-test';
 

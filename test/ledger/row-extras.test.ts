@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import fc from 'fast-check';
-import { encodeCommand } from '../../src/ledger/commands/command-codec';
+import { encodeCommand } from '../../src/ledger/codecs/command-codec';
 import { FrameKind, SnapshotFormatError } from '../../src/ledger/snapshot/snapshot-format';
 import { LedgerState } from '../../src/ledger/state';
 import { ROW_EXTRAS_VERSION, Tables } from '../../src/ledger/tables/tables';

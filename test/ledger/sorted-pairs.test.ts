@@ -1,4 +1,4 @@
-import { SortedPairs } from '../../src/ledger/tables/sorted-pairs';
+import { SortedPairs } from '../../src/ledger/containers/sorted-pairs';
 import { SeededRandom } from '../support/seeded-random';
 import { testSeed } from '../support/test-seed';
 

@@ -1,4 +1,4 @@
-import { type PagedRows } from '../../src/ledger/tables/paged-rows';
+import { type PagedRows } from '../../src/ledger/containers/paged-rows';
 import { StateSlices } from '../../src/ledger/snapshot/state-hash';
 import { Tables } from '../../src/ledger/tables/tables';
 

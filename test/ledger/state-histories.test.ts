@@ -1,8 +1,8 @@
 import fc from 'fast-check';
-import { type Command, type TransferCommand } from '../../src/ledger/commands/command-codec';
+import { type Command, type TransferCommand } from '../../src/ledger/codecs/command-codec';
 import { normaliseId, type TransferId } from '../../src/ledger/commands/identifiers';
-import { type OutcomeRow } from '../../src/ledger/commands/outcome-row';
-import { type PackedTransfer } from '../../src/ledger/commands/packed-rows';
+import { type OutcomeRow } from '../../src/ledger/records/outcome-row';
+import { type PackedTransfer } from '../../src/ledger/codecs/packed-rows';
 import { resultName } from '../../src/ledger/commands/result-codes';
 import { LedgerState } from '../../src/ledger/state';
 import { LedgerUnderTest } from './ledger-under-test';

@@ -1,4 +1,4 @@
-import { WireReader, WireWriter } from '../../src/ledger/commands/wire';
+import { WireReader, WireWriter } from '../../src/ledger/codecs/wire';
 
 function read(bytes: number[]): { fields: number[]; malformed: boolean; low: number; high: number } {
   const reader = new WireReader();

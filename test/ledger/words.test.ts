@@ -12,7 +12,7 @@ import {
   subtract128,
   toBigInt128,
   toBigInt64,
-} from '../../src/ledger/commands/words';
+} from '../../src/ledger/codecs/words';
 import { check } from './random-runs';
 import { testSeed } from '../support/test-seed';
 

@@ -1,6 +1,6 @@
 import { FileSystemError } from '../../src/platform/files';
 import type { LogDamage } from '../../src/log/log-errors';
-import { Scrub, SCRUB_STEP_BYTES } from '../../src/log/scrub';
+import { Scrub, SCRUB_STEP_BYTES } from '../../src/log/repair/scrub';
 import type { SegmentedLog } from '../../src/log/segmented-log';
 import { BatchChain } from '../support/batch-chain';
 import { FaultyFiles } from '../support/faulty-files';

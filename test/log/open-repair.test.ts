@@ -1,5 +1,5 @@
 import { LogDamageError } from '../../src/log/log-errors';
-import { repairSegment } from '../../src/log/segment-repair';
+import { repairSegment } from '../../src/log/repair/segment-repair';
 import type { SegmentedLog } from '../../src/log/segmented-log';
 import { FileSystemError } from '../../src/platform/files';
 import { isPowerLoss } from '../group/storage-crash-kit';

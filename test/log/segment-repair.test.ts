@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { readHeader } from '../../src/log/batch';
 import { FLUSH_MARK_BYTES } from '../../src/log/flush-mark';
 import { type LogDamage, LogDamageError } from '../../src/log/log-errors';
-import { repairSegment } from '../../src/log/segment-repair';
+import { repairSegment } from '../../src/log/repair/segment-repair';
 import { firstIndexOf, segmentName } from '../../src/log/segment-header';
 import { BatchChain, boundaryAfter, readWholeLog } from '../support/batch-chain';
 import { FaultyFiles } from '../support/faulty-files';

@@ -1,5 +1,5 @@
 import type { Committed } from '../../src/group/node-port';
-import { encodeCommand } from '../../src/ledger/commands/command-codec';
+import { encodeCommand } from '../../src/ledger/codecs/command-codec';
 import { encodeValues } from '../../src/log/chunk';
 import { createFirstLedger, needsFirstLedger } from '../../src/group/first-ledger';
 import { NodeBackend } from '../../src/node/backend/node-backend';

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { decodeLedgerRecord } from '../../src/client';
-import { isOutcomeRowSet, OUTCOME_ROW_BYTES } from '../../src/ledger/commands/outcome-row';
+import { isOutcomeRowSet, OUTCOME_ROW_BYTES } from '../../src/ledger/records/outcome-row';
 import { DirectorySource } from '../../src/offline/directory-source';
 import { dumpLog } from '../../src/offline/dump';
 import type { Finding } from '../../src/offline/finding';

@@ -1,8 +1,8 @@
 import { existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { NodeFiles } from '../../src/platform/node-files';
-import { EmbeddedFolder } from '../../src/projection/embedded-folder';
-import { PostgresDatabase } from '../../src/projection/postgres-database';
+import { EmbeddedFolder } from '../../src/projection/embedded/embedded-folder';
+import { PostgresDatabase } from '../../src/projection/postgres/postgres-database';
 import { checkProjection, rebuildProjection } from '../../src/offline/projection';
 import { until } from '../projection/until';
 import { start, type TestPostgres } from '../support/postgres';

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
-import { type Command, encodeCommand, type TransferCommand } from '../../src/ledger/commands/command-codec';
+import { type Command, encodeCommand, type TransferCommand } from '../../src/ledger/codecs/command-codec';
 import { type AccountRef } from '../../src/ledger/commands/commands';
 import { formatId, normaliseId } from '../../src/ledger/commands/identifiers';
-import { decodeOutcomeRow } from '../../src/ledger/commands/outcome-row';
+import { decodeOutcomeRow } from '../../src/ledger/records/outcome-row';
 import { ResultCode, resultName } from '../../src/ledger/commands/result-codes';
 import { encodeRulesVersion } from '../../src/ledger/rules-versions';
 import { type LedgerReader } from '../../src/ledger/reader';

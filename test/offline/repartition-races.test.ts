@@ -1,5 +1,5 @@
 /** Repartitions the logs of overlapping requests of every kind, with lost messages, crashes and different clocks. */
-import { decodeCommands } from '../../src/ledger/commands/command-codec';
+import { decodeCommands } from '../../src/ledger/codecs/command-codec';
 import { accessOf } from '../../src/ledger/commands/definitions';
 import { type TransferId } from '../../src/ledger/commands/identifiers';
 import { ResultCode } from '../../src/ledger/commands/result-codes';

@@ -1,7 +1,7 @@
 import { ChangeSignal } from '../../src/platform/change-signal';
 import { type AssignedPartition, type ConsumerChange, type ConsumerMembership } from '../../src/group/node-port';
 import { PEER_CALLS } from '../../src/group/peers/peer-calls';
-import { type Command, encodeCommand } from '../../src/ledger/commands/command-codec';
+import { type Command, encodeCommand } from '../../src/ledger/codecs/command-codec';
 import { encodeValues } from '../../src/log/chunk';
 import { ConsumerCoordinator } from '../../src/streams/consumer-coordinator';
 import { type GroupZeroReplica } from '../../src/streams/consumer-sessions';

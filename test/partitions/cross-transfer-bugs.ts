@@ -1,4 +1,4 @@
-import { type Command } from '../../src/ledger/commands/command-codec';
+import { type Command } from '../../src/ledger/codecs/command-codec';
 import { formatId } from '../../src/ledger/commands/identifiers';
 import { type PlantedBug } from './cross-transfer-world';
 

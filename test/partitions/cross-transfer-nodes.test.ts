@@ -1,5 +1,5 @@
 import { type Committed, type GroupPort } from '../../src/group/node-port';
-import { type Command, encodeCommand, type TransferCommand } from '../../src/ledger/commands/command-codec';
+import { type Command, encodeCommand, type TransferCommand } from '../../src/ledger/codecs/command-codec';
 import { ResultCode } from '../../src/ledger/commands/result-codes';
 import { Rules } from '../../src/ledger/rules-versions';
 import { encodeValues } from '../../src/log/chunk';

@@ -1,6 +1,6 @@
 import { NodeError } from '../../src/errors/node-error';
 import { type Committed } from '../../src/group/node-port';
-import { type Command, encodeCommand, type TransferCommand } from '../../src/ledger/commands/command-codec';
+import { type Command, encodeCommand, type TransferCommand } from '../../src/ledger/codecs/command-codec';
 import { resultName } from '../../src/ledger/commands/result-codes';
 import { encodeValues } from '../../src/log/chunk';
 import { CrossTransferDriver, MAX_CROSS_TRANSFERS } from '../../src/partitions/cross/cross-transfer-driver';

@@ -3,11 +3,11 @@ import {
   type CrossTransferRequest,
   encodeCommand,
   type TransferCommand,
-} from '../../src/ledger/commands/command-codec';
+} from '../../src/ledger/codecs/command-codec';
 import { formatId } from '../../src/ledger/commands/identifiers';
-import { type OutcomeRow } from '../../src/ledger/commands/outcome-row';
+import { type OutcomeRow } from '../../src/ledger/records/outcome-row';
 import { burnsId, ResultCode, resultName } from '../../src/ledger/commands/result-codes';
-import { TransferFlag } from '../../src/ledger/commands/transfer-fields';
+import { TransferFlag } from '../../src/ledger/codecs/transfer-fields';
 import { type MultiPayerTransaction } from '../../src/ledger/commands/commands';
 import { transactionDigest } from '../../src/ledger/commands/transaction-digest';
 import { encodeValues, RecordType } from '../../src/log/chunk';

@@ -1,6 +1,6 @@
 import { NodeError } from '../../src/errors/node-error';
 import { type Committed } from '../../src/group/node-port';
-import { type Command, decodeCommand, encodeCommand } from '../../src/ledger/commands/command-codec';
+import { type Command, decodeCommand, encodeCommand } from '../../src/ledger/codecs/command-codec';
 import { SnapshotReader } from '../../src/ledger/snapshot/snapshot-reader';
 import { LedgerState } from '../../src/ledger/state';
 import { Tables } from '../../src/ledger/tables/tables';

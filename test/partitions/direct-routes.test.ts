@@ -1,8 +1,8 @@
 /** Transfers that are routed in their encoded form get the same outcomes as commands that take the general route. */
 import { uuidForPartition } from '../../src/client';
-import { encodeCommands } from '../../src/ledger/commands/command-codec';
+import { encodeCommands } from '../../src/ledger/codecs/command-codec';
 import { type Command } from '../../src/ledger/commands/commands';
-import { type OutcomeRow } from '../../src/ledger/commands/outcome-row';
+import { type OutcomeRow } from '../../src/ledger/records/outcome-row';
 import { partitionOfAccount, partitionOfEncodedName } from '../../src/placement/account-placement';
 import { DirectRoutes } from '../../src/partitions/direct-routes';
 import { createLedger, openAccount, transfer, update } from '../ledger/ledger-under-test';

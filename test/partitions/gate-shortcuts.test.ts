@@ -2,7 +2,7 @@
 import { AccessSet, LARGE_AMOUNT, Use } from '../../src/ledger/commands/access-set';
 import { type Command } from '../../src/ledger/commands/commands';
 import { accessOf } from '../../src/ledger/commands/definitions';
-import { commandOfFields } from '../../src/ledger/commands/transfer-command-codec';
+import { commandOfFields } from '../../src/ledger/codecs/transfer-command-codec';
 import { Gate } from '../../src/ledger/locks/gate';
 import { update } from '../ledger/ledger-under-test';
 import { FundedPartitions, pay } from './funded-partitions';

@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 import { type GroupPort } from '../../src/group/node-port';
-import { decodeCommand } from '../../src/ledger/commands/command-codec';
+import { decodeCommand } from '../../src/ledger/codecs/command-codec';
 import { type Command } from '../../src/ledger/commands/commands';
 import { resultName } from '../../src/ledger/commands/result-codes';
 import { type LedgerReader } from '../../src/ledger/reader';

@@ -1,6 +1,6 @@
 import { type Command, type TransferCommand } from '../../src/ledger/commands/commands';
-import { encodeCommand } from '../../src/ledger/commands/command-codec';
-import { type OutcomeRow } from '../../src/ledger/commands/outcome-row';
+import { encodeCommand } from '../../src/ledger/codecs/command-codec';
+import { type OutcomeRow } from '../../src/ledger/records/outcome-row';
 import { resultName } from '../../src/ledger/commands/result-codes';
 import { LedgerState } from '../../src/ledger/state';
 import { encodeValues, RecordType } from '../../src/log/chunk';

@@ -1,4 +1,4 @@
-import { type Command, encodeCommand, type TransferCommand } from '../../src/ledger/commands/command-codec';
+import { type Command, encodeCommand, type TransferCommand } from '../../src/ledger/codecs/command-codec';
 import { LedgerState } from '../../src/ledger/state';
 import { Tables } from '../../src/ledger/tables/tables';
 import { encodeValues, RecordType } from '../../src/log/chunk';

@@ -1,9 +1,9 @@
 /** With placement keys, a request whose accounts and ids share a key involves one partition. */
-import { transferIdsOf } from '../../src/client/transaction-ids';
-import { uuidForPartition } from '../../src/client/transfer-ids';
+import { transferIdsOf } from '../../src/client/ids/transaction-ids';
+import { uuidForPartition } from '../../src/client/ids/transfer-ids';
 import { NodeError } from '../../src/errors/node-error';
 import { partitionOfKey } from '../../src/placement/key-partition';
-import { TransferKind } from '../../src/proto/ledger-v1';
+import { TransferKind } from '../../src/proto/generated/ledger-v1';
 import { createLedger, openAccount } from '../ledger/ledger-under-test';
 import { keyedPlacement } from '../support/keyed-placement';
 import { type Answer, hasSucceeded, serviceOf } from '../support/service-calls';

@@ -1,8 +1,8 @@
 /** A partition refuses a step that no correct node would send. Each test changes one field of a real step. */
 import { uuidForPartition } from '../../src/client';
-import { decodeCommands } from '../../src/ledger/commands/command-codec';
+import { decodeCommands } from '../../src/ledger/codecs/command-codec';
 import { type Command } from '../../src/ledger/commands/commands';
-import { TransferFlag } from '../../src/ledger/commands/transfer-fields';
+import { TransferFlag } from '../../src/ledger/codecs/transfer-fields';
 import { iterateChunks } from '../../src/log/chunk';
 import { chunkOf } from '../../src/partitions/requests';
 import { decodeRows, linked, pending, post } from '../ledger/ledger-under-test';

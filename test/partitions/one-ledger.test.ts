@@ -2,10 +2,10 @@
 import { NodeError } from '../../src/errors/node-error';
 import { setImmediate } from 'node:timers/promises';
 import { partitionOfKey, uuidForPartition } from '../../src/client';
-import { encodeCommand } from '../../src/ledger/commands/command-codec';
+import { encodeCommand } from '../../src/ledger/codecs/command-codec';
 import { type Command } from '../../src/ledger/commands/commands';
 import { normaliseId } from '../../src/ledger/commands/identifiers';
-import { decodeOutcomeRow } from '../../src/ledger/commands/outcome-row';
+import { decodeOutcomeRow } from '../../src/ledger/records/outcome-row';
 import { encodePackedRows } from '../support/record-bytes';
 import { resultName } from '../../src/ledger/commands/result-codes';
 import { type LedgerReader } from '../../src/ledger/reader';

@@ -1,6 +1,6 @@
 /** A cross-partition transaction that was decided under rules version 3 gets the same results under later rules. */
 import { uuidForPartition } from '../../src/client';
-import { type OutcomeRow } from '../../src/ledger/commands/outcome-row';
+import { type OutcomeRow } from '../../src/ledger/records/outcome-row';
 import { RULES_VERSIONS } from '../../src/ledger/rules-versions';
 import { createLedger, linked, openAccount, transfer } from '../ledger/ledger-under-test';
 import { InMemoryPartitions } from './in-memory-partitions';

@@ -1,4 +1,4 @@
-import { encodeCommand } from '../../src/ledger/commands/command-codec';
+import { encodeCommand } from '../../src/ledger/codecs/command-codec';
 import { type Command } from '../../src/ledger/commands/commands';
 import { LedgerState } from '../../src/ledger/state';
 import { encodeValues, RecordType } from '../../src/log/chunk';

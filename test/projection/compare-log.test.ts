@@ -1,4 +1,4 @@
-import { type Command, type UpdateAccountCommand } from '../../src/ledger/commands/command-codec';
+import { type Command, type UpdateAccountCommand } from '../../src/ledger/codecs/command-codec';
 import { COMPARISON_SETUP_SQL, OUTPUT_SETTINGS_SQL } from '../../src/projection/compare/text';
 import { type Database, type Transaction } from '../../src/projection/database';
 import { compared } from './compared';

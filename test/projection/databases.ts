@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Database, type ProjectionTarget } from '../../src/projection/database';
-import { EmbeddedDatabase } from '../../src/projection/embedded-database';
-import { PostgresDatabase } from '../../src/projection/postgres-database';
+import { EmbeddedDatabase } from '../../src/projection/embedded/embedded-database';
+import { PostgresDatabase } from '../../src/projection/postgres/postgres-database';
 import { start, type TestPostgres } from '../support/postgres';
 import { isNightly } from '../support/test-size';
 

@@ -13,8 +13,8 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { EmbeddedDatabase } from '../../src/projection/embedded-database';
-import { rollBack, UndoFile } from '../../src/projection/undo-file';
+import { EmbeddedDatabase } from '../../src/projection/embedded/embedded-database';
+import { rollBack, UndoFile } from '../../src/projection/embedded/undo-file';
 import { until } from './until';
 
 const MINUTES = 600_000;

@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { EmbeddedDatabase } from '../../src/projection/embedded-database';
-import { EmbeddedFolder } from '../../src/projection/embedded-folder';
+import { EmbeddedDatabase } from '../../src/projection/embedded/embedded-database';
+import { EmbeddedFolder } from '../../src/projection/embedded/embedded-folder';
 
 describe('the folder of the embedded Postgres', () => {
   let dir: string;

@@ -1,7 +1,7 @@
 import { BatchKind, payloadOf, readHeader } from '../../src/log/batch';
 import { formatMinor } from '../../src/ledger/commands/amounts';
 import { parseUuid } from '../../src/ledger/commands/identifiers';
-import { decodeOutcomeRow, isOutcomeRowSet, type OutcomeRow } from '../../src/ledger/commands/outcome-row';
+import { decodeOutcomeRow, isOutcomeRowSet, type OutcomeRow } from '../../src/ledger/records/outcome-row';
 import { type LedgerReader } from '../../src/ledger/reader';
 import { ResultCode, resultName } from '../../src/ledger/commands/result-codes';
 import { type Queries, type TextRow } from '../../src/projection/database';

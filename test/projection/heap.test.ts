@@ -2,7 +2,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { NO_HASH } from '../../src/log/batch';
-import { type Command } from '../../src/ledger/commands/command-codec';
+import { type Command } from '../../src/ledger/codecs/command-codec';
 import { ACCOUNT_BYTES, AccountCache } from '../../src/projection/rows/account-cache';
 import { ChangeSet } from '../../src/projection/rows/change-set';
 import { CrossTransferCache } from '../../src/projection/rows/cross-transfer-cache';

@@ -1,6 +1,6 @@
 import { BatchKind, sealBatch, NO_HASH, readHeader, payloadOf } from '../../src/log/batch';
 import { encodeRows, encodeValues, RecordType, withSubject } from '../../src/log/chunk';
-import { type Command, decodeCommand, encodeCommand } from '../../src/ledger/commands/command-codec';
+import { type Command, decodeCommand, encodeCommand } from '../../src/ledger/codecs/command-codec';
 import { decodeRulesVersion, encodeRulesVersion, RULES_VERSIONS } from '../../src/ledger/rules-versions';
 import { LedgerState } from '../../src/ledger/state';
 import { type FetchResult, type FetchedBatch, type ProjectionSource } from '../../src/projection/source';

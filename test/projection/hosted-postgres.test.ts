@@ -2,7 +2,7 @@ import { Client } from 'pg';
 import { type Database } from '../../src/projection/database';
 import { ServerHistory } from '../../src/projection/history/server-history';
 import { CHECKPOINT_QUERY } from '../../src/projection/history/query-range';
-import { PostgresDatabase } from '../../src/projection/postgres-database';
+import { PostgresDatabase } from '../../src/projection/postgres/postgres-database';
 import { ServerReadService } from '../../src/projection/read-service';
 import { ProjectionSession } from '../../src/projection/session';
 import { type TestPostgres } from '../support/postgres';

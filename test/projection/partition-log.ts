@@ -1,4 +1,4 @@
-import { OUTCOME_ROW_BYTES } from '../../src/ledger/commands/outcome-row';
+import { OUTCOME_ROW_BYTES } from '../../src/ledger/records/outcome-row';
 import { BatchKind } from '../../src/log/batch';
 import { type InMemoryPartitions } from '../partitions/in-memory-partitions';
 import { History } from './history';

@@ -1,10 +1,10 @@
 import { encodePositions, encodeToken } from '../../src/placement/consistency-token';
 import { formatMinor } from '../../src/ledger/commands/amounts';
-import { type ReferringCrossTransfer } from '../../src/ledger/commands/command-codec';
+import { type ReferringCrossTransfer } from '../../src/ledger/codecs/command-codec';
 import { ResultCode } from '../../src/ledger/commands/result-codes';
-import { TransferFlag } from '../../src/ledger/commands/transfer-fields';
+import { TransferFlag } from '../../src/ledger/codecs/transfer-fields';
 import { type TextRow } from '../../src/projection/database';
-import { PostgresDatabase } from '../../src/projection/postgres-database';
+import { PostgresDatabase } from '../../src/projection/postgres/postgres-database';
 import { ProjectionProcess } from '../../src/projection/process';
 import { start, type TestPostgres } from '../support/postgres';
 import { compiled } from './compiled';

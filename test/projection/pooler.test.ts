@@ -1,5 +1,5 @@
 import { Client } from 'pg';
-import { PostgresDatabase } from '../../src/projection/postgres-database';
+import { PostgresDatabase } from '../../src/projection/postgres/postgres-database';
 import { ProjectionProcess } from '../../src/projection/process';
 import { rebuild } from '../../src/projection/rebuild';
 import { describeUnless } from '../support/optional-tests';

@@ -1,7 +1,7 @@
 import { appendFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Client } from 'pg';
-import { PostgresDatabase } from '../../src/projection/postgres-database';
+import { PostgresDatabase } from '../../src/projection/postgres/postgres-database';
 import { start, type TestPostgres } from '../support/postgres';
 
 const MINUTES = 600_000;

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { parsePostgresUrl, PostgresUrlError } from '../../src/projection/postgres-url';
+import { parsePostgresUrl, PostgresUrlError } from '../../src/projection/postgres/postgres-url';
 
 const HERE = { host: 'h', port: 5432 };
 

@@ -5,7 +5,7 @@ import { getPriority } from 'node:os';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { EmbeddedFolder } from '../../src/projection/embedded-folder';
+import { EmbeddedFolder } from '../../src/projection/embedded/embedded-folder';
 import { ProjectionProcess } from '../../src/projection/process';
 import { type FetchResult, type ProjectionSource } from '../../src/projection/source';
 import { compiled } from './compiled';

@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import { BatchKind } from '../../src/log/batch';
 import { encodeRows, encodeValues, RecordType } from '../../src/log/chunk';
-import { type Command, encodeCommand, type TransferCommand } from '../../src/ledger/commands/command-codec';
-import { type PackedTransfer } from '../../src/ledger/commands/packed-rows';
+import { type Command, encodeCommand, type TransferCommand } from '../../src/ledger/codecs/command-codec';
+import { type PackedTransfer } from '../../src/ledger/codecs/packed-rows';
 import { Operations } from '../ledger/long-history/operations';
 import { History } from './history';
 import { encodePackedRows } from '../support/record-bytes';

@@ -1,6 +1,6 @@
 import { compareRows } from '../../src/projection/compare/rows';
 import { type Database, FULL_SCAN_TIMEOUT_MS } from '../../src/projection/database';
-import { PostgresDatabase } from '../../src/projection/postgres-database';
+import { PostgresDatabase } from '../../src/projection/postgres/postgres-database';
 import { rebuild, type RebuildResult } from '../../src/projection/rebuild';
 import { makeWarmTestDatabase, type TestDatabase, USUAL_KINDS } from './databases';
 import { expectRowsToEqualState } from './expected-rows';

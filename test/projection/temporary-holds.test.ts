@@ -1,6 +1,6 @@
-import { type ReferringCrossTransfer } from '../../src/ledger/commands/command-codec';
+import { type ReferringCrossTransfer } from '../../src/ledger/codecs/command-codec';
 import { ResultCode } from '../../src/ledger/commands/result-codes';
-import { TransferFlag } from '../../src/ledger/commands/transfer-fields';
+import { TransferFlag } from '../../src/ledger/codecs/transfer-fields';
 import { Backoff } from '../../src/platform/backoff';
 import { systemRandom } from '../../src/platform/environment';
 import { type Database, type TextRow } from '../../src/projection/database';

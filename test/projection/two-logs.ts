@@ -1,5 +1,5 @@
-import { type Command, type TransferCommand } from '../../src/ledger/commands/command-codec';
-import { decodeOutcomeRow, type OutcomeRow } from '../../src/ledger/commands/outcome-row';
+import { type Command, type TransferCommand } from '../../src/ledger/codecs/command-codec';
+import { decodeOutcomeRow, type OutcomeRow } from '../../src/ledger/records/outcome-row';
 import { ResultCode } from '../../src/ledger/commands/result-codes';
 import { History } from './history';
 

@@ -1,5 +1,5 @@
 import { createPublicKey, generateKeyPairSync, verify } from 'node:crypto';
-import { encodeCommand } from '../../src/ledger/commands/command-codec';
+import { encodeCommand } from '../../src/ledger/codecs/command-codec';
 import { readHeader } from '../../src/log/batch';
 import { signExcerpt } from '../../src/proof/excerpt';
 import { headText, signHead } from '../../src/proof/signed-head';

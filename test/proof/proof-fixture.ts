@@ -1,5 +1,5 @@
 import { generateKeyPairSync } from 'node:crypto';
-import { encodeCommand, type Command } from '../../src/ledger/commands/command-codec';
+import { encodeCommand, type Command } from '../../src/ledger/codecs/command-codec';
 import { BatchKind, readHeader } from '../../src/log/batch';
 import { encodeValues, RecordType } from '../../src/log/chunk';
 import type { FetchedBatch } from '../../src/projection/source';

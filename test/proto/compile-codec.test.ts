@@ -2,7 +2,7 @@
 import { loadSync, type MessageTypeDefinition, type ServiceDefinition } from '@grpc/proto-loader';
 import fc from 'fast-check';
 import { compileCodec, type TypeDescriptor } from '../../src/proto/codec/compile-codec';
-import { PROTO_FOLDER } from '../../scripts/proto-schema.cjs';
+import { PROTO_FOLDER } from '../../scripts/generate/proto-schema.cjs';
 
 const FILES = ['log/v1/log.proto', 'ledger/v1/ledger.proto', 'cluster/v1/cluster.proto'];
 const library = loadSync(FILES, { includeDirs: [PROTO_FOLDER], keepCase: true, longs: String, defaults: true });

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { generateProtoTypes } from '../../scripts/proto-types.cjs';
+import { generateProtoTypes } from '../../scripts/generate/proto-types.cjs';
 
 test('the generated types match the .proto files; if not, run `npm run generate`', () => {
   const files = generateProtoTypes();

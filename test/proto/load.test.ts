@@ -1,5 +1,5 @@
 import { loadSync } from '@grpc/proto-loader';
-import { PROTO_FILES, PROTO_FOLDER } from '../../scripts/proto-schema.cjs';
+import { PROTO_FILES, PROTO_FOLDER } from '../../scripts/generate/proto-schema.cjs';
 import { clientDefinition, publishedPackage, serverDefinition } from '../../src/proto/load';
 import { MalformedRequest } from '../../src/proto/malformed';
 

@@ -8,7 +8,7 @@ let root: string;
 /** Runs `statement` with a new stamp of the folder, and returns the parts that were current before it. */
 function currentParts(statement = ''): string {
   const script = `
-    import { BuildStamp } from '../../scripts/build-stamp.mjs';
+    import { BuildStamp } from '../../scripts/build/build-stamp.mjs';
     const stamp = new BuildStamp(process.argv[1]);
     process.stdout.write(['programs', 'types'].filter((part) => stamp.has(part)).join());
     ${statement}`;

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 const ROOT = join(__dirname, '../..');
 
 function evaluate(script: string) {
-  const launcher = "const { PROGRAMS, run } = require('./scripts/launcher.cjs');";
+  const launcher = "const { PROGRAMS, run } = require('./scripts/run/launcher.cjs');";
   return spawnSync(process.execPath, ['-e', launcher + script], { cwd: ROOT, encoding: 'utf8' });
 }
 

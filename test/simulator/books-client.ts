@@ -1,6 +1,6 @@
-import type { Command } from '../../src/ledger/commands/command-codec';
+import type { Command } from '../../src/ledger/codecs/command-codec';
 import { formatId, type TransferId } from '../../src/ledger/commands/identifiers';
-import type { OutcomeRow } from '../../src/ledger/commands/outcome-row';
+import type { OutcomeRow } from '../../src/ledger/records/outcome-row';
 import { ResultCode, resultName } from '../../src/ledger/commands/result-codes';
 import type { LedgerReader } from '../../src/ledger/reader';
 import { BOOKS_ACCOUNTS, BOOKS_LEDGER, PeriodDrawer } from '../accounting/period-drawer';

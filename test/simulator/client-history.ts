@@ -1,5 +1,5 @@
 import type { LedgerReader } from '../../src/ledger/reader';
-import type { OutcomeRow } from '../../src/ledger/commands/outcome-row';
+import type { OutcomeRow } from '../../src/ledger/records/outcome-row';
 import { ResultCode, burnsId, resultName } from '../../src/ledger/commands/result-codes';
 import { normaliseId } from '../../src/ledger/commands/identifiers';
 import { isReservedName } from '../../src/placement/account-placement';

@@ -2,7 +2,7 @@ import { LogDamageError } from '../../src/log/log-errors';
 import type { LogStore } from '../../src/log/log-store';
 import { BatchKind, payloadOf, readHeader } from '../../src/log/batch';
 import type { LedgerReader } from '../../src/ledger/reader';
-import { isOutcomeRowSet, OUTCOME_ROW_BYTES } from '../../src/ledger/commands/outcome-row';
+import { isOutcomeRowSet, OUTCOME_ROW_BYTES } from '../../src/ledger/records/outcome-row';
 import type { LedgerMachine } from '../../src/group/ledger-machine';
 import { OutcomeDamageError } from '../../src/group/storage/outcome-manager';
 import { ModelOfLog } from '../ledger/model/model-of-log';

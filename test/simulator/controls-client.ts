@@ -1,7 +1,7 @@
-import type { Command } from '../../src/ledger/commands/command-codec';
+import type { Command } from '../../src/ledger/codecs/command-codec';
 import { CONTROLS_VERSION } from '../../src/ledger/commands/controls';
 import type { TransferId } from '../../src/ledger/commands/identifiers';
-import { decodeOutcomeRow, OUTCOME_ROW_BYTES } from '../../src/ledger/commands/outcome-row';
+import { decodeOutcomeRow, OUTCOME_ROW_BYTES } from '../../src/ledger/records/outcome-row';
 import { ResultCode } from '../../src/ledger/commands/result-codes';
 import { timeZoneOf } from '../../src/text/time-zones';
 import { ACCOUNTS, ControlDrawer } from '../ledger/controls/control-drawer';

@@ -1,4 +1,4 @@
-import type { Command } from '../../src/ledger/commands/command-codec';
+import type { Command } from '../../src/ledger/codecs/command-codec';
 import { partitionOfKey } from '../../src/placement/key-partition';
 import { BOOKS_LEDGER } from '../accounting/period-drawer';
 import { createLedger, openAccount } from '../ledger/ledger-under-test';

@@ -1,8 +1,8 @@
 import type { CommandResults } from '../../src/partitions/ledger';
-import type { Command } from '../../src/ledger/commands/command-codec';
-import type { OutcomeRow } from '../../src/ledger/commands/outcome-row';
+import type { Command } from '../../src/ledger/codecs/command-codec';
+import type { OutcomeRow } from '../../src/ledger/records/outcome-row';
 import { ResultCode, resultName } from '../../src/ledger/commands/result-codes';
-import { TransferFlag } from '../../src/ledger/commands/transfer-fields';
+import { TransferFlag } from '../../src/ledger/codecs/transfer-fields';
 import { adjust, linked, post, reversal, transfer, update, voids } from '../ledger/ledger-under-test';
 import type { SeededRandom } from '../support/seeded-random';
 import type { PartitionAccounts } from './cross-transfer-accounts';

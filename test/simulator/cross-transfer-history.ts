@@ -1,7 +1,7 @@
-import type { Command } from '../../src/ledger/commands/command-codec';
-import type { OutcomeRow } from '../../src/ledger/commands/outcome-row';
+import type { Command } from '../../src/ledger/codecs/command-codec';
+import type { OutcomeRow } from '../../src/ledger/records/outcome-row';
 import { burnsId, ResultCode, resultName } from '../../src/ledger/commands/result-codes';
-import { TransferFlag } from '../../src/ledger/commands/transfer-fields';
+import { TransferFlag } from '../../src/ledger/codecs/transfer-fields';
 import type { BalanceView, LedgerReader } from '../../src/ledger/reader';
 import { violated } from './violation';
 import { BalanceReads } from '../support/balance-reads';

@@ -1,9 +1,9 @@
 import type { TransferItem } from '../../src/service/ledger/transfer-item';
-import type { Command } from '../../src/ledger/commands/command-codec';
+import type { Command } from '../../src/ledger/codecs/command-codec';
 import { formatId } from '../../src/ledger/commands/identifiers';
-import { decodeOutcomeRow, OUTCOME_ROW_BYTES } from '../../src/ledger/commands/outcome-row';
+import { decodeOutcomeRow, OUTCOME_ROW_BYTES } from '../../src/ledger/records/outcome-row';
 import { ResultCode, burnsId, resultName } from '../../src/ledger/commands/result-codes';
-import { TransferFlag } from '../../src/ledger/commands/transfer-fields';
+import { TransferFlag } from '../../src/ledger/codecs/transfer-fields';
 import type { SeededRandom } from '../support/seeded-random';
 import { contentsOf } from './transfer-contents';
 import { KindsHistory, type KindsOperation, type KindsSplit, textId } from './kinds-history';

@@ -1,5 +1,5 @@
 import { formatId, normaliseId, type TransferId } from '../../src/ledger/commands/identifiers';
-import type { OutcomeRow } from '../../src/ledger/commands/outcome-row';
+import type { OutcomeRow } from '../../src/ledger/records/outcome-row';
 import type { LedgerReader, TransferView } from '../../src/ledger/reader';
 import { ResultCode, burnsId, resultName } from '../../src/ledger/commands/result-codes';
 import type { TransferItem } from '../../src/service/ledger/transfer-item';

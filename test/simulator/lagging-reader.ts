@@ -1,6 +1,6 @@
 import type { ClientReadableStream } from '@grpc/grpc-js';
 import { clientDefinition } from '../../src/proto/load';
-import type { ConsumeResponse } from '../../src/proto/log-v1';
+import type { ConsumeResponse } from '../../src/proto/generated/log-v1';
 import type { SeededRandom } from '../support/seeded-random';
 import type { FaultTargets } from './fault-injector';
 import { Scene } from './scene';

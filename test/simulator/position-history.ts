@@ -1,4 +1,4 @@
-import type { Command } from '../../src/ledger/commands/command-codec';
+import type { Command } from '../../src/ledger/codecs/command-codec';
 import type { LedgerReader } from '../../src/ledger/reader';
 import { violated } from './violation';
 

@@ -1,6 +1,6 @@
 import type { RecordView } from '../../src/client/types';
-import type { AccountRef, Command } from '../../src/ledger/commands/command-codec';
-import { decodeOutcomeRow, OUTCOME_ROW_BYTES } from '../../src/ledger/commands/outcome-row';
+import type { AccountRef, Command } from '../../src/ledger/codecs/command-codec';
+import { decodeOutcomeRow, OUTCOME_ROW_BYTES } from '../../src/ledger/records/outcome-row';
 import type { LedgerReader } from '../../src/ledger/reader';
 import { violated } from './violation';
 

@@ -1,4 +1,4 @@
-import { TransferKind } from '../../src/proto/ledger-v1';
+import { TransferKind } from '../../src/proto/generated/ledger-v1';
 import { hasId } from '../partitions/races/kinds';
 import { transfers } from '../partitions/races/scene';
 import { show } from '../partitions/races/trace';

@@ -104,7 +104,7 @@ export function parseRunOptions(argv: readonly string[]): RunOptions {
     without: [...kindsIn(values.without), ...kindsBesides(values.only)],
     shrink: values.shrink ?? false,
     trace: values.trace ?? false,
-    // The loader has already applied the mutation (scripts/bundled-simulator.cjs).
+    // The loader has already applied the mutation (scripts/run/bundled-simulator.cjs).
     mutate: values.mutate,
   };
   const { seed, seeds, nodes, partitions = 1, minutes, seconds, jobs, trace } = choice;

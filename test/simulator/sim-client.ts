@@ -1,9 +1,9 @@
 import type { Committed } from '../../src/group/node-port';
-import { encodeCommand, type Command, type TransferCommand } from '../../src/ledger/commands/command-codec';
+import { encodeCommand, type Command, type TransferCommand } from '../../src/ledger/codecs/command-codec';
 import { normaliseId } from '../../src/ledger/commands/identifiers';
-import { decodeOutcomeRow, OUTCOME_ROW_BYTES } from '../../src/ledger/commands/outcome-row';
+import { decodeOutcomeRow, OUTCOME_ROW_BYTES } from '../../src/ledger/records/outcome-row';
 import { ResultCode, resultName } from '../../src/ledger/commands/result-codes';
-import type { PackedTransfer } from '../../src/ledger/commands/packed-rows';
+import type { PackedTransfer } from '../../src/ledger/codecs/packed-rows';
 import { encodeRows, encodeValues } from '../../src/log/chunk';
 import { ReadBarrier } from '../../src/group/read-barrier';
 import { encodeToken } from '../../src/placement/consistency-token';

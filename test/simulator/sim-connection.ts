@@ -1,7 +1,7 @@
 import { EventEmitter } from 'node:events';
 import { Readable } from 'node:stream';
 import { Metadata, status, type ClientReadableStream, type MethodDefinition, type ServiceError } from '@grpc/grpc-js';
-import type { ConnectionEvents } from '../../src/client/connection';
+import type { ConnectionEvents } from '../../src/client/transport/connection';
 import type { BytesDuplex, ServerConnection } from '../../src/client/environment';
 import { fromServiceError, LedgerError } from '../../src/client/errors';
 import type { CallFailure } from '../../src/api/grpc/grpc-api';

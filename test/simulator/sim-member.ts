@@ -1,6 +1,6 @@
 import { NodeError } from '../../src/errors/node-error';
 import { type AssignedPartition, type ConsumerMembership, type SubmitRequest } from '../../src/group/node-port';
-import { encodeCommand } from '../../src/ledger/commands/command-codec';
+import { encodeCommand } from '../../src/ledger/codecs/command-codec';
 import { STREAMS_VERSION } from '../../src/ledger/tables/tables';
 import { encodeValues } from '../../src/log/chunk';
 import type { SeededRandom } from '../support/seeded-random';

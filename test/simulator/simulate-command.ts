@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 
-const SCRIPT = join(__dirname, '../../scripts/bundled-simulator.cjs');
+const SCRIPT = join(__dirname, '../../scripts/run/bundled-simulator.cjs');
 
 export interface CommandResult {
   readonly status: number | null;

@@ -1,5 +1,5 @@
-import { encodeCommand } from '../../src/ledger/commands/command-codec';
-import { decodeOutcomeRow } from '../../src/ledger/commands/outcome-row';
+import { encodeCommand } from '../../src/ledger/codecs/command-codec';
+import { decodeOutcomeRow } from '../../src/ledger/records/outcome-row';
 import { ResultCode } from '../../src/ledger/commands/result-codes';
 import { REPLICAS } from '../../src/ledger/metadata/replication';
 import { encodeValues, RecordType } from '../../src/log/chunk';

@@ -1,7 +1,7 @@
 import { type SeededRandom } from './seeded-random';
 
 /**
- * Draws the sizes of pages, caches and rounds that scripts/small-sizes.cjs has made variable. Call this before the
+ * Draws the sizes of pages, caches and rounds that scripts/run/small-sizes.cjs has made variable. Call this before the
  * states of a run are created. Outside a bundle, the sizes stay those of production.
  */
 export function drawSizes(random: SeededRandom): void {

@@ -1,8 +1,8 @@
 import { LedgerClient } from '../../src/client';
-import { Connection } from '../../src/client/connection';
-import { ClientCredentials } from '../../src/client/credentials';
+import { Connection } from '../../src/client/transport/connection';
+import { ClientCredentials } from '../../src/client/transport/credentials';
 import { systemEnvironment } from '../../src/client/environment';
-import { type GetServersResponse } from '../../src/proto/log-v1';
+import { type GetServersResponse } from '../../src/proto/generated/log-v1';
 
 /** Hides the other members from the client. */
 class PinnedConnection extends Connection {

@@ -1,4 +1,4 @@
-import { SCHEMA } from '../../src/proto/schema-v1';
+import { SCHEMA } from '../../src/proto/generated/schema-v1';
 
 export interface ProtoField {
   readonly type: string;

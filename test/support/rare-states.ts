@@ -1,5 +1,5 @@
 /** The rare states that random tests must reach. A search that never reaches one says nothing about it. */
-import { decodeOutcomeRow, isOutcomeRowSet, OUTCOME_ROW_BYTES } from '../../src/ledger/commands/outcome-row';
+import { decodeOutcomeRow, isOutcomeRowSet, OUTCOME_ROW_BYTES } from '../../src/ledger/records/outcome-row';
 import { ResultCode } from '../../src/ledger/commands/result-codes';
 import { type LedgerBatch } from '../../src/ledger/state';
 import { type TransferTable } from '../../src/ledger/tables/transfer-table';

@@ -5,8 +5,8 @@ import {
   OUTCOME_ROW_BYTES,
   OutcomeFlag,
   type OutcomeRow,
-} from '../../src/ledger/commands/outcome-row';
-import { PACKED_ROW_BYTES, type PackedTransfer, writePackedRow } from '../../src/ledger/commands/packed-rows';
+} from '../../src/ledger/records/outcome-row';
+import { PACKED_ROW_BYTES, type PackedTransfer, writePackedRow } from '../../src/ledger/codecs/packed-rows';
 import { iterateChunks } from '../../src/log/chunk';
 
 export function encodePackedRows(transfers: readonly PackedTransfer[]): Buffer {

@@ -1,8 +1,8 @@
 /** If this fails, add the new kind of request to request-kinds.ts, or an example of the new field to variants.ts. */
-import { decodeCommands } from '../../src/ledger/commands/command-codec';
+import { decodeCommands } from '../../src/ledger/codecs/command-codec';
 import { COMMAND_KINDS, isSystemCommand } from '../../src/ledger/commands/definitions';
 import { iterateChunks } from '../../src/log/chunk';
-import { TransferKind } from '../../src/proto/ledger-v1';
+import { TransferKind } from '../../src/proto/generated/ledger-v1';
 import { clientDefinition } from '../../src/proto/load';
 import { newPartitions } from '../partitions/races/race';
 import { FIRST_TIME } from '../partitions/races/race-plan';

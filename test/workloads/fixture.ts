@@ -1,5 +1,5 @@
 import { partitionOfAccount } from '../../src/placement/account-placement';
-import { TransferKind } from '../../src/proto/ledger-v1';
+import { TransferKind } from '../../src/proto/generated/ledger-v1';
 import { transfers } from '../partitions/races/scene';
 import { type Call } from '../support/service-calls';
 

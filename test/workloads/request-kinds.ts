@@ -2,7 +2,7 @@
  * Every kind of write, with the permissions that docs/security.md requires for it. The tests of permissions, of races
  * and of retries go through this list, and completeness.test.ts compares it with the definitions.
  */
-import { LimitChange, TransferKind } from '../../src/proto/ledger-v1';
+import { LimitChange, TransferKind } from '../../src/proto/generated/ledger-v1';
 import { AMOUNT, type Fixture, type Role } from './fixture';
 
 /** 1 January 2020 in microseconds, which is in the past for every test. */

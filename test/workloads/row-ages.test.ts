@@ -1,5 +1,5 @@
 /** Every variant of every request is made, retried and looked up, wherever its own rows and those it refers to are. */
-import { TransferKind } from '../../src/proto/ledger-v1';
+import { TransferKind } from '../../src/proto/generated/ledger-v1';
 import { hasId } from '../partitions/races/kinds';
 import { newPartitions } from '../partitions/races/race';
 import { finalReads, FIRST_TIME } from '../partitions/races/race-plan';

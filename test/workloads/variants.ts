@@ -1,5 +1,5 @@
 /** Combines each kind of request with each optional field that ledger.proto gives it. */
-import { LimitChange } from '../../src/proto/ledger-v1';
+import { LimitChange } from '../../src/proto/generated/ledger-v1';
 import { clientDefinition, publishedPackage } from '../../src/proto/load';
 import { type Call } from '../support/service-calls';
 import { AMOUNT, Fixture } from './fixture';

@@ -3,7 +3,7 @@ import { type UntypedServiceImplementation } from '@grpc/grpc-js';
 import { ACCOUNT_TYPES, type AccountType } from '../../ledger/accounting/chart';
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type SignedSeal } from '../../proof/balance-proof';
-import * as wire from '../../proto/ledger-v1';
+import * as wire from '../../proto/generated/ledger-v1';
 import { type ChartEntrySpec, getChart, setChart, type StoredChartSpec } from '../../service/accounting/charts';
 import { previewClose } from '../../service/accounting/close-preview';
 import { type ListedLedger, listLedgers } from '../../service/accounting/ledger-list';
@@ -12,7 +12,7 @@ import { readReport, REPORT_KINDS, type ReportRequest, type ReportRow } from '..
 import { readTotals } from '../../service/accounting/totals';
 import { invalid } from '../../service/errors';
 import { type Read } from '../../service/ledger/reads';
-import { accountingStreams } from './accounting-streams';
+import { accountingStreams } from './streams/accounting-streams';
 import { type GrpcApi, type UnaryHandlers } from './grpc-api';
 import { parsePoint, parseTimeBasis, parseTimestamp } from './history-calls';
 import { decodeConsistency } from './ledger-codec';

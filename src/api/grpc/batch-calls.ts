@@ -10,7 +10,7 @@ import {
   type BatchCallsResponseOut,
   type BatchedCall,
   type BatchedResult,
-} from '../../proto/ledger-v1';
+} from '../../proto/generated/ledger-v1';
 import { serverDefinition } from '../../proto/load';
 import { MalformedRequest } from '../../proto/malformed';
 import { type Access } from '../../security/access';

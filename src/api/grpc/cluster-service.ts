@@ -6,8 +6,8 @@ import {
   type MembersResponse,
   type SqlRequest,
   type SqlResponse,
-} from '../../proto/cluster-v1';
-import { type Int64 } from '../../proto/log-v1';
+} from '../../proto/generated/cluster-v1';
+import { type Int64 } from '../../proto/generated/log-v1';
 import {
   accessKeys,
   accessPolicy,
@@ -22,7 +22,7 @@ import { withTimeout } from '../../service/deadline';
 import { invalid } from '../../service/errors';
 import { type MemberView } from '../../group/node-port';
 import { ON_ALL_NODES, REPLICAS } from '../../ledger/metadata/replication';
-import { backupStream } from './backup-stream';
+import { backupStream } from './streams/backup-stream';
 import { onNamedNode } from './forwarded-calls';
 import { type GrpcApi, type UnaryHandlers } from './grpc-api';
 

@@ -3,8 +3,8 @@
  */
 import { type MethodDefinition, type ServiceDefinition } from '@grpc/grpc-js';
 import { serverDefinition } from '../../proto/load';
-import { type DryRunRequest, type DryRunResponse, type ReadPosition } from '../../proto/ledger-v1';
-import { type Int64 } from '../../proto/log-v1';
+import { type DryRunRequest, type DryRunResponse, type ReadPosition } from '../../proto/generated/ledger-v1';
+import { type Int64 } from '../../proto/generated/log-v1';
 import { OversizedRequest } from '../../proto/oversized';
 import { type DryRunResult } from '../../service/ledger/dry-run-batch';
 import { type ApiError } from '../../service/errors';

@@ -1,6 +1,6 @@
 /** The handlers of ledger.v1.Events. */
 import { type UntypedServiceImplementation } from '@grpc/grpc-js';
-import { type EventsRequest } from '../../proto/ledger-v1';
+import { type EventsRequest } from '../../proto/generated/ledger-v1';
 import { EventFilter } from '../../service/events/event-filter';
 import { type EventPage, type EventQuery, listEvents } from '../../service/events/list-events';
 import { watchEvents } from '../../service/events/watch-events';

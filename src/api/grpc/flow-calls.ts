@@ -2,7 +2,7 @@
 import { formatId, normaliseId } from '../../ledger/commands/identifiers';
 import { resultName } from '../../ledger/commands/result-codes';
 
-import { type TransactionResponseOut, type GetTransactionResponseOut } from '../../proto/ledger-v1';
+import { type TransactionResponseOut, type GetTransactionResponseOut } from '../../proto/generated/ledger-v1';
 import { followUp } from '../../service/flows/follow-up';
 import { labelTransaction, labelTransfer } from '../../service/flows/label-transfer';
 import { type FlowResult, type FlowServices, partiesOf } from '../../service/flows/run-flow';

@@ -16,8 +16,8 @@ import {
   Side,
   type StatementEntry,
   TimeBasis as Basis,
-} from '../../proto/ledger-v1';
-import { type Int64 } from '../../proto/log-v1';
+} from '../../proto/generated/ledger-v1';
+import { type Int64 } from '../../proto/generated/log-v1';
 import { type CallContext } from '../../service/call-context';
 import { invalid } from '../../service/errors';
 import { checkTransferQuery, pointOf, type TransferListRequest } from '../../service/history/history-queries';

@@ -1,6 +1,6 @@
 /** Encodes the ledger's views and outcomes as messages of ledger.proto. */
 import { formatMinor } from '../../ledger/commands/amounts';
-import { type OutcomeRow } from '../../ledger/commands/outcome-row';
+import { type OutcomeRow } from '../../ledger/records/outcome-row';
 import { type HoldView, type LedgerView, type TransferView } from '../../ledger/reader';
 import { ResultCode, resultName } from '../../ledger/commands/result-codes';
 import {
@@ -15,8 +15,8 @@ import {
   TransferKind,
   type TransferResult,
   type TransferView as TransferMessage,
-} from '../../proto/ledger-v1';
-import { type Int64 } from '../../proto/log-v1';
+} from '../../proto/generated/ledger-v1';
+import { type Int64 } from '../../proto/generated/log-v1';
 import { invalid } from '../../service/errors';
 import { infoOf, ItemError, storedIdOf } from '../../service/ledger/item-error';
 import { type Consistency } from '../../group/node-port';

@@ -1,8 +1,8 @@
 /** `ledger.v1.Ledger`: ledgers, accounts, transfers, balances. */
 import { type UntypedServiceImplementation } from '@grpc/grpc-js';
 import { normaliseName } from '../../ledger/commands/identifiers';
-import { type CreateTransfersResponse } from '../../proto/ledger-v1';
-import { type Int64 } from '../../proto/log-v1';
+import { type CreateTransfersResponse } from '../../proto/generated/ledger-v1';
+import { type Int64 } from '../../proto/generated/log-v1';
 import { createLedgerCommand, openAccountCommand } from '../../service/ledger/account-item';
 import { readAccountPage } from '../../service/ledger/account-pages';
 import { type CallContext } from '../../service/call-context';
@@ -35,8 +35,8 @@ import {
 } from './ledger-codec';
 import { getPastBalance, listTransfers, parseSide } from './history-calls';
 import { proofCalls } from './proofs';
-import { submitBatches } from './submit-batches';
-import { watchBalancesStream } from './watch-balances';
+import { submitBatches } from './streams/submit-batches';
+import { watchBalancesStream } from './streams/watch-balances';
 import { labelFilterOf } from '../../service/ledger/label-items';
 import { flowCalls } from './flow-calls';
 import { requestedPage, transferWithParts } from '../../service/ledger/part-pages';

@@ -1,6 +1,6 @@
 /** `log.v1.Log`: the general-purpose log service. */
 import { type UntypedServiceImplementation } from '@grpc/grpc-js';
-import { type ConsumeResponseOut, type GetServersResponse } from '../../proto/log-v1';
+import { type ConsumeResponseOut, type GetServersResponse } from '../../proto/generated/log-v1';
 import { streamObject } from '../../security/permissions/objects';
 import { type GroupPort, type RecordPage } from '../../group/node-port';
 import { type Budget, withTimeout } from '../../service/deadline';
@@ -8,11 +8,11 @@ import { invalid } from '../../service/errors';
 import { catchUp } from '../../service/ledger/reads';
 import { offsetOutOfRange } from '../../service/streams/log-range';
 import { FailedCall } from './groups/call-group';
-import { consumeStream } from './consume-stream';
+import { consumeStream } from './streams/consume-stream';
 import { type GrpcApi, type UnaryHandlers } from './grpc-api';
-import { joinConsumer } from './join-consumer';
+import { joinConsumer } from './streams/join-consumer';
 import { ProduceGroup } from './groups/produce-group';
-import { produceStream } from './produce-stream';
+import { produceStream } from './streams/produce-stream';
 import { offsetOf, recordToWire } from './record-codec';
 import { streamCalls } from './stream-calls';
 import { webhookCalls } from './webhook-calls';

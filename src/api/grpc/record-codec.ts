@@ -1,5 +1,5 @@
 /** Converts log records between their protobuf form and the node's internal form. */
-import { type ProduceRequest, type ProduceResponseOut, type RecordOut } from '../../proto/log-v1';
+import { type ProduceRequest, type ProduceResponseOut, type RecordOut } from '../../proto/generated/log-v1';
 import { type ProducedRecord, type ProducerSequence } from '../../log/produced-record';
 import { checkProduced } from '../../service/streams/append-records';
 import { invalid } from '../../service/errors';

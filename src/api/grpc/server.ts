@@ -20,7 +20,7 @@ import { eventsService } from './events-service';
 import { GrpcApi } from './grpc-api';
 import { withDryRunsAsBytes } from './dry-run-codec';
 import { Health } from './health';
-import { withPlainBatches } from './submit-batches';
+import { withPlainBatches } from './streams/submit-batches';
 import { ledgerService } from './ledger-service';
 import { logService } from './log-service';
 import { addReflection } from './reflection';

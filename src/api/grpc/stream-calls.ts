@@ -8,7 +8,7 @@ import {
   type Int64,
   type SetStreamRetentionRequest,
   type Stream,
-} from '../../proto/log-v1';
+} from '../../proto/generated/log-v1';
 import { deleteConsumer, resetConsumer } from '../../service/streams/consumers';
 import {
   type ConsumerPosition,

@@ -1,9 +1,9 @@
 /** The OpenAPI schema of an event. proto/event-json.ts builds the values. */
 import { z } from 'zod';
 import { EVENT_TYPES } from '../../proto/event-types';
-import { LabelsJson } from './label-json';
+import { LabelsJson } from './json/label-json';
 import { Decimal, Integer, Limit, Metadata, Microseconds, Text, UserData, namedSchema } from './schemas';
-import { STORED_TRANSFER_VIEW } from './transfer-json';
+import { STORED_TRANSFER_VIEW } from './json/transfer-json';
 
 const TextOrNull = Text.nullable();
 const subject = TextOrNull.describe('The caller that submitted it.');

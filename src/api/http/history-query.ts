@@ -14,7 +14,7 @@ import {
   PAGE_PARAMETERS,
   wholeNumber,
 } from './query';
-import { labelsInQuery } from './label-json';
+import { labelsInQuery } from './json/label-json';
 
 const MAX_CODE = 0xffff_ffff;
 

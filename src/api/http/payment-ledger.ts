@@ -1,6 +1,6 @@
 /** Chooses the ledger for a payment that does not specify one. */
 import { normaliseName } from '../../ledger/commands/identifiers';
-import { type Transfer } from '../../proto/ledger-v1';
+import { type Transfer } from '../../proto/generated/ledger-v1';
 import { type CallContext } from '../../service/call-context';
 import { type Backend } from '../../service/backend';
 import { catchUp } from '../../service/ledger/reads';

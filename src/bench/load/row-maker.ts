@@ -1,4 +1,4 @@
-import { PACKED_ROW_BYTES, PACKED_ROW_WORDS } from '../../ledger/commands/packed-rows';
+import { PACKED_ROW_BYTES, PACKED_ROW_WORDS } from '../../ledger/codecs/packed-rows';
 
 /**
  * The kind of ids that a load uses. `timed`: version 7 UUIDs, which begin with a timestamp. `random`: version 4 UUIDs.

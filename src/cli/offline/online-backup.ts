@@ -1,11 +1,11 @@
 import type { ClientReadableStream } from '@grpc/grpc-js';
-import { Connection } from '../../client/connection';
-import { ClientCredentials } from '../../client/credentials';
+import { Connection } from '../../client/transport/connection';
+import { ClientCredentials } from '../../client/transport/credentials';
 import { settingsWithOverrides } from '../../client/settings';
 import { fromServiceError, LedgerError } from '../../client/errors';
 import { StartupError } from '../../platform/startup-error';
 import { clientDefinition } from '../../proto/load';
-import type { BackupChunk } from '../../proto/cluster-v1';
+import type { BackupChunk } from '../../proto/generated/cluster-v1';
 
 const CONNECT_TIMEOUT_MS = 5_000;
 

@@ -2,7 +2,7 @@
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import { MAX_UPLOAD_BYTES } from '../../proto/field-limits';
-import * as wire from '../../proto/ledger-v1';
+import * as wire from '../../proto/generated/ledger-v1';
 import { invalidArgument } from '../errors';
 import { type ReconcileOptions, type Reconciliation, type StatementLine } from './accounting-types';
 

@@ -7,7 +7,7 @@ import { ProtobufFormatError, ProtobufReader } from '../../proto/codec/protobuf-
 import { ProtobufWriter } from '../../proto/codec/protobuf-writer';
 import { requestedAmount } from '../returned-fields';
 import { u128FromBytes } from '../../ledger/commands/amounts';
-import { TransferKind } from '../../proto/ledger-v1';
+import { TransferKind } from '../../proto/generated/ledger-v1';
 import { microsOf } from '../times';
 import {
   type Condition,

@@ -7,7 +7,7 @@
 import { status } from '@grpc/grpc-js';
 import { type BatchResponse, type BatchFailure } from './batch-codec';
 import { BatchStream } from './batch-stream';
-import { type Directory } from '../directory';
+import { type Directory } from '../transport/directory';
 import { type Timers } from '../environment';
 import {
   ClientReason,

@@ -5,7 +5,7 @@
  */
 import { type MethodDefinition, type ServiceError } from '@grpc/grpc-js';
 import { messageOf } from '../../platform/error-text';
-import { type BatchCallsResponse, type BatchedCall, type BatchedResult } from '../../proto/ledger-v1';
+import { type BatchCallsResponse, type BatchedCall, type BatchedResult } from '../../proto/generated/ledger-v1';
 import { clientDefinition } from '../../proto/load';
 import { decodeRpcStatus, statusOf } from '../../proto/rpc-status';
 import { type CallSpan, inSpan, startSpan } from '../call-spans';

@@ -1,6 +1,6 @@
-import { type CallLimits } from '../caller';
-import { type Directory } from '../directory';
-import { payeePartition, payerPartition } from '../transfer-ids';
+import { type CallLimits } from '../transport/caller';
+import { type Directory } from '../transport/directory';
+import { payeePartition, payerPartition } from '../ids/transfer-ids';
 import { type TransferInput, type TransferOutcome } from '../types';
 import { BatchPipe, type BatchPipeOptions } from './batch-pipe';
 import { TransferBatcher, type TransferBatcherOptions } from './transfer-batcher';

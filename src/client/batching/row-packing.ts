@@ -1,11 +1,11 @@
 import { parseUuid } from '../../ledger/commands/identifiers';
-import { PACKED_ROW_BYTES, writePackedRow } from '../../ledger/commands/packed-rows';
-import { TransferFlag } from '../../ledger/commands/transfer-fields';
+import { PACKED_ROW_BYTES, writePackedRow } from '../../ledger/codecs/packed-rows';
+import { TransferFlag } from '../../ledger/codecs/transfer-fields';
 import * as args from '../arguments';
 import { invalidArgument } from '../errors';
 import { checked } from '../shape';
 import { type PackableTransfer } from '../types';
-import { uuidForHandle } from '../transfer-ids';
+import { uuidForHandle } from '../ids/transfer-ids';
 
 /** Packs transfers into rows for `submitRows`, in the given order. */
 export function packTransfers(transfers: readonly PackableTransfer[]): Buffer {

@@ -1,5 +1,5 @@
 /** Converts sends and whole transactions to and from the messages of ledger.proto. */
-import type * as wire from '../../proto/ledger-v1';
+import type * as wire from '../../proto/generated/ledger-v1';
 import { microsOf } from '../times';
 import { balanceView, itemOutcome, positionOf, transferView } from '../wire-views';
 import {

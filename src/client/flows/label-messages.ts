@@ -1,5 +1,5 @@
 /** Converts labels and conditions to and from the messages of ledger.proto. */
-import type * as wire from '../../proto/ledger-v1';
+import type * as wire from '../../proto/generated/ledger-v1';
 import { type Condition, type LabelChange, type Labels } from '../types';
 
 export function labelsToWire(labels: LabelChange | undefined): wire.Label[] {

@@ -7,7 +7,7 @@ import { formatUuid } from '../../ledger/commands/identifiers';
 import { resultName } from '../../ledger/commands/result-codes';
 import { publishedPackage } from '../../proto/load';
 import { TRANSFER_ATTRIBUTES } from '../../ledger/commands/transfer-attributes';
-import { type LabelChange, type Labels, type LogRecord, type Outcome } from '../../proto/ledger-v1';
+import { type LabelChange, type Labels, type LogRecord, type Outcome } from '../../proto/generated/ledger-v1';
 import { type ResultName } from '../names';
 
 type WireFields = Readonly<Record<string, unknown>>;

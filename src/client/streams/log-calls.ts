@@ -2,9 +2,9 @@
 import { type ClientDuplexStream } from '@grpc/grpc-js';
 import { asError } from '../../platform/error-text';
 import { clientDefinition } from '../../proto/load';
-import { type ProduceRequestOut, type ProduceResponse } from '../../proto/log-v1';
+import { type ProduceRequestOut, type ProduceResponse } from '../../proto/generated/log-v1';
 import { type Method } from '../batching/call-batcher';
-import { type Caller, type CallLimits } from '../caller';
+import { type Caller, type CallLimits } from '../transport/caller';
 import { ClientReason, LedgerError, mayHaveBeenApplied } from '../errors';
 import { streamError } from './resumable-stream';
 import { type PartitionName, recordView } from './record-stream';

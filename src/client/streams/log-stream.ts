@@ -1,7 +1,7 @@
-import { type ConsumerPosition as PositionMessage, type DescribeStreamResponse, type Stream } from '../../proto/log-v1';
+import { type ConsumerPosition as PositionMessage, type DescribeStreamResponse, type Stream } from '../../proto/generated/log-v1';
 import { clientDefinition } from '../../proto/load';
 import * as args from '../arguments';
-import { type Caller } from '../caller';
+import { type Caller } from '../transport/caller';
 import { microsOf } from '../times';
 import { consumerBatches, consumerStream } from './consumer-stream';
 import { type ResumeOptions } from './resumable-stream';

@@ -1,6 +1,6 @@
 /** Streams that resume on another server when their connection is lost. */
 import { type MethodDefinition, type ServiceError } from '@grpc/grpc-js';
-import { type Directory } from '../directory';
+import { type Directory } from '../transport/directory';
 import { type ClientEnvironment, sleep, type ServerConnection } from '../environment';
 import { ClientReason, fromServiceError, LedgerError, retryStrategyOf } from '../errors';
 import { exponentialDelay } from '../../platform/exponential-delay';

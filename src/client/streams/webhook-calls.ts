@@ -1,7 +1,7 @@
 /** The webhook calls of log.v1.Log. */
 import { definedFields } from '../../platform/values';
 import { type DeliveryFormat, EVENT_RECORD_TYPE, type EventTypePattern } from '../../proto/event-types';
-import { type Webhook, type RecordFilterOut } from '../../proto/log-v1';
+import { type Webhook, type RecordFilterOut } from '../../proto/generated/log-v1';
 import { type RecordFilter } from '../types';
 import { filterToWire } from './record-stream';
 

@@ -11,7 +11,7 @@ import { z } from 'zod';
 import { BatchFormatError, readHeader, verifyBatch } from '../../log/batch';
 import { LogDamageError, LogRangeError } from '../../log/log-errors';
 import type { LogStore } from '../../log/log-store';
-import type { WantedEntries } from '../../log/segment-salvage';
+import type { WantedEntries } from '../../log/repair/segment-salvage';
 import { CallError } from '../../raft/transport';
 import { decodeBody, encodeJson, PeerBodyError } from './peer-calls';
 

@@ -4,7 +4,7 @@ import type { EventLog } from '../../platform/environment';
 import type { RecordPage } from '../node-port';
 import type { FetchedBatch } from '../../projection/source';
 import { BatchFormatError, readHeader, type BatchHeader } from '../../log/batch';
-import { OUTCOME_ROW_BYTES } from '../../ledger/commands/outcome-row';
+import { OUTCOME_ROW_BYTES } from '../../ledger/records/outcome-row';
 import {
   type CallMember,
   decodeBody,

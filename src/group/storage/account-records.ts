@@ -1,11 +1,11 @@
-import { decodeCommand } from '../../ledger/commands/command-codec';
-import { OutcomeFlag } from '../../ledger/commands/outcome-row';
+import { decodeCommand } from '../../ledger/codecs/command-codec';
+import { OutcomeFlag } from '../../ledger/records/outcome-row';
 import { ResultCode, burnsId } from '../../ledger/commands/result-codes';
-import { type AccountNameLookup } from '../../ledger/commands/record-value';
+import { type AccountNameLookup } from '../../ledger/records/record-value';
 import { payeesOf, payersOf } from '../../ledger/splits/split';
 import { type Chunk, RecordType } from '../../log/chunk';
 
-/** Places in an outcome row; see ledger/commands/outcome-row.ts. */
+/** Places in an outcome row; see ledger/records/outcome-row.ts. */
 const At = { FLAGS: 2, DEBIT: 8, CREDIT: 16 } as const;
 const HANDLE_BYTES = 6;
 

@@ -1,4 +1,4 @@
-import { OUTCOME_ROW_BYTES } from '../../ledger/commands/outcome-row';
+import { OUTCOME_ROW_BYTES } from '../../ledger/records/outcome-row';
 import { type BatchHeader, readHeader } from '../../log/batch';
 import { type OutcomeManager } from './outcome-manager';
 

@@ -1,5 +1,5 @@
 import { NodeError } from '../../errors/node-error';
-import { OUTCOME_ROW_BYTES } from '../../ledger/commands/outcome-row';
+import { OUTCOME_ROW_BYTES } from '../../ledger/records/outcome-row';
 import { readHeader } from '../../log/batch';
 import type { LogStore } from '../../log/log-store';
 import type { FetchedBatch } from '../../projection/source';

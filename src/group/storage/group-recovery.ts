@@ -1,8 +1,8 @@
 import { basename, join } from 'node:path';
 import { FIRST_STREAM_GROUP } from '../../ledger/metadata/catalog-table';
-import type { DamagedFile } from '../../log/file-repairs';
+import type { DamagedFile } from '../../log/repair/file-repairs';
 import { LogDamageError, LogVersionError, type LogDamage } from '../../log/log-errors';
-import { highestIndexIn, quarantineCoveredSegments, quarantineSegments } from '../../log/quarantine';
+import { highestIndexIn, quarantineCoveredSegments, quarantineSegments } from '../../log/repair/quarantine';
 import { firstIndexOf } from '../../log/segment-header';
 import { SegmentedLog } from '../../log/segmented-log';
 import type { WatchedDisk } from '../../platform/disk-space';

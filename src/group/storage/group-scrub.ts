@@ -1,7 +1,7 @@
 import { readHeader } from '../../log/batch';
 import { LogDamageError, LogRangeError } from '../../log/log-errors';
 import { OUTCOME_ROW_BYTES } from '../../log/outcome-size';
-import { type Pace, pacedFile, type ScrubPass } from '../../log/scrub';
+import { type Pace, pacedFile, type ScrubPass } from '../../log/repair/scrub';
 import { OUTCOMES_SUFFIX } from '../../log/segment-files';
 import type { SegmentView } from '../../log/segmented-log';
 import { SnapshotError, SnapshotReader, type StoredSnapshot } from '../../raft/snapshot';

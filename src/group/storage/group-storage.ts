@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { BatchKind, payloadOf } from '../../log/batch';
 import { DiskFullError, type WatchedDisk } from '../../platform/disk-space';
 import { isDiskFull } from '../../platform/files';
-import { FileRepairs } from '../../log/file-repairs';
+import { FileRepairs } from '../../log/repair/file-repairs';
 import type { ScheduleOnce } from '../../platform/change-signal';
 import { SnapshotRecovery } from './snapshot-recovery';
 import { OutcomeStore } from '../../log/outcomes';

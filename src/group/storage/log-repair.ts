@@ -2,7 +2,7 @@ import { readHeader } from '../../log/batch';
 import { boundaryAfter } from '../../log/continuity';
 import type { FileSystem } from '../../platform/files';
 import { LogDamageError, type LogDamage } from '../../log/log-errors';
-import { repairSegment, RepairRefusedError, type SegmentReplacement } from '../../log/segment-repair';
+import { repairSegment, RepairRefusedError, type SegmentReplacement } from '../../log/repair/segment-repair';
 import type { NodeId } from '../../raft/core';
 import type { EventLog } from '../../platform/environment';
 import { CallError } from '../../raft/transport';

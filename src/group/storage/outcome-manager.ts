@@ -3,7 +3,7 @@ import { RecordType } from '../../log/chunk';
 import { LogDamageError, LogRangeError } from '../../log/log-errors';
 import type { LogStore } from '../../log/log-store';
 import type { OutcomeStore } from '../../log/outcomes';
-import { firstCorruptOutcome, isOutcomeRowSet, OUTCOME_ROW_BYTES } from '../../ledger/commands/outcome-row';
+import { firstCorruptOutcome, isOutcomeRowSet, OUTCOME_ROW_BYTES } from '../../ledger/records/outcome-row';
 import type { FetchedBatch } from '../../projection/source';
 import type { EventLog } from '../../platform/environment';
 import { chunksOf, readExpandedRows } from './plain-outcomes';

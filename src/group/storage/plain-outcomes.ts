@@ -11,9 +11,9 @@ import {
   OUTCOME_ROW_WORDS,
   OutcomeFlag,
   writeOutcomeChecksums,
-} from '../../ledger/commands/outcome-row';
-import { PACKED_ROW_BYTES, PACKED_ROW_WORDS } from '../../ledger/commands/packed-rows';
-import { highWord, lowWord, word, wordsOf } from '../../ledger/commands/words';
+} from '../../ledger/records/outcome-row';
+import { PACKED_ROW_BYTES, PACKED_ROW_WORDS } from '../../ledger/codecs/packed-rows';
+import { highWord, lowWord, word, wordsOf } from '../../ledger/codecs/words';
 import { BatchKind, payloadOf, readHeader } from '../../log/batch';
 import { type Chunk, chunksIfValid, RecordType } from '../../log/chunk';
 

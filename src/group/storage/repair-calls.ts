@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { RunCopies } from '../../ids/run-copies';
 import type { LogStore } from '../../log/log-store';
-import { salvageEntries } from '../../log/segment-salvage';
+import { salvageEntries } from '../../log/repair/segment-salvage';
 import type { NodeId } from '../../raft/core';
 import type { IncomingCall, PeerTransport } from '../../raft/transport';
 import type { Quarantine } from '../integrity/quarantine';

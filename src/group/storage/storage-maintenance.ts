@@ -1,6 +1,6 @@
 import type { FreeSpaceMonitor } from '../../platform/disk-space';
 import { hasOwnRetention, type StreamRetention } from '../../ledger/metadata/stream-retention';
-import { Scrub, type ScrubPass } from '../../log/scrub';
+import { Scrub, type ScrubPass } from '../../log/repair/scrub';
 import type { SegmentedLog } from '../../log/segmented-log';
 import { AgeRetention } from '../../raft/replica/age-retention';
 import { RESERVE_FILE_BYTES } from '../../platform/reserve-file';

@@ -14,7 +14,7 @@ import {
   texts,
   uint,
   optionalFlag,
-} from '../commands/message-codec';
+} from '../codecs/message-codec';
 import { spendingLimitsField } from '../spending/spending-codec';
 import { ACCOUNT_TYPES, type ChartEntry } from './chart';
 

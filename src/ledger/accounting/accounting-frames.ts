@@ -7,8 +7,8 @@
  * ```
  * A period belongs to the chart before it, and the last chart is the current one.
  */
-import { MessageFields } from '../commands/message-fields';
-import { WireWriter } from '../commands/wire';
+import { MessageFields } from '../codecs/message-fields';
+import { WireWriter } from '../codecs/wire';
 import { SnapshotFormatError } from '../snapshot/snapshot-format';
 import { CLOSE_PERIOD_CODEC, SEAL_PERIOD_CODEC, SET_CHART_CODEC } from './accounting-codec';
 import { type AccountingTable, type ClosedPeriod, StoredChart } from './accounting-table';

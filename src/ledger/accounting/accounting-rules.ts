@@ -1,4 +1,4 @@
-import { OutcomeFlag } from '../commands/outcome-row';
+import { OutcomeFlag } from '../records/outcome-row';
 import { ResultCode } from '../commands/result-codes';
 import { type ApplyContext } from '../rules/apply-context';
 import { checkSpendingScale } from '../spending/spending-limits';

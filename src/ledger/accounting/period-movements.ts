@@ -2,7 +2,7 @@
  * Sums the stored transfers by closed period, so that `ledger-node verify` can recompute seals without the projection.
  */
 import { lastIndexWhere } from '../../log/binary-search';
-import { ATTRIBUTE_INDEX } from '../commands/attribute-values';
+import { ATTRIBUTE_INDEX } from '../codecs/attribute-values';
 import { type Tables } from '../tables/tables';
 import { TransferExtras } from '../tables/transfer-extras';
 

@@ -1,8 +1,8 @@
 /** Conditions on the version or the balance of an account. Their wire format is `ledger.v1.Conditions`. */
 import { LoggedConditionField as Field, WIRE_TYPES } from '../../proto/generated/fields-v1';
 import { powerOfTen } from './amounts';
-import { MessageFields } from './message-fields';
-import { WireWriter } from './wire';
+import { MessageFields } from '../codecs/message-fields';
+import { WireWriter } from '../codecs/wire';
 
 /** Maximum number of conditions in one request. */
 export const MAX_CONDITIONS = 32;

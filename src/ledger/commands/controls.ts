@@ -1,7 +1,7 @@
 import { type Command, type TransferCommand } from './commands';
 import { decodeConditions } from './conditions';
 import { type SplitRequest } from './split-command';
-import type { TransferFields } from './transfer-fields';
+import type { TransferFields } from '../codecs/transfer-fields';
 
 /** First rules version with the controls that `usesControls` lists. */
 export const CONTROLS_VERSION = 5;

@@ -4,12 +4,12 @@
  */
 import { LogRecordField } from '../../proto/generated/fields-v1';
 import { CLOSE_PERIOD_CODEC, SEAL_PERIOD_CODEC, SET_CHART_CODEC } from '../accounting/accounting-codec';
-import { decodeLabelTransfer, encodeLabelTransfer } from '../labels/label-codec';
+import { decodeLabelTransfer, encodeLabelTransfer } from '../labels/label-transfer-codec';
 import { METADATA_CODECS } from '../metadata/metadata-codecs';
 import { decodeSplit, writeSplit } from '../splits/split-codec';
 import { AccessSet, Use } from './access-set';
-import { OPEN_ACCOUNT_CODEC, UPDATE_ACCOUNT_CODEC } from './account-codec';
-import { decodeClaim, encodeClaim } from './claim-codec';
+import { OPEN_ACCOUNT_CODEC, UPDATE_ACCOUNT_CODEC } from '../codecs/account-codec';
+import { decodeClaim, encodeClaim } from '../codecs/claim-codec';
 import { type Command, type ReferringCommand, type TransferCommand } from './commands';
 import {
   type CommandCodec,
@@ -20,8 +20,8 @@ import {
   text,
   uint,
   validatedField,
-} from './message-codec';
-import { APPLY_ROUND_CODEC, COMMIT_ROUND_CODEC, LOCK_ROWS_CODEC } from './round-codec';
+} from '../codecs/message-codec';
+import { APPLY_ROUND_CODEC, COMMIT_ROUND_CODEC, LOCK_ROWS_CODEC } from '../codecs/round-codec';
 import {
   CHECK_CROSSING_CODEC,
   FINISH_CROSSINGS_CODEC,
@@ -31,10 +31,10 @@ import {
   decodeEncodedStep,
   withDecodedTransfer,
   writeCrossTransferCommand,
-} from './step-codec';
-import { decodeTransferCommand, writeTransfer } from './transfer-command-codec';
-import { type WireWriter } from './wire';
-import { readGuard, writeGuard } from './guard-codec';
+} from '../codecs/step-codec';
+import { decodeTransferCommand, writeTransfer } from '../codecs/transfer-command-codec';
+import { type WireWriter } from '../codecs/wire';
+import { readGuard, writeGuard } from '../codecs/guard-codec';
 
 type Kind = Command['kind'];
 export type CommandOf<K extends Kind> = Extract<Command, { readonly kind: K }>;

@@ -8,8 +8,8 @@
  * - KSUID: 27 characters in base 62. The first 32 bits are seconds since Unix time 1,400,000,000.
  */
 import { type TransferId } from './identifiers';
-import { IdFields, IdKind } from './transfer-fields';
-import { word } from './words';
+import { IdFields, IdKind } from '../codecs/transfer-fields';
+import { word } from '../codecs/words';
 
 const ULID_LENGTH = 26;
 const ULID_TIME_DIGITS = 10;

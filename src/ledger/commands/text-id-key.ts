@@ -1,7 +1,7 @@
 /** Computes the 128-bit lookup key of a text id, which is the first half of its SHA-256 hash. */
 import { hash } from 'node:crypto';
 import { TEXT_ID_MAX_BYTES } from './identifiers';
-import { copy128 } from './words';
+import { copy128 } from '../codecs/words';
 
 /** This prefix makes the input differ from every other kind of hashed input. */
 const DOMAIN = Buffer.from('ledger-node/transfer-text-id/v1\0');

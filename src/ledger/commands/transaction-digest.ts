@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { decodeTransferCommand, encodeTransfer } from './command-codec';
+import { decodeTransferCommand, encodeTransfer } from '../codecs/command-codec';
 import { type ReferringCommand, type TransferCommand } from './commands';
 
 const HASH_DOMAIN_PREFIX = 'ledger-node/spread-group/v1\0';

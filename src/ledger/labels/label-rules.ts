@@ -1,7 +1,7 @@
 import { type LabelTransferCommand, type Command } from '../commands/commands';
 import { CONTROLS_VERSION } from '../commands/controls';
 import { formatId } from '../commands/identifiers';
-import { OutcomeFlag } from '../commands/outcome-row';
+import { OutcomeFlag } from '../records/outcome-row';
 import { ResultCode } from '../commands/result-codes';
 import { RULES_6 } from '../commands/rules-6';
 import { type ApplyContext } from '../rules/apply-context';

@@ -1,5 +1,5 @@
 import { MAX_MINOR } from '../commands/amounts';
-import { encodeTransfer } from '../commands/command-codec';
+import { encodeTransfer } from '../codecs/command-codec';
 import {
   type Encoded,
   type ReserveCrossTransferCommand,
@@ -7,13 +7,13 @@ import {
   type SettleCrossTransferCommand,
 } from '../commands/commands';
 import { writeOriginKey } from '../commands/origin-key';
-import { withTextId } from '../commands/text-id-transfer';
-import { OutcomeFlag } from '../commands/outcome-row';
+import { withTextId } from '../codecs/text-id-transfer';
+import { OutcomeFlag } from '../records/outcome-row';
 import { ResultCode } from '../commands/result-codes';
-import { decodeTransfer } from '../commands/transfer-codec';
-import { IdKind, TransferFields, TransferFlag } from '../commands/transfer-fields';
-import { WireReader } from '../commands/wire';
-import { fromBigInt128, toBigInt128 } from '../commands/words';
+import { decodeTransfer } from '../codecs/transfer-codec';
+import { IdKind, TransferFields, TransferFlag } from '../codecs/transfer-fields';
+import { WireReader } from '../codecs/wire';
+import { fromBigInt128, toBigInt128 } from '../codecs/words';
 import { type IncomingCrossTransfer } from '../tables/cross-transfer-table';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type Tables } from '../tables/tables';

@@ -1,4 +1,4 @@
-import { decodeTransferCommand, encodeTransfer } from '../commands/command-codec';
+import { decodeTransferCommand, encodeTransfer } from '../codecs/command-codec';
 import {
   type DecideCrossTransferCommand,
   type Encoded,
@@ -7,12 +7,12 @@ import {
   type StartCrossTransferCommand,
 } from '../commands/commands';
 import { hasDeferredCondition } from '../commands/conditions';
-import { OutcomeFlag } from '../commands/outcome-row';
+import { OutcomeFlag } from '../records/outcome-row';
 import { burnsId, isResultCode, ResultCode } from '../commands/result-codes';
-import { decodeTransfer } from '../commands/transfer-codec';
-import { AmountForm, TransferFields, TransferFlag } from '../commands/transfer-fields';
-import { WireReader } from '../commands/wire';
-import { fromBigInt128, toBigInt128, word } from '../commands/words';
+import { decodeTransfer } from '../codecs/transfer-codec';
+import { AmountForm, TransferFields, TransferFlag } from '../codecs/transfer-fields';
+import { WireReader } from '../codecs/wire';
+import { fromBigInt128, toBigInt128, word } from '../codecs/words';
 import {
   changesExistingHold,
   type CrossTransferDecision,
@@ -33,7 +33,8 @@ import { InTransitAccounts } from '../participant/in-transit-accounts';
 import { type Posting } from '../rules/posting';
 import { type LegacyTransferRules, type SenderKnowledge } from './legacy-transfer-rules';
 import { MultiPayerRules } from './multi-payer-rules';
-import { decodeLabels, type Labels, ownLabelBytes } from '../labels/labels';
+import { type Labels } from '../labels/labels';
+import { decodeLabels, ownLabelBytes } from '../labels/labels-codec';
 import { noteKey, NoteKind } from '../tables/note-table';
 import { encodeMember } from '../transaction-views';
 import { type Refusal, TransactionIdRules } from './transaction-id-rules';

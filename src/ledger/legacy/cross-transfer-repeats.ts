@@ -1,14 +1,14 @@
-import { type DecimalBytes } from '../commands/decimal-bytes';
+import { type DecimalBytes } from '../codecs/decimal-bytes';
 import { ResultCode } from '../commands/result-codes';
-import { decodeTransfer } from '../commands/transfer-codec';
-import { AmountForm, type IdFields, IdKind, TransferFields } from '../commands/transfer-fields';
-import { WireReader } from '../commands/wire';
-import { copy128, toBigInt128 } from '../commands/words';
-import { sameBytes } from '../tables/byte-arena';
+import { decodeTransfer } from '../codecs/transfer-codec';
+import { AmountForm, type IdFields, IdKind, TransferFields } from '../codecs/transfer-fields';
+import { WireReader } from '../codecs/wire';
+import { copy128, toBigInt128 } from '../codecs/words';
+import { sameBytes } from '../containers/byte-arena';
 import { type OpenCrossTransfer } from '../tables/cross-transfer-table';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type Tables } from '../tables/tables';
-import { haveSameOwnLabels } from '../labels/labels';
+import { haveSameOwnLabels } from '../labels/labels-codec';
 
 /** The debit account and the ledger that a command currently resolves to; see TransferValidator. */
 interface ResolvedReferences {

@@ -4,7 +4,7 @@ import { type EncodedStep } from '../commands/commands';
 import { hasDeferredCondition, PARTITION_LIMIT } from '../commands/conditions';
 import { isValidOrigin } from '../commands/origin-key';
 import { MAX_CROSS_TRANSFERS_PER_TRANSACTION } from '../commands/round-commands';
-import { AmountForm, HOLD_CHANGE_FLAGS, type TransferFields, TransferFlag } from '../commands/transfer-fields';
+import { AmountForm, HOLD_CHANGE_FLAGS, type TransferFields, TransferFlag } from '../codecs/transfer-fields';
 import { MONEY_FLOWS_VERSION } from '../tables/tables';
 
 /**

@@ -1,6 +1,6 @@
 import { type Condition, type ConditionTest, immediateConditions } from '../commands/conditions';
 import { type ResultCode } from '../commands/result-codes';
-import { type TransferFields } from '../commands/transfer-fields';
+import { type TransferFields } from '../codecs/transfer-fields';
 import { ConditionRules } from '../rules/condition-rules';
 import { type TransferPlan } from '../rules/transfer-plan';
 import { movesMoney } from '../tables/cross-transfer-table';

@@ -1,6 +1,6 @@
 import { formatUuid } from '../commands/identifiers';
 import { ResultCode } from '../commands/result-codes';
-import { IdKind, type TransferFields } from '../commands/transfer-fields';
+import { IdKind, type TransferFields } from '../codecs/transfer-fields';
 import { ReversalRules } from '../rules/reversal-rules';
 import { type TransferPlan } from '../rules/transfer-plan';
 import { findIncomingTransfer } from '../tables/incoming-transfer';

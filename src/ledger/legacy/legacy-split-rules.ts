@@ -1,9 +1,9 @@
-import { encodeCommands } from '../commands/command-codec';
+import { encodeCommands } from '../codecs/command-codec';
 import { type Condition, conditionsOfMember } from '../commands/conditions';
 import { formatId } from '../commands/identifiers';
 import { ResultCode } from '../commands/result-codes';
-import { type SplitFields, type SplitRecord } from '../commands/split-fields';
-import { type IdSource, idFieldsOf } from '../commands/transfer-fields';
+import { type SplitFields, type SplitRecord } from '../codecs/split-fields';
+import { type IdSource, idFieldsOf } from '../codecs/transfer-fields';
 import { type ApplyContext } from '../rules/apply-context';
 import { sendLegs } from '../splits/send-legs';
 import { type Leg, legCommand } from '../splits/split';

@@ -1,8 +1,8 @@
 import { immediateConditions } from '../commands/conditions';
-import { OutcomeFlag } from '../commands/outcome-row';
+import { OutcomeFlag } from '../records/outcome-row';
 import { ResultCode, burnsId } from '../commands/result-codes';
-import { type TransferFields, TransferFlag } from '../commands/transfer-fields';
-import { compare128, fromBigInt128 } from '../commands/words';
+import { type TransferFields, TransferFlag } from '../codecs/transfer-fields';
+import { compare128, fromBigInt128 } from '../codecs/words';
 import { type ApplyContext } from '../rules/apply-context';
 import { type ConditionRules } from '../rules/condition-rules';
 import { type Side, TransferRules } from '../rules/transfer-rules';

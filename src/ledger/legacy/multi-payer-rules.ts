@@ -4,10 +4,10 @@ import {
   type MultiPayerTransaction,
   type StartCrossTransferCommand,
 } from '../commands/commands';
-import { OutcomeFlag } from '../commands/outcome-row';
+import { OutcomeFlag } from '../records/outcome-row';
 import { burnsId, ResultCode } from '../commands/result-codes';
-import { AmountForm, type TransferFields } from '../commands/transfer-fields';
-import { fromBigInt128 } from '../commands/words';
+import { AmountForm, type TransferFields } from '../codecs/transfer-fields';
+import { fromBigInt128 } from '../codecs/words';
 import {
   type CrossTransferDecision,
   type TransactionRange,

@@ -1,5 +1,5 @@
-import { OutcomeFlag } from '../commands/outcome-row';
-import { type AccountFields, type TransferFields } from '../commands/transfer-fields';
+import { OutcomeFlag } from '../records/outcome-row';
+import { type AccountFields, type TransferFields } from '../codecs/transfer-fields';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { PARTITION_GUARANTEES_VERSION, type Tables } from '../tables/tables';
 import { type ApplyContext } from '../rules/apply-context';

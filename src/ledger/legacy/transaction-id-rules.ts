@@ -1,6 +1,6 @@
-import { OutcomeFlag } from '../commands/outcome-row';
+import { OutcomeFlag } from '../records/outcome-row';
 import { burnsId, ResultCode } from '../commands/result-codes';
-import { type TransferFields } from '../commands/transfer-fields';
+import { type TransferFields } from '../codecs/transfer-fields';
 import { wordsOfDigest } from '../commands/transaction-digest';
 import { NoteKind } from '../tables/note-table';
 import { PARTITION_GUARANTEES_VERSION, type Tables } from '../tables/tables';

@@ -1,7 +1,7 @@
 import { immediateConditions } from '../commands/conditions';
 import { ResultCode } from '../commands/result-codes';
-import { type TransferFields } from '../commands/transfer-fields';
-import { toBigInt128 } from '../commands/words';
+import { type TransferFields } from '../codecs/transfer-fields';
+import { toBigInt128 } from '../codecs/words';
 import { type Side } from '../rules/transfer-rules';
 import { findClaim } from '../tables/claim-rows';
 import { type OpenCrossTransfer } from '../tables/cross-transfer-table';

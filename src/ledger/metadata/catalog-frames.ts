@@ -6,8 +6,8 @@
  * 3 group   { 1 number, 2 stream, 3 partition, 4 a member (repeated), 5 whether these are the bootstrap members }
  * ```
  */
-import { bool, messageCodec, text, texts, uint } from '../commands/message-codec';
-import { WireReader, WireWriter } from '../commands/wire';
+import { bool, messageCodec, text, texts, uint } from '../codecs/message-codec';
+import { WireReader, WireWriter } from '../codecs/wire';
 import { type CatalogPartition, type CatalogTable, type StreamEntry } from './catalog-table';
 import { retentionLimit } from './metadata-codecs';
 import { SnapshotFormatError } from '../snapshot/snapshot-format';

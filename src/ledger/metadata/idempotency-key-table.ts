@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { readInteger } from '../commands/int64';
+import { readInteger } from '../codecs/int64';
 
 const PAGE_BYTES = 64 << 10;
 /** Size of an entry's header: u64 offset, u64 time, u8 length of the key. */

@@ -16,7 +16,7 @@ import {
   text,
   texts,
   uint,
-} from '../commands/message-codec';
+} from '../codecs/message-codec';
 
 const POSITION_CODEC = recordCodec<PartitionPosition>(ConsumerPositionField, {
   partition: uint,

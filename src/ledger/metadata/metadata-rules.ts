@@ -1,6 +1,6 @@
 /** Applies the commands that concern no account: those for access control, streams, consumers and webhooks. */
 import type { AccessCommand, CatalogCommand, Command, WebhookCommand } from '../commands/commands';
-import { OutcomeFlag } from '../commands/outcome-row';
+import { OutcomeFlag } from '../records/outcome-row';
 import type { ApplyContext } from '../rules/apply-context';
 import type { Tables } from '../tables/tables';
 import { createAccessKey, revokeAccessKey, setAccessPolicy } from './access-rules';

@@ -7,7 +7,7 @@
  * Idempotency keys are stored in separate frames, which are the pages of IdempotencyKeyTable.
  */
 import { FixedLayout, u32 } from '../../platform/fixed-layout';
-import { i64 } from '../commands/int64';
+import { i64 } from '../codecs/int64';
 import { type ProducerState, type ProducerTable } from './producer-table';
 import { SnapshotFormatError } from '../snapshot/snapshot-format';
 

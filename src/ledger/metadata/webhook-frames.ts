@@ -1,5 +1,5 @@
 /** A webhook in a snapshot is a protobuf message. */
-import { blob, messageCodec, type MessageField, messageListField, text, uint } from '../commands/message-codec';
+import { blob, messageCodec, type MessageField, messageListField, text, uint } from '../codecs/message-codec';
 import { type OldSecret, type Webhook, type WebhookState } from './webhook-table';
 import { SnapshotFormatError } from '../snapshot/snapshot-format';
 

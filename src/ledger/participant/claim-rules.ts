@@ -5,7 +5,7 @@ import { type Claim, findClaim, storeClaim, USED_GENERATION } from '../tables/cl
 import { type Tables } from '../tables/tables';
 import { type ApplyContext } from '../rules/apply-context';
 import { type TransferRules } from '../rules/transfer-rules';
-import { idFieldsOf } from '../commands/transfer-fields';
+import { idFieldsOf } from '../codecs/transfer-fields';
 
 /**
  * Moves the right to use an id from this partition to another one, unless the id is in use here

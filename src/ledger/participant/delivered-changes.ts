@@ -1,7 +1,7 @@
 /** Summarizes a delivery for reads, which must show a round from its commit point on, even where it has not arrived. */
 import { iterateChunks } from '../../log/chunk';
 import { allIdsOf } from '../commands/access-set';
-import { decodeCommands } from '../commands/command-codec';
+import { decodeCommands } from '../codecs/command-codec';
 import { type AccountRef } from '../commands/commands';
 import { accessOf } from '../commands/definitions';
 import { formatAccountRef, formatId } from '../commands/identifiers';

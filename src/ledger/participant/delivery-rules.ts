@@ -1,4 +1,4 @@
-import { type CommandRange } from '../commands/command-codec';
+import { type CommandRange } from '../codecs/command-codec';
 import {
   type Command,
   type Encoded,
@@ -6,14 +6,14 @@ import {
   type ResolveCrossTransferCommand,
   type StartCrossTransferCommand,
 } from '../commands/commands';
-import { OutcomeFlag } from '../commands/outcome-row';
+import { OutcomeFlag } from '../records/outcome-row';
 import { LogRecordField } from '../../proto/generated/fields-v1';
 import { ResultCode } from '../commands/result-codes';
 import { type ApplyRoundCommand, type Effect, FIRST_DECIDED_START } from '../commands/round-commands';
-import { decodeEncodedStep } from '../commands/step-codec';
-import { encodeTransfer } from '../commands/transfer-command-codec';
-import { type IdFields, RESOLVING_FLAGS, TransferFlag, idFieldsOf } from '../commands/transfer-fields';
-import { toBigInt128 } from '../commands/words';
+import { decodeEncodedStep } from '../codecs/step-codec';
+import { encodeTransfer } from '../codecs/transfer-command-codec';
+import { type IdFields, RESOLVING_FLAGS, TransferFlag, idFieldsOf } from '../codecs/transfer-fields';
+import { toBigInt128 } from '../codecs/words';
 import { type ApplyContext } from '../rules/apply-context';
 import { writeOutcomeWithoutLegs } from '../splits/refused-send';
 import { placedSplitNote } from '../splits/split-note';

@@ -1,6 +1,6 @@
 import { type FinishCrossTransfersCommand, type ResolveCrossTransferCommand } from '../commands/commands';
 import { isValidOrigin } from '../commands/origin-key';
-import { OutcomeFlag } from '../commands/outcome-row';
+import { OutcomeFlag } from '../records/outcome-row';
 import { ResultCode } from '../commands/result-codes';
 import { type Gate } from '../locks/gate';
 import { type ApplyContext } from '../rules/apply-context';

@@ -3,11 +3,11 @@ import { type Encoded, type ReserveCrossTransferCommand, type StartCrossTransfer
 import { PARTITION_LIMIT } from '../commands/conditions';
 import { accessOf } from '../commands/definitions';
 import { isValidOrigin } from '../commands/origin-key';
-import { OutcomeFlag } from '../commands/outcome-row';
+import { OutcomeFlag } from '../records/outcome-row';
 import { ResultCode, burnsId, isResultCode } from '../commands/result-codes';
-import { commandOfFields } from '../commands/transfer-command-codec';
-import { AmountForm, type TransferFields, TransferFlag } from '../commands/transfer-fields';
-import { fromBigInt128, toBigInt128, word } from '../commands/words';
+import { commandOfFields } from '../codecs/transfer-command-codec';
+import { AmountForm, type TransferFields, TransferFlag } from '../codecs/transfer-fields';
+import { fromBigInt128, toBigInt128, word } from '../codecs/words';
 import { type Gate } from '../locks/gate';
 import { type ApplyContext } from '../rules/apply-context';
 import { type Posting } from '../rules/posting';

@@ -2,7 +2,7 @@ import { isReservedName } from '../../placement/account-placement';
 import { type AccountRef } from '../commands/commands';
 import { type TransferId, formatId } from '../commands/identifiers';
 import { type Delivery, type LockRowsCommand } from '../commands/round-commands';
-import { idFieldsOf } from '../commands/transfer-fields';
+import { idFieldsOf } from '../codecs/transfer-fields';
 import { type InFlightReader, isCrossTransactionId } from '../in-flight-reader';
 import { hasLegacyInFlight } from '../locks/conflicts';
 import { accountLockKey } from '../locks/lock-keys';

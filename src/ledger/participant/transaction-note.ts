@@ -1,5 +1,5 @@
 /** What is stored under the id of a transaction that the coordinator has decided, so that a retry finds it again. */
-import { blob, convertedField, messageCodec, safeUint, validatedField } from '../commands/message-codec';
+import { blob, convertedField, messageCodec, safeUint, validatedField } from '../codecs/message-codec';
 import { type Tables } from '../tables/tables';
 import { DIGEST_WORDS } from '../tables/transaction-table';
 

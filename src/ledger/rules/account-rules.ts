@@ -1,5 +1,5 @@
 import { CONTROLS_VERSION } from '../commands/controls';
-import { isUtf8Range } from '../commands/message-fields';
+import { isUtf8Range } from '../codecs/message-fields';
 import { MAX_MINOR, MAX_SCALE, minorFromLimit, normaliseLimit } from '../commands/amounts';
 import {
   type AccountRef,
@@ -9,14 +9,14 @@ import {
   type UpdateAccountCommand,
 } from '../commands/commands';
 import { isLedgerCode, NAME_MAX_BYTES } from '../commands/identifiers';
-import { OutcomeFlag } from '../commands/outcome-row';
+import { OutcomeFlag } from '../records/outcome-row';
 import { ResultCode } from '../commands/result-codes';
 import { checkSpendingScale, isSameSpendingSetting } from '../spending/spending-limits';
 import { ACCOUNT_WAS_FORCED } from '../tables/account-table';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { CLEANUP_VERSION, type Tables } from '../tables/tables';
 import { type ApplyContext } from './apply-context';
-import { encodeLabels } from '../labels/labels';
+import { encodeLabels } from '../labels/labels-codec';
 import { changedLabels, labelsOfAccount, storeLabels } from '../labels/stored-labels';
 import { NoteKind, noteKey } from '../tables/note-table';
 import { areLimitsLocked, isFreezeLocked, isLockedByChart, setLocks } from '../tables/locked-settings';

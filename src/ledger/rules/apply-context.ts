@@ -1,7 +1,7 @@
 import { rarelyCountedMemory } from '../../platform/tuning/rarely-counted-memory';
-import { CONDITION_SHIFT, OUTCOME_ROW_BYTES, OUTCOME_ROW_WORDS, OutcomeFlag } from '../commands/outcome-row';
+import { CONDITION_SHIFT, OUTCOME_ROW_BYTES, OUTCOME_ROW_WORDS, OutcomeFlag } from '../records/outcome-row';
 import { type ResultCode } from '../commands/result-codes';
-import { fromBigInt128, highWord, isZero128, lowWord, word } from '../commands/words';
+import { fromBigInt128, highWord, isZero128, lowWord, word } from '../codecs/words';
 import { type LedgerEntry } from '../tables/ledger-table';
 
 /** The batch being applied, the current record in it, and the outcome rows written so far. */

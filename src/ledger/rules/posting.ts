@@ -26,7 +26,7 @@ import {
   toBigInt128,
   word,
   isZero128,
-} from '../commands/words';
+} from '../codecs/words';
 
 const HOT_MASK = (1 << HOT_PAGE_SHIFT) - 1;
 const LIMIT_MASK = (1 << LIMIT_PAGE_SHIFT) - 1;

@@ -1,5 +1,5 @@
-import { type DecimalBytes } from '../commands/decimal-bytes';
-import { OutcomeFlag } from '../commands/outcome-row';
+import { type DecimalBytes } from '../codecs/decimal-bytes';
+import { OutcomeFlag } from '../records/outcome-row';
 import { ResultCode } from '../commands/result-codes';
 import {
   type AccountFields,
@@ -7,9 +7,9 @@ import {
   RESOLVING_FLAGS,
   type TransferFields,
   TransferFlag,
-} from '../commands/transfer-fields';
-import { compare128, fromBigInt128, toBigInt128 } from '../commands/words';
-import { sameBytes } from '../tables/byte-arena';
+} from '../codecs/transfer-fields';
+import { compare128, fromBigInt128, toBigInt128 } from '../codecs/words';
+import { sameBytes } from '../containers/byte-arena';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type Tables } from '../tables/tables';
 import {
@@ -22,7 +22,7 @@ import {
 } from '../tables/transfer-extras';
 import { Row, RowFlag } from '../tables/transfer-row';
 import { type ApplyContext } from './apply-context';
-import { haveSameOwnLabels } from '../labels/labels';
+import { haveSameOwnLabels } from '../labels/labels-codec';
 
 /**
  * Rule 2: checks whether a command is identical to the original command with the same id. The fields are compared in a

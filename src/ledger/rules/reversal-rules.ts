@@ -1,6 +1,6 @@
 import { ResultCode } from '../commands/result-codes';
-import { type TransferFields } from '../commands/transfer-fields';
-import { fromBigInt128, toBigInt128 } from '../commands/words';
+import { type TransferFields } from '../codecs/transfer-fields';
+import { fromBigInt128, toBigInt128 } from '../codecs/words';
 import { type Tables } from '../tables/tables';
 import { type TransferPlan } from './transfer-plan';
 

@@ -1,13 +1,13 @@
 import { hash } from 'node:crypto';
-import { type DecimalBytes } from '../commands/decimal-bytes';
+import { type DecimalBytes } from '../codecs/decimal-bytes';
 import { ResultCode } from '../commands/result-codes';
 import { TRANSFER_ATTRIBUTES } from '../commands/transfer-attributes';
-import { AmountForm, type IdFields, IdKind, type TransferFields } from '../commands/transfer-fields';
-import { WireWriter } from '../commands/wire';
-import { decimalOf128, toBigInt64, word } from '../commands/words';
+import { AmountForm, type IdFields, IdKind, type TransferFields } from '../codecs/transfer-fields';
+import { WireWriter } from '../codecs/wire';
+import { decimalOf128, toBigInt64, word } from '../codecs/words';
 import { DIGEST_WORDS } from '../tables/transaction-table';
 
-import { Field } from '../commands/transfer-codec';
+import { Field } from '../codecs/transfer-codec';
 
 const HASH_DOMAIN_PREFIX = Buffer.from('ledger-node/linked-group/v1\0');
 const MINOR_PREFIX = Buffer.from('minor ');

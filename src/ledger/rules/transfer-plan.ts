@@ -1,7 +1,7 @@
-import { type DecimalBytes } from '../commands/decimal-bytes';
+import { type DecimalBytes } from '../codecs/decimal-bytes';
 import { ResultCode } from '../commands/result-codes';
-import { AmountForm, type TransferFields } from '../commands/transfer-fields';
-import { compare128, copy128, subtract128 } from '../commands/words';
+import { AmountForm, type TransferFields } from '../codecs/transfer-fields';
+import { compare128, copy128, subtract128 } from '../codecs/words';
 import { type AccountTable } from '../tables/account-table';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { HOLD_DECREASE_DETAIL, type RemoteSide } from '../tables/transfer-extras';

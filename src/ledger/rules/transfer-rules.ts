@@ -1,8 +1,8 @@
 import { type OpeningPolicy } from '../accounting/accounting-table';
-import { ATTRIBUTE_INDEX } from '../commands/attribute-values';
-import { DecimalBytes } from '../commands/decimal-bytes';
+import { ATTRIBUTE_INDEX } from '../codecs/attribute-values';
+import { DecimalBytes } from '../codecs/decimal-bytes';
 import { timeOfId } from '../commands/id-time';
-import { OutcomeFlag } from '../commands/outcome-row';
+import { OutcomeFlag } from '../records/outcome-row';
 import { burnsId, ResultCode } from '../commands/result-codes';
 import {
   type AccountFields,
@@ -13,8 +13,8 @@ import {
   SideBit,
   type TransferFields,
   TransferFlag,
-} from '../commands/transfer-fields';
-import { compare128, copy128, fromBigInt128, isZero128, toBigInt128 } from '../commands/words';
+} from '../codecs/transfer-fields';
+import { compare128, copy128, fromBigInt128, isZero128, toBigInt128 } from '../codecs/words';
 import { ACCOUNT_CREDITS_FROZEN, ACCOUNT_DEBITS_FROZEN } from '../tables/account-table';
 import { storeLatePost } from '../tables/hold-status';
 import { type LedgerEntry } from '../tables/ledger-table';
@@ -36,7 +36,8 @@ import { ReversalRules } from './reversal-rules';
 import { TransferPlan } from './transfer-plan';
 import { TransferValidator } from './transfer-validator';
 import { ConditionRules } from './condition-rules';
-import { areWithinLimits, allLabels, encodeLabels, hasLabels, inheritedLabelsOf } from '../labels/labels';
+import { areWithinLimits, hasLabels, inheritedLabelsOf } from '../labels/labels';
+import { allLabels, encodeLabels } from '../labels/labels-codec';
 import { labelsOfTransfer } from '../labels/stored-labels';
 
 export type Side = 'debit' | 'credit';

@@ -1,5 +1,5 @@
 import { MAX_MINOR } from '../commands/amounts';
-import { type DecimalBytes } from '../commands/decimal-bytes';
+import { type DecimalBytes } from '../codecs/decimal-bytes';
 import { isLedgerCode } from '../commands/identifiers';
 import { ResultCode } from '../commands/result-codes';
 import {
@@ -11,9 +11,9 @@ import {
   RESOLVING_FLAGS,
   type TransferFields,
   TransferFlag,
-} from '../commands/transfer-fields';
-import { compare128, fromBigInt128, isZero128 } from '../commands/words';
-import { sameBytes } from '../tables/byte-arena';
+} from '../codecs/transfer-fields';
+import { compare128, fromBigInt128, isZero128 } from '../codecs/words';
+import { sameBytes } from '../containers/byte-arena';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { MONEY_FLOWS_VERSION, type Tables } from '../tables/tables';
 import { isAccountName, METADATA_MAX_BYTES } from './account-rules';

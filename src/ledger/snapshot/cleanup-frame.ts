@@ -1,5 +1,5 @@
 /** The snapshot frame that says what has moved to note rows, and what is left to migrate. */
-import { messageCodec, safeUint, texts } from '../commands/message-codec';
+import { messageCodec, safeUint, texts } from '../codecs/message-codec';
 import type { Tables } from '../tables/tables';
 import { SnapshotFormatError } from './snapshot-format';
 

@@ -1,8 +1,8 @@
 import { fixedBytes, FixedLayout, layoutField, u32, u8 } from '../../platform/fixed-layout';
 import { u128FromBytes, u128ToBytes } from '../commands/amounts';
-import { decodeTransferCommand } from '../commands/command-codec';
+import { decodeTransferCommand } from '../codecs/command-codec';
 import { formatId } from '../commands/identifiers';
-import { i64 } from '../commands/int64';
+import { i64 } from '../codecs/int64';
 import {
   type CrossTransferDecision,
   type CrossTransferTable,

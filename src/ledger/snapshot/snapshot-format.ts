@@ -40,7 +40,7 @@ import { type LedgerEntry } from '../tables/ledger-table';
 import { type SubjectTable } from '../tables/subject-table';
 import { RESULT_CODE_COUNT } from '../commands/result-codes';
 import { type Tables } from '../tables/tables';
-import { i64, readInteger, writeInteger } from '../commands/int64';
+import { i64, readInteger, writeInteger } from '../codecs/int64';
 
 export const FrameKind = {
   HEAD: 1,

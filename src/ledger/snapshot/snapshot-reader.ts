@@ -2,7 +2,7 @@ import { restoreBooks } from '../accounting/accounting-frames';
 import { restoreCleanup } from './cleanup-frame';
 import { restoreCrossTransfer } from './cross-transfer-frames';
 import { HOLD_WORDS } from '../tables/hold-table';
-import { type PagedRows } from '../tables/paged-rows';
+import { type PagedRows } from '../containers/paged-rows';
 import { type RowArchive } from '../tables/row-archive';
 import { Tables } from '../tables/tables';
 import { type TransferTable } from '../tables/transfer-table';

@@ -1,10 +1,10 @@
 import { encodeBooks } from '../accounting/accounting-frames';
 import { invariant } from '../invariant';
 import { WEBHOOK_CODEC } from '../metadata/webhook-frames';
-import { ARENA_PAGE_BYTES } from '../tables/byte-arena';
+import { ARENA_PAGE_BYTES } from '../containers/byte-arena';
 import { encodeCleanup } from './cleanup-frame';
 import { crossTransferFrames } from './cross-transfer-frames';
-import { type CapturedRows, type PagedRows } from '../tables/paged-rows';
+import { type CapturedRows, type PagedRows } from '../containers/paged-rows';
 import { encodeCatalog } from '../metadata/catalog-frames';
 import { encodeConsumer } from '../metadata/consumer-frames';
 import { encodeProducers } from '../metadata/producer-frames';

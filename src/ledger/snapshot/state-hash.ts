@@ -4,7 +4,7 @@ import { createHash, type Hash } from 'node:crypto';
 import { WEBHOOK_CODEC } from '../metadata/webhook-frames';
 import { encodeCleanup } from './cleanup-frame';
 import { crossTransferFrames } from './cross-transfer-frames';
-import { type PagedRows } from '../tables/paged-rows';
+import { type PagedRows } from '../containers/paged-rows';
 import { type Tables } from '../tables/tables';
 import { encodeCatalog } from '../metadata/catalog-frames';
 import { encodeConsumer } from '../metadata/consumer-frames';

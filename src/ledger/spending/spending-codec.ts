@@ -20,7 +20,7 @@ import {
   text,
   uint,
   validatedField,
-} from '../commands/message-codec';
+} from '../codecs/message-codec';
 import { MINUTES_PER_DAY, MINUTES_PER_WEEK, type OffsetChange, type TimeZone } from './calendar';
 import {
   MAX_SPENDING_LIMITS,

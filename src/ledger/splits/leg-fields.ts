@@ -2,19 +2,19 @@
  * Hands a leg to the transfer rules. The fields refer to the bytes of the split's request, so nothing is encoded. They
  * describe the same transfer as `legTransfer`, which builds it for callers and for readers of the log.
  */
-import { ATTRIBUTE_INDEX } from '../commands/attribute-values';
-import { ByteRange } from '../commands/canonical-reader';
+import { ATTRIBUTE_INDEX } from '../codecs/attribute-values';
+import { ByteRange } from '../codecs/canonical-reader';
 import { conditionsOfMember, encodeConditions } from '../commands/conditions';
-import { type FollowUpFields, type SendFields, type SplitFields, type SplitRecord } from '../commands/split-fields';
-import { flagsOfAction } from '../commands/transfer-command-codec';
+import { type FollowUpFields, type SendFields, type SplitFields, type SplitRecord } from '../codecs/split-fields';
+import { flagsOfAction } from '../codecs/transfer-command-codec';
 import {
   type AccountFields,
   AmountForm,
   SideBit,
   type TransferFields,
   TransferFlag,
-} from '../commands/transfer-fields';
-import { fromBigInt128, highWord, lowWord } from '../commands/words';
+} from '../codecs/transfer-fields';
+import { fromBigInt128, highWord, lowWord } from '../codecs/words';
 import { type Leg, targetChangeOf } from './split';
 
 const NO_NAME = new ByteRange();

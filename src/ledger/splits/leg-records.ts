@@ -1,6 +1,6 @@
 import { type Chunk } from '../../log/chunk';
-import { decodeCommand, encodeCommand } from '../commands/command-codec';
-import { isLegRow, readLegMark } from '../commands/outcome-row';
+import { decodeCommand, encodeCommand } from '../codecs/command-codec';
+import { isLegRow, readLegMark } from '../records/outcome-row';
 import { invariant } from '../invariant';
 import { legCommand, type LegCommand, type SplitRequest } from './split';
 

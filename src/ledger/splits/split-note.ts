@@ -8,7 +8,7 @@
  */
 import { u128FromBytes } from '../commands/amounts';
 import { type ResultCode } from '../commands/result-codes';
-import { fromBigInt128, highWord, lowWord, word } from '../commands/words';
+import { fromBigInt128, highWord, lowWord, word } from '../codecs/words';
 import { type Leg } from './split';
 
 const NOTE_DIGEST_BYTES = 16;

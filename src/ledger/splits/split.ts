@@ -12,7 +12,7 @@ import { type ReferringCommand, type StartCrossTransferCommand, type TransferCom
 import { type Condition } from '../commands/conditions';
 import { type TransferId } from '../commands/identifiers';
 import { ResultCode } from '../commands/result-codes';
-import { TransferFlag } from '../commands/transfer-fields';
+import { TransferFlag } from '../codecs/transfer-fields';
 import { type FollowUp, type Send, type SplitRequest } from '../commands/split-command';
 
 export type * from '../commands/split-command';

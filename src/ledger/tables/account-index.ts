@@ -2,9 +2,9 @@
  * Indexes of accounts by name and by label. Lists are ordered by handle, so each block of handles has its own index.
  * The indexes are not part of the state. Searches bring them up to date.
  */
-import { WireReader } from '../commands/wire';
-import { type ByteArena } from './byte-arena';
-import { hashBytes } from './hash-index';
+import { WireReader } from '../codecs/wire';
+import { type ByteArena } from '../containers/byte-arena';
+import { hashBytes } from '../containers/hash-index';
 
 /** Block n has the handles from n * BLOCK_SIZE + 1 on. */
 export const BLOCK_SIZE = 4_096;

@@ -1,11 +1,11 @@
 import { FREEZES, type Freeze } from '../commands/freezes';
 import { LabelIndex, NameIndex } from './account-index';
-import { type ByteArena } from './byte-arena';
-import { HashIndex, hashBytes } from './hash-index';
+import { type ByteArena } from '../containers/byte-arena';
+import { HashIndex, hashBytes } from '../containers/hash-index';
 import { NAME_MAX_BYTES } from '../commands/identifiers';
 import { invariant } from '../invariant';
-import { PagedRows } from './paged-rows';
-import { highWord, joinSigned, joinWords, lowWord, toBigInt128, toBigInt64, word } from '../commands/words';
+import { PagedRows } from '../containers/paged-rows';
+import { highWord, joinSigned, joinWords, lowWord, toBigInt128, toBigInt64, word } from '../codecs/words';
 
 /**
  * Words per row of the hot table. The hot table has the fields that every transfer reads or writes. A row is as long as

@@ -5,7 +5,7 @@
  * claim applies.
  */
 import { ResultCode } from '../commands/result-codes';
-import { type IdFields } from '../commands/transfer-fields';
+import { type IdFields } from '../codecs/transfer-fields';
 import { Row, RowFlag } from './transfer-row';
 import { type TransferTable } from './transfer-table';
 

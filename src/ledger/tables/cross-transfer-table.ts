@@ -1,7 +1,7 @@
 import { type TransactionPosition, type ReferringCommand, type TransferCommand } from '../commands/commands';
 import { type ResultCode } from '../commands/result-codes';
-import { TransferFlag } from '../commands/transfer-fields';
-import { IntegerMap } from './integer-map';
+import { TransferFlag } from '../codecs/transfer-fields';
+import { IntegerMap } from '../containers/integer-map';
 import { ProposalTable } from '../legacy/proposal-table';
 import { TemporaryHolds } from './temporary-holds';
 

@@ -1,11 +1,11 @@
 import { bufferOf } from '../../platform/values';
 import { invariant } from '../invariant';
-import { HashIndex, hashWords } from './hash-index';
-import { type Journal } from './journal';
+import { HashIndex, hashWords } from '../containers/hash-index';
+import { type Journal } from '../containers/journal';
 import { NoteOwner, type NoteRows, noteKey } from './note-rows';
-import { PagedRows } from './paged-rows';
-import { SortedPairs } from './sorted-pairs';
-import { copy128, highWord, joinWords, lowWord, toBigInt128, word } from '../commands/words';
+import { PagedRows } from '../containers/paged-rows';
+import { SortedPairs } from '../containers/sorted-pairs';
+import { copy128, highWord, joinWords, lowWord, toBigInt128, word } from '../codecs/words';
 
 export const HOLD_WORDS = 14;
 const HOLD_PAGE_SHIFT = 14;

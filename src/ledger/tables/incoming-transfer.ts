@@ -1,5 +1,5 @@
 import { writeOriginKey } from '../commands/origin-key';
-import { IdFields, IdKind } from '../commands/transfer-fields';
+import { IdFields, IdKind } from '../codecs/transfer-fields';
 import { type TransferTable } from './transfer-table';
 
 /**

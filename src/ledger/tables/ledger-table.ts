@@ -1,4 +1,4 @@
-import { sameBytes } from './byte-arena';
+import { sameBytes } from '../containers/byte-arena';
 
 /** A ledger (an asset). It never changes. */
 export interface LedgerEntry {

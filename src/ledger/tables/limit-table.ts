@@ -1,5 +1,5 @@
-import { PagedRows } from './paged-rows';
-import { compare128, copy128, fromBigInt128, toBigInt128, word } from '../commands/words';
+import { PagedRows } from '../containers/paged-rows';
+import { compare128, copy128, fromBigInt128, toBigInt128, word } from '../codecs/words';
 
 /**
  * A row has one word of flags, followed by the absolute values of the minimum and the maximum. Each value takes four

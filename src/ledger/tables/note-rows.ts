@@ -1,4 +1,4 @@
-import { word, copy128 } from '../commands/words';
+import { word, copy128 } from '../codecs/words';
 import { invariant } from '../invariant';
 import { EXTRAS_LENGTH_MASK, NOTE_RESULT, Row, RowFlag, isNoteRow } from './transfer-row';
 import type { TransferTable } from './transfer-table';

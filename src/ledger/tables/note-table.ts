@@ -1,8 +1,8 @@
 import { noteKey, NoteOwner, type NoteRows } from './note-rows';
-import { copy128, word } from '../commands/words';
-import { type ByteArena } from './byte-arena';
-import { HashIndex, hashWords } from './hash-index';
-import { PagedRows } from './paged-rows';
+import { copy128, word } from '../codecs/words';
+import { type ByteArena } from '../containers/byte-arena';
+import { HashIndex, hashWords } from '../containers/hash-index';
+import { PagedRows } from '../containers/paged-rows';
 
 /** The kinds of notes. The numbers are stored in snapshots. */
 export const NoteKind = {

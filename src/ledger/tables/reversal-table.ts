@@ -1,9 +1,9 @@
-import { HashIndex, hashWords } from './hash-index';
-import { type Journal } from './journal';
+import { HashIndex, hashWords } from '../containers/hash-index';
+import { type Journal } from '../containers/journal';
 import { NoteOwner, type NoteRows, noteKey } from './note-rows';
 import { NoteKind } from './note-table';
-import { PagedRows } from './paged-rows';
-import { add128, toBigInt128, word } from '../commands/words';
+import { PagedRows } from '../containers/paged-rows';
+import { add128, toBigInt128, word } from '../codecs/words';
 
 const REVERSAL_WORDS = 8;
 const REVERSAL_PAGE_SHIFT = 12;

@@ -1,5 +1,5 @@
 import { invariant } from '../invariant';
-import { type KeyHash, KeySet } from './key-set';
+import { type KeyHash, KeySet } from '../containers/key-set';
 
 /**
  * The rows of old transfers, which are stored on disk instead of in memory (docs/internals/ids.md). They never change.

@@ -1,6 +1,6 @@
 import { createHash, hash } from 'node:crypto';
 import { invariant } from '../invariant';
-import { type PagedRows } from './paged-rows';
+import { type PagedRows } from '../containers/paged-rows';
 
 /** Number of rows that are hashed as one unit. The state hash depends on this value, so it must never change. */
 export const CHAIN_ROWS = 64;

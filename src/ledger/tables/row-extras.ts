@@ -1,10 +1,10 @@
-import { type ByteArena } from './byte-arena';
+import { type ByteArena } from '../containers/byte-arena';
 import { EXTRAS_MAX_BYTES, ExtrasTable } from './extras-table';
-import { type PagedRows } from './paged-rows';
+import { type PagedRows } from '../containers/paged-rows';
 import { type ArchivedRowCache } from './row-archive';
 import { type ReservedExtras, type TransferExtras } from './transfer-extras';
 import { EXTRAS_LENGTH_MASK, extrasBytes, Row } from './transfer-row';
-import { word } from '../commands/words';
+import { word } from '../codecs/words';
 import { invariant } from '../invariant';
 
 const NO_BYTES = new Uint8Array(0);

@@ -1,7 +1,7 @@
-import { fromBigInt128, toBigInt128, word } from '../commands/words';
-import { HashIndex, hashWords } from './hash-index';
-import type { Journal } from './journal';
-import { PagedRows } from './paged-rows';
+import { fromBigInt128, toBigInt128, word } from '../codecs/words';
+import { HashIndex, hashWords } from '../containers/hash-index';
+import type { Journal } from '../containers/journal';
+import { PagedRows } from '../containers/paged-rows';
 
 const SPENDING_WORDS = 9;
 const SPENDING_PAGE_SHIFT = 12;

@@ -1,6 +1,6 @@
-import { decodeTransfer } from '../commands/transfer-codec';
-import { TransferFields } from '../commands/transfer-fields';
-import { WireReader } from '../commands/wire';
+import { decodeTransfer } from '../codecs/transfer-codec';
+import { TransferFields } from '../codecs/transfer-fields';
+import { WireReader } from '../codecs/wire';
 
 /** The side of a cross-partition transfer that is in this partition. */
 interface LocalTransferSide {

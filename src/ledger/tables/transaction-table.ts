@@ -1,13 +1,13 @@
 import { formatUuid } from '../commands/identifiers';
-import { textOf } from '../commands/message-fields';
+import { textOf } from '../codecs/message-fields';
 import { invariant } from '../invariant';
-import { type ByteArena } from './byte-arena';
-import { HashIndex, hashWords } from './hash-index';
+import { type ByteArena } from '../containers/byte-arena';
+import { HashIndex, hashWords } from '../containers/hash-index';
 import { NoteOwner, type NoteRows } from './note-rows';
 import { NoteKind } from './note-table';
-import { PagedRows } from './paged-rows';
-import { IdKind, type IdFields } from '../commands/transfer-fields';
-import { highWord, joinSigned, joinWords, lowWord, word, compare128, copy128 } from '../commands/words';
+import { PagedRows } from '../containers/paged-rows';
+import { IdKind, type IdFields } from '../codecs/transfer-fields';
+import { highWord, joinSigned, joinWords, lowWord, word, compare128, copy128 } from '../codecs/words';
 
 const TRANSACTION_WORDS = 22;
 const TRANSACTION_PAGE_SHIFT = 12;

@@ -1,6 +1,6 @@
-import { type ByteArena } from './byte-arena';
-import { HashIndex, hashWords } from './hash-index';
-import { PagedRows } from './paged-rows';
+import { type ByteArena } from '../containers/byte-arena';
+import { HashIndex, hashWords } from '../containers/hash-index';
+import { PagedRows } from '../containers/paged-rows';
 import { ArchivedRowCache, type RowArchive } from './row-archive';
 import { RowChain } from './row-chain';
 import { RowExtras } from './row-extras';
@@ -13,7 +13,7 @@ import {
   KIND_FLAGS,
   type TransferFields,
   TransferFlag,
-} from '../commands/transfer-fields';
+} from '../codecs/transfer-fields';
 import {
   Row,
   RowFlag,
@@ -24,7 +24,7 @@ import {
   NOTE_RESULT,
   isNoteRow,
 } from './transfer-row';
-import { highWord, joinSigned, joinWords, lowWord, toBigInt128, word } from '../commands/words';
+import { highWord, joinSigned, joinWords, lowWord, toBigInt128, word } from '../codecs/words';
 
 /** Number of rows whose index slots are prefetched at a time while the index is built. */
 const INDEX_BLOCK_ROWS = 64;

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { DamagedFile } from '../../log/file-repairs';
+import type { DamagedFile } from '../../log/repair/file-repairs';
 import type { EventLog, Scheduler } from '../../platform/environment';
 import { type FileSystem, listIfExists } from '../../platform/files';
 import { auditLevel } from '../../raft/stable';

@@ -1,6 +1,6 @@
 import type { CatalogReader } from '../../ledger/reader';
 import { FIRST_STREAM_GROUP } from '../../ledger/metadata/catalog-table';
-import { encodeCommand } from '../../ledger/commands/command-codec';
+import { encodeCommand } from '../../ledger/codecs/command-codec';
 import { encodeValues, RecordType } from '../../log/chunk';
 import {
   firstPlacements,

@@ -1,5 +1,5 @@
 import { join, relative, sep } from 'node:path';
-import type { DamagedFile } from '../../log/file-repairs';
+import type { DamagedFile } from '../../log/repair/file-repairs';
 import { firstIndexOf } from '../../log/segment-header';
 import type { Finding } from './finding';
 

@@ -1,6 +1,6 @@
 import type { GroupRuntime } from '../../group/group-runtime';
 import { REPLICAS } from '../../ledger/metadata/replication';
-import type { DamagedFile } from '../../log/file-repairs';
+import type { DamagedFile } from '../../log/repair/file-repairs';
 import type { CertificateExpiry } from '../../security/live-certificates';
 import type { Cluster, HealthProblem } from '../../service/backend';
 import { HEALTH_CHECKS, type HealthCheck } from '../../service/cluster/health';

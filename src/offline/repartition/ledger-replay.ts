@@ -1,8 +1,8 @@
-import { type Command } from '../../ledger/commands/command-codec';
+import { type Command } from '../../ledger/codecs/command-codec';
 import { type CommitPositionsCommand, type CrossTransferCommand } from '../../ledger/commands/commands';
-import { recordsOfRound, type RoundRecord } from '../../ledger/commands/committed-round';
+import { recordsOfRound, type RoundRecord } from '../../ledger/records/committed-round';
 import { accessOf } from '../../ledger/commands/definitions';
-import { type OutcomeRow } from '../../ledger/commands/outcome-row';
+import { type OutcomeRow } from '../../ledger/records/outcome-row';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { type RoundCommand } from '../../ledger/commands/round-commands';
 import { FIRST_STREAM_GROUP } from '../../ledger/metadata/catalog-table';

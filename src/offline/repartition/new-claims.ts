@@ -1,9 +1,9 @@
-import { encodeCommand } from '../../ledger/commands/command-codec';
+import { encodeCommand } from '../../ledger/codecs/command-codec';
 import { type Command } from '../../ledger/commands/commands';
 import { accessOf } from '../../ledger/commands/definitions';
 import { homeOfId } from '../../ledger/commands/id-placement';
 import { type TransferId } from '../../ledger/commands/identifiers';
-import { type OutcomeRow } from '../../ledger/commands/outcome-row';
+import { type OutcomeRow } from '../../ledger/records/outcome-row';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { invariant } from '../../ledger/invariant';
 import { BatchKind } from '../../log/batch';

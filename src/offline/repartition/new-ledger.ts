@@ -1,7 +1,7 @@
-import { encodeCommand } from '../../ledger/commands/command-codec';
+import { encodeCommand } from '../../ledger/codecs/command-codec';
 import { type Command, type LabelTransferCommand, type UpdateAccountCommand } from '../../ledger/commands/commands';
 import { formatId, normaliseId, type TransferId } from '../../ledger/commands/identifiers';
-import { decodeOutcomeRow } from '../../ledger/commands/outcome-row';
+import { decodeOutcomeRow } from '../../ledger/records/outcome-row';
 import { ResultCode, resultName } from '../../ledger/commands/result-codes';
 import { invariant } from '../../ledger/invariant';
 import { BatchKind } from '../../log/batch';

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { type LedgerMachine } from '../../group/ledger-machine';
-import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../../ledger/commands/outcome-row';
+import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../../ledger/records/outcome-row';
 import { encodeRulesVersion } from '../../ledger/rules-versions';
 import { BatchKind, readHeader, sealBatch } from '../../log/batch';
 import { encodeValues, iterateChunks, withSubject } from '../../log/chunk';

@@ -1,6 +1,6 @@
-import { encodeCommand } from '../../ledger/commands/command-codec';
+import { encodeCommand } from '../../ledger/codecs/command-codec';
 import { type Command } from '../../ledger/commands/commands';
-import { withSeenOffsets } from '../../ledger/commands/seen-offsets';
+import { withSeenOffsets } from '../../ledger/codecs/seen-offsets';
 import { encodeValues, RecordType } from '../../log/chunk';
 import { type Deliveries } from '../../partitions/coordinator/deliveries';
 import { type DryRunPartition } from '../../partitions/dry-run-partition';

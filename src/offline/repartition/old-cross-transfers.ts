@@ -3,17 +3,17 @@
  * transfer is replayed at its commit point. At that point the payer's partition has already put the amount on hold, and
  * the payee has not spent it yet, so the transfer succeeds as a single step too.
  */
-import { encodeCommand } from '../../ledger/commands/command-codec';
+import { encodeCommand } from '../../ledger/codecs/command-codec';
 import {
   type Command,
   type CrossTransferCommand,
   type CrossTransferRequest,
   type StartCrossTransferCommand,
 } from '../../ledger/commands/commands';
-import { type OutcomeRow } from '../../ledger/commands/outcome-row';
-import { roleOf } from '../../ledger/commands/record-roles';
+import { type OutcomeRow } from '../../ledger/records/outcome-row';
+import { roleOf } from '../../ledger/records/record-roles';
 import { ResultCode } from '../../ledger/commands/result-codes';
-import { TransferFlag } from '../../ledger/commands/transfer-fields';
+import { TransferFlag } from '../../ledger/codecs/transfer-fields';
 import { type LedgerReader } from '../../ledger/reader';
 import { kindOf } from '../../ledger/tables/cross-transfer-table';
 import { encodeValues, RecordType } from '../../log/chunk';

@@ -1,11 +1,11 @@
 import { type LedgerMachine } from '../../group/ledger-machine';
-import { type Command, decodeCommand } from '../../ledger/commands/command-codec';
-import { type CommittedRound, committedRound } from '../../ledger/commands/committed-round';
-import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../../ledger/commands/outcome-row';
-import { PACKED_ROW_BYTES } from '../../ledger/commands/packed-rows';
+import { type Command, decodeCommand } from '../../ledger/codecs/command-codec';
+import { type CommittedRound, committedRound } from '../../ledger/records/committed-round';
+import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../../ledger/records/outcome-row';
+import { PACKED_ROW_BYTES } from '../../ledger/codecs/packed-rows';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { type Effect } from '../../ledger/commands/round-commands';
-import { readSeenOffsets, type SeenOffset } from '../../ledger/commands/seen-offsets';
+import { readSeenOffsets, type SeenOffset } from '../../ledger/codecs/seen-offsets';
 import { type SplitCommand } from '../../ledger/commands/split-command';
 import { decidedRecord } from '../../ledger/splits/leg-records';
 import { type BatchHeader, BatchKind, payloadOf, readHeader } from '../../log/batch';

@@ -1,6 +1,6 @@
 /** Reproduces the effect of the old ledger's transfers by writing records to the new partitions. */
 import { isDeepStrictEqual } from 'node:util';
-import { encodeCommand } from '../../ledger/commands/command-codec';
+import { encodeCommand } from '../../ledger/codecs/command-codec';
 import {
   type AccountRef,
   type Command,
@@ -10,7 +10,7 @@ import {
 import { usesControls } from '../../ledger/commands/controls';
 import { accessOf } from '../../ledger/commands/definitions';
 import { formatAccountRef, formatId, type TransferId } from '../../ledger/commands/identifiers';
-import { type OutcomeRow } from '../../ledger/commands/outcome-row';
+import { type OutcomeRow } from '../../ledger/records/outcome-row';
 import { burnsId, ResultCode, resultName } from '../../ledger/commands/result-codes';
 import { type WantedId } from '../../partitions/id-claims';
 import { type PartitionedReader } from '../../partitions/ledger-reader';

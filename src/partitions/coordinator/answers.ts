@@ -1,5 +1,5 @@
 /** The coordinator answers a request with one outcome row for each command. The rows have global handles. */
-import { OutcomeFlag, decodeOutcomeRow, type OutcomeRow } from '../../ledger/commands/outcome-row';
+import { OutcomeFlag, decodeOutcomeRow, type OutcomeRow } from '../../ledger/records/outcome-row';
 import { ResultCode, type ResultInfo, VALIDATION_ERRORS } from '../../ledger/commands/result-codes';
 import { OUTCOME_ROW_BYTES } from '../../log/outcome-size';
 import { mustRepeat } from '../call-writer';

@@ -1,4 +1,4 @@
-import { encodeCommand } from '../../ledger/commands/command-codec';
+import { encodeCommand } from '../../ledger/codecs/command-codec';
 import { type Command, type EncodedStep } from '../../ledger/commands/commands';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { type Effect, type MovedId } from '../../ledger/commands/round-commands';

@@ -8,14 +8,14 @@ import {
   type TransferCommand,
 } from '../../ledger/commands/commands';
 import { type TransferId, mapKeyOf } from '../../ledger/commands/identifiers';
-import { type OutcomeRow } from '../../ledger/commands/outcome-row';
+import { type OutcomeRow } from '../../ledger/records/outcome-row';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { type Effect, type MovedId } from '../../ledger/commands/round-commands';
 import { type SplitCommand } from '../../ledger/commands/split-command';
-import { encodeTransfer, withParties } from '../../ledger/commands/transfer-command-codec';
-import { idFieldsOf } from '../../ledger/commands/transfer-fields';
+import { encodeTransfer, withParties } from '../../ledger/codecs/transfer-command-codec';
+import { idFieldsOf } from '../../ledger/codecs/transfer-fields';
 import { invariant } from '../../ledger/invariant';
-import { decodeLabels } from '../../ledger/labels/labels';
+import { decodeLabels } from '../../ledger/labels/labels-codec';
 import { inTransitAccountName } from '../../ledger/participant/in-transit-accounts';
 import { TRANSACTION_NOTE_CODEC, noteOfTransaction } from '../../ledger/participant/transaction-note';
 import { legTransfer } from '../../ledger/splits/split';

@@ -1,9 +1,9 @@
 import { NodeError } from '../../errors/node-error';
 import { type Committed, type GroupPort, type WriteTrace } from '../../group/node-port';
-import { encodeCommand } from '../../ledger/commands/command-codec';
+import { encodeCommand } from '../../ledger/codecs/command-codec';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { type RoundCommand } from '../../ledger/commands/round-commands';
-import { withSeenOffsets } from '../../ledger/commands/seen-offsets';
+import { withSeenOffsets } from '../../ledger/codecs/seen-offsets';
 import { invariant } from '../../ledger/invariant';
 import { RecordType, countRecords, encodeValues } from '../../log/chunk';
 import { OUTCOME_ROW_BYTES } from '../../log/outcome-size';

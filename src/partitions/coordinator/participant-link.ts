@@ -1,5 +1,5 @@
 import { type WriteTrace } from '../../group/node-port';
-import { decodeOutcomeRow } from '../../ledger/commands/outcome-row';
+import { decodeOutcomeRow } from '../../ledger/records/outcome-row';
 import { type Delivery } from '../../ledger/commands/round-commands';
 import { invariant } from '../../ledger/invariant';
 import { type RoundStatus } from '../../ledger/participant/round-reader';

@@ -1,7 +1,7 @@
 /** Decides a round: a series of requests whose rows are locked. This file does no I/O. */
 import { MAX_MINOR } from '../../ledger/commands/amounts';
 import { type Command } from '../../ledger/commands/commands';
-import { type OutcomeRow, decodeOutcomeRow } from '../../ledger/commands/outcome-row';
+import { type OutcomeRow, decodeOutcomeRow } from '../../ledger/records/outcome-row';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { OUTCOME_ROW_BYTES } from '../../log/outcome-size';
 import { globalHandle } from '../../placement/account-placement';

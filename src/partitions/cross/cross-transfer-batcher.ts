@@ -1,7 +1,7 @@
-import { encodeCommands } from '../../ledger/commands/command-codec';
+import { encodeCommands } from '../../ledger/codecs/command-codec';
 import { type Command, type EncodedStep } from '../../ledger/commands/commands';
-import { OUTCOME_ROW_BYTES } from '../../ledger/commands/outcome-row';
-import { type SeenOffset, withSeenOffsets } from '../../ledger/commands/seen-offsets';
+import { OUTCOME_ROW_BYTES } from '../../ledger/records/outcome-row';
+import { type SeenOffset, withSeenOffsets } from '../../ledger/codecs/seen-offsets';
 import { encodeRecords, RecordType } from '../../log/chunk';
 import { type WriteTrace } from '../../group/node-port';
 import { type CrossTransferPartition } from './cross-transfer';

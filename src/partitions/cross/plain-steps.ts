@@ -5,7 +5,7 @@ import {
   type ReserveCrossTransferCommand,
   type SettleCrossTransferCommand,
 } from '../../ledger/commands/commands';
-import { OutcomeFlag } from '../../ledger/commands/outcome-row';
+import { OutcomeFlag } from '../../ledger/records/outcome-row';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { type CrossTransferState } from '../../ledger/cross-transfer-views';
 import { invariant } from '../../ledger/invariant';

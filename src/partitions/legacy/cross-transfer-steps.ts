@@ -4,7 +4,7 @@
  */
 import { u128FromBytes } from '../../ledger/commands/amounts';
 import { type ResolveCrossTransferCommand, type SettleCrossTransferCommand } from '../../ledger/commands/commands';
-import { decodeOutcomeRow } from '../../ledger/commands/outcome-row';
+import { decodeOutcomeRow } from '../../ledger/records/outcome-row';
 import { ResultCode, resultName } from '../../ledger/commands/result-codes';
 import { type CrossTransferState, type CrossTransferView } from '../../ledger/cross-transfer-views';
 import { changesExistingHold } from '../../ledger/tables/cross-transfer-table';

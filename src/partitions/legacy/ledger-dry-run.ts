@@ -1,7 +1,7 @@
 import { NodeError } from '../../errors/node-error';
 import { type Command, type CrossTransferCommand, type EncodedStep } from '../../ledger/commands/commands';
-import { encodeCommand } from '../../ledger/commands/command-codec';
-import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../../ledger/commands/outcome-row';
+import { encodeCommand } from '../../ledger/codecs/command-codec';
+import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../../ledger/records/outcome-row';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { type CrossTransferView } from '../../ledger/cross-transfer-views';
 import { encodeValues, RecordType } from '../../log/chunk';

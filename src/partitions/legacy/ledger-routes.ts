@@ -9,7 +9,7 @@ import {
   type TransferCommand,
   type UpdateAccountCommand,
 } from '../../ledger/commands/commands';
-import { withParties } from '../../ledger/commands/command-codec';
+import { withParties } from '../../ledger/codecs/command-codec';
 import { unitSize } from '../../ledger/commands/definitions';
 import { MAX_CROSS_TRANSFERS_PER_TRANSACTION } from '../../ledger/commands/round-commands';
 import { areWithinLimits, hasLabels, inheritedLabelsOf } from '../../ledger/labels/labels';

@@ -1,5 +1,5 @@
 import { type Command } from '../../ledger/commands/commands';
-import { decodeOutcomeRow } from '../../ledger/commands/outcome-row';
+import { decodeOutcomeRow } from '../../ledger/records/outcome-row';
 import { ResultCode, resultInfo } from '../../ledger/commands/result-codes';
 import { NO_PARTS } from '../../ledger/transfer-parts';
 import { OUTCOME_ROW_BYTES } from '../../log/outcome-size';

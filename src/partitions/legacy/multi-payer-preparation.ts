@@ -3,7 +3,7 @@ import {
   type Encoded,
   type StartCrossTransferCommand,
 } from '../../ledger/commands/commands';
-import { decodeOutcomeRow } from '../../ledger/commands/outcome-row';
+import { decodeOutcomeRow } from '../../ledger/records/outcome-row';
 import { ResultCode } from '../../ledger/commands/result-codes';
 
 import { type CrossTransferView } from '../../ledger/cross-transfer-views';

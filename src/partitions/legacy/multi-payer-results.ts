@@ -1,5 +1,5 @@
 /** Interprets the responses of the payers' partitions to a multi-payer transaction. */
-import { decodeOutcomeRow, OutcomeFlag } from '../../ledger/commands/outcome-row';
+import { decodeOutcomeRow, OutcomeFlag } from '../../ledger/records/outcome-row';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { type ProposalFields } from '../../ledger/legacy/proposal-table';
 import { resultsAfter } from './reservations';

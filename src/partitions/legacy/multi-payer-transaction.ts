@@ -1,5 +1,5 @@
 import { type GroupPosition } from '../../group/node-port';
-import { CONDITION_SHIFT, decodeOutcomeRow, OutcomeFlag } from '../../ledger/commands/outcome-row';
+import { CONDITION_SHIFT, decodeOutcomeRow, OutcomeFlag } from '../../ledger/records/outcome-row';
 import { burnsId, ResultCode } from '../../ledger/commands/result-codes';
 import { mapKeyOf } from '../../ledger/commands/identifiers';
 import { type AppliedRecord } from '../cross/cross-transfer-batcher';

@@ -1,4 +1,4 @@
-import { type OutcomeRow } from '../../ledger/commands/outcome-row';
+import { type OutcomeRow } from '../../ledger/records/outcome-row';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { type LedgerReader } from '../../ledger/reader';
 import { legCommand } from '../../ledger/splits/split';

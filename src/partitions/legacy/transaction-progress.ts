@@ -2,7 +2,7 @@ import { minorFromText, u128FromBytes } from '../../ledger/commands/amounts';
 import { type CrossTransferRequest, type StartCrossTransferCommand } from '../../ledger/commands/commands';
 import { type Condition } from '../../ledger/commands/conditions';
 import { mapKeyOf } from '../../ledger/commands/identifiers';
-import { decodeOutcomeRow, OutcomeFlag } from '../../ledger/commands/outcome-row';
+import { decodeOutcomeRow, OutcomeFlag } from '../../ledger/records/outcome-row';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { type CrossTransferKind, kindOf, usesExistingHold } from '../../ledger/tables/cross-transfer-table';
 import { AMOUNT_AT } from '../cross/plain-steps';

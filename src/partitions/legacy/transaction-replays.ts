@@ -5,8 +5,8 @@
  */
 import { type CrossTransferRequest } from '../../ledger/commands/commands';
 import { formatId } from '../../ledger/commands/identifiers';
-import { type OutcomeRow } from '../../ledger/commands/outcome-row';
-import { commandOfRecordValue } from '../../ledger/commands/record-value';
+import { type OutcomeRow } from '../../ledger/records/outcome-row';
+import { commandOfRecordValue } from '../../ledger/records/record-value';
 import { ResultCode, type ResultInfo } from '../../ledger/commands/result-codes';
 import { type TransferView } from '../../ledger/reader';
 import { isRoute, type Route } from './ledger-routes';

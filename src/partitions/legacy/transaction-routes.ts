@@ -1,19 +1,19 @@
 /**
  * Chooses the protocol of a transaction that spans partitions (see cross/cross-transfer.ts), and builds its records.
  */
-import { encodeTransfer } from '../../ledger/commands/command-codec';
+import { encodeTransfer } from '../../ledger/codecs/command-codec';
 import {
   type CrossTransferRequest,
   type ReferringCommand,
   type StartCrossTransferCommand,
   type TransferCommand,
 } from '../../ledger/commands/commands';
-import { DecimalBytes } from '../../ledger/commands/decimal-bytes';
+import { DecimalBytes } from '../../ledger/codecs/decimal-bytes';
 import { mapKeyOf } from '../../ledger/commands/identifiers';
 import { transactionDigest } from '../../ledger/commands/transaction-digest';
-import { decodeTransfer } from '../../ledger/commands/transfer-codec';
-import { TransferFields } from '../../ledger/commands/transfer-fields';
-import { WireReader } from '../../ledger/commands/wire';
+import { decodeTransfer } from '../../ledger/codecs/transfer-codec';
+import { TransferFields } from '../../ledger/codecs/transfer-fields';
+import { WireReader } from '../../ledger/codecs/wire';
 import { TransactionContent } from '../../ledger/rules/transaction-content';
 import { kindOf } from '../../ledger/tables/cross-transfer-table';
 import { nameOf } from './reservations';

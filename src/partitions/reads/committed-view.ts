@@ -19,7 +19,7 @@ import {
 } from '../../ledger/tables/cross-transfer-table';
 import { globalHandle, localHandle, partitionOfHandle } from '../../placement/account-placement';
 import { PartitionedReader } from '../ledger-reader';
-import { decodeTransferCommand } from '../../ledger/commands/command-codec';
+import { decodeTransferCommand } from '../../ledger/codecs/command-codec';
 import { type OldestPosts, type PartsPage } from '../../ledger/transfer-parts';
 
 /** The amounts to add to the totals of a transfer's two accounts in one partition. */

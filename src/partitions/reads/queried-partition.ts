@@ -9,7 +9,7 @@ import {
   type Script,
   type ScriptAnswers,
 } from '../../group/queries/state-queries';
-import { OUTCOME_ROW_BYTES } from '../../ledger/commands/outcome-row';
+import { OUTCOME_ROW_BYTES } from '../../ledger/records/outcome-row';
 import { type AccountView, type LedgerReader } from '../../ledger/reader';
 import { countRecords } from '../../log/chunk';
 import { type RecentAccounts } from './recent-accounts';

@@ -4,13 +4,13 @@
  */
 import { type BatchHeader, payloadOf, readHeader } from '../../log/batch';
 import { iterateChunks, RecordType } from '../../log/chunk';
-import { decodeCommand, encodeTransfer } from '../../ledger/commands/command-codec';
-import { OUTCOME_ROW_BYTES } from '../../ledger/commands/outcome-row';
+import { decodeCommand, encodeTransfer } from '../../ledger/codecs/command-codec';
+import { OUTCOME_ROW_BYTES } from '../../ledger/records/outcome-row';
 import { ResultCode, resultName } from '../../ledger/commands/result-codes';
 import { decidedRecord } from '../../ledger/splits/leg-records';
 import { FULL_SCAN_TIMEOUT_MS, type Transaction } from '../database';
-import { OFFSETS_PER_BLOCK } from '../schema/amount-blocks';
-import { batchTimeSql } from '../schema/shifted-records';
+import { OFFSETS_PER_BLOCK } from '../schema/migrations/amount-blocks';
+import { batchTimeSql } from '../schema/migrations/shifted-records';
 import { type FetchedBatch } from '../source';
 import { type LogSearch } from './log-search';
 

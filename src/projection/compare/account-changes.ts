@@ -5,7 +5,7 @@ import {
   type LimitSpec,
   type OpenAccountCommand,
   type UpdateAccountCommand,
-} from '../../ledger/commands/command-codec';
+} from '../../ledger/codecs/command-codec';
 import { formatAccountRef } from '../../ledger/commands/identifiers';
 import { type AccountView, type LedgerReader, type LedgerView } from '../../ledger/reader';
 import { ResultCode, resultName } from '../../ledger/commands/result-codes';

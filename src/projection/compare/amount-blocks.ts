@@ -1,5 +1,5 @@
 import { type Queries } from '../database';
-import { blockRowsSql, BLOCKS_END_SQL, OFFSETS_PER_BLOCK } from '../schema/amount-blocks';
+import { blockRowsSql, BLOCKS_END_SQL, OFFSETS_PER_BLOCK } from '../schema/migrations/amount-blocks';
 import { type Differences } from './differences';
 
 const OFFSETS_PER_STATEMENT = 256 * OFFSETS_PER_BLOCK;

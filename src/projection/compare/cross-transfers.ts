@@ -6,7 +6,7 @@ import { type CrossTransferRequest } from '../../ledger/commands/commands';
 import { formatId } from '../../ledger/commands/identifiers';
 import { ResultCode, resultName } from '../../ledger/commands/result-codes';
 import { type LedgerReader } from '../../ledger/reader';
-import { type OutcomeRow } from '../../ledger/commands/outcome-row';
+import { type OutcomeRow } from '../../ledger/records/outcome-row';
 import { keyOf } from '../rows/cross-transfer-cache';
 import { type HiddenSides } from './visible-state';
 import { type AnyTransfer, type DecidedRecord } from './records';

@@ -1,7 +1,7 @@
 /** Compares `ledger.dated_totals` with sums recomputed from the transfers. */
 import { type LedgerReader } from '../../ledger/reader';
 import { type Queries } from '../database';
-import { batchTimeSql } from '../schema/shifted-records';
+import { batchTimeSql } from '../schema/migrations/shifted-records';
 import { type Differences } from './differences';
 
 /** Number of accounts that are compared per query. */

@@ -5,7 +5,7 @@
 import { PatternList } from '../../ledger/accounting/name-pattern';
 import { type Queries } from '../database';
 import { NO_GROUP } from '../rows/name-groups';
-import { GROUPS_ARE_CURRENT_SQL, groupTotalsSql, OFFSETS_PER_SPAN } from '../schema/name-groups';
+import { GROUPS_ARE_CURRENT_SQL, groupTotalsSql, OFFSETS_PER_SPAN } from '../schema/migrations/name-groups';
 import { type Differences } from './differences';
 
 const ACCOUNTS_PER_QUERY = 5_000;

@@ -1,5 +1,5 @@
 /** Decodes the records of a batch and their outcomes for the comparisons. */
-import { packedCommand } from '../../ledger/commands/packed-rows';
+import { packedCommand } from '../../ledger/codecs/packed-rows';
 import { type BatchHeader, BatchKind, payloadOf } from '../../log/batch';
 import { type Chunk, chunksIfValid, LEDGER_ROW_BYTES, RecordType } from '../../log/chunk';
 import {
@@ -7,13 +7,13 @@ import {
   decodeCommand,
   type ReferringCommand,
   type TransferCommand,
-} from '../../ledger/commands/command-codec';
+} from '../../ledger/codecs/command-codec';
 import {
   decodeOutcomeRow,
   isOutcomeRowSet,
   OUTCOME_ROW_BYTES,
   type OutcomeRow,
-} from '../../ledger/commands/outcome-row';
+} from '../../ledger/records/outcome-row';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { decidedRecord } from '../../ledger/splits/leg-records';
 import { refusedSend } from '../../ledger/splits/refused-send';

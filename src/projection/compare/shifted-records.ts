@@ -1,5 +1,5 @@
 /** Computes the expected rows of `ledger.shifted_records` and `ledger.rounds`. */
-import { encodePositions } from '../../ledger/commands/round-codec';
+import { encodePositions } from '../../ledger/codecs/round-codec';
 import { type BatchHeader } from '../../log/batch';
 import { COLUMNS } from '../rows/table-rows';
 import { type DecidedRecord, isMalformed } from './records';

@@ -2,7 +2,7 @@
  * Computes account totals after each record of a batch by working backwards from the state after the batch. That way
  * nothing has to be kept from one batch to the next.
  */
-import { type OutcomeRow } from '../../ledger/commands/outcome-row';
+import { type OutcomeRow } from '../../ledger/records/outcome-row';
 import { type LedgerReader } from '../../ledger/reader';
 import { ResultCode } from '../../ledger/commands/result-codes';
 

@@ -4,12 +4,12 @@
  * (rows/transfer-rows.ts), so that the comparison can detect bugs in the writer.
  */
 import { formatMinor, minorFromText } from '../../ledger/commands/amounts';
-import { type AccountRef, type AmountSpec } from '../../ledger/commands/command-codec';
+import { type AccountRef, type AmountSpec } from '../../ledger/codecs/command-codec';
 import { formatAccountRef, formatId, normaliseId } from '../../ledger/commands/identifiers';
-import { type OutcomeRow } from '../../ledger/commands/outcome-row';
+import { type OutcomeRow } from '../../ledger/records/outcome-row';
 import { type HoldView, type LedgerReader, type LedgerView } from '../../ledger/reader';
 import { burnsId, ResultCode, resultName } from '../../ledger/commands/result-codes';
-import { TransferFlag } from '../../ledger/commands/transfer-fields';
+import { TransferFlag } from '../../ledger/codecs/transfer-fields';
 import { COLUMNS } from '../rows/table-rows';
 import { type StepRow } from './cross-transfers';
 import { type AnyTransfer, type DecidedRecord } from './records';

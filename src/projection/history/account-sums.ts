@@ -1,7 +1,7 @@
 /** Sums accounts one by one. This is needed if the query cannot use the stored total of the accounts' name group. */
 import { SEPARATOR } from '../../ledger/accounting/name-pattern';
 import { type SumsQuery } from '../../ledger/history';
-import { postingsSql } from '../schema/name-groups';
+import { postingsSql } from '../schema/migrations/name-groups';
 import { type GroupSelection } from './group-selection';
 import { type RangeEnd, type RangeEnds } from './range-ends';
 import { integersSql } from './sql-fragments';

@@ -3,7 +3,7 @@
  * each end, that covers the last partial span of offsets and the last partial hour.
  */
 import { type SumsQuery } from '../../ledger/history';
-import { postingsSql, OFFSETS_PER_SPAN } from '../schema/name-groups';
+import { postingsSql, OFFSETS_PER_SPAN } from '../schema/migrations/name-groups';
 import { type WholeGroup } from './group-selection';
 import { type RangeEnd, type RangeEnds } from './range-ends';
 import { integersSql } from './sql-fragments';

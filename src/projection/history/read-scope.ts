@@ -3,8 +3,8 @@
  * parameter whose value comes from {@link scopeParameter}.
  */
 import { type ReadScope } from '../../ledger/history';
-import { ACCOUNT_PATH_SQL } from '../schema/account-paths';
-import { remoteAccountNameSql } from '../schema/cross-transfers';
+import { ACCOUNT_PATH_SQL } from '../schema/migrations/account-paths';
+import { remoteAccountNameSql } from '../schema/migrations/cross-transfers';
 
 export function scopeParameter({ exact, prefixes }: ReadScope): string {
   const nameOf = (path: string): string => (path.includes('/') ? path.slice(path.indexOf('/') + 1) : '');

@@ -4,7 +4,7 @@
  * Among the transfers of a partition with one time, those before that time's round have the rank 0, those of the round
  * have their position in it, and later ones come last. So ranks never contradict the order of offsets.
  */
-import { decodePositions } from '../../ledger/commands/round-codec';
+import { decodePositions } from '../../ledger/codecs/round-codec';
 import { type PastTransfersQuery, type PastTransfersResult, timeOf, UNBOUNDED_POSITION } from '../../ledger/history';
 import { type HistoryDatabase, type HistoryStatement } from './history-database';
 import { parseSafeInteger } from './number-parsing';

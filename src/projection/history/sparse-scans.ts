@@ -12,7 +12,7 @@ import {
   IS_REFUSED_SQL,
   PARTS_SQL,
 } from '../rows/transfer-parts';
-import { approximateSql } from '../schema/amount-blocks';
+import { approximateSql } from '../schema/migrations/amount-blocks';
 import { type HistoryDatabase, type HistoryStatement } from './history-database';
 import { parseSafeInteger } from './number-parsing';
 import { accountsInScopeSql, rowsInScopeSql, scopeParameter } from './read-scope';

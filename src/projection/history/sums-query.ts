@@ -5,7 +5,7 @@
  */
 import { type SumRow, type SumsQuery, type SumsResult } from '../../ledger/history';
 import { type TextRow } from '../database';
-import { GROUPS_ARE_CURRENT_SQL } from '../schema/name-groups';
+import { GROUPS_ARE_CURRENT_SQL } from '../schema/migrations/name-groups';
 import { accountSumsSql, type PastBalanceMethod, selectedAccountsSql } from './account-sums';
 import { type GroupSelection, selectGroups } from './group-selection';
 import { groupSumsSql } from './group-sums';

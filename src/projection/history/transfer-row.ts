@@ -2,7 +2,7 @@
 import { type PastHold, type PastTransfer, type StatementEntry } from '../../ledger/history';
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type TextRow } from '../database';
-import { subjectSql } from '../schema/callers';
+import { subjectSql } from '../schema/migrations/callers';
 import { formatAtScale, parseMinorUnits, parseSafeInteger } from './number-parsing';
 import { microsSql } from './sql-fragments';
 import { TRANSFER_ATTRIBUTES, withAttributes } from '../../ledger/commands/transfer-attributes';

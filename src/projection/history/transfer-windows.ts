@@ -6,8 +6,8 @@
 import { type ListCursor, type PastTransfersQuery } from '../../ledger/history';
 import { type TextRow } from '../database';
 import { IS_NOT_PLAIN_SQL, IS_REFUSED_SQL } from '../rows/transfer-parts';
-import { AMOUNT_SQL, approximateSql, BLOCKS_END_SQL, OFFSETS_PER_BLOCK } from '../schema/amount-blocks';
-import { batchTimeSql } from '../schema/shifted-records';
+import { AMOUNT_SQL, approximateSql, BLOCKS_END_SQL, OFFSETS_PER_BLOCK } from '../schema/migrations/amount-blocks';
+import { batchTimeSql } from '../schema/migrations/shifted-records';
 import { parseSafeInteger } from './number-parsing';
 import { type HistoryDatabase, type HistoryStatement } from './history-database';
 import { scopeParameter, transferInScopeSql } from './read-scope';

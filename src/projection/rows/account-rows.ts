@@ -6,9 +6,9 @@ import {
   type LimitSpec,
   type OpenAccountCommand,
   type UpdateAccountCommand,
-} from '../../ledger/commands/command-codec';
+} from '../../ledger/codecs/command-codec';
 import { formatAccountRef, isLedgerCode } from '../../ledger/commands/identifiers';
-import { type OutcomeRow } from '../../ledger/commands/outcome-row';
+import { type OutcomeRow } from '../../ledger/records/outcome-row';
 import { ResultCode, resultName } from '../../ledger/commands/result-codes';
 import { type ChangedAccounts } from './changed-accounts';
 import { type GroupTotals } from './group-totals';

@@ -1,5 +1,5 @@
 import { type Database } from '../database';
-import { blockRowsSql, BLOCKS_END_SQL, OFFSETS_PER_BLOCK } from '../schema/amount-blocks';
+import { blockRowsSql, BLOCKS_END_SQL, OFFSETS_PER_BLOCK } from '../schema/migrations/amount-blocks';
 
 /** A list reads fewer offsets than this quickly, so they are not worth a transaction. */
 const MIN_OFFSETS = 4 * OFFSETS_PER_BLOCK;

@@ -1,17 +1,17 @@
 import { isSystemCommand, type SystemKind } from '../../ledger/commands/definitions';
 import { BatchKind, type BatchHeader, payloadOf, verifyBatch } from '../../log/batch';
 import { type Chunk, chunksIfValid, RecordType } from '../../log/chunk';
-import { type Command, decodeCommand } from '../../ledger/commands/command-codec';
+import { type Command, decodeCommand } from '../../ledger/codecs/command-codec';
 import {
   decodeOutcomeRow,
   isOutcomeRowSet,
   OUTCOME_ROW_BYTES,
   OutcomeFlag,
   type OutcomeRow,
-} from '../../ledger/commands/outcome-row';
-import { PACKED_ROW_BYTES, packedCommand } from '../../ledger/commands/packed-rows';
+} from '../../ledger/records/outcome-row';
+import { PACKED_ROW_BYTES, packedCommand } from '../../ledger/codecs/packed-rows';
 import { ResultCode, burnsId } from '../../ledger/commands/result-codes';
-import { encodePositions } from '../../ledger/commands/round-codec';
+import { encodePositions } from '../../ledger/codecs/round-codec';
 import { type ApplyRoundCommand } from '../../ledger/commands/round-commands';
 import { AccountRows } from './account-rows';
 import { ChangedAccounts } from './changed-accounts';

@@ -1,4 +1,4 @@
-import { encodeTransfer } from '../../ledger/commands/command-codec';
+import { encodeTransfer } from '../../ledger/codecs/command-codec';
 import { formatAccountRef } from '../../ledger/commands/identifiers';
 import { type CopyRows } from './copy-rows';
 import { keyOf, type CachedCrossTransfer } from './cross-transfer-cache';

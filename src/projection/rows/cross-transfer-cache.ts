@@ -1,4 +1,4 @@
-import { type CrossTransferRequest, decodeTransferCommand } from '../../ledger/commands/command-codec';
+import { type CrossTransferRequest, decodeTransferCommand } from '../../ledger/codecs/command-codec';
 import { type Queries } from '../database';
 import { type Limits } from './cached-account';
 import { minorUnits } from './ledger-cache';

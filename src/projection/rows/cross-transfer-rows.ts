@@ -1,7 +1,7 @@
 import { minorFromText } from '../../ledger/commands/amounts';
 import { type AccountRef, type CrossTransferCommand, type CrossTransferRequest } from '../../ledger/commands/commands';
 import { formatAccountRef, formatId } from '../../ledger/commands/identifiers';
-import { type OutcomeRow } from '../../ledger/commands/outcome-row';
+import { type OutcomeRow } from '../../ledger/records/outcome-row';
 import { ResultCode, resultName } from '../../ledger/commands/result-codes';
 import { inTransitAccountName } from '../../ledger/participant/in-transit-accounts';
 import { temporaryHoldVersionSteps } from '../../ledger/rules/posting';

@@ -5,7 +5,7 @@
  */
 import { FULL_SCAN_TIMEOUT_MS, type Transaction } from '../database';
 import { yieldToEventLoop } from '../../platform/waiting';
-import { GROUPS_ARE_CURRENT_SQL, groupTotalsSql, postingsSql } from '../schema/name-groups';
+import { GROUPS_ARE_CURRENT_SQL, groupTotalsSql, postingsSql } from '../schema/migrations/name-groups';
 import { addGroupTotalsSql } from './group-totals';
 import { type NameGroup, NameGroups } from './name-groups';
 

@@ -1,7 +1,7 @@
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type Queries } from '../database';
 import { INFINITE_TIME, timestampSql } from '../history/sql-fragments';
-import { OFFSETS_PER_SPAN } from '../schema/name-groups';
+import { OFFSETS_PER_SPAN } from '../schema/migrations/name-groups';
 import { type CachedAccount } from './cached-account';
 import { plus, type Quantity } from './exact-sum';
 import { NO_GROUP } from './name-groups';

@@ -5,7 +5,7 @@
  * by row.
  */
 import { type Database, FULL_SCAN_TIMEOUT_MS, type Queries, type Transaction } from '../database';
-import { AMOUNT_SQL, approximateSql } from '../schema/amount-blocks';
+import { AMOUNT_SQL, approximateSql } from '../schema/migrations/amount-blocks';
 
 /** Number of offsets per table part. Smaller parts make queries slower, and larger parts make writes slower. */
 const OFFSETS_PER_PART = 2 ** 21;

@@ -4,11 +4,11 @@ import {
   type AmountSpec,
   type ReferringCommand,
   type TransferCommand,
-} from '../../ledger/commands/command-codec';
+} from '../../ledger/codecs/command-codec';
 import { formatAccountRef, formatId, formatUuid } from '../../ledger/commands/identifiers';
-import { PLAIN_OK_WORD, type OutcomeRow } from '../../ledger/commands/outcome-row';
+import { PLAIN_OK_WORD, type OutcomeRow } from '../../ledger/records/outcome-row';
 import { burnsId, ResultCode, resultName } from '../../ledger/commands/result-codes';
-import { TransferFlag } from '../../ledger/commands/transfer-fields';
+import { TransferFlag } from '../../ledger/codecs/transfer-fields';
 import { type AccountRows } from './account-rows';
 import { type ChangedAccounts } from './changed-accounts';
 import { type ChangedHolds, type HoldEnd } from './changed-holds';

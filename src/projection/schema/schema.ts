@@ -4,23 +4,23 @@
  * result of all migrations.
  */
 import { type Database } from '../database';
-import { ACCOUNT_PATHS_MIGRATION } from './account-paths';
-import { AMOUNT_BLOCKS_MIGRATION } from './amount-blocks';
-import { CALLERS_MIGRATION } from './callers';
-import { CONTROLS_MIGRATION } from './controls';
-import { CROSS_TRANSFERS_MIGRATION, HIDDEN_CHANGES_MIGRATION, HIDDEN_SIDES_MIGRATION } from './cross-transfers';
-import { DATED_TOTALS_BY_SIDE_MIGRATION } from './dated-totals-by-side';
-import { EFFECTIVE_BALANCES_MIGRATION } from './effective-balances';
-import { FIRST_EVENTS_VIEW_MIGRATION } from './first-events-view';
-import { TRANSFER_KIND_TABLES_SQL } from './transfer-kind-tables';
-import { TRANSFER_KIND_VIEWS_SQL } from './transfer-kind-views';
-import { TRANSFER_PARTS_MIGRATION } from './transfer-parts-tables';
-import { VIEWS_SQL } from './views';
-import { LABEL_SEARCH_PLAN_MIGRATION } from './label-search-plan';
-import { LABELS_MIGRATION } from './labels';
-import { NAME_GROUPS_MIGRATION } from './name-groups';
-import { REFUSED_PARTIES_MIGRATION } from './refused-parties';
-import { SHIFTED_RECORDS_MIGRATION } from './shifted-records';
+import { ACCOUNT_PATHS_MIGRATION } from './migrations/account-paths';
+import { AMOUNT_BLOCKS_MIGRATION } from './migrations/amount-blocks';
+import { CALLERS_MIGRATION } from './migrations/callers';
+import { CONTROLS_MIGRATION } from './migrations/controls';
+import { CROSS_TRANSFERS_MIGRATION, HIDDEN_CHANGES_MIGRATION, HIDDEN_SIDES_MIGRATION } from './migrations/cross-transfers';
+import { DATED_TOTALS_BY_SIDE_MIGRATION } from './migrations/dated-totals-by-side';
+import { EFFECTIVE_BALANCES_MIGRATION } from './migrations/effective-balances';
+import { FIRST_EVENTS_VIEW_MIGRATION } from './migrations/first-events-view';
+import { TRANSFER_KIND_TABLES_SQL } from './migrations/transfer-kind-tables';
+import { TRANSFER_KIND_VIEWS_SQL } from './migrations/transfer-kind-views';
+import { TRANSFER_PARTS_MIGRATION } from './migrations/transfer-parts-tables';
+import { VIEWS_SQL } from './migrations/views';
+import { LABEL_SEARCH_PLAN_MIGRATION } from './migrations/label-search-plan';
+import { LABELS_MIGRATION } from './migrations/labels';
+import { NAME_GROUPS_MIGRATION } from './migrations/name-groups';
+import { REFUSED_PARTIES_MIGRATION } from './migrations/refused-parties';
+import { SHIFTED_RECORDS_MIGRATION } from './migrations/shifted-records';
 
 interface SchemaStep {
   readonly name: string;

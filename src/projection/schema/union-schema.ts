@@ -7,7 +7,7 @@ import { type Database, type Transaction } from '../database';
 import { eventsViewSql } from './events';
 import { appliedVersion, SCHEMA_LOCK_SQL } from './migrate';
 import { SCHEMA_VERSION } from './schema';
-import { balanceAtMomentSql, effectiveBalanceSql } from './shifted-records';
+import { balanceAtMomentSql, effectiveBalanceSql } from './migrations/shifted-records';
 
 /**
  * Size of the handle range of each partition. The views add a multiple of this size to make handles globally unique.

@@ -1,6 +1,6 @@
 /** Writes the commands for charts and closed periods. */
 import { type AccountingCommand } from '../../ledger/accounting/accounting-commands';
-import { type OutcomeRow } from '../../ledger/commands/outcome-row';
+import { type OutcomeRow } from '../../ledger/records/outcome-row';
 import { ResultCode, resultInfo } from '../../ledger/commands/result-codes';
 import { ACCOUNTING_VERSION } from '../../ledger/tables/tables';
 import { type Backend } from '../backend';

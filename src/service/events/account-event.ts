@@ -2,7 +2,7 @@ import { type LimitSpec, type OpenAccountCommand, type UpdateAccountCommand } fr
 import { withChange } from '../../ledger/labels/labels';
 import { type SpendingSetting } from '../../ledger/spending/spending-limits';
 import { definedFields } from '../../platform/values';
-import { type Int64, type SpendingLimits } from '../../proto/ledger-v1';
+import { type Int64, type SpendingLimits } from '../../proto/generated/ledger-v1';
 import { labelList } from '../ledger/label-items';
 import { type EventContent, atScale, labelChangeMessage } from './event-content';
 import { type DecodedRecord } from './nearby-records';

@@ -1,5 +1,5 @@
 /** Estimates the size of events, and keeps each one within what clients accept. */
-import { type Label } from '../../proto/ledger-v1';
+import { type Label } from '../../proto/generated/ledger-v1';
 import { type EventMessage, type Leg } from './event-content';
 
 /** An estimate for a transfer, an account or a balance, without its labels and metadata. */

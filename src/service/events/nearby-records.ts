@@ -1,8 +1,8 @@
 import { NodeError } from '../../errors/node-error';
 import { type GroupPort, type LogRecordView, type RecordPage } from '../../group/node-port';
 import { type Command } from '../../ledger/commands/commands';
-import { type RecordMeaning, meaningOf } from '../../ledger/commands/record-roles';
-import { type Outcome, decodeLogRecord } from '../../ledger/commands/record-value';
+import { type RecordMeaning, meaningOf } from '../../ledger/records/record-roles';
+import { type Outcome, decodeLogRecord } from '../../ledger/records/record-value';
 import { RecordType } from '../../log/chunk';
 import { type Ledger } from '../../partitions/ledger';
 import { awaitCommittedRounds } from './committed-rounds';

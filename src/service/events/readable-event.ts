@@ -1,5 +1,5 @@
 /** Reduces an event to what a caller may read. As in a lookup, one of a transfer's two accounts is enough. */
-import { type EventBalance } from '../../proto/ledger-v1';
+import { type EventBalance } from '../../proto/generated/ledger-v1';
 import { accountObject } from '../../security/permissions/objects';
 import { type Grants } from '../../security/permissions/permissions';
 import { labelList } from '../ledger/label-items';

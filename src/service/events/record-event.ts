@@ -12,7 +12,7 @@ import {
 import { formatId } from '../../ledger/commands/identifiers';
 import { ResultCode, burnsId } from '../../ledger/commands/result-codes';
 import { type SplitRequest } from '../../ledger/commands/split-command';
-import { TransferFlag } from '../../ledger/commands/transfer-fields';
+import { TransferFlag } from '../../ledger/codecs/transfer-fields';
 import { withChange } from '../../ledger/labels/labels';
 import { commonLabels } from '../../ledger/transaction-views';
 import { accountEvent } from './account-event';

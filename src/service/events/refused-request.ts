@@ -2,7 +2,7 @@
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type AccountRef, type ReferringCommand, type TransferCommand } from '../../ledger/commands/commands';
 import { type SplitRequest, payeesOf, payersOf } from '../../ledger/splits/split';
-import { type EventRequest } from '../../proto/ledger-v1';
+import { type EventRequest } from '../../proto/generated/ledger-v1';
 import { type Attempt, type Refusal, type EventContent, atScale } from './event-content';
 import { type StoredRows } from './stored-rows';
 

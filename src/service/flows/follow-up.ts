@@ -3,7 +3,7 @@ import { normaliseId, type TransferId } from '../../ledger/commands/identifiers'
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { type LedgerReader, type TransactionView, type TransferView } from '../../ledger/reader';
 import { type FollowUp, MAX_TARGETS, type Target } from '../../ledger/splits/split';
-import { type FollowUpRequest } from '../../proto/ledger-v1';
+import { type FollowUpRequest } from '../../proto/generated/ledger-v1';
 import { type Access } from '../../security/access';
 import { EVERYTHING } from '../../security/permissions/objects';
 import { type CallContext } from '../call-context';

@@ -4,7 +4,7 @@ import { CONTROLS_VERSION } from '../../ledger/commands/controls';
 import { normaliseId } from '../../ledger/commands/identifiers';
 import { type LedgerReader, type TransferView } from '../../ledger/reader';
 import { commonLabels } from '../../ledger/transaction-views';
-import { type LabelTransferRequest } from '../../proto/ledger-v1';
+import { type LabelTransferRequest } from '../../proto/generated/ledger-v1';
 import { type CallContext } from '../call-context';
 import { errorForResult } from '../errors';
 import { infoOf, unwrapOrThrow } from '../ledger/item-error';

@@ -5,7 +5,7 @@
 import { type AccountRef, type Command } from '../../ledger/commands/commands';
 import { idDeriver } from '../../ledger/commands/derived-id';
 import { formatId, type TransferId } from '../../ledger/commands/identifiers';
-import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../../ledger/commands/outcome-row';
+import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../../ledger/records/outcome-row';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { legTransfer, maxLegsOf, payersOf, type SplitCommand, type SplitRequest } from '../../ledger/splits/split';
 import { type Ledger } from '../../partitions/ledger';

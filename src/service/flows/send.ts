@@ -13,7 +13,7 @@ import {
   type SplitCommand,
   type SplitRequest,
 } from '../../ledger/splits/split';
-import { type SendDestination, type SendRequest } from '../../proto/ledger-v1';
+import { type SendDestination, type SendRequest } from '../../proto/generated/ledger-v1';
 import { type Access } from '../../security/access';
 import { type CallContext } from '../call-context';
 import { knownState } from '../ledger/submit-items';

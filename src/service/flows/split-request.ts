@@ -8,7 +8,7 @@ import { type ValidationErrorName } from '../../ledger/commands/result-codes';
 import { type LedgerReader, type LedgerView } from '../../ledger/reader';
 import { METADATA_MAX_BYTES } from '../../ledger/rules/account-rules';
 import { type SplitRequest } from '../../ledger/splits/split';
-import { type SendRequest } from '../../proto/ledger-v1';
+import { type SendRequest } from '../../proto/generated/ledger-v1';
 import { type ApiError, errorForResult, refusalInfo } from '../errors';
 import { conditionsOf } from '../ledger/condition-items';
 import { unwrapOrThrow } from '../ledger/item-error';

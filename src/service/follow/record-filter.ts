@@ -1,10 +1,10 @@
 /** Filters records on the server, so that unwanted ones never leave the node. */
 import { Use } from '../../ledger/commands/access-set';
-import { type AccountRef, type Command } from '../../ledger/commands/command-codec';
+import { type AccountRef, type Command } from '../../ledger/codecs/command-codec';
 import { accessOf, COMMAND_KINDS, isSystemCommand } from '../../ledger/commands/definitions';
 import { isLedgerCode } from '../../ledger/commands/identifiers';
 import { type LedgerReader } from '../../ledger/reader';
-import { decodeLogRecord, type LogRecord } from '../../ledger/commands/record-value';
+import { decodeLogRecord, type LogRecord } from '../../ledger/records/record-value';
 import { ResultCode, resultCodeByName, resultName } from '../../ledger/commands/result-codes';
 import { RecordType } from '../../log/chunk';
 import { invalid } from '../errors';

@@ -18,7 +18,7 @@ import { checkedPageSize } from '../page-token';
 import { encodeHistoryPageToken, decodeHistoryPageToken } from './history-page-token';
 import { checkedId, readableAccount } from '../ledger/readable';
 import { type AccountState } from '../ledger/reads';
-import { type Label } from '../../proto/ledger-v1';
+import { type Label } from '../../proto/generated/ledger-v1';
 import { labelFilterOf } from '../ledger/label-items';
 
 export const TRANSFER_KINDS = ['plain', 'pending', 'post', 'void', 'reversal', 'adjust', 'expiry'] as const;

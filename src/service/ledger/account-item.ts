@@ -8,12 +8,12 @@ import {
   type LimitSpec,
   type OpenAccountCommand,
   type UpdateAccountCommand,
-} from '../../ledger/commands/command-codec';
+} from '../../ledger/codecs/command-codec';
 import { isLedgerCode, normaliseName } from '../../ledger/commands/identifiers';
 import { isPlausibleMicros } from '../../ledger/commands/time-numbers';
 import { type LedgerReader } from '../../ledger/reader';
 import { definedFields } from '../../platform/values';
-import { type AccountSpec, type AccountUpdate, type LedgerSpec, LimitChange } from '../../proto/ledger-v1';
+import { type AccountSpec, type AccountUpdate, type LedgerSpec, LimitChange } from '../../proto/generated/ledger-v1';
 import { ItemError, itemError, namedItemError } from './item-error';
 import { labelChangeOf, labelsOf } from './label-items';
 import { spendingSettingOf } from './spending-items';

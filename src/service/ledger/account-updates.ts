@@ -1,7 +1,7 @@
 /** Turns the account updates of a call into the commands to submit, for both APIs. */
 import { type UpdateAccountCommand } from '../../ledger/commands/commands';
 import { type Ledger } from '../../partitions/ledger';
-import { type AccountUpdate } from '../../proto/ledger-v1';
+import { type AccountUpdate } from '../../proto/generated/ledger-v1';
 import { type CallContext } from '../call-context';
 import { updateAccountCommand } from './account-item';
 import { ItemError } from './item-error';

@@ -1,9 +1,9 @@
 /** Validates the conditions of a request, and explains which condition failed. */
 import { type Condition, CONDITION_TESTS, isConditionValue, MAX_CONDITIONS } from '../../ledger/commands/conditions';
 import { normaliseName } from '../../ledger/commands/identifiers';
-import { type OutcomeRow } from '../../ledger/commands/outcome-row';
+import { type OutcomeRow } from '../../ledger/records/outcome-row';
 import { VALIDATION_ERRORS } from '../../ledger/commands/result-codes';
-import { type Condition as ConditionMessage } from '../../proto/ledger-v1';
+import { type Condition as ConditionMessage } from '../../proto/generated/ledger-v1';
 import { type ExplainedOutcome, ItemError } from './item-error';
 
 /**

@@ -1,10 +1,10 @@
 /** Turns the items of a dry run into commands, and builds the dry run's result from the outcomes of those commands. */
 import { encodeValues, RecordType } from '../../log/chunk';
-import { encodeCommand, type OpenAccountCommand } from '../../ledger/commands/command-codec';
-import { type OutcomeRow } from '../../ledger/commands/outcome-row';
+import { encodeCommand, type OpenAccountCommand } from '../../ledger/codecs/command-codec';
+import { type OutcomeRow } from '../../ledger/records/outcome-row';
 import { type LedgerReader } from '../../ledger/reader';
 import { localHandle, partitionOfHandle } from '../../placement/account-placement';
-import { type AccountSpec, type Transfer } from '../../proto/ledger-v1';
+import { type AccountSpec, type Transfer } from '../../proto/generated/ledger-v1';
 import { openAccountCommand } from './account-item';
 import { ItemError } from './item-error';
 import { type Limits } from '../../group/limits';

@@ -12,10 +12,10 @@ import {
   OUTCOME_ROW_BYTES,
   OUTCOME_ROW_WORDS,
   type OutcomeRow,
-} from '../../ledger/commands/outcome-row';
-import { PACKED_ROW_BYTES, readPackedRow } from '../../ledger/commands/packed-rows';
+} from '../../ledger/records/outcome-row';
+import { PACKED_ROW_BYTES, readPackedRow } from '../../ledger/codecs/packed-rows';
 import { ResultCode, resultCodeByName, resultInfo } from '../../ledger/commands/result-codes';
-import { wordsOf } from '../../ledger/commands/words';
+import { wordsOf } from '../../ledger/codecs/words';
 import { type LedgerReader } from '../../ledger/reader';
 import { type Access } from '../../security/access';
 import { type CallContext } from '../call-context';

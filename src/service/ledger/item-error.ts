@@ -1,4 +1,4 @@
-import { type OutcomeRow } from '../../ledger/commands/outcome-row';
+import { type OutcomeRow } from '../../ledger/records/outcome-row';
 import {
   type ResultInfo,
   resultInfo,

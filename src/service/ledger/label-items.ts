@@ -1,7 +1,7 @@
 /** Validates the labels of a request. */
 import { areValidPairs, areWithinLimits, type LabelChange, type Labels, MAX_LABELS } from '../../ledger/labels/labels';
 import { ResultCode, resultInfo } from '../../ledger/commands/result-codes';
-import { type Label } from '../../proto/ledger-v1';
+import { type Label } from '../../proto/generated/ledger-v1';
 import { ItemError, itemError, unwrapOrThrow } from './item-error';
 
 /** Validates labels. Returns undefined if there are none. */

@@ -6,7 +6,7 @@
  */
 import { LogRecordField, TransferCommandField as Field, TransferField } from '../../proto/generated/fields-v1';
 import { MAX_DIGITS, MAX_SCALE } from '../../ledger/commands/amounts';
-import { DecimalBytes } from '../../ledger/commands/decimal-bytes';
+import { DecimalBytes } from '../../ledger/codecs/decimal-bytes';
 import {
   formatId,
   formatUuid,
@@ -17,12 +17,12 @@ import {
   readUuidBytes,
   TEXT_ID_MAX_BYTES,
 } from '../../ledger/commands/identifiers';
-import { isStorableRange, textOf } from '../../ledger/commands/message-fields';
+import { isStorableRange, textOf } from '../../ledger/codecs/message-fields';
 import { ResultCode } from '../../ledger/commands/result-codes';
-import { WireReader, WireType, WireWriter } from '../../ledger/commands/wire';
-import { toBigInt64 } from '../../ledger/commands/words';
+import { WireReader, WireType, WireWriter } from '../../ledger/codecs/wire';
+import { toBigInt64 } from '../../ledger/codecs/words';
 import { METADATA_MAX_BYTES } from '../../ledger/rules/account-rules';
-import { sameBytes } from '../../ledger/tables/byte-arena';
+import { sameBytes } from '../../ledger/containers/byte-arena';
 import { IN_TRANSIT_PREFIX } from '../../placement/account-placement';
 import { MAX_LIST_ITEMS, MAX_WIRE_FIELDS } from '../../proto/field-limits';
 import { decodeConditions } from '../../ledger/commands/conditions';

@@ -2,7 +2,7 @@
  * Every refusal that uses up an id is stored permanently, so a caller that provokes refusals could fill the memory of
  * every node. Each caller therefore has an hourly quota per node, implemented as a token bucket.
  */
-import { type OutcomeRow } from '../../ledger/commands/outcome-row';
+import { type OutcomeRow } from '../../ledger/records/outcome-row';
 import { burnsId } from '../../ledger/commands/result-codes';
 import { setRecent } from '../../platform/values';
 import { type Caller } from '../../security/caller';

@@ -3,7 +3,7 @@ import { NodeError } from '../../errors/node-error';
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type Command } from '../../ledger/commands/commands';
 import { type TransferId } from '../../ledger/commands/identifiers';
-import { type OutcomeRow } from '../../ledger/commands/outcome-row';
+import { type OutcomeRow } from '../../ledger/records/outcome-row';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { type LedgerReader, type TransferView } from '../../ledger/reader';
 import { type ResultingBalance, resultingBalances } from '../../ledger/resulting-balances';

@@ -10,7 +10,7 @@ import { type Budget } from '../deadline';
 import { invalid } from '../errors';
 import { type Read, readAt } from './reads';
 import { type Ledger } from '../../partitions/ledger';
-import { type Saga } from '../../proto/ledger-v1';
+import { type Saga } from '../../proto/generated/ledger-v1';
 import { NO_PARTS } from '../../ledger/transfer-parts';
 
 /** Maximum number of entries listed for each side, payer and payee. */

@@ -11,7 +11,7 @@ import {
 } from '../../ledger/spending/spending-limits';
 import { systemClock } from '../../platform/environment';
 import { definedFields } from '../../platform/values';
-import { type SpendingLimit as LimitMessage, type SpendingLimits } from '../../proto/ledger-v1';
+import { type SpendingLimit as LimitMessage, type SpendingLimits } from '../../proto/generated/ledger-v1';
 import { loadTimeZone, timeZoneOf } from '../../text/time-zones';
 import { zoneProblem } from '../../text/zone-names';
 import { invalid } from '../errors';

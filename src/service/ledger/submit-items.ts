@@ -1,7 +1,7 @@
 /** Submits the valid items of a batch to the ledger and returns a result for every item. */
 import { catchUp, type ReadPosition, readAt } from './reads';
-import { type Command } from '../../ledger/commands/command-codec';
-import { type OutcomeRow } from '../../ledger/commands/outcome-row';
+import { type Command } from '../../ledger/codecs/command-codec';
+import { type OutcomeRow } from '../../ledger/records/outcome-row';
 import { type CallContext, confirmAccess } from '../call-context';
 import { type Budget, withinBudget } from '../deadline';
 import { errorForResult, invalid } from '../errors';

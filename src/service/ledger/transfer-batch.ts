@@ -4,10 +4,10 @@
  */
 import { idDeriver } from '../../ledger/commands/derived-id';
 import { formatId, normaliseId, type TransferId } from '../../ledger/commands/identifiers';
-import { type OutcomeRow } from '../../ledger/commands/outcome-row';
+import { type OutcomeRow } from '../../ledger/records/outcome-row';
 import { type LedgerReader } from '../../ledger/reader';
 import { ResultCode, resultInfo } from '../../ledger/commands/result-codes';
-import { type Transfer } from '../../proto/ledger-v1';
+import { type Transfer } from '../../proto/generated/ledger-v1';
 import { truncateEcho } from '../text/echoed-text';
 import { ItemError, itemError } from './item-error';
 import { asksForBalances } from './returned-balances';

@@ -11,12 +11,13 @@ import {
   MAX_CONDITIONS,
   type Condition,
 } from '../../ledger/commands/conditions';
-import { isStorableRange, MessageFields } from '../../ledger/commands/message-fields';
-import { type WireReader, type WireWriter } from '../../ledger/commands/wire';
-import { encodeLabels, MAX_LABELS } from '../../ledger/labels/labels';
-import { sameBytes } from '../../ledger/tables/byte-arena';
+import { isStorableRange, MessageFields } from '../../ledger/codecs/message-fields';
+import { type WireReader, type WireWriter } from '../../ledger/codecs/wire';
+import { MAX_LABELS } from '../../ledger/labels/labels';
+import { encodeLabels } from '../../ledger/labels/labels-codec';
+import { sameBytes } from '../../ledger/containers/byte-arena';
 import { MAX_TEXT_BYTES } from '../../proto/field-limits';
-import { type Condition as ConditionMessage, type Label } from '../../proto/ledger-v1';
+import { type Condition as ConditionMessage, type Label } from '../../proto/generated/ledger-v1';
 import { isMatchLabel } from '../../security/permissions/reconciled-label';
 import { conditionsOf, joinConditions } from './condition-items';
 import { ItemError } from './item-error';

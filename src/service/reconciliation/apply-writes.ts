@@ -2,10 +2,10 @@
 import { hash } from 'node:crypto';
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type TransferId } from '../../ledger/commands/identifiers';
-import { type OutcomeRow } from '../../ledger/commands/outcome-row';
+import { type OutcomeRow } from '../../ledger/records/outcome-row';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { type LedgerReader } from '../../ledger/reader';
-import { type Transfer, TransferKind } from '../../proto/ledger-v1';
+import { type Transfer, TransferKind } from '../../proto/generated/ledger-v1';
 import { scopedId } from '../../readers/statement/statement-ids';
 import { RefusedError } from '../../security/refused';
 import { ApiError } from '../errors';

@@ -1,6 +1,6 @@
 import { type Client, type ClientReadableStream, status } from '@grpc/grpc-js';
 import { NodeError } from '../../../src/errors/node-error';
-import { type BackupChunk } from '../../../src/proto/cluster-v1';
+import { type BackupChunk } from '../../../src/proto/generated/cluster-v1';
 import { clientDefinition } from '../../../src/proto/load';
 import { GrpcTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';

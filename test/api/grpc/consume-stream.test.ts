@@ -2,7 +2,7 @@ import { status, type Client } from '@grpc/grpc-js';
 import { NodeError } from '../../../src/errors/node-error';
 import { encodeValues, RecordType } from '../../../src/log/chunk';
 import { clientDefinition } from '../../../src/proto/load';
-import { type ConsumeResponse } from '../../../src/proto/log-v1';
+import { type ConsumeResponse } from '../../../src/proto/generated/log-v1';
 import { GrpcTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 import { eventually, follow } from './streams';

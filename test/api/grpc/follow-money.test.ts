@@ -2,10 +2,10 @@
 import { status, type Client } from '@grpc/grpc-js';
 import { Limiter } from '../../../src/service/limits/limiter';
 import { clientDefinition } from '../../../src/proto/load';
-import { ConsistencyLevel, type WatchBalancesResponse } from '../../../src/proto/ledger-v1';
-import { type ConsumeResponse, type RecordFilter } from '../../../src/proto/log-v1';
-import { decodeLogRecord } from '../../../src/ledger/commands/record-value';
-import { encodeCommand } from '../../../src/ledger/commands/command-codec';
+import { ConsistencyLevel, type WatchBalancesResponse } from '../../../src/proto/generated/ledger-v1';
+import { type ConsumeResponse, type RecordFilter } from '../../../src/proto/generated/log-v1';
+import { decodeLogRecord } from '../../../src/ledger/records/record-value';
+import { encodeCommand } from '../../../src/ledger/codecs/command-codec';
 import { encodeRows, encodeValues, RecordType } from '../../../src/log/chunk';
 import { type SubmitRequest } from '../../../src/group/node-port';
 import { openAccount, packed } from '../../ledger/ledger-under-test';

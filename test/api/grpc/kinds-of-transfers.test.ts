@@ -5,7 +5,7 @@ import {
   TransferKind,
   type TransferOut,
   type TransferView,
-} from '../../../src/proto/ledger-v1';
+} from '../../../src/proto/generated/ledger-v1';
 import { clientDefinition } from '../../../src/proto/load';
 import { call, GrpcTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';

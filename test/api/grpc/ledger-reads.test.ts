@@ -2,7 +2,7 @@ import { status, type Client } from '@grpc/grpc-js';
 import { NodeError } from '../../../src/errors/node-error';
 import { type Consistency } from '../../../src/group/node-port';
 import { clientDefinition } from '../../../src/proto/load';
-import { ConsistencyLevel } from '../../../src/proto/ledger-v1';
+import { ConsistencyLevel } from '../../../src/proto/generated/ledger-v1';
 import { call, failureOf, GrpcTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 

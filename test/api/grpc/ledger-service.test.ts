@@ -1,6 +1,6 @@
 import { status, type Client } from '@grpc/grpc-js';
 import { clientDefinition } from '../../../src/proto/load';
-import { type CreateTransfersResponse, type TransferOut } from '../../../src/proto/ledger-v1';
+import { type CreateTransfersResponse, type TransferOut } from '../../../src/proto/generated/ledger-v1';
 import { call, failureOf, GrpcTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 

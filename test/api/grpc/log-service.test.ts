@@ -1,5 +1,5 @@
 import { status, type Client } from '@grpc/grpc-js';
-import { decodeLogRecord } from '../../../src/ledger/commands/record-value';
+import { decodeLogRecord } from '../../../src/ledger/records/record-value';
 import { clientDefinition } from '../../../src/proto/load';
 import { NodeError } from '../../../src/errors/node-error';
 import { call, failureOf, GrpcTestServer } from '../../support/api-servers';

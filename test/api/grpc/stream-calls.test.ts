@@ -2,7 +2,7 @@ import { status, type Client } from '@grpc/grpc-js';
 import { NodeError } from '../../../src/errors/node-error';
 import { partitionOfKey } from '../../../src/placement/key-partition';
 import { clientDefinition } from '../../../src/proto/load';
-import { type ProduceRequestOut } from '../../../src/proto/log-v1';
+import { type ProduceRequestOut } from '../../../src/proto/generated/log-v1';
 import { Access } from '../../../src/security/access';
 import { call, failureOf, GrpcTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';

@@ -1,10 +1,10 @@
 import { status, type Client } from '@grpc/grpc-js';
 import { NodeError } from '../../../src/errors/node-error';
 import { parseUuid } from '../../../src/ledger/commands/identifiers';
-import { type PackedTransfer } from '../../../src/ledger/commands/packed-rows';
+import { type PackedTransfer } from '../../../src/ledger/codecs/packed-rows';
 import { iterateChunks } from '../../../src/log/chunk';
 import { clientDefinition } from '../../../src/proto/load';
-import { type SubmitBatchRequestOut, type SubmitBatchResponse } from '../../../src/proto/ledger-v1';
+import { type SubmitBatchRequestOut, type SubmitBatchResponse } from '../../../src/proto/generated/ledger-v1';
 import { call, GrpcTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 import { eventually, openStream, type StreamUnderTest } from './streams';

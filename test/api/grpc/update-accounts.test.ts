@@ -1,5 +1,5 @@
 import { type Client } from '@grpc/grpc-js';
-import { type AccountUpdateOut, LimitChange } from '../../../src/proto/ledger-v1';
+import { type AccountUpdateOut, LimitChange } from '../../../src/proto/generated/ledger-v1';
 import { clientDefinition } from '../../../src/proto/load';
 import { call, failureOf, GrpcTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';

@@ -1,6 +1,6 @@
 /** Each call in a BatchCalls stream counts against the quotas, and fails, like a unary call. */
 import { status } from '@grpc/grpc-js';
-import { type BatchedCallOut } from '../../../src/proto/ledger-v1';
+import { type BatchedCallOut } from '../../../src/proto/generated/ledger-v1';
 import { clientDefinition } from '../../../src/proto/load';
 import { decodeRpcStatus } from '../../../src/proto/rpc-status';
 import { type LimiterOptions } from '../../../src/service/limits/limiter';

@@ -1,4 +1,4 @@
-import { encodeCommand } from '../../../src/ledger/commands/command-codec';
+import { encodeCommand } from '../../../src/ledger/codecs/command-codec';
 import { encodeValues, RecordType } from '../../../src/log/chunk';
 import { InMemoryCluster, eventually, noLeader } from '../../client/in-memory-cluster';
 import { anyNumber, anyText, type CommandOptions, type CommandResult, ledger, matching } from './run-command';

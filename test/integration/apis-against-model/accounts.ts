@@ -4,7 +4,7 @@ import {
   type OpenAccountCommand,
   type UpdateAccountCommand,
 } from '../../../src/ledger/commands/commands';
-import { LimitChange } from '../../../src/proto/ledger-v1';
+import { LimitChange } from '../../../src/proto/generated/ledger-v1';
 import { clientDefinition } from '../../../src/proto/load';
 import { ledger } from '../../cli/ledger/run-command';
 import { expectEqual } from '../../ledger/long-history/agreement';

@@ -1,8 +1,8 @@
 import { type ClusterProcess } from '../../../src/bench/cluster-process';
 import { u128FromBytes } from '../../../src/ledger/commands/amounts';
 import { resultName } from '../../../src/ledger/commands/result-codes';
-import { type CreateTransfersResponse, TransferKind, type TransferOut } from '../../../src/proto/ledger-v1';
-import { type SubmitBatchRequestOut, type SubmitBatchResponse } from '../../../src/proto/ledger-v1';
+import { type CreateTransfersResponse, TransferKind, type TransferOut } from '../../../src/proto/generated/ledger-v1';
+import { type SubmitBatchRequestOut, type SubmitBatchResponse } from '../../../src/proto/generated/ledger-v1';
 import { clientDefinition } from '../../../src/proto/load';
 import { ledger } from '../../cli/ledger/run-command';
 import { expectEqual } from '../../ledger/long-history/agreement';

@@ -1,7 +1,7 @@
 import { Client } from 'pg';
 import { LedgerClient } from '../../../src/client';
 import { tryLock } from '../../../src/projection/checkpoint';
-import { PostgresDatabase } from '../../../src/projection/postgres-database';
+import { PostgresDatabase } from '../../../src/projection/postgres/postgres-database';
 import { migrate, REQUIRED_SCHEMA_VERSION } from '../../../src/projection/schema/migrate';
 import { NamedSchema } from '../../../src/projection/schema/named-schema';
 import { schemaSteps } from '../../../src/projection/schema/schema';

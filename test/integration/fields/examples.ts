@@ -1,5 +1,5 @@
 /** Requests in the form of ledger.proto, which together use every field of accounts, transfers and sends. */
-import { LimitChange, TransferKind } from '../../../src/proto/ledger-v1';
+import { LimitChange, TransferKind } from '../../../src/proto/generated/ledger-v1';
 
 export type Fields = Record<string, any>;
 export type Request = readonly [

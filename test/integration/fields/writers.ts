@@ -1,6 +1,6 @@
 /** Sends a request of ledger.proto through each interface. A field that is not named here keeps its name and its value. */
 import { isObject } from '../../../src/platform/values';
-import { TransferKind } from '../../../src/proto/ledger-v1';
+import { TransferKind } from '../../../src/proto/generated/ledger-v1';
 import { type Fields, type Request } from './examples';
 import { type NodeUnderTest } from './node-under-test';
 

@@ -1,6 +1,6 @@
 /** Requests in which two sizes multiply, with each size at or beyond its limit. */
 import { randomUUID } from 'node:crypto';
-import { type Label } from '../../../src/proto/ledger-v1';
+import { type Label } from '../../../src/proto/generated/ledger-v1';
 
 export interface PairRow {
   /** A gRPC method, or an HTTP path below `/api/v1/`. */

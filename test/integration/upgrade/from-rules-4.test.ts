@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { PROGRAM_PATH } from '../../../src/bench/node-process';
 import { LedgerClient } from '../../../src/client';
 import { RULES_VERSIONS } from '../../../src/ledger/rules-versions';
-import { type GroupStatus } from '../../../src/proto/cluster-v1';
+import { type GroupStatus } from '../../../src/proto/generated/cluster-v1';
 import { expectEventsToGiveBalances } from '../../events/event-ledger';
 import { until } from '../../projection/until';
 import { ClusterProcess, STEADY } from '../../support/cluster-process';

@@ -1,6 +1,6 @@
 import { FREEZES } from '../../../src/ledger/commands/freezes';
 import { type TransferId, normaliseId } from '../../../src/ledger/commands/identifiers';
-import { TransferFlag } from '../../../src/ledger/commands/transfer-fields';
+import { TransferFlag } from '../../../src/ledger/codecs/transfer-fields';
 import { type TimeZone } from '../../../src/ledger/spending/calendar';
 import { type SpendingLimit } from '../../../src/ledger/spending/spending-limits';
 import { openAccount, createLedger, linked, update } from '../ledger-under-test';

@@ -1,6 +1,6 @@
 import { accessOf } from '../../../src/ledger/commands/definitions';
 import { type TransferId, formatId, normaliseId } from '../../../src/ledger/commands/identifiers';
-import { type OutcomeRow } from '../../../src/ledger/commands/outcome-row';
+import { type OutcomeRow } from '../../../src/ledger/records/outcome-row';
 import { ResultCode } from '../../../src/ledger/commands/result-codes';
 import { type LedgerReader } from '../../../src/ledger/reader';
 import { resultingBalances } from '../../../src/ledger/resulting-balances';

@@ -1,4 +1,4 @@
-import { decodeOutcomeRow, OUTCOME_ROW_BYTES } from '../../../src/ledger/commands/outcome-row';
+import { decodeOutcomeRow, OUTCOME_ROW_BYTES } from '../../../src/ledger/records/outcome-row';
 import { resultName } from '../../../src/ledger/commands/result-codes';
 import { type LedgerReader } from '../../../src/ledger/reader';
 import { type Facts, type ModelOutcome } from '../model/facts';

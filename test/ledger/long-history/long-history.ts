@@ -1,4 +1,4 @@
-import { type Command, encodeCommand } from '../../../src/ledger/commands/command-codec';
+import { type Command, encodeCommand } from '../../../src/ledger/codecs/command-codec';
 import { type LedgerBatch, LedgerState } from '../../../src/ledger/state';
 import { Tables } from '../../../src/ledger/tables/tables';
 import { encodeValues } from '../../../src/log/chunk';

@@ -1,5 +1,5 @@
 /** Simple, unoptimised conversions between decimal text and minor units. */
-import { type AmountSpec } from '../../../src/ledger/commands/command-codec';
+import { type AmountSpec } from '../../../src/ledger/codecs/command-codec';
 
 export const MAX_AMOUNT = 10n ** 38n - 1n;
 

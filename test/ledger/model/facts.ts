@@ -4,10 +4,10 @@ import {
   type AmountSpec,
   type ReferringCommand,
   type TransferCommand,
-} from '../../../src/ledger/commands/command-codec';
+} from '../../../src/ledger/codecs/command-codec';
 import { type ChartDefinition } from '../../../src/ledger/accounting/chart';
 import { formatId, type TransferId } from '../../../src/ledger/commands/identifiers';
-import { TransferFlag } from '../../../src/ledger/commands/transfer-fields';
+import { TransferFlag } from '../../../src/ledger/codecs/transfer-fields';
 import { type Condition } from '../../../src/ledger/commands/conditions';
 import { type Labels } from '../../../src/ledger/labels/labels';
 import { type SpendingLimit } from '../../../src/ledger/spending/spending-limits';

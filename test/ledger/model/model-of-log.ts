@@ -1,7 +1,7 @@
 import { BatchKind, payloadOf, readHeader } from '../../../src/log/batch';
 import { iterateChunks, RecordType, type Chunk } from '../../../src/log/chunk';
-import { type Command, decodeCommand } from '../../../src/ledger/commands/command-codec';
-import { PACKED_ROW_BYTES, readPackedRow } from '../../../src/ledger/commands/packed-rows';
+import { type Command, decodeCommand } from '../../../src/ledger/codecs/command-codec';
+import { PACKED_ROW_BYTES, readPackedRow } from '../../../src/ledger/codecs/packed-rows';
 import { type LedgerReader } from '../../../src/ledger/reader';
 import { expectEqual, expectFacts, outcomeAt } from '../long-history/agreement';
 import { expectBooks } from './books-agreement';

@@ -4,7 +4,7 @@ import {
   type LimitSpec,
   type ReferringCommand,
   type TransferCommand,
-} from '../../../src/ledger/commands/command-codec';
+} from '../../../src/ledger/codecs/command-codec';
 import { readDecimal, toMinor } from './decimals';
 import { hasOwnLimits, paymentOf, spend } from './spending';
 import {

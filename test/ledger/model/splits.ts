@@ -7,7 +7,7 @@ import {
   type SplitRequest,
   type Target,
 } from '../../../src/ledger/commands/split-command';
-import { TransferFlag } from '../../../src/ledger/commands/transfer-fields';
+import { TransferFlag } from '../../../src/ledger/codecs/transfer-fields';
 import { availableOf } from './conditions';
 import { readDecimal, toMinor } from './decimals';
 import { divided, least, netDivision, sum } from './division';

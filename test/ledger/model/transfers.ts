@@ -1,4 +1,4 @@
-import { type AccountRef } from '../../../src/ledger/commands/command-codec';
+import { type AccountRef } from '../../../src/ledger/codecs/command-codec';
 import { isInClosedPeriod, openingOf } from './books';
 import { MAX_AMOUNT, minorOf, readDecimal, strip } from './decimals';
 import { maySpend, paymentOf } from './spending';

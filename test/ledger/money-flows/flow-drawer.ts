@@ -8,7 +8,7 @@ import {
   type Send,
   type SplitRequest,
 } from '../../../src/ledger/commands/split-command';
-import { TransferFlag } from '../../../src/ledger/commands/transfer-fields';
+import { TransferFlag } from '../../../src/ledger/codecs/transfer-fields';
 import { type Labels } from '../../../src/ledger/labels/labels';
 import { maxLegsOf } from '../../../src/ledger/splits/split';
 import { type SeededRandom } from '../../support/seeded-random';

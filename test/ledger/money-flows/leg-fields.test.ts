@@ -1,12 +1,13 @@
 import { createHash } from 'node:crypto';
 import fc from 'fast-check';
 import { normaliseId } from '../../../src/ledger/commands/identifiers';
-import { commandOfFields, encodeTransfer } from '../../../src/ledger/commands/transfer-command-codec';
-import { idFieldsOf, TransferFields } from '../../../src/ledger/commands/transfer-fields';
-import { encodeCommands } from '../../../src/ledger/commands/command-codec';
+import { commandOfFields, encodeTransfer } from '../../../src/ledger/codecs/transfer-command-codec';
+import { idFieldsOf, TransferFields } from '../../../src/ledger/codecs/transfer-fields';
+import { encodeCommands } from '../../../src/ledger/codecs/command-codec';
 import { conditionsOfMember } from '../../../src/ledger/commands/conditions';
-import { WireWriter } from '../../../src/ledger/commands/wire';
-import { canonicalOwnLabels, decodeLabels, encodeLabels, type Labels } from '../../../src/ledger/labels/labels';
+import { WireWriter } from '../../../src/ledger/codecs/wire';
+import { type Labels } from '../../../src/ledger/labels/labels';
+import { canonicalOwnLabels, decodeLabels, encodeLabels } from '../../../src/ledger/labels/labels-codec';
 import { loadLeg } from '../../../src/ledger/splits/leg-fields';
 import { readSplitRecord, requestDigest } from '../../../src/ledger/splits/split-codec';
 import { splitRecordsAt } from '../../../src/ledger/splits/split-rules';

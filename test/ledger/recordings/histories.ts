@@ -1,7 +1,7 @@
 /** Generates the logs of a recording. */
 import fc from 'fast-check';
 import { MAX_CLOSED_PERIODS } from '../../../src/ledger/accounting/accounting-rules';
-import { type Command, encodeCommand, type TransferCommand } from '../../../src/ledger/commands/command-codec';
+import { type Command, encodeCommand, type TransferCommand } from '../../../src/ledger/codecs/command-codec';
 import { CONTROLS_VERSION } from '../../../src/ledger/commands/controls';
 import { definitionOf } from '../../../src/ledger/commands/definitions';
 import { ResultCode } from '../../../src/ledger/commands/result-codes';

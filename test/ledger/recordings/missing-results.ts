@@ -1,4 +1,4 @@
-import { decodeCommand } from '../../../src/ledger/commands/command-codec';
+import { decodeCommand } from '../../../src/ledger/codecs/command-codec';
 import { COMMAND_KINDS, definitionOf, isSystemCommand } from '../../../src/ledger/commands/definitions';
 import { ResultCode, resultName } from '../../../src/ledger/commands/result-codes';
 import { iterateChunks } from '../../../src/log/chunk';

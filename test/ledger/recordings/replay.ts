@@ -1,7 +1,7 @@
 /** Replays logs with the current sources or with those of a release. */
 import { createHash } from 'node:crypto';
-import { OUTCOME_ROW_BYTES } from '../../../src/ledger/commands/outcome-row';
-import { recordValue } from '../../../src/ledger/commands/record-value';
+import { OUTCOME_ROW_BYTES } from '../../../src/ledger/records/outcome-row';
+import { recordValue } from '../../../src/ledger/records/record-value';
 import { ResultCode } from '../../../src/ledger/commands/result-codes';
 import { decidedRecord } from '../../../src/ledger/splits/leg-records';
 import { LedgerState } from '../../../src/ledger/state';

@@ -1,5 +1,5 @@
 import { type LedgerClient, partitionOfKey } from '../../../src/client';
-import { PACKED_ROW_BYTES, writePackedRow } from '../../../src/ledger/commands/packed-rows';
+import { PACKED_ROW_BYTES, writePackedRow } from '../../../src/ledger/codecs/packed-rows';
 import { ResultCode } from '../../../src/ledger/commands/result-codes';
 import { Rules } from '../../../src/ledger/rules-versions';
 import { NodesInProcess } from '../node-in-process';

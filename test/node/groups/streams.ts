@@ -1,8 +1,8 @@
 import type { LedgerNode } from '../../../src/node/ledger-node';
 import { NodeError } from '../../../src/errors/node-error';
 import { type GroupPort } from '../../../src/group/node-port';
-import { type Command, encodeCommand } from '../../../src/ledger/commands/command-codec';
-import { decodeOutcomeRow } from '../../../src/ledger/commands/outcome-row';
+import { type Command, encodeCommand } from '../../../src/ledger/codecs/command-codec';
+import { decodeOutcomeRow } from '../../../src/ledger/records/outcome-row';
 import { ResultCode } from '../../../src/ledger/commands/result-codes';
 import { encodeValues, RecordType } from '../../../src/log/chunk';
 import { type Backend } from '../../../src/service/backend';

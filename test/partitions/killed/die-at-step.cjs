@@ -19,7 +19,7 @@ let order;
 /** @param {string} moment @param {() => readonly Buffer[]} records */
 function reach(moment, records) {
   if (order === undefined || order.moment !== moment) return;
-  const { decodeCommand } = built('ledger/commands/command-codec.js');
+  const { decodeCommand } = built('ledger/codecs/command-codec.js');
   const { path, step } = order;
   if (!stepsOf(records().map((record) => decodeCommand(record))).includes(step)) return;
   order = undefined;
@@ -87,7 +87,7 @@ if (isMainThread && process.env.DEATH_ORDER) {
     reach('heard', records);
   });
   wrap('partitions/coordinator/epoch-writer.js', 'EpochWriter', 'write', async function (write, _to, command, before) {
-    const { encodeCommand } = built('ledger/commands/command-codec.js');
+    const { encodeCommand } = built('ledger/codecs/command-codec.js');
     const records = () => [...(before ? recordsIn(before) : []), encodeCommand(command)];
     reach('sent', records);
     const committed = await write();

@@ -4,8 +4,8 @@ import {
   type CrossTransferCommand,
   decodeCommand,
   type SettleCrossTransferCommand,
-} from '../../../src/ledger/commands/command-codec';
-import { decodeOutcomeRow, OUTCOME_ROW_BYTES } from '../../../src/ledger/commands/outcome-row';
+} from '../../../src/ledger/codecs/command-codec';
+import { decodeOutcomeRow, OUTCOME_ROW_BYTES } from '../../../src/ledger/records/outcome-row';
 import { ResultCode } from '../../../src/ledger/commands/result-codes';
 import { type BalanceView, type LedgerReader } from '../../../src/ledger/reader';
 import { payloadOf } from '../../../src/log/batch';

@@ -1,6 +1,6 @@
 /** Checks that no call starves while other callers use the same account without a pause. */
 import { inspect } from 'node:util';
-import { LimitChange, TransferKind } from '../../../src/proto/ledger-v1';
+import { LimitChange, TransferKind } from '../../../src/proto/generated/ledger-v1';
 import { MILLISECOND, SECOND } from '../../simulator/virtual-time';
 import { SeededRandom } from '../../support/seeded-random';
 import { type Call, resultsOf } from '../../support/service-calls';

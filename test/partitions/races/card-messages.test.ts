@@ -1,5 +1,5 @@
 /** A card scheme repeats its messages and delivers them in any order. The card pays each clearing exactly once. */
-import { TransferKind } from '../../../src/proto/ledger-v1';
+import { TransferKind } from '../../../src/proto/generated/ledger-v1';
 import { SeededRandom } from '../../support/seeded-random';
 import { type Call } from '../../support/service-calls';
 import { testSeed } from '../../support/test-seed';

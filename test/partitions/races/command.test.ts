@@ -6,7 +6,7 @@ import { testSeed } from '../../support/test-seed';
 import { testSize } from '../../support/test-size';
 import { PAIRS_PER_SWEEP } from './pair-plan';
 
-const SCRIPT = join(__dirname, '../../../scripts/bundled-races.cjs');
+const SCRIPT = join(__dirname, '../../../scripts/run/bundled-races.cjs');
 
 function races(...argv: readonly string[]): string {
   const { stdout, stderr } = spawnSync(process.execPath, [SCRIPT, '--bail', ...argv], { encoding: 'utf8' });

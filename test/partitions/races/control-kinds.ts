@@ -1,5 +1,5 @@
 /** The kinds of calls that use controls. They are apart from KINDS, because older rules refuse them. */
-import { TransferKind } from '../../../src/proto/ledger-v1';
+import { TransferKind } from '../../../src/proto/generated/ledger-v1';
 import { type Draw, EXPIRY, KINDS } from './kinds';
 import { type Scene, transfers } from './scene';
 

@@ -1,5 +1,5 @@
 /** Draws one call of each kind that can take part in a race. */
-import { LimitChange, TransferKind } from '../../../src/proto/ledger-v1';
+import { LimitChange, TransferKind } from '../../../src/proto/generated/ledger-v1';
 import { type Call } from '../../support/service-calls';
 import { type Scene, transfers } from './scene';
 

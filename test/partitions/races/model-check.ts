@@ -1,4 +1,4 @@
-import { decodeCommands } from '../../../src/ledger/commands/command-codec';
+import { decodeCommands } from '../../../src/ledger/codecs/command-codec';
 import { iterateChunks } from '../../../src/log/chunk';
 import { expectEqual, expectFacts, outcomeAt } from '../../ledger/long-history/agreement';
 import { Model } from '../../ledger/model/model';

@@ -1,5 +1,5 @@
 import { type SubmitRequest } from '../../../src/group/node-port';
-import { decodeCommand } from '../../../src/ledger/commands/command-codec';
+import { decodeCommand } from '../../../src/ledger/codecs/command-codec';
 import { iterateChunks } from '../../../src/log/chunk';
 import { type LedgerBatch, LedgerState } from '../../../src/ledger/state';
 import { EvictingState } from '../../ledger/evicting-state';

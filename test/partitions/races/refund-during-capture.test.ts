@@ -1,4 +1,4 @@
-import { TransferKind } from '../../../src/proto/ledger-v1';
+import { TransferKind } from '../../../src/proto/generated/ledger-v1';
 import { newPartitions } from './race';
 import { FIRST_TIME } from './race-plan';
 import { Till } from './till';

@@ -1,5 +1,5 @@
 /** The accounts and the earlier requests that the calls of one race compete for. */
-import { LimitChange, TransferKind } from '../../../src/proto/ledger-v1';
+import { LimitChange, TransferKind } from '../../../src/proto/generated/ledger-v1';
 import { type SeededRandom } from '../../support/seeded-random';
 import { type Call } from '../../support/service-calls';
 

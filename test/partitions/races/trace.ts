@@ -1,7 +1,7 @@
 /** Describes calls and log entries for a person. */
 import { inspect } from 'node:util';
-import { decodeCommand } from '../../../src/ledger/commands/command-codec';
-import { decodeOutcomeRow, OUTCOME_ROW_BYTES } from '../../../src/ledger/commands/outcome-row';
+import { decodeCommand } from '../../../src/ledger/codecs/command-codec';
+import { decodeOutcomeRow, OUTCOME_ROW_BYTES } from '../../../src/ledger/records/outcome-row';
 import { resultName } from '../../../src/ledger/commands/result-codes';
 import { iterateChunks } from '../../../src/log/chunk';
 import { type Entry } from './partition';

@@ -1,5 +1,5 @@
 /** Partial refunds and captures, judged only by the balances that they leave. */
-import { TransferKind } from '../../../src/proto/ledger-v1';
+import { TransferKind } from '../../../src/proto/generated/ledger-v1';
 import { SeededRandom } from '../../support/seeded-random';
 import { testSeed } from '../../support/test-seed';
 import { testSize } from '../../support/test-size';

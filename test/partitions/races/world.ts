@@ -10,7 +10,7 @@ import {
   type GroupPosition,
   type SubmitRequest,
 } from '../../../src/group/node-port';
-import { decodeCommand } from '../../../src/ledger/commands/command-codec';
+import { decodeCommand } from '../../../src/ledger/codecs/command-codec';
 import { iterateChunks } from '../../../src/log/chunk';
 import { type Ledger } from '../../../src/partitions/ledger';
 import { MILLISECOND, SECOND, VirtualTime } from '../../simulator/virtual-time';

@@ -1,5 +1,5 @@
 import { formatMinor } from '../../../src/ledger/commands/amounts';
-import { type Command } from '../../../src/ledger/commands/command-codec';
+import { type Command } from '../../../src/ledger/codecs/command-codec';
 import { type AccountView } from '../../../src/ledger/reader';
 import { MAX_OFFSET, balanceByEffectiveOrder } from '../../../src/projection/history/balance-query';
 import { type HistoryDatabase } from '../../../src/projection/history/history-database';

@@ -1,6 +1,6 @@
-import { type TransferCommand } from '../../../src/ledger/commands/command-codec';
-import { type PackedTransfer } from '../../../src/ledger/commands/packed-rows';
-import { TransferFlag } from '../../../src/ledger/commands/transfer-fields';
+import { type TransferCommand } from '../../../src/ledger/codecs/command-codec';
+import { type PackedTransfer } from '../../../src/ledger/codecs/packed-rows';
+import { TransferFlag } from '../../../src/ledger/codecs/transfer-fields';
 import { randomFrom, RandomHistory, uuid } from '../random-history';
 import { encodePackedRows } from '../../support/record-bytes';
 

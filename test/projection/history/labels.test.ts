@@ -1,7 +1,7 @@
-import { type Command } from '../../../src/ledger/commands/command-codec';
+import { type Command } from '../../../src/ledger/codecs/command-codec';
 import { type PastTransfersQuery } from '../../../src/ledger/history';
 import { HistoryService } from '../../../src/projection/history/history-service';
-import { PostgresDatabase } from '../../../src/projection/postgres-database';
+import { PostgresDatabase } from '../../../src/projection/postgres/postgres-database';
 import { querySearch } from '../../../src/projection/history/search-query';
 import { ServerHistory } from '../../../src/projection/history/server-history';
 import { queryTransfers } from '../../../src/projection/history/transfer-page';

@@ -1,5 +1,5 @@
-import { OUTCOME_ROW_BYTES } from '../../../src/ledger/commands/outcome-row';
-import { TransferFlag } from '../../../src/ledger/commands/transfer-fields';
+import { OUTCOME_ROW_BYTES } from '../../../src/ledger/records/outcome-row';
+import { TransferFlag } from '../../../src/ledger/codecs/transfer-fields';
 import { type PastTransfer, type PastTransfersQuery, type TimeBasis } from '../../../src/ledger/history';
 import { readHeader } from '../../../src/log/batch';
 import { compareDatedTotals } from '../../../src/projection/compare/dated-totals';

@@ -1,6 +1,6 @@
 /** A slow but obviously correct reference model of history, which scans all outcomes for every query. */
 import { formatMinor } from '../../../src/ledger/commands/amounts';
-import { decodeCommand } from '../../../src/ledger/commands/command-codec';
+import { decodeCommand } from '../../../src/ledger/codecs/command-codec';
 import { type PastBalance } from '../../../src/ledger/history';
 import { type AccountView, type LedgerReader } from '../../../src/ledger/reader';
 import { resultName } from '../../../src/ledger/commands/result-codes';

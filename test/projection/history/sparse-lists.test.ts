@@ -1,5 +1,5 @@
 import { ResultCode } from '../../../src/ledger/commands/result-codes';
-import { TransferFlag } from '../../../src/ledger/commands/transfer-fields';
+import { TransferFlag } from '../../../src/ledger/codecs/transfer-fields';
 import { type PastTransfersQuery } from '../../../src/ledger/history';
 import { type Database } from '../../../src/projection/database';
 import { EmbeddedHistory } from '../../../src/projection/history/embedded-history';

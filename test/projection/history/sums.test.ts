@@ -8,7 +8,7 @@ import { EmbeddedHistory } from '../../../src/projection/history/embedded-histor
 import { parseMinorUnits } from '../../../src/projection/history/number-parsing';
 import { querySums } from '../../../src/projection/history/sums-query';
 import { MAX_NAME_GROUPS, NameGroups, NO_GROUP } from '../../../src/projection/rows/name-groups';
-import { OFFSETS_PER_SPAN } from '../../../src/projection/schema/name-groups';
+import { OFFSETS_PER_SPAN } from '../../../src/projection/schema/migrations/name-groups';
 import { testSeed } from '../../support/test-seed';
 import { makeWarmTestDatabase, type TestDatabase } from '../databases';
 import { account, ledger, RandomHistory, uuid } from '../random-history';

@@ -5,7 +5,7 @@ import { mutationNamed } from './all-mutations';
 import { prove, verdictIn } from './prove';
 import { FREQUENT_BUGS, sampleFor } from './sample';
 
-const script = resolve(__dirname, '../../../scripts/bundled-simulator.cjs');
+const script = resolve(__dirname, '../../../scripts/run/bundled-simulator.cjs');
 
 async function output(...argv: string[]): Promise<{ status: number; text: string }> {
   const printed: string[] = [];

@@ -1,6 +1,6 @@
 /** Handles Produce calls, either singly or as a group. All records of a group go to the same partition. */
 import { type ProducedRecord } from '../../../log/produced-record';
-import { type ProduceRequest, type ProduceResponseOut } from '../../../proto/log-v1';
+import { type ProduceRequest, type ProduceResponseOut } from '../../../proto/generated/log-v1';
 import { streamObject } from '../../../security/permissions/objects';
 import { type CallContext } from '../../../service/call-context';
 import { AppendCombiner } from '../../../service/streams/append-combiner';

@@ -1,5 +1,5 @@
 /** Authorizes and commits the sends of concurrent calls together. */
-import { type SendRequest, type TransactionResponseOut } from '../../../proto/ledger-v1';
+import { type SendRequest, type TransactionResponseOut } from '../../../proto/generated/ledger-v1';
 import { serverDefinition } from '../../../proto/load';
 import { MalformedRequest } from '../../../proto/malformed';
 import { type Access } from '../../../security/access';

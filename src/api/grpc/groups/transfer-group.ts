@@ -1,5 +1,5 @@
 /** Commits the transfers and transactions of concurrent CreateTransfers calls together. */
-import { type CreateTransfersRequest, type CreateTransfersResponseOut } from '../../../proto/ledger-v1';
+import { type CreateTransfersRequest, type CreateTransfersResponseOut } from '../../../proto/generated/ledger-v1';
 import { type Access } from '../../../security/access';
 import { type CallContext } from '../../../service/call-context';
 import { PlainTransferReader, PlainTransfers } from '../../../service/ledger/plain-transfers';

@@ -1,11 +1,11 @@
 /** `/api/v1/accounts`: opens, updates, shows and lists accounts. */
 import { z } from 'zod';
-import { type OpenAccountCommand, type UpdateAccountCommand } from '../../../ledger/commands/command-codec';
+import { type OpenAccountCommand, type UpdateAccountCommand } from '../../../ledger/codecs/command-codec';
 import { FREEZES } from '../../../ledger/commands/freezes';
 import { normaliseName } from '../../../ledger/commands/identifiers';
 import { ResultCode, resultInfo } from '../../../ledger/commands/result-codes';
 import { type Ledger } from '../../../partitions/ledger';
-import { LimitChange } from '../../../proto/ledger-v1';
+import { LimitChange } from '../../../proto/generated/ledger-v1';
 import { OPEN_ACCOUNTS, READ_ACCOUNTS, READ_LIST } from '../../../security/permissions/call-permissions';
 import { openAccountCommand } from '../../../service/ledger/account-item';
 import { readAccountPage } from '../../../service/ledger/account-pages';
@@ -17,7 +17,7 @@ import { readableAccount } from '../../../service/ledger/readable';
 import { type AccountState, portOfAccount, type Read, readAt, stateOf } from '../../../service/ledger/reads';
 import { loadTimeZonesOf, spendingLimitSpec } from '../../../service/ledger/spending-items';
 import { refuseItem, submitItems } from '../../../service/ledger/submit-items';
-import { ACCOUNT_VIEW } from '../account-json';
+import { ACCOUNT_VIEW } from '../json/account-json';
 import * as field from '../fields';
 import { DEFAULT_LEDGER } from '../payment-ledger';
 import {
@@ -34,9 +34,9 @@ import { failWith, requestBody } from '../request-body';
 import { type HttpRequest, route, type Services } from '../route';
 import { type Json, limitMeta, namedSchema, NextPageToken, POSITION_FIELDS } from '../schemas';
 import { labelFilterOf } from '../../../service/ledger/label-items';
-import { labelChangeField, labelChangeFields, labelPairs, labelsField, labelsInQuery } from '../label-json';
-import { changedSpendingLimitsField, parseSpendingSetting, spendingLimitsField } from '../spending-json';
-import { STORED_TRANSFER_VIEW } from '../transfer-json';
+import { labelChangeField, labelChangeFields, labelPairs, labelsField, labelsInQuery } from '../json/label-json';
+import { changedSpendingLimitsField, parseSpendingSetting, spendingLimitsField } from '../json/spending-json';
+import { STORED_TRANSFER_VIEW } from '../json/transfer-json';
 import { accountUpdateItems } from '../../../service/ledger/account-updates';
 
 /** Combines a limit with the flag that removes it. Returns null for no limit. */

@@ -6,7 +6,7 @@ import { invalid } from '../../../service/errors';
 import { type Limits } from '../../../group/limits';
 import { checkedAccountName, findReadableAccount } from '../../../service/ledger/readable';
 import { readAt } from '../../../service/ledger/reads';
-import { BALANCE_VIEW, formatLimit, namedBalanceJson } from '../account-json';
+import { BALANCE_VIEW, formatLimit, namedBalanceJson } from '../json/account-json';
 import { POINT_IN_TIME_PARAMETERS, parsePointInTime } from '../history-query';
 import { CONSISTENCY_PARAMETERS, consistencyOf } from '../query';
 import { ok } from '../reply';

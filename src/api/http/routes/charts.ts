@@ -9,7 +9,7 @@ import { ok } from '../reply';
 import { requestBody } from '../request-body';
 import { route } from '../route';
 import { limitMeta, namedSchema, POSITION_FIELDS, Text } from '../schemas';
-import { SpendingLimitSchema, parseSpendingLimits, spendingLimitsField } from '../spending-json';
+import { SpendingLimitSchema, parseSpendingLimits, spendingLimitsField } from '../json/spending-json';
 
 export const AccountType = z.enum(ACCOUNT_TYPES);
 const LIMIT_DESCRIPTION =

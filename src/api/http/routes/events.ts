@@ -14,9 +14,9 @@ import { readableAccount } from '../../../service/ledger/readable';
 import { atLeast, portOfAccount, readAt } from '../../../service/ledger/reads';
 import { type EventReply, type EventStream } from '../event-stream';
 import { parseTime } from '../history-query';
-import { recordJson } from '../record-json';
+import { recordJson } from '../json/record-json';
 import { type Backend } from '../../../service/backend';
-import { namedBalanceJson } from '../account-json';
+import { namedBalanceJson } from '../json/account-json';
 import {
   CONSISTENCY_PARAMETERS,
   consistencyOf,

@@ -33,8 +33,8 @@ import {
   UserData,
   view,
 } from '../schemas';
-import { STORED_TRANSFER_VIEW } from '../transfer-json';
-import { LabelsJson } from '../label-json';
+import { STORED_TRANSFER_VIEW } from '../json/transfer-json';
+import { LabelsJson } from '../json/label-json';
 
 /** Row limit of a CSV response, which is built in memory on the main thread. */
 const MAX_CSV_ROWS = 10_000;

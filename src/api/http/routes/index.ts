@@ -5,7 +5,7 @@ import { PERIOD_ROUTES } from './periods';
 import { RECONCILIATION_ROUTES } from './reconciliation';
 import { REPORT_ROUTES } from './reports';
 import { NEEDS_NOTHING } from '../../../security/permissions/call-permissions';
-import { openApiDocument, type RouteGroup } from '../openapi';
+import { openApiDocument, type RouteGroup } from '../openapi/openapi';
 import { text } from '../reply';
 import { type Route, route } from '../route';
 import { ACCOUNT_ROUTES } from './accounts';

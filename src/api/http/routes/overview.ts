@@ -3,13 +3,13 @@ import { z } from 'zod';
 import { NEEDS_CREDENTIALS, READ_ACCOUNTS, READ_LIST } from '../../../security/permissions/call-permissions';
 import { readActivity } from '../../../service/accounting/activity';
 import { MAX_MATCHES, search } from '../../../service/history/search';
-import { ACCOUNT_VIEW } from '../account-json';
+import { ACCOUNT_VIEW } from '../json/account-json';
 import { parseTime } from '../history-query';
 import { optionalText } from '../query';
 import { ok } from '../reply';
 import { route } from '../route';
 import { Decimal, Integer, Microseconds, namedSchema, Text } from '../schemas';
-import { STORED_TRANSFER_VIEW } from '../transfer-json';
+import { STORED_TRANSFER_VIEW } from '../json/transfer-json';
 
 export const SearchResultsSchema = namedSchema(
   'SearchResults',

@@ -1,10 +1,10 @@
 /** `/api/v1/transactions`: several transfers, all or nothing. */
 import { z } from 'zod';
-import { type OutcomeRow } from '../../../ledger/commands/outcome-row';
+import { type OutcomeRow } from '../../../ledger/records/outcome-row';
 import { resultName } from '../../../ledger/commands/result-codes';
 import { labelTransaction } from '../../../service/flows/label-transfer';
 import { type FollowUp } from '../../../ledger/splits/split';
-import { type Label, type Transfer } from '../../../proto/ledger-v1';
+import { type Label, type Transfer } from '../../../proto/generated/ledger-v1';
 import { TRANSFER_ON_BOTH_ACCOUNTS, READ_EITHER_ACCOUNT } from '../../../security/permissions/call-permissions';
 import { type CallContext } from '../../../service/call-context';
 import { errorForResult, invalid, refusalInfo } from '../../../service/errors';
@@ -28,13 +28,13 @@ import { NESTED_ITEM_BYTES } from '../../../service/limits/lease';
 import { asObject, invalidJson } from '../body';
 import * as field from '../fields';
 import { idFieldOf, idOfBody } from '../idempotency-key';
-import { labelPairs, LabelsJson, parseConditions, labelChangeFields } from '../label-json';
+import { labelPairs, LabelsJson, parseConditions, labelChangeFields } from '../json/label-json';
 import { CONSISTENCY_PARAMETERS, consistencyOf, wholeNumber } from '../query';
 import { ok } from '../reply';
 import { type BodyOf, requestBody } from '../request-body';
 import { type HttpRequest, type Route, route, type Services } from '../route';
 import { Integer, Microseconds, namedSchema, POSITION_FIELDS, Text, type Json } from '../schemas';
-import { FLOW_FIELDS, flowFieldsOf, SendBody, sendFieldsOf } from '../send-json';
+import { FLOW_FIELDS, flowFieldsOf, SendBody, sendFieldsOf } from '../json/send-json';
 import {
   committedReply,
   dryRunReply,
@@ -42,14 +42,14 @@ import {
   TOTALS_VIEW,
   TRANSACTION_RESPONSES,
   type TransactionReply,
-} from '../transaction-json';
+} from '../json/transaction-json';
 import {
   TransactionMemberBody,
   parseTransfers,
   STORED_TRANSFER_VIEW,
   TRANSFER_RESULT_VIEW,
   PARTS_PAGE_SIZE,
-} from '../transfer-json';
+} from '../json/transfer-json';
 import { normaliseId } from '../../../ledger/commands/identifiers';
 import { fieldError } from '../../../service/flows/split-request';
 import { requestedPage } from '../../../service/ledger/part-pages';

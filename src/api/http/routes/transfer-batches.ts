@@ -1,18 +1,18 @@
 /** `/api/v1/transfer-batches`: many transfers in one request, which succeed or fail one by one. */
 import { z } from 'zod';
-import { type OutcomeRow } from '../../../ledger/commands/outcome-row';
+import { type OutcomeRow } from '../../../ledger/records/outcome-row';
 import { TRANSFER_ON_BOTH_ACCOUNTS } from '../../../security/permissions/call-permissions';
 import { infoOf, ItemError } from '../../../service/ledger/item-error';
 import { checkCount } from '../../../service/ledger/submit-items';
 import { transferBatch } from '../../../service/ledger/transfer-batch';
 import { truncateEcho } from '../../../service/text/echoed-text';
-import { RETURNED_BALANCES_VIEW } from '../account-json';
+import { RETURNED_BALANCES_VIEW } from '../json/account-json';
 import * as field from '../fields';
 import { ok } from '../reply';
 import { requestBody } from '../request-body';
 import { route } from '../route';
 import { Integer, type Json, namedSchema, POSITION_FIELDS } from '../schemas';
-import { TransactionMemberBody, parseTransfers, TRANSFER_RESULT_VIEW } from '../transfer-json';
+import { TransactionMemberBody, parseTransfers, TRANSFER_RESULT_VIEW } from '../json/transfer-json';
 
 const BatchRequest = requestBody(
   'TransferBatchRequest',

@@ -13,7 +13,7 @@ import {
 import { hasTimestamp } from '../../../ledger/commands/id-time';
 import { type LedgerView } from '../../../ledger/reader';
 import { ResultCode, resultInfo } from '../../../ledger/commands/result-codes';
-import { type Transfer, TransferKind } from '../../../proto/ledger-v1';
+import { type Transfer, TransferKind } from '../../../proto/generated/ledger-v1';
 import { TRANSFER_ON_BOTH_ACCOUNTS, READ_EITHER_ACCOUNT } from '../../../security/permissions/call-permissions';
 import { type CallContext } from '../../../service/call-context';
 import { type Budget } from '../../../service/deadline';
@@ -22,7 +22,7 @@ import { infoOf, ItemError, singleOutcome, unwrapOrThrow } from '../../../servic
 import { catchUp, readAt } from '../../../service/ledger/reads';
 import { refuseItem, type SubmittedItems } from '../../../service/ledger/submit-items';
 import { commandFromParts, transferCommand, type TransferItem } from '../../../service/ledger/transfer-item';
-import { RETURNED_BALANCES_VIEW } from '../account-json';
+import { RETURNED_BALANCES_VIEW } from '../json/account-json';
 import { DEFAULT_LEDGER, ledgerOfAccounts } from '../payment-ledger';
 import { type TransferCommand } from '../../../ledger/commands/commands';
 import { type JsonObject } from '../body';
@@ -40,9 +40,9 @@ import {
   type TransferBody,
   transferOf,
   PARTS_PAGE_SIZE,
-} from '../transfer-json';
+} from '../json/transfer-json';
 import { labelTransfer } from '../../../service/flows/label-transfer';
-import { labelChangeField, labelChangeFields } from '../label-json';
+import { labelChangeField, labelChangeFields } from '../json/label-json';
 import { type RequestBody, requestBody } from '../request-body';
 import { requestedPage, transferWithParts } from '../../../service/ledger/part-pages';
 

@@ -2,7 +2,7 @@
 import { resolve } from 'node:path';
 import { type Command } from 'commander';
 import { type Context, type Environment, readContexts, writeContexts } from '../../../client/contexts';
-import { ClientCredentials } from '../../../client/credentials';
+import { ClientCredentials } from '../../../client/transport/credentials';
 import { parseAddresses } from '../../../client/settings';
 import { type ConnectOptions, contextFromOptions } from '../connect';
 import { type Session } from '../session';

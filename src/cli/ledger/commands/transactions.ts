@@ -9,7 +9,7 @@ import { UsageError } from '../terminal';
 import { readTransaction } from '../transaction-text';
 import { balanceJson, printResultingBalances } from './accounts';
 import { refusalOf, addControlOptions } from './transfers';
-import { membersOf } from '../../../client/transaction-ids';
+import { membersOf } from '../../../client/ids/transaction-ids';
 import { addFlowCommands } from './flows';
 
 interface TransactionOptions extends Controls {

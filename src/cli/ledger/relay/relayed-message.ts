@@ -1,6 +1,6 @@
 import { type ConsumedRecord, decodeLedgerRecord } from '../../../client';
 import { type ConsumedEvent } from '../../../client/streams/event-options';
-import { meaningOf } from '../../../ledger/commands/record-roles';
+import { meaningOf } from '../../../ledger/records/record-roles';
 import { resultCodeByName, resultName } from '../../../ledger/commands/result-codes';
 import { LEDGER_RECORD_TYPE } from '../../record-json';
 import { json } from '../output';

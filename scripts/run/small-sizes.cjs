@@ -1,0 +1,49 @@
+'use strict';
+
+/**
+ * The constants that the simulator and the races lower while they load the sources. With the real sizes, a run would
+ * never fill a page or a cache, and each start of a node would allocate megabytes. No result depends on these sizes.
+ * Each run draws one value from a list. A constant from which others are computed must have a single value.
+ */
+const { join } = require('node:path');
+
+/** @type {Record<string, Record<string, number | number[]>>} */
+const SMALL_SIZES = {
+  'ids/id-archive.ts': { RECENT_BLOCKS: [1, 8] },
+  'ids/id-run.ts': { BLOCKS_PER_READ: 4 },
+  'ids/index-merge.ts': { BLOCKS_PER_READ: 2 },
+  'ids/index-writer.ts': { BLOCKS_PER_WRITE: 2 },
+  'ids/run-writer.ts': { UNITS_PER_WRITE: [1, 4] },
+  'ledger/tables/account-table.ts': { HOT_PAGE_SHIFT: 6, COLD_PAGE_SHIFT: [6, 8] },
+  'ledger/containers/byte-arena.ts': { ARENA_PAGE_BYTES: 16_384 },
+  'ledger/tables/extras-table.ts': { EXTRAS_PAGE_BYTES: 16_384, BLOCK_SHIFT: 7 },
+  'ledger/tables/hold-table.ts': { HOLD_PAGE_SHIFT: [5, 7] },
+  'ledger/tables/limit-table.ts': { LIMIT_PAGE_SHIFT: 6 },
+  'ledger/tables/note-table.ts': { NOTE_PAGE_SHIFT: [5, 7] },
+  'ledger/containers/paged-rows.ts': { BLOCK_ROWS: 8 },
+  'ledger/tables/reversal-table.ts': { REVERSAL_PAGE_SHIFT: [5, 7] },
+  'ledger/tables/row-archive.ts': { MAX_CACHED_ROWS: [2, 64, 4_096] },
+  'ledger/tables/spending-table.ts': { SPENDING_PAGE_SHIFT: [5, 7] },
+  'ledger/tables/transaction-table.ts': { TRANSACTION_PAGE_SHIFT: [5, 7] },
+  'ledger/tables/transfer-row.ts': { TRANSFER_PAGE_SHIFT: 7 },
+  'partitions/coordinator/request-queue.ts': { MAX_ROUND_COMMANDS: [4, 32, 1_024, 1_024] },
+  'raft/snapshot/sequential-reader.ts': { BLOCK_BYTES: 16_384 },
+};
+
+const SIZES_BY_PATH = new Map(
+  Object.entries(SMALL_SIZES).map(([file, sizes]) => [join(__dirname, '..', '..', 'src', file), sizes]),
+);
+
+/** @type {(path: string, text: string) => string} */
+function withSmallSizes(path, text) {
+  return Object.entries(SIZES_BY_PATH.get(path) ?? {}).reduce((changed, [name, value]) => {
+    const definition = new RegExp(`const ${name} = [^;]+`);
+    if (!definition.test(changed)) throw new Error(`${path} has no constant ${name}. Update scripts/run/small-sizes.cjs.`);
+    if (!Array.isArray(value)) return changed.replace(definition, `const ${name} = ${value}`);
+    // test/support/drawn-sizes.ts calls the setter.
+    const entry = `(globalThis.variableSizes ??= {}).${name} = [[${value.join()}], (size) => (${name} = size)]`;
+    return changed.replace(definition, `let ${name} = ${value[0]}; ${entry}`);
+  }, text);
+}
+
+module.exports = { withSmallSizes };

@@ -1,0 +1,89 @@
+/** The methods of ledger.v1.Accounting whose response is too large for one message. */
+import { type UntypedServiceImplementation } from '@grpc/grpc-js';
+import type * as wire from '../../../proto/generated/ledger-v1';
+import { invalid } from '../../../service/errors';
+import { type JobContext } from '../../../service/jobs/job';
+import { exportJournal } from '../../../service/journal/export-journal';
+import { DEFAULT_DAYS, reconcile, type ReconciliationPart } from '../../../service/reconciliation/reconcile';
+import { type SubscriptionCall, subscriptionStream, writeAndFlush } from '../calls/subscription-stream';
+import { type GrpcApi } from '../grpc-api';
+import { parseTimestamp } from '../history-calls';
+import { decodeConsistency } from '../ledger-codec';
+
+/** Maximum size of one response, well below the 4 MiB limit of a gRPC message. */
+const CHUNK_BYTES = 1024 * 1024;
+const SIDES = [undefined, 'debit', 'credit'] as const;
+
+export function accountingStreams(api: GrpcApi): UntypedServiceImplementation {
+  return {
+    Reconcile: finiteStreamHandler(api, 'Reconcile', async function* (request: wire.ReconcileRequest, context) {
+      const { money_in: side, days = DEFAULT_DAYS, profile, options, format, sheet, derive_ids: deriveIds } = request;
+      if (!(side in SIDES)) throw invalid('money_in', 'FILTER_INVALID', `There is no side ${side}.`);
+      const query = {
+        ...request,
+        days,
+        moneyIn: SIDES[side],
+        decisions: {
+          confirm: request.confirm,
+          match: request.match,
+          unmatch: request.unmatch,
+          bookLines: request.book_lines,
+        },
+        reading: { profile, options, format, sheet, deriveIds },
+      };
+      for await (const part of reconcile(api, query, context)) yield partToWire(part);
+    }),
+    ExportJournal: finiteStreamHandler(
+      api,
+      'ExportJournal',
+      async function* (request: wire.ExportJournalRequest, context) {
+        const range = { from: parseTimestamp(request.from, 'from'), to: parseTimestamp(request.to, 'to') };
+        const query = {
+          ...request,
+          ...range,
+          timeZone: request.time_zone,
+          consistency: decodeConsistency(request.consistency),
+        };
+        for await (const text of exportJournal(api.node, query, context)) {
+          const bytes = Buffer.from(text);
+          for (let at = 0; at < bytes.length; at += CHUNK_BYTES)
+            yield { data: bytes.subarray(at, at + CHUNK_BYTES), time_zone: request.time_zone };
+        }
+      },
+    ),
+  };
+}
+
+function finiteStreamHandler<Request, Response>(
+  api: GrpcApi,
+  name: string,
+  responses: (request: Request, context: JobContext) => AsyncIterable<Response>,
+): (call: SubscriptionCall<Request, Response>) => void {
+  return subscriptionStream<Request, Response>(api, name, async (request, call, signal) => {
+    const idempotencyKey = call.metadata.get('idempotency-key')[0]?.toString();
+    const context = { ...api.contextOf(call, api.stepBudget(call)), signal, idempotencyKey };
+    for await (const response of responses(request, context)) {
+      context.access.revalidate();
+      await writeAndFlush(call, response, signal);
+    }
+    call.end();
+  });
+}
+
+function partToWire(part: ReconciliationPart): wire.ReconcileResponseOut {
+  if (!('summary' in part)) return { [part.list]: part.rows.map(withoutNulls) };
+  const { money_in: side, balances, report, applied, account, ledger } = part.summary;
+  const summary = {
+    account,
+    ledger,
+    money_in: SIDES.indexOf(side),
+    balances: withoutNulls(balances),
+    report: withoutNulls(report),
+    ...(applied && { applied }),
+  };
+  return { summary, position: part.position };
+}
+
+function withoutNulls(fields: object): object {
+  return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== null));
+}

@@ -1,0 +1,29 @@
+/** `ledger.v1.Ledger.WatchBalances`: streams the current balances of some accounts, and then their changes. */
+import { type WatchBalancesRequest, type WatchBalancesResponse } from '../../../proto/generated/ledger-v1';
+import { type Int64 } from '../../../proto/generated/log-v1';
+import { type BalanceChanges, watchBalances, watchedNames } from '../../../service/follow/balance-watch';
+import { type GrpcApi } from '../grpc-api';
+import { type SubscriptionCall, subscriptionStream, writeAndFlush } from '../calls/subscription-stream';
+import { balanceToWire, decodeConsistency, emptyBalance } from '../ledger-codec';
+
+type WatchResponse = WatchBalancesResponse<Int64>;
+
+export function watchBalancesStream(
+  api: GrpcApi,
+): (call: SubscriptionCall<WatchBalancesRequest, WatchResponse>) => void {
+  return subscriptionStream(api, 'WatchBalances', async (request, call, signal) => {
+    const names = watchedNames(request.accounts, api.limits);
+    const consistency = decodeConsistency(request.consistency);
+    call.sendMetadata(api.leaderMetadata());
+    const { access, budget } = api.contextOf(call, api.stepBudget(call));
+    const options = { ledger: api.node.ledger, access, consistency, budget, signal };
+    for await (const changes of watchBalances(names, options)) await writeAndFlush(call, toResponse(changes), signal);
+  });
+}
+
+function toResponse({ balances, position }: BalanceChanges): WatchResponse {
+  return {
+    balances: balances.map(({ name, state }) => (state ? balanceToWire(state) : emptyBalance(name))),
+    position,
+  };
+}

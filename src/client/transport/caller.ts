@@ -1,0 +1,429 @@
+/** Makes unary calls: chooses a server and retries until the call times out. */
+import { randomUUID } from 'node:crypto';
+import { CallBatcher, MAX_BATCH_CALLS, type Method } from '../batching/call-batcher';
+import { CallWindow } from '../batching/call-window';
+import { type UnaryMethod } from './connection';
+import { NEWEST_REQUIRED_RULES, requiredRulesOf } from '../control-fields';
+import { type Directory, GET_SERVERS_METHOD } from './directory';
+import { sleep, type ServerConnection, type Timers, unlessAborted } from '../environment';
+import {
+  abortedError,
+  ClientReason,
+  closedError,
+  shouldReportDiskFull,
+  LedgerError,
+  mayHaveBeenApplied,
+  timeoutError,
+  retryStrategyOf,
+  unknownOutcome,
+} from '../errors';
+import { IN_PROGRESS_RESULT, isUndecided, UNAVAILABLE_RESULT } from '../undecided';
+import { exponentialDelay } from '../../platform/exponential-delay';
+import { likelyPartition, type PartitionHints } from '../../ledger/commands/id-placement';
+
+/** Backoff between attempts. It doubles with each attempt, and random jitter shortens it by up to half. */
+const MIN_BACKOFF_MS = 25;
+const MAX_BACKOFF_MS = 500;
+/** Time allowed for connecting before another server is tried. */
+const CONNECT_TIMEOUT_MS = 500;
+/**
+ * Errors that are specific to one server, so another server may be able to answer. If every server returns such an
+ * error, retrying does not help.
+ */
+const SERVER_SPECIFIC_REASONS: ReadonlySet<string> = new Set([
+  'STALE_READ',
+  'NO_PROJECTION',
+  'PROJECTION_PAUSED',
+  'PROJECTION_FAILED',
+]);
+/** The error of a server that is still catching up and will soon be able to answer. */
+const CATCHING_UP_REASON = 'PROJECTION_BEHIND';
+
+/**
+ * Maximum number of batched calls in flight. The limit applies separately to reads and to writes, so that writes that
+ * are waiting for a leader do not hold up reads.
+ */
+const MAX_BATCHED_IN_FLIGHT = 2048;
+/** Maximum number of calls that may wait for capacity. A program that exceeds it is probably not awaiting its calls. */
+export const MAX_WAITING_CALLS = 1_000_000;
+
+export type Target = 'leader' | 'follower';
+
+/** The timeout and abort signal of a call. */
+export interface CallLimits {
+  readonly timeoutMs: number;
+  readonly signal?: AbortSignal | undefined;
+  /** Overrides the client's per-attempt timeout, for a call that is known to be slow. */
+  readonly attemptTimeoutMs?: number | undefined;
+}
+
+export interface CallPlan extends CallLimits {
+  readonly target: Target;
+  /** The partition whose leader gets a write, or the first attempt at a read. */
+  readonly partition?: number | undefined;
+  /**
+   * Decides whether the call is retried. An `idempotent` write is safe to retry. A `once` write is not retried if it
+   * may have been applied.
+   */
+  readonly kind: 'read' | 'idempotent' | 'once';
+}
+
+interface CallerOptions {
+  readonly directory: Directory;
+  /** Timeout of a single attempt, after which another server is tried. */
+  readonly attemptTimeoutMs: number;
+  readonly now: () => number;
+  /** Returns a random number in [0, 1). */
+  readonly random: () => number;
+  readonly timers: Timers;
+}
+
+/** Makes one attempt on one server. Rejects with a LedgerError. */
+export type Attempt<T> = (connection: ServerConnection, timeoutMs: number) => Promise<T>;
+
+interface FailedAttempt {
+  readonly connection: ServerConnection;
+  readonly error: unknown;
+}
+
+/** Minimum remaining time for starting an attempt. With less, the attempt could not succeed. */
+const MIN_ATTEMPT_MS = 2;
+/** The errors of an attempt that may only have needed more time. */
+const TIMEOUT_REASONS: ReadonlySet<string> = new Set([
+  ClientReason.DEADLINE,
+  CATCHING_UP_REASON,
+  'NO_ANSWER',
+  'OUTCOME_UNKNOWN',
+]);
+
+interface WriteOutcome {
+  readonly result: string;
+}
+
+export class Caller {
+  private closed = false;
+  private readonly batchers = new WeakMap<ServerConnection, CallBatcher>();
+  /** The server that receives the reads of this event loop iteration, and the number of reads assigned to it. */
+  private currentReadServer: { readonly server: ServerConnection; count: number } | undefined;
+  private readonly readWindow: CallWindow;
+  private readonly writeWindow: CallWindow;
+
+  constructor(private readonly options: CallerOptions) {
+    const { now, timers } = options;
+    const limits = { maxInFlight: MAX_BATCHED_IN_FLIGHT, maxWaiting: MAX_WAITING_CALLS, now, timers };
+    this.readWindow = new CallWindow(limits);
+    this.writeWindow = new CallWindow(limits);
+  }
+
+  /** Resolves to the first successful response, or rejects with a LedgerError. */
+  call<T>(plan: CallPlan, attempt: Attempt<T>): Promise<T> {
+    return this.callUntil(this.options.now() + plan.timeoutMs, plan, attempt);
+  }
+
+  /** Returns the partition that probably decides a request, or undefined if that is unknown. */
+  partitionOf(hints: PartitionHints): number | undefined {
+    return likelyPartition(hints, this.options.directory.placement);
+  }
+
+  /** Whether `input` has fields that some servers may ignore. If so, it may be sent only after `confirmControls`. */
+  mustConfirm(input: unknown): boolean {
+    const { rulesVersion } = this.options.directory;
+    return rulesVersion < NEWEST_REQUIRED_RULES && rulesVersion < requiredRulesOf(input);
+  }
+
+  /** Rejects with RULES_TOO_OLD unless all nodes know the fields of `input`. */
+  async confirmControls({ signal, timeoutMs }: CallLimits, input: unknown): Promise<void> {
+    const plan = { target: 'leader', kind: 'read', signal, timeoutMs } as const;
+    const { rules_version: version } = await this.unary(plan, GET_SERVERS_METHOD, { confirm_rules: true });
+    if (version < requiredRulesOf(input)) {
+      const message = 'Older nodes would ignore some fields of this request, so it was not sent. Upgrade all nodes.';
+      throw new LedgerError('FAILED_PRECONDITION', 'RULES_TOO_OLD', message);
+    }
+    this.options.directory.rulesVersion = version;
+  }
+
+  /** Like `call`, for a unary method whose request is the same in every attempt. */
+  unary<Request, Response>(
+    plan: CallPlan,
+    method: UnaryMethod<Request, Response>,
+    request: Request,
+  ): Promise<Response> {
+    // All attempts share a key, so that a delayed one cannot undo a later change.
+    const key = plan.kind === 'idempotent' ? randomUUID() : undefined;
+    return this.call(plan, (server, timeoutMs) => server.unary(method, request, timeoutMs, undefined, key));
+  }
+
+  /**
+   * Like `call`, but each attempt is batched with other concurrent calls to the same server.
+   * @param request the encoded request. It is reused for every attempt, and takes less memory than a message object
+   */
+  batched<Response>(plan: CallPlan, method: Method<Response>, request: Buffer): Promise<Response> {
+    const { directory, now } = this.options;
+    const deadline = now() + plan.timeoutMs;
+    const window = plan.kind === 'read' ? this.readWindow : this.writeWindow;
+    const canUseFastPath = !this.closed && plan.signal === undefined && plan.timeoutMs >= MIN_ATTEMPT_MS;
+    if (!canUseFastPath || !window.tryEnter()) return this.waitThenCallBatched(window, deadline, plan, method, request);
+    // Nearly all calls succeed at once, so the first attempt is made without the state of the retry loop.
+    const connection = this.preferredServer(plan);
+    if (!connection.isReady) return this.callBatchedInWindow(window, deadline, plan, method, request);
+    const attemptDeadline = deadline - plan.timeoutMs + this.attemptMs(plan, plan.timeoutMs);
+    return this.batcherOf(connection)
+      .call(method, request, attemptDeadline)
+      .then(
+        (response) => {
+          window.leave();
+          directory.answered(connection);
+          return response;
+        },
+        (error: unknown) => this.callBatchedInWindow(window, deadline, plan, method, request, { connection, error }),
+      );
+  }
+
+  /**
+   * Repeats an idempotent write while the result says that the write is still waiting for a partition. The server knows
+   * only the timeout of one attempt, so the server returns this "in progress" result long before the whole call times
+   * out. The caller gets that result only when there is no time for another full attempt.
+   */
+  untilDecided<Outcome extends WriteOutcome>(
+    limits: CallLimits,
+    write: (limits: CallLimits) => Promise<Outcome>,
+  ): Promise<Outcome> {
+    const deadline = this.options.now() + limits.timeoutMs;
+    return write(limits).then((outcome) =>
+      isUndecided(outcome.result) ? this.repeatUndecided(deadline, limits, write, outcome) : outcome,
+    );
+  }
+
+  private async repeatUndecided<Outcome extends WriteOutcome>(
+    deadline: number,
+    { signal }: CallLimits,
+    write: (limits: CallLimits) => Promise<Outcome>,
+    first: Outcome,
+  ): Promise<Outcome> {
+    const { attemptTimeoutMs, now, timers } = this.options;
+    let outcome = first;
+    while (isUndecided(outcome.result) && deadline - now() >= MIN_BACKOFF_MS + attemptTimeoutMs) {
+      // Once the write has started, a later attempt must not report that nothing was done.
+      const hasStarted = outcome.result === IN_PROGRESS_RESULT;
+      try {
+        await unlessAborted(sleep(timers, MIN_BACKOFF_MS), signal);
+        const next = await write({ timeoutMs: deadline - now(), signal, attemptTimeoutMs: 2 * attemptTimeoutMs });
+        if (!hasStarted || next.result !== UNAVAILABLE_RESULT) outcome = next;
+      } catch (error) {
+        throw hasStarted && error instanceof LedgerError ? unknownOutcome(error) : error;
+      }
+    }
+    return outcome;
+  }
+
+  private async waitThenCallBatched<Response>(
+    window: CallWindow,
+    deadline: number,
+    plan: CallPlan,
+    method: Method<Response>,
+    request: Buffer,
+  ): Promise<Response> {
+    if (!window.tryEnter()) {
+      this.throwIfEnded(plan);
+      await window.enter(deadline, plan);
+    }
+    return this.callBatchedInWindow(window, deadline, plan, method, request);
+  }
+
+  /** Makes attempts until the call ends, and then releases its slot in the window. */
+  private async callBatchedInWindow<Response>(
+    window: CallWindow,
+    deadline: number,
+    plan: CallPlan,
+    method: Method<Response>,
+    request: Buffer,
+    first?: FailedAttempt,
+  ): Promise<Response> {
+    const attempt: Attempt<Response> = (server, timeoutMs) =>
+      this.batcherOf(server).call(method, request, this.options.now() + timeoutMs);
+    try {
+      return await this.callUntil(deadline, plan, attempt, first);
+    } finally {
+      window.leave();
+    }
+  }
+
+  private batcherOf(server: ServerConnection): CallBatcher {
+    let batcher = this.batchers.get(server);
+    if (!batcher) {
+      const { directory, now, timers } = this.options;
+      batcher = new CallBatcher(server, { now, timers, onLeaderNamed: (name) => directory.handleLeaderHint(name) });
+      this.batchers.set(server, batcher);
+    }
+    return batcher;
+  }
+
+  private throwIfEnded({ signal }: CallLimits): void {
+    if (this.closed) throw closedError();
+    if (signal?.aborted) throw abortedError(signal);
+  }
+
+  /**
+   * Makes attempts until one succeeds, the error is permanent, or the deadline passes.
+   * @param first the first attempt, if it has been made already
+   */
+  private async callUntil<T>(deadline: number, plan: CallPlan, attempt: Attempt<T>, first?: FailedAttempt): Promise<T> {
+    // If any attempt at a write may have succeeded, the outcome is unknown, whatever error a later attempt gets.
+    const outcome = { isUnknown: false };
+    try {
+      return await this.retryLoop(deadline, plan, attempt, outcome, first);
+    } catch (error) {
+      throw outcome.isUnknown && error instanceof LedgerError ? unknownOutcome(error) : error;
+    }
+  }
+
+  private async retryLoop<T>(
+    deadline: number,
+    plan: CallPlan,
+    attempt: Attempt<T>,
+    outcome: { isUnknown: boolean },
+    first: FailedAttempt | undefined,
+  ): Promise<T> {
+    const { directory, now } = this.options;
+    const { signal, timeoutMs } = plan;
+    // The error to report if the call times out.
+    let errorToReport: LedgerError | undefined;
+    // The addresses of the servers that cannot answer this call.
+    const excludedAddresses = new Set<string>();
+    // How often each server has run out of time.
+    const timeouts = new Map<string, number>();
+    // A server whose projection is catching up will soon be able to answer.
+    let isAnyCatchingUp = false;
+    let hasTriedNewToken = false;
+    for (let tries = 0; ; tries++) {
+      let failedAttempt = tries === 0 ? first : undefined;
+      if (failedAttempt === undefined) {
+        const remainingMs = deadline - now();
+        this.throwIfEnded(plan);
+        // An attempt that cannot complete in time would only make the outcome unknown. Timers may also fire slightly
+        // early.
+        if (remainingMs < MIN_ATTEMPT_MS) throw timeoutError(timeoutMs, outcome.isUnknown, errorToReport);
+        const server = this.serverFor(plan, tries, excludedAddresses);
+        const attemptMs = this.attemptMs(plan, remainingMs, timeouts.get(server.address));
+        try {
+          const answer = await unlessAborted(this.tryOnce(plan, server, attemptMs, attempt), signal);
+          directory.answered(server);
+          return answer;
+        } catch (error) {
+          failedAttempt = { connection: server, error };
+        }
+      }
+      const { connection, error: lastError } = failedAttempt;
+      if (!(lastError instanceof LedgerError)) throw lastError;
+      // Keep an earlier server error if this attempt merely timed out, because that error is more informative.
+      if (errorToReport === undefined || lastError.reason !== ClientReason.DEADLINE) errorToReport = lastError;
+      outcome.isUnknown ||= plan.kind !== 'read' && mayHaveBeenApplied(lastError);
+      if (!hasTriedNewToken && connection.hasNewTokenAfter?.(lastError)) {
+        hasTriedNewToken = true;
+        continue;
+      }
+      if (retryStrategyOf(lastError) === 'none' || (plan.kind === 'once' && outcome.isUnknown)) throw lastError;
+      if (shouldReportDiskFull(lastError, deadline - now(), timeoutMs)) throw lastError;
+      isAnyCatchingUp ||= lastError.reason === CATCHING_UP_REASON;
+      if (TIMEOUT_REASONS.has(lastError.reason))
+        timeouts.set(connection.address, (timeouts.get(connection.address) ?? 0) + 1);
+      if (SERVER_SPECIFIC_REASONS.has(lastError.reason)) {
+        const isNewlyExcluded = !excludedAddresses.has(connection.address);
+        excludedAddresses.add(connection.address);
+        const haveTriedAllServers = !isNewlyExcluded || excludedAddresses.size >= directory.connections().length;
+        // Every server has been tried, and none can answer.
+        if (haveTriedAllServers && !isAnyCatchingUp) throw lastError;
+        if (isNewlyExcluded) continue;
+      }
+      await unlessAborted(this.prepareRetry(connection, lastError, tries, deadline - now()), signal);
+    }
+  }
+
+  close(): void {
+    this.closed = true;
+    this.readWindow.close();
+    this.writeWindow.close();
+    for (const server of this.options.directory.connections()) this.batchers.get(server)?.finish();
+  }
+
+  private tryOnce<T>(plan: CallPlan, server: ServerConnection, attemptMs: number, attempt: Attempt<T>): Promise<T> {
+    const { now } = this.options;
+    // A call that cannot be retried is sent only once the server is connected.
+    if (plan.kind !== 'once' || server.isReady) return attempt(server, attemptMs);
+    const startedAt = now();
+    return server
+      .untilReady(Math.min(attemptMs, CONNECT_TIMEOUT_MS))
+      .then(() => attempt(server, Math.max(1, attemptMs - (now() - startedAt))));
+  }
+
+  /**
+   * Returns the timeout of one attempt. A call that can be retried gets a short timeout per attempt, so that it can
+   * move on to another server. Any other call gets all the remaining time.
+   * @param timeouts how often this server has run out of time. Each time doubles the timeout, because a retry starts
+   * again, so a slow query or a request between distant nodes would otherwise never finish
+   */
+  private attemptMs(plan: CallPlan, remainingMs: number, timeouts = 0): number {
+    const { kind, attemptTimeoutMs = this.options.attemptTimeoutMs } = plan;
+    return kind === 'once' ? remainingMs : Math.min(remainingMs, attemptTimeoutMs * 2 ** timeouts);
+  }
+
+  private serverFor(plan: CallPlan, tries: number, excludedAddresses: ReadonlySet<string>): ServerConnection {
+    return plan.target === 'leader' || tries === 0
+      ? this.preferredServer(plan)
+      : this.serverForRetriedRead(excludedAddresses);
+  }
+
+  private preferredServer({ target, partition }: CallPlan): ServerConnection {
+    const { directory } = this.options;
+    if (target === 'leader') return directory.forWrite(partition);
+    // Another server may lack the partition.
+    const leader = partition !== undefined && directory.hasPartitionLeaders ? directory.leader(partition) : undefined;
+    return leader ?? this.forRead();
+  }
+
+  /**
+   * Chooses a server for a read. All reads of one event loop iteration go to the same server until they fill a batch.
+   * Fewer batches are cheaper, because each batch needs a message to the server and a confirmation by the leader.
+   */
+  private forRead(): ServerConnection {
+    if (this.currentReadServer === undefined) this.options.timers.soon(() => (this.currentReadServer = undefined));
+    if (this.currentReadServer === undefined || this.currentReadServer.count === MAX_BATCH_CALLS) {
+      this.currentReadServer = { server: this.options.directory.forRead(), count: 0 };
+    }
+    this.currentReadServer.count += 1;
+    return this.currentReadServer.server;
+  }
+
+  /** Chooses a server for retrying a read. Prefers followers, and avoids the servers in `excluded`. */
+  private serverForRetriedRead(excludedAddresses: ReadonlySet<string>): ServerConnection {
+    const { directory } = this.options;
+    const first = directory.forRead();
+    if (!excludedAddresses.has(first.address)) return first;
+    for (let serversLeft = directory.connections().length; serversLeft > 1; serversLeft--) {
+      const next = directory.forRead();
+      if (!excludedAddresses.has(next.address)) return next;
+    }
+    const leader = directory.leader();
+    return leader && !excludedAddresses.has(leader.address) ? leader : first;
+  }
+
+  private async prepareRetry(
+    connection: ServerConnection,
+    error: LedgerError,
+    tries: number,
+    remainingMs: number,
+  ): Promise<void> {
+    const { directory, random, timers } = this.options;
+    let backoffMs = exponentialDelay(MIN_BACKOFF_MS, MAX_BACKOFF_MS, tries) * (0.5 + random() / 2);
+    if (retryStrategyOf(error) === 'later' || SERVER_SPECIFIC_REASONS.has(error.reason))
+      backoffMs = Math.max(backoffMs, error.retryAfterMs ?? 0);
+    else {
+      directory.failed(connection);
+      // A failed refresh can be ignored: the next attempt will fail too, and its error is reported.
+      await directory.refresh().catch(() => undefined);
+      // The first retry is immediate.
+      if (tries === 0) return;
+    }
+    await sleep(timers, Math.max(0, Math.min(backoffMs, remainingMs)));
+  }
+}

@@ -1,0 +1,319 @@
+import {
+  type ClientDuplexStream,
+  type ClientReadableStream,
+  Client,
+  connectivityState,
+  Metadata,
+  type MethodDefinition,
+} from '@grpc/grpc-js';
+import { waitAtMost } from '../../platform/waiting';
+import { clientDefinition } from '../../proto/load';
+import { inSpan, startSpan } from '../call-spans';
+import { ClientCredentials } from './credentials';
+import { ClientReason, fromServiceError, LedgerError, mayHaveBeenApplied } from '../errors';
+
+const STATUS_METHOD = clientDefinition('cluster.v1.Cluster').Status;
+/** Key of the response metadata that names the leader. */
+const LEADER_METADATA_KEY = 'ledger-leader';
+/** Time allowed for connecting and learning which cluster the server belongs to. */
+const HANDSHAKE_TIMEOUT_MS = 5_000;
+
+const CHANNEL_OPTIONS = {
+  // By default gRPC waits up to two minutes between connection attempts. That is much longer than a server takes to
+  // restart.
+  'grpc.initial_reconnect_backoff_ms': 100,
+  'grpc.max_reconnect_backoff_ms': 1000,
+  // Keepalive pings detect dead connections, because a record stream may be idle for hours.
+  'grpc.keepalive_time_ms': 10_000,
+  'grpc.keepalive_timeout_ms': 5_000,
+  // Always connect to nodes directly, never through an HTTP proxy.
+  'grpc.enable_http_proxy': 0,
+  'grpc.service_config_disable_resolution': 1,
+  'grpc.use_local_subchannel_pool': 1,
+  // The client does its own retries, because gRPC cannot know which writes are idempotent.
+  'grpc.enable_retries': 0,
+  'grpc.enable_channelz': 0,
+  'grpc.max_receive_message_length': 16 * 1024 * 1024,
+  'grpc.max_send_message_length': 16 * 1024 * 1024,
+  'grpc-node.flow_control_window': 4 * 1024 * 1024,
+};
+
+export type UnaryMethod<Request, Response> = Pick<
+  MethodDefinition<Request, Response>,
+  'path' | 'requestSerialize' | 'responseDeserialize'
+>;
+
+export interface ConnectionEvents {
+  /** Called when a response's metadata names the leader. */
+  leaderNamed(name: string): void;
+  /** Throws a LedgerError if this client must not talk to servers of that cluster. */
+  admit(address: string, clusterId: string): void;
+}
+
+/**
+ * The connection to the server at one address. It connects on first use and reconnects after the connection is lost.
+ *
+ * After a reconnect, a different process may be listening at the address, even a node of another cluster. Every TCP
+ * connection therefore starts by asking for the server's cluster id, and nothing else is sent until `admit` accepts
+ * that id.
+ */
+export class Connection {
+  private link: Link | undefined;
+  private closed = false;
+
+  constructor(
+    readonly address: string,
+    private readonly events: ConnectionEvents,
+    private readonly credentials = new ClientCredentials({}),
+  ) {}
+
+  /** Whether a stream can be opened now. */
+  get isReady(): boolean {
+    return this.link?.isUp === true && !this.closed;
+  }
+
+  /** Returns the id of the server's cluster, even if `admit` would reject it. Rejects with a LedgerError. */
+  async clusterId(timeoutMs: number): Promise<string> {
+    return (await this.connectedLink(timeoutMs)).clusterId;
+  }
+
+  /** Resolves once the client is connected and `admit` has accepted the server. If it rejects, no request was sent. */
+  async untilReady(timeoutMs: number): Promise<void> {
+    await this.admittedLink(timeoutMs);
+  }
+
+  /** Makes a unary call. Rejects with a LedgerError. Aborting `signal` also cancels the call on the server. */
+  async unary<Request, Response>(
+    method: UnaryMethod<Request, Response>,
+    request: Request,
+    timeoutMs: number,
+    signal?: AbortSignal,
+    idempotencyKey?: string,
+  ): Promise<Response> {
+    const deadline = Date.now() + timeoutMs;
+    const { client } = await this.admittedLink(timeoutMs);
+    const noteLeader = (metadata: Metadata): void => this.noteLeader(metadata);
+    const span = startSpan(method.path.slice(1));
+    const metadata = new Metadata();
+    if (span) metadata.set('traceparent', span.traceparent);
+    if (idempotencyKey !== undefined) metadata.set('idempotency-key', idempotencyKey);
+    const response = unary(client, this.address, method, request, { deadline, signal }, noteLeader, metadata);
+    return span ? inSpan(span, response) : response;
+  }
+
+  /**
+   * Opens a bidirectional stream of raw bytes, which the caller encodes and decodes. Throws a LedgerError unless
+   * `isReady`.
+   */
+  openDuplex(path: string): ClientDuplexStream<Buffer, Buffer> {
+    const identity = (bytes: Buffer): Buffer => bytes;
+    const stream = this.readyClient().makeBidiStreamRequest(path, identity, identity);
+    stream.on('metadata', (metadata) => this.noteLeader(metadata));
+    return stream;
+  }
+
+  /** Opens a bidirectional stream of typed messages. Throws a LedgerError unless `isReady`. */
+  openTypedDuplex<Request, Response>(
+    method: MethodDefinition<Request, Response>,
+  ): ClientDuplexStream<Request, Response> {
+    const { path, requestSerialize, responseDeserialize } = method;
+    return this.readyClient().makeBidiStreamRequest(path, requestSerialize, responseDeserialize);
+  }
+
+  /** Opens a server stream. Throws a LedgerError unless `isReady`. */
+  openServerStream<Request, Response>(
+    method: MethodDefinition<Request, Response>,
+    request: Request,
+    idempotencyKey?: string,
+  ): ClientReadableStream<Response> {
+    const { path, requestSerialize, responseDeserialize } = method;
+    const metadata = new Metadata();
+    if (idempotencyKey !== undefined) metadata.set('idempotency-key', idempotencyKey);
+    return this.readyClient().makeServerStreamRequest(path, requestSerialize, responseDeserialize, request, metadata);
+  }
+
+  /** Whether a call that failed with `error` should be repeated once, because the client has a new access token. */
+  hasNewTokenAfter(error: LedgerError): boolean {
+    return this.credentials.hasNewTokenAfter(error);
+  }
+
+  /** Closes the connection. Calls already in flight may still get their responses. */
+  close(): void {
+    this.closed = true;
+    this.link?.close();
+  }
+
+  private readyClient(): Client {
+    this.assertOpen();
+    if (this.link?.isUp !== true) throw this.notConnectedError('the connection was lost.');
+    this.events.admit(this.address, this.link.clusterId);
+    return this.link.client;
+  }
+
+  private async admittedLink(timeoutMs: number): Promise<Link> {
+    const link = this.link?.isUp === true ? this.link : await this.connectedLink(timeoutMs);
+    this.assertOpen();
+    this.events.admit(this.address, link.clusterId);
+    return link;
+  }
+
+  private async connectedLink(timeoutMs: number): Promise<Link> {
+    this.assertOpen();
+    if (this.link === undefined || this.link.isClosed) {
+      this.link = new Link(this.address, this.credentials);
+    }
+    const { link } = this;
+    const linkAfterHandshake = link.handshake.then(() => link);
+    // The handshake has its own deadline, so only a shorter timeout needs a timer.
+    if (timeoutMs >= HANDSHAKE_TIMEOUT_MS || (await waitAtMost(linkAfterHandshake, timeoutMs)))
+      return linkAfterHandshake;
+    throw this.notConnectedError(`no connection within ${Math.ceil(timeoutMs)} ms.`);
+  }
+
+  /**
+   * Throws if the connection is closed, which happens if the server left the cluster after it was chosen for a call.
+   */
+  private assertOpen(): void {
+    if (this.closed) throw this.notConnectedError('this server is no longer in the cluster.');
+  }
+
+  private notConnectedError(detail: string): LedgerError {
+    const { address } = this;
+    return new LedgerError('UNAVAILABLE', ClientReason.NOT_CONNECTED, `${address}: ${detail}`, { address });
+  }
+
+  private noteLeader(metadata: Metadata): void {
+    const [name] = metadata.get(LEADER_METADATA_KEY);
+    if (typeof name === 'string') this.events.leaderNamed(name);
+  }
+}
+
+/**
+ * A single TCP connection, so all calls on a link reach the same server process. A plain gRPC channel would silently
+ * reconnect, possibly to a different process.
+ */
+class Link {
+  readonly client: Client;
+  /** Cancels the handshake, which would keep the process alive if the address accepts connections but never answers. */
+  private readonly closeController = new AbortController();
+  /** Resolves once the server has reported its cluster id. Rejects with a LedgerError. */
+  readonly handshake: Promise<void>;
+  clusterId = '';
+  private state: 'connecting' | 'handshake' | 'up' | 'closed' = 'connecting';
+  private readonly stopWatchingToken: () => void;
+
+  constructor(address: string, credentials: ClientCredentials) {
+    const security = credentials.channel(address);
+    this.client = new Client(address, security.credentials, { ...CHANNEL_OPTIONS, ...security.options });
+    this.stopWatchingToken = credentials.watchToken(() => this.presentToken(address));
+    this.watch(connectivityState.IDLE);
+    this.handshake = this.performHandshake(address);
+    // Avoid an unhandled rejection if all callers have timed out. Callers that still await the handshake get the error.
+    this.handshake.catch(() => undefined);
+  }
+
+  get isUp(): boolean {
+    return this.state === 'up';
+  }
+
+  get isClosed(): boolean {
+    return this.state === 'closed';
+  }
+
+  close(): void {
+    if (this.state === 'closed') return;
+    this.state = 'closed';
+    this.stopWatchingToken();
+    // The channel cannot be closed from its own state callback. Deferring is safe, because the channel does not
+    // reconnect before the next event loop iteration.
+    process.nextTick(() => {
+      this.closeController.abort();
+      this.client.close();
+    });
+  }
+
+  /**
+   * Makes a call with the new access token, so that the server extends this client's open streams. Resolves to whether
+   * the call succeeded. If no such call succeeds in time, the streams themselves report that their token has expired.
+   */
+  private presentToken(address: string): Promise<boolean> {
+    const deadline = Date.now() + HANDSHAKE_TIMEOUT_MS;
+    return unary(this.client, address, STATUS_METHOD, { state_hash: false }, { deadline }).then(
+      () => true,
+      () => false,
+    );
+  }
+
+  private async performHandshake(address: string): Promise<void> {
+    try {
+      const deadline = Date.now() + HANDSHAKE_TIMEOUT_MS;
+      const { cluster_id: clusterId } = await unary(
+        this.client,
+        address,
+        STATUS_METHOD,
+        { state_hash: false },
+        { deadline, signal: this.closeController.signal },
+      );
+      if (this.state !== 'handshake') {
+        const message = `${address}: the connection was lost right after it was made.`;
+        throw new LedgerError('UNAVAILABLE', ClientReason.NOT_CONNECTED, message, { address });
+      }
+      if (clusterId === '') {
+        const message = `${address}: the node does not belong to a cluster yet.`;
+        throw new LedgerError('UNAVAILABLE', 'NOT_READY', message, { address });
+      }
+      this.clusterId = clusterId;
+      this.state = 'up';
+    } catch (error) {
+      this.close();
+      if (!(error instanceof LedgerError) || !mayHaveBeenApplied(error)) throw error;
+      // Only the handshake was sent, not the caller's request.
+      throw new LedgerError('UNAVAILABLE', ClientReason.NOT_CONNECTED, error.message, { address, cause: error });
+    }
+  }
+
+  /**
+   * Closes this link as soon as the channel stops being ready. The channel reports every state change immediately, so
+   * all calls on the link reach the same process.
+   */
+  private watch(previousState: connectivityState): void {
+    const channel = this.client.getChannel();
+    channel.watchConnectivityState(previousState, Infinity, () => {
+      if (this.state === 'closed') return;
+      const currentState = channel.getConnectivityState(false);
+      if (currentState === connectivityState.READY) this.state = 'handshake';
+      else if (this.state !== 'connecting') return this.close();
+      this.watch(currentState);
+    });
+  }
+}
+
+function unary<Request, Response>(
+  client: Client,
+  address: string,
+  { path, requestSerialize, responseDeserialize }: UnaryMethod<Request, Response>,
+  request: Request,
+  { deadline, signal }: { readonly deadline: number; readonly signal?: AbortSignal | undefined },
+  onMetadata: (metadata: Metadata) => void = () => undefined,
+  metadata = new Metadata(),
+): Promise<Response> {
+  return new Promise((resolve, reject) => {
+    const call = client.makeUnaryRequest(
+      path,
+      requestSerialize,
+      responseDeserialize,
+      request,
+      metadata,
+      { deadline },
+      (error, response) => {
+        signal?.removeEventListener('abort', cancel);
+        if (error) reject(fromServiceError(error, address));
+        else resolve(response!);
+      },
+    );
+    const cancel = (): void => call.cancel();
+    call.on('metadata', onMetadata);
+    if (signal?.aborted) cancel();
+    else signal?.addEventListener('abort', cancel);
+  });
+}

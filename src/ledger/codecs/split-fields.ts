@@ -1,0 +1,140 @@
+/**
+ * A split that is decoded in place. Every node applies every split, and the rules look up and store names, labels and
+ * metadata as bytes, so these become strings and copies only on demand. The source must not change in the meantime.
+ */
+import { type Labels } from '../labels/labels';
+import { allLabels } from '../labels/labels-codec';
+import { type ByteRange } from './canonical-reader';
+import { type Condition } from '../commands/conditions';
+import { type TransferId } from '../commands/identifiers';
+import { copyOf, textOf } from './message-fields';
+import { type ResultCode } from '../commands/result-codes';
+import {
+  type Destination,
+  type FollowUp,
+  type Send,
+  type Source,
+  type SplitCommand,
+  type SplitRequest,
+  type Target,
+} from '../commands/split-command';
+
+const UUID_BYTES = 16;
+
+/** A source or a destination. */
+export class PartyFields implements Source, Destination {
+  max: string | undefined = undefined;
+  keep: string | undefined = undefined;
+  amount: string | undefined = undefined;
+  share: string | undefined = undefined;
+  /** The account's handle if it has been looked up, otherwise 0. This field is not part of the command. */
+  handle = 0;
+
+  constructor(
+    readonly source: Uint8Array,
+    readonly name: ByteRange,
+  ) {}
+
+  get account(): string {
+    return textOf(this.source, this.name.start, this.name.start + this.name.length);
+  }
+}
+
+export interface SendFields extends Send {
+  readonly sources: readonly PartyFields[];
+  readonly destinations: readonly PartyFields[];
+}
+
+export interface TargetFields extends Target {
+  readonly ranges: Readonly<Record<'id' | 'debit' | 'credit', ByteRange>>;
+}
+
+export interface FollowUpFields extends FollowUp {
+  readonly targets: readonly TargetFields[];
+}
+
+export class SplitFields implements SplitRequest {
+  amount: string | undefined = undefined;
+  ledger = '';
+  code = 0;
+  userData = 0n;
+  force: boolean | undefined = undefined;
+  unforcedAccounts: ReadonlySet<string> | undefined = undefined;
+  returnBalances: boolean | undefined = undefined;
+  effectiveTime: number | undefined = undefined;
+  partitions: SplitRequest['partitions'] = undefined;
+  mayWait: boolean | undefined = undefined;
+  listsRefusal: boolean | undefined = undefined;
+  resultWithoutLegs: ResultCode | undefined = undefined;
+  /** The fields that the request's digest covers, unless encoding them again would give other bytes. */
+  compared: ByteRange | undefined = undefined;
+
+  /** @param encodedLabels the labels as `encodeLabels` writes them */
+  constructor(
+    readonly source: Uint8Array,
+    readonly ranges: Readonly<Record<'id' | 'ledger' | 'metadata', ByteRange>>,
+    readonly id: TransferId,
+    readonly order: SendFields | FollowUpFields,
+    readonly encodedLabels: Buffer,
+    readonly conditions: readonly Condition[],
+  ) {}
+
+  get labels(): Labels | undefined {
+    return this.encodedLabels.length === 0 ? undefined : allLabels(this.encodedLabels);
+  }
+
+  get metadata(): Buffer {
+    const { start, length } = this.ranges.metadata;
+    return copyOf(this.source, start, start + length);
+  }
+
+  /** Returns a plain object that does not refer to the source. */
+  copy(): SplitRequest {
+    return {
+      id: this.id,
+      order: copyOfOrder(this.order),
+      amount: this.amount,
+      conditions: this.conditions,
+      partitions: this.partitions,
+      resultWithoutLegs: this.resultWithoutLegs,
+      mayWait: this.mayWait,
+      listsRefusal: this.listsRefusal,
+      ledger: this.ledger,
+      code: this.code,
+      force: this.force,
+      unforcedAccounts: this.unforcedAccounts,
+      returnBalances: this.returnBalances,
+      userData: this.userData,
+      metadata: this.metadata,
+      effectiveTime: this.effectiveTime,
+      labels: this.labels,
+    };
+  }
+}
+
+function copyOfOrder(order: Send | FollowUp): Send | FollowUp {
+  if (order.action !== 'send')
+    return { ...order, targets: order.targets.map(({ id, debit, credit, leg }) => ({ id, debit, credit, leg })) };
+  return {
+    ...order,
+    sources: order.sources.map(({ account, max, keep }) => ({ account, max, keep })),
+    destinations: order.destinations.map(({ account, amount, share, max }) => ({ account, amount, share, max })),
+  };
+}
+
+export class SplitRecord implements SplitCommand {
+  readonly kind = 'split';
+
+  /** @param idStart the position of the 16 bytes of the id */
+  constructor(
+    readonly source: Uint8Array,
+    readonly idStart: number,
+    readonly index: number,
+    readonly size: number,
+    readonly request: SplitFields | undefined,
+  ) {}
+
+  get id(): TransferId {
+    return { kind: 'uuid', bytes: copyOf(this.source, this.idStart, this.idStart + UUID_BYTES) };
+  }
+}

@@ -1,0 +1,95 @@
+import { word } from '../codecs/words';
+
+/** An insertion moves half a block on average. */
+const BLOCK_PAIRS = 256;
+
+interface Block {
+  /** Each key is followed by its value. */
+  readonly words: Uint32Array;
+  pairs: number;
+}
+
+/** An ordered set of pairs of 32-bit numbers, which is kept as a list of sorted blocks. No block is empty. */
+export class SortedPairs {
+  private readonly blocks: Block[] = [];
+
+  /** The pair must not be in the set. */
+  add(key: number, value: number): void {
+    const number = this.blockOf(key, value);
+    const block = (this.blocks[number] ??= newBlock());
+    const at = 2 * positionIn(block, key, value);
+    block.words.copyWithin(at + 2, at, 2 * block.pairs++);
+    block.words[at] = key;
+    block.words[at + 1] = value;
+    if (block.pairs < BLOCK_PAIRS) return;
+    const upper = newBlock();
+    upper.words.set(block.words.subarray(BLOCK_PAIRS));
+    upper.pairs = block.pairs = BLOCK_PAIRS / 2;
+    this.blocks.splice(number + 1, 0, upper);
+  }
+
+  /** Does nothing if the pair is not in the set. */
+  delete(key: number, value: number): void {
+    const number = this.blockOf(key, value);
+    const block = this.blocks[number];
+    if (block === undefined) return;
+    const position = positionIn(block, key, value);
+    if (position === block.pairs || compare(block, position, key, value) !== 0) return;
+    block.words.copyWithin(2 * position, 2 * position + 2, 2 * block.pairs--);
+    if (block.pairs === 0) this.blocks.splice(number, 1);
+    else this.mergeWithNext(number);
+    if (number > 0) this.mergeWithNext(number - 1);
+  }
+
+  /** Returns up to `limit` values of a key that are above `after`, in ascending order. */
+  valuesOf(key: number, after: number, limit: number): number[] {
+    const values: number[] = [];
+    for (let number = this.blockOf(key, after + 1); number < this.blocks.length; number++) {
+      const block = this.blocks[number] as Block;
+      for (let i = positionIn(block, key, after + 1); i < block.pairs; i++) {
+        if (block.words[2 * i] !== key || values.length === limit) return values;
+        values.push(word(block.words, 2 * i + 1));
+      }
+    }
+    return values;
+  }
+
+  /** Keeps the blocks at least a quarter full on average. */
+  private mergeWithNext(number: number): void {
+    const [block, next] = [this.blocks[number], this.blocks[number + 1]];
+    if (!block || !next || block.pairs + next.pairs > BLOCK_PAIRS / 2) return;
+    block.words.set(next.words.subarray(0, 2 * next.pairs), 2 * block.pairs);
+    block.pairs += next.pairs;
+    this.blocks.splice(number + 1, 1);
+  }
+
+  /** Returns the last block that does not begin after the pair, or 0. */
+  private blockOf(key: number, value: number): number {
+    let low = 0;
+    for (let high = this.blocks.length - 1; low < high;) {
+      const middle = (low + high + 1) >>> 1;
+      if (compare(this.blocks[middle] as Block, 0, key, value) <= 0) low = middle;
+      else high = middle - 1;
+    }
+    return low;
+  }
+}
+
+function newBlock(): Block {
+  return { words: new Uint32Array(2 * BLOCK_PAIRS), pairs: 0 };
+}
+
+/** Counts the pairs of a block that come before the given one. */
+function positionIn(block: Block, key: number, value: number): number {
+  let low = 0;
+  for (let high = block.pairs; low < high;) {
+    const middle = (low + high) >>> 1;
+    if (compare(block, middle, key, value) < 0) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+function compare({ words }: Block, position: number, key: number, value: number): number {
+  return word(words, 2 * position) - key || word(words, 2 * position + 1) - value;
+}

@@ -1,0 +1,275 @@
+import { existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { PGlite, Results, Transaction as PGliteTransaction } from '@electric-sql/pglite' with {
+  'resolution-mode': 'import',
+};
+import {
+  type BoundedStatement,
+  type BoundedTable,
+  copyStatement,
+  type Database,
+  DatabaseBrokenError,
+  type Queries,
+  type QueryResult,
+  type TableResult,
+  type TextRow,
+  type Transaction,
+} from '../database';
+import {
+  beforeFileChanges,
+  EmbeddedBackend,
+  isShutDown,
+  KEEP_UNLOGGED_TABLES,
+  MemoryLimit,
+  writeAllPages,
+} from './embedded-backend';
+import { EmbeddedFolder } from './embedded-folder';
+import { EmbeddedPlans } from './embedded-plans';
+import { EmbeddedStatement, type StatementSupervisor } from './embedded-statement';
+
+/**
+ * Postgres settings. Only this process uses the database, which returns to a checkpoint after a crash. The
+ * database therefore gets a small page cache and a minimal write-ahead log.
+ */
+const SETTINGS = {
+  shared_buffers: '32MB',
+  full_page_writes: 'off',
+  wal_level: 'minimal',
+  max_wal_senders: '0',
+  synchronous_commit: 'off',
+  min_wal_size: '32MB',
+  // Queries wait while ANALYZE runs. With the default, it samples ten times as many rows of every part.
+  default_statistics_target: '10',
+};
+
+/**
+ * An empty database that is created at build time, because initializing a database takes seconds. The path is valid
+ * from both src and dist.
+ */
+const EMPTY_DATABASE_ARCHIVE = join(__dirname, '..', '..', '..', 'dist', 'projection', 'empty-postgres.tgz');
+
+/**
+ * Object identifiers (pg_type.dat) of the types in the schema. Values of these types are passed as text in both
+ * directions.
+ */
+const TEXT_TYPE_OIDS = { bool: 16, bytea: 17, int8: 20, int2: 21, int4: 23, oid: 26, float8: 701, timestamptz: 1184 };
+const textParsers = Object.fromEntries(Object.values(TEXT_TYPE_OIDS).map((oid) => [oid, (value: string) => value]));
+
+/** When a checkpoint is due, in milliseconds. Work is the time that transactions have taken since the last one. */
+const CHECKPOINT_LIMITS = {
+  /** This limits the work that a crash repeats. */
+  workMs: 60_000,
+  /** This limits how much of the ledger's log that work needs. */
+  ageMs: 900_000,
+  /** A checkpoint delays nobody after a pause of this length, so then as little work as this is enough. */
+  idleMs: 5_000,
+};
+
+/** A {@link Database} that runs in this process (Postgres compiled to WebAssembly) and has its own directory. */
+export class EmbeddedDatabase implements Database {
+  readonly persistence = 'UNLOGGED';
+  readonly isPooled = false;
+  private breakingError: Error | undefined;
+  private allTypeParsers: typeof textParsers | undefined;
+  /** Settles when all earlier work has ended. PGlite has such a queue too, but checkpoints and prepared statements need several calls. */
+  private queueTail: Promise<unknown> = Promise.resolve();
+  private sinceCheckpoint = { startedAt: performance.now(), workMs: 0 };
+  private plans: EmbeddedPlans | undefined;
+  private hasFailedCheckpoint = false;
+  private idleTimer: NodeJS.Timeout | undefined;
+  readonly query: Queries['query'] = (sql, parameters) => this.inTurn((runner) => runner.query(sql, parameters));
+  readonly table: Queries['table'] = (sql, parameters) => this.inTurn((runner) => runner.table(sql, parameters));
+  readonly script: Queries['script'] = (sql) => this.inTurn((runner) => runner.script(sql));
+  readonly prepared: Database['prepared'] = (_name, sql, parameters) =>
+    this.inTurn(() => this.runStatement(() => this.runPrepared(sql, parameters)));
+
+  private constructor(
+    private readonly pglite: PGlite,
+    private readonly folder: EmbeddedFolder,
+    private readonly memory: MemoryLimit,
+    private readonly supervisor: StatementSupervisor | undefined,
+    private readonly limits: typeof CHECKPOINT_LIMITS,
+  ) {}
+
+  /**
+   * Opens the database, at its last checkpoint if it was not closed cleanly. Rejects if another process has the
+   * directory open.
+   */
+  static async open(
+    dir: string,
+    supervisor?: StatementSupervisor,
+    limits = CHECKPOINT_LIMITS,
+  ): Promise<EmbeddedDatabase> {
+    const folder = await EmbeddedFolder.open(dir);
+    const memory = new MemoryLimit();
+    try {
+      return new EmbeddedDatabase(await startPglite(folder, memory), folder, memory, supervisor, limits);
+    } catch (error) {
+      await folder.leaveDirty();
+      throw new DatabaseBrokenError(`The embedded Postgres did not start: ${String(error)}`, { cause: error });
+    }
+  }
+
+  async transaction<T>(work: (transaction: Transaction) => Promise<T>): Promise<T> {
+    return this.inTurn(async () => {
+      if (this.breakingError) throw this.breakingError;
+      const startedAt = performance.now();
+      const result = await this.pglite.transaction((inner) => work(this.statementRunnerFor(inner)));
+      this.sinceCheckpoint.workMs += performance.now() - startedAt;
+      await this.planCheckpoint();
+      return result;
+    });
+  }
+
+  private async planCheckpoint(): Promise<void> {
+    const [{ startedAt, workMs }, { limits }] = [this.sinceCheckpoint, this];
+    clearTimeout(this.idleTimer);
+    this.idleTimer = undefined;
+    if (workMs >= limits.workMs || performance.now() - startedAt >= limits.ageMs) return this.saveCheckpoint();
+    // Another transaction or the close may come first in the queue.
+    const saveIfIdle = async (): Promise<void> => (this.idleTimer === timer ? this.saveCheckpoint() : undefined);
+    const timer = setTimeout(
+      () => void this.inTurn(saveIfIdle),
+      workMs >= limits.idleMs ? limits.idleMs : limits.ageMs,
+    );
+    this.idleTimer = timer.unref();
+  }
+
+  /** The next statement reports a failure. */
+  private async saveCheckpoint(): Promise<void> {
+    if (this.breakingError) return;
+    try {
+      await writeAllPages(this.pglite);
+      this.folder.saveCheckpoint();
+    } catch (cause) {
+      this.hasFailedCheckpoint = true;
+      this.breakingError = new DatabaseBrokenError(`A checkpoint of the embedded Postgres failed: ${String(cause)}`, {
+        cause,
+      });
+    }
+    this.sinceCheckpoint = { startedAt: performance.now(), workMs: 0 };
+  }
+
+  private inTurn<T>(work: (runner: Queries) => Promise<T>): Promise<T> {
+    const run = (): Promise<T> => work(this.statementRunnerFor(this.pglite));
+    return (this.queueTail = this.queueTail.then(run, run));
+  }
+
+  /**
+   * Returns query options that deliver each row as an array of texts. The options cover every type, because a statement
+   * may return types that the schema does not use.
+   */
+  private async arrayRowOptions(
+    queries: Pick<PGlite, 'query'>,
+  ): Promise<{ rowMode: 'array'; parsers: typeof textParsers }> {
+    if (!this.allTypeParsers) {
+      const { rows } = await this.runStatement(() => queries.query<{ oid: string }>('SELECT oid FROM pg_type'));
+      this.allTypeParsers = Object.fromEntries(rows.map(({ oid }) => [oid, (value: string) => value]));
+    }
+    return { rowMode: 'array', parsers: this.allTypeParsers };
+  }
+
+  /** Does the work that autovacuum and the checkpointer do on a server. */
+  async maintain(schema = 'ledger'): Promise<void> {
+    await this.script(`VACUUM ${schema}.balances, ${schema}.group_totals, ${schema}.checkpoint`);
+    await this.script('ANALYZE');
+    await this.script('CHECKPOINT');
+  }
+
+  async close(): Promise<void> {
+    return this.inTurn(async () => {
+      clearTimeout(this.idleTimer);
+      this.idleTimer = undefined;
+      if (this.hasFailedCheckpoint) return this.folder.release();
+      if (this.breakingError) return this.folder.leaveDirty();
+      await this.pglite.close();
+      if (isShutDown(this.folder.dataDir)) this.folder.closeCleanly();
+      else this.folder.release();
+    });
+  }
+
+  private statementRunnerFor(inner: Pick<PGliteTransaction, 'query' | 'exec'>): Transaction {
+    return {
+      query: async (sql, parameters = []) =>
+        resultOf(await this.runStatement(() => inner.query<TextRow>(sql, [...parameters]))),
+      table: async (sql, parameters = []) => {
+        const options = await this.arrayRowOptions(inner);
+        return tableOf(await this.runStatement(() => inner.query<(string | null)[]>(sql, [...parameters], options)));
+      },
+      script: async (sql) => {
+        await this.runStatement(() => inner.exec(sql));
+      },
+      copy: async (table, columns, rows) => {
+        const sql = copyStatement(table, columns, `'/dev/blob'`);
+        return resultOf(await this.runStatement(() => inner.query(sql, [], { blob: new Blob([...rows]) }))).affected;
+      },
+      queryBounded: (statement) => this.runStatement(() => this.runBounded(statement)),
+    };
+  }
+
+  private async runPrepared(sql: string, parameters: readonly (string | null)[]): Promise<QueryResult> {
+    this.plans ??= new EmbeddedPlans(this.pglite, (await import('@electric-sql/pglite')).protocol.serialize);
+    return this.plans.run(sql, parameters);
+  }
+
+  private async runBounded(statement: BoundedStatement): Promise<BoundedTable> {
+    const { folder, memory, pglite, supervisor } = this;
+    const { protocol } = await import('@electric-sql/pglite');
+    const backend = new EmbeddedBackend(pglite, folder.dataDir);
+    return new EmbeddedStatement({ pglite, protocol, backend, memory, folder, supervisor }, statement).run();
+  }
+
+  /**
+   * Runs a statement. An error without an SQLSTATE means that the WebAssembly runtime has failed, so the database is
+   * then marked as broken.
+   */
+  private async runStatement<T>(statement: () => Promise<T>): Promise<T> {
+    if (this.breakingError) throw this.breakingError;
+    try {
+      return await statement();
+    } catch (error) {
+      if (hasSqlState(error)) throw error;
+      this.breakingError = new DatabaseBrokenError(`The embedded Postgres has failed: ${String(error)}`, {
+        cause: error,
+      });
+      throw this.breakingError;
+    }
+  }
+}
+
+function hasSqlState(error: unknown): boolean {
+  return error instanceof Error && 'code' in error && typeof error.code === 'string' && error.code.length === 5;
+}
+
+async function startPglite({ dataDir, preserve, wasRolledBack }: EmbeddedFolder, memory: MemoryLimit): Promise<PGlite> {
+  // Imported lazily, so that a projection into a Postgres server does not load PGlite.
+  const { PGlite } = await import('@electric-sql/pglite');
+  const { pg_buffercache: bufferCache } = await import('@electric-sql/pglite/contrib/pg_buffercache');
+  const isNew = !existsSync(dataDir);
+  // An older release may have marked such a directory as clean. It must not become a checkpoint.
+  if (!isNew && !wasRolledBack && !isShutDown(dataDir)) throw new Error('It was not shut down, and will be rebuilt.');
+  const settings = Object.entries(SETTINGS).flatMap(([name, value]) => ['-c', `${name}=${value}`]);
+  return PGlite.create({
+    dataDir,
+    startParams: [...PGlite.defaultStartParams, ...settings],
+    extensions: {
+      memory: memory.extension,
+      files: beforeFileChanges(preserve),
+      bufferCache,
+      ...(wasRolledBack && { unlogged: KEEP_UNLOGGED_TABLES }),
+    },
+    parsers: textParsers,
+    serializers: textParsers,
+    ...(isNew &&
+      existsSync(EMPTY_DATABASE_ARCHIVE) && { loadDataDir: new Blob([await readFile(EMPTY_DATABASE_ARCHIVE)]) }),
+  });
+}
+
+function tableOf({ fields, rows }: Results<(string | null)[]>): TableResult {
+  return { columns: fields.map(({ name }) => name), rows };
+}
+
+function resultOf(result: Results<TextRow> | Results): QueryResult {
+  return { rows: result.rows as TextRow[], affected: result.rowCount ?? result.affectedRows ?? 0 };
+}

@@ -1,0 +1,247 @@
+import {
+  closeSync,
+  fsyncSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  statSync,
+  unlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { mkdir, readFile, realpath, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { undefinedIfMissing } from '../../platform/files';
+import { removeUndoFile, rollBack, UndoFile } from './undo-file';
+
+/**
+ * Contents of the `clean` marker file. If the directory's layout changes, change this text too, so that old directories
+ * are rebuilt.
+ */
+const CLEAN_MARKER = 'closed cleanly, layout 1\n';
+const LOCK_ATTEMPTS = 3;
+const LOCK_POLL_MS = 50;
+
+/**
+ * The directory of the embedded Postgres. PGlite neither locks it nor syncs any file, so this class does both.
+ *
+ * ```
+ * lock     process id and start time of the process that has the directory open
+ * clean    exists only while the directory is closed and every file in `data` is durable
+ * data/    the Postgres data directory, with an undo file while it is open
+ * ```
+ * Opening removes `clean` before anything in `data` is modified, and closing syncs `data` before it recreates `clean`.
+ * A directory without `clean` was therefore left by a crash, kill or power loss. It returns to its last checkpoint, or
+ * starts empty if it has none. The directory is synced after each of these steps.
+ */
+export class EmbeddedFolder {
+  /** Directories that are open in this process. The lock file only excludes other processes. */
+  private static readonly openDirectories = new Set<string>();
+
+  /** The result of {@link collectFileStates} for `data`, from the last time that all its files were durable. */
+  private syncedStates: ReadonlyMap<string, string> = new Map();
+  /** Whether opening has returned the data to a checkpoint. */
+  wasRolledBack = false;
+  private undo: UndoFile | undefined;
+  /** Postgres may fail because the undo file could not grow, as on a full disk. The checkpoint is then intact. */
+  private hasRefusedWrite = false;
+
+  private constructor(private readonly dir: string) {}
+
+  get dataDir(): string {
+    return join(this.dir, 'data');
+  }
+
+  /** @returns true if {@link open} would keep the data as it is */
+  static async isClean(dir: string): Promise<boolean> {
+    return (await readTextIfExists(join(dir, 'clean'))) === CLEAN_MARKER;
+  }
+
+  /**
+   * Waits until no other process has the folder open.
+   * @returns the id of the process that still has it open after `timeoutMs` or when `signal` is aborted, if any
+   */
+  static async waitForRelease(dir: string, timeoutMs: number, signal?: AbortSignal): Promise<number | undefined> {
+    const deadline = performance.now() + timeoutMs;
+    for (;;) {
+      const owner = await lockOwner(dir);
+      if (owner === undefined || signal?.aborted || performance.now() >= deadline) return owner;
+      await delay(LOCK_POLL_MS);
+    }
+  }
+
+  /**
+   * Opens the folder, and undoes what a crash has left. Rejects if another process has the folder open.
+   */
+  static async open(path: string): Promise<EmbeddedFolder> {
+    await mkdir(path, { recursive: true });
+    const dir = await realpath(path);
+    if (EmbeddedFolder.openDirectories.has(dir)) throw inUseError(dir, process.pid);
+    EmbeddedFolder.openDirectories.add(dir);
+    try {
+      await lock(dir);
+    } catch (error) {
+      EmbeddedFolder.openDirectories.delete(dir);
+      throw error;
+    }
+    const folder = new EmbeddedFolder(dir);
+    try {
+      await folder.recover();
+    } catch (error) {
+      folder.release();
+      throw error;
+    }
+    return folder;
+  }
+
+  private async recover(): Promise<void> {
+    const { dataDir, dir } = this;
+    const isClean = await EmbeddedFolder.isClean(dir);
+    if (isClean) this.syncedStates = collectFileStates(dataDir);
+    else this.wasRolledBack = rollBack(dataDir);
+    if (isClean || this.wasRolledBack) this.saveCheckpoint();
+    else {
+      removeUndoFile(dataDir);
+      await rm(dataDir, { recursive: true, force: true });
+    }
+    await rm(join(dir, 'clean'), { force: true });
+    syncPath(dir);
+  }
+
+  /** Makes the data the state that a crash returns to. Postgres must be idle and must have written all pages. */
+  saveCheckpoint(): void {
+    this.syncData();
+    this.undo = new UndoFile(this.dataDir);
+    syncPath(this.dataDir);
+  }
+
+  /** See {@link UndoFile.preserve}. */
+  readonly preserve: UndoFile['preserve'] = (path, start, end) => {
+    try {
+      this.undo?.preserve(path, start, end);
+    } catch (error) {
+      this.hasRefusedWrite = true;
+      throw error;
+    }
+  };
+
+  private syncData(): void {
+    const states = collectFileStates(this.dataDir);
+    for (const [path, state] of states) if (this.syncedStates.get(path) !== state) syncPath(path);
+    this.syncedStates = states;
+  }
+
+  /**
+   * Syncs the data and marks the directory as clean. Call this only after Postgres has shut down. The method is
+   * synchronous because it may be called during a statement.
+   */
+  closeCleanly(): void {
+    this.syncData();
+    const markerPath = join(this.dir, 'clean');
+    writeFileSync(`${markerPath}.new`, CLEAN_MARKER, { flush: true });
+    renameSync(`${markerPath}.new`, markerPath);
+    syncPath(this.dir);
+    removeUndoFile(this.dataDir);
+    this.release();
+  }
+
+  /** Releases a directory that may be damaged, so that the database starts empty the next time it is opened. */
+  async leaveDirty(): Promise<void> {
+    if (!this.hasRefusedWrite) removeUndoFile(this.dataDir);
+    this.release();
+  }
+
+  /** Releases the directory as a crash would. */
+  release(): void {
+    unlinkSync(join(this.dir, 'lock'));
+    EmbeddedFolder.openDirectories.delete(this.dir);
+  }
+}
+
+async function lock(dir: string): Promise<void> {
+  const path = join(dir, 'lock');
+  for (let attempt = 1; attempt <= LOCK_ATTEMPTS; attempt++) {
+    try {
+      await writeFile(path, `${process.pid} ${processStartTime(process.pid)}\n`, { flag: 'wx' });
+      return;
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
+    }
+    const owner = await lockOwner(dir);
+    if (owner !== undefined) throw inUseError(dir, owner);
+    // The lock is stale: the process that created it was killed.
+    await rm(path, { force: true });
+  }
+  throw new Error(`The lock of ${dir} could not be acquired: another process keeps acquiring and releasing it.`);
+}
+
+/** Returns the id of the other process that holds the lock, or undefined if the lock is missing or stale. */
+async function lockOwner(dir: string): Promise<number | undefined> {
+  const [pid, start] = ((await readTextIfExists(join(dir, 'lock'))) ?? '').trim().split(' ');
+  return isAlive(Number(pid), start ?? '') ? Number(pid) : undefined;
+}
+
+function inUseError(dir: string, pid: number): Error {
+  return new Error(`The folder ${dir} is in use by process ${pid}; only one process at a time may open it.`);
+}
+
+function isAlive(pid: number, start: string): boolean {
+  // Process ids are reused in a restarted container, so this process may have the same id as its dead predecessor.
+  if (!Number.isInteger(pid) || pid <= 0 || pid === process.pid) return false;
+  try {
+    process.kill(pid, 0);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ESRCH') return false;
+  }
+  const currentStart = processStartTime(pid);
+  return start === '' || currentStart === '' || currentStart === start;
+}
+
+/** Returns the process start time in ticks since boot (Linux, proc(5), field 22), or '' if it is not available. */
+function processStartTime(pid: number): string {
+  try {
+    const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
+    // The second field is the program's name in parentheses and may contain anything.
+    return stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19] ?? '';
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    if (code === 'ENOENT' || code === 'EACCES' || code === 'ESRCH') return '';
+    throw error;
+  }
+}
+
+function readTextIfExists(path: string): Promise<string | undefined> {
+  return readFile(path, 'utf8').catch(undefinedIfMissing);
+}
+
+/**
+ * Collects the inode, size and modification time of a directory and everything in it, so that only changed files are
+ * synced. Postgres has about a thousand files, and a session changes only a few. Syncing every file could exceed the
+ * node's shutdown timeout.
+ */
+function collectFileStates(dir: string, states = new Map<string, string>()): Map<string, string> {
+  const state = (path: string): void => {
+    const { size, mtimeNs, ino } = statSync(path, { bigint: true });
+    states.set(path, `${ino} ${size} ${mtimeNs}`);
+  };
+  for (const entry of readdirSync(dir, { withFileTypes: true })) {
+    const path = join(dir, entry.name);
+    if (entry.isDirectory()) collectFileStates(path, states);
+    else if (entry.isFile()) state(path);
+  }
+  state(dir);
+  return states;
+}
+
+function syncPath(path: string): void {
+  // Windows can only sync files that are open for writing, and cannot sync directories.
+  const isWindows = process.platform === 'win32';
+  if (isWindows && statSync(path).isDirectory()) return;
+  const descriptor = openSync(path, isWindows ? 'r+' : 'r');
+  try {
+    fsyncSync(descriptor);
+  } finally {
+    closeSync(descriptor);
+  }
+}
