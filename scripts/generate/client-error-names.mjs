@@ -18,7 +18,10 @@ const go = Object.entries({ Result: results, Reason: reasons }).map(([type, valu
   const lines = values.map((name) => `${type}${goName(name)} ${type} = "${name}"\n`);
   return `// The values of [${type}]. A newer server may send others.\nconst (\n${lines.join('')})\n`;
 });
-writeFileSync(new URL('../../clients/go/names.go', import.meta.url), `// ${HEADER}\n\npackage ledger\n\n${go.join('\n')}`);
+writeFileSync(
+  new URL('../../clients/go/names.go', import.meta.url),
+  `// ${HEADER}\n\npackage ledger\n\n${go.join('\n')}`,
+);
 
 // A whole call can fail with the name of a result, as when it reads an unknown account.
 const allReasons = [...new Set(names.map((name) => name.toUpperCase()))];

@@ -9,7 +9,7 @@ const { join } = require('node:path');
 
 /** @type {Record<string, Record<string, number | number[]>>} */
 const SMALL_SIZES = {
-  'ids/id-archive.ts': { RECENT_BLOCKS: [1, 8] },
+  'ids/spilled-runs.ts': { RECENT_BLOCKS: [1, 8] },
   'ids/id-run.ts': { BLOCKS_PER_READ: 4 },
   'ids/index-merge.ts': { BLOCKS_PER_READ: 2 },
   'ids/index-writer.ts': { BLOCKS_PER_WRITE: 2 },
@@ -22,7 +22,7 @@ const SMALL_SIZES = {
   'ledger/tables/note-table.ts': { NOTE_PAGE_SHIFT: [5, 7] },
   'ledger/containers/paged-rows.ts': { BLOCK_ROWS: 8 },
   'ledger/tables/reversal-table.ts': { REVERSAL_PAGE_SHIFT: [5, 7] },
-  'ledger/tables/row-archive.ts': { MAX_CACHED_ROWS: [2, 64, 4_096] },
+  'ledger/tables/spill-store.ts': { MAX_CACHED_ROWS: [2, 64, 4_096] },
   'ledger/tables/spending-table.ts': { SPENDING_PAGE_SHIFT: [5, 7] },
   'ledger/tables/transaction-table.ts': { TRANSACTION_PAGE_SHIFT: [5, 7] },
   'ledger/tables/transfer-row.ts': { TRANSFER_PAGE_SHIFT: 7 },
@@ -38,7 +38,8 @@ const SIZES_BY_PATH = new Map(
 function withSmallSizes(path, text) {
   return Object.entries(SIZES_BY_PATH.get(path) ?? {}).reduce((changed, [name, value]) => {
     const definition = new RegExp(`const ${name} = [^;]+`);
-    if (!definition.test(changed)) throw new Error(`${path} has no constant ${name}. Update scripts/run/small-sizes.cjs.`);
+    if (!definition.test(changed))
+      throw new Error(`${path} has no constant ${name}. Update scripts/run/small-sizes.cjs.`);
     if (!Array.isArray(value)) return changed.replace(definition, `const ${name} = ${value}`);
     // test/support/drawn-sizes.ts calls the setter.
     const entry = `(globalThis.variableSizes ??= {}).${name} = [[${value.join()}], (size) => (${name} = size)]`;

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { type Pace, pacedFile, type ScrubPass } from '../log/repair/scrub';
 import { listIfExists, type ReadableFile } from '../platform/files';
-import type { IdArchive } from './id-archive';
+import type { SpilledRuns } from './spilled-runs';
 import { FileIndex } from './id-index';
 import { verifyChecksums } from './id-run';
 import { indexFile } from './index-format';
@@ -21,7 +21,7 @@ const LISTING_BYTES = 512;
 /** The scrub's passes over runs and indexes. Reading them all can take days, so a short pass looks for missing files. */
 export function idScrubPasses(
   { files, directory }: RunFolder,
-  archive: () => IdArchive,
+  spillStore: () => SpilledRuns,
   onDamage: (error: IdFileDamageError) => void,
 ): ScrubPass[] {
   async function check({ name, verify, isInUse }: IdFile, pace: Pace): Promise<void> {
@@ -35,27 +35,27 @@ export function idScrubPasses(
     }
   }
   async function findMissing(pace: Pace): Promise<void> {
-    const expected = idFiles(archive);
+    const expected = idFiles(spillStore);
     if (expected.length === 0) return;
     const present = new Set(await listIfExists(files, directory));
     for (const file of expected) if (!present.has(file.name)) await check(file, pace);
     await pace(expected.length * LISTING_BYTES);
   }
-  return [(pace) => [() => findMissing(pace)], (pace) => idFiles(archive).map((file) => () => check(file, pace))];
+  return [(pace) => [() => findMissing(pace)], (pace) => idFiles(spillStore).map((file) => () => check(file, pace))];
 }
 
-function idFiles(archive: () => IdArchive): IdFile[] {
-  const runs = archive().runs.map(({ name }): IdFile => ({
+function idFiles(spillStore: () => SpilledRuns): IdFile[] {
+  const runs = spillStore().runs.map(({ name }): IdFile => ({
     name: runFile(name),
     verify: (file) => verifyChecksums(file, name),
-    isInUse: () => archive().runNamed(name) !== undefined,
+    isInUse: () => spillStore().runNamed(name) !== undefined,
   }));
-  const indexes = archive()
+  const indexes = spillStore()
     .indexList.filter((index) => index instanceof FileIndex)
     .map((index): IdFile => ({
       name: indexFile(index.name),
       verify: (file) => index.verify(file),
-      isInUse: () => archive().indexList.includes(index),
+      isInUse: () => spillStore().indexList.includes(index),
     }));
   return [...runs, ...indexes];
 }

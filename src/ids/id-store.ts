@@ -4,12 +4,12 @@ import type { ScrubPass } from '../log/repair/scrub';
 import { isDiskFull } from '../platform/files';
 import { invariant } from '../ledger/invariant';
 import { CHAIN_ROWS, chainStart } from '../ledger/tables/row-chain';
-import type { ArchivedRow } from '../ledger/tables/row-archive';
+import type { SpilledRow } from '../ledger/tables/spill-store';
 import { type CapturedRows } from '../ledger/containers/paged-rows';
 import { type TransferTable } from '../ledger/tables/transfer-table';
 import type { EventLog } from '../platform/environment';
 import { type Attachment, SnapshotError } from '../raft/snapshot';
-import { IdArchive } from './id-archive';
+import { SpilledRuns } from './spilled-runs';
 import type { IdIndex } from './id-index';
 import { IdRun } from './id-run';
 import { idScrubPasses } from './id-scrub';
@@ -82,7 +82,7 @@ export interface IdStoreOptions extends RunFolder {
 export class IdStore {
   /** How often a batch had to read the disk while it was applied. */
   prefetchMisses = 0;
-  private idArchive: IdArchive;
+  private spilledRuns: SpilledRuns;
   private runningWrite: Promise<void> | undefined;
   readonly repairs: FileRepairs;
   /** The runs of the snapshot that is being restored. */
@@ -105,13 +105,13 @@ export class IdStore {
     this.repairs = options.repairs ?? new FileRepairs(options.events);
     this.receiver = new RunReceiver(options.files, options.directory, {
       isIntact: (name) =>
-        this.idArchive.runNamed(name) !== undefined && !this.repairs.has(join(options.directory, runFile(name))),
+        this.spilledRuns.runNamed(name) !== undefined && !this.repairs.has(join(options.directory, runFile(name))),
       onDamage: (error) => this.startRepair(error),
     });
     this.maker = options.maker?.(options) ?? new InThreadRunMaker(options);
     this.plan = new RunPlan({ rows: options.runRows ?? RUN_ROWS, extras: options.runExtras ?? RUN_EXTRAS_BYTES });
     this.indexes = new IndexManager(options, options.events, this.maker);
-    this.idArchive = this.archiveOf([], []);
+    this.spilledRuns = this.spillStoreOf([], []);
   }
 
   /** Opens the store. It creates the folder if necessary, and removes incomplete files. */
@@ -144,21 +144,21 @@ export class IdStore {
     return store;
   }
 
-  get archive(): IdArchive {
-    return this.idArchive;
+  get spillStore(): SpilledRuns {
+    return this.spilledRuns;
   }
 
   /** The runs that a snapshot of the current state needs. */
   attachments(): readonly Attachment[] {
-    return this.idArchive.runs.map(({ name }) => ({ name: runFile(name), bytes: runBytes(name) }));
+    return this.spilledRuns.runs.map(({ name }) => ({ name: runFile(name), bytes: runBytes(name) }));
   }
 
   /**
-   * Opens the runs that a snapshot refers to, and makes them the new archive. Rejects with SnapshotError if a run is
+   * Opens the runs that a snapshot refers to, and makes them the new spill store. Rejects with SnapshotError if a run is
    * missing or damaged, and a few attempts have not repaired it.
    */
-  async restore(attachments: readonly Attachment[]): Promise<IdArchive> {
-    const previous = this.idArchive;
+  async restore(attachments: readonly Attachment[]): Promise<SpilledRuns> {
+    const previous = this.spilledRuns;
     const runs: IdRun[] = [];
     this.restoredNames = attachments.map(({ name }) => name);
     try {
@@ -174,8 +174,8 @@ export class IdStore {
       this.restoredNames = [];
     }
     await previous.close();
-    if (this.mayMerge) this.mergeInBackground(this.idArchive);
-    return this.idArchive;
+    if (this.mayMerge) this.mergeInBackground(this.spilledRuns);
+    return this.spilledRuns;
   }
 
   private async adoptRuns(runs: IdRun[]): Promise<void> {
@@ -184,24 +184,24 @@ export class IdStore {
     const indexes = await (this.isOffline
       ? this.indexes.openInMemory(runs, this.options.wanted)
       : this.indexes.open(runs));
-    this.idArchive = this.archiveOf(runs, indexes);
-    this.plan.begin(this.idArchive.rows);
+    this.spilledRuns = this.spillStoreOf(runs, indexes);
+    this.plan.begin(this.spilledRuns.rows);
   }
 
   /**
-   * Like IdArchive.lookUp, but waits as long as it takes to repair a damaged file, because a batch cannot be applied
+   * Like SpilledRuns.lookUp, but waits as long as it takes to repair a damaged file, because a batch cannot be applied
    * without its rows. Rejects with IdFileDamageError if the store stops first.
    */
-  lookUp(ids: Uint32Array): Promise<readonly ArchivedRow[]> | undefined {
-    return this.idArchive.lookUp(ids)?.catch((error: unknown) => {
+  lookUp(ids: Uint32Array): Promise<readonly SpilledRow[]> | undefined {
+    return this.spilledRuns.lookUp(ids)?.catch((error: unknown) => {
       if (!(error instanceof IdFileDamageError)) throw error;
-      return this.withRepair(async () => (await this.idArchive.lookUp(ids)) ?? [], Infinity);
+      return this.withRepair(async () => (await this.spilledRuns.lookUp(ids)) ?? [], Infinity);
     });
   }
 
   /** Like `lookUp`, but fails with `queryError` if the next attempt does not repair the damage. */
-  lookUpForQuery(ids: Uint32Array): Promise<readonly ArchivedRow[]> {
-    return this.withRepair(async () => (await this.idArchive.lookUp(ids)) ?? [], 1).catch((error: unknown) => {
+  lookUpForQuery(ids: Uint32Array): Promise<readonly SpilledRow[]> {
+    return this.withRepair(async () => (await this.spilledRuns.lookUp(ids)) ?? [], 1).catch((error: unknown) => {
       throw error instanceof IdFileDamageError ? this.queryError(error) : error;
     });
   }
@@ -209,7 +209,7 @@ export class IdStore {
   scrubPasses(): ScrubPass[] {
     return idScrubPasses(
       this.options,
-      () => this.idArchive,
+      () => this.spilledRuns,
       (error) => this.startRepair(error),
     );
   }
@@ -248,13 +248,13 @@ export class IdStore {
         () => this.repairs.isStopped,
       );
       // The next read then opens the new file.
-      await this.idArchive.runNamed(name)?.close();
+      await this.spilledRuns.runNamed(name)?.close();
     });
   }
 
   /** Returns undefined if neither the state nor the snapshot that is being restored needs the run. */
   private repairOf(name: RunName): RunRepair | undefined {
-    const header = this.idArchive.runNamed(name)?.header;
+    const header = this.spilledRuns.runNamed(name)?.header;
     if (header) return new RunRepair(this.options, name, header.chainBefore, header.lengthsFrom);
     const at = this.restoredNames.indexOf(runFile(name));
     if (at < 0) return undefined;
@@ -264,12 +264,12 @@ export class IdStore {
 
   private async repairIndex(damage: IdFileDamageError): Promise<void> {
     try {
-      await this.exclusively(() => this.indexes.repair(this.idArchive, damage));
+      await this.exclusively(() => this.indexes.repair(this.spilledRuns, damage));
     } catch (error) {
       this.repairIfDamage(error);
       throw error;
     }
-    if (this.mayMerge) this.mergeInBackground(this.idArchive);
+    if (this.mayMerge) this.mergeInBackground(this.spilledRuns);
   }
 
   private repairIfDamage(error: unknown): void {
@@ -285,8 +285,8 @@ export class IdStore {
     await result;
   }
 
-  private archiveOf(runs: IdRun[], indexes: IdIndex[]): IdArchive {
-    return new IdArchive(
+  private spillStoreOf(runs: IdRun[], indexes: IdIndex[]): SpilledRuns {
+    return new SpilledRuns(
       this.options.seed,
       runs,
       indexes,
@@ -298,7 +298,7 @@ export class IdStore {
   private onPrefetchMiss(): void {
     this.prefetchMisses += 1;
     const { isPrefetchStrict = process.env[STRICT_PREFETCH_VARIABLE] === '1' } = this.options;
-    invariant(!isPrefetchStrict, 'A batch needs an archived row that was not prefetched.');
+    invariant(!isPrefetchStrict, 'A batch needs a spilled row that was not prefetched.');
   }
 
   /** Starts a repair in the background, and returns the error for the synchronous read that found the damage. */
@@ -313,13 +313,13 @@ export class IdStore {
   }
 
   /**
-   * Evicts archived rows from memory and starts writing a run if there are enough new rows to fill a run. Call this
+   * Evicts spilled rows from memory and starts writing a run if there are enough new rows to fill a run. Call this
    * after each applied batch.
    */
   afterBatch(table: TransferTable): void {
     const { keptRows = KEPT_ROWS, keptExtras = KEPT_EXTRAS_BYTES } = this.options;
-    table.dropArchived(keptRows, keptExtras);
-    const isFull = this.plan.next(table, this.idArchive.rows) > 0;
+    table.dropSpilled(keptRows, keptExtras);
+    const isFull = this.plan.next(table, this.spilledRuns.rows) > 0;
     if (!isFull || table.count < this.retryAtRowCount || this.runningWrite || this.stopped) return;
     this.runningWrite = this.write(table).finally(() => (this.runningWrite = undefined));
   }
@@ -327,13 +327,13 @@ export class IdStore {
   /** Starts merging indexes in the background. Call `removeOrphans` first, since merges create and remove files. */
   beginMerging(): void {
     this.mayMerge = true;
-    this.mergeInBackground(this.idArchive);
+    this.mergeInBackground(this.spilledRuns);
   }
 
   /** Merges adjacent indexes of similar size until none are left to merge. This also happens after each new run. */
   async mergeIndexes(): Promise<void> {
     await this.idle();
-    await this.indexes.mergeAll(this.idArchive, () => this.stopped);
+    await this.indexes.mergeAll(this.spilledRuns, () => this.stopped);
   }
 
   /** Resolves when no write or merge is in progress. */
@@ -346,7 +346,7 @@ export class IdStore {
     await this.repairs.stop();
     await this.idle();
     await this.maker.close();
-    await this.idArchive.close();
+    await this.spilledRuns.close();
   }
 
   /**
@@ -357,7 +357,7 @@ export class IdStore {
   async removeOrphans(needed: ReadonlySet<string>): Promise<void> {
     const { files, directory } = this.options;
     const keptNames = new Set([...needed, ...this.attachments().map(({ name }) => name)]);
-    for (const { name } of this.idArchive.indexList) keptNames.add(indexFile(name));
+    for (const { name } of this.spilledRuns.indexList) keptNames.add(indexFile(name));
     for (const file of await files.list(directory)) {
       if (keptNames.has(file)) continue;
       const run = parseRunFileName(file);
@@ -366,8 +366,8 @@ export class IdStore {
   }
 
   private async hasIntactRows({ first, count }: RunName): Promise<boolean> {
-    if (first + count > this.idArchive.rows) return false;
-    const runs = this.idArchive.runs.filter(
+    if (first + count > this.spilledRuns.rows) return false;
+    const runs = this.spilledRuns.runs.filter(
       ({ name }) => name.first < first + count && first < name.first + name.count,
     );
     try {
@@ -384,10 +384,10 @@ export class IdStore {
    * Starts a merge pass. Merging is needed because every run that was received from a peer, or whose index was rebuilt,
    * starts out with a separate index.
    */
-  private mergeInBackground(idArchive: IdArchive): void {
+  private mergeInBackground(spilledRuns: SpilledRuns): void {
     if (this.isOffline || this.runningWrite) return;
     this.runningWrite = this.indexes
-      .mergeAll(idArchive, () => this.stopped)
+      .mergeAll(spilledRuns, () => this.stopped)
       .catch((error: unknown) => {
         const { events, directory } = this.options;
         this.repairIfDamage(error);
@@ -410,17 +410,17 @@ export class IdStore {
   /** Writes all full runs. If a run cannot be written, its rows stay in memory and the write is retried later. */
   private async write(table: TransferTable): Promise<void> {
     const { events, directory } = this.options;
-    const { idArchive } = this;
+    const { spilledRuns } = this;
     let rows = 0;
     try {
-      while ((rows = this.plan.next(table, idArchive.rows)) > 0 && !this.stopped) {
-        const writtenIndex = await this.maker.write(new TableRows(table, idArchive.rows, rows, idArchive.chain));
-        if (this.idArchive !== idArchive) return;
-        idArchive.append(
+      while ((rows = this.plan.next(table, spilledRuns.rows)) > 0 && !this.stopped) {
+        const writtenIndex = await this.maker.write(new TableRows(table, spilledRuns.rows, rows, spilledRuns.chain));
+        if (this.spilledRuns !== spilledRuns) return;
+        spilledRuns.append(
           await IdRun.open(this.options, writtenIndex.name),
           await this.indexes.openWritten(writtenIndex),
         );
-        await this.indexes.mergeAll(idArchive, () => this.stopped);
+        await this.indexes.mergeAll(spilledRuns, () => this.stopped);
       }
     } catch (error) {
       this.repairIfDamage(error);

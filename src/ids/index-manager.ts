@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { isDiskFull, unlinkIfExists } from '../platform/files';
 import type { EventLog } from '../platform/environment';
-import type { IdArchive } from './id-archive';
+import type { SpilledRuns } from './spilled-runs';
 import { FileIndex, type IdIndex } from './id-index';
 import type { IdRun } from './id-run';
 import { parseIndexFileName, indexFile } from './index-format';
@@ -73,32 +73,32 @@ export class IndexManager {
   }
 
   /** Merges adjacent indexes of similar size until none are left to merge, and repairs any that are corrupt. */
-  async mergeAll(archive: IdArchive, stopped: () => boolean): Promise<void> {
+  async mergeAll(spillStore: SpilledRuns, stopped: () => boolean): Promise<void> {
     for (
-      let indexesToMerge = nextMerge(fileIndexesOf(archive));
+      let indexesToMerge = nextMerge(fileIndexesOf(spillStore));
       indexesToMerge && !stopped();
-      indexesToMerge = nextMerge(fileIndexesOf(archive))
+      indexesToMerge = nextMerge(fileIndexesOf(spillStore))
     ) {
       try {
-        await archive.replace(indexesToMerge, [await this.openWritten(await this.maker.merge(indexesToMerge))]);
+        await spillStore.replace(indexesToMerge, [await this.openWritten(await this.maker.merge(indexesToMerge))]);
       } catch (error) {
-        if (!(error instanceof IdFileDamageError) || !(await this.repair(archive, error))) throw error;
+        if (!(error instanceof IdFileDamageError) || !(await this.repair(spillStore, error))) throw error;
         continue;
       }
       for (const { name } of indexesToMerge) await this.remove(name);
     }
   }
 
-  /** Replaces a damaged index with rebuilt ones. Returns false if the damaged file is not an index of this archive. */
-  async repair(archive: IdArchive, damage: IdFileDamageError): Promise<boolean> {
-    const index = archive.indexList.find(({ name }) => damage.file.endsWith(indexFile(name)));
+  /** Replaces a damaged index with rebuilt ones. Returns false if the damaged file is not an index of this spill store. */
+  async repair(spillStore: SpilledRuns, damage: IdFileDamageError): Promise<boolean> {
+    const index = spillStore.indexList.find(({ name }) => damage.file.endsWith(indexFile(name)));
     if (!index) return false;
     this.events.warn({ file: damage.file, err: damage }, 'an index of ids is damaged; rebuilding it');
     const { first } = index.name;
-    const runs = archive.runs.filter(({ name }) => name.first >= first && endOf(name) <= endOf(index.name));
+    const runs = spillStore.runs.filter(({ name }) => name.first >= first && endOf(name) <= endOf(index.name));
     const rebuiltIndexes: IdIndex[] = [];
     for (const run of runs) rebuiltIndexes.push(await this.rebuild(run));
-    await archive.replace([index], rebuiltIndexes);
+    await spillStore.replace([index], rebuiltIndexes);
     if (runs.length > 1) await this.remove(index.name);
     return true;
   }
@@ -144,8 +144,8 @@ export class IndexManager {
   }
 }
 
-function fileIndexesOf(archive: IdArchive): readonly FileIndex[] {
-  return archive.indexList.filter((index) => index instanceof FileIndex);
+function fileIndexesOf(spillStore: SpilledRuns): readonly FileIndex[] {
+  return spillStore.indexList.filter((index) => index instanceof FileIndex);
 }
 
 function endOf({ first, count }: RunName): number {

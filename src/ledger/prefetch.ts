@@ -4,12 +4,12 @@ import { followsCurrentRules } from './cross-transfer-views';
 import type { IdCollector } from './id-collector';
 import { type OpenCrossTransfer } from './tables/cross-transfer-table';
 import { NoteOwner, noteKey } from './tables/note-rows';
-import { type ArchivedRow } from './tables/row-archive';
+import { type SpilledRow } from './tables/spill-store';
 import type { Tables } from './tables/tables';
 import { isNoteRow } from './tables/transfer-row';
 
-/** Yields keys of four words each, and must be resumed with the archived rows that have those keys. */
-export type Prefetch = Generator<Uint32Array, void, readonly ArchivedRow[]>;
+/** Yields keys of four words each, and must be resumed with the spilled rows that have those keys. */
+export type Prefetch = Generator<Uint32Array, void, readonly SpilledRow[]>;
 
 /** A batch without records asks for the next step of the migration; see TableCleanup. */
 export function isMigrationStep(chunks: readonly Chunk[]): boolean {
@@ -17,12 +17,12 @@ export function isMigrationStep(chunks: readonly Chunk[]): boolean {
 }
 
 /**
- * Loads the archived rows that a batch needs. The first round has the ids in its commands, and later rounds have the
+ * Loads the spilled rows that a batch needs. The first round has the ids in its commands, and later rounds have the
  * notes and holds of the rows that were found. Notes are newer than their transfer, so a transfer in memory needs none.
  */
 export function* prefetch(tables: Tables, collector: IdCollector, chunks: readonly Chunk[]): Prefetch {
   const { cleanup, holds, noteRows, transfers } = tables;
-  const cache = transfers.archiveCache;
+  const cache = transfers.spillCache;
   cache.clear();
   cache.checksKeys = noteRows.isActive();
   const unfinished = noteRows.isActive() ? legacyInFlight(tables) : [];
@@ -31,9 +31,7 @@ export function* prefetch(tables: Tables, collector: IdCollector, chunks: readon
   cache.addAll(ids, found);
   if (noteRows.count === 0) return;
 
-  let lookups = found
-    .filter(({ row }) => row < transfers.rows.first)
-    .map((archived) => () => touchRow(tables, archived));
+  let lookups = found.filter(({ row }) => row < transfers.rows.first).map((spilled) => () => touchRow(tables, spilled));
   for (const { hold, reversed } of unfinished) {
     lookups.push(() => holds.touch(hold));
     if (reversed >= 0) lookups.push(() => noteRows.touch(NoteOwner.TRANSFER, noteKey(reversed)));
@@ -54,8 +52,8 @@ export function* prefetch(tables: Tables, collector: IdCollector, chunks: readon
  */
 export function runPrefetch(
   rounds: Prefetch,
-  lookUp: (keys: Uint32Array) => Promise<readonly ArchivedRow[]> | undefined,
-  found: readonly ArchivedRow[] = [],
+  lookUp: (keys: Uint32Array) => Promise<readonly SpilledRow[]> | undefined,
+  found: readonly SpilledRow[] = [],
 ): Promise<void> | undefined {
   for (let round = rounds.next(found); round.done !== true; round = rounds.next([])) {
     const reading = lookUp(round.value);
@@ -64,12 +62,12 @@ export function runPrefetch(
   return undefined;
 }
 
-/** Like `runPrefetch`, for an archive that answers at once. */
-export function runPrefetchSync(rounds: Prefetch, lookUp: (keys: Uint32Array) => readonly ArchivedRow[]): void {
+/** Like `runPrefetch`, for a spill store that answers at once. */
+export function runPrefetchSync(rounds: Prefetch, lookUp: (keys: Uint32Array) => readonly SpilledRow[]): void {
   for (let round = rounds.next([]); round.done !== true;) round = rounds.next(lookUp(round.value));
 }
 
-function touchRow({ holds, noteRows, transfers }: Tables, { row, words }: ArchivedRow): void {
+function touchRow({ holds, noteRows, transfers }: Tables, { row, words }: SpilledRow): void {
   if (isNoteRow(words, 0)) return noteRows.touch(NoteOwner.TRANSACTION, words);
   noteRows.touch(NoteOwner.TRANSFER, noteKey(row));
   holds.touch(transfers.hold(row));

@@ -11,7 +11,7 @@ import { SnapshotReader } from './snapshot/snapshot-reader';
 import { writeSnapshot } from './snapshot/snapshot-writer';
 import { StateHasher, StateSlices } from './snapshot/state-hash';
 import { assertInvariants } from './snapshot/state-invariants';
-import { type RowArchive } from './tables/row-archive';
+import { type SpillStore } from './tables/spill-store';
 import { sizesOf, type TableSizes } from './tables/table-sizes';
 import { ACCESS_CONTROL_VERSION, Tables } from './tables/tables';
 import { type TransferTable } from './tables/transfer-table';
@@ -31,7 +31,7 @@ export class LedgerState {
   private idCollector: IdCollector | undefined;
   private hasher: StateHasher | undefined;
   private slices: StateSlices | undefined;
-  /** Whether the archived rows that the next batch needs have been prefetched. */
+  /** Whether the spilled rows that the next batch needs have been prefetched. */
   private hasPreloaded = false;
 
   constructor(private readonly tables: Tables = new Tables(0)) {
@@ -41,8 +41,8 @@ export class LedgerState {
   }
 
   /** Restores the state from a snapshot. Throws SnapshotFormatError if the chunks are not a snapshot. */
-  static restore(chunks: Iterable<Buffer>, hashSeed = 0, archive?: RowArchive): LedgerState {
-    const reader = new SnapshotReader(hashSeed, archive);
+  static restore(chunks: Iterable<Buffer>, hashSeed = 0, spillStore?: SpillStore): LedgerState {
+    const reader = new SnapshotReader(hashSeed, spillStore);
     for (const chunk of chunks) reader.push(chunk);
     return new LedgerState(reader.finish());
   }
@@ -57,7 +57,7 @@ export class LedgerState {
     return this.tables.accountsChangedAt;
   }
 
-  /** The stored transfers, in memory or in the archive. */
+  /** The stored transfers, in memory or in the spill store. */
   get transfers(): TransferTable {
     return this.tables.transfers;
   }
@@ -89,7 +89,7 @@ export class LedgerState {
     return (this.idCollector ??= new IdCollector()).collect(this.chunksOf(payload));
   }
 
-  /** Loads the archived rows that the next batch needs, because `apply` must not wait for the disk. */
+  /** Loads the spilled rows that the next batch needs, because `apply` must not wait for the disk. */
   *prefetch(payload: Buffer): Prefetch {
     yield* prefetch(this.tables, (this.idCollector ??= new IdCollector()), this.chunksOf(payload));
     this.hasPreloaded = true;
@@ -110,7 +110,7 @@ export class LedgerState {
     const takesOffsets = batch.kind === 'records';
     invariant(batch.time > tables.lastTime, 'The time of a batch must be greater than that of the previous batch.');
     invariant(batch.baseOffset === tables.nextOffset, 'A batch must begin at the offset after the previous batch.');
-    this.stopReadingArchive();
+    this.stopReadingSpillStore();
     const chunks = this.chunksOf(payload);
     const rows = this.applier.apply(batch, chunks);
     // The coordinator rolls its batches back, which a cleanup would prevent.
@@ -128,7 +128,7 @@ export class LedgerState {
    * records had been applied. All changes are undone when `inspect` returns.
    *
    * Supports only transfers and commands that open accounts. Packed rows are not supported, because `PackedRules` does
-   * not write undo information. Ids that are not in memory are read from the archive.
+   * not write undo information. Ids that are not in memory are read from the spill store.
    */
   dryRun<T>(time: number, payload: Buffer, inspect: (outcomes: Buffer) => T): T {
     return this.dryRunSteps(time, (apply) => inspect(apply(payload)));
@@ -191,12 +191,12 @@ export class LedgerState {
 
   /**
    * Restricts lookups to the rows in memory while a batch is applied. Otherwise the result could depend on what each
-   * node happens to have in its archive.
+   * node happens to have in its spill store.
    */
-  private stopReadingArchive(): void {
+  private stopReadingSpillStore(): void {
     const { transfers } = this.tables;
     const isReady = transfers.rows.first === 0 || this.hasPreloaded;
-    invariant(isReady, 'The ids of a batch must be looked up in the archive before it is applied.');
+    invariant(isReady, 'The ids of a batch must be looked up in the spill store before it is applied.');
     this.hasPreloaded = false;
     transfers.isApplying = true;
     this.tables.noteRows.forgetRecent();

@@ -1,8 +1,4 @@
-import {
-  type CommitPositionsCommand,
-  type DeleteConsumerCommand,
-  encodeCommand,
-} from '../ledger/codecs/command-codec';
+import { type CommitPositionsCommand, type DeleteConsumerCommand, encodeCommand } from '../ledger/codecs/command-codec';
 import { decodeOutcomeRow, OUTCOME_ROW_BYTES } from '../ledger/records/outcome-row';
 import { type ResultCode } from '../ledger/commands/result-codes';
 import { encodeValues, RecordType } from '../log/chunk';

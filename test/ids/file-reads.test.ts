@@ -7,8 +7,8 @@ test('reading many blocks keeps only a few in memory', async () => {
   const written = await WrittenRuns.make(1, [20]);
   const store = await written.open();
   for (let row = 0; row < written.rows.length; row += BLOCK_ROWS)
-    expect(store.archive.readRow(row)).toEqual(written.rows[row]);
-  expect(store.archive['recentBlocks']).toHaveLength(8);
+    expect(store.spillStore.readRow(row)).toEqual(written.rows[row]);
+  expect(store.spillStore['recentBlocks']).toHaveLength(8);
   await store.stop();
 });
 

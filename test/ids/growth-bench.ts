@@ -104,7 +104,7 @@ async function measure(directory: string, orders: number, write: (text: string) 
     const { user, system } = process.cpuUsage(before);
     write(
       `${done} orders, ${machine.transfersByResult[ResultCode.OK]} transfers: ${mib(process.memoryUsage.rss())} resident, ` +
-        `${mib(ids.archive.filterBytes)} of filters, snapshots up to ${mib(snapshotBytes)}, ` +
+        `${mib(ids.spillStore.filterBytes)} of filters, snapshots up to ${mib(snapshotBytes)}, ` +
         `${((user + system) / (done - first)).toFixed(0)} µs of processor time per order\n`,
     );
   }

@@ -42,14 +42,14 @@ async function agree(seed: number, batches: number): Promise<void> {
     }
     const restored = await tiered.restored(plain.nextOffset, seed + i);
     expect(restored.machine.hash()).toBe(plain.hash());
-    found += tiered.ids.archive.counts.found;
+    found += tiered.ids.spillStore.counts.found;
     await tiered.ids.stop();
     tiered = restored;
   }
-  expect(tiered.ids.archive.rows).toBeGreaterThan(64 * 10);
+  expect(tiered.ids.spillStore.rows).toBeGreaterThan(64 * 10);
   // Check that the test really looked up and found rows that had been evicted from memory.
   expect(found).toBeGreaterThan(10);
-  expect(tiered.ids.archive.runs.some(({ name }) => name.extras > 0)).toBe(switchAt > 0);
+  expect(tiered.ids.spillStore.runs.some(({ name }) => name.extras > 0)).toBe(switchAt > 0);
   await tiered.ids.stop();
   expect(tiered.files.openFiles).toBe(0);
 }

@@ -11,30 +11,30 @@ test('finds the same rows by id and number as a plain map, before and after inde
     const byId = new Map(written.rows.map((row, number) => [keyOf(row), number]));
     const store = await written.open();
     for (let pass = 0; pass < 2; pass++) {
-      const { archive } = store;
+      const { spillStore } = store;
       const strangers = Array.from({ length: 50 }, () => written.newId());
       const ids = Uint32Array.from([
         ...written.idsOf(written.rows.map((_, row) => row)),
         ...strangers.flatMap((id) => [...id]),
       ]);
-      const found = (await archive.lookUp(ids)) ?? [];
+      const found = (await spillStore.lookUp(ids)) ?? [];
       expect(found.length).toBe(byId.size);
       for (const { row, words, extras = new Uint8Array(0) } of found) {
         expect([byId.get(keyOf(words)), words]).toEqual([row, written.rows[row]]);
         expect(Buffer.from(extras).equals(written.extras[row]!)).toBe(true);
       }
       for (let row = 0; row < written.rows.length; row += 17) {
-        expect(archive.findRows(written.idOf(row), 0)).toEqual([row]);
-        expect(archive.readRow(row)).toEqual(written.rows[row]);
-        expect(Buffer.from(archive.readExtras(row)).equals(written.extras[row]!)).toBe(true);
+        expect(spillStore.findRows(written.idOf(row), 0)).toEqual([row]);
+        expect(spillStore.readRow(row)).toEqual(written.rows[row]);
+        expect(Buffer.from(spillStore.readExtras(row)).equals(written.extras[row]!)).toBe(true);
       }
-      for (const id of strangers) expect(archive.findRows(id, 0)).toEqual([]);
+      for (const id of strangers) expect(spillStore.findRows(id, 0)).toEqual([]);
       await store.mergeIndexes();
     }
     await store.stop();
     const again = await written.open();
-    expect(again.archive.rows).toBe(written.rows.length);
-    expect(again.archive.indexList.length).toBe(store.archive.indexList.length);
+    expect(again.spillStore.rows).toBe(written.rows.length);
+    expect(again.spillStore.indexList.length).toBe(store.spillStore.indexList.length);
     await again.stop();
     expect(written.files.openFiles).toBe(0);
   });
@@ -45,26 +45,26 @@ test("a new id costs no read, except for a filter's false positives", async () =
   const written = await WrittenRuns.make(3, [64]);
   const store = await written.open();
   const ids = Uint32Array.from(Array.from({ length: 20_000 }, () => [...written.newId()]).flat());
-  await store.archive.lookUp(ids);
+  await store.spillStore.lookUp(ids);
   // At a false positive rate of 8 in 2^24, 0.01 candidates are expected.
-  expect(store.archive.counts.candidates).toBeLessThan(4);
+  expect(store.spillStore.counts.candidates).toBeLessThan(4);
   await store.stop();
 });
 
 test('a resent batch finds its rows sequentially, and a shuffled batch finds the same rows', async () => {
   const written = await WrittenRuns.make(6, [9, 4]);
   const store = await written.open();
-  const { archive } = store;
+  const { spillStore } = store;
   const inOrder = written.rows.map((_, row) => row).slice(30, 800);
-  const found = (await archive.lookUp(written.idsOf(inOrder))) ?? [];
+  const found = (await spillStore.lookUp(written.idsOf(inOrder))) ?? [];
   expect(found.map(({ row }) => row).sort((a, b) => a - b)).toEqual(inOrder);
-  expect(archive.counts.next).toBeGreaterThan(700);
+  expect(spillStore.counts.next).toBeGreaterThan(700);
   const backwards = inOrder.toReversed();
-  const next = archive.counts.next;
-  const again = (await archive.lookUp(written.idsOf(backwards))) ?? [];
+  const next = spillStore.counts.next;
+  const again = (await spillStore.lookUp(written.idsOf(backwards))) ?? [];
   expect(again.map(({ row }) => row).sort((a, b) => a - b)).toEqual(inOrder);
   for (const { row, words } of again) expect(words).toEqual(written.rows[row]);
-  expect(archive.counts.next).toBe(next);
+  expect(spillStore.counts.next).toBe(next);
   await store.stop();
 });
 
@@ -79,7 +79,7 @@ test('both of two rows with the same id are found, even if one is the next in se
   // Use enough ids that each concurrent reader handles several consecutive rows.
   for (const first of [0, 64, 290, 650]) {
     const rows = Array.from({ length: 100 }, (_, i) => first + i);
-    const found = (await store.archive.lookUp(written.idsOf(rows))) ?? [];
+    const found = (await store.spillStore.lookUp(written.idsOf(rows))) ?? [];
     const expected = new Set(rows);
     for (const [twin, row] of twins) if (rows.includes(row) || rows.includes(twin)) expected.add(row).add(twin);
     expect(found.map(({ row }) => row).sort((a, b) => a - b)).toEqual([...expected].sort((a, b) => a - b));
@@ -94,7 +94,7 @@ test('four indexes of the same size are merged repeatedly, and the old files are
   );
   const store = await written.open();
   await store.mergeIndexes();
-  expect(store.archive.indexList.map(({ name }) => name.count / 64)).toEqual([16, 4, 1]);
+  expect(store.spillStore.indexList.map(({ name }) => name.count / 64)).toEqual([16, 4, 1]);
   const indexes = written.files.namesIn('/ids').filter((name) => name.endsWith('.index'));
   expect(indexes).toHaveLength(3);
   await store.stop();
@@ -103,11 +103,11 @@ test('four indexes of the same size are merged repeatedly, and the old files are
 test('closing waits for in-flight lookups, and later lookups are refused', async () => {
   const written = await WrittenRuns.make(9, [2, 1]);
   const store = await written.open();
-  const { archive } = store;
+  const { spillStore } = store;
   const ids = written.idsOf(written.rows.map((_, row) => row));
   const inFlight = store.lookUp(ids);
   await store.stop();
   expect(await inFlight).toHaveLength(written.rows.length);
-  expect(() => archive.lookUp(ids)).toThrow('closed');
+  expect(() => spillStore.lookUp(ids)).toThrow('closed');
   expect(written.files.openFiles).toBe(0);
 });

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { CHAIN_ROWS, chainStart } from '../../src/ledger/tables/row-chain';
 import { Row, TRANSFER_WORDS } from '../../src/ledger/tables/transfer-row';
 import { NodeFiles } from '../../src/platform/node-files';
-import type { IdArchive } from '../../src/ids/id-archive';
+import type { SpilledRuns } from '../../src/ids/spilled-runs';
 import { IdStore, RUN_ROWS } from '../../src/ids/id-store';
 import { runBytes, runFile, type RunName } from '../../src/ids/run-format';
 import { writeIndex } from '../../src/ids/index-writer';
@@ -77,9 +77,9 @@ export class IdBench {
       await store.mergeIndexes();
       const secondsToMerge = seconds(merging);
       const opened = performance.now();
-      const archive = await store.restore(runs);
+      const spillStore = await store.restore(runs);
       const secondsToOpen = seconds(opened);
-      const figures = await this.measure(archive);
+      const figures = await this.measure(spillStore);
       await store.stop();
       return { ...figures, secondsToWrite, secondsToMerge, secondsToOpen };
     } finally {
@@ -116,37 +116,37 @@ export class IdBench {
   }
 
   private async measure(
-    archive: IdArchive,
+    spillStore: SpilledRuns,
   ): Promise<Omit<IdFigures, 'secondsToWrite' | 'secondsToMerge' | 'secondsToOpen'>> {
-    const { rows, runs } = archive;
-    await nanosPerId(archive, BATCHES, (i, into, at) => idWords(rows + i, into, at));
-    const before = { ...archive.counts };
-    const newRandom = await nanosPerId(archive, BATCHES, (i, into, at) => idWords(2 * rows + i, into, at));
-    const { candidates, lookups } = archive.counts;
-    const newTimed = await nanosPerId(archive, BATCHES, timedId);
-    const known = await nanosPerId(archive, HIT_BATCHES, (i, into, at) => idWords((i * 7_919_993) % rows, into, at));
-    const inOrder = await nanosPerId(archive, HIT_BATCHES, (i, into, at) => idWords((i + 70_000) % rows, into, at));
+    const { rows, runs } = spillStore;
+    await nanosPerId(spillStore, BATCHES, (i, into, at) => idWords(rows + i, into, at));
+    const before = { ...spillStore.counts };
+    const newRandom = await nanosPerId(spillStore, BATCHES, (i, into, at) => idWords(2 * rows + i, into, at));
+    const { candidates, lookups } = spillStore.counts;
+    const newTimed = await nanosPerId(spillStore, BATCHES, timedId);
+    const known = await nanosPerId(spillStore, HIT_BATCHES, (i, into, at) => idWords((i * 7_919_993) % rows, into, at));
+    const inOrder = await nanosPerId(spillStore, HIT_BATCHES, (i, into, at) => idWords((i + 70_000) % rows, into, at));
     return {
       ids: rows,
       runs: runs.length,
-      indexes: archive.indexList.length,
-      bytesInMemory: archive.filterBytes,
+      indexes: spillStore.indexList.length,
+      bytesInMemory: spillStore.filterBytes,
       bytesOnDisk: await this.bytesOnDisk(),
       newRandom,
       newTimed,
       readsPerNewId: (candidates - before.candidates) / (lookups - before.lookups),
       knownMicros: known / 1_000,
       knownInOrderMicros: inOrder / 1_000,
-      singleMicros: this.single(archive, rows),
+      singleMicros: this.single(spillStore, rows),
     };
   }
 
-  private single(archive: IdArchive, rows: number): number {
+  private single(spillStore: SpilledRuns, rows: number): number {
     const id = new Uint32Array(WORDS);
     const times = Array.from({ length: SINGLE_READS }, (_, i) => {
       idWords((i * 104_729) % rows, id, 0);
       const began = performance.now();
-      if (archive.findRows(id, 0).length !== 1) throw new Error('An id that was written is not found.');
+      if (spillStore.findRows(id, 0).length !== 1) throw new Error('An id that was written is not found.');
       return performance.now() - began;
     });
     return (times.sort((a, b) => a - b)[SINGLE_READS / 2] as number) * 1_000;
@@ -170,7 +170,7 @@ function timedId(i: number, into: Uint32Array, at: number): void {
 }
 
 async function nanosPerId(
-  archive: IdArchive,
+  spillStore: SpilledRuns,
   batches: number,
   idOf: (i: number, into: Uint32Array, at: number) => void,
 ): Promise<number> {
@@ -179,7 +179,7 @@ async function nanosPerId(
   for (let batch = 0; batch < batches; batch++) {
     for (let i = 0; i < BATCH; i++) idOf(batch * BATCH + i, ids, i * WORDS);
     const began = performance.now();
-    await archive.lookUp(ids);
+    await spillStore.lookUp(ids);
     ms += performance.now() - began;
   }
   return (ms * 1e6) / (batches * BATCH);

@@ -39,7 +39,7 @@ describe('damage to ids', () => {
     );
     const first = await written.open();
     await first.mergeIndexes();
-    const [index] = first.archive.indexList;
+    const [index] = first.spillStore.indexList;
     await first.stop();
     const file = indexFile(index!.name);
     const { bytes } = written.files.inode(written.path(file));
@@ -129,7 +129,7 @@ describe('damage to ids', () => {
     };
     const store = await written.open();
     expect(await store.lookUp(written.idsOf([near, bare, 130]))).toHaveLength(3);
-    expect(() => store.archive.readExtras(far)).toThrow(expect.objectContaining({ reason: 'IDS_DAMAGED' }) as Error);
+    expect(() => store.spillStore.readExtras(far)).toThrow(expect.objectContaining({ reason: 'IDS_DAMAGED' }) as Error);
     await expect(store.receiver.check(run!.name)).rejects.toMatchObject({ code: 'DAMAGED', cause: place });
     await expect(store.lookUpForQuery(written.idsOf([far]))).rejects.toMatchObject({ cause: place });
     await store.stop();
@@ -173,10 +173,10 @@ describe('damage to ids', () => {
       reason: 'IDS_DAMAGED',
       message: expect.stringContaining(run!.name) as string,
     };
-    expect(() => store.archive.readRow(100)).toThrow(expect.objectContaining(refusal) as Error);
+    expect(() => store.spillStore.readRow(100)).toThrow(expect.objectContaining(refusal) as Error);
     await addPeer(written, 1, [2, 1]);
     await until('the run is repaired', () => store.repairs.list().length === 0);
-    expect(store.archive.readRow(100)).toEqual(written.rows[100]);
+    expect(store.spillStore.readRow(100)).toEqual(written.rows[100]);
     await store.stop();
   });
 
@@ -199,10 +199,10 @@ describe('damage to ids', () => {
     const file = indexOf(written, 0);
     flip(written, file, written.files.inode(written.path(file)).bytes.length - INDEX_BLOCK_BYTES + 5);
     const id = written.idOf(7);
-    expect(() => store.archive.findRows(id, 0)).toThrow(expect.objectContaining({ reason: 'IDS_DAMAGED' }) as Error);
+    expect(() => store.spillStore.findRows(id, 0)).toThrow(expect.objectContaining({ reason: 'IDS_DAMAGED' }) as Error);
     await until('the index is mended', () => {
       try {
-        return store.archive.findRows(id, 0).length === 1;
+        return store.spillStore.findRows(id, 0).length === 1;
       } catch (error) {
         expect(error).toMatchObject({ reason: 'IDS_DAMAGED' });
         return false;

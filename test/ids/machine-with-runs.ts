@@ -10,7 +10,7 @@ import { recordedEvents } from '../node/recorded-events';
 
 const FOLDER = '/ids';
 const NOWHERE = { write: () => undefined, sync: async () => undefined };
-/** Runs have the minimum number of rows, and no archived row stays in memory. */
+/** Runs have the minimum number of rows, and no spilled row stays in memory. */
 export const MIN_RUN_OPTIONS = { runRows: 64, keptRows: 0 };
 
 /** A ledger whose oldest rows are stored in runs on an in-memory disk. */

@@ -37,7 +37,7 @@ const scenarios: Record<string, Scenario> = {
       await kit.storage.snapshotter.take();
       // This completes the fourth run, whose index is merged with the other three.
       await applyAndAcknowledge(kit, reference, transfers(200, 60), transfers(0, 20), texts(10, 20));
-      expect(kit.storage.ids.archive.indexList).toHaveLength(1);
+      expect(kit.storage.ids.spillStore.indexList).toHaveLength(1);
       await kit.storage.snapshotter.take();
       await applyAndAcknowledge(kit, reference, transfers(90, 20));
     },

@@ -55,7 +55,7 @@ test('rows with large metadata leave memory earlier, and retries find the metada
   for (let i = 0; i < 20; i++) await apply(batchOf(chain, texts(i * 500, 500, 1_000)));
   await apply(chain.next({ count: 0, payload: Buffer.alloc(0) }));
   // Of 10,000 rows with a kilobyte of extras each, memory holds only those not yet in a run, plus at most about one MiB
-  // and one page of archived rows.
+  // and one page of spilled rows.
   expect(machine.rowsInMemory).toBeLessThan(5_000);
   expect(machine.extrasInMemory).toBeLessThan(5 << 20);
   expect(machine.extrasInMemory).toBeGreaterThan(1 << 20);

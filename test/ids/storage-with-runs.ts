@@ -8,7 +8,7 @@ import { type StorageFlags, type StorageKit } from '../group/storage-kit';
 import { MIN_RUN_OPTIONS } from './machine-with-runs';
 import { encodePackedRows } from '../support/record-bytes';
 
-/** Runs have the minimum number of rows, and every archived row is evicted from memory. */
+/** Runs have the minimum number of rows, and every spilled row is evicted from memory. */
 export const WITH_RUNS: StorageFlags = { segmentBytes: 64 * 1024, retentionBytes: 0, ids: MIN_RUN_OPTIONS };
 
 export function commands(list: readonly Command[]): NextBatch {

@@ -1,20 +1,20 @@
 import { runPrefetchSync } from '../../src/ledger/prefetch';
 import { SnapshotReader } from '../../src/ledger/snapshot/snapshot-reader';
 import { type LedgerBatch, LedgerState } from '../../src/ledger/state';
-import type { ArchivedRow, RowArchive } from '../../src/ledger/tables/row-archive';
+import type { SpilledRow, SpillStore } from '../../src/ledger/tables/spill-store';
 import { CHAIN_ROWS, chainStart, extendChain } from '../../src/ledger/tables/row-chain';
 import { Tables } from '../../src/ledger/tables/tables';
 import { NOTE_RESULT, Row, RowFlag, TRANSFER_WORDS } from '../../src/ledger/tables/transfer-row';
 import type { TransferTable } from '../../src/ledger/tables/transfer-table';
 
-/** An archive that answers at once, for tests that cannot await the disk between two steps. */
-class InstantArchive implements RowArchive {
+/** A spill store that answers at once, for tests that cannot await the disk between two steps. */
+class InstantSpillStore implements SpillStore {
   chain = chainStart();
-  private readonly stored: ArchivedRow[] = [];
-  private readonly byKey = new Map<string, ArchivedRow[]>();
+  private readonly stored: SpilledRow[] = [];
+  private readonly byKey = new Map<string, SpilledRow[]>();
 
   onPrefetchMiss = (): void => {
-    throw new Error('A batch needs an archived row that was not prefetched.');
+    throw new Error('A batch needs a spilled row that was not prefetched.');
   };
 
   get rows(): number {
@@ -28,16 +28,16 @@ class InstantArchive implements RowArchive {
       this.chain = extendChain(this.chain, new Uint8Array(unit.buffer), extras.entriesOf(first, CHAIN_ROWS));
       for (let i = 0; i < CHAIN_ROWS; i++) {
         const words = unit.subarray(i * TRANSFER_WORDS, (i + 1) * TRANSFER_WORDS);
-        const archived = { row: first + i, words, extras: Buffer.from(extras.entriesOf(first + i, 1)) };
+        const spilled = { row: first + i, words, extras: Buffer.from(extras.entriesOf(first + i, 1)) };
         const key = keyOf(words, 0);
-        this.stored.push(archived);
-        this.byKey.set(key, [...(this.byKey.get(key) ?? []), archived]);
+        this.stored.push(spilled);
+        this.byKey.set(key, [...(this.byKey.get(key) ?? []), spilled]);
       }
     }
   }
 
-  lookUp(keys: Uint32Array): ArchivedRow[] {
-    const found: ArchivedRow[] = [];
+  lookUp(keys: Uint32Array): SpilledRow[] {
+    const found: SpilledRow[] = [];
     for (let at = 0; at < keys.length; at += 4) found.push(...(this.byKey.get(keyOf(keys, at)) ?? []));
     return found;
   }
@@ -63,7 +63,7 @@ function keyOf(words: Uint32Array, at: number): string {
 export class EvictingState extends LedgerState {
   /** The number of keys that the last batch has prefetched. */
   prefetchedKeys = 0;
-  /** This many of the newest rows stay in memory although they are archived, as they do in a node. */
+  /** This many of the newest rows stay in memory although they are spilled, as they do in a node. */
   keptRows = 0;
 
   /**
@@ -72,33 +72,33 @@ export class EvictingState extends LedgerState {
    */
   constructor(
     private readonly pads = false,
-    readonly archive = new InstantArchive(),
-    readonly ownTables = new Tables(0, archive),
+    readonly spillStore = new InstantSpillStore(),
+    readonly ownTables = new Tables(0, spillStore),
   ) {
     super(ownTables);
   }
 
   override apply(batch: LedgerBatch, payload: Buffer): Buffer {
-    const { archive, transfers } = this;
+    const { spillStore, transfers } = this;
     this.prefetchedKeys = 0;
     runPrefetchSync(this.prefetch(payload), (keys) => {
       this.prefetchedKeys += keys.length / 4;
-      return archive.lookUp(keys);
+      return spillStore.lookUp(keys);
     });
     const outcomes = super.apply(batch, payload);
     if (this.pads && this.ownTables.noteRows.isActive()) this.pad();
-    archive.take(transfers);
-    transfers.dropArchived(this.keptRows, this.keptRows === 0 ? 0 : Infinity);
+    spillStore.take(transfers);
+    transfers.dropSpilled(this.keptRows, this.keptRows === 0 ? 0 : Infinity);
     return outcomes;
   }
 
-  /** Returns the state after a restart from a snapshot. It takes over the archive. */
+  /** Returns the state after a restart from a snapshot. It takes over the spill store. */
   restarted(): EvictingState {
-    const reader = new SnapshotReader(this.ownTables.hashSeed + 1, this.archive);
+    const reader = new SnapshotReader(this.ownTables.hashSeed + 1, this.spillStore);
     for (const chunk of this.snapshot()) reader.push(chunk);
     const tables = reader.finish();
     tables.cleanup.stepRows = this.ownTables.cleanup.stepRows;
-    return Object.assign(new EvictingState(this.pads, this.archive, tables), { keptRows: this.keptRows });
+    return Object.assign(new EvictingState(this.pads, this.spillStore, tables), { keptRows: this.keptRows });
   }
 
   private pad(): void {

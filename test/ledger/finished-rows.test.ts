@@ -182,9 +182,9 @@ test('an ended hold is found at every age: in memory, on disk and in both places
   const ledger = new Pair();
   ledger.evicting.keptRows = 256;
   ledger.trade(0, 60);
-  const { archived, rows } = ledger.evicting.transfers;
+  const { spilled, rows } = ledger.evicting.transfers;
   expect(rows.first).toBeGreaterThan(0);
-  expect(archived).toBeGreaterThan(rows.first);
+  expect(spilled).toBeGreaterThan(rows.first);
   for (let n = 59; n >= 0; n--) expect(ledger.results(post({ id: `post-${n}`, to: `hold-${n}` }))).toEqual(['ok']);
   for (let n = 59; n >= 0; n--) ledger.expectRemembered(n);
 });
@@ -207,7 +207,7 @@ test.each([
   const ledger = new Pair();
   ledger.trade(0, 20);
   const { evicting } = ledger;
-  runPrefetchSync(evicting.prefetch(payloadOf(order(1))), (keys) => evicting.archive.lookUp(keys));
+  runPrefetchSync(evicting.prefetch(payloadOf(order(1))), (keys) => evicting.spillStore.lookUp(keys));
   const batch = { time: ledger.time + 1, baseOffset: ledger.offset, kind: 'records' } as const;
   expect(() => LedgerState.prototype.apply.call(evicting, batch, payloadOf(commands))).toThrow('not prefetched');
 });
@@ -217,7 +217,7 @@ test('batches give the same outcomes and state if nothing at all is prefetched',
   ledger.trade(0, 40);
   const { evicting } = ledger;
   let misses = 0;
-  evicting.archive.onPrefetchMiss = () => void (misses += 1);
+  evicting.spillStore.onPrefetchMiss = () => void (misses += 1);
   const prefetch = evicting.prefetch.bind(evicting);
   evicting.prefetch = () => prefetch(payloadOf([openAccount('nobody')]));
   for (const n of [0, 17, 39]) ledger.expectRemembered(n);

@@ -55,13 +55,13 @@ test.each([2 ** 31 - 256, 4e9])(
     let state = new EvictingState();
     state.switchRules(ledger.state.rulesVersion);
     // The earlier rows are holes in the array, which nothing refers to.
-    state.archive['stored'].length = earlierRows;
-    state.transfers.continueArchive();
+    state.spillStore['stored'].length = earlierRows;
+    state.transfers.continueAfterSpilled();
     for (const [i, { payload, outcomes, ...batch }] of ledger.batches.entries()) {
       expect(state.apply(batch, payload).equals(outcomes)).toBe(true);
       if (i % 7 === 6) state = state.restarted();
     }
-    expect(state.archive.rows).toBeGreaterThan(earlierRows + 512);
+    expect(state.spillStore.rows).toBeGreaterThan(earlierRows + 512);
   },
   60_000,
 );

@@ -10,7 +10,7 @@ const WHOLE_NUMBERS = [
   Number.MAX_SAFE_INTEGER,
 ];
 
-// The keys are stored in snapshots and in the id archive, so they must never change.
+// The keys are stored in snapshots and in the spill store, so they must never change.
 test.each([
   ['whole numbers of every length', WHOLE_NUMBERS],
   ['the numbers of a malformed record', [1, -1, 2 ** 53, 2 ** 64, Number.NaN]],

@@ -10,9 +10,9 @@ import { LedgerState } from '../../src/ledger/state';
 import { type Outcome } from '../../src/partitions/ledger';
 import { fullAccess } from '../../src/security/access';
 import { ANONYMOUS } from '../../src/security/caller';
-import { followUp } from '../../src/service/flows/follow-up';
-import { type FlowResult, partiesOf } from '../../src/service/flows/run-flow';
-import { send } from '../../src/service/flows/send';
+import { followUp } from '../../src/service/transactions/follow-up';
+import { type DecidedTransaction, partiesOf } from '../../src/service/transactions/run-transaction';
+import { send } from '../../src/service/transactions/send';
 import { infoOf, type ItemError } from '../../src/service/ledger/item-error';
 import { RefusalQuota } from '../../src/service/ledger/refusal-quota';
 import { TransferWrites } from '../../src/service/ledger/transfer-writes';
@@ -61,12 +61,12 @@ class Flows extends InMemoryPartitions {
     return flows;
   }
 
-  send(fields: SendFields): Promise<FlowResult> {
+  send(fields: SendFields): Promise<DecidedTransaction> {
     const request = { ...FIELDS, conditions: [], ledger: '', pending: false, timeout_ms: '0', ...fields };
     return send(this.services, request as Parameters<typeof send>[1], context());
   }
 
-  followUp(action: 'post' | 'void' | 'reverse', fields: object): Promise<FlowResult> {
+  followUp(action: 'post' | 'void' | 'reverse', fields: object): Promise<DecidedTransaction> {
     return followUp(this.services, action, { ...FIELDS, ...fields } as Parameters<typeof followUp>[2], context());
   }
 
@@ -106,7 +106,7 @@ function answerOf(outcome: Outcome | ItemError): string {
 }
 
 /** The legs of a refused request are left out, because their amounts cannot always be reproduced for a retry. */
-function answersOf({ outcome, legs }: FlowResult): string[] {
+function answersOf({ outcome, legs }: DecidedTransaction): string[] {
   const made = infoOf(outcome).name === 'ok' ? legs : [];
   return [answerOf(outcome), ...made.map((leg) => `${partiesOf(leg).join()} ${answerOf(leg.outcome)}`)];
 }

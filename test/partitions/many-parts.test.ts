@@ -8,10 +8,10 @@ import { Access } from '../../src/security/access';
 import { Permissions } from '../../src/security/permissions/permissions';
 import { Policy } from '../../src/security/permissions/policy';
 import { type CallContext } from '../../src/service/call-context';
-import { followUp } from '../../src/service/flows/follow-up';
-import { labelTransfer } from '../../src/service/flows/label-transfer';
-import { type FlowResult, type FlowServices } from '../../src/service/flows/run-flow';
-import { readableTransaction } from '../../src/service/flows/transaction-state';
+import { followUp } from '../../src/service/transactions/follow-up';
+import { labelTransfer } from '../../src/service/transactions/label-transfer';
+import { type DecidedTransaction, type WriteServices } from '../../src/service/transactions/run-transaction';
+import { readableTransaction } from '../../src/service/transactions/transaction-state';
 import { infoOf } from '../../src/service/ledger/item-error';
 import {
   MAX_UNPAGED_PARTS,
@@ -50,7 +50,7 @@ const TIMEOUT_MS = 120_000;
 jest.setTimeout(TIMEOUT_MS);
 
 let partitions: InMemoryPartitions;
-let services: FlowServices;
+let services: WriteServices;
 let access: Access;
 let lastId = 0;
 
@@ -99,7 +99,7 @@ function follow(
   transaction: string,
   id = `flow ${++lastId}`,
   amount = '0.01',
-): Promise<FlowResult> {
+): Promise<DecidedTransaction> {
   const request = { ...FIELDS, id, transaction, amount, keep_rest: action === 'post', dry_run: false };
   return followUp(services, action, request, context());
 }
@@ -167,7 +167,7 @@ describe.each([
 
   test('after more than 1,000 posts, the retry of a refund gets the first answer', async () => {
     await addParts(post, 5);
-    const refund = (id: string, amount = '0.02'): Promise<FlowResult> => follow('reverse', 'order', id, amount);
+    const refund = (id: string, amount = '0.02'): Promise<DecidedTransaction> => follow('reverse', 'order', id, amount);
     await refund('first');
     const paid = await refund('paid');
     await submit(transfer({ id: 'drain', from: to, to: 'a', amount: '100.01' }));

@@ -4,7 +4,12 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 
 const ROOT = join(__dirname, '..', '..');
-const COPIED = ['scripts/test', 'scripts/run/report-tests.mjs', 'test/support/tier-filter.cjs', 'test/support/tiers.cjs'];
+const COPIED = [
+  'scripts/test',
+  'scripts/run/report-tests.mjs',
+  'test/support/tier-filter.cjs',
+  'test/support/tiers.cjs',
+];
 const project = mkdtempSync(join(tmpdir(), 'ledger-test-script-'));
 
 function write(path: string, text: string): void {

@@ -7,9 +7,14 @@ import { fullAccess } from '../../src/security/access';
 import { ANONYMOUS } from '../../src/security/caller';
 import type { CallContext } from '../../src/service/call-context';
 import { ApiError } from '../../src/service/errors';
-import { followUp } from '../../src/service/flows/follow-up';
-import { type FlowResult, type FlowServices, isOk, partiesOf } from '../../src/service/flows/run-flow';
-import { send } from '../../src/service/flows/send';
+import { followUp } from '../../src/service/transactions/follow-up';
+import {
+  type DecidedTransaction,
+  type WriteServices,
+  isOk,
+  partiesOf,
+} from '../../src/service/transactions/run-transaction';
+import { send } from '../../src/service/transactions/send';
 import { infoOf, ItemError } from '../../src/service/ledger/item-error';
 import { RefusalQuota } from '../../src/service/ledger/refusal-quota';
 import { TransferWrites } from '../../src/service/ledger/transfer-writes';
@@ -42,7 +47,7 @@ interface FlowRequest {
   readonly isShare?: boolean;
   /** The send that this request refunds. */
   readonly refunds?: Sale;
-  readonly call: (services: FlowServices, context: CallContext) => Promise<FlowResult>;
+  readonly call: (services: WriteServices, context: CallContext) => Promise<DecidedTransaction>;
   /** The answer that every retry must get. */
   answer?: string;
 }
@@ -150,7 +155,7 @@ export class RefundClient {
   }
 
   /** @param isRetry whether the request had a final answer when this attempt began */
-  private answered(request: FlowRequest, { outcome, legs }: FlowResult, isRetry: boolean): void {
+  private answered(request: FlowRequest, { outcome, legs }: DecidedTransaction, isRetry: boolean): void {
     const made = legs.flatMap((leg) =>
       leg.outcome instanceof ItemError || !isOk(leg.outcome) ? [] : [{ ...leg.outcome, leg }],
     );

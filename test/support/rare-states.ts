@@ -45,7 +45,7 @@ export class RareStates {
       if (row.result === ResultCode.PARTITION_UNAVAILABLE) this.mark('request postponed by a lock or by its rows');
       else if (row.amount === 0n || end === undefined) continue;
       else if (end <= table.rows.first) this.mark('retry of a row that is only on disk');
-      else this.mark(`retry of a row that is ${end <= table.archived ? 'in memory and on disk' : 'only in memory'}`);
+      else this.mark(`retry of a row that is ${end <= table.spilled ? 'in memory and on disk' : 'only in memory'}`);
     }
   }
 

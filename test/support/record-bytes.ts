@@ -1,11 +1,6 @@
 /** Encodes and finds records in ways that only tests need. */
 import { u128ToBytes } from '../../src/ledger/commands/amounts';
-import {
-  type HoldEffect,
-  OUTCOME_ROW_BYTES,
-  OutcomeFlag,
-  type OutcomeRow,
-} from '../../src/ledger/records/outcome-row';
+import { type HoldEffect, OUTCOME_ROW_BYTES, OutcomeFlag, type OutcomeRow } from '../../src/ledger/records/outcome-row';
 import { PACKED_ROW_BYTES, type PackedTransfer, writePackedRow } from '../../src/ledger/codecs/packed-rows';
 import { iterateChunks } from '../../src/log/chunk';
 

@@ -182,15 +182,15 @@ export class SingleNodePort implements GroupPort, Streams, Cluster {
   }
 
   beginDryRun(request: DryRunStart): Promise<DryRun> {
-    const noArchive = (): never => {
-      throw new Error('This node has no archived transfers.');
+    const noSpillStore = (): never => {
+      throw new Error('This node has no spilled transfers.');
     };
     const nothing = {
-      archived: 0,
+      spilled: 0,
       chain: new Uint8Array(0),
-      lookUp: noArchive,
-      readRow: noArchive,
-      readExtras: noArchive,
+      lookUp: noSpillStore,
+      readRow: noSpillStore,
+      readExtras: noSpillStore,
     };
     return this.dryRuns.begin(request, {
       barrier: () => this.barrier(request.consistency, request.deadlineMs),

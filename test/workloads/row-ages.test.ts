@@ -12,7 +12,7 @@ import { Fixture, LIMITS } from './fixture';
 import { REQUEST_KINDS } from './request-kinds';
 import { callOf, variantsOf } from './variants';
 
-/** How many archived rows stay in memory. Every row is archived right after its batch. */
+/** How many spilled rows stay in memory. Every row is spilled right after its batch. */
 const AGES = { 'in memory and on disk': Infinity, 'partly in memory': 128, 'only on disk': 0 };
 
 /** Holds leave their table in blocks, once all holds of a block have ended. */

@@ -38,7 +38,7 @@ import { proofCalls } from './proofs';
 import { submitBatches } from './streams/submit-batches';
 import { watchBalancesStream } from './streams/watch-balances';
 import { labelFilterOf } from '../../service/ledger/label-items';
-import { flowCalls } from './flow-calls';
+import { transactionCalls } from './transaction-calls';
 import { requestedPage, transferWithParts } from '../../service/ledger/part-pages';
 import { accountUpdateItems } from '../../service/ledger/account-updates';
 
@@ -62,7 +62,7 @@ export function unaryLedgerMethods(api: GrpcApi): UntypedServiceImplementation {
     ...api.unaryMethods(accountReadHandlers(api)),
     ...api.unaryMethods(transferReadHandlers(api)),
     ...api.unaryMethods(proofCalls(api)),
-    ...api.unaryMethods(flowCalls(api)),
+    ...api.unaryMethods(transactionCalls(api)),
   };
 }
 

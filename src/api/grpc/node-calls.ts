@@ -1,7 +1,13 @@
 /** The calls whose answer depends on the node that gives it. The caller has already been authorized. */
 import { type GroupStatusView } from '../../group/node-port';
 import { type SignedHead } from '../../proof/signed-head';
-import type { GroupStatus, SqlRequest, SqlResponse, StatusRequest, StatusResponse } from '../../proto/generated/cluster-v1';
+import type {
+  GroupStatus,
+  SqlRequest,
+  SqlResponse,
+  StatusRequest,
+  StatusResponse,
+} from '../../proto/generated/cluster-v1';
 import { type SignedHead as HeadMessage } from '../../proto/generated/ledger-v1';
 import { type Int64 } from '../../proto/generated/log-v1';
 import { type UnaryMethods } from '../../proto/generated/methods-v1';

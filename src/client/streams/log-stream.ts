@@ -1,4 +1,8 @@
-import { type ConsumerPosition as PositionMessage, type DescribeStreamResponse, type Stream } from '../../proto/generated/log-v1';
+import {
+  type ConsumerPosition as PositionMessage,
+  type DescribeStreamResponse,
+  type Stream,
+} from '../../proto/generated/log-v1';
 import { clientDefinition } from '../../proto/load';
 import * as args from '../arguments';
 import { type Caller } from '../transport/caller';

@@ -95,7 +95,7 @@ export class DryRunManager {
     const { stateBytes = DEFAULT_MAX_STATE_BYTES, memoryBytes = DEFAULT_MAX_MEMORY_BYTES } = this.options;
     const { token, offset } = node.position();
     const sources = await node.sources();
-    const partitions = sources.map(({ hashSeed, archived, chain }) => ({ hashSeed, archived, chain }));
+    const partitions = sources.map(({ hashSeed, spilled, chain }) => ({ hashSeed, spilled, chain }));
     return thread.copy(sources, { partitions, limits, memoryBytes, position: { token, offset } }, stateBytes);
   }
 }

@@ -8,8 +8,8 @@ import { type Reason } from '../../errors/catalogue';
 /** The description of a partition that the worker thread needs before it receives the partition's state. */
 export interface PartitionSetup {
   readonly hashSeed: number;
-  /** Number of archived transfer rows, which are not copied. `chain` is the chained hash of those rows. */
-  readonly archived: number;
+  /** Number of spilled transfer rows, which are not copied. `chain` is the chained hash of those rows. */
+  readonly spilled: number;
   readonly chain: Uint8Array;
 }
 
@@ -24,21 +24,21 @@ export interface DryRunSetup {
 }
 
 /**
- * The channel through which the worker thread reads archived rows from the node. The thread blocks meanwhile, because
+ * The channel through which the worker thread reads spilled rows from the node. The thread blocks meanwhile, because
  * the ledger's rules are synchronous.
  */
-export interface ArchiveChannel {
+export interface SpillStoreChannel {
   /** Carries the node's responses. */
   readonly responses: MessagePort;
   /** A flag in memory that both threads share. The node sets its first element to 1 after each response. */
   readonly hasResponse: Int32Array;
 }
 
-/** A request to the archive of a partition. See RowArchive. */
-export type ArchiveRequest =
+/** A request to the spill store of a partition. See SpillStore. */
+export type SpillStoreRequest =
   { readonly read: 'ids'; readonly ids: Uint32Array } | { readonly read: 'row' | 'extras'; readonly row: number };
 
-export interface ArchiveResponses {
+export interface SpillStoreResponses {
   readonly ids: FoundRows;
   readonly row: Uint32Array;
   readonly extras: Uint8Array;
@@ -46,7 +46,7 @@ export interface ArchiveResponses {
 
 export type MessageToWorker =
   /** The first message. */
-  | { readonly type: 'begin'; readonly setup: DryRunSetup; readonly archive: ArchiveChannel }
+  | { readonly type: 'begin'; readonly setup: DryRunSetup; readonly spillStore: SpillStoreChannel }
   /** The next part of a partition's snapshot. */
   | { readonly type: 'state'; readonly partition: number; readonly bytes: Uint8Array }
   /** All snapshots are complete. */
@@ -59,7 +59,7 @@ export type MessageFromWorker =
   /** Acknowledges that the worker has consumed this many bytes of the snapshot. */
   | { readonly type: 'taken'; readonly bytes: number }
   | { readonly type: 'ready' }
-  | { readonly type: 'readArchive'; readonly partition: number; readonly request: ArchiveRequest }
+  | { readonly type: 'readSpillStore'; readonly partition: number; readonly request: SpillStoreRequest }
   /** An encoded response for the client. `bytes` is absent when there are no more pages of balances. */
   | { readonly type: 'answer'; readonly bytes?: Uint8Array }
   | { readonly type: 'failed'; readonly reason: Reason; readonly message: string };

@@ -1,16 +1,16 @@
 /** The partition states that a large dry run copies. Each state comes from this node or from another node. */
-import type { ArchivedRow, RowArchive } from '../../ledger/tables/row-archive';
+import type { SpilledRow, SpillStore } from '../../ledger/tables/spill-store';
 import { type PartitionSetup } from './dry-run-protocol';
 
 /** The state is copied in pieces of this size. Each piece blocks the main thread for about a millisecond. */
 const PIECE_BYTES = 512 << 10;
 
 /** A point-in-time view of a partition's state on this node. */
-export interface DryRunSource extends PartitionSetup, Pick<RowArchive, 'readRow' | 'readExtras'> {
+export interface DryRunSource extends PartitionSetup, Pick<SpillStore, 'readRow' | 'readExtras'> {
   /** The frames of the state's snapshot. See LedgerState.snapshot. */
   readonly frames: Iterable<Buffer>;
-  /** Finds these ids in the archived rows. Rejects if the node's state was replaced meanwhile. */
-  lookUp(ids: Uint32Array): Promise<readonly ArchivedRow[]>;
+  /** Finds these ids in the spilled rows. Rejects if the node's state was replaced meanwhile. */
+  lookUp(ids: Uint32Array): Promise<readonly SpilledRow[]>;
   /** Releases the frames that were not read. */
   close(): void;
 }

@@ -5,7 +5,7 @@ import { LedgerState } from '../../ledger/state';
 import type { Tables } from '../../ledger/tables/tables';
 import { systemClock } from '../../platform/environment';
 import { expiryRecords } from '../hold-expiry';
-import type { RemoteArchive } from './remote-archive';
+import type { RemoteSpillStore } from './remote-spill-store';
 
 /**
  * A copy of a partition's state. The copy applies batches like the original does, but writes nothing to disk and
@@ -17,8 +17,8 @@ export class DryRunState {
 
   constructor(
     private readonly tables: Tables,
-    /** Reads archived transfers from the node. Undefined if all transfers are in memory. */
-    private readonly archive: RemoteArchive | undefined,
+    /** Reads spilled transfers from the node. Undefined if all transfers are in memory. */
+    private readonly spillStore: RemoteSpillStore | undefined,
   ) {
     this.state = new LedgerState(tables);
   }
@@ -29,12 +29,12 @@ export class DryRunState {
 
   /**
    * Prepares for the next writes. Releases expired holds, as a leader does in the background. Also looks up all ids of
-   * the writes in the archive at once, which is much faster than looking them up one at a time.
+   * the writes in the spill store at once, which is much faster than looking them up one at a time.
    * @param writes a chunk with the writes, which may belong to any partition
    */
   prepare(writes: Buffer): void {
-    this.archive?.clearCache();
-    this.archive?.lookUp(this.state.collectIds(writes));
+    this.spillStore?.clearCache();
+    this.spillStore?.lookUp(this.state.collectIds(writes));
     for (;;) {
       const expiryBatch = expiryRecords(this.reader, this.time());
       if (!expiryBatch) return;
@@ -44,8 +44,8 @@ export class DryRunState {
 
   /** Applies a chunk of records, and returns their outcome rows. */
   apply(chunk: Buffer): Buffer {
-    const { archive, state, rules } = this;
-    if (archive) runPrefetchSync(state.prefetch(chunk), (keys) => archive.lookUp(keys));
+    const { spillStore, state, rules } = this;
+    if (spillStore) runPrefetchSync(state.prefetch(chunk), (keys) => spillStore.lookUp(keys));
     return rules.apply(state, { time: this.time(), baseOffset: state.nextOffset, kind: 'records' }, chunk);
   }
 

@@ -5,7 +5,7 @@ import { type DryRun } from '../node-port';
 import { type AnyDryRunSource, piecesOf } from './dry-run-source';
 import { packFoundRows } from './found-rows';
 import {
-  type ArchiveRequest,
+  type SpillStoreRequest,
   type MessageFromWorker,
   type DryRunSetup,
   dryRunEndedError,
@@ -26,7 +26,7 @@ interface PendingResponse {
 
 /**
  * Runs writes against a copy of the state in a worker thread. The main thread only copies the state and looks up
- * archived rows.
+ * spilled rows.
  */
 export class DryRunThread implements DryRun {
   private readonly worker: Worker;
@@ -59,8 +59,8 @@ export class DryRunThread implements DryRun {
    */
   async copy(sources: readonly AnyDryRunSource[], setup: DryRunSetup, maxStateBytes: number): Promise<void> {
     this.sources = sources;
-    const archive = { responses: this.responses.port2, hasResponse: this.hasResponse };
-    this.worker.postMessage({ type: 'begin', setup, archive } satisfies MessageToWorker, [archive.responses]);
+    const spillStore = { responses: this.responses.port2, hasResponse: this.hasResponse };
+    this.worker.postMessage({ type: 'begin', setup, spillStore } satisfies MessageToWorker, [spillStore.responses]);
     await this.sendStates(maxStateBytes);
     await this.sendAndWait({ type: 'complete' });
   }
@@ -128,8 +128,8 @@ export class DryRunThread implements DryRun {
         this.unreadBytes -= message.bytes;
         this.wake?.();
         break;
-      case 'readArchive':
-        this.readArchive(message.partition, message.request).catch((error: unknown) =>
+      case 'readSpillStore':
+        this.readSpillStore(message.partition, message.request).catch((error: unknown) =>
           this.fail(lookUpFailedError(error)),
         );
         break;
@@ -145,7 +145,7 @@ export class DryRunThread implements DryRun {
     }
   }
 
-  private async readArchive(partition: number, request: ArchiveRequest): Promise<void> {
+  private async readSpillStore(partition: number, request: SpillStoreRequest): Promise<void> {
     const source = this.sources[partition];
     if (!source) throw new Error(`The dry run has no partition ${partition}.`);
     const { port1 } = this.responses;

@@ -9,15 +9,15 @@ import { SnapshotReader } from '../../ledger/snapshot/snapshot-reader';
 import { bufferOf } from '../../platform/values';
 import { DryRunState } from './dry-run-state';
 import {
-  type ArchiveChannel,
-  type ArchiveRequest,
-  type ArchiveResponses,
+  type SpillStoreChannel,
+  type SpillStoreRequest,
+  type SpillStoreResponses,
   type MessageFromWorker,
   type DryRunSetup,
   dryRunTooLargeError,
   type MessageToWorker,
 } from './dry-run-protocol';
-import { RemoteArchive } from './remote-archive';
+import { RemoteSpillStore } from './remote-spill-store';
 
 /** Decodes requests, applies them to the copy of the state, and encodes the responses. */
 interface DryRunProgram {
@@ -38,7 +38,7 @@ export function runDryRunWorker(makeProgram: MakeDryRunProgram): void {
 
 class DryRunWorker {
   private setup: DryRunSetup | undefined;
-  private incomingStates: { readonly reader: SnapshotReader; readonly archive: RemoteArchive | undefined }[] = [];
+  private incomingStates: { readonly reader: SnapshotReader; readonly spillStore: RemoteSpillStore | undefined }[] = [];
   private program: DryRunProgram | undefined;
 
   constructor(
@@ -57,7 +57,7 @@ class DryRunWorker {
   private handle(message: MessageToWorker): void {
     switch (message.type) {
       case 'begin':
-        this.begin(message.setup, message.archive);
+        this.begin(message.setup, message.spillStore);
         break;
       case 'state':
         this.incomingStates[message.partition]?.reader.push(bufferOf(message.bytes));
@@ -77,20 +77,20 @@ class DryRunWorker {
     }
   }
 
-  private begin(setup: DryRunSetup, channel: ArchiveChannel): void {
+  private begin(setup: DryRunSetup, channel: SpillStoreChannel): void {
     this.setup = setup;
     this.incomingStates = setup.partitions.map((partition, number) => {
-      const archive =
-        partition.archived > 0
-          ? new RemoteArchive(partition, (request) => this.readArchive(channel, number, request))
+      const spillStore =
+        partition.spilled > 0
+          ? new RemoteSpillStore(partition, (request) => this.readSpillStore(channel, number, request))
           : undefined;
-      return { reader: new SnapshotReader(partition.hashSeed, archive), archive };
+      return { reader: new SnapshotReader(partition.hashSeed, spillStore), spillStore };
     });
   }
 
   private start(): void {
     invariant(this.setup !== undefined, 'The begin message must arrive before the complete message.');
-    const states = this.incomingStates.map(({ reader, archive }) => new DryRunState(reader.finish(), archive));
+    const states = this.incomingStates.map(({ reader, spillStore }) => new DryRunState(reader.finish(), spillStore));
     this.incomingStates = [];
     this.program = this.makeProgram(states, this.setup);
   }
@@ -101,18 +101,18 @@ class DryRunWorker {
   }
 
   /**
-   * Blocks until the node responds. If the node cannot read the archive, the node terminates this thread instead of
+   * Blocks until the node responds. If the node cannot read the spill store, the node terminates this thread instead of
    * responding.
    */
-  private readArchive<Request extends ArchiveRequest>(
-    { responses, hasResponse }: ArchiveChannel,
+  private readSpillStore<Request extends SpillStoreRequest>(
+    { responses, hasResponse }: SpillStoreChannel,
     partition: number,
     request: Request,
-  ): ArchiveResponses[Request['read']] {
+  ): SpillStoreResponses[Request['read']] {
     Atomics.store(hasResponse, 0, 0);
-    this.send({ type: 'readArchive', partition, request });
+    this.send({ type: 'readSpillStore', partition, request });
     while (Atomics.load(hasResponse, 0) === 0) Atomics.wait(hasResponse, 0, 0);
-    return receiveMessageOnPort(responses)?.message as ArchiveResponses[Request['read']];
+    return receiveMessageOnPort(responses)?.message as SpillStoreResponses[Request['read']];
   }
 
   /** Stops the dry run before it uses memory that the node needs. Called after the response to a request was sent. */

@@ -1,8 +1,8 @@
-import type { ArchivedRow } from '../../ledger/tables/row-archive';
+import type { SpilledRow } from '../../ledger/tables/spill-store';
 import { TRANSFER_WORDS } from '../../ledger/tables/transfer-row';
 
 /**
- * Archived rows, packed so that they can be passed to another thread cheaply. The original rows consist of many small
+ * Spilled rows, packed so that they can be passed to another thread cheaply. The original rows consist of many small
  * buffers. Their extras (variable-length fields) are views of large blocks, and `postMessage` would copy those blocks
  * in full.
  */
@@ -14,7 +14,7 @@ export interface FoundRows {
   readonly extras: Uint8Array<ArrayBuffer>;
 }
 
-export function packFoundRows(found: readonly ArchivedRow[]): FoundRows {
+export function packFoundRows(found: readonly SpilledRow[]): FoundRows {
   const lengths = Uint32Array.from(found, ({ extras }) => extras?.length ?? 0);
   const packed = {
     rows: Uint32Array.from(found, ({ row }) => row),
@@ -32,7 +32,7 @@ export function packFoundRows(found: readonly ArchivedRow[]): FoundRows {
 }
 
 /** Unpacks rows that came from another thread. A length of 0 means that a row has no extras. */
-export function unpackFoundRows({ rows, words, lengths, extras }: FoundRows): ArchivedRow[] {
+export function unpackFoundRows({ rows, words, lengths, extras }: FoundRows): SpilledRow[] {
   let at = 0;
   return Array.from(rows, (row, i) => {
     const start = at;

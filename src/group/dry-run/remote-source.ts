@@ -6,14 +6,14 @@ const CALL_TIMEOUT_MS = 30_000;
 
 /** Captures the state of another node's replica. Rejects with a NodeError. */
 export async function remoteDryRunSource(call: CallReplica, deadlineMs: number): Promise<RemoteDryRunSource> {
-  const { number, hashSeed, archived, chain } = await call('beginCopy', [], deadlineMs);
+  const { number, hashSeed, archived: spilled, chain } = await call('beginCopy', [], deadlineMs);
   const nextPiece = (): Promise<Uint8Array | undefined> => call('copyPiece', [number], CALL_TIMEOUT_MS);
   async function* pieces(): AsyncGenerator<Uint8Array, void> {
     for (let piece = await nextPiece(); piece; piece = await nextPiece()) yield new Uint8Array(piece);
   }
   return {
     hashSeed,
-    archived,
+    spilled,
     chain: new Uint8Array(chain),
     pieces: pieces(),
     lookUp: (ids) => call('archivedRows', [number, ids], CALL_TIMEOUT_MS),

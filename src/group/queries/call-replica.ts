@@ -1,5 +1,5 @@
 /** The calls that a node can make to a replica of a ledger partition, either through PEER_CALLS.replica or directly. */
-import { type ArchivedRow } from '../../ledger/tables/row-archive';
+import { type SpilledRow } from '../../ledger/tables/spill-store';
 import { type FetchResult } from '../../projection/source';
 import { type Continuation } from '../../proof/consistency-proof';
 import { type SignedHead } from '../../proof/signed-head';
@@ -38,7 +38,7 @@ export interface ReplicaInterface {
   beginCopy(): { number: number; hashSeed: number; archived: number; chain: Uint8Array };
   /** Returns the next piece of a copied state, or undefined after the last piece. */
   copyPiece(number: number): Uint8Array | undefined;
-  archivedRows(number: number, ids: Uint32Array): Promise<readonly ArchivedRow[]>;
+  archivedRows(number: number, ids: Uint32Array): Promise<readonly SpilledRow[]>;
   archivedRow(number: number, row: number): Uint32Array;
   archivedExtras(number: number, row: number): Uint8Array;
   endCopy(number: number): void;

@@ -1,5 +1,5 @@
 import { isRowDamage, NodeError } from '../../errors/node-error';
-import { type ArchivedRow } from '../../ledger/tables/row-archive';
+import { type SpilledRow } from '../../ledger/tables/spill-store';
 import { type FetchResult } from '../../projection/source';
 import { type Continuation } from '../../proof/consistency-proof';
 import { type SignedHead } from '../../proof/signed-head';
@@ -159,15 +159,16 @@ export class ReplicaCalls implements ReplicaInterface {
       const source = this.#options.machine.dryRunSource();
       return { source, pieces: piecesOf(source.frames) };
     });
-    const { hashSeed, archived, chain } = this.#copies.use(number).source;
-    return { number, hashSeed, archived, chain };
+    const { hashSeed, spilled, chain } = this.#copies.use(number).source;
+    // Nodes of older releases read this answer too, so its fields keep their names.
+    return { number, hashSeed, archived: spilled, chain };
   }
 
   copyPiece(number: number): Uint8Array | undefined {
     return this.#copies.use(number).pieces.next().value ?? undefined;
   }
 
-  archivedRows(number: number, ids: Uint32Array): Promise<readonly ArchivedRow[]> {
+  archivedRows(number: number, ids: Uint32Array): Promise<readonly SpilledRow[]> {
     return this.#copies.use(number).source.lookUp(ids);
   }
 

@@ -79,8 +79,8 @@ export function decodeTransfer(
     !reader.malformed &&
     !hasConflictingFields(presentFields) &&
     fields.id.isGiven &&
-    fields.group.isGiven === fields.groupSize > 0 &&
-    (fields.groupSize === 0 ? fields.groupIndex === 0 : fields.groupIndex < fields.groupSize) &&
+    fields.group.isGiven === fields.transactionSize > 0 &&
+    (fields.transactionSize === 0 ? fields.transactionIndex === 0 : fields.transactionIndex < fields.transactionSize) &&
     !(fields.debit.hasName && fields.debit.hasHandle) &&
     !(fields.credit.hasName && fields.credit.hasHandle)
   );
@@ -129,8 +129,8 @@ function readNumberField(fields: TransferFields, reader: WireReader): boolean {
 function setWordField(fields: TransferFields, field: number, value: number): boolean {
   if (field === Field.CODE) fields.code = value;
   else if (field === Field.FLAGS) fields.flags = value;
-  else if (field === Field.GROUP_INDEX) fields.groupIndex = value;
-  else fields.groupSize = value;
+  else if (field === Field.GROUP_INDEX) fields.transactionIndex = value;
+  else fields.transactionSize = value;
   return true;
 }
 

@@ -163,7 +163,7 @@ function withOptionalFields<T extends Writable<TransferCommand> | Writable<Refer
   const group = idOf(fields, fields.group);
   const labels = fields.labels.length === 0 ? undefined : decodeLabels(fields.labels);
   withAttributes(command, (_, i) => fields.attributes.at(i));
-  if (group !== undefined) command.group = { id: group, index: fields.groupIndex, size: fields.groupSize };
+  if (group !== undefined) command.group = { id: group, index: fields.transactionIndex, size: fields.transactionSize };
   if (hasLabels(labels?.own)) command.labels = labels.own;
   if (hasLabels(labels?.inherited)) command.inheritedLabels = labels.inherited;
   if (fields.conditions.length > 0) command.conditions = decodeConditions(fields.conditions);

@@ -145,8 +145,8 @@ export class TransferFields {
    * transaction.
    */
   readonly group = new IdFields();
-  groupIndex = 0;
-  groupSize = 0;
+  transactionIndex = 0;
+  transactionSize = 0;
   /** Timeout in milliseconds; 0 if there is none. */
   timeoutLow = 0;
   timeoutHigh = 0;
@@ -173,7 +173,7 @@ export class TransferFields {
     if (this.pending.isGiven) this.pending.clear();
     if (this.reverses.isGiven) this.reverses.clear();
     if (this.group.isGiven) this.group.clear();
-    this.groupIndex = this.groupSize = this.timeoutLow = this.timeoutHigh = 0;
+    this.transactionIndex = this.transactionSize = this.timeoutLow = this.timeoutHigh = 0;
     this.attributes.clear();
     this.labels = this.conditions = EMPTY;
     this.isForced = this.returnsBalances = false;

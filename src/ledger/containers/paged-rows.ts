@@ -112,7 +112,7 @@ export class PagedRows {
     this.firstRow = row;
   }
 
-  /** Makes an empty table begin with row `row`, because earlier rows are in an archive. */
+  /** Makes an empty table begin with row `row`, because earlier rows are in a spill store. */
   beginAt(row: number): void {
     invariant(this.usedRows === 0 && row < MAX_ROWS, 'The first row can only be set while the table is empty.');
     for (let page = 0; page < row >>> this.pageShift; page++) this.pages.push(DROPPED_PAGE);

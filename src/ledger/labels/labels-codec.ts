@@ -2,7 +2,19 @@
 import { ByteRange, CanonicalReader } from '../codecs/canonical-reader';
 import { copyOf, isStorableRange, isUtf8Range, textOf } from '../codecs/message-fields';
 import { WireReader, WireType, WireWriter } from '../codecs/wire';
-import { type Labels, type LabelChange, MAX_LABELS, LABELS_MAX_BYTES, NO_LABELS, type StoredLabels, isValidPair, isValidKey, areWithinLimits, hasLabels, withChange } from './labels';
+import {
+  type Labels,
+  type LabelChange,
+  MAX_LABELS,
+  LABELS_MAX_BYTES,
+  NO_LABELS,
+  type StoredLabels,
+  isValidPair,
+  isValidKey,
+  areWithinLimits,
+  hasLabels,
+  withChange,
+} from './labels';
 
 /** Maximum size of encoded labels. Protobuf adds at most eight bytes to each pair. */
 export const ENCODED_LABELS_MAX_BYTES = LABELS_MAX_BYTES + 8 * MAX_LABELS;

@@ -73,4 +73,3 @@ export function inheritedLabelsOf(referenced: Labels, own: Labels): Labels {
 export function includesLabels(labels: Labels | undefined, requiredLabels: Labels): boolean {
   return Object.entries(requiredLabels).every(([key, value]) => labels?.[key] === value);
 }
-

@@ -78,7 +78,9 @@ export class CrossTransferPayerRules {
       (command.transactionDigest ?? command.payeeRefusal ?? command.isLocal ?? command.payeeLedger) !== undefined;
     if (hasNewFields && this.tables.rulesVersion < PARTITION_GUARANTEES_VERSION) return false;
     const group =
-      fields.groupSize > 0 ? { first: context.offset - fields.groupIndex, size: fields.groupSize } : undefined;
+      fields.transactionSize > 0
+        ? { first: context.offset - fields.transactionIndex, size: fields.transactionSize }
+        : undefined;
     const digest = command.multiPayer?.digest ?? command.transactionDigest;
     const isDecidedHere = command.multiPayer?.proposal === undefined;
     if (isDecidedHere && this.transactionIds.answerById(fields, digest, command.multiPayer !== undefined, context))
@@ -466,9 +468,9 @@ export class CrossTransferPayerRules {
    */
   private addToTransaction(row: number): boolean {
     const { fields, tables } = this;
-    const { group, groupIndex, groupSize } = fields;
-    if (groupSize === 0 || tables.rulesVersion < MONEY_FLOWS_VERSION || !fields.isIdValid(group)) return false;
-    tables.notes.add(NoteKind.TRANSACTION_MEMBER, group.words, encodeMember(row, groupIndex, groupSize));
+    const { group, transactionIndex, transactionSize } = fields;
+    if (transactionSize === 0 || tables.rulesVersion < MONEY_FLOWS_VERSION || !fields.isIdValid(group)) return false;
+    tables.notes.add(NoteKind.TRANSACTION_MEMBER, group.words, encodeMember(row, transactionIndex, transactionSize));
     return true;
   }
 

@@ -21,7 +21,7 @@ export function isValidStep(step: EncodedStep, fields: TransferFields, rulesVers
     (isLocal ? from === to : hasNames) &&
     (fields.hasReference ? fields.reference.isGiven : fields.amountForm !== AmountForm.NONE);
   if (!isComplete || from >= PARTITION_LIMIT || to >= PARTITION_LIMIT) return false;
-  if (fields.groupSize > MAX_CROSS_TRANSFERS_PER_TRANSACTION) return false;
+  if (fields.transactionSize > MAX_CROSS_TRANSFERS_PER_TRANSACTION) return false;
   const isAllowed =
     rulesVersion >= MONEY_FLOWS_VERSION
       ? isAllowedKind(step, fields)
@@ -36,14 +36,14 @@ export function isValidStep(step: EncodedStep, fields: TransferFields, rulesVers
  * may have `from` equal to `to`.
  */
 function isAllowedKind(step: EncodedStep, fields: TransferFields): boolean {
-  if (fields.groupSize > 0 || hasDeferredCondition(fields.conditions)) return true;
+  if (fields.transactionSize > 0 || hasDeferredCondition(fields.conditions)) return true;
   return step.from !== step.to || fields.hasReference || (step.kind === 'start_crossing' && step.isLocal === true);
 }
 
 /** Like `isAllowedKind`, but under rules version 3. */
 function isAllowedKindInVersion3({ from, to }: EncodedStep, fields: TransferFields): boolean {
   if (fields.hasLabelsOrConditions || (fields.hasReference && (fields.flags & HOLD_CHANGE_FLAGS) !== 0)) return false;
-  if (fields.groupSize === 0) return from !== to || fields.reverses.isGiven;
+  if (fields.transactionSize === 0) return from !== to || fields.reverses.isGiven;
   return !fields.hasReference && (fields.flags & TransferFlag.PENDING) === 0;
 }
 
@@ -73,5 +73,5 @@ function hasValidMultiPayerFields(
   const { proposal } = multiPayer;
   if (step.available !== undefined && (step.available > MAX_MINOR || !fields.hasReference)) return false;
   if ((step.payeeAllowance ?? 0n) > MAX_MINOR) return false;
-  return fields.groupSize > 0 && (!proposal || isValidOrigin({ ...proposal, from: proposal.partition }));
+  return fields.transactionSize > 0 && (!proposal || isValidOrigin({ ...proposal, from: proposal.partition }));
 }

@@ -147,7 +147,9 @@ export class MultiPayerRules {
     const result = rules.decide(fields, context.time);
     const row = rules.originalRow;
     const member =
-      row >= 0 && tables.transfers.result(row) === 0 && encodeMember(row, fields.groupIndex, fields.groupSize);
+      row >= 0 &&
+      tables.transfers.result(row) === 0 &&
+      encodeMember(row, fields.transactionIndex, fields.transactionSize);
     const isMember =
       member &&
       tables.notes.findAll(NoteKind.TRANSACTION_MEMBER, fields.group.words).some((note) => note.equals(member));
@@ -177,7 +179,7 @@ export class MultiPayerRules {
    */
   refuseIfConflicting(fields: TransferFields, { digest }: MultiPayerTransaction, context: ApplyContext): boolean {
     const { transactions } = this.tables;
-    const { group, groupIndex, source } = fields;
+    const { group, transactionIndex, source } = fields;
     if (!group.isGiven || !fields.isIdValid(group)) return false;
     const ageResult = this.rules.checkAge(source, group, context.time);
     const existing = ageResult === ResultCode.OK ? transactions.find(source, group) : -1;
@@ -185,7 +187,7 @@ export class MultiPayerRules {
     else if (existing < 0 && !isCrossTransactionId(this.tables, group)) return false;
     else if (existing < 0 || !transactions.hasDigest(existing, wordsOfDigest(digest))) {
       this.refuse(ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS, 0, context);
-    } else if (transactions.failed(existing) < 0 || transactions.failed(existing) === groupIndex) return false;
+    } else if (transactions.failed(existing) < 0 || transactions.failed(existing) === transactionIndex) return false;
     else {
       const flags = OutcomeFlag.REPLAYED | OutcomeFlag.REFUSED_BEFORE;
       this.refuse(ResultCode.LINKED_TRANSFER_FAILED, flags, context);
@@ -196,9 +198,9 @@ export class MultiPayerRules {
   /** Whether this transfer made an earlier attempt at its transaction fail. Call this after `refuseIfConflicting`. */
   hasFailedItsTransaction(fields: TransferFields): boolean {
     const { transactions } = this.tables;
-    const { group, groupIndex, source } = fields;
+    const { group, transactionIndex, source } = fields;
     const existing = group.isGiven && fields.isIdValid(group) ? transactions.find(source, group) : -1;
-    return existing >= 0 && transactions.failed(existing) === groupIndex;
+    return existing >= 0 && transactions.failed(existing) === transactionIndex;
   }
 
   /**
@@ -213,7 +215,7 @@ export class MultiPayerRules {
     const existing = transactions.find(source, group);
     // Single-partition transactions are stored in the same table, so check that the stored transaction is
     // cross-partition. From rules version 4 on, skip that check: any stored transaction makes the id unavailable, and
-    // the transaction's first row may be in the archive.
+    // the transaction's first row may be in the spill store.
     const isMultiPayer =
       existing >= 0 &&
       (this.tables.rulesVersion >= MONEY_FLOWS_VERSION ||
@@ -225,10 +227,10 @@ export class MultiPayerRules {
   /** Stores the transaction. Call this right after the transfer was stored under its id. */
   storeTransaction(fields: TransferFields, digest: Buffer, result: ResultCode, { offset, time }: ApplyContext): void {
     const { transactions, transfers } = this.tables;
-    const { group: id, groupIndex, groupSize: size, source } = fields;
+    const { group: id, transactionIndex, transactionSize: size, source } = fields;
     const isFinal = result === ResultCode.OK || burnsId(result);
     if (!isFinal || !fields.isIdValid(id) || transactions.find(source, id) >= 0) return;
-    const failed = result === ResultCode.OK ? -1 : groupIndex;
+    const failed = result === ResultCode.OK ? -1 : transactionIndex;
     const firstRow = transfers.count - 1;
     transactions.add({ id, source, digest: wordsOfDigest(digest), offset, time, firstRow, size, failed, result });
   }

@@ -48,7 +48,7 @@ export class TransactionIdRules {
       this.tables.count(ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS);
       return true;
     }
-    const distance = fields.groupIndex - refusal.readUInt16LE(RefusalNoteLayout.INDEX);
+    const distance = fields.transactionIndex - refusal.readUInt16LE(RefusalNoteLayout.INDEX);
     const result = distance === 0 ? refusal.readUInt8(RefusalNoteLayout.RESULT) : ResultCode.LINKED_TRANSFER_FAILED;
     context.writeResult(result, OutcomeFlag.REPLAYED | OutcomeFlag.REFUSED_BEFORE);
     context.setOffsetAndTime(
@@ -65,7 +65,11 @@ export class TransactionIdRules {
    * refused them. Such a retry arrives as a proposal if one of its ids, or a referenced transfer, has since appeared in
    * another partition. Returns whether an outcome was written.
    */
-  replayLocalRefusal({ group, groupIndex, source }: TransferFields, digest: Buffer, context: ApplyContext): boolean {
+  replayLocalRefusal(
+    { group, transactionIndex, source }: TransferFields,
+    digest: Buffer,
+    context: ApplyContext,
+  ): boolean {
     const { transactions } = this.tables;
     const storedTransaction = transactions.find(source, group);
     if (
@@ -75,12 +79,12 @@ export class TransactionIdRules {
     )
       return false;
     const result =
-      transactions.failed(storedTransaction) === groupIndex
+      transactions.failed(storedTransaction) === transactionIndex
         ? transactions.result(storedTransaction)
         : ResultCode.LINKED_TRANSFER_FAILED;
     context.writeResult(result, OutcomeFlag.REPLAYED | OutcomeFlag.REFUSED_BEFORE);
     context.setOffsetAndTime(
-      transactions.offset(storedTransaction) + groupIndex,
+      transactions.offset(storedTransaction) + transactionIndex,
       transactions.timestamp(storedTransaction),
     );
     this.tables.replayed++;
@@ -106,7 +110,8 @@ export class TransactionIdRules {
         hasDigest && originalRow >= 0 && result === ResultCode.OK ? transfers.result(originalRow) : ResultCode.OK;
       if (earlierResult !== ResultCode.OK) return earlierResult;
       const isNew = originalRow < 0 && result !== ResultCode.TRANSFER_UNDER_WAY;
-      const isTaken = isNew && fields.groupIndex === 0 && crossTransfers.hasUndecidedTransaction(fields.transactionId);
+      const isTaken =
+        isNew && fields.transactionIndex === 0 && crossTransfers.hasUndecidedTransaction(fields.transactionId);
       return isTaken ? this.rules.waiting.postpone(fields, 0, 0) : undefined;
     }
     // A refused transaction has a note only for the transfer that failed, and `answerById` has already handled that
@@ -117,7 +122,8 @@ export class TransactionIdRules {
       lastMemberNote.readUInt16LE(4),
       lastMemberNote.readUInt16LE(6),
     ];
-    const isSameRow = size === fields.groupSize && this.rules.originalRow === row - index + fields.groupIndex;
+    const isSameRow =
+      size === fields.transactionSize && this.rules.originalRow === row - index + fields.transactionIndex;
     if (isSameRow && result === ResultCode.EXISTS_WITH_DIFFERENT_LABELS) return result;
     return isSameRow && result === ResultCode.OK ? undefined : ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS;
   }
@@ -135,7 +141,7 @@ export class TransactionIdRules {
     const note = Buffer.alloc(RefusalNoteLayout.CONDITION + Number(hasCondition));
     if (hasCondition) note.writeUInt8(failedCondition, RefusalNoteLayout.CONDITION);
     requestDigest.copy(note);
-    note.writeUInt16LE(fields.groupIndex, RefusalNoteLayout.INDEX);
+    note.writeUInt16LE(fields.transactionIndex, RefusalNoteLayout.INDEX);
     note.writeUInt8(result, RefusalNoteLayout.RESULT);
     note.writeDoubleLE(context.offset, RefusalNoteLayout.OFFSET);
     note.writeDoubleLE(context.time, RefusalNoteLayout.TIME);
@@ -154,7 +160,9 @@ export class TransactionIdRules {
 
   private appliesTo(fields: TransferFields): boolean {
     return (
-      this.tables.rulesVersion >= PARTITION_GUARANTEES_VERSION && fields.groupSize > 0 && fields.isIdValid(fields.group)
+      this.tables.rulesVersion >= PARTITION_GUARANTEES_VERSION &&
+      fields.transactionSize > 0 &&
+      fields.isIdValid(fields.group)
     );
   }
 }

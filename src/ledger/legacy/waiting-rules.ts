@@ -38,7 +38,7 @@ export class WaitingRules {
   postpone(fields: TransferFields, debit: number, credit: number): ResultCode {
     this.isBlocking = true;
     // If this transfer belongs to a transaction or refers to another transfer, any account may be involved.
-    this.blocksAll ||= fields.groupSize > 0 || fields.hasReference;
+    this.blocksAll ||= fields.transactionSize > 0 || fields.hasReference;
     for (const handle of [debit, credit]) if (handle !== 0) this.blockedAccounts.add(handle);
     return ResultCode.PARTITION_UNAVAILABLE;
   }

@@ -122,13 +122,13 @@ export class DeliveryRules {
       if (effect.isStored) side.storeTransfer(effect.result, fields, context, 0);
       side.writeRefusal(effect.result, context);
     }
-    if (fields.groupSize === 0) return true;
+    if (fields.transactionSize === 0) return true;
     this.storeNotes(fields.group, effect, context);
     if (!effect.isStored) return true;
     tables.notes.add(
       NoteKind.TRANSACTION_MEMBER,
       fields.group.words,
-      encodeMember(row, fields.groupIndex, fields.groupSize),
+      encodeMember(row, fields.transactionIndex, fields.transactionSize),
     );
     tables.notes.add(NoteKind.TRANSACTION_OF_TRANSFER, noteKey(row), Buffer.from(transactionId));
     return true;

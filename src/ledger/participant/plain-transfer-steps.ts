@@ -23,10 +23,10 @@ const NO_BYTES = Buffer.alloc(0);
 
 /** Whether a transfer can take the three steps below. Its result then depends on each of its accounts separately. */
 export function isPlainTransfer(fields: TransferFields): boolean {
-  const { flags, groupSize, conditions, debit, credit } = fields;
+  const { flags, transactionSize, conditions, debit, credit } = fields;
   return (
     (flags & ~TransferFlag.PENDING) === 0 &&
-    groupSize === 0 &&
+    transactionSize === 0 &&
     conditions.length === 0 &&
     !fields.hasReference &&
     !fields.isForced &&

@@ -93,7 +93,7 @@ export class SideRules extends TransferRules {
     // A transfer is counted once, on the payer's side.
     if (remote?.isDebit === true) tables.uncount(ResultCode.OK, 1);
     if (hold === 0) return;
-    if (fields.groupSize > 0 && fields.timeout !== 0) tables.queueExpiry(hold);
+    if (fields.transactionSize > 0 && fields.timeout !== 0) tables.queueExpiry(hold);
     if (remote === undefined) return;
     const { isDebit, partition, start } = remote;
     if (!fields.hasReference) tables.crossTransfers.putHold({ hold, isPayerSide: !isDebit, partition, start });

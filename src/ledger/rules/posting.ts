@@ -17,16 +17,7 @@ import {
   MINIMUM_WORD,
 } from '../tables/limit-table';
 import { type Tables } from '../tables/tables';
-import {
-  add128,
-  compare128,
-  copy128,
-  fromBigInt128,
-  subtract128,
-  toBigInt128,
-  word,
-  isZero128,
-} from '../codecs/words';
+import { add128, compare128, copy128, fromBigInt128, subtract128, toBigInt128, word, isZero128 } from '../codecs/words';
 
 const HOT_MASK = (1 << HOT_PAGE_SHIFT) - 1;
 const LIMIT_MASK = (1 << LIMIT_PAGE_SHIFT) - 1;

@@ -102,11 +102,11 @@ export class TransactionRules<Transfers extends TransferRules = TransferRules> {
       commandRanges[2 * i] = this.range.start;
       commandRanges[2 * i + 1] = this.range.end;
       const fields = this.decodedMembers[i] ?? this.laterMemberFields;
-      if (!this.decode(body, i, fields) || fields.groupIndex !== i) return 0;
+      if (!this.decode(body, i, fields) || fields.transactionIndex !== i) return 0;
       if (i === 0) {
-        size = fields.groupSize;
+        size = fields.transactionSize;
         if (size > remaining || !fields.isIdValid(fields.group)) return 0;
-      } else if (fields.groupSize !== size || !haveSameTransactionId(first, fields)) return 0;
+      } else if (fields.transactionSize !== size || !haveSameTransactionId(first, fields)) return 0;
       content.add(fields);
     }
     return size;
@@ -198,7 +198,7 @@ export class TransactionRules<Transfers extends TransferRules = TransferRules> {
   private refuse(failed: TransferFields, size: number, result: ResultCode, context: ApplyContext): void {
     const { rules, tables } = this;
     for (let i = 0; i < size; i++) {
-      if (i !== failed.groupIndex) {
+      if (i !== failed.transactionIndex) {
         context.write(ResultCode.LINKED_TRANSFER_FAILED, 0, 0, 0, undefined);
         tables.count(ResultCode.LINKED_TRANSFER_FAILED);
       } else {

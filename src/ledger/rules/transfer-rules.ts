@@ -336,14 +336,14 @@ export class TransferRules {
     if ((fields.flags & TransferFlag.PENDING) !== 0) {
       holds.create(row, fields, plan, context.time);
       holds.spending.spend(fields, plan, plan.hold, context.time);
-      if (fields.groupSize === 0) tables.queueExpiry(plan.hold);
+      if (fields.transactionSize === 0) tables.queueExpiry(plan.hold);
       return OutcomeFlag.HOLDS;
     }
     if (plan.detail === LATE_POST_DETAIL && plan.hold !== 0) storeLatePost(tables, plan.hold, row);
     else if (plan.detail === UNHELD_POST_DETAIL) holds.linkUnheldPost(row, plan);
     else if ((fields.flags & RESOLVING_FLAGS) !== 0) {
       const flags = holds.apply(row, fields, plan, context);
-      if (fields.timeout !== 0 && fields.groupSize === 0) tables.queueExpiry(plan.hold);
+      if (fields.timeout !== 0 && fields.transactionSize === 0) tables.queueExpiry(plan.hold);
       return flags;
     }
     this.posting.post(debit, credit, moved);

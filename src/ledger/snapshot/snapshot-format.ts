@@ -29,8 +29,8 @@
  * BOOKS 60          since rules version 4: one frame per chart and closed period, see accounting-frames.ts
  * END 11            empty; a snapshot without this frame is incomplete
  * ```
- * TRANSFERS begins with the first row that is not in the archive. The HEAD frame says how many rows the archive must
- * have, and the archive's files must be kept with the snapshot (docs/internals/ids.md).
+ * TRANSFERS begins with the first row that is not in the spill store. The HEAD frame says how many rows the spill store must
+ * have, and the spill store's files must be kept with the snapshot (docs/internals/ids.md).
  *
  * Frames have no checksums, because the file that contains the snapshot has a checksum over its whole content.
  */
@@ -88,7 +88,7 @@ const VERSION = 4;
  * number is part of the state hash, so it must not change.
  */
 const VERSION_WITHOUT_EXTRAS = 3;
-/** The oldest format version that can be read. In this version, hold rows have no accounts and there is no archive. */
+/** The oldest format version that can be read. In this version, hold rows have no accounts and there is no spill store. */
 const OLDEST_VERSION = 2;
 /** Size of the HEAD frame, excluding the counts by result. */
 const HEAD_BYTES = 96;
@@ -103,8 +103,8 @@ export class SnapshotFormatError extends Error {
 /** The number of rows in each table, to check that a snapshot is complete. */
 export interface SnapshotCounts {
   readonly version: number;
-  /** Number of transfers that are in the archive and therefore not in the snapshot. */
-  readonly archived: number;
+  /** Number of transfers that are in the spill store and therefore not in the snapshot. */
+  readonly spilled: number;
   readonly ledgers: number;
   readonly limits: number;
   /** Rows in each of the two account tables, including row 0. */
@@ -118,9 +118,9 @@ export interface SnapshotCounts {
 
 /**
  * Encodes all state that is not in a table. The input of the state hash also begins with these bytes. For the hash,
- * `archived` is always 0, because nodes may archive rows at different times.
+ * `spilled` is always 0, because nodes may spill rows at different times.
  */
-export function encodeHead(tables: Tables, archived = 0): Buffer {
+export function encodeHead(tables: Tables, spilled = 0): Buffer {
   const { lengthsFrom } = tables.transfers.extras;
   const version = lengthsFrom === Infinity ? VERSION_WITHOUT_EXTRAS : VERSION;
   const bytes = headBytes(version);
@@ -140,7 +140,7 @@ export function encodeHead(tables: Tables, archived = 0): Buffer {
   // Rules version 1 is stored as 0, which is the value in snapshots that were written before rules had versions.
   head.writeUInt32LE(tables.rulesVersion - 1, 60);
   head.writeUInt32LE(tables.holds.count, 80);
-  head.writeUInt32LE(archived, 84);
+  head.writeUInt32LE(spilled, 84);
   head.writeUInt32LE(tables.reversals.count, 64);
   head.writeUInt32LE(tables.transactions.count, 68);
   writeInteger(head, tables.dedupAge, 72);
@@ -179,7 +179,7 @@ export function decodeHead(head: Buffer, tables: Tables): SnapshotCounts {
   if (version === VERSION) tables.transfers.extras.lengthsFrom = head.readUInt32LE(OLD_HEAD_BYTES);
   return {
     version,
-    archived: head.readUInt32LE(84),
+    spilled: head.readUInt32LE(84),
     ledgers: head.readUInt32LE(32),
     limits: head.readUInt32LE(36),
     accounts: head.readUInt32LE(40),

@@ -3,7 +3,7 @@ import { restoreCleanup } from './cleanup-frame';
 import { restoreCrossTransfer } from './cross-transfer-frames';
 import { HOLD_WORDS } from '../tables/hold-table';
 import { type PagedRows } from '../containers/paged-rows';
-import { type RowArchive } from '../tables/row-archive';
+import { type SpillStore } from '../tables/spill-store';
 import { Tables } from '../tables/tables';
 import { type TransferTable } from '../tables/transfer-table';
 import { decodeCatalog } from '../metadata/catalog-frames';
@@ -58,14 +58,14 @@ export class SnapshotReader {
 
   /**
    * @param hashSeed see Tables
-   * @param archive contains the transfers that are not in the snapshot
+   * @param spillStore contains the transfers that are not in the snapshot
    */
   constructor(
     hashSeed: number,
-    private readonly archive?: RowArchive,
+    private readonly spillStore?: SpillStore,
   ) {
-    this.tables = new Tables(hashSeed, archive);
-    this.tables.transfers.continueArchive();
+    this.tables = new Tables(hashSeed, spillStore);
+    this.tables.transfers.continueAfterSpilled();
     this.tables.accounts.hot.clear();
     this.tables.accounts.cold.clear();
   }
@@ -127,9 +127,9 @@ export class SnapshotReader {
     return tables;
   }
 
-  private checkArchive(expected: number): void {
-    const archivedRowCount = this.archive?.rows ?? 0;
-    if (expected !== archivedRowCount) throw archiveMismatchError(expected, archivedRowCount);
+  private checkSpillStore(expected: number): void {
+    const spilledRowCount = this.spillStore?.rows ?? 0;
+    if (expected !== spilledRowCount) throw spillStoreMismatchError(expected, spilledRowCount);
   }
 
   private checkOrder(kind: number): void {
@@ -151,7 +151,7 @@ export class SnapshotReader {
     switch (kind) {
       case FrameKind.HEAD:
         this.counts = decodeHead(body, tables);
-        this.checkArchive(this.counts.archived);
+        this.checkSpillStore(this.counts.spilled);
         return;
       case FrameKind.LEDGER:
         tables.ledgers.add(decodeLedger(body));
@@ -200,9 +200,9 @@ export class SnapshotReader {
   }
 }
 
-function archiveMismatchError(expected: number, archivedRowCount: number): SnapshotFormatError {
+function spillStoreMismatchError(expected: number, spilledRowCount: number): SnapshotFormatError {
   return new SnapshotFormatError(
-    `The snapshot needs an archive with the first ${expected} transfers, but the archive has ${archivedRowCount}.`,
+    `The snapshot needs a spill store with the first ${expected} transfers, but the spill store has ${spilledRowCount}.`,
   );
 }
 

@@ -26,14 +26,14 @@ import { KEY_DIGESTS_VERSION, type Tables } from '../tables/tables';
  */
 export function writeSnapshot(tables: Tables): Iterable<Buffer> {
   const { accounts, limits, transfers, arena, holds, reversals, transactions } = tables;
-  const { archived } = transfers;
-  const head = [frame(FrameKind.HEAD, encodeHead(tables, archived))];
+  const { spilled } = transfers;
+  const head = [frame(FrameKind.HEAD, encodeHead(tables, spilled))];
   for (const ledger of tables.ledgers.all()) head.push(frame(FrameKind.LEDGER, encodeLedger(ledger)));
   const limitRows = limits.rows.freeze();
   const hotAccountRows = accounts.hot.freeze();
   const coldAccountRows = accounts.cold.freeze();
   const transferRows = transfers.rows.capture();
-  const extras = transfers.extras.table.capture(archived);
+  const extras = transfers.extras.table.capture(spilled);
   const texts = arena.capture();
   const holdRows = holds.rows.freeze();
   const holdNumbers = holds.numbers.freeze();
@@ -62,7 +62,7 @@ export function writeSnapshot(tables: Tables): Iterable<Buffer> {
       const usedBytes = i + 1 === texts.pages.length ? texts.lastUsed : ARENA_PAGE_BYTES;
       yield* pageFrame(FrameKind.ARENA, page.buffer as ArrayBuffer, 0, usedBytes);
     }
-    yield* rowFrames(FrameKind.TRANSFERS, transferRows, transfers.rows, archived);
+    yield* rowFrames(FrameKind.TRANSFERS, transferRows, transfers.rows, spilled);
     for (const page of extras)
       yield* pageFrame(FrameKind.EXTRAS, page.buffer as ArrayBuffer, page.byteOffset, page.length);
     yield* rowFrames(FrameKind.HOLDS, holdRows, holds.rows);

@@ -7,13 +7,7 @@ import { ByteRange } from '../codecs/canonical-reader';
 import { conditionsOfMember, encodeConditions } from '../commands/conditions';
 import { type FollowUpFields, type SendFields, type SplitFields, type SplitRecord } from '../codecs/split-fields';
 import { flagsOfAction } from '../codecs/transfer-command-codec';
-import {
-  type AccountFields,
-  AmountForm,
-  SideBit,
-  type TransferFields,
-  TransferFlag,
-} from '../codecs/transfer-fields';
+import { type AccountFields, AmountForm, SideBit, type TransferFields, TransferFlag } from '../codecs/transfer-fields';
 import { fromBigInt128, highWord, lowWord } from '../codecs/words';
 import { type Leg, targetChangeOf } from './split';
 
@@ -26,8 +20,8 @@ export function loadLeg(request: SplitFields, legs: readonly Leg[], record: Spli
   fields.clear(request.source);
   fields.id.setUuid(record.source, record.idStart);
   fields.group.set(request.id, ranges.id);
-  fields.groupIndex = record.index;
-  fields.groupSize = legs.length;
+  fields.transactionIndex = record.index;
+  fields.transactionSize = legs.length;
   fields.ledgerStart = ranges.ledger.start;
   fields.ledgerLength = ranges.ledger.length;
   fields.metadataStart = ranges.metadata.start;

@@ -1,6 +1,6 @@
 /**
  * Claims record which partition may use an id. A claim is stored as a row of the transfer table, keyed by the claimed
- * id, so claims are hashed, archived and preloaded like transfers. A claim row is marked as having a text id but has no
+ * id, so claims are hashed, spilled and preloaded like transfers. A claim row is marked as having a text id but has no
  * text, so a lookup of a transfer never finds a claim row. Rows never change. If an id has several claims, the newest
  * claim applies.
  */

@@ -9,7 +9,7 @@ import { copy128, highWord, joinWords, lowWord, toBigInt128, word } from '../cod
 
 export const HOLD_WORDS = 14;
 const HOLD_PAGE_SHIFT = 14;
-/** Holds leave the table in blocks, so that they share an entry in the archive's index. */
+/** Holds leave the table in blocks, so that they share an entry in the spill store's index. */
 const BLOCK_HOLDS = 8;
 const HOLD_BYTES = 4 * HOLD_WORDS;
 const Word = {
@@ -173,7 +173,7 @@ export class HoldTable {
     copy128(target, 0, this.pageOf(hold), this.start + Word.AMOUNT);
   }
 
-  /** Unlike `status`, this never needs the archive. */
+  /** Unlike `status`, this never needs the spill store. */
   isPending(hold: number): boolean {
     const row = this.rowOf(hold);
     return row >= 0 && this.rows.pageOf(row)[this.rows.startOf(row) + Word.STATUS] === HoldStatus.PENDING;

@@ -53,7 +53,7 @@ export function noteKey(number: number): Uint32Array {
 }
 
 /**
- * Stores notes as rows of the transfer table, so that they are hashed, archived and prefetched like transfers
+ * Stores notes as rows of the transfer table, so that they are hashed, spilled and prefetched like transfers
  * (docs/internals/ids.md). Changes are collected until the end of the batch. All notes of a changed owner are then
  * appended as its next version. Each version has its own key, so finding the newest of n takes about 2 log n lookups.
  */
@@ -131,12 +131,12 @@ export class NoteRows {
     return value;
   }
 
-  /** Looks up all rows that reading or changing the owner's notes needs; see ArchivedRowCache.recordMisses. */
+  /** Looks up all rows that reading or changing the owner's notes needs; see SpilledRowCache.recordMisses. */
   touch(owner: NoteOwner, key: Uint32Array): void {
     this.newestRows(emptySet(owner, key));
   }
 
-  /** Calls `visit` with the row of every transfer that has notes. Reads the whole archive. */
+  /** Calls `visit` with the row of every transfer that has notes. Reads the whole spill store. */
   forEachTransfer(visit: (row: number) => void): void {
     if (this.count === 0) return;
     this.transfers.forEachRow((words, at) => {
@@ -230,12 +230,12 @@ export class NoteRows {
   private firstRowOf(set: NoteSet): number {
     if (set.owner === NoteOwner.TRANSFER) return this.rowOf(set, 0, 0, set.key[2]);
     if (set.owner === NoteOwner.TRANSACTION) return this.rowOf(set, 0, 0, 0);
-    // A block that is still in memory is not prefetched, so the archive must not be asked for its second copy.
+    // A block that is still in memory is not prefetched, so the spill store must not be asked for its second copy.
     const inMemory = this.rowOf(set, 0, 0, this.transfers.rows.first);
     return inMemory >= 0 ? inMemory : this.rowOf(set, 0, 0, 0);
   }
 
-  /** @param from the row cannot be older than this one, which often rules out the archive */
+  /** @param from the row cannot be older than this one, which often rules out the spill store */
   private rowOf(set: NoteSet, version: number, part: number, from: number): number {
     const { transfers } = this;
     for (const row of transfers.rowsWithKey(this.keyOf(set, version, part), from)) {

@@ -1,6 +1,6 @@
 import { type TransferTable } from './transfer-table';
 
-/** Returns the row of the transfer that the record at this offset has stored, or -1. It may read archived rows. */
+/** Returns the row of the transfer that the record at this offset has stored, or -1. It may read spilled rows. */
 export function findRowAtOffset(transfers: TransferTable, offset: number): number {
   for (let low = 0, high = transfers.count; ;) {
     const row = centralTransfer(transfers, low, high);

@@ -1,7 +1,7 @@
 import { type ByteArena } from '../containers/byte-arena';
 import { EXTRAS_MAX_BYTES, ExtrasTable } from './extras-table';
 import { type PagedRows } from '../containers/paged-rows';
-import { type ArchivedRowCache } from './row-archive';
+import { type SpilledRowCache } from './spill-store';
 import { type ReservedExtras, type TransferExtras } from './transfer-extras';
 import { EXTRAS_LENGTH_MASK, extrasBytes, Row } from './transfer-row';
 import { word } from '../codecs/words';
@@ -12,7 +12,7 @@ const NO_BYTES = new Uint8Array(0);
 /**
  * Locates the extras of transfers, meaning all data that does not fit into a row. Under rules version 1, extras are
  * stored in the arena and the row contains a reference. From version 2 on, starting at row `lengthsFrom`, the row
- * contains only the length of the extras, so that extras can be hashed, archived and dropped from memory together with
+ * contains only the length of the extras, so that extras can be hashed, spilled and dropped from memory together with
  * their row.
  */
 export class RowExtras {
@@ -26,7 +26,7 @@ export class RowExtras {
   constructor(
     private readonly arena: ByteArena,
     private readonly rows: PagedRows,
-    private readonly archiveCache: ArchivedRowCache,
+    private readonly spillCache: SpilledRowCache,
   ) {}
 
   /**
@@ -40,12 +40,12 @@ export class RowExtras {
   /**
    * Reads the extras of a row.
    * @param ref the row's word Row.EXTRAS
-   * @param mayRead whether the archive may be read
+   * @param mayRead whether the spill store may be read
    */
   read(row: number, ref: number, into: TransferExtras, mayRead: boolean): TransferExtras {
     if (!this.has(row, ref)) return into.clear();
     if (row < this.lengthsFrom) return into.read(this.arena.pageOf(ref), this.arena.startOf(ref));
-    if (row < this.rows.first) return into.read(this.archiveCache.extras(row, mayRead), 0);
+    if (row < this.rows.first) return into.read(this.spillCache.extras(row, mayRead), 0);
     const address = this.table.addressOf(row);
     return into.read(this.table.pageAt(address), this.table.startOf(address));
   }

@@ -114,7 +114,7 @@ export class TransactionTable {
     return row;
   }
 
-  /** Returns the canonical id of any transaction. This may read the archive, so it is not for the rules. */
+  /** Returns the canonical id of any transaction. This may read the spill store, so it is not for the rules. */
   idText(row: number): string {
     if (row < this.rows.rows) {
       const text = this.wordOf(row, Word.TEXT);

@@ -1,7 +1,7 @@
 import { type ByteArena } from '../containers/byte-arena';
 import { HashIndex, hashWords } from '../containers/hash-index';
 import { PagedRows } from '../containers/paged-rows';
-import { ArchivedRowCache, type RowArchive } from './row-archive';
+import { SpilledRowCache, type SpillStore } from './spill-store';
 import { RowChain } from './row-chain';
 import { RowExtras } from './row-extras';
 import { TransferExtras } from './transfer-extras';
@@ -45,16 +45,16 @@ const NO_ROWS: readonly number[] = [];
 
 /**
  * The stored transfers by id, in log order: successful transfers, and refused transfers whose ids are used up. The
- * oldest rows may exist only in the archive (docs/internals/ids.md). `archiveCache` contains the archived rows that the
+ * oldest rows may exist only in the spill store (docs/internals/ids.md). `spillCache` contains the spilled rows that the
  * current batch needs.
  */
 export class TransferTable {
-  /** The rows in memory. Rows before `rows.first` are only in the archive. */
+  /** The rows in memory. Rows before `rows.first` are only in the spill store. */
   readonly rows = new PagedRows(TRANSFER_WORDS, TRANSFER_PAGE_SHIFT);
-  readonly archiveCache: ArchivedRowCache;
+  readonly spillCache: SpilledRowCache;
   readonly extras: RowExtras;
   readonly chain: RowChain;
-  /** True while a batch is being applied. During that time, a read from the archive is a missed prefetch. */
+  /** True while a batch is being applied. During that time, a read from the spill store is a missed prefetch. */
   isApplying = false;
   private readonly index = new HashIndex();
   /** The consecutive rows that `append` has not added to the index yet. */
@@ -68,10 +68,10 @@ export class TransferTable {
   constructor(
     arena: ByteArena,
     private readonly seed: number,
-    private readonly archive?: RowArchive,
+    private readonly spillStore?: SpillStore,
   ) {
-    this.archiveCache = new ArchivedRowCache(archive, (words, at) => this.hashOf(words, at));
-    this.extras = new RowExtras(arena, this.rows, this.archiveCache);
+    this.spillCache = new SpilledRowCache(spillStore, (words, at) => this.hashOf(words, at));
+    this.extras = new RowExtras(arena, this.rows, this.spillCache);
     this.chain = new RowChain(this.rows, (row, rows) => this.extras.entriesOf(row, rows));
   }
 
@@ -85,9 +85,9 @@ export class TransferTable {
     return this.index;
   }
 
-  /** Number of rows in the archive. Some of them may still be in memory as well. */
-  get archived(): number {
-    return this.archive?.rows ?? 0;
+  /** Number of rows in the spill store. Some of them may still be in memory as well. */
+  get spilled(): number {
+    return this.spillStore?.rows ?? 0;
   }
 
   /** The hash of an id, given as four words at `at`. */
@@ -111,14 +111,14 @@ export class TransferTable {
     for (let slot = hash & mask; ; slot = (slot + 1) & mask) {
       const number = (slots[slot * 2 + 1] as number) >>> 0;
       if (number === 0)
-        return this.rows.first === 0 ? notFoundResult : this.findArchivedUuid(hash, words, from, notFoundResult);
+        return this.rows.first === 0 ? notFoundResult : this.findSpilledUuid(hash, words, from, notFoundResult);
       if (slots[slot * 2] !== hash || number <= this.rows.first) continue;
       if (this.hasUuid(number - 1, words, from)) return number - 1;
       notFoundResult = MAY_BE_CLAIMED;
     }
   }
 
-  private findArchivedUuid(hash: number, words: Uint32Array, from: number, notFoundResult: number): number {
+  private findSpilledUuid(hash: number, words: Uint32Array, from: number, notFoundResult: number): number {
     const candidates = this.candidates(hash, words, from);
     for (const row of candidates) if (this.hasUuid(row, words, from)) return row;
     return candidates.length > 0 ? MAY_BE_CLAIMED : notFoundResult;
@@ -143,11 +143,11 @@ export class TransferTable {
   }
 
   /**
-   * Returns the archived rows that may have this id. While a batch is applied, all of the batch's ids have already been
+   * Returns the spilled rows that may have this id. While a batch is applied, all of the batch's ids have already been
    * preloaded.
    */
   private candidates(hash: number, words: Uint32Array, from: number): readonly number[] {
-    return this.archiveCache.find(hash, words, from, !this.isApplying);
+    return this.spillCache.find(hash, words, from, !this.isApplying);
   }
 
   private hasUuid(row: number, words: Uint32Array, from: number): boolean {
@@ -192,9 +192,9 @@ export class TransferTable {
     return this.readExtras(row, this.scratch).isTextId(source, id.textStart, id.textLength);
   }
 
-  /** The page that contains a row, for reading. An archived row is a page of its own. */
+  /** The page that contains a row, for reading. A spilled row is a page of its own. */
   pageOf(row: number): Uint32Array {
-    return row >= this.rows.first ? this.rows.pageOf(row) : this.archiveCache.row(row, !this.isApplying);
+    return row >= this.rows.first ? this.rows.pageOf(row) : this.spillCache.row(row, !this.isApplying);
   }
 
   /** Index of the row's first word in `pageOf`. */
@@ -278,7 +278,7 @@ export class TransferTable {
     return this.readExtras(row, this.scratch).moved;
   }
 
-  /** Calls `visit` with the two accounts and the moved amount of every row, including the archived rows. */
+  /** Calls `visit` with the two accounts and the moved amount of every row, including the spilled rows. */
   forEachMovement(visit: (debit: number, credit: number, moved: bigint) => void): void {
     this.forEachRow((words, at, row) => {
       if (isNoteRow(words, at)) return;
@@ -288,17 +288,17 @@ export class TransferTable {
     });
   }
 
-  /** Calls `visit` for every row, including the archived rows. The row begins at `words[at]`. */
+  /** Calls `visit` for every row, including the spilled rows. The row begins at `words[at]`. */
   forEachRow(visit: (words: Uint32Array, at: number, row: number) => void): void {
     let row = 0;
-    for (const words of this.archive?.scan?.() ?? [])
+    for (const words of this.spillStore?.scan?.() ?? [])
       for (let at = 0; at < words.length; at += TRANSFER_WORDS) visit(words, at, row++);
     for (; row < this.count; row++) visit(this.pageOf(row), this.startOf(row), row);
   }
 
   /** The content of a note row, which takes the place of the extras. */
   noteBytes(row: number): Uint8Array {
-    return row < this.rows.first ? this.archiveCache.extras(row, !this.isApplying) : this.extras.entriesOf(row, 1);
+    return row < this.rows.first ? this.spillCache.extras(row, !this.isApplying) : this.extras.entriesOf(row, 1);
   }
 
   /** Number of the hold that the transfer created, posted or voided; 0 if there is none. */
@@ -331,14 +331,14 @@ export class TransferTable {
   }
 
   /**
-   * Drops archived rows from memory, oldest first. Keeps at least the newest `keptRows` rows, unless their extras take
+   * Drops spilled rows from memory, oldest first. Keeps at least the newest `keptRows` rows, unless their extras take
    * more than about `keptBytes` bytes.
    */
-  dropArchived(keptRows: number, keptBytes: number): void {
-    const end = Math.min(this.archived, Math.max(this.count - keptRows, this.extras.table.firstToKeep(keptBytes)));
-    if (!this.archive || end <= this.rows.first) return;
-    // The dropped rows remain part of the state's hash through the chained hash of the archive.
-    this.chain.resumeFrom(this.archive.rows, this.archive.chain);
+  dropSpilled(keptRows: number, keptBytes: number): void {
+    const end = Math.min(this.spilled, Math.max(this.count - keptRows, this.extras.table.firstToKeep(keptBytes)));
+    if (!this.spillStore || end <= this.rows.first) return;
+    // The dropped rows remain part of the state's hash through the chained hash of the spill store.
+    this.chain.resumeFrom(this.spillStore.rows, this.spillStore.chain);
     this.ids.forget(end);
     this.rows.dropBefore(end);
     this.extras.table.dropBefore(end);
@@ -353,11 +353,11 @@ export class TransferTable {
     this.rows.truncate(count);
   }
 
-  /** Makes an empty table continue after the rows of the archive. */
-  continueArchive(): void {
-    if (!this.archive || this.archive.rows === 0) return;
-    this.rows.beginAt(this.archive.rows);
-    this.chain.resumeFrom(this.archive.rows, this.archive.chain);
+  /** Makes an empty table continue after the rows of the spill store. */
+  continueAfterSpilled(): void {
+    if (!this.spillStore || this.spillStore.rows === 0) return;
+    this.rows.beginAt(this.spillStore.rows);
+    this.chain.resumeFrom(this.spillStore.rows, this.spillStore.chain);
   }
 
   /** Builds the index after the rows were restored. */

@@ -132,7 +132,7 @@ export class NewPartition {
   }
 
   /**
-   * Appends a batch and applies it. No archived ids have to be preloaded, because this state machine never archives
+   * Appends a batch and applies it. No spilled ids have to be preloaded, because this state machine never spillStores
    * ids.
    */
   private append(kind: number, count: number, time: number, payload: readonly Buffer[]): Buffer {

@@ -1,11 +1,7 @@
 /** Computes the expected rows of `ledger.account_changes`: an account's settings before and after each change. */
 import { Chart, withChartDefaults } from '../../ledger/accounting/chart';
 import { minorFromLimit } from '../../ledger/commands/amounts';
-import {
-  type LimitSpec,
-  type OpenAccountCommand,
-  type UpdateAccountCommand,
-} from '../../ledger/codecs/command-codec';
+import { type LimitSpec, type OpenAccountCommand, type UpdateAccountCommand } from '../../ledger/codecs/command-codec';
 import { formatAccountRef } from '../../ledger/commands/identifiers';
 import { type AccountView, type LedgerReader, type LedgerView } from '../../ledger/reader';
 import { ResultCode, resultName } from '../../ledger/commands/result-codes';

@@ -8,7 +8,11 @@ import { ACCOUNT_PATHS_MIGRATION } from './migrations/account-paths';
 import { AMOUNT_BLOCKS_MIGRATION } from './migrations/amount-blocks';
 import { CALLERS_MIGRATION } from './migrations/callers';
 import { CONTROLS_MIGRATION } from './migrations/controls';
-import { CROSS_TRANSFERS_MIGRATION, HIDDEN_CHANGES_MIGRATION, HIDDEN_SIDES_MIGRATION } from './migrations/cross-transfers';
+import {
+  CROSS_TRANSFERS_MIGRATION,
+  HIDDEN_CHANGES_MIGRATION,
+  HIDDEN_SIDES_MIGRATION,
+} from './migrations/cross-transfers';
 import { DATED_TOTALS_BY_SIDE_MIGRATION } from './migrations/dated-totals-by-side';
 import { EFFECTIVE_BALANCES_MIGRATION } from './migrations/effective-balances';
 import { FIRST_EVENTS_VIEW_MIGRATION } from './migrations/first-events-view';

@@ -11,7 +11,13 @@ import { type TransferView } from '../../ledger/reader';
 import { resultingBalances } from '../../ledger/resulting-balances';
 import { refusedSend } from '../../ledger/splits/refused-send';
 import { type EventType, type MoneyAction } from '../../proto/event-types';
-import { type Event, type Int64, type EventLabelChange, type EventTransfer, type Label } from '../../proto/generated/ledger-v1';
+import {
+  type Event,
+  type Int64,
+  type EventLabelChange,
+  type EventTransfer,
+  type Label,
+} from '../../proto/generated/ledger-v1';
 import { labelList } from '../ledger/label-items';
 import { type DecodedRecord } from './nearby-records';
 import { type StoredTransfer } from './stored-rows';

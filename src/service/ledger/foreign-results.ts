@@ -7,12 +7,7 @@
 import { NodeError } from '../../errors/node-error';
 import { type Command } from '../../ledger/commands/commands';
 import { type TransferId } from '../../ledger/commands/identifiers';
-import {
-  PLAIN_OK_WORD,
-  OUTCOME_ROW_BYTES,
-  OUTCOME_ROW_WORDS,
-  type OutcomeRow,
-} from '../../ledger/records/outcome-row';
+import { PLAIN_OK_WORD, OUTCOME_ROW_BYTES, OUTCOME_ROW_WORDS, type OutcomeRow } from '../../ledger/records/outcome-row';
 import { PACKED_ROW_BYTES, readPackedRow } from '../../ledger/codecs/packed-rows';
 import { ResultCode, resultCodeByName, resultInfo } from '../../ledger/commands/result-codes';
 import { wordsOf } from '../../ledger/codecs/words';

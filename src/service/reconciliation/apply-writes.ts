@@ -9,8 +9,8 @@ import { type Transfer, TransferKind } from '../../proto/generated/ledger-v1';
 import { scopedId } from '../../readers/statement/statement-ids';
 import { RefusedError } from '../../security/refused';
 import { ApiError } from '../errors';
-import { labelTransfer } from '../flows/label-transfer';
-import { type FlowServices, isOk } from '../flows/run-flow';
+import { labelTransfer } from '../transactions/label-transfer';
+import { type WriteServices, isOk } from '../transactions/run-transaction';
 import { type Job, type JobContext } from '../jobs/job';
 import { infoOf, ItemError } from '../ledger/item-error';
 import { atLeast, readAt } from '../ledger/reads';
@@ -42,7 +42,7 @@ interface AppliedWrites {
 type Booking = Extract<Write, { readonly amount: bigint }>;
 
 export async function applyWrites(
-  services: FlowServices,
+  services: WriteServices,
   job: Job<Reconciler>,
   target: WriteTarget,
   context: JobContext,
@@ -98,7 +98,7 @@ function concernsOneTransfer(error: unknown): error is ApiError | RefusedError {
  * forever, so concurrent runs arrive at the same id and cannot book a line twice.
  */
 async function bookLines(
-  { ledger, transfers }: FlowServices,
+  { ledger, transfers }: WriteServices,
   all: readonly Booking[],
   target: WriteTarget,
   applied: AppliedWrites,

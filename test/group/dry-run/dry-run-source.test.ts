@@ -18,7 +18,7 @@ beforeEach(async () => {
 
 afterEach(() => world.ids.stop());
 
-/** Applies some batches, and waits until every full run of rows is archived. Returns the ids that the batches use. */
+/** Applies some batches, and waits until every full run of rows is spilled. Returns the ids that the batches use. */
 async function go(batches: number): Promise<Uint32Array> {
   const named: number[] = [];
   for (let i = 0; i < batches; i++) {
@@ -37,18 +37,18 @@ const byRow = (rows: readonly { row: number }[] = []) => rows.toSorted((a, b) =>
 describe('the rows that a dry run looks up outside its copy', () => {
   test('are those of the moment of the copy, with their extras, even if they have since left memory', async () => {
     const before = await go(10);
-    const { archived, chain: hash, frames, lookUp } = world.machine.dryRunSource();
-    const first = world.ids.archive;
-    expect([archived, Buffer.from(hash)]).toEqual([first.rows, first.chain]);
-    expect(archived).toBeGreaterThan(500);
+    const { spilled, chain: hash, frames, lookUp } = world.machine.dryRunSource();
+    const first = world.ids.spillStore;
+    expect([spilled, Buffer.from(hash)]).toEqual([first.rows, first.chain]);
+    expect(spilled).toBeGreaterThan(500);
     const known = await lookUp(before);
     expect(known.filter(({ extras }) => extras !== undefined).length).toBeGreaterThan(100);
     expect(byRow(known)).toEqual(byRow(await first.lookUp(before)));
     const after = await go(10);
-    expect(first.rows).toBeGreaterThan(archived + 500);
+    expect(first.rows).toBeGreaterThan(spilled + 500);
     const found = await lookUp(after);
     const all = (await first.lookUp(after)) ?? [];
-    expect(byRow(found)).toEqual(byRow(all.filter(({ row }) => row < archived)));
+    expect(byRow(found)).toEqual(byRow(all.filter(({ row }) => row < spilled)));
     expect(all.length).toBeGreaterThan(found.length + 500);
     frames[Symbol.iterator]().return?.();
   });

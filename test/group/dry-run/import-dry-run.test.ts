@@ -146,12 +146,12 @@ describe.each([
       const before = await hash();
 
       const { machine } = (nodes.node('a') as unknown as NodeInternals).group;
-      const foundBefore = machine.ids.archive.counts.found;
+      const foundBefore = machine.ids.spillStore.counts.found;
       const { result: said, transferred } = await countTransferredBuffers(() =>
         run(`--output json import ${path} --row-by-row --dry-run --refused ${path}.dry`),
       );
       expect(transferred).toBe(0);
-      const looked = machine.ids.archive.counts.found - foundBefore;
+      const looked = machine.ids.spillStore.counts.found - foundBefore;
       expect([said.exitCode, said.stderr]).toEqual([1, expect.stringMatching(/^ledger: rows_refused: /) as string]);
       expect(await hash()).toBe(before);
       expect(existsSync(`${path}.refused`)).toBe(false);

@@ -51,8 +51,8 @@ export class Partition {
   private locked = { time: 0, applied: 0, epoch: 0, sequence: 0 };
 
   /**
-   * @param evicts whether every row is archived after its batch
-   * @param keptRows how many archived rows stay in memory
+   * @param evicts whether every row is spilled after its batch
+   * @param keptRows how many spilled rows stay in memory
    */
   constructor(rulesVersion: number, evicts = false, keptRows = 0) {
     this.leader = new Replica(rulesVersion, evicts, keptRows);

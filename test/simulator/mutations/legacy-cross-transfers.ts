@@ -152,7 +152,7 @@ const BUGS: readonly Mutation[] = [
     breaks: 'A retry of a refund across partitions is divided by what is left after the first attempt.',
     edits: [
       {
-        file: 'src/service/flows/legacy/cross-partition-split.ts',
+        file: 'src/service/transactions/legacy/cross-partition-split.ts',
         original: `if (earlier.result !== ResultCode.OK)
     return { legs: currentLegs(request, reader), isIdUsed: true, refused: first.transfer };`,
         replacement: `if (earlier.result === ResultCode.OK) return { legs: currentLegs(request, reader), isIdUsed: true };

@@ -1,6 +1,6 @@
 import type { Mutation } from './mutation';
 
-/** Bugs that show only once rows have been archived. */
+/** Bugs that show only once rows have been spilled. */
 export const ROW_MUTATIONS: readonly Mutation[] = [
   {
     name: 'hold-in-both-places-is-not-prefetched',

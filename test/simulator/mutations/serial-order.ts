@@ -55,7 +55,7 @@ export const SERIAL_ORDER_MUTATIONS: readonly Mutation[] = [
         replacement: `void transfer;`,
       },
       {
-        file: 'src/service/flows/follow-up.ts',
+        file: 'src/service/transactions/follow-up.ts',
         original: `needsPosts && hasCoordinator(ledger)`,
         replacement: `false`,
       },

@@ -51,7 +51,7 @@ export const SNAPSHOT_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: WRITER,
-        original: `    yield* rowFrames(FrameKind.TRANSFERS, transferRows, transfers.rows, archived);
+        original: `    yield* rowFrames(FrameKind.TRANSFERS, transferRows, transfers.rows, spilled);
 `,
         replacement: ``,
       },

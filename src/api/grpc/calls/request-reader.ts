@@ -7,7 +7,7 @@ import { type ServerHttp2Stream } from 'node:http2';
 import { gunzipSync, inflateSync } from 'node:zlib';
 import { status } from '@grpc/grpc-js';
 import { type ApiError } from '../../../service/errors';
-import { CheckedSend } from '../../../service/flows/send';
+import { CheckedSend } from '../../../service/transactions/send';
 import { PlainTransfers } from '../../../service/ledger/plain-transfers';
 import {
   BufferShare,

@@ -1,5 +1,9 @@
 /** Answers concurrent GetBalance calls from one state of the ledger. */
-import { type Consistency, type GetBalanceRequest, type GetBalanceResponseOut } from '../../../proto/generated/ledger-v1';
+import {
+  type Consistency,
+  type GetBalanceRequest,
+  type GetBalanceResponseOut,
+} from '../../../proto/generated/ledger-v1';
 import { type Ledger } from '../../../partitions/ledger';
 import { readableAccount } from '../../../service/ledger/readable';
 import { readAt } from '../../../service/ledger/reads';

@@ -4,9 +4,9 @@ import { serverDefinition } from '../../../proto/load';
 import { MalformedRequest } from '../../../proto/malformed';
 import { type Access } from '../../../security/access';
 import { type CallContext } from '../../../service/call-context';
-import { splitResult } from '../../../service/flows/run-flow';
-import { CheckedSend, knownSend, localSend } from '../../../service/flows/send';
-import { flowToWire } from '../flow-calls';
+import { splitResult } from '../../../service/transactions/run-transaction';
+import { CheckedSend, knownSend, localSend } from '../../../service/transactions/send';
+import { decidedToWire } from '../transaction-calls';
 import { type GrpcApi } from '../grpc-api';
 import { type FailedCall, type GroupHandler, mapSettledCalls } from './call-group';
 
@@ -40,7 +40,7 @@ export class SendGroup implements GroupHandler<CheckedSend, TransactionResponseO
       await this.api.transfers.submitTogether(calls, 'id', context),
       ({ outcomes, position }, i) => {
         const { split, records } = sends[i]!;
-        return flowToWire(splitResult(split, records, { outcomes, balances: [], position }));
+        return decidedToWire(splitResult(split, records, { outcomes, balances: [], position }));
       },
     );
   }

@@ -7,7 +7,7 @@ import { definedFields } from '../../../platform/values';
 import { type SendRequest } from '../../../proto/generated/ledger-v1';
 import * as field from '../fields';
 import { type BodyOf, requestBody } from '../request-body';
-import { type SharedFields } from '../../../service/flows/split-request';
+import { type SharedFields } from '../../../service/transactions/split-request';
 import { conditionsField, labelPairs, parseConditions } from './label-json';
 import { STORED_FIELDS, CONTROL_FIELDS } from './transfer-json';
 
@@ -74,7 +74,7 @@ export function sendFieldsOf({
   };
 }
 
-export const FLOW_FIELDS = {
+export const SPLIT_FIELDS = {
   code: STORED_FIELDS.code,
   user_data: STORED_FIELDS.user_data,
   metadata: STORED_FIELDS.metadata,
@@ -85,8 +85,8 @@ export const FLOW_FIELDS = {
   ...CONTROL_FIELDS,
 };
 
-export function flowFieldsOf(
-  body: z.output<z.ZodObject<typeof FLOW_FIELDS>>,
+export function splitFieldsOf(
+  body: z.output<z.ZodObject<typeof SPLIT_FIELDS>>,
 ): Omit<SharedFields, 'id'> & { dry_run: boolean } {
   const { code, user_data, metadata, effective_time, dry_run, force, return_balances } = body;
   return {

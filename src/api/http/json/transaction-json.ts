@@ -5,8 +5,13 @@ import { type OutcomeRow } from '../../../ledger/records/outcome-row';
 import { type Ledger } from '../../../partitions/ledger';
 import { type CallContext } from '../../../service/call-context';
 import { errorForResult } from '../../../service/errors';
-import { type FlowLeg, type FlowResult, isOk, partiesOf } from '../../../service/flows/run-flow';
-import { type Totals } from '../../../service/flows/transaction-state';
+import {
+  type DecidedLeg,
+  type DecidedTransaction,
+  isOk,
+  partiesOf,
+} from '../../../service/transactions/run-transaction';
+import { type Totals } from '../../../service/transactions/transaction-state';
 import { infoOf, ItemError } from '../../../service/ledger/item-error';
 import { readAt } from '../../../service/ledger/reads';
 import { truncateEcho } from '../../../service/text/echoed-text';
@@ -78,9 +83,9 @@ export const TOTALS_VIEW = view<Totals | undefined>()({
   reversed: [totalField('What was refunded.'), (totals) => totals?.reversed ?? null],
 });
 
-export function flowReply(
+export function decidedReply(
   ledger: Ledger,
-  result: FlowResult,
+  result: DecidedTransaction,
   isDryRun: boolean,
   context: CallContext,
 ): TransactionReply | Promise<TransactionReply> {
@@ -95,8 +100,8 @@ export function flowReply(
   );
 }
 
-interface CommittedTransaction extends Pick<FlowResult, 'id' | 'outcome' | 'position'> {
-  readonly legs: readonly (FlowLeg & { readonly id: string })[];
+interface CommittedTransaction extends Pick<DecidedTransaction, 'id' | 'outcome' | 'position'> {
+  readonly legs: readonly (DecidedLeg & { readonly id: string })[];
 }
 
 export async function committedReply(
@@ -129,7 +134,7 @@ export async function committedReply(
 }
 
 export function dryRunReply(
-  { id, outcome, balances, position }: Omit<FlowResult, 'legs'>,
+  { id, outcome, balances, position }: Omit<DecidedTransaction, 'legs'>,
   transfers: Json<typeof TransactionDryRunSchema>['transfers'],
 ): TransactionReply {
   const { name: result, message } = infoOf(outcome);

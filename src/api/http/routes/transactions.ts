@@ -2,16 +2,16 @@
 import { z } from 'zod';
 import { type OutcomeRow } from '../../../ledger/records/outcome-row';
 import { resultName } from '../../../ledger/commands/result-codes';
-import { labelTransaction } from '../../../service/flows/label-transfer';
+import { labelTransaction } from '../../../service/transactions/label-transfer';
 import { type FollowUp } from '../../../ledger/splits/split';
 import { type Label, type Transfer } from '../../../proto/generated/ledger-v1';
 import { TRANSFER_ON_BOTH_ACCOUNTS, READ_EITHER_ACCOUNT } from '../../../security/permissions/call-permissions';
 import { type CallContext } from '../../../service/call-context';
 import { errorForResult, invalid, refusalInfo } from '../../../service/errors';
-import { followUp } from '../../../service/flows/follow-up';
-import { type FlowResult } from '../../../service/flows/run-flow';
-import { send } from '../../../service/flows/send';
-import { readableTransaction, type TransactionState } from '../../../service/flows/transaction-state';
+import { followUp } from '../../../service/transactions/follow-up';
+import { type DecidedTransaction } from '../../../service/transactions/run-transaction';
+import { send } from '../../../service/transactions/send';
+import { readableTransaction, type TransactionState } from '../../../service/transactions/transaction-state';
 import { dryRun } from '../../../service/ledger/dry-run';
 import { type ItemError, unwrapOrThrow, storedIdOf } from '../../../service/ledger/item-error';
 import { labelsOf } from '../../../service/ledger/label-items';
@@ -34,11 +34,11 @@ import { ok } from '../reply';
 import { type BodyOf, requestBody } from '../request-body';
 import { type HttpRequest, type Route, route, type Services } from '../route';
 import { Integer, Microseconds, namedSchema, POSITION_FIELDS, Text, type Json } from '../schemas';
-import { FLOW_FIELDS, flowFieldsOf, SendBody, sendFieldsOf } from '../json/send-json';
+import { SPLIT_FIELDS, splitFieldsOf, SendBody, sendFieldsOf } from '../json/send-json';
 import {
   committedReply,
   dryRunReply,
-  flowReply,
+  decidedReply,
   TOTALS_VIEW,
   TRANSACTION_RESPONSES,
   type TransactionReply,
@@ -51,7 +51,7 @@ import {
   PARTS_PAGE_SIZE,
 } from '../json/transfer-json';
 import { normaliseId } from '../../../ledger/commands/identifiers';
-import { fieldError } from '../../../service/flows/split-request';
+import { fieldError } from '../../../service/transactions/split-request';
 import { requestedPage } from '../../../service/ledger/part-pages';
 import { TransferUpdate } from './transfers';
 import { definedFields } from '../../../platform/values';
@@ -65,7 +65,7 @@ const FIELDS = {
   send: field.objectOf(SendBody, 'in send').optional(),
   kind: field.oneOf(['plain', 'pending']).default('plain').describe('With `send`: `pending` makes holds.'),
   timeout_ms: field.wholeNumberAsText.describe('With `send`: the holds expire this long after this request.'),
-  ...FLOW_FIELDS,
+  ...SPLIT_FIELDS,
   request_id: field.unboundedText().default('').describe('Another name for `id`.'),
 };
 
@@ -111,7 +111,7 @@ const FollowUpRequest = requestBody(
       .optional()
       .describe('What the net payers pay or get back. Defaults to everything that is left.'),
     keep_rest: field.flag.default(false).describe('For a post with an amount or a share: the rest stays on hold.'),
-    ...FLOW_FIELDS,
+    ...SPLIT_FIELDS,
     id: field.unboundedText().default('').describe('Another name for `request_id`, which may then be empty or absent.'),
     share: field
       .unboundedText('50%')
@@ -165,16 +165,16 @@ export const TRANSACTION_ROUTES = [
       if (id === '') throw errorForResult(refusalInfo('group_invalid'), 'id');
       if (body.send !== undefined) {
         if (body.transfers !== undefined) throw invalidJson('a transaction has either transfers or send, not both');
-        const flowRequest = {
-          ...flowFieldsOf(body),
+        const splitRequest = {
+          ...splitFieldsOf(body),
           ...sendFieldsOf(body.send),
           id,
           pending: body.kind === 'pending',
           timeout_ms: body.timeout_ms,
         };
-        return flowReply(
+        return decidedReply(
           ledger,
-          await send({ ledger, transfers: services.transfers }, flowRequest, request),
+          await send({ ledger, transfers: services.transfers }, splitRequest, request),
           body.dry_run,
           request,
         );
@@ -251,14 +251,19 @@ function followUpRoute(action: FollowUp['action'], summary: string): Route {
       const id = idOfBody(request.body);
       // The service would report an invalid id as `id`, whichever name the caller has used.
       if (normaliseId(id) === undefined) throw fieldError('id_invalid', idFieldOf(request.json, 'request_id'));
-      const flowRequest = {
-        ...flowFieldsOf(request.body),
+      const splitRequest = {
+        ...splitFieldsOf(request.body),
         id,
         transaction: request.params.id,
         keep_rest,
         ...definedFields({ amount, share, divide }),
       };
-      return flowReply(ledger, await followUp({ ledger, transfers }, action, flowRequest, request), dry_run, request);
+      return decidedReply(
+        ledger,
+        await followUp({ ledger, transfers }, action, splitRequest, request),
+        dry_run,
+        request,
+      );
     },
   });
 }
@@ -341,7 +346,7 @@ async function dryRunTransaction(
 function resultOf(
   [transaction]: readonly TransactionSpan[],
   outcomes: readonly (OutcomeRow | ItemError)[],
-): Pick<FlowResult, 'id' | 'outcome'> {
+): Pick<DecidedTransaction, 'id' | 'outcome'> {
   const outcome = transaction && outcomes[decidingMember(transaction, outcomes)];
   if (transaction === undefined || outcome === undefined) throw new Error('The transfers do not form a transaction.');
   return { id: transaction.id, outcome };

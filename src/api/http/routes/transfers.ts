@@ -1,6 +1,6 @@
 /** `/api/v1/transfers`: single payments, and their posts, voids and reversals. */
 import { z } from 'zod';
-import { fieldError } from '../../../service/flows/split-request';
+import { fieldError } from '../../../service/transactions/split-request';
 import { checkedId } from '../../../service/ledger/readable';
 import { formatMinor, MAX_SCALE, minorFromHttpText, normaliseAmount } from '../../../ledger/commands/amounts';
 import {
@@ -41,7 +41,7 @@ import {
   transferOf,
   PARTS_PAGE_SIZE,
 } from '../json/transfer-json';
-import { labelTransfer } from '../../../service/flows/label-transfer';
+import { labelTransfer } from '../../../service/transactions/label-transfer';
 import { labelChangeField, labelChangeFields } from '../json/label-json';
 import { type RequestBody, requestBody } from '../request-body';
 import { requestedPage, transferWithParts } from '../../../service/ledger/part-pages';

@@ -1,26 +1,28 @@
-import { type ArchivedRow, type RowArchive } from '../../ledger/tables/row-archive';
-import { type ArchiveRequest, type ArchiveResponses, type PartitionSetup } from './dry-run-protocol';
+import { type SpilledRow, type SpillStore } from '../../ledger/tables/spill-store';
+import { type SpillStoreRequest, type SpillStoreResponses, type PartitionSetup } from './dry-run-protocol';
 import { unpackFoundRows } from './found-rows';
 
 const ID_WORDS = 4;
 
 /** Sends a request to the node, and blocks until the response has arrived. */
-export type ReadArchive = <Request extends ArchiveRequest>(request: Request) => ArchiveResponses[Request['read']];
+export type ReadSpillStore = <Request extends SpillStoreRequest>(
+  request: Request,
+) => SpillStoreResponses[Request['read']];
 
 /**
- * The archived transfers of a partition, as the dry-run thread sees them. The transfers are not copied to the thread.
+ * The spilled transfers of a partition, as the dry-run thread sees them. The transfers are not copied to the thread.
  * The thread reads them from the node when it needs them.
  */
-export class RemoteArchive implements RowArchive {
+export class RemoteSpillStore implements SpillStore {
   readonly rows: number;
   readonly chain: Uint8Array;
-  private readonly rowsById = new Map<string, ArchivedRow[]>();
+  private readonly rowsById = new Map<string, SpilledRow[]>();
 
   constructor(
-    { archived, chain }: PartitionSetup,
-    private readonly read: ReadArchive,
+    { spilled, chain }: PartitionSetup,
+    private readonly read: ReadSpillStore,
   ) {
-    this.rows = archived;
+    this.rows = spilled;
     this.chain = chain;
   }
 
@@ -28,7 +30,7 @@ export class RemoteArchive implements RowArchive {
    * Returns the rows that have these ids. All ids that are not cached are sent to the node in a single request.
    * @param ids four words per id
    */
-  lookUp(ids: Uint32Array): readonly ArchivedRow[] {
+  lookUp(ids: Uint32Array): readonly SpilledRow[] {
     const keys: string[] = [];
     const uncachedIdWords: number[] = [];
     for (let at = 0; at < ids.length; at += ID_WORDS) {

@@ -1,5 +1,5 @@
 import { chainStart } from '../ledger/tables/row-chain';
-import type { ArchivedRow, RowArchive } from '../ledger/tables/row-archive';
+import type { SpilledRow, SpillStore } from '../ledger/tables/spill-store';
 import { invariant } from '../ledger/invariant';
 import { lastIndexWhere } from '../log/binary-search';
 import { EXTRAS_LENGTH_MASK, Row } from '../ledger/tables/transfer-row';
@@ -38,7 +38,7 @@ interface Candidate {
 }
 
 /** Counters since startup, for benchmarks. */
-interface ArchiveCounts {
+interface SpillStoreCounts {
   lookups: number;
   /** Number of ids that a filter reported as possible matches. */
   candidates: number;
@@ -51,8 +51,8 @@ interface ArchiveCounts {
 }
 
 /** Gives access to the transfer rows that have been written to run files, starting with row 0. */
-export class IdArchive implements RowArchive {
-  readonly counts: ArchiveCounts = { lookups: 0, candidates: 0, next: 0, found: 0 };
+export class SpilledRuns implements SpillStore {
+  readonly counts: SpillStoreCounts = { lookups: 0, candidates: 0, next: 0, found: 0 };
   /** The blocks of the last synchronous reads, oldest first. */
   private readonly recentBlocks: RecentBlock[] = [];
   /** Lookups in progress. */
@@ -72,7 +72,7 @@ export class IdArchive implements RowArchive {
   ) {
     assertContiguous(runs);
     assertContiguous(indexes);
-    invariant(endOf(indexes) === endOf(runs), 'The indexes of an archive must cover all its rows.');
+    invariant(endOf(indexes) === endOf(runs), 'The indexes of a spill store must cover all its rows.');
     this.hashes = new IdHashes(0, seed);
   }
 
@@ -93,7 +93,7 @@ export class IdArchive implements RowArchive {
     return this.indexes.reduce((sum, { filter }) => sum + filter.bytes, 0);
   }
 
-  /** Returns the run that has this name, if it is part of the archive. */
+  /** Returns the run that has this name, if it is part of the spill store. */
   runNamed(name: RunName): IdRun | undefined {
     const run = name.first < this.rows ? this.runOf(name.first) : undefined;
     return run?.name.first === name.first && run.name.chain === name.chain ? run : undefined;
@@ -116,7 +116,10 @@ export class IdArchive implements RowArchive {
       ...this.indexes.slice(from + oldIndexes.length),
     ];
     assertContiguous(updatedIndexes);
-    invariant(from >= 0 && endOf(updatedIndexes) === this.rows, 'The indexes of an archive must cover all its rows.');
+    invariant(
+      from >= 0 && endOf(updatedIndexes) === this.rows,
+      'The indexes of a spill store must cover all its rows.',
+    );
     this.indexes = updatedIndexes;
     // The caller deletes the old files next, and a lookup in progress may have to open them again.
     await Promise.all(this.pendingReads);
@@ -127,8 +130,8 @@ export class IdArchive implements RowArchive {
    * Finds the rows with these ids. Each id takes four 32-bit words of `ids`. Returns undefined without reading from
    * disk if the filters rule out all of the ids. Rejects with IdFileDamageError if a file is corrupt.
    */
-  lookUp(ids: Uint32Array): Promise<readonly ArchivedRow[]> | undefined {
-    invariant(!this.isClosed, 'The archive is closed.');
+  lookUp(ids: Uint32Array): Promise<readonly SpilledRow[]> | undefined {
+    invariant(!this.isClosed, 'The spill store is closed.');
     const count = ids.length / ID_WORDS;
     this.counts.lookups += count;
     if (this.runs.length === 0 || count === 0) return undefined;
@@ -208,8 +211,8 @@ export class IdArchive implements RowArchive {
     return candidates;
   }
 
-  private async read(ids: Uint32Array, candidates: readonly Candidate[]): Promise<readonly ArchivedRow[]> {
-    const found: ArchivedRow[] = [];
+  private async read(ids: Uint32Array, candidates: readonly Candidate[]): Promise<readonly SpilledRow[]> {
+    const found: SpilledRow[] = [];
     const blocks: BlockCache = new Map();
     const counts = candidateCounts(ids, candidates);
     const candidatesPerReader = Math.ceil(candidates.length / CONCURRENT_READS);
@@ -223,7 +226,7 @@ export class IdArchive implements RowArchive {
         // block for this check only if the same check succeeded for the previous id.
         const shouldTryNextRow: boolean =
           counts[candidate.at / ID_WORDS] === 1 && (wasInNextRow || next % BLOCK_ROWS !== 0);
-        let row: ArchivedRow | undefined = shouldTryNextRow
+        let row: SpilledRow | undefined = shouldTryNextRow
           ? await this.nextRow(blocks, next, ids, candidate.at)
           : undefined;
         wasInNextRow = row !== undefined;
@@ -249,7 +252,7 @@ export class IdArchive implements RowArchive {
     blocks: BlockCache,
     ids: Uint32Array,
     { index, entry, at }: Candidate,
-  ): Promise<ArchivedRow | undefined> {
+  ): Promise<SpilledRow | undefined> {
     return this.readRowIfIdMatches(blocks, await index.rowOf(entry), ids, at);
   }
 
@@ -263,7 +266,7 @@ export class IdArchive implements RowArchive {
     row: number,
     ids: Uint32Array,
     at: number,
-  ): Promise<ArchivedRow | undefined> {
+  ): Promise<SpilledRow | undefined> {
     if (row >= this.rows) return undefined;
     const found = await this.readRowIfIdMatches(blocks, row, ids, at);
     if (found) this.counts.next += 1;
@@ -275,7 +278,7 @@ export class IdArchive implements RowArchive {
     row: number,
     ids: Uint32Array,
     at: number,
-  ): Promise<ArchivedRow | undefined> {
+  ): Promise<SpilledRow | undefined> {
     const block = await this.blockOf(blocks, row);
     // Every run begins at a block boundary, so the row's position within its block can be calculated from the row
     // number alone.
@@ -305,7 +308,10 @@ export class IdArchive implements RowArchive {
 
   private runOf(row: number): IdRun {
     const run = this.runs[lastIndexWhere(this.runs, ({ name }) => name.first <= row)];
-    invariant(run !== undefined && row < this.rows, `Row ${row} is not in the archive, which has ${this.rows} rows.`);
+    invariant(
+      run !== undefined && row < this.rows,
+      `Row ${row} is not in the spill store, which has ${this.rows} rows.`,
+    );
     return run;
   }
 }

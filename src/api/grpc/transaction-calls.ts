@@ -3,11 +3,11 @@ import { formatId, normaliseId } from '../../ledger/commands/identifiers';
 import { resultName } from '../../ledger/commands/result-codes';
 
 import { type TransactionResponseOut, type GetTransactionResponseOut } from '../../proto/generated/ledger-v1';
-import { followUp } from '../../service/flows/follow-up';
-import { labelTransaction, labelTransfer } from '../../service/flows/label-transfer';
-import { type FlowResult, type FlowServices, partiesOf } from '../../service/flows/run-flow';
-import { send } from '../../service/flows/send';
-import { readableTransaction, type TransactionState } from '../../service/flows/transaction-state';
+import { followUp } from '../../service/transactions/follow-up';
+import { labelTransaction, labelTransfer } from '../../service/transactions/label-transfer';
+import { type DecidedTransaction, type WriteServices, partiesOf } from '../../service/transactions/run-transaction';
+import { send } from '../../service/transactions/send';
+import { readableTransaction, type TransactionState } from '../../service/transactions/transaction-state';
 import { labelList } from '../../service/ledger/label-items';
 import { readAt, type Read } from '../../service/ledger/reads';
 import { type GrpcApi, type UnaryHandlers } from './grpc-api';
@@ -21,14 +21,15 @@ import {
 } from './ledger-codec';
 import { requestedPage } from '../../service/ledger/part-pages';
 
-export function flowCalls(api: GrpcApi): UnaryHandlers<'partial'> {
+export function transactionCalls(api: GrpcApi): UnaryHandlers<'partial'> {
   const { ledger } = api.node;
-  const services: FlowServices = { ledger, transfers: api.transfers };
+  const services: WriteServices = { ledger, transfers: api.transfers };
   return {
-    Send: async (request, context) => flowToWire(await send(services, request, context)),
-    PostTransaction: async (request, context) => flowToWire(await followUp(services, 'post', request, context)),
-    VoidTransaction: async (request, context) => flowToWire(await followUp(services, 'void', request, context)),
-    ReverseTransaction: async (request, context) => flowToWire(await followUp(services, 'reverse', request, context)),
+    Send: async (request, context) => decidedToWire(await send(services, request, context)),
+    PostTransaction: async (request, context) => decidedToWire(await followUp(services, 'post', request, context)),
+    VoidTransaction: async (request, context) => decidedToWire(await followUp(services, 'void', request, context)),
+    ReverseTransaction: async (request, context) =>
+      decidedToWire(await followUp(services, 'reverse', request, context)),
     async GetTransaction(request, { access, budget }) {
       const read = await readAt(
         ledger.ofId(normaliseId(request.id)),
@@ -56,7 +57,13 @@ function transactionToWire({ value, position }: Read<TransactionState>): Require
   return { id, result: resultName(value.result), labels, offset, timestamp, transfers, totals, net_totals, position };
 }
 
-export function flowToWire({ id, outcome, legs, balances, position }: FlowResult): Required<TransactionResponseOut> {
+export function decidedToWire({
+  id,
+  outcome,
+  legs,
+  balances,
+  position,
+}: DecidedTransaction): Required<TransactionResponseOut> {
   const transfers = legs.map((leg) => {
     const [debit_account, credit_account] = partiesOf(leg);
     return { id: formatId(leg.command.id), debit_account, credit_account, result: transferResult(leg.outcome) };

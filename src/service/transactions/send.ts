@@ -18,7 +18,7 @@ import { type Access } from '../../security/access';
 import { type CallContext } from '../call-context';
 import { knownState } from '../ledger/submit-items';
 import { submitSplit } from './submit-split';
-import { type FlowResult, type FlowServices, splitRecords } from './run-flow';
+import { type DecidedTransaction, type WriteServices, splitRecords } from './run-transaction';
 import { decimalOf, fieldError, positiveDecimalOf, sharedFieldsOf } from './split-request';
 import { type Ledger } from '../../partitions/ledger';
 
@@ -50,7 +50,11 @@ export class CheckedSend {
   }
 }
 
-export async function send(services: FlowServices, request: SendRequest, context: CallContext): Promise<FlowResult> {
+export async function send(
+  services: WriteServices,
+  request: SendRequest,
+  context: CallContext,
+): Promise<DecidedTransaction> {
   const sharedFields = checkedFieldsOf(request, services.ledger.reader);
   const findLedger = (): Promise<LedgerView | undefined> =>
     services.ledger.lookUp(context.budget.workMs, (state) => ledgerOf(request, state, context.access));
