@@ -8,5 +8,5 @@ require('../run/load-typescript.cjs');
 /** @type {typeof import('../../test/docs/errors-page')} */
 const { withTables } = require('../../test/docs/errors-page.ts');
 
-const page = join(module.path, '..', 'docs', 'errors.md');
+const page = join(module.path, '..', '..', 'docs', 'errors.md');
 writeFileSync(page, withTables(readFileSync(page, 'utf8')));
