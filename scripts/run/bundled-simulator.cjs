@@ -12,7 +12,7 @@ const { parseArgs } = require('node:util');
 const { withSmallSizes } = require('./small-sizes.cjs');
 
 const SCRIPT = require.resolve('./bundled-simulator.cjs');
-const ROOT = resolve(SCRIPT, '..', '..');
+const ROOT = resolve(SCRIPT, '..', '..', '..');
 /** @typedef {(path: string, text: string) => string} Editor */
 
 /**
