@@ -29,7 +29,12 @@ test.each<[message: string, convert: (message: any) => unknown, omitted?: RegExp
   ['Event', eventsOf, /\.limits\.(amount_left|count_left|resets_at)$/],
   ['Account', accountView],
   // The client identifies holds by ids and accounts by names. A send has one token and one list of balances.
-  ['TransactionResponse', flowOutcome, /^(balances\.handle$|position\.offset$|transfers\.result\.balances\.)/],
+  // The id of a leg is already the stored one.
+  [
+    'TransactionResponse',
+    flowOutcome,
+    /^(balances\.handle$|position\.offset$|transfers\.result\.(balances\.|stored_id$))/,
+  ],
   ['GetTransactionResponse', transactionView, /hold\.number$/],
   ['ListTransfersResponse', transferPage, /(hold\.number|\.handle)$/],
 ])('every field of %s affects what its readers get', (message, convert, omitted = /^$/) => {
