@@ -121,6 +121,33 @@ async function sendDuringTransaction(round: number): Promise<void> {
   expect(sent.result).toBe('ok');
 }
 
+async function placeOrders() {
+  await client.openAccounts(
+    ORDERS.flatMap(({ from, to }) => [...from, ...to]).map(({ account: name }) => ({ name, ledger: 'USD' })),
+  );
+  const fund = ({ from }) => client.transfer({ debitAccount: 'bank', creditAccount: from[0].account, amount: '5' });
+  await Promise.all(ORDERS.filter(({ id }) => id.endsWith('rich')).map(fund));
+  const orders = await Promise.all(ORDERS.map((order) => client.send(order)));
+  await Promise.all(ORDERS.map(fund));
+  return orders;
+}
+
+async function expectIdsStayUsed(orders: Awaited<ReturnType<typeof placeOrders>>) {
+  for (const [i, order] of ORDERS.entries()) {
+    const [retry, legs] = [await client.send(order), orders[i]!.transfers.map(({ id }) => ({ id }))];
+    if (order.id.endsWith('rich')) expect(retry).toMatchObject({ result: 'ok', replayed: true, transfers: legs });
+    else expect(retry.result).toMatch(/^exists|insufficient_funds/);
+    const others = ORDERS.filter((other) => other !== order);
+    const reuses = others.flatMap((other) => [
+      client.send({ ...other, id: order.id }),
+      ...legs.map(({ id }) =>
+        client.transfer({ id, debitAccount: other.from[0]!.account, creditAccount: other.to[0]!.account, amount: '1' }),
+      ),
+    ]);
+    for (const { result } of await Promise.all(reuses)) expect(result).toMatch(/^exists/);
+  }
+}
+
 test('a ledger with three partitions, placement keys, holds and reversals becomes one with two', async () => {
   const seed = testSeed('LEDGER_SEED');
   const limits = { ledger: 'USD', minBalance: '-10', maxBalance: '10' };
@@ -143,13 +170,7 @@ test('a ledger with three partitions, placement keys, holds and reversals become
   expect((await client.transaction(SALE)).result).toBe('ok');
   for (const send of SENDS) expect((await client.send(send)).result).toBe('ok');
   expect((await client.transaction(CAPTURE)).result).toBe('ok');
-  await client.openAccounts(
-    ORDERS.flatMap(({ from, to }) => [...from, ...to]).map(({ account: name }) => ({ name, ledger: 'USD' })),
-  );
-  const fund = ({ from }) => client.transfer({ debitAccount: 'bank', creditAccount: from[0].account, amount: '5' });
-  await Promise.all(ORDERS.filter(({ id }) => id.endsWith('rich')).map(fund));
-  const orders = await Promise.all(ORDERS.map((order) => client.send(order)));
-  await Promise.all(ORDERS.map(fund));
+  const orders = await placeOrders();
   for (let round = 0; round < 5; round++) await sendDuringTransaction(round);
   const sent: [TransferInput, string][] = [];
   await Promise.all(Array.from({ length: CALLERS }, (_, i) => write(new SeededRandom(seed + i), i, sent)));
@@ -192,19 +213,7 @@ test('a ledger with three partitions, placement keys, holds and reversals become
     expect(await client.transaction(transaction)).toMatchObject({ result: 'ok', replayed: true });
   for (const send of SENDS) expect(await client.send(send)).toMatchObject({ result: 'ok', replayed: true });
   expect(await client.getTransaction('sale')).toMatchObject({ posted: '33.00' });
-  for (const [i, order] of ORDERS.entries()) {
-    const [retry, legs] = [await client.send(order), orders[i]!.transfers.map(({ id }) => ({ id }))];
-    if (order.id.endsWith('rich')) expect(retry).toMatchObject({ result: 'ok', replayed: true, transfers: legs });
-    else expect(retry.result).toMatch(/^exists|insufficient_funds/);
-    const others = ORDERS.filter((other) => other !== order);
-    const reuses = others.flatMap((other) => [
-      client.send({ ...other, id: order.id }),
-      ...legs.map(({ id }) =>
-        client.transfer({ id, debitAccount: other.from[0]!.account, creditAccount: other.to[0]!.account, amount: '1' }),
-      ),
-    ]);
-    for (const { result } of await Promise.all(reuses)) expect(result).toMatch(/^exists/);
-  }
+  await expectIdsStayUsed(orders);
   expect(await balances()).toEqual(before);
   await expectPlacedByKeys(2);
   for (const { id } of kept) expect(await client.post(id)).toMatchObject({ result: 'ok', amountMoved: '1.00' });
