@@ -126,7 +126,7 @@ export class IdRun {
    * Yields the words of all rows, one block at a time. The yielded words are valid only until the next block is read.
    */
   *scanSync(): Generator<Uint32Array, void, undefined> {
-    const readBuffer = Buffer.allocUnsafeSlow(BLOCKS_PER_READ * BLOCK_BYTES);
+    const readBuffer = readBufferFor(this.name);
     for (let rowInRun = 0; rowInRun < this.name.count; rowInRun += ROWS_PER_READ) {
       const filledBuffer = readBuffer.subarray(0, this.readIntoSync(readBuffer, blockPosition(rowInRun)));
       for (const { buffer, byteOffset } of checkedBlocks(this.file.path, this.name, rowInRun, filledBuffer)) {
@@ -183,7 +183,7 @@ export async function verifyRun(
 /** Verifies all checksums of a run, but not the hash of its rows. Rejects with IdFileDamageError. */
 export async function verifyChecksums(file: ReadableFile, name: RunName): Promise<void> {
   const { lengthsFrom } = await checkedHeader(file, name);
-  const readBuffer = Buffer.allocUnsafe(BLOCKS_PER_READ * BLOCK_BYTES);
+  const readBuffer = readBufferFor(name);
   for (let rowInRun = 0; rowInRun < name.count; rowInRun += ROWS_PER_READ) {
     const filledBuffer = readBuffer.subarray(0, await file.read(readBuffer, blockPosition(rowInRun)));
     for (const [i, block] of checkedBlocks(file.path, name, rowInRun, filledBuffer).entries()) {
@@ -239,6 +239,11 @@ export function addUnitHashes(hashes: IdHashes, unit: Uint32Array): void {
 const BLOCKS_PER_READ = 64;
 const ROWS_PER_READ = BLOCKS_PER_READ * BLOCK_ROWS;
 
+/** The buffer is no larger than the run, because large buffers for many small runs cause full garbage collections. */
+function readBufferFor({ count }: RunName): Buffer {
+  return Buffer.allocUnsafeSlow(Math.min(BLOCKS_PER_READ, Math.ceil(count / BLOCK_ROWS)) * BLOCK_BYTES);
+}
+
 /**
  * Splits the bytes of one read into blocks, and verifies them. Throws IdFileDamageError.
  * @param rowInRun the number of the first row within the run
@@ -266,7 +271,7 @@ interface LoadedUnit {
 
 /** Reads the rows of a run, CHAIN_ROWS at a time. Throws IdFileDamageError. */
 async function* readUnits(file: ReadableFile, name: RunName): AsyncGenerator<LoadedUnit, void, undefined> {
-  const readBuffer = Buffer.alloc(BLOCKS_PER_READ * BLOCK_BYTES);
+  const readBuffer = readBufferFor(name);
   const words = new Uint32Array(CHAIN_ROWS * TRANSFER_WORDS);
   const bytes = new Uint8Array(words.buffer);
   for (let rowInRun = 0; rowInRun < name.count; rowInRun += ROWS_PER_READ) {
