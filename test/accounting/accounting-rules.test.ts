@@ -15,7 +15,6 @@ import {
   reversal,
   transfer,
 } from '../ledger/ledger-under-test';
-import { nightlyTest } from '../support/test-size';
 
 const entry = (pattern: string, more: Partial<ChartEntry> = {}): ChartEntry => ({
   pattern,
@@ -158,7 +157,7 @@ describe('a closed period', () => {
     ]);
   });
 
-  nightlyTest('is refused once the ledger has the maximum number of closes', () => {
+  test('is refused once the ledger has the maximum number of closes', () => {
     const ledger = LedgerUnderTest.withAccounts();
     for (let before = 1; before <= MAX_CLOSED_PERIODS; before++) expect(ledger.results(close(before))).toEqual(['ok']);
     expect(ledger.results(close(MAX_CLOSED_PERIODS + 1), close(MAX_CLOSED_PERIODS))).toEqual([

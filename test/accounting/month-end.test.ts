@@ -9,7 +9,6 @@ import { START_TIMEOUT_MS, TenantCluster } from '../security/tenants/tenant-clus
 import { start, type TestPostgres } from '../support/postgres';
 import { SeededRandom } from '../support/seeded-random';
 import { testSeed } from '../support/test-seed';
-import { nightlyTest } from '../support/test-size';
 import { type Booking, Business, microsOf } from './simulated-business';
 import { playThreeMonths } from './three-months';
 
@@ -93,7 +92,7 @@ afterAll(async () => {
   await postgres?.stop();
 });
 
-nightlyTest('over three months, nothing is booked twice and every difference is listed', async () => {
+test('over three months, nothing is booked twice and every difference is listed', async () => {
   const seed = testSeed('BUSINESS_SEED');
   const random = new SeededRandom(seed);
   const business = new Business(random, 40);

@@ -6,7 +6,7 @@ import { Reconciler } from '../../src/service/reconciliation/reconciler';
 import { decimal } from '../cli/ledger/import/random-statement';
 import { SeededRandom } from '../support/seeded-random';
 import { testSeed } from '../support/test-seed';
-import { isNightly, testSize } from '../support/test-size';
+import { testSize } from '../support/test-size';
 import { Business, centsOf, DAYS, microsOf } from './simulated-business';
 import { playThreeMonths, type Reconcile } from './three-months';
 
@@ -84,19 +84,21 @@ test('over three months, nothing is booked twice and every difference is listed'
   expect(total.matched / total.lines).toBeGreaterThan(0.55);
 }, 1_200_000);
 
-if (isNightly())
-  test('ten times as many lines take at most twelve times the processor time', async () => {
-    const fastest = [Infinity, Infinity];
-    for (let round = 0; round < 3; round++) {
-      for (const [i, events] of [3_000, 30_000].entries()) {
-        const business = new Business(new SeededRandom(1), events);
-        const [reconcile, { file }] = [booksOf(business), business.statement('csv', 0, DAYS)];
-        const start = process.cpuUsage();
-        await reconcile(file);
-        const { user, system } = process.cpuUsage(start);
-        fastest[i] = Math.min(fastest[i]!, user + system);
-      }
+// Quadratic work would take a hundred times as long. Short runs vary more, so they get more room.
+const [EVENTS, MAX_RATIO] = [testSize(300, 3_000), testSize(40, 12)];
+
+test(`ten times as many lines take at most ${MAX_RATIO} times the processor time`, async () => {
+  const fastest = [Infinity, Infinity];
+  for (let round = 0; round < 3; round++) {
+    for (const [i, events] of [EVENTS, 10 * EVENTS].entries()) {
+      const business = new Business(new SeededRandom(1), events);
+      const [reconcile, { file }] = [booksOf(business), business.statement('csv', 0, DAYS)];
+      const start = process.cpuUsage();
+      await reconcile(file);
+      const { user, system } = process.cpuUsage(start);
+      fastest[i] = Math.min(fastest[i]!, user + system);
     }
-    process.stderr.write(`Processor time: ${fastest.join(' and ')} microseconds.\n`);
-    expect(fastest[1]! / fastest[0]!).toBeLessThanOrEqual(12);
-  }, 1_200_000);
+  }
+  process.stderr.write(`Processor time: ${fastest.join(' and ')} microseconds.\n`);
+  expect(fastest[1]! / fastest[0]!).toBeLessThanOrEqual(MAX_RATIO);
+}, 1_200_000);

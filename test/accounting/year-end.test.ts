@@ -10,7 +10,6 @@ import { missingProgram, testUnless } from '../support/optional-tests';
 import { start, type TestPostgres } from '../support/postgres';
 import { SeededRandom } from '../support/seeded-random';
 import { testSeed } from '../support/test-seed';
-import { nightlyCases } from '../support/test-size';
 import { day, decimal } from './random-books';
 
 const seed = testSeed('YEAR_END_SEED');
@@ -32,264 +31,261 @@ function amountsOf(csv: string): Record<string, string> {
   );
 }
 
-describe.each([...nightlyCases({ partitions: 1, nodes: 1 }), { partitions: 4, nodes: 2 }])(
-  'with $partitions partitions',
-  ({ partitions, nodes }) => {
-    let postgres: TestPostgres;
-    let cluster: ClusterProcess;
-    let client: LedgerClient;
-    let code = 'L';
+describe.each([
+  { partitions: 1, nodes: 1 },
+  { partitions: 4, nodes: 2 },
+])('with $partitions partitions', ({ partitions, nodes }) => {
+  let postgres: TestPostgres;
+  let cluster: ClusterProcess;
+  let client: LedgerClient;
+  let code = 'L';
 
-    const run = (args: string, options?: CommandOptions) =>
-      ledger(['--addr', cluster.addresses.join(','), '--timeout=120s', '--quiet', ...args.split(' ')], options);
-    const print = async (args: string): Promise<string> => {
-      const result = await run(`${args} --ledger=${code}`);
-      expect(result).toMatchObject({ exitCode: 0 });
-      return result.stdout;
-    };
-    const http = (path: string, body?: object, key?: string) =>
-      fetch(`http://${cluster.node(nodes - 1).addresses.http}/api/v1/${path}`, {
-        ...(body && { method: 'POST', body: JSON.stringify(body) }),
-        headers: key ? { authorization: `Bearer ${key}` } : {},
-      });
-    const setChart = (typeOfAll?: AccountType) =>
-      client.accounting.setChart(code, {
-        accounts: ACCOUNT_TYPES.map((type) => ({ pattern: `${code}:${type}:*`, type: typeOfAll ?? type })),
-      });
-    const leg = (from: string, to: string, amount: string, effectiveTime: number) => ({
-      debitAccount: `${code}:${from}`,
-      creditAccount: `${code}:${to}`,
-      amount,
-      effectiveTime,
-      ledger: code,
+  const run = (args: string, options?: CommandOptions) =>
+    ledger(['--addr', cluster.addresses.join(','), '--timeout=120s', '--quiet', ...args.split(' ')], options);
+  const print = async (args: string): Promise<string> => {
+    const result = await run(`${args} --ledger=${code}`);
+    expect(result).toMatchObject({ exitCode: 0 });
+    return result.stdout;
+  };
+  const http = (path: string, body?: object, key?: string) =>
+    fetch(`http://${cluster.node(nodes - 1).addresses.http}/api/v1/${path}`, {
+      ...(body && { method: 'POST', body: JSON.stringify(body) }),
+      headers: key ? { authorization: `Bearer ${key}` } : {},
     });
-    const earn = async (amount: string, date: string, more: object = {}): Promise<void> => {
-      expect(await client.transfer({ ...leg('asset:1', 'income:1', amount, day(date)), ...more })).toMatchObject({
-        result: 'ok',
-      });
-    };
+  const setChart = (typeOfAll?: AccountType) =>
+    client.accounting.setChart(code, {
+      accounts: ACCOUNT_TYPES.map((type) => ({ pattern: `${code}:${type}:*`, type: typeOfAll ?? type })),
+    });
+  const leg = (from: string, to: string, amount: string, effectiveTime: number) => ({
+    debitAccount: `${code}:${from}`,
+    creditAccount: `${code}:${to}`,
+    amount,
+    effectiveTime,
+    ledger: code,
+  });
+  const earn = async (amount: string, date: string, more: object = {}): Promise<void> => {
+    expect(await client.transfer({ ...leg('asset:1', 'income:1', amount, day(date)), ...more })).toMatchObject({
+      result: 'ok',
+    });
+  };
 
-    beforeAll(async () => {
-      postgres = await start();
-      cluster = await ClusterProcess.start({
-        nodes,
-        flags: [...STEADY, '--partitions', String(partitions)],
-        database: postgres.url,
-      });
-      client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
+  beforeAll(async () => {
+    postgres = await start();
+    cluster = await ClusterProcess.start({
+      nodes,
+      flags: [...STEADY, '--partitions', String(partitions)],
+      database: postgres.url,
     });
-    beforeEach(async () => {
-      code += 'X';
-      await client.createLedgers([{ code, scale: 2, autoOpen: true, defaultMinBalance: null }]);
-    });
-    afterAll(async () => {
-      await client?.close();
-      await cluster?.close();
-      await postgres?.stop();
-    });
+    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
+  });
+  beforeEach(async () => {
+    code += 'X';
+    await client.createLedgers([{ code, scale: 2, autoOpen: true, defaultMinBalance: null }]);
+  });
+  afterAll(async () => {
+    await client?.close();
+    await cluster?.close();
+    await postgres?.stop();
+  });
 
+  testUnless(
+    missingProgram('hledger'),
+    "two fiscal years in Auckland have hledger's balance sheets and income statements",
+    async () => {
+      await setChart();
+      const random = new SeededRandom(seed);
+      const years = ['2022-04-01', '2023-04-01', '2024-04-01'];
+      const account = (side: number): string => `${ACCOUNT_TYPES[random.below(5)]}:${side + random.below(2)}`;
+      // These times surround midnight in Auckland, which is 13 hours ahead on these days.
+      const times = years.flatMap((date) => [-13 * HOUR - 1, -13 * HOUR, -1, 0].map((shift) => day(date) + shift));
+      const sales = times.map((time) => leg('asset:0', 'income:0', decimal(1 + random.below(100_000)), time));
+      while (times.length < 20) times.push(day(years[0]!) + random.below(730 * 24) * HOUR);
+      for (const { result } of await Promise.all(sales.map((sale) => client.transfer(sale)))) expect(result).toBe('ok');
+      // Transactions that share a time are listed partition by partition, with their transfers interleaved.
+      for (const time of [...times, ...times.slice(-5)]) {
+        const legs = [0, 1, 2].map(() => leg(account(0), account(2), decimal(1 + random.below(100_000)), time));
+        expect(await client.transaction({ transfers: legs })).toMatchObject({ result: 'ok' });
+      }
+      const zone = '--time-zone=Pacific/Auckland';
+      await print(`period close --before=${years[1]} ${zone}`);
+      const journal = await print(`export --format=hledger ${zone}`);
+      hledger(journal, 'check --strict ordereddates');
+      expect(journal.match(/^\d{4}-\d\d-\d\d (?!closing)/gm)).toHaveLength(sales.length + times.length + 5);
+      for (const [from, to] of [years.slice(0, 2), years.slice(1)]) {
+        const theirs = (args: string) => amountsOf(hledger(journal, `${args} --flat -O csv`));
+        const ours = async (args: string) => amountsOf(await print(`report ${args} --to=${to} ${zone} --output=csv`));
+        const { 'Net:': netIncome, ...income } = theirs(`incomestatement -b ${from} -e ${to}`);
+        expect(income).toHaveProperty([`${code}:income:0`]);
+        expect(await ours(`income --from=${from}`)).toEqual(income);
+        expect(await ours('balance-sheet --fiscal-year-start=04-01')).toEqual({
+          ...theirs(`balancesheetequity -e ${to} --no-total`),
+          'retained earnings': theirs(`incomestatement -e ${from}`)['Net:'],
+          'net income': netIncome,
+        });
+      }
+      const range = `from=${years[1]}&to=${years[2]}&time_zone=Pacific/Auckland`;
+      const lastYear = await print(`export --format=hledger --from=${years[1]} --to=${years[2]} ${zone}`);
+      expect(await (await http(`ledgers/${code}/journal?format=hledger&${range}`)).text()).toBe(lastYear);
+      expect(lastYear).toContain(`${years[1]} opening balances`);
+    },
+  );
+
+  for (const [zoneName, hoursAhead, firstDay] of [
+    ['Asia/Tokyo', 9, '04-01'],
+    ['America/Los_Angeles', -8, '01-01'],
+  ] as const) {
     testUnless(
       missingProgram('hledger'),
-      "two fiscal years in Auckland have hledger's balance sheets and income statements",
+      `the journal of each single year in ${zoneName} has our reports`,
       async () => {
         await setChart();
         const random = new SeededRandom(seed);
-        const years = ['2022-04-01', '2023-04-01', '2024-04-01'];
-        const account = (side: number): string => `${ACCOUNT_TYPES[random.below(5)]}:${side + random.below(2)}`;
-        // These times surround midnight in Auckland, which is 13 hours ahead on these days.
-        const times = years.flatMap((date) => [-13 * HOUR - 1, -13 * HOUR, -1, 0].map((shift) => day(date) + shift));
-        const sales = times.map((time) => leg('asset:0', 'income:0', decimal(1 + random.below(100_000)), time));
-        while (times.length < 20) times.push(day(years[0]!) + random.below(730 * 24) * HOUR);
-        for (const { result } of await Promise.all(sales.map((sale) => client.transfer(sale))))
-          expect(result).toBe('ok');
-        // Transactions that share a time are listed partition by partition, with their transfers interleaved.
-        for (const time of [...times, ...times.slice(-5)]) {
-          const legs = [0, 1, 2].map(() => leg(account(0), account(2), decimal(1 + random.below(100_000)), time));
-          expect(await client.transaction({ transfers: legs })).toMatchObject({ result: 'ok' });
-        }
-        const zone = '--time-zone=Pacific/Auckland';
-        await print(`period close --before=${years[1]} ${zone}`);
-        const journal = await print(`export --format=hledger ${zone}`);
-        hledger(journal, 'check --strict ordereddates');
-        expect(journal.match(/^\d{4}-\d\d-\d\d (?!closing)/gm)).toHaveLength(sales.length + times.length + 5);
-        for (const [from, to] of [years.slice(0, 2), years.slice(1)]) {
-          const theirs = (args: string) => amountsOf(hledger(journal, `${args} --flat -O csv`));
-          const ours = async (args: string) => amountsOf(await print(`report ${args} --to=${to} ${zone} --output=csv`));
-          const { 'Net:': netIncome, ...income } = theirs(`incomestatement -b ${from} -e ${to}`);
-          expect(income).toHaveProperty([`${code}:income:0`]);
-          expect(await ours(`income --from=${from}`)).toEqual(income);
-          expect(await ours('balance-sheet --fiscal-year-start=04-01')).toEqual({
-            ...theirs(`balancesheetequity -e ${to} --no-total`),
-            'retained earnings': theirs(`incomestatement -e ${from}`)['Net:'],
+        const years = [2021, 2022, 2023, 2024].map((year) => `${year}-${firstDay}`);
+        const legs = years
+          .flatMap((date) => [-1, 0, random.below(8000) * HOUR].map((shift) => day(date) - hoursAhead * HOUR + shift))
+          .flatMap((time) =>
+            ACCOUNT_TYPES.map((type) => leg('asset:0', `${type}:1`, decimal(1 + random.below(100_000)), time)),
+          );
+        for (const { result } of await client.transfers(legs)) expect(result).toBe('ok');
+        await print(`period close --before=${years[2]} --time-zone=${zoneName}`);
+        for (const [i, from] of years.slice(0, 3).entries()) {
+          const end = `--to=${years[i + 1]} --time-zone=${zoneName}`;
+          const journal = await print(`export --format=hledger --from=${from} ${end}`);
+          expect(journal).not.toContain('Balances changed');
+          const theirs = (args: string) => amountsOf(hledger(journal, `${args} --strict --flat -O csv`));
+          const ours = (args: string) => print(`report ${args} ${end} --output=csv`);
+          const { 'Net:': netIncome, ...income } = theirs('incomestatement');
+          expect(amountsOf(await ours(`income --from=${from}`))).toEqual(income);
+          expect(amountsOf(await ours(`balance-sheet --fiscal-year-start=${firstDay}`))).toEqual({
+            ...theirs('balancesheetequity --no-total'),
             'net income': netIncome,
           });
+          const closingBalances = (await ours(`trial-balance --fiscal-year-start=${firstDay}`)).replace(/,.*,/g, ',');
+          expect(amountsOf(closingBalances)).toEqual(theirs('balance --invert'));
         }
-        const range = `from=${years[1]}&to=${years[2]}&time_zone=Pacific/Auckland`;
-        const lastYear = await print(`export --format=hledger --from=${years[1]} --to=${years[2]} ${zone}`);
-        expect(await (await http(`ledgers/${code}/journal?format=hledger&${range}`)).text()).toBe(lastYear);
-        expect(lastYear).toContain(`${years[1]} opening balances`);
       },
     );
+  }
 
-    for (const [zoneName, hoursAhead, firstDay] of [
-      ['Asia/Tokyo', 9, '04-01'],
-      ['America/Los_Angeles', -8, '01-01'],
-    ] as const) {
-      testUnless(
-        missingProgram('hledger'),
-        `the journal of each single year in ${zoneName} has our reports`,
-        async () => {
-          await setChart();
-          const random = new SeededRandom(seed);
-          const years = [2021, 2022, 2023, 2024].map((year) => `${year}-${firstDay}`);
-          const legs = years
-            .flatMap((date) => [-1, 0, random.below(8000) * HOUR].map((shift) => day(date) - hoursAhead * HOUR + shift))
-            .flatMap((time) =>
-              ACCOUNT_TYPES.map((type) => leg('asset:0', `${type}:1`, decimal(1 + random.below(100_000)), time)),
-            );
-          for (const { result } of await client.transfers(legs)) expect(result).toBe('ok');
-          await print(`period close --before=${years[2]} --time-zone=${zoneName}`);
-          for (const [i, from] of years.slice(0, 3).entries()) {
-            const end = `--to=${years[i + 1]} --time-zone=${zoneName}`;
-            const journal = await print(`export --format=hledger --from=${from} ${end}`);
-            expect(journal).not.toContain('Balances changed');
-            const theirs = (args: string) => amountsOf(hledger(journal, `${args} --strict --flat -O csv`));
-            const ours = (args: string) => print(`report ${args} ${end} --output=csv`);
-            const { 'Net:': netIncome, ...income } = theirs('incomestatement');
-            expect(amountsOf(await ours(`income --from=${from}`))).toEqual(income);
-            expect(amountsOf(await ours(`balance-sheet --fiscal-year-start=${firstDay}`))).toEqual({
-              ...theirs('balancesheetequity --no-total'),
-              'net income': netIncome,
-            });
-            const closingBalances = (await ours(`trial-balance --fiscal-year-start=${firstDay}`)).replace(/,.*,/g, ',');
-            expect(amountsOf(closingBalances)).toEqual(theirs('balance --invert'));
-          }
-        },
-      );
-    }
-
-    test('a balance sheet separates the years, and leaves out the future', async () => {
-      await setChart();
-      await earn('400', '2023-06-01');
-      await earn('100', '2024-06-01');
-      await earn('7', '2200-01-01');
-      await earn('1', '2024-06-01', { effectiveTime: undefined });
-      expect(await client.accounting.balanceSheet(code)).toMatchObject({
-        rows: [{ amount: '501.00' }],
-        netIncome: '501.00',
-      });
-      expect(await print('report balance-sheet --to=2025-01-01 --output=csv')).toBe(
-        `type,account,amount\nasset,${code}:asset:1,500.00\nequity,retained earnings,400.00\nequity,net income,100.00\n`,
-      );
-      const path = `reports/balance-sheet?ledger=${code}&to=2025-01-01&fiscal_year_start=06-01&time_zone=`;
-      expect(await (await http(`${path}America/New_York`)).json()).toMatchObject({
-        earnings: { year_start: day('2024-06-01') + 4 * HOUR, retained: '500.00', current_year: '0.00' },
-      });
-      expect(await (await http(`${path}Nowhere`)).json()).toMatchObject({ code: 'filter_invalid' });
-      const ofAssets = await client.accounting.balanceSheet(code, { prefix: `${code}:asset:` });
-      expect(ofAssets.earnings).toMatchObject({ retained: '0.00', currentYear: '0.00' });
+  test('a balance sheet separates the years, and leaves out the future', async () => {
+    await setChart();
+    await earn('400', '2023-06-01');
+    await earn('100', '2024-06-01');
+    await earn('7', '2200-01-01');
+    await earn('1', '2024-06-01', { effectiveTime: undefined });
+    expect(await client.accounting.balanceSheet(code)).toMatchObject({
+      rows: [{ amount: '501.00' }],
+      netIncome: '501.00',
     });
-
-    test('a new chart changes no closed period, even one that was closed without a chart', async () => {
-      await earn('100', '2024-01-15');
-      const read = async (to: string) => [
-        await print(`report balance-sheet --to=${to} --output=json`),
-        await print(`export --format=beancount --to=${to}`),
-      ];
-      await print('period close --before=2024-02-01');
-      const january = await read('2024-02-01');
-      await setChart();
-      await print('period close --before=2024-03-01');
-      const february = await read('2024-03-01');
-      await setChart('liability');
-      expect([await read('2024-02-01'), await read('2024-03-01')]).toEqual([january, february]);
-    });
-
-    test('a dry run predicts the seal and the refusals, and reports name the accounts outside the chart', async () => {
-      await setChart();
-      await earn('100', '2024-01-15');
-      await earn('5', '2024-01-16', { creditAccount: 'tips' });
-      expect((await run(`report income --ledger=${code}`)).stderr).toContain('(1 in all): tips');
-      const preview = await client.accounting.previewClose(code, day('2024-02-01'));
-      expect(await print('period close --before=2024-02-01 --dry-run')).toMatch(/outside the chart +1/);
-      const dryRun = async (before: string) => (await http(`ledgers/${code}/close`, { before, dry_run: true })).json();
-      expect(await dryRun('2024-02-01')).toMatchObject({ already_closed: false, totals: preview.totals });
-      expect(await client.accounting.closedPeriods(code)).toEqual([]);
-      const { totals, seal } = await client.accounting.closePeriod(code, day('2024-02-01'));
-      expect(preview).toEqual({ alreadyClosed: false, accounts: seal!.accounts, uncoveredAccounts: 1, totals });
-      await client.accounting.trialBalance(code);
-      expect(await dryRun('2024-02-01')).toMatchObject({ already_closed: true });
-      expect(await dryRun('2024-01-01')).toMatchObject({ code: 'period_closed' });
-      expect(await dryRun('2200-01-01')).toMatchObject({ code: 'close_time_in_future' });
-    });
-
-    test('on a terminal, a close needs the answer "yes" or --yes', async () => {
-      const close = async (flags: string, stdin: string) =>
-        (await run(`period close --ledger=${code} ${flags}`, { stdin, isTerminal: true })).exitCode;
-      for (const answer of ['no\n', '\n', '']) expect(await close('--before=2024-01-01', answer)).toBe(1);
-      expect([await close('--before=2024-02-01', 'yes\n'), await close('--before=2024-03-01 --yes', '')]).toEqual([
-        0, 0,
-      ]);
-      expect(await client.accounting.closedPeriods(code)).toHaveLength(2);
-    });
-
-    testUnless(
-      missingProgram('hledger') ?? missingProgram('bean-check'),
-      'journals carry the text and the labels of each transfer',
-      async () => {
-        const time = day('2024-01-15');
-        await client.transaction({
-          id: 'rent',
-          transfers: [
-            { ...leg('a', 'b', '1', time), metadata: Buffer.from('Rent, "May";\n paid'), labels: { order: '7' } },
-            { ...leg('c', 'd', '2', time), metadata: Buffer.from([0, 255]), labels: { order: '7', date: 'fee' } },
-          ],
-        });
-        const journal = await print('export --format=hledger');
-        expect(hledger(journal, 'notes tag:label-order=7')).toBe('Rent, "May"%3B paid\n');
-        expect(amountsOf(hledger(journal, 'balance tag:label-date=fee -O csv'))).toEqual({
-          [`${code}:c`]: '2.00',
-          [`${code}:d`]: '-2.00',
-        });
-        const [path, text] = [join(cluster.folder, 'books.beancount'), await print('export --format=beancount')];
-        expect(text).toContain('* "rent | Rent, \\"May\\"; paid"');
-        writeFileSync(path, text);
-        execFileSync('bean-check', ['--no-cache', path]);
-      },
+    expect(await print('report balance-sheet --to=2025-01-01 --output=csv')).toBe(
+      `type,account,amount\nasset,${code}:asset:1,500.00\nequity,retained earnings,400.00\nequity,net income,100.00\n`,
     );
-
-    test('CSV with --details has descriptions and labels, and can still be imported', async () => {
-      await earn('9', '2024-01-15', { metadata: Buffer.from('=Plumber'), labels: { job: '7' } });
-      const { stdout } = await run(`statement ${code}:asset:1 --output=csv --details`);
-      expect(stdout).toContain(`,'=Plumber,"{""job"":""7""}"\r\n`);
-      expect(
-        stdout
-          .trim()
-          .split('\n')
-          .map((line) => line.split(',').length),
-      ).toEqual([14, 14, 14, 14]);
-      expect(await (await http(`accounts/${code}:asset:1/statement?format=csv&details=true`)).text()).toBe(stdout);
-      const transfers = await print('transfers --output=csv --details');
-      expect(transfers).toMatch(/,description,spending_used\n.*,'=Plumber,\n$/);
-      const path = join(cluster.folder, 'transfers.csv');
-      writeFileSync(path, transfers);
-      expect(await run(`import ${path}`)).toMatchObject({ exitCode: 0 });
-      expect((await client.balance(`${code}:income:1`)).posted).toBe('9.00');
-      await client.openAccounts([{ name: 'till', ledger: code, metadata: Buffer.from('Front desk') }]);
-      expect(await print('account list --prefix=till --output=csv --details')).toMatch(
-        /,description,locked\n.*,Front desk,\n$/,
-      );
+    const path = `reports/balance-sheet?ledger=${code}&to=2025-01-01&fiscal_year_start=06-01&time_zone=`;
+    expect(await (await http(`${path}America/New_York`)).json()).toMatchObject({
+      earnings: { year_start: day('2024-06-01') + 4 * HOUR, retained: '500.00', current_year: '0.00' },
     });
+    expect(await (await http(`${path}Nowhere`)).json()).toMatchObject({ code: 'filter_invalid' });
+    const ofAssets = await client.accounting.balanceSheet(code, { prefix: `${code}:asset:` });
+    expect(ofAssets.earnings).toMatchObject({ retained: '0.00', currentYear: '0.00' });
+  });
 
-    test('a dry run shows no totals to a caller who may close but not read', async () => {
-      const root = await client.createAccessKey('root');
-      const admin = await LedgerClient.connect({ addresses: cluster.addresses, accessToken: root, timeoutMs: 120_000 });
-      const key = await admin.createAccessKey('clerk');
-      await admin.setAccessPolicy('p, root, *, admin\np, clerk, *, open\n');
-      await admin.close();
-      const dryRun = () => http(`ledgers/${code}/close`, { before: '2024-02-01', dry_run: true }, key);
-      await cluster.node(nodes - 1).until('the key', 120_000, async () => (await dryRun()).status !== 401);
-      expect((await dryRun()).status).toBe(403);
-    });
-  },
-);
+  test('a new chart changes no closed period, even one that was closed without a chart', async () => {
+    await earn('100', '2024-01-15');
+    const read = async (to: string) => [
+      await print(`report balance-sheet --to=${to} --output=json`),
+      await print(`export --format=beancount --to=${to}`),
+    ];
+    await print('period close --before=2024-02-01');
+    const january = await read('2024-02-01');
+    await setChart();
+    await print('period close --before=2024-03-01');
+    const february = await read('2024-03-01');
+    await setChart('liability');
+    expect([await read('2024-02-01'), await read('2024-03-01')]).toEqual([january, february]);
+  });
+
+  test('a dry run predicts the seal and the refusals, and reports name the accounts outside the chart', async () => {
+    await setChart();
+    await earn('100', '2024-01-15');
+    await earn('5', '2024-01-16', { creditAccount: 'tips' });
+    expect((await run(`report income --ledger=${code}`)).stderr).toContain('(1 in all): tips');
+    const preview = await client.accounting.previewClose(code, day('2024-02-01'));
+    expect(await print('period close --before=2024-02-01 --dry-run')).toMatch(/outside the chart +1/);
+    const dryRun = async (before: string) => (await http(`ledgers/${code}/close`, { before, dry_run: true })).json();
+    expect(await dryRun('2024-02-01')).toMatchObject({ already_closed: false, totals: preview.totals });
+    expect(await client.accounting.closedPeriods(code)).toEqual([]);
+    const { totals, seal } = await client.accounting.closePeriod(code, day('2024-02-01'));
+    expect(preview).toEqual({ alreadyClosed: false, accounts: seal!.accounts, uncoveredAccounts: 1, totals });
+    await client.accounting.trialBalance(code);
+    expect(await dryRun('2024-02-01')).toMatchObject({ already_closed: true });
+    expect(await dryRun('2024-01-01')).toMatchObject({ code: 'period_closed' });
+    expect(await dryRun('2200-01-01')).toMatchObject({ code: 'close_time_in_future' });
+  });
+
+  test('on a terminal, a close needs the answer "yes" or --yes', async () => {
+    const close = async (flags: string, stdin: string) =>
+      (await run(`period close --ledger=${code} ${flags}`, { stdin, isTerminal: true })).exitCode;
+    for (const answer of ['no\n', '\n', '']) expect(await close('--before=2024-01-01', answer)).toBe(1);
+    expect([await close('--before=2024-02-01', 'yes\n'), await close('--before=2024-03-01 --yes', '')]).toEqual([0, 0]);
+    expect(await client.accounting.closedPeriods(code)).toHaveLength(2);
+  });
+
+  testUnless(
+    missingProgram('hledger') ?? missingProgram('bean-check'),
+    'journals carry the text and the labels of each transfer',
+    async () => {
+      const time = day('2024-01-15');
+      await client.transaction({
+        id: 'rent',
+        transfers: [
+          { ...leg('a', 'b', '1', time), metadata: Buffer.from('Rent, "May";\n paid'), labels: { order: '7' } },
+          { ...leg('c', 'd', '2', time), metadata: Buffer.from([0, 255]), labels: { order: '7', date: 'fee' } },
+        ],
+      });
+      const journal = await print('export --format=hledger');
+      expect(hledger(journal, 'notes tag:label-order=7')).toBe('Rent, "May"%3B paid\n');
+      expect(amountsOf(hledger(journal, 'balance tag:label-date=fee -O csv'))).toEqual({
+        [`${code}:c`]: '2.00',
+        [`${code}:d`]: '-2.00',
+      });
+      const [path, text] = [join(cluster.folder, 'books.beancount'), await print('export --format=beancount')];
+      expect(text).toContain('* "rent | Rent, \\"May\\"; paid"');
+      writeFileSync(path, text);
+      execFileSync('bean-check', ['--no-cache', path]);
+    },
+  );
+
+  test('CSV with --details has descriptions and labels, and can still be imported', async () => {
+    await earn('9', '2024-01-15', { metadata: Buffer.from('=Plumber'), labels: { job: '7' } });
+    const { stdout } = await run(`statement ${code}:asset:1 --output=csv --details`);
+    expect(stdout).toContain(`,'=Plumber,"{""job"":""7""}"\r\n`);
+    expect(
+      stdout
+        .trim()
+        .split('\n')
+        .map((line) => line.split(',').length),
+    ).toEqual([14, 14, 14, 14]);
+    expect(await (await http(`accounts/${code}:asset:1/statement?format=csv&details=true`)).text()).toBe(stdout);
+    const transfers = await print('transfers --output=csv --details');
+    expect(transfers).toMatch(/,description,spending_used\n.*,'=Plumber,\n$/);
+    const path = join(cluster.folder, 'transfers.csv');
+    writeFileSync(path, transfers);
+    expect(await run(`import ${path}`)).toMatchObject({ exitCode: 0 });
+    expect((await client.balance(`${code}:income:1`)).posted).toBe('9.00');
+    await client.openAccounts([{ name: 'till', ledger: code, metadata: Buffer.from('Front desk') }]);
+    expect(await print('account list --prefix=till --output=csv --details')).toMatch(
+      /,description,locked\n.*,Front desk,\n$/,
+    );
+  });
+
+  test('a dry run shows no totals to a caller who may close but not read', async () => {
+    const root = await client.createAccessKey('root');
+    const admin = await LedgerClient.connect({ addresses: cluster.addresses, accessToken: root, timeoutMs: 120_000 });
+    const key = await admin.createAccessKey('clerk');
+    await admin.setAccessPolicy('p, root, *, admin\np, clerk, *, open\n');
+    await admin.close();
+    const dryRun = () => http(`ledgers/${code}/close`, { before: '2024-02-01', dry_run: true }, key);
+    await cluster.node(nodes - 1).until('the key', 120_000, async () => (await dryRun()).status !== 401);
+    expect((await dryRun()).status).toBe(403);
+  });
+});

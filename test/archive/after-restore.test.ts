@@ -11,7 +11,6 @@ import { type LedgerClient } from '../../src/client';
 import { ledger } from '../cli/ledger/run-command';
 import { runCommand } from '../cli/node-command';
 import { eventually } from '../node/groups/streams';
-import { nightlyCases } from '../support/test-size';
 import { archiveSnapshot, restoreInto, withNode } from './restored-node';
 
 const ACCOUNTS = ['a', 'b', 'c', 'd', 'e'];
@@ -199,7 +198,7 @@ function testRenaming(): void {
   });
 }
 
-describe.each([1, ...nightlyCases(4)])('a restored cluster with %i partitions', (partitions) => {
+describe.each([1, 4])('a restored cluster with %i partitions', (partitions) => {
   beforeAll(() => writeHistory(partitions));
   afterAll(() => rmSync(folder, { recursive: true, force: true }));
   testHistory();

@@ -16,11 +16,11 @@ import { describeUnless } from '../support/optional-tests';
 import { start as startPostgres, type TestPostgres } from '../support/postgres';
 import { dumpRows } from '../support/projected-rows';
 import { S3_ENVIRONMENT, S3_MISSING, S3Server } from '../support/s3-server';
-import { nightlyCases, testSize } from '../support/test-size';
+import { testSize } from '../support/test-size';
 import { fillLog, firstIndexes, restoreInto, SHORT_RETENTION, TIMEOUT_MS, withNode } from './restored-node';
 
 const ACCOUNTS = Array.from({ length: 6 }, (_, i) => `account-${i}`);
-const PARTITIONS = [...nightlyCases(1), 4];
+const PARTITIONS = [1, 4];
 const FAULT_ROUNDS = testSize(1, 10);
 const DRILL_TIMEOUT_MS = 5 * TIMEOUT_MS * FAULT_ROUNDS;
 

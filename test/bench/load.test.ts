@@ -7,7 +7,6 @@ import { parseCounters } from '../../src/bench/metrics-text';
 import { shareOfCeiling } from '../../bench/report';
 import { InMemoryCluster } from '../client/in-memory-cluster';
 import { testSeed } from '../support/test-seed';
-import { nightlyTest } from '../support/test-size';
 
 const SEED = testSeed('LATENCIES_SEED');
 const never = new AbortController().signal;
@@ -64,30 +63,27 @@ describe('runClosedLoop', () => {
 });
 
 describe('the suite', () => {
-  nightlyTest(
-    'runs every step on its own ledger with unique ids, and reads the counters before and after',
-    async () => {
-      const cluster = await InMemoryCluster.start(2);
-      const steps: string[] = [];
-      let reads = 0;
-      const counted = { fsyncs: 1, batches: 10, serverCpuSeconds: 1 };
-      const done = await runSuite({
-        addresses: cluster.addresses,
-        seconds: 0.2,
-        accounts: 50,
-        signal: never,
-        timeoutMs: 60_000,
-        onStep: (name) => steps.push(name),
-        readCounters: async () => ({ fsyncs: ++reads, batches: 10 * reads, serverCpuSeconds: reads }),
-      });
-      expect(steps).toEqual(STEP_NAMES);
-      expect(done.map((step) => step.name)).toEqual(STEP_NAMES);
-      expect(done.every((step) => step.result.items > 0)).toBe(true);
-      expect(done.map((step) => step.counters)).toEqual(STEP_NAMES.map(() => counted));
-      await cluster.close();
-      expect(cluster.unexpectedErrors).toEqual([]);
-    },
-  );
+  test('runs every step on its own ledger with unique ids, and reads the counters before and after', async () => {
+    const cluster = await InMemoryCluster.start(2);
+    const steps: string[] = [];
+    let reads = 0;
+    const counted = { fsyncs: 1, batches: 10, serverCpuSeconds: 1 };
+    const done = await runSuite({
+      addresses: cluster.addresses,
+      seconds: 0.2,
+      accounts: 50,
+      signal: never,
+      timeoutMs: 60_000,
+      onStep: (name) => steps.push(name),
+      readCounters: async () => ({ fsyncs: ++reads, batches: 10 * reads, serverCpuSeconds: reads }),
+    });
+    expect(steps).toEqual(STEP_NAMES);
+    expect(done.map((step) => step.name)).toEqual(STEP_NAMES);
+    expect(done.every((step) => step.result.items > 0)).toBe(true);
+    expect(done.map((step) => step.counters)).toEqual(STEP_NAMES.map(() => counted));
+    await cluster.close();
+    expect(cluster.unexpectedErrors).toEqual([]);
+  });
 
   test('fails if no server responds', async () => {
     const options = { seconds: 1, accounts: 2, signal: never, onStep: () => undefined };

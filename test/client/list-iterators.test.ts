@@ -1,7 +1,6 @@
 import { LedgerClient } from '../../src/client';
 import { pagesOf } from '../../src/client/pages';
 import { ClusterProcess } from '../support/cluster-process';
-import { nightlyCases } from '../support/test-size';
 
 const NAMES = Array.from({ length: 7 }, (_, i) => `shop:${i}`);
 
@@ -17,7 +16,7 @@ test('no page is read after the loop has ended', async () => {
   expect(readPage).toHaveBeenCalledTimes(1);
 });
 
-describe.each([...nightlyCases('1'), '4'])('with %s partitions', (partitions) => {
+describe.each(['1', '4'])('with %s partitions', (partitions) => {
   let cluster: ClusterProcess;
   let client: LedgerClient;
 

@@ -1,5 +1,4 @@
 import { spawn } from 'node:child_process';
-import { nightlyCases } from '../support/test-size';
 import { DevNode } from './dev-node';
 import { ROOT, examples, type Example } from './documents';
 
@@ -67,10 +66,8 @@ const PAGES: readonly (readonly [string, Example[]])[] = [
   ['docs/modelling.md', examples('docs/modelling.md')],
   ['docs/controls.md', examples('docs/controls.md')],
   ['docs/cards.md', examples('docs/cards.md')],
-  ...nightlyCases(
-    ['examples/README.md again, in reverse order', examples('examples/README.md').reverse()],
-    ['docs/getting-started.md again', examples('docs/getting-started.md').filter(({ output }) => output !== undefined)],
-  ),
+  ['examples/README.md again, in reverse order', examples('examples/README.md').reverse()],
+  ['docs/getting-started.md again', examples('docs/getting-started.md').filter(({ output }) => output !== undefined)],
 ];
 
 describe.each(PAGES)('the examples of %s', (_title, blocks) => {

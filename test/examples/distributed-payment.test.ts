@@ -8,7 +8,6 @@ import { ClusterProcess } from '../../src/bench/cluster-process';
 import { freePorts } from '../../src/bench/free-ports';
 import { ROOT } from '../docs/documents';
 import { SeededRandom } from '../support/seeded-random';
-import { nightlyTest } from '../support/test-size';
 import { KilledPrograms } from './killed-programs';
 import { testSeed } from '../support/test-seed';
 
@@ -88,7 +87,7 @@ describe('the distributed payment', () => {
     expect(await response.text()).toBe(`${JSON.stringify(ORIGINAL)}\n`);
   });
 
-  nightlyTest('makes and loses no money while any of its processes, or of the cluster, is killed', async () => {
+  test('makes and loses no money while any of its processes, or of the cluster, is killed', async () => {
     try {
       const random = new SeededRandom(SEED);
       const [over, answered] = [new AbortController(), new AbortController()];

@@ -2,13 +2,15 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { fences, read, ROOT } from '../docs/documents';
-import { isNightly, nightlyCases } from '../support/test-size';
 
 const run = promisify(execFile);
 const TIMEOUT_MS = 600_000;
 
-// Each kill costs the start of a node, so leaders are killed only at night.
-test.each<readonly [number, boolean]>([...nightlyCases([1, true]), [4, isNightly()]])(
+// Each kill costs the start of a node, so only one of the runs kills leaders.
+test.each<readonly [number, boolean]>([
+  [1, false],
+  [4, true],
+])(
   'with %d partitions, the month is the same as in the README (a leader is killed during every write: %s)',
   async (partitions, killsLeaders) => {
     const output = fences(read('examples/marketplace/README.md')).find(({ info }) => info === 'output');

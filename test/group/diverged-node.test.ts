@@ -7,7 +7,6 @@ import type { LedgerClient } from '../../src/client';
 import { rulesUpTo } from '../support/test-rules';
 import { NodesInProcess } from '../node/node-in-process';
 import type { RecordedEvents } from '../node/recorded-events';
-import { nightlyCases } from '../support/test-size';
 
 const TIMEOUT_MS = 900_000;
 const NAMES = ['a', 'b', 'c'];
@@ -69,7 +68,10 @@ function flipABit(name: string): void {
     (page[accounts.hot.startOf(bob) + HotWord.CREDITS_POSTED] as number) ^ 4;
 }
 
-test.each<readonly [string, boolean]>([...nightlyCases(['a follower', false]), ['the leader', true]])(
+test.each<readonly [string, boolean]>([
+  ['a follower', false],
+  ['the leader', true],
+])(
   '%s whose state has diverged quarantines itself, and the others continue',
   async (_who, leads) => {
     await untilNextCheck();

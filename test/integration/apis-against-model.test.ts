@@ -6,7 +6,7 @@ import { type TestPostgres, start } from '../support/postgres';
 import { ApiHistory } from './apis-against-model/history';
 import { expectEverywhere } from './apis-against-model/read-back';
 import { testSeed } from '../support/test-seed';
-import { nightlyCases, testSize } from '../support/test-size';
+import { testSize } from '../support/test-size';
 
 /** Number of calls per history. Set API_MODEL_CALLS for a longer manual run. */
 const CALLS = Number(process.env['API_MODEL_CALLS'] ?? testSize(150, 250));
@@ -16,7 +16,7 @@ const REPEAT = `To repeat: API_MODEL_SEED=${SEED} API_MODEL_CALLS=${CALLS} npm t
 
 describe.each([
   ['1 partition', 1, false],
-  ...nightlyCases(['4 partitions', 4, false]),
+  ['4 partitions', 4, false],
   ['4 partitions that two of the nodes do not hold', 4, true],
 ] as const)('with %s', (_, partitions, isSpread) => {
   let postgres: TestPostgres;

@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { LedgerClient, partitionOfKey } from '../../src/client';
 import { eventually } from '../node/groups/streams';
 import { ClusterProcess } from '../support/cluster-process';
-import { nightlyCases } from '../support/test-size';
 
 const program = join(__dirname, '../support/failing-entry.cjs');
 const ACCOUNTS = ['a', 'b', 'c', 'd'];
@@ -47,7 +46,7 @@ async function breakCluster(cluster: ClusterProcess, partitions: number): Promis
   return entry;
 }
 
-test.each([...nightlyCases(1), 4])(
+test.each([1, 4])(
   'a cluster with %i partitions comes back without the entry, and with all acknowledged writes',
   async (partitions) => {
     const cluster = await ClusterProcess.start({ nodes: 3, program, flags: ['--partitions', `${partitions}`] });

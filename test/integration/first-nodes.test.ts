@@ -1,7 +1,6 @@
 import { rmSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { SeededRandom } from '../support/seeded-random';
-import { nightlyTest } from '../support/test-size';
 import { BootstrapMembers } from './bootstrap-members';
 import { testSeed } from '../support/test-seed';
 
@@ -45,7 +44,7 @@ describe('nodes that are started with the same flags', () => {
     4 * READY,
   );
 
-  nightlyTest(
+  test(
     'form one ledger in any start order, even if they are paused or killed',
     async () => {
       for (let seed = SEED; seed < SEED + RUNS; seed += 1) {
@@ -69,7 +68,7 @@ describe('nodes that are started with the same flags', () => {
     RUNS * 4 * READY,
   );
 
-  nightlyTest(
+  test(
     'with --bootstrap form at most one cluster, even if they are paused during discovery',
     async () => {
       for (let seed = SEED; seed < SEED + RUNS; seed += 1) {

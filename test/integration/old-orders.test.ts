@@ -6,7 +6,6 @@ import { NodeFiles } from '../../src/platform/node-files';
 import { expectEventsToGiveBalances } from '../events/event-ledger';
 import { eventually } from '../node/groups/streams';
 import { NodesInProcess } from '../node/node-in-process';
-import { nightlyCases } from '../support/test-size';
 
 const PARTS = { alone: true, ids: { runRows: 64, keptRows: 0 } };
 const ACCOUNTS = ['a', 'b', 'c', 'd'];
@@ -47,7 +46,7 @@ async function expectUsable(client: LedgerClient, n: number): Promise<void> {
   expect([await refund('6.01'), await refund('6')]).toEqual(['reversed_transfer_amount_exceeded', 'ok']);
 }
 
-test.each([...nightlyCases(1), 4])(
+test.each([1, 4])(
   'orders from before and after an upgrade stay usable on disk, with %i partitions',
   async (partitions) => {
     const nodes = new NodesInProcess({ partitions: `${partitions}` });

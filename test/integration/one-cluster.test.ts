@@ -2,7 +2,6 @@ import { rmSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { LedgerClient } from '../../src/client';
 import { NodeProcess } from '../../src/bench/node-process';
-import { nightlyTest } from '../support/test-size';
 import { ChangingCluster } from './changing-cluster';
 
 const READY = 120_000;
@@ -184,7 +183,7 @@ describe('the members of a cluster never form a second one', () => {
     3 * READY,
   );
 
-  nightlyTest(
+  test(
     'a running cluster can be named node by node, and then refuses nodes with another name',
     async () => {
       cluster.node('node-3').start();

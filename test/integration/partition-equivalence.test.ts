@@ -4,7 +4,6 @@ import { NodeFiles } from '../../src/platform/node-files';
 import { PostgresDatabase } from '../../src/projection/postgres/postgres-database';
 import { ClusterProcess } from '../support/cluster-process';
 import { start, type TestPostgres } from '../support/postgres';
-import { nightlyTest } from '../support/test-size';
 
 const PARTITIONS = 3;
 const START_TIMEOUT_MS = 480_000;
@@ -318,7 +317,7 @@ describe('a ledger of several partitions answers like one of a single partition'
     expect(sides.map((both) => both.map(({ status }) => status))).toEqual(ended.map((status) => [status, status]));
   });
 
-  nightlyTest('and its rows, in the embedded Postgres and on a server, can be verified and rebuilt', async () => {
+  test('and its rows, in the embedded Postgres and on a server, can be verified and rebuilt', async () => {
     await Promise.all(clusters.map((cluster) => cluster.stop(0)));
     const node = { dataDir: clusters[1]!.node(0).dataDir, files: new NodeFiles(), onProgress: () => undefined };
     const embedded = { ...node, database: { kind: 'embedded' } } as const;

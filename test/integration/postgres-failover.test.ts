@@ -2,9 +2,8 @@ import { Client } from 'pg';
 import { LedgerClient } from '../../src/client';
 import { ClusterProcess } from '../support/cluster-process';
 import { start, type TestPostgres } from '../support/postgres';
-import { nightlyCases } from '../support/test-size';
 
-describe.each([...nightlyCases(1), 4])('after Postgres has lost committed rows, with %i partitions', (partitions) => {
+describe.each([1, 4])('after Postgres has lost committed rows, with %i partitions', (partitions) => {
   let postgres: TestPostgres;
   let cluster: ClusterProcess;
   let client: LedgerClient;

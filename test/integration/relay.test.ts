@@ -12,7 +12,6 @@ import { BROKER_USER, type BrokerProcess, kafkaServer, natsServer, whyNoKafka, w
 import { ClusterProcess } from '../support/cluster-process';
 import { describeUnless } from '../support/optional-tests';
 import { relayedMessages } from '../support/relayed-messages';
-import { nightlyTest } from '../support/test-size';
 
 const PROGRAM = join(__dirname, '../../dist/cli/ledger.js');
 const RECORDS = 2_000;
@@ -62,7 +61,7 @@ describeUnless(whyNoNats(), 'NATS', () => {
     nats = await openNats();
   });
 
-  nightlyTest(THROUGH_KILLS, async () => {
+  test(THROUGH_KILLS, async () => {
     const arrived = await relayThroughKills(nats);
     expect(arrived).toHaveLength(RECORDS);
     expectCompleteAndOrdered(arrived, RECORDS);
@@ -128,7 +127,7 @@ describeUnless(whyNoKafka(), 'Kafka', () => {
     await sink.close();
   });
 
-  nightlyTest(THROUGH_KILLS, async () => {
+  test(THROUGH_KILLS, async () => {
     await createTopic(kafka, 'orders');
     const options = [...optionsOf('kafka', broker), '--topic', 'orders'];
     const read = (): Promise<readonly Arrived[]> => readTopic(kafka, 'orders');

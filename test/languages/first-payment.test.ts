@@ -6,7 +6,6 @@ import { LedgerClient } from '../../src/client';
 import { DevNode } from '../docs/dev-node';
 import { fences, read } from '../docs/documents';
 import { testUnless } from '../support/optional-tests';
-import { nightlyCases } from '../support/test-size';
 import { CLIENTS_SCRIPT, MISSING_GO, MISSING_PYTHON, ROOT, run } from './toolchains';
 
 const GO_MODULE = 'ledger-node/clients/go';
@@ -52,7 +51,7 @@ test('TypeScript makes the first payment', async () => {
   expect(await run(process.execPath, ['--input-type=module', '-e', program('js')], { cwd: folder })).toBe(OUTPUT);
 });
 
-describe.each(['path', ...nightlyCases('git URL')])('installed from a %s,', (source) => {
+describe.each(['path', 'git URL'])('installed from a %s,', (source) => {
   testUnless(MISSING_PYTHON, 'Python makes the first payment', async () => {
     const cwd = mkdtempSync(join(folder, 'python-'));
     const python = (await run(CLIENTS_SCRIPT, ['python', '-c', 'import sys; print(sys.executable)'])).trim();

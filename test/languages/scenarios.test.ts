@@ -5,7 +5,6 @@ import { parse } from 'yaml';
 import { GrpcTestServer } from '../support/api-servers';
 import { reportSkipped } from '../support/optional-tests';
 import { SingleNodePort } from '../support/single-node-port';
-import { nightlyCases } from '../support/test-size';
 import { type Driver, goDriver, pythonDriver } from './driver';
 import { ScenarioCluster } from './scenario-cluster';
 import { ScenarioRun, type Step } from './scenario-run';
@@ -39,7 +38,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true });
 });
 
-describe.each([...nightlyCases(1), 4])('every client, with %i ledger partitions,', (partitions) => {
+describe.each([1, 4])('every client, with %i ledger partitions,', (partitions) => {
   let cluster: ScenarioCluster;
   let number = 0;
 

@@ -16,7 +16,7 @@ import { histories } from '../ledger/random-histories';
 import { recordOverlappingRequests } from '../partitions/overlapping-requests';
 import { BatchChain } from '../support/batch-chain';
 import { testSeed } from '../support/test-seed';
-import { nightlyTest, testSize } from '../support/test-size';
+import { testSize } from '../support/test-size';
 import { closeLedgers, logOf, repartitioned } from './repartitioned-logs';
 
 const RUNS = testSize(40, 100);
@@ -123,16 +123,12 @@ test('ids that two partitions have used under rules version 3 keep both of their
   await closeLedgers();
 });
 
-nightlyTest(
-  'random histories stay the same when they are repartitioned twice, and no transfer can be repeated',
-  async () => {
-    const seed = testSeed('LEDGER_SEED');
-    const count = fc.integer({ min: 1, max: 4 });
-    for (const [history, ...counts] of fc.sample(fc.tuple(histories, count, count), { seed, numRuns: RUNS })) {
-      const told = `To repeat: LEDGER_SEED=${seed} npm test -- test/offline/repartition-histories`;
-      const failure = await divide(history, counts).catch((error: Error) => `${error.stack}\n${told}`);
-      expect(failure).toBeUndefined();
-    }
-  },
-  600_000,
-);
+test('random histories stay the same when they are repartitioned twice, and no transfer can be repeated', async () => {
+  const seed = testSeed('LEDGER_SEED');
+  const count = fc.integer({ min: 1, max: 4 });
+  for (const [history, ...counts] of fc.sample(fc.tuple(histories, count, count), { seed, numRuns: RUNS })) {
+    const told = `To repeat: LEDGER_SEED=${seed} npm test -- test/offline/repartition-histories`;
+    const failure = await divide(history, counts).catch((error: Error) => `${error.stack}\n${told}`);
+    expect(failure).toBeUndefined();
+  }
+}, 600_000);

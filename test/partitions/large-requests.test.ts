@@ -7,7 +7,6 @@ import { MAX_WAITING_COMMANDS, RequestQueue } from '../../src/partitions/coordin
 import { chunkOf } from '../../src/partitions/requests';
 import { createLedger, EXPIRE, linked, pending } from '../ledger/ledger-under-test';
 import { resultsOf, serviceOf } from '../support/service-calls';
-import { nightlyTest } from '../support/test-size';
 import { FundedPartitions, pay } from './funded-partitions';
 import { nameOf } from './in-memory-partitions';
 
@@ -41,7 +40,7 @@ async function call(method: string, request: object): Promise<string[]> {
   return answer.error ? [answer.error] : [...new Set(resultsOf(answer).map(({ result }) => result))];
 }
 
-nightlyTest('the longest transaction that fills a batch can be held, retried, posted and refunded', async () => {
+test('the longest transaction that fills a batch can be held, retried, posted and refunded', async () => {
   const holds = times(MAX_CROSS_TRANSFERS_PER_TRANSACTION, (i) => ({
     ...pending({
       id: `${i}`.padEnd(64, 'x'),

@@ -1,13 +1,13 @@
 import { type Database } from '../../src/projection/database';
 import { createLedger, openAccount, transfer } from '../ledger/ledger-under-test';
-import { makeWarmTestDatabase, type TestDatabase, USUAL_KINDS } from './databases';
+import { makeWarmTestDatabase, type TestDatabase, KINDS } from './databases';
 import { History } from './history';
 import { RunningProjector } from './running-projector';
 
 const MINUTES = 600_000;
 const pay = (id: string) => transfer({ id, from: 'bank', to: 'a', amount: '1' });
 
-describe.each(USUAL_KINDS)('the callers of records, in %s', (kind) => {
+describe.each(KINDS)('the callers of records, in %s', (kind) => {
   let place: TestDatabase;
   let database: Database;
   const history = new History();

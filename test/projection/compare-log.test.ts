@@ -2,7 +2,7 @@ import { type Command, type UpdateAccountCommand } from '../../src/ledger/codecs
 import { COMPARISON_SETUP_SQL, OUTPUT_SETTINGS_SQL } from '../../src/projection/compare/text';
 import { type Database, type Transaction } from '../../src/projection/database';
 import { compared } from './compared';
-import { makeWarmTestDatabase, type TestDatabase, USUAL_KINDS } from './databases';
+import { makeWarmTestDatabase, type TestDatabase, KINDS } from './databases';
 import { eventsOf, isTransferRow } from './expected-transfers';
 import { DatedHistory } from './history/dated-history';
 import { account, uuid } from './random-history';
@@ -107,7 +107,7 @@ const OTHER: Record<string, string> = {
   'timestamp with time zone': `coalesce(%, timestamptz '2020-01-01') + interval '1 microsecond'`,
 };
 
-describe.each(USUAL_KINDS)(`rows in %s against the log (${REPEAT})`, (kind) => {
+describe.each(KINDS)(`rows in %s against the log (${REPEAT})`, (kind) => {
   let place: TestDatabase;
   let database: Database;
   const history = new DatedHistory(SEED);

@@ -5,13 +5,9 @@ import { type Database, type ProjectionTarget } from '../../src/projection/datab
 import { EmbeddedDatabase } from '../../src/projection/embedded/embedded-database';
 import { PostgresDatabase } from '../../src/projection/postgres/postgres-database';
 import { start, type TestPostgres } from '../support/postgres';
-import { isNightly } from '../support/test-size';
 
 /** The two kinds of database that the projection writes to, for suites that must pass on both. */
 export const KINDS: readonly ProjectionTarget['kind'][] = ['postgres', 'embedded'];
-
-/** For suites that run the same SQL on both kinds. They repeat on the slower, embedded database only at night. */
-export const USUAL_KINDS: typeof KINDS = isNightly() ? KINDS : ['postgres'];
 
 /** A projection database for the exclusive use of one test file. */
 export interface TestDatabase {
@@ -36,11 +32,11 @@ export async function makeTestDatabase(kind: ProjectionTarget['kind']): Promise<
 
 /**
  * Like {@link makeTestDatabase}, but an embedded database stays open between uses, because each start takes a second or
- * more. The nightly run closes it each time.
+ * more.
  */
 export async function makeWarmTestDatabase(kind: ProjectionTarget['kind']): Promise<TestDatabase> {
   const place = await makeTestDatabase(kind);
-  if (kind === 'postgres' || isNightly()) return place;
+  if (kind === 'postgres') return place;
   let kept: Database | undefined;
   const open = async (): Promise<Database> => {
     const database = (kept ??= await place.open());

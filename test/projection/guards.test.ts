@@ -2,7 +2,7 @@ import { FencedError } from '../../src/projection/checkpoint';
 import { type Database } from '../../src/projection/database';
 import { ProjectionSession } from '../../src/projection/session';
 import { type ProjectionSource } from '../../src/projection/source';
-import { makeWarmTestDatabase, type TestDatabase, USUAL_KINDS } from './databases';
+import { makeWarmTestDatabase, type TestDatabase, KINDS } from './databases';
 import { expectRowsToEqualState } from './expected-rows';
 import { RandomHistory } from './random-history';
 import { CLUSTER, RunningProjector } from './running-projector';
@@ -11,7 +11,7 @@ const OTHER_CLUSTER = 'f'.repeat(32);
 const MINUTES = 600_000;
 const SEED = 7;
 
-describe.each(USUAL_KINDS)('a projector into %s refuses', (kind) => {
+describe.each(KINDS)('a projector into %s refuses', (kind) => {
   let place: TestDatabase;
   let history: RandomHistory;
   let running: RunningProjector[] = [];

@@ -2,7 +2,7 @@ import { compareRows } from '../../src/projection/compare/rows';
 import { type Database, FULL_SCAN_TIMEOUT_MS } from '../../src/projection/database';
 import { PostgresDatabase } from '../../src/projection/postgres/postgres-database';
 import { rebuild, type RebuildResult } from '../../src/projection/rebuild';
-import { makeWarmTestDatabase, type TestDatabase, USUAL_KINDS } from './databases';
+import { makeWarmTestDatabase, type TestDatabase, KINDS } from './databases';
 import { expectRowsToEqualState } from './expected-rows';
 import { RandomHistory } from './random-history';
 import { CLUSTER, RunningProjector } from './running-projector';
@@ -12,7 +12,7 @@ const MINUTES = 600_000;
 const SEED = testSeed('LEDGER_TEST_SEED');
 const REPEAT = `LEDGER_TEST_SEED=${SEED} npm test -- test/projection/rebuild.test.ts`;
 
-describe.each(USUAL_KINDS)('a projection into %s', (kind) => {
+describe.each(KINDS)('a projection into %s', (kind) => {
   let place: TestDatabase;
   let history: RandomHistory;
 

@@ -1,7 +1,7 @@
 import { ProjectionSession } from '../../src/projection/session';
 import { spendIds } from '../../src/projection/rows/write-change-set';
 import { TransferPart } from '../../src/projection/rows/transfer-parts';
-import { makeWarmTestDatabase, type TestDatabase, USUAL_KINDS } from './databases';
+import { makeWarmTestDatabase, type TestDatabase, KINDS } from './databases';
 import { CLUSTER } from './running-projector';
 
 const MINUTES = 600_000;
@@ -9,7 +9,7 @@ const IDENTITY = { clusterId: CLUSTER, group: 0, projector: 'ids' };
 /** On a server, enough rows that a quadratic query would take hours. The embedded database only checks correctness. */
 const ROWS = { postgres: 200_000, embedded: 4_000 } as const;
 
-describe.each(USUAL_KINDS)('refusals that spend their id (%s)', (kind) => {
+describe.each(KINDS)('refusals that spend their id (%s)', (kind) => {
   let place: TestDatabase;
 
   beforeAll(async () => {

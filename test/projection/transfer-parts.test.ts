@@ -1,7 +1,7 @@
 import { type Database } from '../../src/projection/database';
 import { ProjectionSession } from '../../src/projection/session';
 import { TransferParts } from '../../src/projection/rows/transfer-parts';
-import { makeWarmTestDatabase, type TestDatabase, USUAL_KINDS } from './databases';
+import { makeWarmTestDatabase, type TestDatabase, KINDS } from './databases';
 import { expectRowsToEqualState } from './expected-rows';
 import { PartFeed } from './part-feed';
 import { RandomHistory } from './random-history';
@@ -15,7 +15,7 @@ const IDENTITY = { clusterId: CLUSTER, group: 0, projector: 'parts' };
 const PART = 128;
 const INDEXES = 18;
 
-describe.each(USUAL_KINDS)('transfers in parts (%s)', (kind) => {
+describe.each(KINDS)('transfers in parts (%s)', (kind) => {
   let place: TestDatabase;
   let history: RandomHistory;
 

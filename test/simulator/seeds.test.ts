@@ -1,4 +1,3 @@
-import { nightlyTest } from '../support/test-size';
 import { simulateCleanly, totalOf } from './simulate-command';
 
 test('simulated clusters with one and with two partitions keep their guarantees under faults', async () => {
@@ -10,7 +9,7 @@ test('simulated clusters with one and with two partitions keep their guarantees 
   expect(totalOf(text, 'transfers done by the clients of partitions')).toBeGreaterThan(0);
 });
 
-nightlyTest('a simulated cluster of five nodes keeps them with each partition on three nodes', async () => {
+test('a simulated cluster of five nodes keeps them with each partition on three nodes', async () => {
   const text = await simulateCleanly('--seed', 2, '--nodes', 5, '--partitions', 3, '--spread', '--seconds', 3);
   expect(totalOf(text, 'transfers done by the clients of partitions')).toBeGreaterThan(0);
 });

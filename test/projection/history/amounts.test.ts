@@ -7,7 +7,7 @@ import { type HistoryDatabase } from '../../../src/projection/history/history-da
 import { ServerHistory } from '../../../src/projection/history/server-history';
 import { queryTransfers } from '../../../src/projection/history/transfer-page';
 import { transfer } from '../../ledger/ledger-under-test';
-import { makeWarmTestDatabase, type TestDatabase, USUAL_KINDS } from '../databases';
+import { makeWarmTestDatabase, type TestDatabase, KINDS } from '../databases';
 import { History } from '../history';
 import { account, ledger } from '../random-history';
 import { RunningProjector } from '../running-projector';
@@ -26,7 +26,7 @@ const RARE = new Map([
 ]);
 const IN_EURO = [7000, 12_400];
 
-describe.each(USUAL_KINDS)('lists by amount or ledger (%s)', (kind) => {
+describe.each(KINDS)('lists by amount or ledger (%s)', (kind) => {
   let place: TestDatabase;
   let database: Database;
   let queries: HistoryDatabase;

@@ -6,7 +6,7 @@ import { type HistoryDatabase } from '../../../src/projection/history/history-da
 import { EmbeddedHistory } from '../../../src/projection/history/embedded-history';
 import { ServerHistory } from '../../../src/projection/history/server-history';
 import { readHeader } from '../../../src/log/batch';
-import { makeTestDatabase, type TestDatabase, USUAL_KINDS } from '../databases';
+import { makeTestDatabase, type TestDatabase, KINDS } from '../databases';
 import { randomFrom, uuid } from '../random-history';
 import { RunningProjector } from '../running-projector';
 import { DatedHistory } from './dated-history';
@@ -71,7 +71,7 @@ class CrowdedHistory extends DatedHistory {
   }
 }
 
-describe.each(USUAL_KINDS)(`a balance by effective time in %s (${REPEAT})`, (kind) => {
+describe.each(KINDS)(`a balance by effective time in %s (${REPEAT})`, (kind) => {
   let place: TestDatabase;
   let projector: RunningProjector;
   let database: HistoryDatabase;

@@ -6,7 +6,7 @@ import { EmbeddedHistory } from '../../../src/projection/history/embedded-histor
 import { type HistoryDatabase } from '../../../src/projection/history/history-database';
 import { ServerHistory } from '../../../src/projection/history/server-history';
 import { queryTransfers } from '../../../src/projection/history/transfer-page';
-import { makeWarmTestDatabase, type TestDatabase, USUAL_KINDS } from '../databases';
+import { makeWarmTestDatabase, type TestDatabase, KINDS } from '../databases';
 import { ledger } from '../random-history';
 import { RunningProjector } from '../running-projector';
 import { lastOutcome, transfer, TwoLogs } from '../two-logs';
@@ -50,7 +50,7 @@ beforeAll(() => {
   appendOthers(3_000);
 });
 
-describe.each(USUAL_KINDS)('lists of rare transfers (%s)', (kind) => {
+describe.each(KINDS)('lists of rare transfers (%s)', (kind) => {
   let place: TestDatabase;
   let database: Database;
   let queries: HistoryDatabase;

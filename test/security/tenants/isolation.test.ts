@@ -2,7 +2,7 @@
 import { start, type TestPostgres } from '../../support/postgres';
 import { SeededRandom } from '../../support/seeded-random';
 import { testSeed } from '../../support/test-seed';
-import { nightlyCases, testSize } from '../../support/test-size';
+import { testSize } from '../../support/test-size';
 import { START_TIMEOUT_MS, type Tenant, TenantCluster } from './tenant-cluster';
 
 const seed = testSeed('ISOLATION_SEED');
@@ -39,7 +39,7 @@ const PATHS = [
   'reports/trial-balance?ledger=USD&prefix=a:',
 ];
 
-describe.each([...nightlyCases(1), 4])('with %i partitions', (partitions) => {
+describe.each([1, 4])('with %i partitions', (partitions) => {
   const random = new SeededRandom(seed);
   const pick = <T>(items: readonly T[]): T => items[random.below(items.length)]!;
   const idsOf: Record<Tenant, string[]> = { a: [], b: [] };

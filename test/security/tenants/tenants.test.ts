@@ -1,6 +1,5 @@
 /** No tenant can move or see another tenant's money, whatever it sends and whichever node it asks. */
 import { testSeed } from '../../support/test-seed';
-import { nightlyCases } from '../../support/test-size';
 import { runTenants, Violation } from './tenant-run';
 
 const seed = testSeed('TENANTS_SEED');
@@ -8,7 +7,7 @@ const rounds = Number(process.env['TENANTS_ROUNDS'] ?? 12);
 
 const CLUSTERS = [
   ['1 partition', { partitions: 1 }],
-  ...nightlyCases(['4 partitions', { partitions: 4 }]),
+  ['4 partitions', { partitions: 4 }],
   ['4 partitions that the member does not hold', { partitions: 4, isSpread: true }],
 ] as const;
 
@@ -24,12 +23,10 @@ test.each(CLUSTERS)('random requests under a changing policy, with %s', async (_
 // Each run ends at its first violation, which comes within a few rounds.
 test.each([
   ['reused-id', /changed the debits|A response shows/],
-  ...nightlyCases(
-    ['joining-node', /A joining node served/],
-    ['open-stream', /changed the debits|An open stream/],
-    ['whole-batch', /A response shows/],
-    ['lagging-follower', /changed the debits/],
-  ),
+  ['joining-node', /A joining node served/],
+  ['open-stream', /changed the debits|An open stream/],
+  ['whole-batch', /A response shows/],
+  ['lagging-follower', /changed the debits/],
 ] as const)('the checks find the planted fault %s', async (fault, violation) => {
   const run = runTenants({ partitions: 1, fault }, 1, 50);
   await expect(run).rejects.toThrow(violation);
