@@ -1,6 +1,7 @@
 /** Every client sends a request to the leader of its partition, with ids that need no claim. */
 import { waitForPlacement } from '../../src/bench/spread-cluster';
 import { LedgerClient, partitionOfKey } from '../../src/client';
+import { ledger } from '../cli/ledger/run-command';
 import { ClusterProcess } from '../support/cluster-process';
 import { reportSkipped } from '../support/optional-tests';
 import { type Driver, goDriver, pythonDriver } from './driver';
@@ -108,4 +109,23 @@ test('a node that lacks the partition forwards an order and its refund without a
   });
   expect(count).toBe(2);
   expect(await client.getTransaction(`${from}:http`)).toMatchObject({ reversed: '5.00' });
+});
+
+test('the ids that the command generates need no claim', async () => {
+  const run = async (...args: string[]): Promise<string> => {
+    const { stdout, stderr, exitCode } = await ledger([
+      '--addr',
+      cluster.addresses.join(','),
+      '--timeout',
+      '60s',
+      '--json',
+      ...args,
+    ]);
+    expect([exitCode, stderr]).toEqual([0, '']);
+    return JSON.parse(stdout).id;
+  };
+  const { from, to } = accountsOf(SHOPS[1]!);
+  const order = await run('send', '5', '--from', from, '--to', to);
+  const ids = [order, await run('reverse-transaction', order), await run('transfer', from, to, '1')];
+  expect(ids.map((id) => parseInt(id.slice(-2), 16))).toEqual(ids.map(() => 1 + partitionOfKey(SHOPS[1]!, NODES)));
 });

@@ -1,4 +1,5 @@
 import { type Writable } from 'node:stream';
+import { type PartitionHints } from '../../ledger/commands/id-placement';
 import { type Command } from 'commander';
 import { LedgerClient } from '../../client';
 import { retryAdvice } from '../failure';
@@ -130,21 +131,28 @@ export class Session {
   /**
    * Like `withClient`, for a write with an id. A write cannot be cancelled once it is sent. The first Ctrl-C therefore
    * only explains how to retry the write safely, in case the user does not want to wait for the response.
+   * @param request the id that the user has given, or else what is needed to generate one in the right partition
    */
-  async write<T>(id: string, work: (client: LedgerClient) => Promise<T>): Promise<T> {
+  write<T>(request: WriteRequest, work: (client: LedgerClient, id: string) => Promise<T>): Promise<T> {
     const { signal } = this.terminal;
-    const onInterrupt = (): void => {
-      this.progress.clear();
-      this.output.printError(`still waiting for the answer; Ctrl-C again stops waiting. ${retryAdvice(id)}`);
-    };
-    signal.addEventListener('abort', onInterrupt, { once: true });
-    try {
-      return await this.withClient(work);
-    } finally {
-      signal.removeEventListener('abort', onInterrupt);
-    }
+    return this.withClient(async (client) => {
+      const id = request.id ?? client.newId(request);
+      const onInterrupt = (): void => {
+        this.progress.clear();
+        this.output.printError(`still waiting for the answer; Ctrl-C again stops waiting. ${retryAdvice(id)}`);
+      };
+      if (signal.aborted) onInterrupt();
+      signal.addEventListener('abort', onInterrupt, { once: true });
+      try {
+        return await work(client, id);
+      } finally {
+        signal.removeEventListener('abort', onInterrupt);
+      }
+    });
   }
 }
+
+export type WriteRequest = PartitionHints & { readonly id?: string | undefined };
 
 /** Commands that support CSV output: read-only commands that print a table or a single record. */
 const CSV_COMMANDS = [

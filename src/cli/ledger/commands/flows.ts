@@ -18,7 +18,7 @@ import { addLookupOptions, type LookupOptions, lookupOptionsOf } from '../lookup
 import { printBalances } from '../dry-run';
 import { labelRows, labelChangeOf } from '../label-options';
 import { amountCell, timeText, type Cell } from '../output';
-import { type Session, oneOf } from '../session';
+import { type Session, type WriteRequest, oneOf } from '../session';
 import { balanceJson, printResultingBalances } from './accounts';
 import { optionalAmount, timeoutOf } from './kinds-of-transfers';
 import { addCommonOptions, commonInput, type CommonOptions, refusalOf } from './transfers';
@@ -79,7 +79,9 @@ export function addFlowCommands(program: Command, session: () => Session): void 
       ...definedFields({ ledger }),
     };
     const input = { ...flowInput(options), ...sendFields, ...timeoutOf(options) };
-    return runFlow(session(), input, (client) => client.send(input));
+    return runFlow(session(), { ...input, payer: input.from[0]?.account }, (client, id) =>
+      client.send({ ...input, id }),
+    );
   });
   addTransactionCommands(program, session);
 }
@@ -119,7 +121,9 @@ function addTransactionCommands(program: Command, session: () => Session): void 
     addFlowOptions(command).action((transaction: string, amount: string | undefined, options: FollowUpOptions) => {
       const { share, divide } = options;
       const input = { ...flowInput(options), ...optionalAmount(amount), ...definedFields({ share, divide }) };
-      return runFlow(session(), input, (client) => client[`${action}Transaction`](transaction, input));
+      return runFlow(session(), { ...input, reference: transaction }, (client, id) =>
+        client[`${action}Transaction`](transaction, { ...input, id }),
+      );
     });
   }
 }
@@ -131,10 +135,8 @@ function addFlowOptions(command: Command): Command {
   );
 }
 
-type FlowRequest = FlowInput & { readonly id: string };
-
-function flowInput(options: CommonOptions): FlowRequest {
-  return { ...commonInput(options), id: options.id ?? uuidV7(), dryRun: options.dryRun === true };
+function flowInput(options: CommonOptions): FlowInput {
+  return { ...commonInput(options), dryRun: options.dryRun === true };
 }
 
 /** Splits `ACCOUNT=PART` at the last `=`. To give the account `a=b` without a part, the user must write `a=b=`. */
@@ -176,11 +178,13 @@ function withBounds<Party extends { readonly account: string }>(
 
 async function runFlow(
   session: Session,
-  { id, dryRun }: FlowRequest,
-  call: (client: LedgerClient) => Promise<FlowOutcome>,
+  { dryRun, ...request }: FlowInput & WriteRequest,
+  call: (client: LedgerClient, id: string) => Promise<FlowOutcome>,
 ): Promise<void> {
   const { output } = session;
-  const outcome = await (dryRun ? session.withClient(call) : session.write(id, call));
+  const outcome = await (dryRun
+    ? session.withClient((client) => call(client, request.id ?? uuidV7()))
+    : session.write(request, call));
   const { transfers, balances, result, replayed } = outcome;
   output.list(
     { ...outcome, dryRun, balances: balances.map(balanceJson) },

@@ -8,7 +8,7 @@ import { readDocument } from '../read-document';
 import { UsageError } from '../terminal';
 import { readTransaction } from '../transaction-text';
 import { balanceJson, printResultingBalances } from './accounts';
-import { refusalOf, addControlOptions } from './transfers';
+import { refusalOf, addControlOptions, writeRequestOf } from './transfers';
 import { membersOf } from '../../../client/ids/transaction-ids';
 import { addFlowCommands } from './flows';
 
@@ -34,14 +34,17 @@ async function runTransaction(session: Session, file: string | undefined, option
   if (options.id === '') throw new UsageError('transaction: --id is empty; an id has 1 to 64 bytes');
   const {
     dryRun,
-    id = uuidV7(),
+    id: givenId,
     ...document
   } = readTransaction(await readDocument(session.terminal, 'transaction', file ?? '-'), options.id);
   const input = { ...document, ...definedFields({ force: options.force, returnBalances: options.returnBalances }) };
   if (options.dryRun || dryRun) {
+    const id = givenId ?? uuidV7();
     return runDryRun(session, { transfers: membersOf(input).map((transfer) => ({ ...transfer, transaction: id })) });
   }
-  const outcome = await session.write(id, (client) => client.transaction({ id, ...input }));
+  const outcome = await session.write(writeRequestOf(givenId, input.transfers[0]), (client, id) =>
+    client.transaction({ id, ...input }),
+  );
   const { transfers, result, replayed, failed } = outcome;
   session.output.list(
     { ...outcome, failed: failed ?? null, balances: outcome.balances?.map(balanceJson) },

@@ -7,7 +7,6 @@ import {
   type ItemOutcome,
   type TransferInput,
   type TransferOutcome,
-  uuidV7,
 } from '../../../client';
 import { type TimeBasis } from '../../../client/types';
 import { definedFields } from '../../../platform/values';
@@ -23,7 +22,7 @@ import {
 import { addConsistencyOptions, type ConsistencyOptions, consistencyOf } from '../consistency';
 import { runDryRun } from '../dry-run';
 import { type Cell, timeText } from '../output';
-import { oneOf, type Session } from '../session';
+import { oneOf, type Session, type WriteRequest } from '../session';
 import { CommandRefusedError, UsageError } from '../terminal';
 import { balanceJson, balanceRows, printResultingBalances } from './accounts';
 import {
@@ -137,11 +136,21 @@ export function transferInput(from: string, to: string, amount: string, options:
   };
 }
 
+export function writeRequestOf(id: string | undefined, first: TransferInput | undefined): WriteRequest {
+  return {
+    id,
+    payer: first?.debitAccount,
+    payerHandle: Number(first?.debitHandle),
+    reference: first?.pendingId ?? first?.reverses,
+  };
+}
+
 /** Sends one transfer and prints the outcome. */
-export async function send(session: Session, transfer: TransferInput, { dryRun }: CommonOptions): Promise<void> {
-  const input = { ...transfer, id: transfer.id ?? uuidV7() };
+export async function send(session: Session, input: TransferInput, { dryRun }: CommonOptions): Promise<void> {
   if (dryRun === true) return runDryRun(session, { transfers: [input] });
-  const outcome = await session.write(input.id, (client) => client.transfer(input));
+  const outcome = await session.write(writeRequestOf(input.id, input), (client, id) =>
+    client.transfer({ ...input, id }),
+  );
   const { result, offset, timestamp, replayed, amountMoved, amountHeld } = outcome;
   session.output.record({ ...outcome, balances: outcome.balances?.map(balanceJson) }, [
     ['id', outcome.id],
