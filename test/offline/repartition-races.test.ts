@@ -83,7 +83,7 @@ function expectSameTransfers(old: readonly Partition[], now: LedgerReader, maxSh
   expect(after.filter(({ timestamp }, i) => Math.abs(timestamp - before[i]!.timestamp) > maxShift)).toEqual([]);
 }
 
-/** Runs a cluster on the new logs, and repeats the sends that have moved money. */
+/** Runs a cluster on the new logs, and repeats the successful sends and their posts, voids and refunds. */
 async function expectRetriedSends(
   logs: readonly Buffer[][],
   attempts: readonly Attempt[],
@@ -102,7 +102,10 @@ async function expectRetriedSends(
   });
   const world = new World(partitions, time + PHASE);
   const sends = attempts.filter(
-    ({ call, answer }) => call.method === 'Send' && answer?.result?.result === 'ok' && answer.transfers.length > 0,
+    ({ call, answer }) =>
+      /^(Send|(Post|Void|Reverse)Transaction)$/.test(call.method) &&
+      answer?.result?.result === 'ok' &&
+      answer.transfers.length > 0,
   );
   const answers = await world.run(world.answers(sends.map(({ call }) => call)));
   expect(answers).toMatchObject(sends.map(() => ({ result: { result: 'ok', replayed: true } })));

@@ -2,6 +2,7 @@ import { type Command } from '../../ledger/codecs/command-codec';
 import { type CommitPositionsCommand, type CrossTransferCommand } from '../../ledger/commands/commands';
 import { recordsOfRound, type RoundRecord } from '../../ledger/records/committed-round';
 import { accessOf } from '../../ledger/commands/definitions';
+import { type TransferId } from '../../ledger/commands/identifiers';
 import { type OutcomeRow } from '../../ledger/records/outcome-row';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { type RoundCommand } from '../../ledger/commands/round-commands';
@@ -193,7 +194,9 @@ export class LedgerReplay {
       if (opened !== undefined) this.autoOpenAccount(opened);
       if (transfer) this.addTransfer(transfer);
     } else if (command.kind === 'transfer' || command.kind === 'refer') {
-      this.addTransfer({ command, outcome, subject, send: record.send });
+      const isFollowUp = outcome.leg && !record.send && outcome.result === ResultCode.OK && command.group?.index === 0;
+      const splitNote = isFollowUp ? this.splitNoteOf(partition, command.group.id) : undefined;
+      this.addTransfer({ command, outcome, subject, send: record.send, splitNote });
     } else if (command.kind === 'split') {
       this.transfers.placeWithoutLegs(command, outcome, subject);
     } else if (outcome.result === ResultCode.OK && !outcome.replayed) {
@@ -203,6 +206,11 @@ export class LedgerReplay {
       if (!this.replayAccountCommand(command, subject, outcome) && partition === 0)
         this.replayLedgerCommand(command, subject);
     }
+  }
+
+  private splitNoteOf(partition: number, id: TransferId): Buffer | undefined {
+    const stored = this.old[partition]?.machine.reader.rounds.transaction(id).stored;
+    return typeof stored === 'object' && stored.split ? Buffer.from(stored.split) : undefined;
   }
 
   private addTransfer(transfer: DecidedTransfer): void {

@@ -42,7 +42,7 @@ export interface DecidedTransfer {
   readonly time?: number | undefined;
   /** Only another round keeps the order of a round's requests in lists. */
   readonly isFromRound?: true;
-  /** If the transfer is the first leg of a split that a round has decided: the note of that split. */
+  /** If the transfer is the first leg of a split that is copied as its legs: the note of that split. */
   readonly splitNote?: Buffer | undefined;
   /** If the transfer is the first leg of a send: all records of that send. */
   readonly send?: readonly SplitCommand[] | undefined;
