@@ -194,9 +194,11 @@ async function alternate(loads: readonly Load[], rounds: Rounds): Promise<Result
 
 /** Runs the load for at least one round, and until the cluster is warm. */
 async function warmUp(cluster: PartitionedCluster, mix: Mix, { seconds, signal }: Rounds): Promise<void> {
+  // Orders across partitions run other code than local ones, so each mix of orders needs a warm-up of its own.
+  const needed = cluster.hasOrders ? cluster.transfersPerNode + WARM_UP_ORDERS_PER_NODE : WARM_UP_TRANSFERS_PER_NODE;
   for (let round = 0; round < MAX_WARM_UP_ROUNDS && !signal.aborted; round++) {
     await cluster.run(mix, seconds, signal);
-    if (cluster.transfersPerNode >= (cluster.hasOrders ? WARM_UP_ORDERS_PER_NODE : WARM_UP_TRANSFERS_PER_NODE)) return;
+    if (cluster.transfersPerNode >= needed) return;
   }
 }
 
