@@ -112,6 +112,8 @@ export interface Ledger extends ReadPort, Pick<GroupPort, 'reader' | 'barrier' |
    * The port's callback may be called twice. An invalid id is left to the callback.
    */
   ofId(id: TransferId | undefined): ReadPort;
+  /** Returns a port for reading the ledgers, the policy and the settings of these accounts, but no balances. */
+  ofSettings(names: readonly string[]): ReadPort;
   /** Returns a port for reading one partition. The port also accepts consistency tokens that cover other partitions. */
   readsOf(partition: number): ReadPort;
 

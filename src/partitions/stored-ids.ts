@@ -4,13 +4,15 @@
  * The id of the transaction keeps such a retry from moving money, but the rules would take it for another request.
  */
 import { type Command } from '../ledger/commands/commands';
-import { idDeriver } from '../ledger/commands/derived-id';
+import { derivedId, idDeriver } from '../ledger/commands/derived-id';
 import { HOME_PARTITION_BYTE_AT } from '../ledger/commands/id-placement';
 import { type TransferId, normaliseId } from '../ledger/commands/identifiers';
+import { payersOf } from '../ledger/splits/split';
 import { NO_PARTS } from '../ledger/transfer-parts';
 import { type Outcome } from './ledger';
 import { type PartitionSet } from './partition-set';
 import { unitsOf } from './requests';
+import { partitionOfRef } from './routing';
 
 /**
  * Replaces the derived ids of the requests that are stored with other ones. All other commands stay the same objects.
@@ -25,7 +27,9 @@ export function withStoredIds(commands: readonly Command[], partitions: Partitio
       const id = derive(index);
       return isVariant(idOf(command), id) ? id : undefined;
     });
-    const storedId = plainIds.some(Boolean) ? firstDeriver(transaction, plainIds, partitions) : undefined;
+    const storedId = plainIds.some(Boolean)
+      ? (firstDeriver(transaction, plainIds, partitions) ?? (hasLooseLeg(request[0], partitions) ? derive : undefined))
+      : undefined;
     return request.map((command, index) => {
       const id = plainIds[index] && storedId?.(index);
       return id && lastByteOf(id) !== lastByteOf(idOf(command)) ? ({ ...command, id } as Command) : command;
@@ -63,7 +67,9 @@ function firstDeriver(
   if (parts.length === 0) {
     const isUsed = (id: TransferId | undefined): boolean =>
       id !== undefined && partitions.combinedReader.partitionsWith(id).length > 0;
-    return mayHaveLooseLegs(partitions) && plainIds.some(isUsed) ? idDeriver(transaction) : undefined;
+    return partitions.placesIds && !partitions.hasOnlyClaimedIds && plainIds.some(isUsed)
+      ? idDeriver(transaction)
+      : undefined;
   }
   for (const { index, transfer } of parts.flatMap(({ members }) => members)) {
     const [id, plain] = [normaliseId(transfer.id), plainIds[index]];
@@ -73,11 +79,40 @@ function firstDeriver(
 }
 
 /**
- * Whether only the ids of its transfers may keep a request from being made twice. Without placed ids, `repartition`
- * copies some requests without the id of their transaction. The ids must then be looked up before the write.
+ * Like `withStoredIds`, but only if nothing else would keep a request from being made twice. An import, and `repartition`
+ * in older releases, can store the transfers of a request without the id of their transaction. Call this in a lookup.
  */
-export function mayHaveLooseLegs(partitions: PartitionSet): boolean {
-  return partitions.placesIds && !partitions.hasOnlyClaimedIds;
+export function withIdsOfLooseLegs(commands: readonly Command[], partitions: PartitionSet): readonly Command[] {
+  const isNeeded =
+    !partitions.hasOnlyClaimedIds || unitsOf(commands).some(({ commands: [first] }) => hasLooseLeg(first, partitions));
+  return isNeeded ? withStoredIds(commands, partitions) : commands;
+}
+
+/**
+ * Whether a request's first transfer is stored under the id that it gets without placement. Only its payer's partition
+ * can have stored it, so a local request reads no other. Call this in a lookup.
+ * @param local the partition of a local request
+ */
+export function hasLooseLeg(first: Command | undefined, partitions: PartitionSet, local?: number): boolean {
+  const transaction = transactionOf(first);
+  if (!first || !transaction) return false;
+  const [id, plain] = [idOf(first), derivedId(transaction, 0)];
+  if (!isVariant(id, plain) || lastByteOf(id) === lastByteOf(plain)) return false;
+  return (local === undefined ? partitionsOfPayers(first, partitions) : [local]).some(
+    (partition) => partition < partitions.count && partitions.reader(partition).inFlight.isUsed(plain, false),
+  );
+}
+
+function partitionsOfPayers(command: Command, { combinedReader: reader }: PartitionSet): readonly number[] {
+  if (command.kind === 'split' && command.request)
+    return [...new Set(payersOf(command.request.order).map((name) => reader.partitionOf(name)))];
+  if (command.kind !== 'transfer' && command.kind !== 'refer') return [];
+  if (command.debit) return [partitionOfRef(command.debit, reader.placement)];
+  if (command.kind !== 'refer') return [];
+  return reader.partitionsWith(command.to).map((partition) => {
+    const payee = command.action === 'reverse' && reader.transferIn(partition, command.to)?.creditAccount;
+    return payee ? reader.partitionOf(payee) : partition;
+  });
 }
 
 function transactionOf(command: Command | undefined): TransferId | undefined {

@@ -6,7 +6,10 @@ import { partitionOfKey } from '../../src/placement/key-partition';
 import { TransferKind } from '../../src/proto/generated/ledger-v1';
 import { createLedger, openAccount } from '../ledger/ledger-under-test';
 import { keyedPlacement } from '../support/keyed-placement';
-import { type Answer, hasSucceeded, serviceOf } from '../support/service-calls';
+import { type Answer, hasSucceeded, resultsOf, serviceOf } from '../support/service-calls';
+import { type Access } from '../../src/security/access';
+import { Policy } from '../../src/security/permissions/policy';
+import { accessUnder } from '../support/policy-access';
 import { InMemoryPartitions } from './in-memory-partitions';
 import { SingleNodePort } from '../support/single-node-port';
 import { encodeToken } from '../../src/placement/consistency-token';
@@ -35,7 +38,7 @@ class NumberedPort extends SingleNodePort {
 }
 
 let partitions: InMemoryPartitions;
-let call: (method: string, request: object) => Promise<Answer>;
+let call: (method: string, request: object, access?: Access) => Promise<Answer>;
 
 async function start({ count = 4, placesIds = true, isRestored = false } = {}): Promise<void> {
   partitions = new InMemoryPartitions(count, undefined, (number) => new NumberedPort(number));
@@ -49,7 +52,7 @@ async function start({ count = 4, placesIds = true, isRestored = false } = {}): 
       openAccount(`${shop}fees`),
     );
   const service = serviceOf(partitions.ledger, setImmediate);
-  call = (method, request) => service({ method, request }, 20_000);
+  call = (method, request, access) => service({ method, request }, 20_000, access);
   await call('Send', order(`${SHOP}first`));
 }
 
@@ -80,16 +83,34 @@ async function commitsOf(work: () => Promise<unknown>): Promise<Record<number, n
   return Object.fromEntries(counts.filter(([, commits]) => commits.length > 0));
 }
 
-test.each([false, true])(
-  'each takes one commit while the other partitions are down (restored: %s)',
-  async (isRestored) => {
+function stopOtherPartitions(): void {
+  for (const group of partitions.groups.slice(2))
+    group.beforeCommit = group.beforeRead = () => Promise.reject(new NodeError('NO_LEADER', 'The partition is down.'));
+}
+
+async function tenantOf(shop: string): Promise<Access> {
+  const lines = [SHOP, OTHER].flatMap((key, i) => [
+    ...['debit', 'credit'].map((side) => `p, t${i}, ${side}/USD/${key}*, transfer`),
+    `p, t${i}, account/USD/${key}*, read`,
+    `p, t${i}, account/USD/${key}buyer, force`,
+  ]);
+  return accessUnder(await Policy.read(lines.join('\n')), shop === SHOP ? 't0' : 't1');
+}
+
+test.each([
+  [false, false],
+  [true, false],
+  [false, true],
+])(
+  'each takes one commit while the other partitions are down (restored: %s, by a tenant: %s)',
+  async (isRestored, isTenant) => {
     await start({ isRestored });
-    for (const group of partitions.groups.slice(2))
-      group.beforeCommit = group.beforeRead = () =>
-        Promise.reject(new NodeError('NO_LEADER', 'The partition is down.'));
+    stopOtherPartitions();
+    const access = isTenant ? await tenantOf(SHOP) : undefined;
     const labels = [{ key: 'invoice', value: '7' }];
     const writes: [string, object][] = [
       ['Send', { ...order(`${SHOP}order`), return_balances: true }],
+      ['Send', { ...order(`${SHOP}forced`), force: true }],
       ['Send', order(uuidForPartition(1))],
       ['Send', { ...order(`${SHOP}held`), pending: true }],
       ['PostTransaction', { id: `${SHOP}capture`, transaction: `${SHOP}held`, amount: '5', keep_rest: true }],
@@ -104,7 +125,7 @@ test.each([false, true])(
     ];
     for (const [method, request] of [...writes, ...writes]) {
       let answer: Answer;
-      const commits = await commitsOf(async () => (answer = await call(method, request)));
+      const commits = await commitsOf(async () => (answer = await call(method, request, access)));
       expect({ request, isOk: hasSucceeded(answer) || answer, commits }).toEqual({
         request,
         isOk: true,
@@ -116,6 +137,33 @@ test.each([false, true])(
     expect(await call('GetTransfer', { id })).toMatchObject({ transfer: { id } });
   },
 );
+
+test('an unknown account and a balance with a local hold need no other partition', async () => {
+  await start();
+  stopOtherPartitions();
+  const tenant = await tenantOf(SHOP);
+  const unknown = await call('Send', order(`${SHOP}unknown`, `${SHOP}nobody:`), tenant);
+  expect(unknown).toMatchObject({ result: { result: 'debit_account_not_found' } });
+  await call('Send', { ...order(`${SHOP}held`), pending: true }, tenant);
+  const { value } = await partitions.ledger
+    .ofAccounts([`${SHOP}seller`])
+    .read({ level: 'LINEARIZABLE' }, 20_000, (reader) => reader.balance(reader.account(`${SHOP}seller`)!.handle));
+  expect(value).toMatchObject({ creditsPending: 900n });
+});
+
+test("a tenant can neither read, refund nor repeat another tenant's order", async () => {
+  await start();
+  const [id, stranger] = [`${SHOP}first`, await tenantOf(OTHER)];
+  const { transfers } = await call('GetTransaction', { id });
+  expect(await call('GetTransaction', { id }, stranger)).toMatchObject({ code: 'NOT_FOUND' });
+  expect(await call('ReverseTransaction', { id: `${OTHER}back`, transaction: id }, stranger)).toMatchObject({
+    code: 'NOT_FOUND',
+  });
+  await expect(call('Send', order(id), stranger)).rejects.toThrow('debit/');
+  const reuse = await call('Send', order(id, OTHER), stranger);
+  expect(reuse).toMatchObject({ result: { result: expect.stringMatching(/^exists/) }, transfers: [] });
+  expect((await call('GetTransaction', { id })).transfers).toEqual(transfers);
+});
 
 test('an order writes the same records and bytes with 4 and with 16 partitions', async () => {
   const written: Buffer[][] = [];
@@ -180,10 +228,36 @@ describe.each([
   });
 });
 
-test('a send whose legs were copied as separate transfers is not made again', async () => {
-  await start({ isRestored: true });
-  await call('CreateTransfers', { transfers: transferIdsOf(`${SHOP}old`, [{}]).map((id) => payment(id)) });
-  expect((await call('Send', order(`${SHOP}old`))).result.result).toMatch(/^exists/);
+describe.each([false, true])('if its legs were copied as separate transfers (restored: %s),', (isRestored) => {
+  const [id, across] = [`${SHOP}old`, `${SHOP}across`];
+  const fromOther = { debit_account: `${OTHER}buyer` };
+  test.each([
+    ['a local send', payment(''), 'Send', order(id)],
+    ['a send across partitions', payment(''), 'Send', order(id, SHOP, OTHER)],
+    [
+      'a send from its second source',
+      payment('', fromOther),
+      'Send',
+      { ...order(id), from: [{ account: `${SHOP}buyer` }, { account: `${OTHER}buyer` }] },
+    ],
+    ['a transaction', payment(''), 'CreateTransfers', { transfers: [payment('', { group: id })] }],
+    [
+      'a reversal',
+      { reverses: across, amount: '0.1' },
+      'CreateTransfers',
+      { transfers: [{ group: id, reverses: across, amount: '0.1' }] },
+    ],
+  ])('%s is not made again', async (_, leg, method, request) => {
+    await start({ isRestored });
+    const transfers = [
+      payment(across, { credit_account: `${OTHER}seller` }),
+      { ...leg, id: transferIdsOf(id, [{}])[0] },
+    ];
+    expect(hasSucceeded(await call('CreateTransfers', { transfers }))).toBe(true);
+    const [retry, other] = await Promise.all([call(method, request), call('Send', order(`${SHOP}new`))]);
+    expect(resultsOf(retry)[0]!.result).toMatch(/^exists/);
+    expect(hasSucceeded(other)).toBe(true);
+  });
 });
 
 test('each request is counted under its path', async () => {

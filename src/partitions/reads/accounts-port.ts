@@ -147,8 +147,10 @@ export class AccountsPort implements WatchPort {
       // Partition 0 has the commit points of the coordinator's rounds.
       if (reader.rounds.isLocked(name)) involved.add(0);
       const handle = reader.account(name)?.handle ?? 0;
-      // A pending credit or a multi-payer transaction may be decided by any partition.
-      if ((reader.balance(handle)?.creditsPending ?? 0n) > 0n) return set.all;
+      // A pending credit or a multi-payer transaction may be decided by any partition. A ledger that places ids never
+      // ran the older protocols, so another partition can only have a hold here.
+      const mayBeIncoming = !set.placesIds || reader.rounds.hasIncomingHolds();
+      if (mayBeIncoming && (reader.balance(handle)?.creditsPending ?? 0n) > 0n) return set.all;
       for (const { to, multiPayer } of reader.inFlight.outgoing(handle)) {
         if (multiPayer) return set.all;
         involved.add(to);

@@ -1,6 +1,7 @@
 /** Submits the valid items of a batch to the ledger and returns a result for every item. */
 import { catchUp, type ReadPosition, readAt } from './reads';
 import { type Command } from '../../ledger/codecs/command-codec';
+import { accessOf } from '../../ledger/commands/definitions';
 import { type OutcomeRow } from '../../ledger/records/outcome-row';
 import { type CallContext, confirmAccess } from '../call-context';
 import { type Budget, withinBudget } from '../deadline';
@@ -49,7 +50,8 @@ export async function submitItems(
   context.budget.timeline?.noteCommands(() => writes.commands);
   const confirmation = writes.commands.length > 0 ? confirmAccess(context) : undefined;
   if (confirmation) await confirmation;
-  const commands = await authorizeWrites(context.access, writes, knownState(ledger, context.budget));
+  const state = knownState(ledger, context.budget, () => accountNamesOf(items));
+  const commands = await authorizeWrites(context.access, writes, state);
   if (commands.length === 0) return withoutWrite(ledger, items, context.budget);
   if (ledger.reader.rulesVersion() < MONEY_FLOWS_VERSION && commands.some(usesMoneyFlows)) {
     await catchUp(ledger, context.budget);
@@ -77,7 +79,8 @@ export async function submitCalls(
   budget.timeline?.noteCommands(() => writesOfItems(calls.flat()).commands);
   const confirmation = confirmAccess(context);
   if (confirmation) await confirmation;
-  const authorized = await authorizeCalls(access, calls.map(writesOfItems), knownState(ledger, budget));
+  const state = knownState(ledger, budget, () => accountNamesOf(calls.flat()));
+  const authorized = await authorizeCalls(access, calls.map(writesOfItems), state);
   const options = writeOptions(context, (bytes) => checkBytes(bytes, limits, field));
   const submitted = authorized.map((commands, i) => {
     const items = calls[i] as Items;
@@ -149,14 +152,29 @@ export function writesOfItems(items: Items): Writes {
   return { commands: items.filter(isCommand), lookedUp };
 }
 
-/** Returns the state in which authorization looks up the accounts of a write. */
-export function knownState(ledger: Ledger, budget: Budget): LedgerState {
+/**
+ * Returns the state in which authorization looks up the accounts of a write.
+ * @param names returns all accounts of the write, if they are known. The state then waits for no other partitions
+ */
+export function knownState(ledger: Ledger, budget: Budget, names?: () => readonly string[] | undefined): LedgerState {
+  const readCurrent: LedgerState['readCurrent'] = async (read) => {
+    const known = names?.();
+    return (await readAt(known ? ledger.ofSettings(known) : ledger, { level: 'LINEARIZABLE' }, budget, read)).value;
+  };
   return {
     lookUp: (read) => ledger.lookUp(budget.workMs, read),
     prefetch: (touch) => ledger.prefetch(touch),
-    catchUp: () => catchUp(ledger, budget),
-    readCurrent: async (read) => (await readAt(ledger, { level: 'LINEARIZABLE' }, budget, read)).value,
+    catchUp: () => (names && ledger.reader.placesIds() ? readCurrent(() => undefined) : catchUp(ledger, budget)),
+    readCurrent,
   };
+}
+
+/** Returns undefined unless all items are payments that name all of their accounts. */
+function accountNamesOf(items: Items): readonly string[] | undefined {
+  const isPayment = (item: Command | ItemError): item is Command =>
+    !(item instanceof ItemError) && (item.kind === 'transfer' || item.kind === 'split');
+  const accounts = items.every(isPayment) ? accessOf(items).accounts.map(({ account }) => account) : undefined;
+  return accounts?.every((account) => 'name' in account) ? accounts.map(({ name }) => name) : undefined;
 }
 
 export function checkCount(count: number, limits: Limits, field: string): void {

@@ -12,6 +12,8 @@ import {
   type Source,
   type SplitCommand,
   type SplitRequest,
+  payeesOf,
+  payersOf,
 } from '../../ledger/splits/split';
 import { type SendDestination, type SendRequest } from '../../proto/generated/ledger-v1';
 import { type Access } from '../../security/access';
@@ -60,8 +62,9 @@ export async function send(
     services.ledger.lookUp(context.budget.workMs, (state) => ledgerOf(request, state, context.access));
   const foundLedger = await findLedger();
   const initialOrder = orderOf(request, foundLedger);
+  const names = (): string[] => [...payersOf(initialOrder.order), ...payeesOf(initialOrder.order)];
   // The accounts may have been opened so recently that this node does not have them yet.
-  if (foundLedger === undefined) await knownState(services.ledger, context.budget).catchUp();
+  if (foundLedger === undefined) await knownState(services.ledger, context.budget, names).catchUp();
   const ledger = foundLedger ?? (await findLedger());
   const finalOrder = ledger === foundLedger ? initialOrder : orderOf(request, ledger);
   const split = splitOf(sharedFields, finalOrder, ledger?.code ?? request.ledger);
