@@ -129,3 +129,21 @@ test('the ids that the command generates need no claim', async () => {
   const ids = [order, await run('reverse-transaction', order), await run('transfer', from, to, '1')];
   expect(ids.map((id) => parseInt(id.slice(-2), 16))).toEqual(ids.map(() => 1 + partitionOfKey(SHOPS[1]!, NODES)));
 });
+
+test('orders that wait for the coordinator and those in the same batch each get their own answer', async () => {
+  const [own, other] = [accountsOf(SHOPS[2]!), accountsOf(SHOPS[3]!)];
+  const [locked, free] = [`${own.from}:locked`, `${own.from}:free`];
+  await client.openAccounts([locked, free].map((name) => ({ name, ledger: 'USD', minBalance: '-1000' })));
+  const pay = async (from: string, to: string, id: string): Promise<void> => {
+    const outcome = await client.send({ id, amount: '1', from: [{ account: from }], to: [{ account: to }] });
+    expect(outcome).toMatchObject({ id, result: 'ok', transfers: [{ from, to }] });
+  };
+  const repeat = async (work: (id: string) => Promise<unknown>): Promise<void> => {
+    for (let i = 0; i < 20; i++) await work(`${own.from}:${orders++}`);
+  };
+  await Promise.all([
+    repeat((id) => pay(locked, other.to, id)),
+    repeat((id) => Promise.all([pay(locked, own.to, `${id}a`), pay(free, own.to, `${id}b`)])),
+  ]);
+  expect((await client.balances([locked, free])).balances).toMatchObject([{ posted: '-40.00' }, { posted: '-20.00' }]);
+});

@@ -6,7 +6,7 @@ import { partitionOfKey } from '../../src/placement/key-partition';
 import { TransferKind } from '../../src/proto/generated/ledger-v1';
 import { createLedger, openAccount } from '../ledger/ledger-under-test';
 import { keyedPlacement } from '../support/keyed-placement';
-import { type Answer, hasSucceeded, resultsOf, serviceOf } from '../support/service-calls';
+import { type Answer, hasSucceeded, resultsOf, sendTogether, serviceOf } from '../support/service-calls';
 import { type Access } from '../../src/security/access';
 import { Policy } from '../../src/security/permissions/policy';
 import { accessUnder } from '../support/policy-access';
@@ -295,8 +295,11 @@ test('an order that waits for the coordinator does not delay the others of its c
   const round = partitions.holdBack(0, 'commit_round');
   const locking = call('Send', { ...order(`${SHOP}across`, SHOP, OTHER), return_balances: true });
   await round.arrived;
-  const postponed = call('Send', order(`${SHOP}postponed`));
-  expect(hasSucceeded(await call('Send', order(`${SHOP}free`, `${SHOP}b:`)))).toBe(true);
+  const [postponed, free] = await sendTogether(partitions.ledger, [
+    order(`${SHOP}postponed`),
+    order(`${SHOP}free`, `${SHOP}b:`),
+  ]);
+  expect(free).toMatchObject({ result: { result: 'ok' } });
   round.release();
   for (const { result } of await Promise.all([locking, postponed]))
     expect(result).toMatchObject({ result: 'ok', replayed: false });

@@ -1,4 +1,5 @@
 /** Calls the handlers of the gRPC API directly, without a socket or a real timer. */
+import { SendGroup } from '../../src/api/grpc/groups/send-group';
 import { GrpcApi } from '../../src/api/grpc/grpc-api';
 import { unaryLedgerMethods } from '../../src/api/grpc/ledger-service';
 import { NodeError } from '../../src/errors/node-error';
@@ -28,8 +29,7 @@ export type Service = (call: Call, workMs: number, access?: Access) => Promise<A
 
 const [CLIENT, SERVER] = [clientDefinition('ledger.v1.Ledger'), serverDefinition('ledger.v1.Ledger')];
 
-/** @param defer runs a task in the next turn of the simulated event loop */
-export function serviceOf(ledger: Ledger, defer: (task: () => void) => void): Service {
+function apiOf(ledger: Ledger, defer: (task: () => void) => void): GrpcApi {
   const node = { ledger, streams: { group: (number: number) => ledger.partition(number) } } as Backend;
   const rethrow = (error: unknown): never => {
     throw error;
@@ -37,6 +37,21 @@ export function serviceOf(ledger: Ledger, defer: (task: () => void) => void): Se
   const api = new GrpcApi(node, DEFAULT_LIMITS, rethrow, {} as GrpcApi['admission'], new RefusalQuota());
   api['defer'] = defer;
   unaryLedgerMethods(api);
+  return api;
+}
+
+/** Handles sends as one group of a BatchCalls message. A send that takes longer than the others gets a promise. */
+export function sendTogether(ledger: Ledger, requests: readonly object[]): Promise<Answer[]> {
+  const [group, access] = [new SendGroup(apiOf(ledger, setImmediate)), fullAccess()];
+  const sends = requests.map((request) => group.decode(CLIENT.Send!.requestSerialize(request), access)!);
+  const budget = { workMs: 60_000, timeoutMs: Infinity };
+  return group.handle(sends, { caller: ANONYMOUS, access, quotaOwner: '', budget, receivedAt: performance.now() });
+}
+
+/** @param defer runs a task in the next turn of the simulated event loop */
+export function serviceOf(ledger: Ledger, defer: (task: () => void) => void): Service {
+  const api = apiOf(ledger, defer);
+  const { node } = api;
   return async ({ method, request }, workMs, access = fullAccess()) => {
     // The call has no time left on the real clock, so the service never waits on that clock. The caller retries instead.
     const [budget, receivedAt] = [{ workMs, timeoutMs: Infinity }, performance.now() - workMs];

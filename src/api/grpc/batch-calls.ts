@@ -196,25 +196,52 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
     const first = calls[0]!;
     let responses: readonly unknown[];
     let memory: CallMemory | undefined;
+    let { access } = sharedContext;
     const { traceparent, timeout_ms: timeoutMs } = first.call;
     const timeline = this.api.observer?.begin(first.method.name, traceparent === '' ? undefined : [traceparent]);
     const budget = this.api.budgetFor(timeoutMs === 0 ? Infinity : timeoutMs);
-    this.runningCallCount++;
+    this.runningCallCount += calls.length;
     try {
       const isAlone = calls.length === 1 && !first.isDecodedByGroupHandler;
       // The responses of grouped calls are small, so only a single call is charged for its response.
       if (isAlone && first.lease) memory = new CallMemory(first.lease, first.method.isUnaryRead);
       const context = this.contextOf(first.method, callBudget(budget, timeline, memory), sharedContext);
+      ({ access } = context);
       responses = isAlone ? [await this.handleAlone(first, context)] : await this.handleGroup(calls, context);
-      if (responses.some((response) => !(response instanceof FailedCall))) await context.access.checkBeforeResponse();
     } catch (error) {
       responses = calls.map(() => new FailedCall(error));
     }
-    if (responses.some(isFailed)) responses = await this.recheck(responses, budget);
-    timeline?.end(responses.find(isFailed)?.error);
-    calls.forEach((call, i) => this.finish(call, responses[i]));
+    const failure = await this.answer(calls, responses, access, budget);
+    timeline?.end(failure?.error);
     memory?.close();
-    this.runningCallCount--;
+  }
+
+  /** Queues each result as soon as it is ready. Resolves to the first failure when all are queued. Never rejects. */
+  private async answer(
+    calls: readonly ActiveCall[],
+    answers: readonly unknown[],
+    access: Access,
+    budget: Budget,
+  ): Promise<FailedCall | undefined> {
+    const late: Promise<FailedCall | undefined>[] = [];
+    const ready: ActiveCall[] = [];
+    let responses: unknown[] = [];
+    calls.forEach((call, i) => {
+      const answer = answers[i];
+      if (answer instanceof Promise)
+        return void late.push(answer.then((one: unknown) => this.answer([call], [one], access, budget)));
+      ready.push(call);
+      responses.push(answer);
+    });
+    try {
+      if (!responses.every(isFailed)) await access.checkBeforeResponse();
+    } catch (error) {
+      responses = ready.map(() => new FailedCall(error));
+    }
+    if (responses.some(isFailed)) responses = await this.recheck(responses, budget);
+    ready.forEach((call, i) => this.finish(call, responses[i]));
+    this.runningCallCount -= ready.length;
+    return (late.length === 0 ? responses : [...responses, ...(await Promise.all(late))]).find(isFailed);
   }
 
   private recheck(responses: readonly unknown[], { workMs }: Budget): Promise<unknown[]> {

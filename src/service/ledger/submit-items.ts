@@ -24,6 +24,9 @@ import { withFailedCondition } from './condition-items';
 /** The items of one call, after validation. */
 export type Items = readonly (Command | ItemError)[];
 
+/** The result of one of several calls. It is a promise, which never rejects, if the call takes longer than the others. */
+export type CallResult<T> = PromiseSettledResult<T> | Promise<PromiseSettledResult<T>>;
+
 export interface SubmittedItems {
   /** One outcome per item, in the same order. */
   readonly outcomes: readonly (OutcomeRow | ItemError)[];
@@ -74,7 +77,7 @@ export async function submitCalls(
   field: string,
   context: CallContext,
   writer: Pick<Ledger, 'submit'>,
-): Promise<PromiseSettledResult<SubmittedItems>[]> {
+): Promise<CallResult<SubmittedItems>[]> {
   const { access, budget } = context;
   budget.timeline?.noteCommands(() => writesOfItems(calls.flat()).commands);
   const confirmation = confirmAccess(context);
@@ -88,7 +91,19 @@ export async function submitCalls(
     if (commands.length === 0) return Promise.resolve(withoutWrite(ledger, items, budget));
     return writer.submit(commands, options).then((results) => submittedItems(items, field, results, budget));
   });
-  return withinBudget(Promise.allSettled(submitted), budget, 'write');
+  const all = withinBudget(Promise.allSettled(submitted), budget, 'write');
+  if (ledger.partitionCount === 1) return all;
+  // The calls of one commit settle together. A call that its partition has left to the coordinator must not delay them.
+  const settled: PromiseSettledResult<SubmittedItems>[] = [];
+  await Promise.race([all, ...submitted.map(async (one, i) => (settled[i] = await settle(one)))]);
+  return submitted.map((one, i) => settled[i] ?? settle(Promise.race([one, all.then(() => one)])));
+}
+
+export function settle<T>(work: Promise<T>): Promise<PromiseSettledResult<T>> {
+  return work.then(
+    (value) => ({ status: 'fulfilled', value }),
+    (reason: unknown) => ({ status: 'rejected', reason }),
+  );
 }
 
 /** The result of a call whose items are all invalid. */

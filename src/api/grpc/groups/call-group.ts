@@ -5,6 +5,7 @@
 import { type Limits } from '../../../group/limits';
 import { type Access } from '../../../security/access';
 import { type CallContext } from '../../../service/call-context';
+import { type CallResult } from '../../../service/ledger/submit-items';
 import { type EncodedRequest } from '../../../service/ledger/transfer-writes';
 
 /**
@@ -27,6 +28,9 @@ export class FailedCall {
   constructor(readonly error: unknown) {}
 }
 
+/** A promise stands for a call that is answered later than the rest of its group. */
+export type CallAnswer<Response> = Response | FailedCall | Promise<Response | FailedCall>;
+
 export interface GroupHandler<Request, Response> {
   /**
    * An optional custom decoder. Every request decoded here is passed to `handle`, even if the request ends up alone in
@@ -42,7 +46,7 @@ export interface GroupHandler<Request, Response> {
    * Resolves to one result for each request. A Buffer is a response that is already encoded. If the promise rejects,
    * all calls fail with that error.
    */
-  handle(requests: readonly Request[], context: CallContext): Promise<readonly (Response | FailedCall)[]>;
+  handle(requests: readonly Request[], context: CallContext): Promise<readonly CallAnswer<Response>[]>;
 }
 
 /** Like `items.map(work)`, but an exception fails only the call that caused it. */
@@ -61,10 +65,14 @@ export function mapCalls<Item, Result>(
 
 /** Builds the response to each call that has succeeded. */
 export function mapSettledCalls<Value, Response>(
-  results: readonly PromiseSettledResult<Value>[],
+  results: readonly CallResult<Value>[],
   respond: (value: Value, index: number) => Response,
-): (Response | FailedCall)[] {
+): CallAnswer<Response>[] {
+  const answer = (result: PromiseSettledResult<Value>, i: number): Response | FailedCall =>
+    result.status === 'fulfilled' ? respond(result.value, i) : new FailedCall(result.reason);
   return results.map((result, i) =>
-    result.status === 'fulfilled' ? respond(result.value, i) : new FailedCall(result.reason),
+    result instanceof Promise
+      ? result.then((late) => answer(late, i)).catch((error: unknown) => new FailedCall(error))
+      : answer(result, i),
   );
 }

@@ -8,7 +8,7 @@ import { splitResult } from '../../../service/transactions/run-transaction';
 import { CheckedSend, knownSend, localSend } from '../../../service/transactions/send';
 import { decidedToWire } from '../transaction-calls';
 import { type GrpcApi } from '../grpc-api';
-import { type FailedCall, type GroupHandler, mapSettledCalls } from './call-group';
+import { type CallAnswer, type GroupHandler, mapSettledCalls } from './call-group';
 
 export class SendGroup implements GroupHandler<CheckedSend, TransactionResponseOut> {
   private readonly method = serverDefinition('ledger.v1.Ledger').Send!;
@@ -34,7 +34,7 @@ export class SendGroup implements GroupHandler<CheckedSend, TransactionResponseO
     return first instanceof CheckedSend && next instanceof CheckedSend;
   }
 
-  async handle(sends: readonly CheckedSend[], context: CallContext): Promise<(TransactionResponseOut | FailedCall)[]> {
+  async handle(sends: readonly CheckedSend[], context: CallContext): Promise<CallAnswer<TransactionResponseOut>[]> {
     const calls = sends.map(({ records }) => records);
     return mapSettledCalls(
       await this.api.transfers.submitTogether(calls, 'id', context),

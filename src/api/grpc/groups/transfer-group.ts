@@ -6,10 +6,10 @@ import { PlainTransferReader, PlainTransfers } from '../../../service/ledger/pla
 import { transferBatch } from '../../../service/ledger/transfer-batch';
 import { type GrpcApi } from '../grpc-api';
 import { transactionResult, transferResult } from '../ledger-codec';
-import { type FailedCall, type GroupHandler, isSmallWrite, mapSettledCalls } from './call-group';
+import { type CallAnswer, type GroupHandler, isSmallWrite, mapSettledCalls } from './call-group';
 
 type Request = PlainTransfers | CreateTransfersRequest;
-type Result = CreateTransfersResponseOut | FailedCall;
+type Result = CallAnswer<CreateTransfersResponseOut>;
 
 export class TransferGroup implements GroupHandler<Request, CreateTransfersResponseOut> {
   private readonly reader = new PlainTransferReader({ transfers: 1, sequence: 0 });
