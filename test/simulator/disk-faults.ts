@@ -1,7 +1,7 @@
 import type { Place } from '../support/faulty-files';
 import { basename, dirname } from 'node:path';
 import { BLOCK_BYTES, BLOCK_ROWS, blockPosition, parseRunFileName } from '../../src/ids/run-format';
-import { BATCH_HEADER_BYTES, BATCH_MAGIC, readHeader } from '../../src/log/batch';
+import { BATCH_HEADER_BYTES, BATCH_MAGIC, BatchFormatError, type BatchHeader, readHeader } from '../../src/log/batch';
 import { FLUSH_MARK_MAGIC } from '../../src/log/flush-mark';
 import { SEGMENT_HEADER_BYTES } from '../../src/log/segment-header';
 import { SECTOR_BYTES } from '../support/faulty-inode';
@@ -186,7 +186,7 @@ function committedEntries(node: SimNode, group: number): Blocks {
     const bytes = node.disk.find(path)?.bytes ?? Buffer.alloc(0);
     for (let position = SEGMENT_HEADER_BYTES; position + BATCH_HEADER_BYTES <= bytes.length;) {
       const magic = bytes.readUInt32LE(position);
-      const header = magic === BATCH_MAGIC ? readHeader(bytes, position) : undefined;
+      const header = magic === BATCH_MAGIC ? intactHeader(bytes, position) : undefined;
       if (magic === FLUSH_MARK_MAGIC) flushes.push(new Map());
       if (header && header.index <= replica.appliedIndex)
         flushes.at(-1)?.set(header.index, { path, position, bytes: header.length });
@@ -199,6 +199,17 @@ function committedEntries(node: SimNode, group: number): Blocks {
       .slice(0, -2)
       .flatMap((flush) => [...flush]),
   );
+}
+
+/** Returns undefined if an earlier fault has damaged the header. */
+function intactHeader(bytes: Buffer, position: number): BatchHeader | undefined {
+  try {
+    const header = readHeader(bytes, position);
+    return position + header.length <= bytes.length ? header : undefined;
+  } catch (error) {
+    if (error instanceof BatchFormatError) return undefined;
+    throw error;
+  }
 }
 
 /** The blocks of the runs, by their first row. */
