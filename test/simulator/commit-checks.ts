@@ -8,17 +8,9 @@ interface Before {
   readonly replica: object;
   readonly commit: number;
   readonly configuration: Configuration;
+  readonly configurationIndex: number;
   /** The last durable entry of its log. */
   readonly durable: number;
-}
-
-/**
- * Returns the configurations under which a commit may have been decided. A joint configuration ends when it is
- * committed, so entries committed at that same moment were committed by both of its halves (4.3).
- */
-function inForce(now: Configuration, before: Configuration | undefined): readonly Configuration[] {
-  if (!before) return [now];
-  return before.votersOutgoing.length > 0 ? [before] : [now, before];
 }
 
 /**
@@ -59,10 +51,10 @@ export class CommitChecks {
     }
     if (!sameProcess || status.commit > before.commit) {
       const from = sameProcess ? before.commit + 1 : Math.max(1, log.firstIndex);
-      const configurations = inForce(status.configuration, sameProcess ? before.configuration : undefined);
+      const configurations = this.inForce(status, log, sameProcess ? before : undefined);
       this.advanced(name, status, log, from, configurations);
     }
-    const { commit, configuration } = status;
+    const { commit, configuration, configurationIndex } = status;
     if (
       sameProcess &&
       commit === before.commit &&
@@ -70,7 +62,24 @@ export class CommitChecks {
       log.durableIndex === before.durable
     )
       return;
-    this.before.set(node, { replica, commit, configuration, durable: log.durableIndex });
+    this.before.set(node, { replica, commit, configuration, configurationIndex, durable: log.durableIndex });
+  }
+
+  /**
+   * Returns the configurations under which a commit may have been decided. A joint configuration ends only when both of
+   * its halves have committed it (4.3). The new half alone may then commit later entries in the same step.
+   */
+  private inForce(
+    { configuration: now, term, commit }: CoreStatus,
+    log: SegmentedLog,
+    before?: Before,
+  ): Configuration[] {
+    if (!before) return [now];
+    const { configuration } = before;
+    if (configuration.votersOutgoing.length === 0) return [now, configuration];
+    let deciding = before.configurationIndex;
+    while (deciding < commit && log.termAt(deciding) !== term) deciding++;
+    return this.isOnQuorum(configuration, deciding, term) ? [now, configuration] : [configuration];
   }
 
   /** Called when a node's commit index has advanced, so that it considers the entries from `from` onward committed. */
