@@ -1,5 +1,5 @@
 import { hashWords } from '../ledger/containers/hash-index';
-import { word } from '../ledger/codecs/words';
+import { word, swapBytes } from '../ledger/codecs/words';
 
 const ID_WORDS = 4;
 /** The seed that makes the second hash of an id independent of the first. */
@@ -43,7 +43,7 @@ export class IdHashes {
     const d = word(words, at + 3);
     this.first[i] = hashWords(a, b, c, d, this.seed);
     this.second[i] = hashWords(a, b, c, d, this.seed ^ SECOND_SEED);
-    const time = byteSwap32(a) * 0x1_0000 + (byteSwap32(b) >>> 16);
+    const time = swapBytes(a) * 0x1_0000 + (swapBytes(b) >>> 16);
     this.times[i] = time;
     if (time < this.minPrefix) this.minPrefix = time;
     if (time > this.maxPrefix) this.maxPrefix = time;
@@ -53,8 +53,4 @@ export class IdHashes {
     for (let at = 0; at < words.length; at += ID_WORDS) this.add(words, at);
     return this;
   }
-}
-
-function byteSwap32(value: number): number {
-  return ((value << 24) | ((value & 0xff00) << 8) | ((value >>> 8) & 0xff00) | (value >>> 24)) >>> 0;
 }

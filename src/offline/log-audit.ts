@@ -1,5 +1,12 @@
 import { join } from 'node:path';
-import type { FileSystem, RandomAccessFile } from '../platform/files';
+import {
+  type FileSystem,
+  type RandomAccessFile,
+  listIfExists,
+  fileSize,
+  readFileStart,
+  readBytes,
+} from '../platform/files';
 import { FLUSH_MARK_BYTES, readFlushMark, SEGMENT_ID_BYTES } from '../log/flush-mark';
 import { LogVersionError } from '../log/log-errors';
 import type { LogBoundary } from '../log/log-store';
@@ -7,7 +14,6 @@ import { INITIAL_BOUNDARY } from '../log/continuity';
 import { RESET_MARKER_FILE } from '../log/segment-files';
 import { decodeSegmentHeader, firstIndexOf, SEGMENT_HEADER_BYTES, type SegmentHeader } from '../log/segment-header';
 import { recordedLoss } from '../log/lost-entries';
-import { listIfExists, fileSize, readFileStart, readBytes } from '../platform/files';
 import type { Finding } from './finding';
 import { type AuditedBatch, SegmentAudit } from './segment-audit';
 

@@ -6,8 +6,7 @@
 import { copyFile, mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import type { FileSystem } from '../platform/files';
-import { listIfExists, readFileStart } from '../platform/files';
+import { type FileSystem, listIfExists, readFileStart } from '../platform/files';
 import type { Configuration, LogPosition } from '../raft/core';
 import {
   LevelStableStore,

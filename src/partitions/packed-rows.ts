@@ -5,7 +5,7 @@ import { decodeOutcomeRow, OUTCOME_ROW_BYTES, OutcomeFlag, type OutcomeRow } fro
 import { resultCodeByName, type ResultInfo } from '../ledger/commands/result-codes';
 import { u128ToBytes } from '../ledger/commands/amounts';
 import { type TransferCommand } from '../ledger/commands/commands';
-import { PACKED_ROW_BYTES, readPackedRow } from '../ledger/codecs/packed-rows';
+import { PACKED_ROW_BYTES, packedCommand } from '../ledger/codecs/packed-rows';
 import { invariant } from '../ledger/invariant';
 import { type TransferId } from '../ledger/commands/identifiers';
 
@@ -86,22 +86,8 @@ export function rowId(rows: Buffer, rowIndex: number): TransferId {
 }
 
 export function transferAt(rows: Buffer, rowIndex: number): TransferCommand {
-  const { id, debitHandle, creditHandle, amount, code, userData, flags } = readPackedRow(
-    rows,
-    rowIndex * PACKED_ROW_BYTES,
-  );
-  return {
-    kind: 'transfer',
-    id: { kind: 'uuid', bytes: Buffer.from(id) },
-    debit: { handle: debitHandle },
-    credit: { handle: creditHandle },
-    amount: { minor: amount },
-    ledger: '',
-    code,
-    userData,
-    metadata: Buffer.alloc(0),
-    flags,
-  };
+  // The row is copied, because the command's id would otherwise keep the whole batch in memory.
+  return packedCommand(Buffer.from(rows.subarray(rowIndex * PACKED_ROW_BYTES, (rowIndex + 1) * PACKED_ROW_BYTES)));
 }
 
 /**

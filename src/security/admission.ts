@@ -4,7 +4,7 @@ import { type Clock, type EventLog } from '../platform/environment';
 import { LogRateLimiter } from '../platform/log-rate-limiter';
 import { waitAtMost } from '../platform/waiting';
 import { Access, fixedAccess, fullAccess, notPermitted } from './access';
-import { type AuthenticatedCaller, Authentication, type Credentials } from './authentication';
+import { type AuthenticatedCaller, type Authentication, type Credentials } from './authentication';
 import { type Caller } from './caller';
 import { hasAccessKey } from './issued-keys';
 import { RefusedError } from './refused';
@@ -12,7 +12,7 @@ import { RESCUE_CALLER, RESCUE_GRANTS } from './rescue-key';
 import { type CallPermission, permissionOfMethod } from './permissions/call-permissions';
 import { EVERYTHING } from './permissions/objects';
 import { Policy, PolicyError } from './permissions/policy';
-import { NO_POLICY, type PolicySource } from './permissions/policy-source';
+import { type PolicySource } from './permissions/policy-source';
 import { ALL_GRANTS, type Grants, NO_GRANTS } from './permissions/permissions';
 import { TokenSessions } from './token-sessions';
 
@@ -37,16 +37,6 @@ export interface AdmissionOptions {
   readonly hasExternalAuth: boolean;
   readonly clock: Pick<Clock, 'monotonicMs'>;
   readonly log: Pick<EventLog, 'warn'>;
-}
-
-/** Returns the admission for a node without access control, where every caller may do everything. */
-export function unrestrictedAdmission(options: Pick<AdmissionOptions, 'clock' | 'log'>): Admission {
-  return new Admission({
-    ...options,
-    policy: NO_POLICY,
-    hasExternalAuth: false,
-    authentication: new Authentication({ tls: false, isRequired: () => false }),
-  });
 }
 
 export class Admission {

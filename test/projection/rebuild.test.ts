@@ -1,4 +1,4 @@
-import { compareRows } from '../../src/projection/compare/rows';
+import { compareRows } from './compare-rows';
 import { type Database, FULL_SCAN_TIMEOUT_MS } from '../../src/projection/database';
 import { PostgresDatabase } from '../../src/projection/postgres/postgres-database';
 import { rebuild, type RebuildResult } from '../../src/projection/rebuild';

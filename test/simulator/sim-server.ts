@@ -6,10 +6,9 @@ import { ledgerService } from '../../src/api/grpc/ledger-service';
 import { logService } from '../../src/api/grpc/log-service';
 import { DEFAULT_LIMITS } from '../../src/group/limits';
 import type { FeedClock } from '../../src/service/follow/wait-for-record';
-import { systemClock } from '../../src/platform/environment';
 import { serverDefinition } from '../../src/proto/load';
 import { type Access, fullAccess } from '../../src/security/access';
-import { unrestrictedAdmission } from '../../src/security/admission';
+import { withoutAccessControl } from '../support/without-access-control';
 import { type Backend } from '../../src/service/backend';
 
 /** A node's response: either an encoded message or the final status of the call. */
@@ -147,12 +146,7 @@ class VirtualTimeServer extends GrpcApi {
     override readonly time: FeedClock,
     onUnexpected: (error: unknown) => void,
   ) {
-    super(
-      node,
-      DEFAULT_LIMITS,
-      onUnexpected,
-      unrestrictedAdmission({ clock: systemClock, log: { warn: () => undefined } }),
-    );
+    super(node, DEFAULT_LIMITS, onUnexpected, withoutAccessControl());
   }
 
   /** Simulations have no access control. */

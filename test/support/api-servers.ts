@@ -10,16 +10,12 @@ import {
 } from '@grpc/grpc-js';
 import { createGrpcServer, type GrpcServer, type GrpcServerOptions } from '../../src/api/grpc/server';
 import { createHttpServer, type HttpServer, type HttpServerOptions } from '../../src/api/http/server';
-import { systemClock } from '../../src/platform/environment';
-import { type Admission, unrestrictedAdmission } from '../../src/security/admission';
 import { clientDefinition, type ServiceName } from '../../src/proto/load';
 import { statusOf } from '../../src/proto/rpc-status';
 import { type SingleNodePort } from './single-node-port';
+import { withoutAccessControl } from './without-access-control';
 
-/** Returns an Admission that gives every caller all permissions. */
-export function withoutAccessControl(): Admission {
-  return unrestrictedAdmission({ clock: systemClock, log: { warn: () => undefined } });
-}
+export { withoutAccessControl };
 
 /** Collects the servers' unexpected errors, so that a test can fail if it did not cause them deliberately. */
 export class UnexpectedErrors {

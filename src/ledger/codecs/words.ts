@@ -131,3 +131,13 @@ export function toBigInt64(low: number, high: number): bigint {
   if (high === 0) return low === 0 ? 0n : BigInt(low);
   return (BigInt(high) << 32n) | BigInt(low);
 }
+
+export function swapBytes(value: number): number {
+  return ((value << 24) | ((value & 0xff00) << 8) | ((value >>> 8) & 0xff00) | (value >>> 24)) >>> 0;
+}
+
+/** Reads 32 bits, little-endian. It reads byte by byte, since Buffer's method checks its arguments on every call. */
+export function readWord(bytes: Uint8Array, at: number): number {
+  const low = (bytes[at] as number) | ((bytes[at + 1] as number) << 8) | ((bytes[at + 2] as number) << 16);
+  return (low | ((bytes[at + 3] as number) << 24)) >>> 0;
+}

@@ -9,7 +9,7 @@
  */
 import { type TransferId } from './identifiers';
 import { IdFields, IdKind } from '../codecs/transfer-fields';
-import { word } from '../codecs/words';
+import { word, swapBytes } from '../codecs/words';
 
 const ULID_LENGTH = 26;
 const ULID_TIME_DIGITS = 10;
@@ -87,8 +87,4 @@ function timeOfKsuid(text: string): number | undefined {
   }
   if (value >= KSUID_VALUE_LIMIT) return undefined;
   return (Number(value >> KSUID_RANDOM_BITS) + KSUID_EPOCH_SECONDS) * 1_000_000;
-}
-
-function swapBytes(value: number): number {
-  return ((value << 24) | ((value & 0xff00) << 8) | ((value >>> 8) & 0xff00) | (value >>> 24)) >>> 0;
 }

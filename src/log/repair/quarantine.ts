@@ -3,8 +3,7 @@
  * may still be useful.
  */
 import { join } from 'node:path';
-import type { FileSystem, ReadableFile } from '../../platform/files';
-import { listIfExists, readBytes } from '../../platform/files';
+import { type FileSystem, type ReadableFile, listIfExists, readBytes } from '../../platform/files';
 import { withSalvagedFile } from '../../platform/salvaged-file';
 import { BATCH_HEADER_BYTES, BATCH_MAGIC } from '../batch';
 import { FLUSH_MARK_BYTES, FLUSH_MARK_MAGIC, isAllZero, readFlushMark, SEGMENT_ID_BYTES } from '../flush-mark';

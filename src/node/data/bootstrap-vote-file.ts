@@ -1,7 +1,6 @@
 import { join } from 'node:path';
 import { decodeBody, PeerBodyError } from '../../group/peers/peer-calls';
-import type { FileSystem } from '../../platform/files';
-import { readFileStart, replaceFile } from '../../platform/files';
+import { type FileSystem, readFileStart, replaceFile } from '../../platform/files';
 import { VOTE_RECORD_SCHEMA, type VoteRecord } from '../membership/bootstrap-vote';
 
 /**

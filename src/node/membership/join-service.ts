@@ -1,6 +1,5 @@
 import { z } from 'zod';
-import type { IncomingCall, PeerTransport } from '../../raft/transport';
-import { CallError } from '../../raft/transport';
+import { type IncomingCall, type PeerTransport, CallError } from '../../raft/transport';
 import { RulesVersionError } from '../../ledger/rules-versions';
 import { StartupError } from '../../platform/startup-error';
 import { decodeBody, encodeJson, PEER_CALLS } from '../../group/peers/peer-calls';

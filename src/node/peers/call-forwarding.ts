@@ -2,13 +2,12 @@
 import { answerForwardedCall } from '../../api/grpc/forwarded-calls';
 import { DEFAULT_LIMITS } from '../../group/limits';
 import { PEER_CALLS } from '../../group/peers/peer-calls';
-import { systemClock } from '../../platform/environment';
+import { systemClock, type EventLog } from '../../platform/environment';
 import { CallError } from '../../raft/transport/call-error';
 import type { PeerTransport } from '../../raft/transport/peer-transport';
 import type { Backend, Cluster } from '../../service/backend';
 import { budgetOf } from '../../service/deadline';
 import { FIRST_GROUP } from '../data/data-directory';
-import type { EventLog } from '../../platform/environment';
 
 /** Answers the calls that other members forward, and returns the function that forwards calls to them. */
 export function openCallForwarding(node: Backend, transport: PeerTransport, events: EventLog): Cluster['forwardCall'] {

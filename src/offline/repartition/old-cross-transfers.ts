@@ -3,6 +3,7 @@
  * transfer is replayed at its commit point. At that point the payer's partition has already put the amount on hold, and
  * the payee has not spent it yet, so the transfer succeeds as a single step too.
  */
+import { originKey } from '../../ledger/in-flight-copy';
 import { encodeCommand } from '../../ledger/codecs/command-codec';
 import {
   type Command,
@@ -66,7 +67,7 @@ export class OldCrossTransfers {
     if (replayed || result !== ResultCode.OK) return true;
     switch (command.kind) {
       case 'decide_crossing': {
-        const key = keyOf(partition, command.start);
+        const key = originKey(partition, command.start);
         if (this.proposals.has(key)) return areRemainingAccepted(this.proposals, partition, command.start);
         const transfer = this.undecided.get(key);
         return (
@@ -78,7 +79,7 @@ export class OldCrossTransfers {
         return this.hasStarted(command);
       case 'settle_crossing':
       case 'resolve_crossing': {
-        const transfer = this.undecided.get(keyOf(command.from, command.start));
+        const transfer = this.undecided.get(originKey(command.from, command.start));
         // The two sides of a multi-payer transaction are settled at the same time, after its decision.
         const isDecided =
           transfer?.started !== undefined && (transfer.isReplayed || ('posts' in command && !command.posts));
@@ -96,7 +97,7 @@ export class OldCrossTransfers {
     if (command.kind === 'reserve_crossing' && outcome.result === ResultCode.OK) {
       const opened =
         outcome.openedCredit && command.time === undefined ? nameOf(command.transfer, 'credit') : undefined;
-      const started = this.undecided.get(keyOf(command.from, command.start));
+      const started = this.undecided.get(originKey(command.from, command.start));
       if (!started) return { opened };
       started.isAccepted = true;
       // Under older rules, a hold's timeout starts with its decision, so the hold is replayed only then.
@@ -104,7 +105,7 @@ export class OldCrossTransfers {
       return { opened, transfer: started.isReplayed ? this.toDecidedTransfer(started, outcome) : undefined };
     }
     if (command.kind !== 'decide_crossing') return {};
-    const key = keyOf(partition, command.start);
+    const key = originKey(partition, command.start);
     const [proposed, started] = [this.proposals.get(key), this.undecided.get(key)];
     this.proposals.delete(key);
     this.undecided.delete(key);
@@ -127,7 +128,7 @@ export class OldCrossTransfers {
     { outcome, subject: writer, send }: OldRecord,
   ): StepEffects {
     const { multiPayer, transfer } = command;
-    const [key, proposal] = [keyOf(partition, outcome.offset), multiPayer?.proposal];
+    const [key, proposal] = [originKey(partition, outcome.offset), multiPayer?.proposal];
     const hasStarted = outcome.result === ResultCode.TRANSFER_UNDER_WAY;
     // This record is only the proposal. The transfer starts with a second record in its payer's partition.
     if (multiPayer && !proposal) {
@@ -142,8 +143,8 @@ export class OldCrossTransfers {
     const time = command.isPlain ? outcome.timestamp : undefined;
     const undecided = { transfer, subject, time, send, isAccepted, isReplayed: false, started: proposal && outcome };
     this.undecided.set(key, undecided);
-    if (proposal && this.proposals.has(keyOf(proposal.partition, proposal.start)))
-      this.proposals.set(keyOf(proposal.partition, proposal.start), undecided);
+    if (proposal && this.proposals.has(originKey(proposal.partition, proposal.start)))
+      this.proposals.set(originKey(proposal.partition, proposal.start), undecided);
     return { opened: outcome.openedDebit ? nameOf(transfer, 'debit') : undefined };
   }
 
@@ -211,18 +212,14 @@ function areRemainingAccepted(
   partition: number,
   start: number,
 ): boolean {
-  const currentTransfer = transfers.get(keyOf(partition, start));
+  const currentTransfer = transfers.get(originKey(partition, start));
   const { index = 0, size = 1 } = currentTransfer?.transfer.group ?? {};
   // The first transfer of a transaction is decided only after all its transfers have been accepted. For a later
   // transfer, it is therefore enough to check that transfer alone.
   const count = index === 0 ? size : 1;
-  return Array.from({ length: count }, (_, i) => transfers.get(keyOf(partition, start + i))).every(
+  return Array.from({ length: count }, (_, i) => transfers.get(originKey(partition, start + i))).every(
     (member) => member?.isAccepted,
   );
-}
-
-function keyOf(from: number, start: number): string {
-  return `${from} ${start}`;
 }
 
 /** Returns the name of one of the accounts. A cross-partition transfer always gives both accounts by name. */

@@ -6,14 +6,10 @@ import { type LedgerReader } from '../../ledger/reader';
 import { ResultCode, resultName } from '../../ledger/commands/result-codes';
 import { compareAccounts, compareLedgers, type LastChangeLookup } from './accounts';
 import { compareCurrentCharts } from './charts';
-import { compareDatedTotals } from './dated-totals';
 import { compareHolds } from './holds';
 import { compareCurrentLabels } from './labels';
-import { compareNameGroups } from './name-groups';
-import { compareRunningTotals } from './running-totals';
-import { COMPARISON_SETUP_SQL } from './text';
-import { type Database, type Queries } from '../database';
-import { Differences } from './differences';
+import { type Queries } from '../database';
+import { type Differences } from './differences';
 
 export interface Comparison {
   readonly accounts: number;
@@ -39,30 +35,6 @@ const PARTITIONED_TABLES = [
   'malformed_records',
   'checkpoint',
 ];
-
-/**
- * Compares the projection with the ledger state only, without reading the log.
- * @param onTransfers called periodically with the number of transfers compared so far and the total number
- */
-export async function compareRows(
-  database: Database,
-  reader: LedgerReader,
-  onTransfers: (done: number, total: number) => void = () => undefined,
-): Promise<Comparison> {
-  const differences = new Differences();
-  const transfers = expectedTransferRowCount(reader);
-  await database.transaction(async (queries) => {
-    await queries.script(COMPARISON_SETUP_SQL);
-    await compareState(queries, 0, reader, differences, () => undefined);
-    // There may be more rows than transfers, since expired holds have rows, too.
-    await compareRunningTotals(queries, reader, differences, {
-      onRows: (done) => onTransfers(Math.min(done, transfers), transfers),
-    });
-    await compareDatedTotals(queries, reader, differences);
-    await compareNameGroups(queries, 0, reader.counts().accounts, differences);
-  });
-  return { accounts: reader.counts().accounts, transfers, ...summaryOf(differences) };
-}
 
 /**
  * Compares the row counts, ledgers, accounts, holds, labels and charts with the ledger state.

@@ -1,3 +1,4 @@
+import { readWord } from '../../ledger/codecs/words';
 import { minorFromText } from '../../ledger/commands/amounts';
 import {
   type AccountRef,
@@ -172,24 +173,21 @@ export class TransferRows {
    * @returns false, without writing anything, if the transfer does not qualify
    */
   tryAddPacked(source: Buffer, from: number, outcomes: Buffer, at: number, context: RecordContext): boolean {
-    const amountHigh = readUint32(outcomes, at + 36);
-    if (readUint32(outcomes, at) !== PLAIN_OK_WORD || readUint32(source, from + 60) !== 0) return false;
-    if (
-      (readUint32(outcomes, at + 40) | readUint32(outcomes, at + 44)) !== 0 ||
-      amountHigh >= SAFE_INTEGER_HIGH_WORD_LIMIT
-    )
+    const amountHigh = readWord(outcomes, at + 36);
+    if (readWord(outcomes, at) !== PLAIN_OK_WORD || readWord(source, from + 60) !== 0) return false;
+    if ((readWord(outcomes, at + 40) | readWord(outcomes, at + 44)) !== 0 || amountHigh >= SAFE_INTEGER_HIGH_WORD_LIMIT)
       return false;
     const { accounts, changed, groups } = this.dependencies;
-    const amount = amountHigh * TWO_TO_32 + readUint32(outcomes, at + 32);
-    const payer = accounts.get(readUint32(outcomes, at + 12) * TWO_TO_32 + readUint32(outcomes, at + 8));
-    const payee = accounts.get(readUint32(outcomes, at + 20) * TWO_TO_32 + readUint32(outcomes, at + 16));
+    const amount = amountHigh * TWO_TO_32 + readWord(outcomes, at + 32);
+    const payer = accounts.get(readWord(outcomes, at + 12) * TWO_TO_32 + readWord(outcomes, at + 8));
+    const payee = accounts.get(readWord(outcomes, at + 20) * TWO_TO_32 + readWord(outcomes, at + 16));
     changed.touch(payer);
     changed.touch(payee);
     groups.addTransfer(payer, payee, amount, context);
     payer.pay(amount, context.offset);
     payee.receive(amount, context.offset);
     const userData = userDataOf(source, from);
-    const code = readUint32(source, from + 56);
+    const code = readWord(source, from + 56);
     const rows = this.dependencies.rows.transfersAt(context.offset);
     const transfer = { source, at: from, amount, code, userData };
     if (!hasNoHolds(payer) || !hasNoHolds(payee))
@@ -339,18 +337,12 @@ function beginRow(rows: CopyRows, { group, offset, time }: RecordContext): void 
   rows.timestamptz(time);
 }
 
-/** Reads 32 bits, little-endian. It reads byte by byte, since Buffer's method checks its arguments on every call. */
-function readUint32(bytes: Uint8Array, at: number): number {
-  const low = (bytes[at] as number) | ((bytes[at + 1] as number) << 8) | ((bytes[at + 2] as number) << 16);
-  return (low | ((bytes[at + 3] as number) << 24)) >>> 0;
-}
-
 /**
  * Reads the user data of a packed row. Returns the number 0 in the common case that there is no user data, to avoid
  * allocating a bigint.
  */
 function userDataOf(source: Buffer, from: number): number | bigint {
-  if ((readUint32(source, from + 48) | readUint32(source, from + 52)) === 0) return 0;
+  if ((readWord(source, from + 48) | readWord(source, from + 52)) === 0) return 0;
   return source.readBigUInt64LE(from + 48);
 }
 

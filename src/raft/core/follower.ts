@@ -3,8 +3,7 @@ import { invariant } from './errors';
 import type { Append, Heartbeat, InstallSnapshot } from './messages';
 import type { RaftState } from './raft-state';
 import { acceptQuiesceRequest } from './quiescence';
-import type { Entry, NodeId, SnapshotMeta } from './types';
-import { NO_NODE } from './types';
+import { type Entry, type NodeId, type SnapshotMeta, NO_NODE } from './types';
 
 /** Handles AppendEntries (3.5). The caller has checked that `m` comes from the leader of this term. */
 export function handleAppend(r: RaftState, m: Append): void {

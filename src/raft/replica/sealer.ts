@@ -1,6 +1,5 @@
 import { sealBatch } from '../../log/batch';
-import type { LogStore } from '../../log/log-store';
-import { type LogBoundary } from '../../log/log-store';
+import { type LogStore, type LogBoundary } from '../../log/log-store';
 import { EntryKind } from '../core';
 import type { Clock } from '../../platform/environment';
 import type { LogTime } from './log-time';

@@ -1,6 +1,5 @@
 import { join } from 'node:path';
-import type { FileSystem } from '../../platform/files';
-import { listIfExists } from '../../platform/files';
+import { type FileSystem, listIfExists } from '../../platform/files';
 
 const GROUPS_FOLDER = 'groups';
 const GROUP_NAME_PATTERN = /^(0|[1-9][0-9]{0,9})$/;

@@ -10,8 +10,7 @@
  */
 
 import { join } from 'node:path';
-import type { FileSystem } from '../../platform/files';
-import { listIfExists } from '../../platform/files';
+import { type FileSystem, listIfExists } from '../../platform/files';
 import { readSalvaged } from '../../platform/salvaged-file';
 import { crc32c, maskCrc } from './crc32c';
 

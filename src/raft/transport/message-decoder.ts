@@ -1,7 +1,6 @@
-import { type Envelope } from '../core/messages';
+import { type Envelope, type Message, type MessageType } from '../core/messages';
 import { BatchFormatError, payloadOf, readHeader } from '../../log/batch';
 import { ConfigurationFormatError, decodeConfiguration } from '../core/membership/configuration';
-import type { Message, MessageType } from '../core/messages';
 import { EntryKind, type Configuration, type Entry, type NodeId, type ReadRefusalReason } from '../core/types';
 import type { Frame } from './frame';
 import { Offset, Bit, MESSAGE_FIXED_BYTES, MESSAGE_NUMBERS, REFUSAL_NUMBERS } from './message-layout';

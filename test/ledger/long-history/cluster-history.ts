@@ -5,7 +5,7 @@ import type { LedgerClient } from '../../../src/client';
 import { BatchKind, payloadOf, readHeader } from '../../../src/log/batch';
 import { encodeValues } from '../../../src/log/chunk';
 import { type Command, encodeCommand } from '../../../src/ledger/codecs/command-codec';
-import { compareRows } from '../../../src/projection/compare/rows';
+import { compareRows } from '../../projection/compare-rows';
 import { PostgresDatabase } from '../../../src/projection/postgres/postgres-database';
 import { Backoff } from '../../../src/platform/backoff';
 import { systemRandom } from '../../../src/platform/environment';

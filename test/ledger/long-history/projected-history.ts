@@ -1,6 +1,7 @@
 import { BatchKind, NO_HASH, readHeader, sealBatch } from '../../../src/log/batch';
 import { OUTCOME_ROW_BYTES } from '../../../src/ledger/records/outcome-row';
-import { compareRows, type Comparison } from '../../../src/projection/compare/rows';
+import { compareRows } from '../../projection/compare-rows';
+import { type Comparison } from '../../../src/projection/compare/rows';
 import { PostgresDatabase } from '../../../src/projection/postgres/postgres-database';
 import { ProjectionSession } from '../../../src/projection/session';
 import { start } from '../../support/postgres';
