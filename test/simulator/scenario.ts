@@ -58,7 +58,19 @@ export abstract class Scenario {
     await this.expectPeace();
     await sim.until('agreement of all nodes', RECOVERY_SECONDS, () => this.agree());
     await this.expectOutcomes();
+    if (sim.damage.wasHurt(this.judge)) await this.expectRepairedRows(this.judge);
     return this.check();
+  }
+
+  /** If all nodes were damaged, the final checks read rows that the node's own scrub may not have reached yet. */
+  private async expectRepairedRows({ members }: SimNode): Promise<void> {
+    for (const { running } of members) {
+      const { ids, repairs } = running!.storage;
+      for (const check of ids.scrubPasses().flatMap((pass) => [...pass(() => Promise.resolve())]))
+        await this.sim.until('end of the scrub', RECOVERY_SECONDS, this.watch(check()));
+      await this.sim.until('repair of the rows', RECOVERY_SECONDS, () => repairs.list().length === 0);
+    }
+    await this.sim.until('agreement of all nodes', RECOVERY_SECONDS, () => this.agree());
   }
 
   /** Creates the ledger and the first accounts. */
