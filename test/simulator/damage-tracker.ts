@@ -101,6 +101,8 @@ export class DamageTracker {
 
   private isBack(node: SimNode, { upTo, wrong }: Harm): boolean {
     if (node.duty === 'spare') return true;
+    // Such a machine loses its disk when its process ends, even if the scrub has repaired the write since.
+    if (node.lastWriteLost) return false;
     const configurations = this.world.configurations();
     const held = node.members.filter(({ group }) => this.holds(node, group));
     for (const { group, running } of held) {
