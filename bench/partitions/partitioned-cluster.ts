@@ -65,7 +65,11 @@ export class PartitionedCluster {
     let client: LedgerClient | undefined;
     try {
       // For the same reason, attempts would time out, and the work of their retries would be counted.
-      client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000, attemptTimeoutMs: 40_000 });
+      client = await LedgerClient.connect({
+        addresses: cluster.addresses,
+        timeoutMs: 120_000,
+        attemptTimeoutMs: 40_000,
+      });
       if (shape.isSpread) await waitForPlacement(client, shape.nodes, SPREAD_TIMEOUT_MS);
       return await measure(
         new PartitionedCluster(cluster, client, await openAccounts(client, shape), shape.hasOrders === true),

@@ -43,7 +43,7 @@ function apiOf(ledger: Ledger, defer: (task: () => void) => void): GrpcApi {
 /** Handles sends as one group of a BatchCalls message. A send that takes longer than the others gets a promise. */
 export function sendTogether(ledger: Ledger, requests: readonly object[]): Promise<Answer[]> {
   const [group, access] = [new SendGroup(apiOf(ledger, setImmediate)), fullAccess()];
-  const sends = requests.map((request) => group.decode(CLIENT.Send!.requestSerialize(request), access)!);
+  const sends = requests.map((request) => group.decode(CLIENT.Send.requestSerialize(request), access)!);
   const budget = { workMs: 60_000, timeoutMs: Infinity };
   return group.handle(sends, { caller: ANONYMOUS, access, quotaOwner: '', budget, receivedAt: performance.now() });
 }
