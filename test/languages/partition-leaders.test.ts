@@ -118,7 +118,7 @@ test('the ids that the command generates need no claim', async () => {
       cluster.addresses.join(','),
       '--timeout',
       '60s',
-      '--json',
+      '--output=json',
       ...args,
     ]);
     expect([exitCode, stderr]).toEqual([0, '']);
