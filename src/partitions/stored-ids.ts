@@ -73,7 +73,7 @@ function firstDeriver(
   }
   for (const { index, transfer } of parts.flatMap(({ members }) => members)) {
     const [id, plain] = [normaliseId(transfer.id), plainIds[index]];
-    if (isVariant(id, plain) && lastByteOf(id) !== lastByteOf(plain)) return idDeriver(transaction, lastByteOf(id));
+    if (isPlacedVariant(id, plain)) return idDeriver(transaction, lastByteOf(id));
   }
   return idDeriver(transaction);
 }
@@ -97,7 +97,7 @@ export function hasLooseLeg(first: Command | undefined, partitions: PartitionSet
   const transaction = transactionOf(first);
   if (!first || !transaction) return false;
   const [id, plain] = [idOf(first), derivedId(transaction, 0)];
-  if (!isVariant(id, plain) || lastByteOf(id) === lastByteOf(plain)) return false;
+  if (!isPlacedVariant(id, plain)) return false;
   return (local === undefined ? partitionsOfPayers(first, partitions) : [local]).some(
     (partition) => partition < partitions.count && partitions.reader(partition).inFlight.isUsed(plain, false),
   );
@@ -124,6 +124,11 @@ function idOf(command: Command | undefined): TransferId | undefined {
   return command?.kind === 'split' || command?.kind === 'transfer' || command?.kind === 'refer'
     ? command.id
     : undefined;
+}
+
+/** Whether an id is the derived id `plain` with a partition in place of its last byte. */
+export function isPlacedVariant(id: TransferId | undefined, plain: TransferId | undefined): boolean {
+  return isVariant(id, plain) && lastByteOf(id) !== lastByteOf(plain);
 }
 
 /** Whether two ids are UUIDs that differ at most in their last byte. */

@@ -1,6 +1,7 @@
 /** Repartitions the logs of overlapping requests of every kind, with lost messages, crashes and different clocks. */
 import { decodeCommands } from '../../src/ledger/codecs/command-codec';
 import { accessOf } from '../../src/ledger/commands/definitions';
+import { idDeriver } from '../../src/ledger/commands/derived-id';
 import { type TransferId } from '../../src/ledger/commands/identifiers';
 import { ResultCode } from '../../src/ledger/commands/result-codes';
 import { type LedgerReader } from '../../src/ledger/reader';
@@ -180,3 +181,27 @@ test('a payment that is in flight at midnight counts in its week, but not in the
     expect(allowancesOf(reader.account('a')!, midnight)).toMatchObject([{ countLeft: 0 }, { countLeft: 3 }]);
   }
 }, 240_000);
+
+test.each([undefined, 1])(
+  'a long transaction with ids for partition %s is separated only if they are not placed',
+  async (home) => {
+    const world = new World(newPartitions({ partitions: 1 }), Date.UTC(2026, 0) * 1000);
+    const submit = (commands: Command[]) =>
+      world.run(world.ledger.submit(commands, { subject: '', deadlineMs: 8_000 }));
+    await submit([createLedger('USD'), openAccount('a', { min: 'none' }), openAccount('b')]);
+    const [id, size] = [{ kind: 'text', text: 'payroll' } as const, 1_001];
+    const payment = transfer({ id: uuid(1), from: 'a', to: 'b', amount: '1' });
+    await submit(
+      Array.from({ length: size }, (_, index) => ({
+        ...payment,
+        id: idDeriver(id, home)(index),
+        group: { id, index, size },
+      })),
+    );
+    const outcome = await repartitioned(logsOf(world.partitions), 2).then(
+      ({ ledger: { reader } }) => String(reader.balance(reader.account('b')!.handle)?.posted),
+      (error: Error) => error.message,
+    );
+    expect(outcome).toContain(home === undefined ? '100100' : 'transaction payroll is too large');
+  },
+);

@@ -14,6 +14,7 @@ import { type OutcomeRow } from '../../ledger/records/outcome-row';
 import { burnsId, ResultCode, resultName } from '../../ledger/commands/result-codes';
 import { type WantedId } from '../../partitions/id-claims';
 import { type PartitionedReader } from '../../partitions/ledger-reader';
+import { isPlacedVariant } from '../../partitions/stored-ids';
 import { RecordType } from '../../log/chunk';
 import { isReservedName } from '../../placement/account-placement';
 import { type Outcome } from '../../partitions/ledger';
@@ -92,6 +93,7 @@ export class TransferPlacer {
       if (first.splitNote && first.command.group) this.ledger.keepSplitNote(first.command.group.id, first.splitNote);
       return;
     }
+    assertSeparable(first);
     if (first.command.group) this.noteDissolved(first.command.group.id, first.subject);
     // Any other transaction is split into separate transfers. If a client retries the transaction, it is told that the
     // transfers already exist.
@@ -339,6 +341,16 @@ export class TransferPlacer {
 export function assertNotReserved(name: string): void {
   if (!isReservedName(name)) return;
   const description = `the account "${name}" cannot be moved: names that begin with "in-transit:" are reserved in a ledger with several partitions`;
+  throw new StartupError(description, 1);
+}
+
+/**
+ * An export of separate transfers lacks the id of their transaction. If their ids depend on the old partitions, nothing in
+ * such a copy would keep a retry from being paid again.
+ */
+function assertSeparable({ command: { id, group }, outcome }: DecidedTransfer): void {
+  if (!group || outcome.result !== ResultCode.OK || !isPlacedVariant(id, derivedId(group.id, 0))) return;
+  const description = `transaction ${formatId(group.id)} is too large to span partitions. Choose a number of partitions that keeps its accounts together`;
   throw new StartupError(description, 1);
 }
 
