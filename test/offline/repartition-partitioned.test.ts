@@ -171,6 +171,8 @@ test('a ledger with three partitions, placement keys, holds and reversals become
   for (const send of SENDS) expect((await client.send(send)).result).toBe('ok');
   expect((await client.transaction(CAPTURE)).result).toBe('ok');
   const orders = await placeOrders();
+  const refund = () => client.reverseTransaction('{shop-0}:rich', { id: '{shop-0}:refund', amount: '0.25' });
+  expect(await refund()).toMatchObject({ result: 'ok', replayed: false });
   for (let round = 0; round < 5; round++) await sendDuringTransaction(round);
   const sent: [TransferInput, string][] = [];
   await Promise.all(Array.from({ length: CALLERS }, (_, i) => write(new SeededRandom(seed + i), i, sent)));
@@ -214,6 +216,7 @@ test('a ledger with three partitions, placement keys, holds and reversals become
   for (const send of SENDS) expect(await client.send(send)).toMatchObject({ result: 'ok', replayed: true });
   expect(await client.getTransaction('sale')).toMatchObject({ posted: '33.00' });
   await expectIdsStayUsed(orders);
+  expect(await refund()).toMatchObject({ result: 'ok', replayed: true });
   expect(await balances()).toEqual(before);
   await expectPlacedByKeys(2);
   for (const { id } of kept) expect(await client.post(id)).toMatchObject({ result: 'ok', amountMoved: '1.00' });
