@@ -148,6 +148,25 @@ async function expectIdsStayUsed(orders: Awaited<ReturnType<typeof placeOrders>>
   }
 }
 
+async function restartWithTwoPartitions(seed: number) {
+  const node = cluster.node(0);
+  await client.close();
+  await cluster.stop(0);
+
+  const files = new NodeFiles();
+  const old = join(cluster.folder, 'old');
+  await files.rename(node.dataDir, old);
+  const source = await DirectorySource.open(files, old, () => undefined);
+  const options = { source, files, partitions: 2, nodeName: node.name, dataDir: node.dataDir, expectedBytes: 0 };
+  await repartition({ ...options, onProgress: () => undefined }).catch((error: Error) => {
+    throw new Error(`${error.message}\nTo repeat: LEDGER_SEED=${seed} npm test -- repartition-partitioned`, {
+      cause: error,
+    });
+  });
+  await cluster.restart(0);
+  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
+}
+
 test('a ledger with three partitions, placement keys, holds and reversals becomes one with two', async () => {
   const seed = testSeed('LEDGER_SEED');
   const limits = { ledger: 'USD', minBalance: '-10', maxBalance: '10' };
@@ -188,21 +207,7 @@ test('a ledger with three partitions, placement keys, holds and reversals become
   );
   await node.until('all transfers to finish', 60_000, async () => (await client.sagas()).length === 0);
   const before = await balances();
-  await client.close();
-  await cluster.stop(0);
-
-  const files = new NodeFiles();
-  const old = join(cluster.folder, 'old');
-  await files.rename(node.dataDir, old);
-  const source = await DirectorySource.open(files, old, () => undefined);
-  const options = { source, files, partitions: 2, nodeName: node.name, dataDir: node.dataDir, expectedBytes: 0 };
-  await repartition({ ...options, onProgress: () => undefined }).catch((error: Error) => {
-    throw new Error(`${error.message}\nTo repeat: LEDGER_SEED=${seed} npm test -- repartition-partitioned`, {
-      cause: error,
-    });
-  });
-  await cluster.restart(0);
-  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
+  await restartWithTwoPartitions(seed);
 
   await Promise.all(
     sent.map(async ([transfer, result]) => {
