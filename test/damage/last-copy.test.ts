@@ -3,7 +3,7 @@ import { basename, dirname, join } from 'node:path';
 import { blockPosition } from '../../src/ids/run-format';
 import { SLOT_BYTES } from '../../src/raft/stable/vote-slot';
 import { FAULTS } from './file-faults';
-import { ALL, payment, RepairFixture } from './repair-table';
+import { ALL, IN_FIRST_ENTRY, payment, RepairFixture } from './repair-table';
 
 const fixture = new RepairFixture(1);
 const firstRun = (n: number) => fixture.files(n, 0, 'ids', '.rows')[0]!;
@@ -136,7 +136,11 @@ test('a run that every node has lost comes back from the archive', async () => {
 
 describe.each(FAULTS)('%s', (fault) => {
   test('in the newest segment of a stopped node loses nothing', async () => {
-    fixture.faults.inject(fault, fixture.files(1, 0, 'log', '.outcomes').at(-1)!.replace('.outcomes', ''), 800);
+    fixture.faults.inject(
+      fault,
+      fixture.files(1, 0, 'log', '.outcomes').at(-1)!.replace('.outcomes', ''),
+      IN_FIRST_ENTRY,
+    );
     await fixture.expectWholeLedger(await fixture.start());
     await fixture.expectCleanDirectories([1]);
   });

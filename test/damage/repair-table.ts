@@ -3,6 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { LedgerClient } from '../../src/client';
 import { blockPosition } from '../../src/ids/run-format';
+import { BATCH_HEADER_BYTES } from '../../src/log/batch';
+import { FLUSH_MARK_BYTES } from '../../src/log/flush-mark';
+import { SEGMENT_HEADER_BYTES } from '../../src/log/segment-header';
 import { verifyDirectory } from '../../src/offline/verify';
 import { systemScheduler } from '../../src/platform/environment';
 import { NodeFiles } from '../../src/platform/node-files';
@@ -11,6 +14,8 @@ import { type Fault, FAULTS, FileFaults } from './file-faults';
 
 export const ALL = [0, 1, 2];
 export const TIMEOUT_MS = 90_000;
+/** This byte belongs to a segment's first entry, however short that is. A later one may be padding that is never read. */
+export const IN_FIRST_ENTRY = SEGMENT_HEADER_BYTES + FLUSH_MARK_BYTES + BATCH_HEADER_BYTES - 1;
 const FLAGS = { 'election-timeout': '500ms-1s', 'heartbeat-interval': '100ms' };
 const RUNS = { runRows: 192, keptRows: 0, keptExtras: 0 };
 const SCRUB_SPEED_UP = 25;
@@ -179,7 +184,7 @@ function targetsOf(fixture: RepairFixture, node: number, group: number, fault: F
   const snapshots = files('snapshots', '.snap');
   const dataDir = fixture.cluster.dataDir(node);
   return [
-    { path: files('log', '.log').at(-2 - 2 * node)!, position: 800, repair: 'rewritten' },
+    { path: files('log', '.log').at(-2 - 2 * node)!, position: IN_FIRST_ENTRY, repair: 'rewritten' },
     { path: files('log', '.outcomes').at(-3 - 2 * node)!, position: 20, repair: 'same' },
     { path: files('ids', '.rows')[isLocal ? 0 : node]!, position: blockPosition(64 * node) + 2_000, repair: 'same' },
     { path: index!, position: node === 1 ? 100 : statSync(index!).size - 4_000, repair: 'replaced' },

@@ -1,6 +1,8 @@
 import { FileSystemError } from '../../src/platform/files';
+import { FLUSH_MARK_BYTES, nextMarkPosition } from '../../src/log/flush-mark';
 import type { LogDamage } from '../../src/log/log-errors';
 import { Scrub, SCRUB_STEP_BYTES } from '../../src/log/repair/scrub';
+import { SEGMENT_HEADER_BYTES } from '../../src/log/segment-header';
 import type { SegmentedLog } from '../../src/log/segmented-log';
 import { BatchChain } from '../support/batch-chain';
 import { FaultyFiles } from '../support/faulty-files';
@@ -201,4 +203,26 @@ test('a long pass reads a step per tick, and does not delay the pass over anothe
   expect(scrub.passes).toBe(1);
   expect(read[0]! + read[1]!).toBeLessThanOrEqual(4 * 10);
   await scrub.stop();
+});
+
+test('the scrub finds a flipped bit in every byte of a flush, and one in the padding after it is harmless', async () => {
+  const batches = new BatchChain().many(8, { payload: Buffer.alloc(48, 3) });
+  const flushEnd = SEGMENT_HEADER_BYTES + FLUSH_MARK_BYTES + batches[0]!.length;
+  expect(nextMarkPosition(flushEnd)).toBeGreaterThan(flushEnd);
+  for (let position = SEGMENT_HEADER_BYTES; position < nextMarkPosition(flushEnd); position++) {
+    const files = new FaultyFiles();
+    const log = await openLog(files, { cacheBytes: 0 });
+    for (const batch of batches) {
+      log.append(batch);
+      await log.sync();
+    }
+    files.inode(pathOf(log, 0)).rot(position, 4);
+    for (const check of log.scrubPass(() => Promise.resolve())) await check();
+    expect({ position, found: log.damage.count }).toEqual({ position, found: position < flushEnd ? 1 : 0 });
+    await log.close();
+    if (position < flushEnd) continue;
+    const reopened = await openLog(files, { cacheBytes: 0 });
+    for (const [i, batch] of batches.entries()) expect(await reopened.read(i + 1, 1)).toEqual([batch]);
+    await reopened.close();
+  }
 });

@@ -72,7 +72,7 @@ describe('the rows of a stopped node', () => {
       const shortened = written.copy();
       rmSync(log(shortened)[0]!);
       const torn = written.copy();
-      flipBit(log(torn)[1]!, 10_000);
+      flipBit(log(torn)[1]!, 700);
       const database = await PostgresDatabase.connect(server.url);
       const begins: number[] = [];
       for (const dataDir of [shortened, torn]) {
