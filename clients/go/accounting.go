@@ -33,6 +33,9 @@ func (c *Client) Journal(ctx context.Context, request *ledgerv1.ExportJournalReq
 		if request.TimeZone != "" && chunk.TimeZone == "" {
 			return tooOld("the time zone")
 		}
+		if request.FiscalYearStart != "" && chunk.FiscalYearStart == "" {
+			return tooOld("the start of the fiscal year")
+		}
 		_, err := out.Write(chunk.Data)
 		return err
 	})

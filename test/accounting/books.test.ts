@@ -165,7 +165,7 @@ describe.each([
     missingProgram('hledger'),
     "hledger accepts the journal, and its balances are the trial balance's",
     async () => {
-      for (const range of [[], ['--from=2024-02-01']]) {
+      for (const range of [[], ['--from=2024-02-01'], ['--from=2024-02-01', '--fiscal-year-start=02-01']]) {
         const exported = await run('export', '--format=hledger', '--ledger=EUR', ...range);
         expect(exported).toMatchObject({ exitCode: 0, stderr: '' });
         const hledger = (...args: string[]) =>
@@ -175,7 +175,7 @@ describe.each([
           });
         hledger('check', '--strict');
         const lines = hledger('balance', '--flat', '--no-total', '--format', '%(total)|%(account)').trim().split('\n');
-        const [earnings, start] = [/:fees$|^costs$/, range.length > 0 ? FEBRUARY : 0];
+        const [earnings, start] = [/:fees$|^costs$/, range.length > 1 ? FEBRUARY : 0];
         const expected = books
           .trialBalance(start, Infinity)
           .map(

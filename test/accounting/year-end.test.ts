@@ -167,6 +167,30 @@ describe.each([
     );
   }
 
+  testUnless(missingProgram('hledger'), 'the journal of a month continues the income of its fiscal year', async () => {
+    await setChart();
+    await earn('4000', '2023-06-01');
+    await earn('300', '2024-02-01');
+    await earn('20', '2024-05-31');
+    await earn('1', '2024-06-01');
+    const [june, income] = ['export --format=hledger --from=2024-06-01 --to=2024-07-01', `${code}:income:1`];
+    for (const [flag, retained, yearToDate] of [
+      ['', '4000.00', '321.00'],
+      [' --fiscal-year-start=04-01', '4300.00', '21.00'],
+      [' --fiscal-year-start=06-01', '4320.00', '1.00'],
+    ]) {
+      const journal = await print(june + flag);
+      expect(journal).not.toContain('Balances changed');
+      const theirs = (args: string) => amountsOf(hledger(journal, `${args} --strict --flat -O csv`));
+      expect(Number(theirs('incomestatement -p 2024-06')[income])).toBe(1);
+      expect(Number(theirs('incomestatement')[income])).toBe(Number(yearToDate));
+      expect(Number(theirs('balancesheetequity')['retained earnings'])).toBe(Number(retained));
+    }
+    const path = `ledgers/${code}/journal?format=hledger&from=2024-06-01&to=2024-07-01&fiscal_year_start=`;
+    expect(await (await http(`${path}04-01`)).text()).toBe(await print(`${june} --fiscal-year-start=04-01`));
+    expect(await (await http(`${path}April`)).json()).toMatchObject({ code: 'filter_invalid' });
+  });
+
   test('a balance sheet separates the years, and leaves out the future', async () => {
     await setChart();
     await earn('400', '2023-06-01');

@@ -2781,9 +2781,12 @@ type ExportJournalRequest struct {
 	To          *int64       `protobuf:"varint,4,opt,name=to,proto3,oneof" json:"to,omitempty"`
 	Consistency *Consistency `protobuf:"bytes,5,opt,name=consistency,proto3" json:"consistency,omitempty"`
 	// The zone in which entries are dated, such as "Europe/Paris" or "+02:00". Default: UTC.
-	TimeZone      string `protobuf:"bytes,6,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	TimeZone string `protobuf:"bytes,6,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
+	// The month and day on which the fiscal year begins, such as "04-01". The profit of earlier years opens as retained
+	// earnings. By default, a range of one year is itself the fiscal year, and otherwise the year begins on 1 January.
+	FiscalYearStart string `protobuf:"bytes,7,opt,name=fiscal_year_start,json=fiscalYearStart,proto3" json:"fiscal_year_start,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *ExportJournalRequest) Reset() {
@@ -2858,14 +2861,23 @@ func (x *ExportJournalRequest) GetTimeZone() string {
 	return ""
 }
 
+func (x *ExportJournalRequest) GetFiscalYearStart() string {
+	if x != nil {
+		return x.FiscalYearStart
+	}
+	return ""
+}
+
 // The chunks together are UTF-8 text. The journal is complete only if the call ends with OK.
 type JournalChunk struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Data  []byte                 `protobuf:"bytes,1,opt,name=data,proto3" json:"data,omitempty"`
 	// Repeats the zone of the request. An older server ignores the zone, and leaves this field empty.
-	TimeZone      string `protobuf:"bytes,2,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	TimeZone string `protobuf:"bytes,2,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
+	// Repeats the field of the request, for the same reason.
+	FiscalYearStart string `protobuf:"bytes,3,opt,name=fiscal_year_start,json=fiscalYearStart,proto3" json:"fiscal_year_start,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *JournalChunk) Reset() {
@@ -2908,6 +2920,13 @@ func (x *JournalChunk) GetData() []byte {
 func (x *JournalChunk) GetTimeZone() string {
 	if x != nil {
 		return x.TimeZone
+	}
+	return ""
+}
+
+func (x *JournalChunk) GetFiscalYearStart() string {
+	if x != nil {
+		return x.FiscalYearStart
 	}
 	return ""
 }
@@ -3163,19 +3182,21 @@ const file_ledger_v1_accounting_proto_rawDesc = "" +
 	"\vRefusedLine\x12\x12\n" +
 	"\x04line\x18\x01 \x01(\rR\x04line\x12\x16\n" +
 	"\x06result\x18\x02 \x01(\tR\x06result\x12\x18\n" +
-	"\amessage\x18\x03 \x01(\tR\amessage\"\xdb\x01\n" +
+	"\amessage\x18\x03 \x01(\tR\amessage\"\x87\x02\n" +
 	"\x14ExportJournalRequest\x12\x16\n" +
 	"\x06ledger\x18\x01 \x01(\tR\x06ledger\x12\x16\n" +
 	"\x06format\x18\x02 \x01(\tR\x06format\x12\x17\n" +
 	"\x04from\x18\x03 \x01(\x03H\x00R\x04from\x88\x01\x01\x12\x13\n" +
 	"\x02to\x18\x04 \x01(\x03H\x01R\x02to\x88\x01\x01\x128\n" +
 	"\vconsistency\x18\x05 \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistency\x12\x1b\n" +
-	"\ttime_zone\x18\x06 \x01(\tR\btimeZoneB\a\n" +
+	"\ttime_zone\x18\x06 \x01(\tR\btimeZone\x12*\n" +
+	"\x11fiscal_year_start\x18\a \x01(\tR\x0ffiscalYearStartB\a\n" +
 	"\x05_fromB\x05\n" +
-	"\x03_to\"?\n" +
+	"\x03_to\"k\n" +
 	"\fJournalChunk\x12\x12\n" +
 	"\x04data\x18\x01 \x01(\fR\x04data\x12\x1b\n" +
-	"\ttime_zone\x18\x02 \x01(\tR\btimeZone*H\n" +
+	"\ttime_zone\x18\x02 \x01(\tR\btimeZone\x12*\n" +
+	"\x11fiscal_year_start\x18\x03 \x01(\tR\x0ffiscalYearStart*H\n" +
 	"\n" +
 	"ReportKind\x12\x11\n" +
 	"\rTRIAL_BALANCE\x10\x00\x12\x11\n" +

@@ -92,5 +92,6 @@ export const journalOptions = optionsOf<JournalOptions>({
   ...COMMON_OPTION_FIELDS,
   from: time,
   to: time,
+  fiscalYearStart: text,
   timeZone: text,
 });

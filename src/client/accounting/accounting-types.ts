@@ -272,6 +272,8 @@ export interface JournalOptions extends ReadOptions {
   readonly from?: Time;
   /** The effective time before which the journal ends. */
   readonly to?: Time;
+  /** The month and day on which the fiscal year begins. Default: `01-01`, unless the range is one year. */
+  readonly fiscalYearStart?: string;
   /** The zone in which entries are dated, such as `Europe/Paris` or `+02:00`. Default: UTC. */
   readonly timeZone?: string;
 }

@@ -1035,6 +1035,7 @@ export interface ExportJournalRequest<N = string> {
   to?: N;
   consistency: Consistency<N> | null;
   time_zone: string;
+  fiscal_year_start: string;
 }
 
 export interface ExportJournalRequestOut {
@@ -1044,6 +1045,7 @@ export interface ExportJournalRequestOut {
   to?: Int64;
   consistency?: ConsistencyOut | null;
   time_zone?: string;
+  fiscal_year_start?: string;
 }
 
 export interface FinishCrossings<N = string> {
@@ -1465,11 +1467,13 @@ export interface ItemResultOut {
 export interface JournalChunk {
   data: Buffer;
   time_zone: string;
+  fiscal_year_start: string;
 }
 
 export interface JournalChunkOut {
   data?: Buffer;
   time_zone?: string;
+  fiscal_year_start?: string;
 }
 
 export interface Label {

@@ -2468,12 +2468,14 @@ export const SCHEMA: object = {
                 to: {"type":"int64","id":4,"options":{"proto3_optional":true}},
                 consistency: {"type":"Consistency","id":5},
                 time_zone: {"type":"string","id":6},
+                fiscal_year_start: {"type":"string","id":7},
               },
             },
             JournalChunk: {
               fields: {
                 data: {"type":"bytes","id":1},
                 time_zone: {"type":"string","id":2},
+                fiscal_year_start: {"type":"string","id":3},
               },
             },
             Events: {

@@ -1,6 +1,7 @@
 /** Exports the transfers of a ledger as a journal for hledger or Beancount, in the order of effective time. */
 import { type Consistency } from '../../group/node-port';
-import { checkedZone } from '../accounting/calendar';
+import { DAY_MICROS } from '../../text/calendar';
+import { checkedZone, fiscalYearStart } from '../accounting/calendar';
 import { existingLedger } from '../accounting/ledger-lookup';
 import { authorizeNames } from '../accounting/readable-names';
 import { chartOfRange, readReport, type Report } from '../accounting/reports';
@@ -19,6 +20,8 @@ export interface JournalRequest {
   readonly to: number | undefined;
   /** The zone in which entries are dated. Empty for UTC. */
   readonly timeZone: string;
+  /** The month and day on which the fiscal year begins. Empty for the default. */
+  readonly fiscalYearStart: string;
   readonly consistency: Consistency;
 }
 
@@ -35,7 +38,7 @@ export async function* exportJournal(
     throw invalid('format', 'FILTER_INVALID', `format must be ${JOURNAL_FORMATS.join(' or ')}.`);
   if (from !== undefined && to !== undefined && from > to)
     throw invalid('from', 'FILTER_INVALID', '"from" is later than "to".');
-  checkedZone(timeZone);
+  const yearStart = yearStartOf(request);
   const { value: setup, position } = await readAt(node.ledger, request.consistency, context.budget, (reader) => ({
     format,
     code,
@@ -45,9 +48,10 @@ export async function* exportJournal(
   }));
   const consistency = atLeast(position.token);
   const trialBalance = (end: number | undefined): Promise<Report | undefined> =>
-    trialBalanceAt(node, { ...request, to: end, consistency }, context);
+    trialBalanceAt(node, { ledger: code, to: end, consistency }, context);
   const opening = from === undefined ? undefined : await trialBalance(from);
-  if (from !== undefined && opening === undefined) {
+  const earlierYears = opening && yearStart !== from ? await trialBalance(yearStart) : opening;
+  if (from !== undefined && earlierYears === undefined) {
     throw invalid(
       'from',
       'REPORT_TOO_LARGE',
@@ -57,6 +61,7 @@ export async function* exportJournal(
   const labelsAt = await node.ledger.lookUp(context.budget.workMs, () => closeOffsets(node, code, to));
   yield* withJob(node, 'journal', context, async function* (job) {
     let text = await job.call('begin', setup);
+    if (earlierYears) await job.call('retainEarnings', earlierYears.rows);
     if (opening) text += await job.call('openingBalances', { time: from ?? 0, rows: opening.rows });
     const filter = { ledger: code, fromTime: from, toTime: to, labelsAt };
     for await (const page of transferPages(node.ledger, filter, consistency, context)) {
@@ -70,6 +75,13 @@ export async function* exportJournal(
   });
 }
 
+/** Returns the start of the fiscal year in which a journal begins. */
+function yearStartOf({ from = 0, to = Infinity, fiscalYearStart: firstDay, timeZone }: JournalRequest): number {
+  const zone = checkedZone(timeZone);
+  const isOneYear = [365, 366].includes(Math.round((to - from) / DAY_MICROS));
+  return firstDay === '' && isOneYear ? from : fiscalYearStart(from + 1, firstDay, zone);
+}
+
 /** Returns where each partition closed the period in which a journal ends. Later changes of labels are left out. */
 function closeOffsets({ ledger }: Backend, code: string, to = Infinity): number[] {
   return Array.from({ length: ledger.partitionCount }, (_, partition) => {
@@ -81,7 +93,7 @@ function closeOffsets({ ledger }: Backend, code: string, to = Infinity): number[
 /** Resolves to the trial balance, or to undefined if the ledger has too many accounts for one report. */
 async function trialBalanceAt(
   { ledger }: Backend,
-  request: JournalRequest,
+  request: Pick<JournalRequest, 'ledger' | 'to' | 'consistency'>,
   context: JobContext,
 ): Promise<Report | undefined> {
   const report = { ...request, kind: 'trial-balance', from: undefined, by: 'effective', depth: 0, prefix: '' } as const;

@@ -6,8 +6,9 @@ import { type AccountType } from '../../ledger/accounting/chart';
 import { PatternList } from '../../ledger/accounting/name-pattern';
 import { type PastTransfer } from '../../ledger/history';
 import { parseMinorUnits } from '../../projection/history/number-parsing';
-import { type Calendar } from '../../text/calendar';
+import { type Calendar, DAY_MICROS } from '../../text/calendar';
 import { descriptionOf } from '../../text/description';
+import { dateText } from '../../text/time-text';
 import { checkedZone } from '../accounting/calendar';
 import { isIncomeOrExpense, RETAINED_EARNINGS } from '../accounting/retained-earnings';
 import { BeancountFormat } from './beancount';
@@ -52,22 +53,28 @@ export class JournalWriter {
     return this.format.header();
   }
 
-  /** Income and expenses open at zero, because the journal's reader would count their balances as new profit. */
+  /** Takes the balances at the start of the fiscal year. Their income and expenses open as retained earnings. */
+  retainEarnings(rows: ClosingBalances): void {
+    for (const { name, closing } of rows)
+      if (isIncomeOrExpense({ type: this.typeOf(name) }))
+        this.retained.set(name, -parseMinorUnits(closing, this.scale));
+    const earnings = [...this.retained.values()].reduce((sum, balance) => sum + balance, 0n);
+    this.retained.set(RETAINED_EARNINGS, -earnings);
+  }
+
   openingBalances({ time, rows }: { readonly time: number; readonly rows: ClosingBalances }): string {
-    const postings: JournalEntry['postings'][number][] = [];
-    for (const { name, closing } of rows) {
-      const balance = -parseMinorUnits(closing, this.scale);
-      if (isIncomeOrExpense({ type: this.typeOf(name) })) this.retained.set(name, balance);
-      else postings.push([name, balance, {}]);
+    const balances = new Map(rows.map(({ name, closing }) => [name, -parseMinorUnits(closing, this.scale)]));
+    for (const [name, moved] of this.retained) {
+      balances.set(name, (balances.get(name) ?? 0n) - moved);
+      if (balances.get(name) === 0n) balances.delete(name);
     }
-    if (this.retained.size > 0) {
-      const earnings = [...this.retained.values()].reduce((sum, balance) => sum + balance);
-      postings.push([RETAINED_EARNINGS, earnings, {}]);
-      this.retained.set(RETAINED_EARNINGS, -earnings);
-    }
-    return rows.length === 0
+    const postings = [...balances].map(([name, balance]): JournalEntry['postings'][number] => [name, balance, {}]);
+    // On the first day, the journal's reader would count the profit of the year so far as profit of the range.
+    const hasProfit = postings.some(([name]) => isIncomeOrExpense({ type: this.typeOf(name) }));
+    const date = dateText(this.zone.localTime(time) - (hasProfit ? DAY_MICROS : 0));
+    return postings.length === 0
       ? ''
-      : this.write({ date: this.zone.dateAt(time), title: 'opening balances', description: '', labels: {}, postings });
+      : this.write({ date, title: 'opening balances', description: '', labels: {}, postings });
   }
 
   /** Adds transfers, in the order of effective time. `entries` returns their text. */

@@ -120,6 +120,7 @@ class AccountingCalls:
         *,
         since: Time | None = None,
         before: Time | None = None,
+        fiscal_year_start: str = "",
         time_zone: str = "",
         consistency: Consistency | None = None,
         timeout: float | None = None,
@@ -129,6 +130,7 @@ class AccountingCalls:
             ledger=ledger,
             format=format,
             to=microseconds(before, time_zone),
+            fiscal_year_start=fiscal_year_start,
             time_zone=time_zone,
             consistency=consistency,
         )
@@ -140,6 +142,8 @@ class AccountingCalls:
             async for chunk in chunks:
                 if time_zone and not chunk.time_zone:
                     raise too_old("the time zone")
+                if fiscal_year_start and not chunk.fiscal_year_start:
+                    raise too_old("the start of the fiscal year")
                 yield decoder.decode(chunk.data)
 
     async def reconcile(self, request: pb.ReconcileRequest, *, timeout: float | None = None) -> pb.ReconcileResponse:

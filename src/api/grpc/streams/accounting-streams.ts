@@ -38,16 +38,18 @@ export function accountingStreams(api: GrpcApi): UntypedServiceImplementation {
       'ExportJournal',
       async function* (request: wire.ExportJournalRequest, context) {
         const range = { from: parseTimestamp(request.from, 'from'), to: parseTimestamp(request.to, 'to') };
+        const { time_zone, fiscal_year_start } = request;
         const query = {
           ...request,
           ...range,
-          timeZone: request.time_zone,
+          timeZone: time_zone,
+          fiscalYearStart: fiscal_year_start,
           consistency: decodeConsistency(request.consistency),
         };
         for await (const text of exportJournal(api.node, query, context)) {
           const bytes = Buffer.from(text);
           for (let at = 0; at < bytes.length; at += CHUNK_BYTES)
-            yield { data: bytes.subarray(at, at + CHUNK_BYTES), time_zone: request.time_zone };
+            yield { data: bytes.subarray(at, at + CHUNK_BYTES), time_zone, fiscal_year_start };
         }
       },
     ),

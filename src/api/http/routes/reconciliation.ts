@@ -172,6 +172,9 @@ export const RECONCILIATION_ROUTES = [
         .meta({ description: 'The program that reads the journal.', examples: ['hledger'] }),
       from: optionalText('The first effective time. Earlier transfers become opening balances.'),
       to: optionalText('The effective time before which the journal ends.'),
+      fiscal_year_start: optionalText(
+        'The month and day on which the fiscal year begins. Default: 01-01, unless the range is one year.',
+      ),
       time_zone: optionalText('The zone of dates, and of times without an offset, such as Europe/Paris. Default: UTC.'),
       ...CONSISTENCY_PARAMETERS,
     },
@@ -187,6 +190,7 @@ export const RECONCILIATION_ROUTES = [
         from: parseTime(query.get('from'), 'from', query.get('time_zone')),
         to: parseTime(query.get('to'), 'to', query.get('time_zone')),
         timeZone: query.get('time_zone') ?? '',
+        fiscalYearStart: query.get('fiscal_year_start') ?? '',
         consistency: consistencyOf(query),
       };
       return {

@@ -71,16 +71,21 @@ function addExportCommand(program: Command, session: () => Session): void {
     .option(...LEDGER_OPTION)
     .option('--from <time>', 'first effective time; earlier transfers become opening balances')
     .option('--to <time>', 'effective time before which the journal ends')
+    .option(
+      '--fiscal-year-start <MM-DD>',
+      'first day of the fiscal year (default: 01-01, unless the range is one year)',
+    )
     .option(...TIME_ZONE_OPTION)
     .action((flags: ExportFlags) => exportJournal(session(), flags));
 }
 
-type ExportFlags = LedgerFlag & ZonedRangeFlags & { readonly format: 'hledger' | 'beancount' };
+type ExportFlags = LedgerFlag &
+  ZonedRangeFlags & { readonly format: 'hledger' | 'beancount'; readonly fiscalYearStart?: string };
 
 async function exportJournal(session: Session, { ledger, format, ...flags }: ExportFlags): Promise<void> {
   if (session.output.json)
     throw new UsageError('export: --format chooses the output, so --output json is not possible');
-  const range = zonedRange(flags);
+  const range = { ...zonedRange(flags), fiscalYearStart: flags.fiscalYearStart ?? '' };
   const { stdout, signal } = session.terminal;
   await session.connected(async (client) => {
     const { code } = await chosenLedger(client, ledger);

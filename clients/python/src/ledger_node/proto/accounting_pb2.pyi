@@ -496,24 +496,28 @@ class RefusedLine(_message.Message):
     def __init__(self, line: _Optional[int] = ..., result: _Optional[str] = ..., message: _Optional[str] = ...) -> None: ...
 
 class ExportJournalRequest(_message.Message):
-    __slots__ = ("ledger", "format", "to", "consistency", "time_zone")
+    __slots__ = ("ledger", "format", "to", "consistency", "time_zone", "fiscal_year_start")
     LEDGER_FIELD_NUMBER: _ClassVar[int]
     FORMAT_FIELD_NUMBER: _ClassVar[int]
     FROM_FIELD_NUMBER: _ClassVar[int]
     TO_FIELD_NUMBER: _ClassVar[int]
     CONSISTENCY_FIELD_NUMBER: _ClassVar[int]
     TIME_ZONE_FIELD_NUMBER: _ClassVar[int]
+    FISCAL_YEAR_START_FIELD_NUMBER: _ClassVar[int]
     ledger: str
     format: str
     to: int
     consistency: _ledger_pb2.Consistency
     time_zone: str
-    def __init__(self, ledger: _Optional[str] = ..., format: _Optional[str] = ..., to: _Optional[int] = ..., consistency: _Optional[_Union[_ledger_pb2.Consistency, _Mapping]] = ..., time_zone: _Optional[str] = ..., **kwargs) -> None: ...
+    fiscal_year_start: str
+    def __init__(self, ledger: _Optional[str] = ..., format: _Optional[str] = ..., to: _Optional[int] = ..., consistency: _Optional[_Union[_ledger_pb2.Consistency, _Mapping]] = ..., time_zone: _Optional[str] = ..., fiscal_year_start: _Optional[str] = ..., **kwargs) -> None: ...
 
 class JournalChunk(_message.Message):
-    __slots__ = ("data", "time_zone")
+    __slots__ = ("data", "time_zone", "fiscal_year_start")
     DATA_FIELD_NUMBER: _ClassVar[int]
     TIME_ZONE_FIELD_NUMBER: _ClassVar[int]
+    FISCAL_YEAR_START_FIELD_NUMBER: _ClassVar[int]
     data: bytes
     time_zone: str
-    def __init__(self, data: _Optional[bytes] = ..., time_zone: _Optional[str] = ...) -> None: ...
+    fiscal_year_start: str
+    def __init__(self, data: _Optional[bytes] = ..., time_zone: _Optional[str] = ..., fiscal_year_start: _Optional[str] = ...) -> None: ...
