@@ -80,7 +80,8 @@ class Growth {
       case 'transfer':
         return this.ofPayment(command, command.ledger, (command.flags & TransferFlag.PENDING) !== 0);
       case 'refer':
-        return this.ofPayment(command, '', false);
+        // A forced post without a hold opens accounts as a transfer does.
+        return this.ofPayment(command, command.force && command.action === 'post' ? command.ledger : '', false);
       case 'split': {
         const { order, ledger = '' } = command.request ?? {};
         return order !== undefined && this.ofPayment(command, ledger, order.action === 'send' && order.isPending);

@@ -67,6 +67,15 @@ describe.each([1, 4])('with %i partitions and full memory', (count) => {
     ['a hold', [hold('new')]],
     ['a transaction of holds that fails', linked('order', hold('one'), hold('two', 'd'))],
     ['a payment that opens an account', [pay('x', 'e', 'f', '1', 'EUR')]],
+    [
+      'a forced post that opens an account',
+      [
+        {
+          ...post({ id: 'x', to: 'unknown', from: 'e', payee: 'f', amount: '1', ledger: 'EUR' }),
+          force: true,
+        } as Command,
+      ],
+    ],
     ['a send that opens an account of the chart', send('order', 'user:1', false)],
     ['a held send', send('order', 'c', true)],
   ])('%s is refused, unless it is a retry', async (_, commands) => {
