@@ -17,7 +17,7 @@ import { auditLog, listSegments, type SegmentFileInfo } from './log-audit';
 import { OutcomeFileReader } from './outcome-file-reader';
 import { ReadOnlyFiles } from './read-only-files';
 import { auditSnapshot, type VerifiedSnapshot, listSnapshotFiles } from './snapshot-audit';
-import { groupDirectories, lastEntry } from './partition-directories';
+import { chooseLogs, type LogChoice } from './partition-directories';
 import { findConsistentEnds } from './ledger-ends';
 import { auditStable, firstConfiguration, type StableRecords } from './stable-audit';
 
@@ -35,6 +35,9 @@ interface LogSummary {
 
 /** Reads a backup from the data directory of a stopped node without modifying the directory. */
 export class DirectorySource implements BackupSource {
+  /** In the source of the first group, the directory that each group is read from. */
+  choices: readonly LogChoice[] = [];
+
   private constructor(
     private readonly files: FileSystem,
     readonly next: () => Promise<DirectorySource | undefined>,
@@ -48,8 +51,7 @@ export class DirectorySource implements BackupSource {
    * Reads the whole log and the snapshots once. The backup includes entries at the end of the log that are not known to
    * be committed, since they may have been acknowledged.
    * @param report receives findings that don't prevent the backup, such as torn writes
-   * @param otherDirs the directories of other stopped nodes. They are used if a group is missing or out of date in
-   *   `dataDir`.
+   * @param otherDirs the directories of other stopped nodes. Each group is read from the newest of its logs.
    * @param lastAllowed the entry after which the log of a group is cut off
    * @throws StartupError if damage or a missing partition prevents the backup
    */
@@ -61,19 +63,28 @@ export class DirectorySource implements BackupSource {
     lastAllowed: ReadonlyMap<number, number> = new Map(),
   ): Promise<DirectorySource> {
     const files = new ReadOnlyFiles(baseFiles);
-    // Findings are ignored here because openGroup runs the same audit again and reports them.
-    const { identity } = await auditStable(files, dataDir, FIRST_GROUP, () => undefined);
-    const directories = await groupDirectories(files, dataDir, otherDirs);
-    for (const [group, end] of lastAllowed) report(await describeCut(files, directories.get(group), group, end));
-    const partitions = [...directories.values()].slice(0, identity?.partitions ?? 0);
+    // openGroup runs the same audit again and reports its findings.
+    const findings: Finding[] = [];
+    const { identity } = await auditStable(files, dataDir, FIRST_GROUP, (finding) => findings.push(finding));
+    if (!identity || identity.clusterId === '') {
+      for (const finding of findings) report(finding);
+      throw new StartupError(`${dataDir} does not belong to a cluster, so there is nothing to back up`, 1);
+    }
+    const choices = await chooseLogs(files, dataDir, otherDirs);
+    for (const [group, end] of lastAllowed) report(await describeCut(files, choices, group, end));
+    const partitions = choices.slice(0, identity.partitions).map(({ chosen }) => chosen.dataDir);
     const consistentEnds = await findConsistentEnds(files, partitions, report, lastAllowed);
     const ends = new Map([...lastAllowed, ...consistentEnds.entries()]);
-    return DirectorySource.openGroup(files, [[FIRST_GROUP, dataDir], ...[...directories].slice(1)], ends, report);
+    const [first, ...rest] = choices.map(({ group, chosen }): GroupLocation => [group, chosen.dataDir]);
+    const source = await DirectorySource.openGroup(files, identity, [first!, ...rest], ends, report);
+    source.choices = choices;
+    return source;
   }
 
   /** Opens the first group in the list. */
   private static async openGroup(
     files: FileSystem,
+    identity: NodeIdentity,
     [[group, dataDir], next, ...rest]: readonly [GroupLocation, ...GroupLocation[]],
     ends: ReadonlyMap<number, number>,
     report: OnFinding,
@@ -81,10 +92,6 @@ export class DirectorySource implements BackupSource {
     const end = ends.get(group) ?? Infinity;
     const folder = groupFolder(dataDir, group);
     const stable = await auditStable(files, dataDir, group, report);
-    const { identity } = stable;
-    if (!identity || identity.clusterId === '') {
-      throw new StartupError(`${dataDir} does not belong to a cluster, so there is nothing to back up`, 1);
-    }
     const snapshot = await newestSnapshot(
       files,
       join(folder, 'snapshots'),
@@ -106,7 +113,7 @@ export class DirectorySource implements BackupSource {
       snapshot ? await fileSize(files, snapshot.path) : 0,
     );
     const openNext = async (): Promise<DirectorySource | undefined> =>
-      next && DirectorySource.openGroup(files, [next, ...rest], ends, report);
+      next && DirectorySource.openGroup(files, identity, [next, ...rest], ends, report);
     return new DirectorySource(files, openNext, folder, logIsBehindSnapshot ? [] : segments, snapshot, header);
   }
 
@@ -162,13 +169,14 @@ export class DirectorySource implements BackupSource {
 /** Says what a cut after the entry `end` leaves out. Rejects with StartupError if the next entry cannot be a failed one. */
 async function describeCut(
   files: FileSystem,
-  dataDir: string | undefined,
+  choices: readonly LogChoice[],
   group: number,
   end: number,
 ): Promise<Finding> {
-  if (dataDir === undefined) throw new StartupError(`--before-entry: no given directory has group ${group}`, 2);
+  const chosen = choices.find((choice) => choice.group === group)?.chosen;
+  if (!chosen) throw new StartupError(`--before-entry: no given directory has group ${group}`, 2);
+  const { dataDir, index } = chosen;
   const folder = groupFolder(dataDir, group);
-  const { index } = await lastEntry(files, dataDir, group);
   if (index <= end) {
     const advice = 'Use the directory of a node that has reported the entry';
     throw new StartupError(`--before-entry: the log in ${folder} ends with entry ${index}. ${advice}`, 2);

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { refuseInterruptedReplacement } from '../node/data/replacement-marks';
 import { NodeFiles } from '../platform/node-files';
 import { FileSystemError } from '../platform/files';
 import { StartupError } from '../platform/startup-error';
@@ -13,10 +14,16 @@ const EXIT_USAGE = 2;
 export async function withDirectoryLock<T>(dataDir: string, work: () => Promise<T>): Promise<T> {
   const files = new NodeFiles();
   const hasEntry = (name: string): Promise<boolean> => files.exists(join(dataDir, name)).catch(falseIfNotDirectory);
+  await refuseInterruptedReplacement(files, dataDir).catch(falseIfNotDirectory);
   if (!(await hasEntry('stable')) && !(await hasEntry('groups'))) {
     const description = `${dataDir} is not the data directory of a node: it contains neither "stable" nor "groups"`;
     throw new StartupError(description, EXIT_USAGE);
   }
+  return holdingLock(dataDir, work);
+}
+
+/** Like `withDirectoryLock`, for a directory that may be empty or incomplete. */
+export async function holdingLock<T>(dataDir: string, work: () => Promise<T>): Promise<T> {
   const lock = acquireLock(dataDir);
   try {
     return await work();

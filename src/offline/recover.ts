@@ -1,18 +1,19 @@
-import { cp, rename } from 'node:fs/promises';
-import { dirname, join, resolve } from 'node:path';
+import { cp, realpath, rm } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import { interruptedCommand } from '../node/data/replacement-marks';
 import type { FileSystem } from '../platform/files';
 import { StartupError } from '../platform/startup-error';
 import type { BackupHeader } from '../raft/backup';
 import { DirectorySource } from './directory-source';
+import { directorySwap } from './directory-swap';
 import type { OnFinding, OnProgress } from './finding';
-import { withDirectoryLocks } from './locked-directory';
+import { holdingLock, withDirectoryLocks } from './locked-directory';
+import type { LogChoice } from './partition-directories';
 import { createVerifiedDirectory, type RestoreResult } from './restore';
 
 export interface RecoverOptions {
   readonly dataDir: string;
-  /**
-   * The directories of other stopped nodes. They supply the partitions that `dataDir` lacks, and are never modified.
-   */
+  /** The directories of the other surviving nodes, which are never modified. Each group's newest log is used. */
   readonly partitionsFrom?: readonly string[];
   /** The entry after which the log of a group is cut off, because the next one cannot be applied. */
   readonly lastAllowed?: ReadonlyMap<number, number>;
@@ -20,56 +21,69 @@ export interface RecoverOptions {
   readonly onFinding: OnFinding;
   readonly onProgress: OnProgress;
   /** Called with a description of the data before anything is changed. Returns whether to continue. */
-  readonly confirm: (header: BackupHeader) => Promise<boolean>;
+  readonly confirm: (header: BackupHeader, logs: readonly LogChoice[]) => Promise<boolean>;
 }
 
 interface RecoveryResult extends RestoreResult {
   readonly oldClusterId: string;
   /** The new path of the old directory. */
   readonly keptAs: string;
+  readonly logs: readonly LogChoice[];
 }
 
-const TEMPORARY_SUFFIX = '.recovering';
 const PROJECTION_FOLDER = 'projection';
-const OLD_DIRECTORY_SUFFIX = '.before-recovery';
 
 /**
- * Creates a new cluster from the directory of one node after the old cluster has lost its majority. The old directory
- * is never modified, only renamed. If the recovery crashes, the old directory has either its original name or its new
- * name.
+ * Creates a new cluster from the surviving directories after the old cluster has lost its majority. The old files are
+ * never modified, only moved. If the recovery crashes, it can be repeated.
  * @returns undefined if the recovery was not confirmed
  */
 export async function recover(options: RecoverOptions): Promise<RecoveryResult | undefined> {
-  const { dataDir, files, onFinding, onProgress, partitionsFrom = [] } = options;
+  const { dataDir, files, onFinding, onProgress } = options;
   const directory = resolve(dataDir);
-  const keptAs = directory + OLD_DIRECTORY_SUFFIX;
-  if (!(await files.exists(directory)) && (await files.exists(keptAs))) {
-    const description = `an earlier recovery was interrupted: rename ${keptAs} back to ${directory} and try again`;
-    throw new StartupError(description, 2);
-  }
+  const swap = await directorySwap(files, directory, 'recover');
+  const { temporary, keptAs } = swap;
+  if (!swap.isInside) await swap.undoInterrupted();
+  else if (await interruptedCommand(files, directory)) await holdingLock(directory, () => swap.undoInterrupted());
   if (await files.exists(keptAs)) {
     throw new StartupError(
       `${keptAs} exists from an earlier recovery: check whether you still need it, and move it away`,
       2,
     );
   }
-  return withDirectoryLocks([directory, ...partitionsFrom], async () => {
-    const source = await DirectorySource.open(files, directory, onFinding, partitionsFrom, options.lastAllowed);
-    if (!(await options.confirm(source.header))) return undefined;
-    const { nodeName, clusterId: oldClusterId } = source.header;
-    const { expectedBytes } = source;
+  const others = await otherDirectories(files, directory, options.partitionsFrom ?? []);
+  return withDirectoryLocks([directory, ...others], async () => {
+    const source = await DirectorySource.open(files, directory, onFinding, others, options.lastAllowed);
+    const { header, expectedBytes, choices: logs } = source;
+    if (!(await options.confirm(header, logs))) return undefined;
+    const { nodeName, clusterId: oldClusterId } = header;
     const restored = await createVerifiedDirectory(
       { source, dataDir: directory, nodeName, files, onProgress, expectedBytes },
-      directory + TEMPORARY_SUFFIX,
+      temporary,
     );
-    // With retention, the embedded Postgres may hold the only copy of old rows, so the new cluster takes over these
-    // rows.
-    const projectionFolder = join(directory, PROJECTION_FOLDER);
-    if (await files.exists(projectionFolder))
-      await cp(projectionFolder, join(directory + TEMPORARY_SUFFIX, PROJECTION_FOLDER), { recursive: true });
-    await rename(directory, keptAs);
-    await rename(directory + TEMPORARY_SUFFIX, directory);
-    await files.syncDirectory(dirname(directory));
-    return { ...restored, oldClusterId, keptAs };
+    await copyProjection(files, directory, temporary);
+    await swap.commit();
+    return { ...restored, oldClusterId, keptAs, logs };
   });
+}
+
+/** Removes repetitions, and `directory` itself, which a pattern such as `data/*` includes. */
+async function otherDirectories(files: FileSystem, directory: string, given: readonly string[]): Promise<string[]> {
+  const byRealPath = new Map<string, string>();
+  for (const path of [directory, ...given]) {
+    const realPath = (await files.exists(path)) ? await realpath(path) : path;
+    if (!byRealPath.has(realPath)) byRealPath.set(realPath, path);
+  }
+  return [...byRealPath.values()].slice(1);
+}
+
+/** With retention, the embedded Postgres may hold the only copy of old rows, so the new cluster takes over these rows. */
+async function copyProjection(files: FileSystem, from: string, to: string): Promise<void> {
+  if (!(await files.exists(join(from, PROJECTION_FOLDER)))) return;
+  try {
+    await cp(join(from, PROJECTION_FOLDER), join(to, PROJECTION_FOLDER), { recursive: true });
+  } catch (error) {
+    await rm(to, { recursive: true, force: true });
+    throw error;
+  }
 }

@@ -1,9 +1,11 @@
-import { rename, rm, rmdir } from 'node:fs/promises';
-import { dirname, resolve } from 'node:path';
-import { type FileSystem, listIfExists } from '../platform/files';
+import { rm } from 'node:fs/promises';
+import { resolve } from 'node:path';
+import type { FileSystem } from '../platform/files';
 import { StartupError } from '../platform/startup-error';
 import type { BackupSource } from '../raft/backup';
+import { directorySwap } from './directory-swap';
 import type { Finding, OnProgress } from './finding';
+import { holdingLock } from './locked-directory';
 import { makeDirectory, type NewDirectory } from './new-directory';
 import { verifyDirectory, type VerifyReport } from './verify';
 
@@ -27,8 +29,6 @@ export interface RestoreResult extends NewDirectory {
   readonly verified: VerifyReport;
 }
 
-const TEMPORARY_SUFFIX = '.restoring';
-
 /**
  * Creates the data directory of a new cluster from a backup. The directory is created under another name, verified with
  * a replay, and only then renamed. A failed restore therefore leaves no directory in which a node could start.
@@ -36,16 +36,18 @@ const TEMPORARY_SUFFIX = '.restoring';
  */
 export async function restore(options: RestoreOptions): Promise<RestoreResult> {
   const { dataDir, files } = options;
-  if ((await listIfExists(files, dataDir)).length > 0) {
-    throw new StartupError(`${dataDir} already exists and is not empty: restore into another directory`, 2);
-  }
   const directory = resolve(dataDir);
-  const restored = await createVerifiedDirectory(options, directory + TEMPORARY_SUFFIX);
-  if (await files.exists(directory)) await rmdir(directory);
-  await files.makeDirectory(dirname(directory));
-  await rename(directory + TEMPORARY_SUFFIX, directory);
-  await files.syncDirectory(dirname(directory));
-  return restored;
+  const swap = await directorySwap(files, directory, 'restore');
+  const create = async (): Promise<RestoreResult> => {
+    await swap.undoInterrupted();
+    if ((await swap.contents()).length > 0) {
+      throw new StartupError(`${dataDir} already exists and is not empty: restore into another directory`, 2);
+    }
+    const restored = await createVerifiedDirectory(options, swap.temporary);
+    await swap.commit();
+    return restored;
+  };
+  return swap.isInside ? holdingLock(directory, create) : create();
 }
 
 /** Creates and verifies a data directory at `directory`, after removing anything that an earlier attempt left there. */

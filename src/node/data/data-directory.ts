@@ -19,6 +19,7 @@ import { firstConfiguration, type BootstrapPlan } from '../membership/bootstrap-
 import type { VoteRecord } from '../membership/bootstrap-vote';
 import type { Adoption } from '../membership/join-service';
 import { loadVote, saveVote } from './bootstrap-vote-file';
+import { LOST_AND_FOUND, refuseInterruptedReplacement } from './replacement-marks';
 import { newNodeId, openStableStore } from './stable-directory';
 import { reasonOf } from '../../platform/error-text';
 import { StartupError } from '../../platform/startup-error';
@@ -52,6 +53,7 @@ export class DataDirectory {
     const lock = acquireLock(config.dataDir);
     let stable: StableStore | undefined;
     try {
+      await refuseInterruptedReplacement(files, config.dataDir);
       stable = await openStableStore({ config, files, events });
       const voteRecord = await loadBootstrapVote(config.dataDir, files, stable, events);
       const directory = new DataDirectory(config.dataDir, files, stable, lock, voteRecord);
@@ -246,7 +248,7 @@ function canBootstrapOrJoin(config: NodeConfig): boolean {
 
 async function isEmpty(dataDir: string, files: FileSystem): Promise<boolean> {
   try {
-    return (await files.list(dataDir)).length === 0;
+    return (await files.list(dataDir)).every((name) => name === LOST_AND_FOUND);
   } catch (error) {
     if (isMissing(error)) return true;
     throw new StartupError(`--data-dir ${dataDir} cannot be used: ${reasonOf(error)}`, 1);

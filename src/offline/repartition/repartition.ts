@@ -2,6 +2,7 @@ import { mkdir, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { StartupError } from '../../platform/startup-error';
 import type { BackupHeader, BackupSource } from '../../raft/backup';
+import { REPARTITION_FOLDER, staysInPlace } from '../directory-swap';
 import { restore, type RestoreResult, type RestoreOptions } from '../restore';
 import { scratchMachine } from '../scratch-machine';
 import { compareAccounts, type LedgerReport } from './balance-report';
@@ -29,8 +30,6 @@ export interface RepartitionResult extends RestoreResult {
   readonly changedRefusals: number;
 }
 
-const TEMPORARY_SUFFIX = '.repartitioning';
-
 /**
  * Creates the data directory of a new cluster whose ledger has a different number of partitions. The log is replayed
  * into the new partitions, so that every record keeps its timestamp and its order in the history.
@@ -38,7 +37,10 @@ const TEMPORARY_SUFFIX = '.repartitioning';
  */
 export async function repartition(options: RepartitionOptions): Promise<RepartitionResult> {
   const { source, dataDir, files, partitions: count } = options;
-  const folder = resolve(dataDir) + TEMPORARY_SUFFIX;
+  const directory = resolve(dataDir);
+  const folder = (await staysInPlace(files, directory))
+    ? join(directory, REPARTITION_FOLDER)
+    : directory + REPARTITION_FOLDER;
   await rm(folder, { recursive: true, force: true });
   await mkdir(folder, { recursive: true });
   const partitions: NewPartition[] = [];
