@@ -1,8 +1,7 @@
 import { ChangeSignal } from '../platform/change-signal';
+import { type BodyLimit } from './body-limit';
 import { type WebhookEvent } from './webhook-event';
 
-/** A batch of several events stays within the 1 MiB that many web servers accept. */
-const MAX_BATCH_BYTES = 1_000_000;
 /** The window holds enough events to fill every request this many times, within the next two limits. */
 const READ_AHEAD_FACTOR = 4;
 const MAX_WINDOW_EVENTS = 10_000;
@@ -17,11 +16,15 @@ interface Entry {
   state: 'waiting' | 'sending' | 'done';
 }
 
+/** Only a request of several events ends as `too large`. A request that was `stopped` has aborted the window's signal. */
+export type SendResult = 'accepted' | 'too large' | 'stopped';
+
 interface WindowOptions {
   readonly batchSize: number;
   readonly concurrency: number;
-  /** Resolves to true once the receiver has accepted the events. Otherwise it aborts `signal`. It never rejects. */
-  readonly send: (events: readonly WebhookEvent[]) => Promise<boolean>;
+  readonly bodyLimit: BodyLimit;
+  /** Never rejects. */
+  readonly send: (events: readonly WebhookEvent[]) => Promise<SendResult>;
   readonly onProgress: (nextOffset: number) => void;
   readonly signal: AbortSignal;
 }
@@ -62,6 +65,11 @@ export class RequestWindow {
     await Promise.all(this.requests);
   }
 
+  /** Whether the receiver has accepted all events before this one. */
+  isOldest(event: WebhookEvent): boolean {
+    return this.entries[0]?.event === event;
+  }
+
   private async waitWhile(condition: () => boolean): Promise<void> {
     const { signal } = this.options;
     while (condition() && !signal.aborted) await this.progressed.next(WAIT_SLICE_MS, signal);
@@ -83,9 +91,10 @@ export class RequestWindow {
       const batch = this.nextBatch();
       if (batch.length === 0) return;
       for (const entry of batch) entry.state = 'sending';
-      const request = send(batch.map(({ event }) => event)).then((isAccepted) => {
+      const request = send(batch.map(({ event }) => event)).then((result) => {
         this.requests.delete(request);
-        if (isAccepted) this.finish(batch);
+        if (result === 'accepted') this.finish(batch);
+        else if (result === 'too large') this.split(batch);
       });
       this.requests.add(request);
     }
@@ -94,6 +103,7 @@ export class RequestWindow {
   private nextBatch(): Entry[] {
     const batch: Entry[] = [];
     const blocked = new Set<string>();
+    const maxBytes = this.options.bodyLimit.bytes;
     let bytes = 0;
     for (const entry of this.entries) {
       if (entry.state === 'done') continue;
@@ -101,7 +111,7 @@ export class RequestWindow {
       const isFree = payers.length === 0 ? blocked.size === 0 : !payers.some((payer) => blocked.has(payer));
       if (entry.state === 'waiting' && isFree) {
         bytes += entry.bytes;
-        if (batch.length > 0 && bytes > MAX_BATCH_BYTES) break;
+        if (batch.length > 0 && bytes > maxBytes) break;
         if (batch.push(entry) === this.options.batchSize) break;
       } else if (payers.length === 0) break;
       else for (const payer of payers) blocked.add(payer);
@@ -109,13 +119,25 @@ export class RequestWindow {
     return batch;
   }
 
+  /** The lower limit groups the events into smaller batches. */
+  private split(batch: readonly Entry[]): void {
+    this.options.bodyLimit.refused(bytesOf(batch));
+    for (const entry of batch) entry.state = 'waiting';
+    this.startRequests();
+  }
+
   private finish(batch: readonly Entry[]): void {
+    this.options.bodyLimit.accepted(bytesOf(batch));
     for (const entry of batch) entry.state = 'done';
     const firstOpen = this.entries.findIndex(({ state }) => state !== 'done');
     const passed = this.entries.splice(0, firstOpen < 0 ? this.entries.length : firstOpen);
-    for (const { bytes } of passed) this.bytes -= bytes;
+    this.bytes -= bytesOf(passed);
     if (passed.length > 0) this.options.onProgress(passed.at(-1)!.next);
     this.progressed.notify();
     this.startRequests();
   }
+}
+
+function bytesOf(entries: readonly Entry[]): number {
+  return entries.reduce((sum, { bytes }) => sum + bytes, 0);
 }

@@ -9,7 +9,8 @@ import { type AssignedPartition, type ConsumerMembership } from '../group/node-p
 import { consumerOfWebhook } from '../ledger/metadata/webhook-rules';
 import { type Webhook, WebhookState } from '../ledger/metadata/webhook-table';
 import { asError, errorText } from '../platform/error-text';
-import { RequestWindow } from './request-window';
+import { type BodyLimit } from './body-limit';
+import { RequestWindow, type SendResult } from './request-window';
 import { backoffMs, retryAfterMs } from './retry-delay';
 import { signedHeaders } from './signature';
 import { type WebhookEvent, batchOf } from './webhook-event';
@@ -28,12 +29,14 @@ const MIN_FAILURES_TO_REPORT = 3;
 const RETRY_AFTER_TO_REPORT_MS = 5_000;
 /** HTTP 410 Gone: the receiver does not want any more deliveries. */
 const HTTP_GONE = 410;
+const HTTP_CONTENT_TOO_LARGE = 413;
 
 export interface DeliveryOptions {
   readonly node: Backend;
   readonly post: (post: WebhookRequest) => Promise<WebhookResponse>;
   /** Creates the filter, which also selects the format. Each partition needs its own instance. */
   readonly filter: () => RecordFilter | EventFilter | undefined;
+  readonly bodyLimit: BodyLimit;
   /** How long a receiver may keep failing before its webhook is paused, in milliseconds. */
   readonly giveUpMs: number;
   /** Returns the log time, in microseconds since the Unix epoch. */
@@ -45,7 +48,17 @@ export interface DeliveryOptions {
   readonly onAttempt: (succeeded: boolean) => void;
 }
 
-type Message = Pick<WebhookEvent, 'id' | 'body'>;
+interface Message extends Pick<WebhookEvent, 'id' | 'body'> {
+  readonly events: readonly WebhookEvent[];
+  readonly partition: number;
+  readonly window: RequestWindow;
+}
+
+interface AttemptFailure {
+  /** Undefined if the receiver did not answer. */
+  readonly status: number | undefined;
+  readonly reason: string;
+}
 
 interface Feed {
   readonly stop: AbortController;
@@ -78,7 +91,7 @@ export class WebhookDelivery {
   ) {}
 
   /**
-   * Delivers records, and resolves when the webhook is paused. Rejects when `signal` is aborted, or with any error that
+   * Delivers records, and resolves when the webhook is paused, updated or deleted. Rejects when `signal` is aborted, or with any error that
    * the node throws. Call it only once.
    */
   async run(signal: AbortSignal): Promise<void> {
@@ -153,12 +166,19 @@ export class WebhookDelivery {
     const { batchSize = 1, concurrency = 1 } = decodeWebhookSettings(this.webhook.filter);
     // Every request listens to the signal.
     setMaxListeners(0, signal);
-    const window = new RequestWindow({
+    const window: RequestWindow = new RequestWindow({
       batchSize,
       concurrency,
       signal,
-      send: (events) => this.deliverOrStop(batchSize > 1 ? batchOf(events) : events[0]!, signal),
-      onProgress: (next) => member.done(partition, next),
+      bodyLimit: this.options.bodyLimit,
+      send: (events) => {
+        const { id, body } = batchSize > 1 ? batchOf(events) : events[0]!;
+        return this.deliverOrStop({ id, body, events, partition, window }, signal);
+      },
+      onProgress: (next) => {
+        // A new filter may select records that this delivery has passed over.
+        if (isSameDelivery(this.webhook, this.options.current())) member.done(partition, next);
+      },
     });
     try {
       for await (const { event, next } of webhookFeed(
@@ -173,37 +193,60 @@ export class WebhookDelivery {
     }
   }
 
-  /** Resolves to false, with `signal` aborted, if the message was not delivered. */
-  private async deliverOrStop(message: Message, signal: AbortSignal): Promise<boolean> {
+  private async deliverOrStop(message: Message, signal: AbortSignal): Promise<SendResult> {
     try {
-      if ((await this.deliver(message, signal)) === 'done') return true;
+      const result = await this.deliver(message, signal);
+      if (result !== 'stopped') return result;
     } catch (error) {
-      if (signal.aborted) return false;
+      if (signal.aborted) return 'stopped';
       this.failure = asError(error);
     } finally {
       this.failing.delete(message);
     }
     this.stopController.abort();
-    return false;
+    return 'stopped';
   }
 
-  private async deliver(message: Message, signal: AbortSignal): Promise<'done' | 'paused'> {
+  private async deliver(message: Message, signal: AbortSignal): Promise<SendResult> {
     for (let failures = 1; ; failures++) {
       while (this.retryAfterLeftMs() > 0) await pause(this.retryAfterLeftMs(), undefined, { signal });
-      const problem = await this.attempt(message, signal);
-      this.options.onAttempt(problem === undefined);
-      if (problem === undefined) {
+      if (!this.isWanted()) return 'stopped';
+      const failure = await this.attempt(message, signal);
+      this.options.onAttempt(failure === undefined);
+      if (failure === undefined) {
         this.failing.delete(message);
         const isFailing = this.options.current()?.state === WebhookState.FAILING;
         if (isFailing && this.failing.size === 0) await this.report(WebhookState.ACTIVE, '');
-        return 'done';
+        return 'accepted';
       }
+      const isTooLarge = failure.status === HTTP_CONTENT_TOO_LARGE;
+      if (isTooLarge && message.events.length > 1) return 'too large';
       this.failing.add(message);
-      if (problem === 'gone') return this.pause('The receiver answered 410: it does not want further deliveries.');
+      if (failure.status === HTTP_GONE)
+        return this.pause('The receiver answered 410: it does not want further deliveries.');
+      const reason = isTooLarge ? this.oversizedEventReason(message) : failure.reason;
       const shouldReport = failures >= MIN_FAILURES_TO_REPORT || this.retryAfterLeftMs() > RETRY_AFTER_TO_REPORT_MS;
-      if (shouldReport && (await this.handleFailure(problem)) === 'paused') return 'paused';
+      if (shouldReport && reason !== undefined && (await this.handleFailure(reason)) === 'stopped') return 'stopped';
       await pause(this.retryAfterLeftMs() + backoffMs(failures, Math.random()), undefined, { signal });
     }
+  }
+
+  /** The dispatcher notices a change only after a moment, in which nothing more may be sent. */
+  private isWanted(): boolean {
+    const current = this.options.current();
+    return isSameDelivery(this.webhook, current) && current?.state !== WebhookState.PAUSED;
+  }
+
+  /** Returns undefined while earlier events are open, because the command in the advice would skip them too. */
+  private oversizedEventReason({ body, events, partition, window }: Message): string | undefined {
+    const event = events[0]!;
+    if (!window.isOldest(event)) return undefined;
+    const consumer = consumerOfWebhook(this.webhook.name);
+    return (
+      `The receiver answered 413 to ${event.id}, which alone has ${Buffer.byteLength(body)} bytes. ` +
+      "Raise the receiver's limit. To skip its record instead, pause the webhook, run " +
+      `"ledger stream reset-consumer ${consumer} --partition ${partition} --to ${event.offset + 1}", and resume the webhook.`
+    );
   }
 
   private retryAfterLeftMs(): number {
@@ -212,15 +255,16 @@ export class WebhookDelivery {
 
   /**
    * Makes one delivery attempt.
-   * @returns a description of the failure, or undefined if the receiver has accepted the record
+   * @returns the failure, or undefined if the receiver has accepted the record
    */
-  private async attempt({ id, body }: Message, signal: AbortSignal): Promise<string | undefined> {
+  private async attempt({ id, body }: Message, signal: AbortSignal): Promise<AttemptFailure | undefined> {
     const { node, post } = this.options;
     // Use the wall clock, because receivers compare this timestamp with their own clocks. Log time can be ahead for
     // hours.
     const seconds = Math.floor(Date.now() / 1000);
     const headers = {
       'user-agent': `ledger-node/${node.cluster.info.version}`,
+      'ledger-cluster-id': node.cluster.info.clusterId,
       ...signedHeaders(this.secrets(), { id, seconds, body }),
     };
     try {
@@ -233,10 +277,10 @@ export class WebhookDelivery {
       });
       if (status >= 200 && status < 300) return undefined;
       this.earliestRetryAt = Math.max(this.earliestRetryAt, performance.now() + retryAfterMs(retryAfter, Date.now()));
-      return status === HTTP_GONE ? 'gone' : `The receiver answered ${status}.`;
+      return { status, reason: `The receiver answered ${status}.` };
     } catch (error) {
       signal.throwIfAborted();
-      return `The receiver could not be reached: ${errorText(error)}`;
+      return { status: undefined, reason: `The receiver could not be reached: ${errorText(error)}` };
     }
   }
 
@@ -246,18 +290,15 @@ export class WebhookDelivery {
    */
   private secrets(): readonly Buffer[] {
     const current = this.options.current();
-    // The webhook may have been deleted, and another webhook may have been created with the same name.
-    if (current?.createdAt === this.webhook.createdAt) this.webhook = current;
+    if (current && isSameDelivery(this.webhook, current)) this.webhook = current;
     const { secret, oldSecrets } = this.webhook;
     const now = this.options.now();
     return [secret, ...oldSecrets.filter(({ expiresAt }) => expiresAt > now).map((old) => old.secret)];
   }
 
-  private async handleFailure(problem: string): Promise<'failing' | 'paused'> {
+  private async handleFailure(problem: string): Promise<'failing' | 'stopped'> {
     const { current, giveUpMs, now } = this.options;
     const latestWebhook = current();
-    // An operator paused the webhook during this attempt. Reporting the webhook as failing would undo the pause.
-    if (latestWebhook?.state === WebhookState.PAUSED) return 'paused';
     const isFailing = latestWebhook?.state === WebhookState.FAILING;
     if (isFailing && now() - latestWebhook.since > giveUpMs * 1000) {
       return this.pause(`Failed for ${Math.round(giveUpMs / 3_600_000)} hours. ${problem}`);
@@ -266,16 +307,25 @@ export class WebhookDelivery {
     return 'failing';
   }
 
-  private async pause(reason: string): Promise<'paused'> {
+  private async pause(reason: string): Promise<'stopped'> {
     await this.report(WebhookState.PAUSED, reason);
-    return 'paused';
+    return 'stopped';
   }
 
   private async report(state: WebhookState, reason: string): Promise<void> {
+    // A report about an earlier attempt must not undo an operator's pause, or blame a new URL.
+    if (!this.isWanted()) return;
     if (this.reportsInFlight > 0 && state === WebhookState.FAILING) return;
     if (this.isPausing && state !== WebhookState.PAUSED) return;
     this.isPausing = state === WebhookState.PAUSED;
     this.reportsInFlight++;
     await this.options.report(state, reason).finally(() => this.reportsInFlight--);
   }
+}
+
+/** False if the webhook has been updated or deleted, or replaced by another one with the same name. */
+export function isSameDelivery(webhook: Webhook, current: Webhook | undefined): boolean {
+  return (
+    current?.createdAt === webhook.createdAt && current.url === webhook.url && current.filter.equals(webhook.filter)
+  );
 }

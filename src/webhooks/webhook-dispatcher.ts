@@ -11,8 +11,9 @@ import { maintenanceTimers } from '../platform/maintenance-timers';
 import { decodeWebhookSettings } from '../service/streams/webhook-settings';
 import { ANONYMOUS } from '../security/caller';
 import { AllowedTargets, type TargetRules } from '../security/allowed-targets';
+import { BodyLimit } from './body-limit';
 import { LagTrend } from './lag-trend';
-import { WebhookDelivery } from './webhook-delivery';
+import { WebhookDelivery, isSameDelivery } from './webhook-delivery';
 import { WebhookPoster } from './webhook-post';
 import { type Backend } from '../service/backend';
 
@@ -36,7 +37,7 @@ export interface WebhookDispatcherOptions {
 }
 
 interface RunningDelivery {
-  readonly createdAt: number;
+  readonly webhook: Webhook;
   readonly stop: AbortController;
   readonly ended: Promise<void>;
 }
@@ -56,6 +57,8 @@ export class WebhookDispatcher {
   readonly attemptCounts = new Map<string, AttemptCounts>();
   /** The trends of the webhooks that this node delivers, keyed by name. */
   readonly lagTrends = new Map<string, LagTrend>();
+  /** What the receivers accept, keyed by webhook name. It outlasts a pause or an interrupted delivery. */
+  private readonly bodyLimits = new Map<string, { readonly webhook: Webhook; readonly limit: BodyLimit }>();
   private nextLagSampleAt = 0;
 
   constructor(private readonly options: WebhookDispatcherOptions) {
@@ -80,8 +83,11 @@ export class WebhookDispatcher {
     const { catalog } = node.ledger.reader;
     const activeWebhooks = isLeader() ? catalog.webhooks().filter(({ state }) => state !== WebhookState.PAUSED) : [];
     const activeByName = new Map(activeWebhooks.map((webhook) => [webhook.name, webhook]));
-    for (const [name, { createdAt, stop }] of this.deliveries) {
-      if (activeByName.get(name)?.createdAt !== createdAt) stop.abort();
+    for (const [name, { webhook, stop }] of this.deliveries) {
+      if (!isSameDelivery(webhook, activeByName.get(name))) stop.abort();
+    }
+    for (const [name, { webhook }] of this.bodyLimits) {
+      if (!isSameDelivery(webhook, catalog.webhook(name))) this.bodyLimits.delete(name);
     }
     for (const [name, webhook] of activeByName) {
       if (!this.deliveries.has(name)) this.deliveries.set(name, this.startDelivery(webhook));
@@ -121,7 +127,7 @@ export class WebhookDispatcher {
   private startDelivery(webhook: Webhook): RunningDelivery {
     const stop = new AbortController();
     const ended = this.deliver(webhook, stop.signal).finally(() => this.deliveries.delete(webhook.name));
-    return { createdAt: webhook.createdAt, stop, ended };
+    return { webhook, stop, ended };
   }
 
   /**
@@ -132,10 +138,13 @@ export class WebhookDispatcher {
     const { name } = webhook;
     const counts = this.attemptCounts.get(name) ?? { done: 0, failed: 0 };
     this.attemptCounts.set(name, counts);
+    const bodyLimit = this.bodyLimits.get(name)?.limit ?? new BodyLimit();
+    this.bodyLimits.set(name, { webhook, limit: bodyLimit });
     const delivery = new WebhookDelivery(webhook, {
       node,
       post: (post) => this.poster.post(post),
       filter: () => filterOf(webhook),
+      bodyLimit,
       giveUpMs,
       now,
       current: () => node.ledger.reader.catalog.webhook(name),
@@ -144,7 +153,8 @@ export class WebhookDispatcher {
     });
     try {
       await delivery.run(signal);
-      events.warn({ webhook: name }, 'a webhook was paused');
+      if (node.ledger.reader.catalog.webhook(name)?.state === WebhookState.PAUSED)
+        events.warn({ webhook: name }, 'a webhook was paused');
     } catch (error) {
       if (signal.aborted) return;
       const level = error instanceof NodeError ? 'debug' : 'error';
@@ -159,7 +169,7 @@ export class WebhookDispatcher {
   }
 }
 
-/** Decodes the webhook's filter, which was validated when the webhook was created. */
+/** Decodes the webhook's filter, which was validated before it was stored. */
 function filterOf(webhook: Webhook): RecordFilter | EventFilter | undefined {
   const { filter } = decodeWebhookSettings(webhook.filter);
   return filter && deliveryFilterOf(filter, DEFAULT_LIMITS);

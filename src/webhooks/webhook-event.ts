@@ -17,6 +17,8 @@ const READ_TIMEOUT_MS = 5_000;
 /** The event for one record. It is identical in every delivery attempt. */
 export interface WebhookEvent {
   readonly id: string;
+  /** The offset of the record. */
+  readonly offset: number;
   /** The request body, in JSON. */
   readonly body: string;
   /** The accounts whose events stay in order with this one. If there are none, it keeps its place among all events. */
@@ -42,11 +44,13 @@ export async function eventOf(
   const position = isPartitioned ? `${partition}-${record.offset}` : record.offset;
   const json: { outcome?: object } = recordJson(record, startRecord);
   if (meaning?.result !== undefined) json.outcome = { ...json.outcome, result: resultName(meaning.result) };
+  // The time is part of the id, because after a restore, a cluster may store different records at offsets that were
+  // used before.
+  const id = `record-${position}-${record.timestamp}`;
   return {
-    // The time is part of the id, because after a restore, a cluster may store different records at offsets that were
-    // used before.
-    id: `record-${position}-${record.timestamp}`,
-    body: JSON.stringify({ ...(isPartitioned && { partition }), ...json }),
+    id,
+    offset: record.offset,
+    body: JSON.stringify({ id, ...(isPartitioned && { partition }), ...json }),
     payers: content ? payersOfRecord(content) : [],
   };
 }
@@ -62,13 +66,14 @@ function payersOfRecord({ command, outcome }: LogRecord): string[] {
   return [payer, (isRefund || !payer ? outcome?.creditAccount : undefined) ?? ''].filter((name) => name !== '');
 }
 
-export function typedEventOf(event: EventMessage): WebhookEvent {
+export function typedEventOf(event: EventMessage, offset: number): WebhookEvent {
   const { id, transfer, transaction, account } = event;
   const payers = (transfer ? [transfer] : (transaction?.transfers ?? [])).flatMap((leg) =>
     leg.kind === 'reversal' ? [leg.debit_account, leg.credit_account] : leg.debit_account,
   );
   return {
     id,
+    offset,
     body: JSON.stringify(eventJson(event)),
     payers: account ? [account.name] : [...new Set(payers.concat(transaction?.requested?.debit_accounts ?? []))],
   };

@@ -14,7 +14,7 @@ export async function* webhookFeed(
 ): AsyncGenerator<{ readonly event: WebhookEvent | undefined; readonly next: number }, void, undefined> {
   if (filter instanceof EventFilter) {
     for await (const { events, record } of eventFeed(ledger, start, filter, options)) {
-      for (const event of events) yield { event: typedEventOf(event), next: record.offset };
+      for (const event of events) yield { event: typedEventOf(event, record.offset), next: record.offset };
       yield { event: undefined, next: record.offset + 1 };
     }
   } else {

@@ -60,8 +60,11 @@ export class WebhookPoster {
       lookup: this.lookUpAllowedAddresses,
       headers: { 'content-type': 'application/json', 'content-length': Buffer.byteLength(body), ...headers },
     };
-    return new Promise((lookUpAllowedAddresses, reject) => {
+    return new Promise((resolve, reject) => {
+      let answer: WebhookResponse | undefined;
       const request = send(url, options, (response) => {
+        const received = { status: response.statusCode ?? 0, retryAfter: response.headers['retry-after'] };
+        answer = received;
         let bytes = 0;
         response.on('data', (part: Buffer) => {
           bytes += part.length;
@@ -69,11 +72,7 @@ export class WebhookPoster {
         });
         // Only the status matters, even if the body is cut off.
         response.on('error', () => undefined);
-        response.on('close', () =>
-          end(() =>
-            lookUpAllowedAddresses({ status: response.statusCode ?? 0, retryAfter: response.headers['retry-after'] }),
-          ),
-        );
+        response.on('close', () => end(() => resolve(received)));
       });
       const fail = (error: Error): void => void request.destroy(error);
       const timer = setTimeout(() => fail(new Error(`no answer within ${timeoutMs / 1000} seconds`)), timeoutMs);
@@ -84,7 +83,8 @@ export class WebhookPoster {
         settle();
       };
       signal.addEventListener('abort', abort, { once: true });
-      request.on('error', (error) => end(() => reject(error)));
+      // A server may answer 413 and close the connection while the body is still being written.
+      request.on('error', (error) => end(() => (answer ? resolve(answer) : reject(error))));
       if (signal.aborted) abort();
       request.end(body);
     });

@@ -34,7 +34,7 @@ let isLeader: boolean;
 /** Number of times that the dispatcher has checked which webhooks to run. */
 let looks = 0;
 /** Returns the status with which the receiver responds. */
-let answer: (value: unknown) => number;
+let answer: (value: unknown, body: string) => number;
 let answerHeaders: Record<string, string>;
 let arrived: Arrived[];
 const receiver = createServer((request, response) => {
@@ -42,7 +42,7 @@ const receiver = createServer((request, response) => {
   request.on('data', (part: Buffer) => (body += part.toString()));
   request.on('end', () => {
     arrived.push({ headers: request.headers, body });
-    response.writeHead(answer((JSON.parse(body) as { value?: string }).value), answerHeaders).end('{}');
+    response.writeHead(answer((JSON.parse(body) as { value?: string }).value, body), answerHeaders).end('{}');
   });
 });
 let url: string;
@@ -268,4 +268,27 @@ test('batches arrive in order, and a rejected one is sent again with the same id
     ),
   ).toEqual(['abc', 'def', 'def', 'g']);
   expect(new Set(arrived.map(({ headers }) => headers['webhook-id'])).size).toBe(3);
+});
+
+test('a batch that gets 413 is split, and a single record that is too large can be skipped as the reason says', async () => {
+  const accepted: { id: string; value: string }[] = [];
+  answer = (_, body) => (body.length > 1_000 ? 413 : (accepted.push(...JSON.parse(body)), 204));
+  await createWebhook(port.backend, { name: 'shop', url, filter: undefined, from: undefined, batchSize: 100 }, CONTEXT);
+  const values = Array.from({ length: 100 }, (_, i) => `${i}`);
+  await produce(...values, 'x'.repeat(2_000), 'last');
+  await until('the failure', () => port.ledger.catalog.webhook('shop')?.state === WebhookState.FAILING);
+  expect(accepted.map(({ value }) => value)).toEqual(values);
+  expect(new Set(accepted.map(({ id }) => id)).size).toBe(100);
+  expect(arrived.filter(({ body }) => body.length > 1_000 && !body.includes('xx')).length).toBeLessThan(6);
+  expect(port.ledger.catalog.webhook('shop')?.reason).toMatch(
+    /413 to record-100-\d+, which alone has 2\d{3} bytes.*reset-consumer webhook.shop --partition 0 --to 101"/,
+  );
+  await pauseWebhook(port.backend, 'shop', CONTEXT);
+  await dispatcher.stop();
+  const to = [{ partition: 0, nextOffset: 101 }];
+  await port.backend.streams.changeConsumer({ consumer: 'webhook.shop', stream: '', to }, 5_000);
+  await resumeWebhook(port.backend, 'shop', CONTEXT);
+  dispatcher = start();
+  await until('the last record', () => accepted.length === 101);
+  expect(accepted.at(-1)?.value).toBe('last');
 });
