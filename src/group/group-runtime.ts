@@ -3,6 +3,7 @@ import type { KeyObject } from 'node:crypto';
 import { join } from 'node:path';
 import type { RunCopies } from '../ids/run-copies';
 import type { FileRepairs } from '../log/repair/file-repairs';
+import { SCRUB_PROGRESS_FILE, ScrubProgressFile } from '../log/repair/scrub-progress';
 import { DiskSpace, reserveBytesFor, type WatchedDisk } from '../platform/disk-space';
 import { FIRST_STREAM_GROUP } from '../ledger/metadata/catalog-table';
 import type { LogBoundary } from '../log/log-store';
@@ -12,7 +13,7 @@ import type { SegmentedLog } from '../log/segmented-log';
 import type { NodeId, Server } from '../raft/core';
 import { CatchUpThrottle } from '../raft/replica/catch-up-throttle';
 import { ensureReserveFile } from '../platform/reserve-file';
-import type { Scheduler } from '../platform/environment';
+import { type Scheduler, wallMs } from '../platform/environment';
 import { Replica } from '../raft/replica/replica';
 import type { ReplicaListener, ReplicaOptions, SharedQueue } from '../raft/replica/replica-options';
 import type { SnapshotTransfer } from '../raft/replica/snapshot-transfer';
@@ -250,6 +251,11 @@ export class GroupRuntime {
 
   get repairs(): FileRepairs {
     return this.storage.repairs;
+  }
+
+  /** See Scrub.ageMs. */
+  get scrubAgeMs(): number {
+    return this.maintenance.scrubAgeMs;
   }
 
   get quarantine(): Quarantine {
@@ -522,6 +528,10 @@ export class GroupRuntime {
     const { maintenance = this.environment.maintenance, scrubScheduler } = this.options;
     return new StorageMaintenance({
       scrubPasses: scrub.passes(),
+      scrubProgress: {
+        file: new ScrubProgressFile(data.files, join(data.groupFolder(this.id), SCRUB_PROGRESS_FILE)),
+        now: () => wallMs(this.environment.clock),
+      },
       scrubScheduler: scrubScheduler ?? (this.id < FIRST_STREAM_GROUP ? maintenance : undefined),
       log,
       snapshots,

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { type Pace, pacedFile, type ScrubPass } from '../log/repair/scrub';
+import { checkAt, type Pace, pacedFile, type ScrubPass } from '../log/repair/scrub';
 import { listIfExists, type ReadableFile } from '../platform/files';
 import type { SpilledRuns } from './spilled-runs';
 import { FileIndex } from './id-index';
@@ -10,6 +10,7 @@ import type { RunFolder } from './run-writer';
 
 interface IdFile {
   readonly name: string;
+  readonly firstRow: number;
   readonly verify: (file: ReadableFile) => Promise<void>;
   /** A merge or a snapshot may have replaced the file since the pass began. */
   readonly isInUse: () => boolean;
@@ -35,27 +36,37 @@ export function idScrubPasses(
     }
   }
   async function findMissing(pace: Pace): Promise<void> {
-    const expected = idFiles(spillStore);
+    const expected = [...runFiles(spillStore), ...indexFiles(spillStore)];
     if (expected.length === 0) return;
     const present = new Set(await listIfExists(files, directory));
     for (const file of expected) if (!present.has(file.name)) await check(file, pace);
     await pace(expected.length * LISTING_BYTES);
   }
-  return [(pace) => [() => findMissing(pace)], (pace) => idFiles(spillStore).map((file) => () => check(file, pace))];
+  const passOver =
+    (list: typeof runFiles): ScrubPass =>
+    (pace) =>
+      list(spillStore)
+        .sort((a, b) => a.firstRow - b.firstRow)
+        .map((file) => checkAt(file.firstRow, () => check(file, pace)));
+  return [(pace) => [() => findMissing(pace)], passOver(runFiles), passOver(indexFiles)];
 }
 
-function idFiles(spillStore: () => SpilledRuns): IdFile[] {
-  const runs = spillStore().runs.map(({ name }): IdFile => ({
+function runFiles(spillStore: () => SpilledRuns): IdFile[] {
+  return spillStore().runs.map(({ name }): IdFile => ({
     name: runFile(name),
+    firstRow: name.first,
     verify: (file) => verifyChecksums(file, name),
     isInUse: () => spillStore().runNamed(name) !== undefined,
   }));
-  const indexes = spillStore()
+}
+
+function indexFiles(spillStore: () => SpilledRuns): IdFile[] {
+  return spillStore()
     .indexList.filter((index) => index instanceof FileIndex)
     .map((index): IdFile => ({
       name: indexFile(index.name),
+      firstRow: index.name.first,
       verify: (file) => index.verify(file),
       isInUse: () => spillStore().indexList.includes(index),
     }));
-  return [...runs, ...indexes];
 }

@@ -9,7 +9,7 @@ import type { LogBoundary, LogStats, LogStore } from './log-store';
 import { NO_TRUNCATION, LogWriter } from './log-writer';
 import { clearRecordedLoss } from './lost-entries';
 import { type LogRecovery, type OpenedLog, recover } from './recovery';
-import { type Pace, pacedFile } from './repair/scrub';
+import { checkAt, type Pace, pacedFile, type ScrubCheck } from './repair/scrub';
 import type { Segment } from './segment';
 import { readReplacement, type SegmentReplacement } from './repair/segment-repair';
 import { SegmentFiles, SPARE_SUFFIX } from './segment-files';
@@ -346,19 +346,19 @@ export class SegmentedLog implements LogStore {
   }
 
   /** The scrub's pass over the segments and their summaries. Damaged segments are reported to `damage`. */
-  *scrubPass(pace: Pace): Iterable<() => Promise<void>> {
+  *scrubPass(pace: Pace): Iterable<ScrubCheck> {
     for (const segment of [...this.segments.all()]) {
       // The segment may have been dropped since the pass began.
       if (!this.segments.has(segment) || segment.firstIndex > Math.min(segment.lastIndex, this.lastDurableIndex))
         continue;
-      yield async () => {
+      yield checkAt(segment.firstIndex, async () => {
         try {
           await this.reads.verify(segment, this.lastDurableIndex, pacedFile(this.options.files, segment.path, pace));
         } catch (error) {
           if (!(error instanceof LogDamageError)) throw error;
         }
         await this.summaries.verify(segment);
-      };
+      });
     }
   }
 

@@ -83,6 +83,7 @@ function groupMetricsOf(runtime: GroupRuntime): GroupMetrics {
     comparedIndex: runtime.stateMonitor.comparison.comparedIndex,
     damage: log.damage.count,
     damagedFiles: runtime.repairs.found,
+    scrubAgeSeconds: runtime.scrubAgeMs / 1_000,
     prefetchMisses: machine.prefetchMisses,
     rows: machine.sizes.rows,
     idsInMemory: machine.rowsInMemory,

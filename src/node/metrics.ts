@@ -68,6 +68,7 @@ export interface GroupMetrics {
   readonly diverged: number;
   readonly comparedIndex: number;
   readonly damagedFiles: number;
+  readonly scrubAgeSeconds: number;
   readonly prefetchMisses: number;
   readonly rows: number;
   readonly idsInMemory: number;
@@ -105,6 +106,11 @@ const GROUP_METRICS: readonly [field: GroupMetricName, name: string, help: strin
     'damagedFiles',
     'ledger_damaged_files_total',
     'Damaged or missing files found since the node started, including repaired ones.',
+  ],
+  [
+    'scrubAgeSeconds',
+    'ledger_scrub_age_seconds',
+    'Time since the last full pass of the scrub, or since it first began.',
   ],
   ['segments', 'ledger_log_segments', 'Segment files of the log.'],
   ['term', 'ledger_raft_term', 'Current Raft term.'],

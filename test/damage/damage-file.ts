@@ -17,7 +17,7 @@ const KINDS: readonly (readonly [FileKind, RegExp])[] = [
   ['index', /groups\/0\/ids\/.*\.index$/],
 ];
 
-const IGNORED = /^stable\/LOG(\.old)?$/;
+const IGNORED = /^stable\/LOG(\.old)?$|\/scrub$/;
 
 export interface Damage {
   readonly kind: FileKind;
@@ -37,7 +37,7 @@ export function kindOf(file: string): FileKind {
 export function damageOneFile(dataDir: string, random: SeededRandom, only?: string): Damage {
   const byKind = new Map<FileKind, string[]>();
   for (const file of filesUnder(dataDir)) {
-    // Skip preallocated files that are still all zeros, and LevelDB's own diagnostic files, which are never read.
+    // Skip preallocated files that are still all zeros, and files without data: LevelDB's diagnostics and the scrub's progress.
     if (IGNORED.test(file) || usedBytes(readFileSync(join(dataDir, file))) === 0) continue;
     const kind = kindOf(file);
     byKind.set(kind, [...(byKind.get(kind) ?? []), file]);

@@ -20,6 +20,7 @@ const GROUP: GroupMetrics = {
   rows: 95,
   idsInMemory: 31,
   damagedFiles: 0,
+  scrubAgeSeconds: 90,
   prefetchMisses: 0,
   extrasInMemory: 1024,
 };
@@ -68,6 +69,7 @@ describe('NodeMetrics', () => {
       'ledger_log_batches_total{group="0"}': 12,
       'ledger_log_bytes_total{group="0"}': 4096,
       'ledger_log_damage_total{group="0"}': 3,
+      'ledger_scrub_age_seconds{group="0"}': 90,
       'ledger_log_segments{group="0"}': 2,
       'ledger_log_next_offset{group="0"}': 40,
       'ledger_raft_term{group="0"}': 3,

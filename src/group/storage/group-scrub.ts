@@ -1,7 +1,7 @@
 import { readHeader } from '../../log/batch';
 import { LogDamageError, LogRangeError } from '../../log/log-errors';
 import { OUTCOME_ROW_BYTES } from '../../log/outcome-size';
-import { type Pace, pacedFile, type ScrubPass } from '../../log/repair/scrub';
+import { checkAt, type Pace, pacedFile, type ScrubPass } from '../../log/repair/scrub';
 import { OUTCOMES_SUFFIX } from '../../log/segment-files';
 import type { SegmentView } from '../../log/segmented-log';
 import { SnapshotError, SnapshotReader, type StoredSnapshot } from '../../raft/snapshot';
@@ -35,8 +35,10 @@ export class GroupScrub {
     return [
       (pace) => log.scrubPass(pace),
       ...ids.scrubPasses(),
-      (pace) => snapshots.list().map((snapshot) => () => this.checkSnapshot(snapshot, pace)),
-      (pace) => log.segmentViews().map((segment) => () => this.checkOutcomes(segment, pace)),
+      (pace) =>
+        snapshots.list().map((snapshot) => checkAt(snapshot.meta.index, () => this.checkSnapshot(snapshot, pace))),
+      (pace) =>
+        log.segmentViews().map((segment) => checkAt(segment.firstIndex, () => this.checkOutcomes(segment, pace))),
       () => [() => this.checkOpenFiles(), () => this.replaceLostSnapshot()],
     ];
   }

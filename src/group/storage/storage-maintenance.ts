@@ -1,6 +1,7 @@
 import type { FreeSpaceMonitor } from '../../platform/disk-space';
 import { hasOwnRetention, type StreamRetention } from '../../ledger/metadata/stream-retention';
 import { Scrub, type ScrubPass } from '../../log/repair/scrub';
+import type { ScrubProgressFile } from '../../log/repair/scrub-progress';
 import type { SegmentedLog } from '../../log/segmented-log';
 import { AgeRetention } from '../../raft/replica/age-retention';
 import { RESERVE_FILE_BYTES } from '../../platform/reserve-file';
@@ -24,6 +25,8 @@ interface StorageMaintenanceOptions {
   readonly logMicros: () => number;
   readonly scheduler: Pick<Scheduler, 'every'>;
   readonly scrubPasses?: readonly ScrubPass[];
+  /** `now` returns milliseconds since the Unix epoch. */
+  readonly scrubProgress?: { readonly file: ScrubProgressFile; readonly now: () => number };
   /** Replaces `scheduler` for the scrub. */
   readonly scrubScheduler?: Pick<Scheduler, 'every'> | undefined;
   readonly events: EventLog;
@@ -58,7 +61,20 @@ export class StorageMaintenance {
       busy: () => this.isBusy(),
       onFailed: (error) =>
         options.events.warn({ err: error }, 'the scrub could not read a file; continuing with the next one'),
+      progress: options.scrubProgress && {
+        ...options.scrubProgress,
+        onFailed: (error) =>
+          options.events.warn(
+            { err: error },
+            'the progress of the scrub was not loaded or saved, so it will repeat some reads',
+          ),
+      },
     });
+  }
+
+  /** See Scrub.ageMs. */
+  get scrubAgeMs(): number {
+    return this.scrub.ageMs;
   }
 
   start(): void {
