@@ -1,11 +1,11 @@
 import type { LedgerReader } from '../ledger/reader';
 import { recordDigest } from '../ledger/metadata/idempotency-key-table';
-import { STREAMS_VERSION } from '../ledger/tables/tables';
 import { iterateChunks, RecordType } from '../log/chunk';
 import { decodeProducedRecord, type ProducerSequence } from '../log/produced-record';
 import type { AppendCheck, AppendDecision, LogProgress } from '../raft/replica/append-check';
 import { WriteRefusedError } from '../raft/replica/errors';
 import { type FindShortage, memoryFullText } from './memory-shortage';
+import { STREAMS_VERSION } from '../ledger/commands/versions';
 
 /** Maximum number of producers that may write to a partition within a day. */
 export const MAX_PRODUCERS = 10_000;

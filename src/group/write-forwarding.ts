@@ -3,7 +3,6 @@ import { type Committed, type SubmitRequest } from './node-port';
 import { type NodeId } from '../raft/core';
 import { ReplicaError, type ReplicaErrorReason, WriteRefusedError } from '../raft/replica/errors';
 import type { Replica } from '../raft/replica/replica';
-import { ACCESS_CONTROL_VERSION } from '../ledger/tables/tables';
 import { SUBJECT_MAX_BYTES, withSubject } from '../log/chunk';
 import { CallError } from '../raft/transport';
 import { producerRefusal } from './producer-check';
@@ -20,6 +19,7 @@ import {
 } from './peers/peer-calls';
 import { type LeaderWrite, type ResumeTraces } from './leader-write';
 import { throwAsCallError } from './peers/peer-errors';
+import { ACCESS_CONTROL_VERSION } from '../ledger/commands/versions';
 
 interface WriteForwardingOptions {
   readonly replica: Pick<Replica, 'id' | 'leaderId' | 'wake'>;

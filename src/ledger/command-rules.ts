@@ -19,8 +19,9 @@ import { SideRules } from './participant/side-rules';
 import { type ApplyContext } from './rules/apply-context';
 import { MoneyRules } from './rules/money-rules';
 import { NoteKind, noteKey } from './tables/note-table';
-import { COORDINATOR_VERSION, type Tables } from './tables/tables';
+import { type Tables } from './tables/tables';
 import { applyOnce } from './rules/change-keys';
+import { COORDINATOR_VERSION } from './commands/versions';
 
 /** All rules of one state. */
 export class RuleSet {

@@ -13,9 +13,10 @@ import {
   type OpenCrossTransfer,
   type MultiPayerInfo,
 } from './tables/cross-transfer-table';
-import { type Tables, COORDINATOR_VERSION } from './tables/tables';
+import { type Tables } from './tables/tables';
 import { TransferExtras } from './tables/transfer-extras';
 import { type ProposalFields, unpackProposal } from './legacy/proposal-table';
+import { COORDINATOR_VERSION } from './commands/versions';
 
 /**
  * A cross-partition transfer as seen by the payer's partition. The transfer is either undecided or waiting for the

@@ -2,11 +2,12 @@ import { formatId, type TransferId } from './commands/identifiers';
 import { ResultCode } from './commands/result-codes';
 import { wordsOfDigest } from './commands/transaction-digest';
 import { type IncomingCrossTransfer, type MultiPayerInfo, type OpenCrossTransfer } from './tables/cross-transfer-table';
-import { PARTITION_GUARANTEES_VERSION, type Tables } from './tables/tables';
+import { type Tables } from './tables/tables';
 import { type IdFields, idFieldsOf, type IdSource } from './codecs/transfer-fields';
 import { type CrossTransferState, crossTransferState } from './cross-transfer-views';
 import { hasOnlyClaimedIds } from './metadata/replication';
 import { NoteKind } from './tables/note-table';
+import { PARTITION_GUARANTEES_VERSION } from './commands/versions';
 
 /** The accounts and the remaining amount of a hold, with partition-local handles. */
 export interface HeldAmount {

@@ -47,6 +47,8 @@ export const RULES_VERSIONS: readonly RulesVersion[] = [
   },
 ];
 
+export const NEWEST_RULES_VERSION = RULES_VERSIONS.length;
+
 /**
  * Thrown if a log or snapshot needs rules that this program does not know. Continuing without those rules would lead to
  * a different state.

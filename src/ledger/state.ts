@@ -13,8 +13,9 @@ import { StateHasher, StateSlices } from './snapshot/state-hash';
 import { assertInvariants } from './snapshot/state-invariants';
 import { type SpillStore } from './tables/spill-store';
 import { sizesOf, type TableSizes } from './tables/table-sizes';
-import { ACCESS_CONTROL_VERSION, Tables } from './tables/tables';
+import { Tables } from './tables/tables';
 import { type TransferTable } from './tables/transfer-table';
+import { ACCESS_CONTROL_VERSION } from './commands/versions';
 
 export type { LedgerBatch };
 

@@ -14,7 +14,6 @@ import { type ClaimIdCommand } from '../ledger/commands/commands';
 import { type TransferId } from '../ledger/commands/identifiers';
 import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../ledger/records/outcome-row';
 import { ResultCode } from '../ledger/commands/result-codes';
-import { COORDINATOR_VERSION, PARTITION_GUARANTEES_VERSION } from '../ledger/tables/tables';
 import { homeOfId } from '../ledger/commands/id-placement';
 import { type PartitionSet } from './partition-set';
 import { NodeError } from '../errors/node-error';
@@ -22,6 +21,7 @@ import { type CrossTransferPartition } from './cross/cross-transfer';
 import { CrossTransferBatcher } from './cross/cross-transfer-batcher';
 import { pause, withTimeout } from './cross/cross-transfer-clock';
 import { partitionOf } from './cross/cross-transfer-ports';
+import { COORDINATOR_VERSION, PARTITION_GUARANTEES_VERSION } from '../ledger/commands/versions';
 
 export interface WantedId {
   readonly id: TransferId;

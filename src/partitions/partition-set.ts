@@ -1,4 +1,3 @@
-import { COORDINATOR_VERSION } from '../ledger/tables/tables';
 import { decodePositions, encodePositions, invalidTokenError } from '../placement/consistency-token';
 import { type Consistency, type GroupPort, type GroupPosition } from '../group/node-port';
 import { type LedgerReader } from '../ledger/reader';
@@ -6,6 +5,7 @@ import { PartitionedReader, type PartitionStates } from './ledger-reader';
 import { type CrossTransferClock } from './cross/cross-transfer-clock';
 import { type Attempt, QueryAttempts, resultOf } from './reads/query-attempts';
 import { RecentAccounts } from './reads/recent-accounts';
+import { COORDINATOR_VERSION } from '../ledger/commands/versions';
 
 /** How a node reaches the partitions of the ledger. */
 export interface PartitionSource extends PartitionStates {

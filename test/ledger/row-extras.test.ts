@@ -3,11 +3,12 @@ import fc from 'fast-check';
 import { encodeCommand } from '../../src/ledger/codecs/command-codec';
 import { FrameKind, SnapshotFormatError } from '../../src/ledger/snapshot/snapshot-format';
 import { LedgerState } from '../../src/ledger/state';
-import { ROW_EXTRAS_VERSION, Tables } from '../../src/ledger/tables/tables';
+import { Tables } from '../../src/ledger/tables/tables';
 import { encodeValues } from '../../src/log/chunk';
 import { createLedger, LedgerUnderTest, linked, openAccount, transfer, uuid } from './ledger-under-test';
 import { Operations } from './long-history/operations';
 import { testSeed } from '../support/test-seed';
+import { ROW_EXTRAS_VERSION } from '../../src/ledger/commands/versions';
 
 const BATCHES = 12;
 const FRAME_HEADER_BYTES = 8;

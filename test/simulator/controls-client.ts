@@ -1,5 +1,4 @@
 import type { Command } from '../../src/ledger/codecs/command-codec';
-import { CONTROLS_VERSION } from '../../src/ledger/commands/controls';
 import type { TransferId } from '../../src/ledger/commands/identifiers';
 import { decodeOutcomeRow, OUTCOME_ROW_BYTES } from '../../src/ledger/records/outcome-row';
 import { ResultCode } from '../../src/ledger/commands/result-codes';
@@ -11,6 +10,7 @@ import { EPOCH_MICROS } from './process-life';
 import type { SimClient } from './sim-client';
 import type { Simulation } from './simulation';
 import { MILLISECOND } from './virtual-time';
+import { CONTROLS_VERSION } from '../../src/ledger/commands/versions';
 
 /** Holds expire within about two seconds. */
 const STEP_MS = 100;

@@ -1,6 +1,5 @@
 import { encodeCommand } from '../../src/ledger/codecs/command-codec';
 import type { LedgerClient } from '../../src/client';
-import { STREAMS_VERSION } from '../../src/ledger/tables/tables';
 import { encodeValues } from '../../src/log/chunk';
 import { BooksClient } from './books-client';
 import { ControlsClient } from './controls-client';
@@ -17,6 +16,7 @@ import { SimClient } from './sim-client';
 import { SimMember } from './sim-member';
 import type { SimNode } from './sim-node';
 import { SimProducer } from './sim-producer';
+import { STREAMS_VERSION } from '../../src/ledger/commands/versions';
 
 const CLIENTS = 4;
 const LIBRARY_CLIENTS = 2;

@@ -2,7 +2,6 @@ import { NodeError } from '../../src/errors/node-error';
 import { DEFAULT_LIMITS } from '../../src/group/limits';
 import { formatId } from '../../src/ledger/commands/identifiers';
 import { burnsId, ResultCode, resultName } from '../../src/ledger/commands/result-codes';
-import { RULES_6 } from '../../src/ledger/commands/rules-6';
 import { fullAccess } from '../../src/security/access';
 import { ANONYMOUS } from '../../src/security/caller';
 import type { CallContext } from '../../src/service/call-context';
@@ -22,6 +21,7 @@ import type { SeededRandom } from '../support/seeded-random';
 import type { CrossTransferClientWorld } from './cross-transfer-client';
 import { violated } from './violation';
 import { MILLISECOND } from './virtual-time';
+import { NET_AMOUNTS_VERSION } from '../../src/ledger/commands/versions';
 
 const MAX_DEADLINE_MS = 1_500;
 /** While faults are being injected, a request is deferred to the end of the run after this many attempts. */
@@ -121,7 +121,7 @@ export class RefundClient {
   private newRefund(sale: Sale, amount: bigint | undefined): FlowRequest {
     const id = `flow-${this.requests.length}`;
     const fields = { ...DEFAULTS, id, transaction: sale.id, keep_rest: false };
-    const usesRules6 = amount !== undefined && this.rulesVersion >= RULES_6;
+    const usesRules6 = amount !== undefined && this.rulesVersion >= NET_AMOUNTS_VERSION;
     const isShare = usesRules6 && this.random.chance(0.25);
     const request = {
       ...fields,

@@ -1,5 +1,4 @@
 import { type GroupPort, type SubmitRequest } from '../../src/group/node-port';
-import { COORDINATOR_VERSION } from '../../src/ledger/tables/tables';
 import { Coordinator } from '../../src/partitions/coordinator/coordinator';
 import { PartitionSet } from '../../src/partitions/partition-set';
 import { firstRulesOf } from '../../src/group/ledger-machine';
@@ -14,6 +13,7 @@ import { areSettled, expectPartitionsAgree } from './cross-transfer-checks';
 import { NEW_RULES } from './sim-rules';
 import { violated } from './violation';
 import { MILLISECOND, SECOND, VirtualTime } from './virtual-time';
+import { COORDINATOR_VERSION } from '../../src/ledger/commands/versions';
 
 const SETTLING_MICROS = 10 * SECOND;
 

@@ -1,8 +1,8 @@
 import { parseArgs } from 'node:util';
 import { RULES_VERSIONS } from '../../src/ledger/rules-versions';
-import { MONEY_FLOWS_VERSION } from '../../src/ledger/tables/tables';
 import { FAULT_HELP } from './fault-help';
 import { FAULT_KINDS, type FaultKind } from './fault-plan';
+import { MONEY_FLOWS_VERSION } from '../../src/ledger/commands/versions';
 
 const MAX_PARTITIONS = 4;
 

@@ -1,9 +1,9 @@
-import { COORDINATOR_VERSION } from '../../src/ledger/tables/tables';
 import type { SeededRandom } from '../support/seeded-random';
 import { type Answer, type Call, finalityOf, serviceOf } from '../support/service-calls';
 import type { Duty } from './sim-node';
 import type { Simulation } from './simulation';
 import { MILLISECOND } from './virtual-time';
+import { COORDINATOR_VERSION } from '../../src/ledger/commands/versions';
 
 const MAX_DEADLINE_MS = 1_500;
 

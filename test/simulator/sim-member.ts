@@ -1,7 +1,6 @@
 import { NodeError } from '../../src/errors/node-error';
 import { type AssignedPartition, type ConsumerMembership, type SubmitRequest } from '../../src/group/node-port';
 import { encodeCommand } from '../../src/ledger/codecs/command-codec';
-import { STREAMS_VERSION } from '../../src/ledger/tables/tables';
 import { encodeValues } from '../../src/log/chunk';
 import type { SeededRandom } from '../support/seeded-random';
 import type { PositionHistory } from './position-history';
@@ -10,6 +9,7 @@ import type { Requests } from './requests';
 import type { SimNode } from './sim-node';
 import type { Trace } from './trace';
 import { MILLISECOND } from './virtual-time';
+import { STREAMS_VERSION } from '../../src/ledger/commands/versions';
 
 export interface MemberWorld {
   readonly nodes: readonly SimNode[];

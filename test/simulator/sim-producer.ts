@@ -1,5 +1,4 @@
 import { NodeError } from '../../src/errors/node-error';
-import { STREAMS_VERSION } from '../../src/ledger/tables/tables';
 import { encodeProducedChunk, NO_KEY, type ProducedRecord } from '../../src/log/produced-record';
 import type { SeededRandom } from '../support/seeded-random';
 import type { ProducedHistory } from './produced-history';
@@ -8,6 +7,7 @@ import type { SimNode } from './sim-node';
 import type { Trace } from './trace';
 import { MILLISECOND } from './virtual-time';
 import { violated } from './violation';
+import { STREAMS_VERSION } from '../../src/ledger/commands/versions';
 
 export interface ProducerWorld {
   readonly nodes: readonly SimNode[];

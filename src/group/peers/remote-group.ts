@@ -1,5 +1,4 @@
 import type { LedgerReader } from '../../ledger/reader';
-import { ACCESS_CONTROL_VERSION } from '../../ledger/tables/tables';
 import type { EventLog } from '../../platform/environment';
 import type { NodeId } from '../../raft/core';
 import { ReplicaError } from '../../raft/replica/errors';
@@ -21,6 +20,7 @@ import { type CallMember, decodeBody, encodeJson, PEER_CALLS, PeerBodyError } fr
 import { PeerRecords } from './peer-records';
 import { encodeToken, invalidTokenError } from '../../placement/consistency-token';
 import { WriteForwarding } from '../write-forwarding';
+import { ACCESS_CONTROL_VERSION } from '../../ledger/commands/versions';
 
 export interface RemoteGroupOptions {
   readonly group: number;

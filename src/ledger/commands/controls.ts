@@ -3,28 +3,11 @@ import { decodeConditions } from './conditions';
 import { type SplitRequest } from './split-command';
 import type { TransferFields } from '../codecs/transfer-fields';
 
-/** First rules version with the controls that `usesControls` lists. */
-export const CONTROLS_VERSION = 5;
-
-/** Whether a command needs the rules of CONTROLS_VERSION. Older rules refuse it as malformed. */
+/** Whether the command is a payment that is forced, returns balances, or has one of the newer conditions or bounds. */
 export function usesControls(command: Command): boolean {
-  switch (command.kind) {
-    case 'open_account':
-      return command.spendingLimits !== undefined;
-    case 'update_account':
-      return (command.frozen ?? command.spendingLimits) !== undefined;
-    case 'set_chart':
-      return command.entries.some(({ spendingLimits = [] }) => spendingLimits.length > 0);
-    case 'label_transfer':
-      return (command.group ?? command.seen) !== undefined;
-    case 'transfer':
-    case 'refer':
-      return hasOptions(command);
-    case 'split':
-      return command.request !== undefined && (hasOptions(command.request) || hasBounds(command.request));
-    default:
-      return false;
-  }
+  if (command.kind === 'transfer' || command.kind === 'refer') return hasOptions(command);
+  const request = command.kind === 'split' ? command.request : undefined;
+  return request !== undefined && (hasOptions(request) || hasBounds(request));
 }
 
 /** Like `usesControls`, for a transfer that is decoded in place. */

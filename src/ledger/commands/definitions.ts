@@ -35,6 +35,18 @@ import {
 import { decodeTransferCommand, writeTransfer } from '../codecs/transfer-command-codec';
 import { type WireWriter } from '../codecs/wire';
 import { readGuard, writeGuard } from '../codecs/guard-codec';
+import {
+  versionOfChart,
+  versionOfDecision,
+  versionOfLabelChange,
+  versionOfOpening,
+  versionOfResolution,
+  versionOfSettlement,
+  versionOfSplit,
+  versionOfTransfer,
+  versionOfUpdate,
+} from './field-versions';
+import { CHANGE_KEYS_VERSION } from './versions';
 
 type Kind = Command['kind'];
 export type CommandOf<K extends Kind> = Extract<Command, { readonly kind: K }>;
@@ -53,19 +65,25 @@ interface Format<C> {
 interface Definition<C> extends Format<C> {
   /** The first rules version that has the command. */
   readonly since: number;
+  /** Returns the lowest rules version that accepts the command with the fields that it has. */
+  readonly versionOf: (command: C) => number;
   /** The kind of batch that the command is valid in. System records have no offsets, and consumers do not see them. */
   readonly batch: 'records' | 'system' | 'any';
   /** Adds what the command reads or changes. Undefined if it touches no account and no id. */
   readonly access: ((command: C, set: AccessSet) => void) | undefined;
 }
 
-function define<C>(
-  format: Format<C>,
-  since: number,
+/** @param version the first version of the command, and the function that knows the versions of its later fields */
+function define<C extends Command>(
+  { field, write, decode }: Format<C>,
+  version: number | readonly [since: number, ofFields: (command: C) => number],
   batch: Definition<C>['batch'],
   access?: Definition<C>['access'],
 ): Definition<C> {
-  return { field: format.field, write: format.write, decode: format.decode, since, batch, access };
+  const [since, ofFields] = typeof version === 'number' ? [version] : version;
+  const versionOf = (command: C): number =>
+    Math.max(since, ofFields?.(command) ?? 0, command.guard ? CHANGE_KEYS_VERSION : 0);
+  return { field, write, decode, since, versionOf, batch, access };
 }
 
 function encoded<C>(field: number, encode: (command: C) => Buffer, decode: Format<C>['decode']): Format<C> {
@@ -104,7 +122,7 @@ const accessEverything = (_: Command, set: AccessSet): void => void (set.isGloba
 
 const TRANSFER = define(
   { field: LogRecordField.TRANSFER, write: writeTransfer, decode: decodeTransferCommand },
-  1,
+  [1, versionOfTransfer],
   'any',
   accessTransfer,
 );
@@ -112,19 +130,24 @@ const TRANSFER = define(
 const DEFINITIONS: { readonly [K in Kind]: Definition<CommandOf<K>> } = {
   transfer: TRANSFER,
   refer: TRANSFER,
-  split: define({ field: LogRecordField.SPLIT, write: writeSplit, decode: decodeSplit }, 4, 'records', (split, set) =>
-    set.addSplit(split),
+  split: define(
+    { field: LogRecordField.SPLIT, write: writeSplit, decode: decodeSplit },
+    [4, versionOfSplit],
+    'records',
+    (split, set) => set.addSplit(split),
   ),
   label_transfer: define(
     guarded(encoded(LogRecordField.LABEL_TRANSFER, encodeLabelTransfer, decodeLabelTransfer)),
-    4,
+    [4, versionOfLabelChange],
     'any',
     ({ id }, set) => set.addReference('label', id),
   ),
-  open_account: define(guarded(generic(OPEN_ACCOUNT_CODEC)), 1, 'any', ({ name }, set) =>
+  open_account: define(guarded(generic(OPEN_ACCOUNT_CODEC)), [1, versionOfOpening], 'any', ({ name }, set) =>
     set.addAccount({ name }, Use.EXCLUSIVE),
   ),
-  update_account: define(guarded(generic(UPDATE_ACCOUNT_CODEC)), 1, 'any', (update, set) => set.addUpdate(update)),
+  update_account: define(guarded(generic(UPDATE_ACCOUNT_CODEC)), [1, versionOfUpdate], 'any', (update, set) =>
+    set.addUpdate(update),
+  ),
   // The state chooses the hold, and skips holds that are locked.
   expire_hold: define(generic(commandCodec('expire_hold', {})), 1, 'any'),
   create_ledger: define(
@@ -149,7 +172,7 @@ const DEFINITIONS: { readonly [K in Kind]: Definition<CommandOf<K>> } = {
   use_placement_keys: define(generic(commandCodec('use_placement_keys', { placesIds: optionalFlag })), 4, 'system'),
 
   // The projection needs the outcomes of these commands.
-  set_chart: define(guarded(generic(SET_CHART_CODEC)), 4, 'records', accessEverything),
+  set_chart: define(guarded(generic(SET_CHART_CODEC)), [4, versionOfChart], 'records', accessEverything),
   close_period: define(generic(CLOSE_PERIOD_CODEC), 4, 'records', accessEverything),
   seal_period: define(generic(SEAL_PERIOD_CODEC), 4, 'records'),
 
@@ -169,9 +192,9 @@ const DEFINITIONS: { readonly [K in Kind]: Definition<CommandOf<K>> } = {
   reserve_crossing: define(step(LogRecordField.RESERVE_CROSSING), 3, 'records', ({ transfer }, set) =>
     set.addAccount(transfer.credit, Use.CREDIT),
   ),
-  decide_crossing: define(step(LogRecordField.DECIDE_CROSSING, decodeDecision), 3, 'records'),
-  settle_crossing: define(generic(SETTLE_CROSSING_CODEC), 3, 'records'),
-  resolve_crossing: define(generic(RESOLVE_CROSSING_CODEC), 3, 'records', ({ transfer }, set) =>
+  decide_crossing: define(step(LogRecordField.DECIDE_CROSSING, decodeDecision), [3, versionOfDecision], 'records'),
+  settle_crossing: define(generic(SETTLE_CROSSING_CODEC), [3, versionOfSettlement], 'records'),
+  resolve_crossing: define(generic(RESOLVE_CROSSING_CODEC), [3, versionOfResolution], 'records', ({ transfer }, set) =>
     set.addAccount(transfer?.credit, Use.UNCHECKED),
   ),
   finish_crossings: define(generic(FINISH_CROSSINGS_CODEC), 3, 'records'),
@@ -203,6 +226,11 @@ export function definitionOf(kind: Kind): Definition<Command> {
 
 export function definitionOfField(field: number): Definition<Command> | undefined {
   return DEFINITIONS_BY_FIELD[field];
+}
+
+/** Returns the lowest rules version that accepts the command. Older rules refuse it as malformed. */
+export function versionOf(command: Command): number {
+  return definitionOf(command.kind).versionOf(command);
 }
 
 /** Returns the access set of a request, which is one command or all records of a transaction or a split. */

@@ -1,9 +1,7 @@
 import { type LabelTransferCommand, type Command } from '../commands/commands';
-import { CONTROLS_VERSION } from '../commands/controls';
 import { formatId } from '../commands/identifiers';
 import { OutcomeFlag } from '../records/outcome-row';
 import { ResultCode } from '../commands/result-codes';
-import { RULES_6 } from '../commands/rules-6';
 import { type ApplyContext } from '../rules/apply-context';
 import { findIncomingTransfer } from '../tables/incoming-transfer';
 import { NoteKind, noteKey } from '../tables/note-table';
@@ -11,6 +9,7 @@ import { type Tables } from '../tables/tables';
 import { TransferExtras } from '../tables/transfer-extras';
 import { changedLabels, labelsOfTransfer, storeLabels, transactionLabelsOf } from './stored-labels';
 import { applyOnce } from '../rules/change-keys';
+import { CONTROLS_VERSION, LABEL_TIMES_VERSION } from '../commands/versions';
 
 /**
  * Sets and deletes labels of a stored transfer. A retry changes nothing and succeeds again.
@@ -34,7 +33,7 @@ export function labelTransfer(tables: Tables, command: LabelTransferCommand, con
     const after = changedLabels(before, command.change) ?? labelsAfter;
     if (storeLabels(tables, NoteKind.TRANSACTION_LABELS, row, before, after)) hasChanged = true;
   }
-  if (hasChanged && !origin && tables.rulesVersion >= RULES_6)
+  if (hasChanged && !origin && tables.rulesVersion >= LABEL_TIMES_VERSION)
     tables.notes.add(NoteKind.LABELS_CHANGED_AT, noteKey(row), Buffer.from(String(context.time)));
   const [debit, credit] = [transfers.debit(row), transfers.credit(row)];
   const ledger = debit === 0 ? undefined : ledgers.byNumber(accounts.ledgerOf(debit));

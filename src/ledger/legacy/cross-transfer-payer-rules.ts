@@ -25,7 +25,7 @@ import {
 } from '../tables/cross-transfer-table';
 import { invariant } from '../invariant';
 import { type LedgerEntry } from '../tables/ledger-table';
-import { MONEY_FLOWS_VERSION, type Tables, PARTITION_GUARANTEES_VERSION } from '../tables/tables';
+import { type Tables } from '../tables/tables';
 import { TransferExtras } from '../tables/transfer-extras';
 import { SUBJECT_SHIFT } from '../tables/transfer-row';
 import { type ApplyContext } from '../rules/apply-context';
@@ -41,6 +41,7 @@ import { type Refusal, TransactionIdRules } from './transaction-id-rules';
 import { digestOfEncodedTransfers } from '../commands/transaction-digest';
 import { isValidStep } from './cross-transfer-validity';
 import { hiddenStepFlag } from './provisional-accounts';
+import { MONEY_FLOWS_VERSION, PARTITION_GUARANTEES_VERSION } from '../commands/versions';
 
 type StartCommand = Encoded<StartCrossTransferCommand>;
 

@@ -5,7 +5,7 @@ import { hasDeferredCondition, PARTITION_LIMIT } from '../commands/conditions';
 import { isValidOrigin } from '../commands/origin-key';
 import { MAX_CROSS_TRANSFERS_PER_TRANSACTION } from '../commands/round-commands';
 import { AmountForm, HOLD_CHANGE_FLAGS, type TransferFields, TransferFlag } from '../codecs/transfer-fields';
-import { MONEY_FLOWS_VERSION } from '../tables/tables';
+import { MONEY_FLOWS_VERSION } from '../commands/versions';
 
 /**
  * Whether a start or reserve step is well-formed.

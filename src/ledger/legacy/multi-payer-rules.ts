@@ -21,11 +21,12 @@ import { NoteKind } from '../tables/note-table';
 import { type LegacyTransferRules } from './legacy-transfer-rules';
 import { packProposal, unpackProposal } from './proposal-table';
 import { encodeMember } from '../transaction-views';
-import { MONEY_FLOWS_VERSION, type Tables } from '../tables/tables';
+import { type Tables } from '../tables/tables';
 import { TransferExtras } from '../tables/transfer-extras';
 import { SUBJECT_SHIFT } from '../tables/transfer-row';
 import { type ApplyContext } from '../rules/apply-context';
 import { isCrossTransactionId } from '../in-flight-reader';
+import { MONEY_FLOWS_VERSION } from '../commands/versions';
 
 /**
  * Rules for transactions whose payers are in several partitions (src/partitions/cross/cross-transfer.ts describes the

@@ -1,8 +1,9 @@
 import { OutcomeFlag } from '../records/outcome-row';
 import { type AccountFields, type TransferFields } from '../codecs/transfer-fields';
 import { type LedgerEntry } from '../tables/ledger-table';
-import { PARTITION_GUARANTEES_VERSION, type Tables } from '../tables/tables';
+import { type Tables } from '../tables/tables';
 import { type ApplyContext } from '../rules/apply-context';
+import { PARTITION_GUARANTEES_VERSION } from '../commands/versions';
 
 /**
  * Keeps a refused cross-partition transfer from opening an account. A step has to put its amount on hold before the

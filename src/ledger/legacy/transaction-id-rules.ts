@@ -3,9 +3,10 @@ import { burnsId, ResultCode } from '../commands/result-codes';
 import { type TransferFields } from '../codecs/transfer-fields';
 import { wordsOfDigest } from '../commands/transaction-digest';
 import { NoteKind } from '../tables/note-table';
-import { PARTITION_GUARANTEES_VERSION, type Tables } from '../tables/tables';
+import { type Tables } from '../tables/tables';
 import { type ApplyContext } from '../rules/apply-context';
 import { type LegacyTransferRules } from './legacy-transfer-rules';
+import { PARTITION_GUARANTEES_VERSION } from '../commands/versions';
 
 /**
  * The layout of a TRANSACTION_REFUSAL note, which begins with the transaction's digest. Only a refusal that a

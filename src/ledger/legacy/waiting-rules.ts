@@ -5,8 +5,9 @@ import { toBigInt128 } from '../codecs/words';
 import { type Side } from '../rules/transfer-rules';
 import { findClaim } from '../tables/claim-rows';
 import { type OpenCrossTransfer } from '../tables/cross-transfer-table';
-import { PARTITION_GUARANTEES_VERSION, type Tables, COORDINATOR_VERSION } from '../tables/tables';
+import { type Tables } from '../tables/tables';
 import { type TransferPlan } from '../rules/transfer-plan';
+import { COORDINATOR_VERSION, PARTITION_GUARANTEES_VERSION } from '../commands/versions';
 
 /**
  * Finds the transfers that a partition cannot decide yet. A transfer has to wait if the partition has given the

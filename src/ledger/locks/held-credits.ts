@@ -4,8 +4,8 @@
  */
 import { type CreditCheck } from '../commands/access-set';
 import { minorFromText } from '../commands/amounts';
-import { RULES_6 } from '../commands/rules-6';
 import { type Tables } from '../tables/tables';
+import { HELD_CREDITS_VERSION } from '../commands/versions';
 
 export interface HeldCredits {
   /** The minor units that the account can still receive, or undefined if it has no maximum. */
@@ -16,7 +16,8 @@ export interface HeldCredits {
 /** Returns undefined if no other partition can have an amount on hold for the account. */
 export function heldCreditsOf(tables: Tables, handle: number): HeldCredits | undefined {
   const { accounts, crossTransfers, ledgers, limits } = tables;
-  if (tables.rulesVersion < RULES_6 || !crossTransfers.hasIncomingHolds || !accounts.hasHolds(handle)) return undefined;
+  if (tables.rulesVersion < HELD_CREDITS_VERSION || !crossTransfers.hasIncomingHolds || !accounts.hasHolds(handle))
+    return undefined;
   const [held, maximum] = [accounts.creditsPending(handle), limits.maximum(accounts.limitsOf(handle))];
   if (held === 0n) return undefined;
   return {

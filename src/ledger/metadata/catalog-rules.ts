@@ -4,7 +4,8 @@ import { isStreamName } from '../commands/identifiers';
 import { FIRST_STREAM_GROUP } from './catalog-table';
 import { type Tables } from '../tables/tables';
 import { type MetadataDecision, MetadataResult } from './metadata-result';
-import { hasOwnRetention, STREAM_RETENTION_VERSION, type StreamCommand } from './stream-retention';
+import { hasOwnRetention, type StreamCommand } from './stream-retention';
+import { STREAM_RETENTION_VERSION } from '../commands/versions';
 
 export const MAX_STREAMS = 10_000;
 export const MAX_STREAM_PARTITIONS = 1_024;

@@ -1,7 +1,5 @@
 import { type CreateStreamCommand } from '../commands/commands';
 
-export const STREAM_RETENTION_VERSION = 5;
-
 /** A stream's own retention limits. A stream that has neither limit follows the flags of each node. */
 export interface StreamRetention {
   /** The size to which the log of each partition is trimmed. */

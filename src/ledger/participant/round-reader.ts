@@ -18,7 +18,7 @@ import { type AccountCopy, type TransferCopy, copyAccount, copyTransfer } from '
 import { TRANSACTION_NOTE_CODEC, type TransactionNote, noteOfTransaction } from './transaction-note';
 import { incomingHoldsOf } from '../locks/held-credits';
 import { findChange } from '../rules/change-keys';
-import { RULES_6 } from '../commands/rules-6';
+import { VERSIONED_ROUNDS_VERSION } from '../commands/versions';
 
 export interface RoundStatus
   extends
@@ -170,7 +170,10 @@ export class RoundReader {
       .all()
       .reduce((sum, [, { chart, periods }]) => sum + BigInt(chart?.revision ?? 0) + BigInt(periods.length), 0n);
     // A partition cannot apply what newer rules have decided. Older releases compare the text without a version.
-    this.setup = { changes, text: `${ledgers.count} ${books}${rulesVersion < RULES_6 ? '' : ` ${rulesVersion}`}` };
+    this.setup = {
+      changes,
+      text: `${ledgers.count} ${books}${rulesVersion < VERSIONED_ROUNDS_VERSION ? '' : ` ${rulesVersion}`}`,
+    };
     return this.setup.text;
   }
 }

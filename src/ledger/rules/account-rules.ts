@@ -1,4 +1,3 @@
-import { CONTROLS_VERSION } from '../commands/controls';
 import { isUtf8Range } from '../codecs/message-fields';
 import { MAX_MINOR, MAX_SCALE, minorFromLimit, normaliseLimit } from '../commands/amounts';
 import {
@@ -14,12 +13,13 @@ import { ResultCode } from '../commands/result-codes';
 import { checkSpendingScale, isSameSpendingSetting } from '../spending/spending-limits';
 import { ACCOUNT_WAS_FORCED } from '../tables/account-table';
 import { type LedgerEntry } from '../tables/ledger-table';
-import { CLEANUP_VERSION, type Tables } from '../tables/tables';
+import { type Tables } from '../tables/tables';
 import { type ApplyContext } from './apply-context';
 import { encodeLabels } from '../labels/labels-codec';
 import { changedLabels, labelsOfAccount, storeLabels } from '../labels/stored-labels';
 import { NoteKind, noteKey } from '../tables/note-table';
 import { areLimitsLocked, isFreezeLocked, isLockedByChart, setLocks } from '../tables/locked-settings';
+import { CLEANUP_VERSION, CONTROLS_VERSION } from '../commands/versions';
 
 export const METADATA_MAX_BYTES = 1024;
 

@@ -1,5 +1,5 @@
 import { CommandRange, LogRecordField } from '../codecs/command-codec';
-import { CONTROLS_VERSION, transferUsesControls } from '../commands/controls';
+import { transferUsesControls } from '../commands/controls';
 import { OutcomeFlag } from '../records/outcome-row';
 import { burnsId, ResultCode } from '../commands/result-codes';
 import { decodeTransfer } from '../codecs/transfer-codec';
@@ -7,10 +7,11 @@ import { IdKind, TransferFields, TransferFlag } from '../codecs/transfer-fields'
 import { WireReader } from '../codecs/wire';
 import { compare128 } from '../codecs/words';
 import { sameBytes } from '../containers/byte-arena';
-import { MONEY_FLOWS_VERSION, type Tables } from '../tables/tables';
+import { type Tables } from '../tables/tables';
 import { type ApplyContext } from './apply-context';
 import { type TransferRules } from './transfer-rules';
 import { TransactionContent } from './transaction-content';
+import { CONTROLS_VERSION, MONEY_FLOWS_VERSION } from '../commands/versions';
 
 const LENGTH_BYTES = 4;
 /**

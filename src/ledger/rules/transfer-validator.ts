@@ -15,8 +15,9 @@ import {
 import { compare128, fromBigInt128, isZero128 } from '../codecs/words';
 import { sameBytes } from '../containers/byte-arena';
 import { type LedgerEntry } from '../tables/ledger-table';
-import { MONEY_FLOWS_VERSION, type Tables } from '../tables/tables';
+import { type Tables } from '../tables/tables';
 import { isAccountName, METADATA_MAX_BYTES } from './account-rules';
+import { MONEY_FLOWS_VERSION } from '../commands/versions';
 
 const MAX_AMOUNT = new Uint32Array(4);
 fromBigInt128(MAX_AMOUNT, 0, MAX_MINOR);

@@ -17,7 +17,8 @@ import {
   FrameKind,
   MAX_FRAME_BYTES,
 } from './snapshot-format';
-import { KEY_DIGESTS_VERSION, type Tables } from '../tables/tables';
+import { type Tables } from '../tables/tables';
+import { KEY_DIGESTS_VERSION } from '../commands/versions';
 
 /**
  * Returns the state at the time of the call as a sequence of frames. Nothing is copied in advance: immutable rows are

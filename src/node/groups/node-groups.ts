@@ -4,7 +4,6 @@ import { type GroupEnvironment, systemEnvironment } from '../../group/group-envi
 import type { CatalogReader, LedgerReader } from '../../ledger/reader';
 import { REPLICAS } from '../../ledger/metadata/replication';
 import type { StreamRetention } from '../../ledger/metadata/stream-retention';
-import { ACCESS_CONTROL_VERSION } from '../../ledger/tables/tables';
 import { localPosition, type MemberPosition } from '../../group/peers/member-position';
 import { NodeError } from '../../errors/node-error';
 import { type GroupPort, type RunningBackup } from '../../group/node-port';
@@ -25,6 +24,7 @@ import { GroupSet } from './group-set';
 import { HeldPartitions } from './held-partitions';
 import { LedGroups } from './led-groups';
 import { obstacleToRemoving } from './removal-check';
+import { ACCESS_CONTROL_VERSION } from '../../ledger/commands/versions';
 
 interface NodeGroupsOptions {
   /** Group 0, which contains the catalog. */

@@ -11,8 +11,7 @@ import type { BackupHeader, BackupSource } from '../../raft/backup';
 import { EMPTY_CONFIGURATION } from '../../raft/core';
 import { scratchMachine } from '../scratch-machine';
 import { SpooledLog } from './spooled-log';
-import { RULES_6 } from '../../ledger/commands/rules-6';
-import { COORDINATOR_VERSION } from '../../ledger/tables/tables';
+import { COORDINATOR_VERSION, HELD_CREDITS_VERSION } from '../../ledger/commands/versions';
 
 interface NewRecord {
   readonly type: number;
@@ -57,7 +56,7 @@ export class NewPartition {
 
   /** Whether the partition may leave a check of a maximum balance to a round, as `held-credits.ts` explains. */
   get mayAwaitExpiries(): boolean {
-    return this.reader.rulesVersion() >= RULES_6 && this.reader.rounds.hasIncomingHolds();
+    return this.reader.rulesVersion() >= HELD_CREDITS_VERSION && this.reader.rounds.hasIncomingHolds();
   }
 
   get nextOffset(): number {

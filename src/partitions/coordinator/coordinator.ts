@@ -3,7 +3,6 @@ import { type LeaderWrite } from '../../group/leader-write';
 import { accessOf } from '../../ledger/commands/definitions';
 import { type TransferId, formatId } from '../../ledger/commands/identifiers';
 import { invariant } from '../../ledger/invariant';
-import { COORDINATOR_VERSION } from '../../ledger/tables/tables';
 import { ReplicaError } from '../../raft/replica/errors';
 import { withTimeout } from '../cross/cross-transfer-clock';
 import { IdClaims } from '../id-claims';
@@ -11,6 +10,7 @@ import { Epoch } from './epoch';
 import { type CoordinatorOptions, EpochEnded } from './epoch-writer';
 import { type Call, RequestQueue } from './request-queue';
 import { ScratchLedger } from './scratch-ledger';
+import { COORDINATOR_VERSION } from '../../ledger/commands/versions';
 
 const POLL_INTERVAL_MS = 250;
 const CHECK_TIMEOUT_MS = 2_000;

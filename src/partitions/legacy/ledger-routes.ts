@@ -22,7 +22,6 @@ import { type TransferView, type AccountView } from '../../ledger/reader';
 import { type Parties } from '../direct-routes';
 import { type PartitionedReader } from '../ledger-reader';
 import { type SplitCommand, type SplitRequest } from '../../ledger/splits/split';
-import { PARTITION_GUARANTEES_VERSION } from '../../ledger/tables/tables';
 import { nameOf } from './reservations';
 import { needsDeferredConditions, withDeferredConditions } from './condition-routes';
 import { routeSplit } from './split-routes';
@@ -35,6 +34,7 @@ import {
   withoutInheritedLabels,
 } from './transaction-routes';
 import { NO_PARTS } from '../../ledger/transfer-parts';
+import { PARTITION_GUARANTEES_VERSION } from '../../ledger/commands/versions';
 
 export interface Route {
   readonly partition: number;

@@ -2,13 +2,11 @@
 import { type AccountingCommand } from '../../ledger/accounting/accounting-commands';
 import { type OutcomeRow } from '../../ledger/records/outcome-row';
 import { ResultCode, resultInfo } from '../../ledger/commands/result-codes';
-import { ACCOUNTING_VERSION } from '../../ledger/tables/tables';
 import { type Backend } from '../backend';
 import { type CallContext } from '../call-context';
 import { withTimeout } from '../deadline';
 import { errorForResult } from '../errors';
-import { requireAccounting, confirmControls, lacksControls } from '../ledger/require-rules';
-import { knownState } from '../ledger/submit-items';
+import { requireRulesOf } from '../ledger/require-rules';
 
 /**
  * Commits a change to a chart or a period. Resolves when every partition has the change, and this node has applied it.
@@ -19,10 +17,7 @@ export async function writeAccounting(
   command: AccountingCommand,
   { budget, caller }: Pick<CallContext, 'budget' | 'caller'>,
 ): Promise<OutcomeRow> {
-  // This node may not have applied the switch to the newer rules yet.
-  if (node.ledger.reader.rulesVersion() < ACCOUNTING_VERSION) await knownState(node.ledger, budget).catchUp();
-  requireAccounting(node.ledger);
-  if (lacksControls(node.ledger, [command])) await confirmControls(node.ledger, budget);
+  await requireRulesOf(node.ledger, [command], budget);
   const submitted = node.ledger.submit([command], { subject: caller.subject, deadlineMs: budget.workMs });
   const { outcomes, token } = await withTimeout(submitted, budget.timeoutMs, 'write');
   const [outcome] = outcomes;

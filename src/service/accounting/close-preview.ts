@@ -7,7 +7,7 @@ import { systemClock } from '../../platform/environment';
 import { ledgerObject } from '../../security/permissions/objects';
 import { type CallContext } from '../call-context';
 import { type Read, readAt } from '../ledger/reads';
-import { requireAccounting } from '../ledger/require-rules';
+import { ACCOUNTING, checkRules } from '../ledger/require-rules';
 import { accountingRefusal } from './accounting-writes';
 import { checkLedgerCode, existingLedger } from './ledger-lookup';
 import { closingOf } from './partition-sums';
@@ -42,7 +42,7 @@ export async function previewClose(
     authorizeNames(access, code, '');
     return { scale: existingLedger(reader, code).scale, books: reader.books(code) };
   });
-  requireAccounting(ledger);
+  checkRules(ledger, ACCOUNTING);
   const { scale, books } = value;
   const decision = decideClose(books.periods, before, systemClock.wallMicros());
   if (decision !== ResultCode.OK && decision !== 'replayed') throw accountingRefusal(decision);

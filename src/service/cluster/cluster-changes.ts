@@ -5,7 +5,7 @@ import { type Backend, type Cluster } from '../backend';
 import { type CallContext } from '../call-context';
 import { changeSystem, requireRulesVersion } from './system-changes';
 import { ON_ALL_NODES, REPLICAS } from '../../ledger/metadata/replication';
-import { PARTITION_GUARANTEES_VERSION } from '../../ledger/tables/tables';
+import { PARTITION_GUARANTEES_VERSION } from '../../ledger/commands/versions';
 
 /** Maximum length of a node name in a request, in bytes. It is limited because error messages quote the name. */
 const MAX_NODE_NAME_LENGTH = 255;

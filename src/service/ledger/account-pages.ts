@@ -11,8 +11,8 @@ import { type Limits } from '../../group/limits';
 import { type AccountState, type Read, readAt, stateOf } from './reads';
 import { type Labels } from '../../ledger/labels/labels';
 import { MAX_SCOPE_PREFIXES } from '../../ledger/scope-search';
-import { COORDINATOR_VERSION } from '../../ledger/tables/tables';
 import { labelList } from './label-items';
+import { COORDINATOR_VERSION } from '../../ledger/commands/versions';
 
 export interface PageRequest {
   /** Page size; 0 selects the default. */

@@ -6,7 +6,6 @@ import { type CallContext } from '../call-context';
 import { updateAccountCommand } from './account-item';
 import { ItemError } from './item-error';
 import { confirmChange, withChangeKey } from './repeated-changes';
-import { confirmRules6 } from './require-rules';
 import { loadTimeZonesOf } from './spending-items';
 import { readAt } from './reads';
 
@@ -17,7 +16,6 @@ export async function accountUpdateItems(
 ): Promise<(UpdateAccountCommand | ItemError)[]> {
   const { budget } = context;
   await loadTimeZonesOf(updates);
-  if (updates.some(({ locked }) => locked !== undefined)) await confirmRules6(ledger, budget, 'Locked settings');
   const { items, names } = await ledger.lookUp(budget.workMs, (reader) => {
     const commands = updates.map((update) => updateAccountCommand(update, reader));
     const accounts = commands.flatMap((item) => (item instanceof ItemError ? [] : item.account));

@@ -19,7 +19,7 @@ import { type ItemError } from './item-error';
 import { type Limits } from '../../group/limits';
 import { type Consistency } from '../../group/node-port';
 import { readAt } from './reads';
-import { lacksControls, requireControls } from './require-rules';
+import { checkRules, missingFeature } from './require-rules';
 import { loadTimeZonesOf } from './spending-items';
 import { checkCount, writesOfItems, mergeOutcomes } from './submit-items';
 import { type Ledger } from '../../partitions/ledger';
@@ -56,7 +56,7 @@ function evaluate(
   const writes = writesOfItems(candidates);
   ledger.prefetch(() => touchWrites(writes, reader, false));
   const commands = authorizeDryRun(access, writes, reader);
-  if (lacksControls(ledger, commands)) requireControls(ledger);
+  checkRules(ledger, missingFeature(ledger, commands));
   const before = stateBefore(Array.from({ length: ledger.partitionCount }, (_, number) => ledger.readerOf(number)));
   const { outcomes, balances } = ledger.dryRun(commands, (results) => {
     const mergedOutcomes = mergeOutcomes(candidates, results, 'transfers');

@@ -7,7 +7,7 @@ import { type CallContext } from '../call-context';
 import { checkedPageSize, decodePageToken, encodePageToken } from '../page-token';
 import { checkedAccountName, readableAccount } from './readable';
 import { type Read, readAt } from './reads';
-import { confirmControls } from './require-rules';
+import { CONTROLS, requireRules } from './require-rules';
 
 export interface HoldPageRequest {
   readonly account: string;
@@ -35,7 +35,7 @@ export async function readHoldPage(
   const filters = JSON.stringify(['holds', name, side]);
   const [after = 0] = token === '' ? [] : decodePageToken(token, 1, filters, Number.isSafeInteger);
   // The account's partition may be on an older node, which does not know this query.
-  await confirmControls(ledger, budget);
+  await requireRules(ledger, CONTROLS, budget);
   return readAt(ledger, consistency, budget, (reader) => {
     const { handle } = readableAccount(reader, access, name, 'account').account;
     const { transfers, next } = reader.openHolds(handle, { after, limit, side });

@@ -7,7 +7,7 @@ import { type CallContext, confirmAccess } from '../call-context';
 import { type Budget, withinBudget } from '../deadline';
 import { errorForResult, invalid } from '../errors';
 import { ItemError } from './item-error';
-import { requireMoneyFlows, confirmControls, lacksControls } from './require-rules';
+import { requireRulesOf } from './require-rules';
 import { type Limits } from '../../group/limits';
 import { type Committed } from '../../group/node-port';
 import {
@@ -17,8 +17,6 @@ import {
   type Writes,
 } from '../../security/permissions/write-authorization';
 import { type CommandResults, type Outcome, type WriteOptions, type Ledger } from '../../partitions/ledger';
-import { usesMoneyFlows } from '../../ledger/commands/money-flows';
-import { MONEY_FLOWS_VERSION } from '../../ledger/tables/tables';
 import { withFailedCondition } from './condition-items';
 
 /** The items of one call, after validation. */
@@ -56,11 +54,8 @@ export async function submitItems(
   const state = knownState(ledger, context.budget, () => accountNamesOf(items));
   const commands = await authorizeWrites(context.access, writes, state);
   if (commands.length === 0) return withoutWrite(ledger, items, context.budget);
-  if (ledger.reader.rulesVersion() < MONEY_FLOWS_VERSION && commands.some(usesMoneyFlows)) {
-    await catchUp(ledger, context.budget);
-    requireMoneyFlows(ledger);
-  }
-  if (lacksControls(ledger, commands)) await confirmControls(ledger, context.budget);
+  const upgrade = requireRulesOf(ledger, commands, context.budget);
+  if (upgrade) await upgrade;
   const checkSize = (bytes: number): void => checkBytes(bytes, limits, field);
   const submitted = writer.submit(commands, writeOptions(context, checkSize));
   return submittedItems(items, field, await withinBudget(submitted, context.budget, 'write'), context.budget);

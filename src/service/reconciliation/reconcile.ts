@@ -16,7 +16,7 @@ import { errorForResult, invalid, refusalInfo } from '../errors';
 import { type JobContext, withJob } from '../jobs/job';
 import { readableAccount } from '../ledger/readable';
 import { readAt, type ReadPosition } from '../ledger/reads';
-import { requireMoneyFlows } from '../ledger/require-rules';
+import { MONEY_FLOWS, checkRules } from '../ledger/require-rules';
 import { type TransferWrites } from '../ledger/transfer-writes';
 import { readAccount } from './account-reads';
 import { applyWrites } from './apply-writes';
@@ -81,7 +81,7 @@ export async function* reconcile(
     accountToReconcile(reader, context.access, request),
   );
   checkRequest(request, account);
-  if (apply || isDecided) requireMoneyFlows(ledger);
+  if (apply || isDecided) checkRules(ledger, MONEY_FLOWS);
   yield* withJob(node, 'reconciliation', context, async function* (job): AsyncGenerator<ReconciliationPart> {
     const path = join(job.folder, 'upload');
     await writeFile(path, file);

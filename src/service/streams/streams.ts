@@ -5,13 +5,7 @@ import { isStreamName } from '../../ledger/commands/identifiers';
 import { MAX_GROUPS, MAX_STREAM_PARTITIONS, MAX_STREAMS } from '../../ledger/metadata/catalog-rules';
 import { type CatalogPartition, type CatalogStream } from '../../ledger/metadata/catalog-table';
 import { firstUnprocessed } from '../../ledger/metadata/position-table';
-import {
-  hasOwnRetention,
-  STREAM_RETENTION_VERSION,
-  type StreamCommand,
-  type StreamRetention,
-} from '../../ledger/metadata/stream-retention';
-import { STREAMS_VERSION } from '../../ledger/tables/tables';
+import { hasOwnRetention, type StreamCommand, type StreamRetention } from '../../ledger/metadata/stream-retention';
 import { NodeError } from '../../errors/node-error';
 import { compareText } from '../../platform/values';
 import { type Access } from '../../security/access';
@@ -25,6 +19,7 @@ import { type Partitions, streamNotFound } from './partitions';
 import { changeSystem, requireRulesVersion } from '../cluster/system-changes';
 import { type Backend } from '../backend';
 import { MetadataResult } from '../../ledger/metadata/metadata-result';
+import { STREAMS_VERSION, STREAM_RETENTION_VERSION } from '../../ledger/commands/versions';
 
 /** Polling interval while a partition is not open yet, in milliseconds. */
 const READY_POLL_MS = 20;

@@ -2,10 +2,8 @@
 import fc from 'fast-check';
 import { MAX_CLOSED_PERIODS } from '../../../src/ledger/accounting/accounting-rules';
 import { type Command, encodeCommand, type TransferCommand } from '../../../src/ledger/codecs/command-codec';
-import { CONTROLS_VERSION } from '../../../src/ledger/commands/controls';
 import { definitionOf } from '../../../src/ledger/commands/definitions';
 import { ResultCode } from '../../../src/ledger/commands/result-codes';
-import { ACCESS_CONTROL_VERSION } from '../../../src/ledger/tables/tables';
 import { encodeValues, RecordType, withSubject } from '../../../src/log/chunk';
 import { newPartitions, play } from '../../partitions/races/race';
 import { PHASE, planRace, RACES_PER_BLOCK } from '../../partitions/races/race-plan';
@@ -16,6 +14,7 @@ import { LedgerUnderTest, linked, packed, pending, post, reversal, transfer, voi
 import { histories } from '../random-histories';
 import { type History, type LogEntry } from './recording';
 import { FLAWS, RequestDrawer, START_TIME } from './request-drawer';
+import { ACCESS_CONTROL_VERSION, CONTROLS_VERSION } from '../../../src/ledger/commands/versions';
 
 const BATCHES = 200;
 

@@ -1,16 +1,15 @@
 import { type Command } from '../../../src/ledger/commands/commands';
-import { CONTROLS_VERSION } from '../../../src/ledger/commands/controls';
 import { accessOf } from '../../../src/ledger/commands/definitions';
 import { normaliseId, type TransferId } from '../../../src/ledger/commands/identifiers';
-import { usesMoneyFlows } from '../../../src/ledger/commands/money-flows';
+import { versionOf } from '../../../src/ledger/commands/definitions';
 import { ResultCode } from '../../../src/ledger/commands/result-codes';
 import { type LedgerState } from '../../../src/ledger/state';
-import { MONEY_FLOWS_VERSION } from '../../../src/ledger/tables/tables';
 import { timeZoneOf } from '../../../src/text/time-zones';
 import { type SeededRandom } from '../../support/seeded-random';
 import { ACCOUNTS, ControlDrawer } from '../controls/control-drawer';
 import { createLedger, EXPIRE, linked, openAccount, update } from '../ledger-under-test';
 import { recordsOf } from '../money-flows/flow-drawer';
+import { CONTROLS_VERSION, MONEY_FLOWS_VERSION } from '../../../src/ledger/commands/versions';
 
 /** This is shortly before a change of daylight saving time, the end of a week and the end of a month. */
 export const START_TIME = Date.parse('2024-03-29T20:00:01Z') * 1000;
@@ -132,7 +131,7 @@ export class RequestDrawer {
       entries: rest.entries?.map(strip),
     });
     const isKnown = (command: Command): boolean =>
-      hasFlows || !(usesMoneyFlows(command) || /split|chart|period|label/.test(command.kind));
+      hasFlows || !(versionOf(command) >= MONEY_FLOWS_VERSION || /split|chart|period|label/.test(command.kind));
     return commands.map(strip).filter(isKnown);
   }
 

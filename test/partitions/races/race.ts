@@ -1,6 +1,5 @@
 /** Overlaps two or three calls on several partitions, and compares the result with serial runs on one partition. */
 import { inspect } from 'node:util';
-import { CONTROLS_VERSION } from '../../../src/ledger/commands/controls';
 import { RULES_VERSIONS } from '../../../src/ledger/rules-versions';
 import { MILLISECOND } from '../../simulator/virtual-time';
 import { drawSizes } from '../../support/drawn-sizes';
@@ -14,7 +13,7 @@ import { type Problem, storedProblems } from './stored-state';
 import { show } from './trace';
 import { type Fault, World } from './world';
 import { keyedPlacement } from '../../support/keyed-placement';
-import { RULES_6 } from '../../../src/ledger/commands/rules-6';
+import { CONTROLS_VERSION, PLACED_IDS_VERSION } from '../../../src/ledger/commands/versions';
 
 export interface RaceOptions {
   readonly partitions?: number;
@@ -63,7 +62,12 @@ function drawPartitions(seed: number, options: RaceOptions): Partition[] {
 }
 
 function hasKeys(seed: number, { keys, pairs, rulesVersion }: RaceOptions): boolean {
-  return keys ?? (!pairs && (rulesVersion ?? RULES_6) >= RULES_6 && Math.floor(seed / RACES_PER_BLOCK) % 4 === 3);
+  return (
+    keys ??
+    (!pairs &&
+      (rulesVersion ?? PLACED_IDS_VERSION) >= PLACED_IDS_VERSION &&
+      Math.floor(seed / RACES_PER_BLOCK) % 4 === 3)
+  );
 }
 
 function drawTiming(seed: number): World['timing'] {

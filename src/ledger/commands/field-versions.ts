@@ -1,0 +1,76 @@
+/**
+ * The rules version that the optional fields of a command need, or 0. Older rules refuse the command as malformed.
+ * definitions.ts gives each kind of command its function.
+ */
+import { type SetChartCommand } from '../accounting/accounting-commands';
+import {
+  type DecideCrossTransferCommand,
+  type LabelTransferCommand,
+  type OpenAccountCommand,
+  type ReferringCommand,
+  type ResolveCrossTransferCommand,
+  type SettleCrossTransferCommand,
+  type TransferCommand,
+  type UpdateAccountCommand,
+} from './commands';
+import { usesControls } from './controls';
+import { type SplitCommand } from './split-command';
+import {
+  CONTROLS_VERSION,
+  LOCKED_SETTINGS_VERSION,
+  MONEY_FLOWS_VERSION,
+  NET_AMOUNTS_VERSION,
+  POST_COUNTS_VERSION,
+} from './versions';
+
+export function versionOfTransfer(command: TransferCommand | ReferringCommand): number {
+  return usesControls(command) ? CONTROLS_VERSION : versionOfFlowFields(command);
+}
+
+function versionOfFlowFields(command: TransferCommand | ReferringCommand): number {
+  const changesHold = command.kind === 'refer' && (command.action === 'adjust' || command.keepRest === true);
+  const hasLists = (command.labels ?? command.inheritedLabels ?? command.conditions) !== undefined;
+  return changesHold || hasLists ? MONEY_FLOWS_VERSION : 0;
+}
+
+export function versionOfSplit(command: SplitCommand): number {
+  const order = command.request?.order;
+  if (order !== undefined && order.action !== 'send') {
+    if ((order.share ?? order.inOrder) !== undefined) return NET_AMOUNTS_VERSION;
+    if (order.listedHolds !== undefined) return POST_COUNTS_VERSION;
+  }
+  return usesControls(command) ? CONTROLS_VERSION : 0;
+}
+
+export function versionOfLabelChange({ group, seen }: LabelTransferCommand): number {
+  return (group ?? seen) === undefined ? 0 : CONTROLS_VERSION;
+}
+
+export function versionOfOpening({ spendingLimits, labels }: OpenAccountCommand): number {
+  if (spendingLimits !== undefined) return CONTROLS_VERSION;
+  return labels === undefined ? 0 : MONEY_FLOWS_VERSION;
+}
+
+export function versionOfUpdate(command: UpdateAccountCommand): number {
+  if ((command.freezeLocked ?? command.limitsLocked) !== undefined) return LOCKED_SETTINGS_VERSION;
+  if ((command.frozen ?? command.spendingLimits) !== undefined) return CONTROLS_VERSION;
+  return command.labels === undefined ? 0 : MONEY_FLOWS_VERSION;
+}
+
+export function versionOfChart({ entries }: SetChartCommand): number {
+  if (entries.some(({ locked }) => locked)) return LOCKED_SETTINGS_VERSION;
+  return entries.some(({ spendingLimits = [] }) => spendingLimits.length > 0) ? CONTROLS_VERSION : 0;
+}
+
+/** No release has checked the controls of the step's transfer, and old logs must replay identically. */
+export function versionOfResolution({ transfer }: ResolveCrossTransferCommand): number {
+  return transfer === undefined ? 0 : versionOfFlowFields(transfer);
+}
+
+export function versionOfSettlement({ hold }: SettleCrossTransferCommand): number {
+  return hold === undefined ? 0 : MONEY_FLOWS_VERSION;
+}
+
+export function versionOfDecision({ keepsIdFree, namesTransaction }: DecideCrossTransferCommand): number {
+  return keepsIdFree === true || namesTransaction === true ? MONEY_FLOWS_VERSION : 0;
+}

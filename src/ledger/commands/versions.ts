@@ -1,0 +1,63 @@
+/**
+ * The first rules version of each feature. docs/internals/upgrades.md describes the versions. This file imports nothing,
+ * so that any module can use it.
+ */
+
+/** Extras are stored with their rows; see RowExtras. */
+export const ROW_EXTRAS_VERSION = 2;
+
+/** The state has access keys, the policy, and the caller that wrote each transfer. */
+export const ACCESS_CONTROL_VERSION = 3;
+/** Group 0 stores the stream catalog, and produced records can have keys. */
+export const STREAMS_VERSION = 3;
+export const CROSS_TRANSFERS_VERSION = 3;
+export const WEBHOOKS_VERSION = 3;
+
+/** A webhook's secret can be rotated. */
+export const SECRET_ROTATION_VERSION = 4;
+/** Consumers can be reset and deleted. */
+export const CONSUMER_ADMIN_VERSION = 4;
+/** Snapshots contain the digests of records with idempotency keys. */
+export const KEY_DIGESTS_VERSION = 4;
+/** A ledger can have a chart of accounts and closed periods. */
+export const ACCOUNTING_VERSION = 4;
+/** There are labels, conditions and splits, and holds can be posted in parts or adjusted. */
+export const MONEY_FLOWS_VERSION = 4;
+/** Ids are unique across partitions, and a transfer can wait for cross-partition transfers in flight. */
+export const PARTITION_GUARANTEES_VERSION = 4;
+
+/** A coordinator decides the requests that span partitions. */
+export const COORDINATOR_VERSION = 5;
+/** The tables keep nothing that is finished or replaced; see TableCleanup. */
+export const CLEANUP_VERSION = 5;
+/** There are forced transfers, freezes, spending limits and the other controls. */
+export const CONTROLS_VERSION = 5;
+/** Every replica can answer the lookups that events need. */
+export const EVENTS_VERSION = 5;
+/** A stream can have its own retention. */
+export const STREAM_RETENTION_VERSION = 5;
+/** A new consumer can choose where it starts. */
+export const CONSUMER_START_VERSION = 5;
+
+/** The amount of a capture or refund of a transaction is net, and can be a share or be divided in order. */
+export const NET_AMOUNTS_VERSION = 6;
+/** A forced post needs no open hold. */
+export const UNHELD_POSTS_VERSION = 6;
+/** The posts of each hold are counted, so that a refund can tell whether it knows all of them. */
+export const POST_COUNTS_VERSION = 6;
+/** Freezes, limits and entries of a chart can be locked. */
+export const LOCKED_SETTINGS_VERSION = 6;
+/** Changes that have no id can have an idempotency key. */
+export const CHANGE_KEYS_VERSION = 6;
+/** A new cluster with placement keys places ids too. */
+export const PLACED_IDS_VERSION = 6;
+/** A payee postpones a request whose result depends on a hold from another partition. */
+export const HELD_CREDITS_VERSION = 6;
+/** The usage of a spending limit survives a change of its time zone, and follows a transaction's changes of its own holds. */
+export const KEPT_USAGE_VERSION = 6;
+/** A change of a transfer's labels stores its time. */
+export const LABEL_TIMES_VERSION = 6;
+/** A partition joins a round only if it has the coordinator's rules version. */
+export const VERSIONED_ROUNDS_VERSION = 6;
+/** Webhooks can have batches, concurrency and patterns. */
+export const WEBHOOK_BATCHES_VERSION = 6;
