@@ -45,6 +45,11 @@ export const RULES_VERSIONS: readonly RulesVersion[] = [
       'net amounts and shares of whole transactions, forced posts without an open hold, locked settings, idempotency keys for changes',
     apply: (state, batch, payload) => state.apply(batch, payload),
   },
+  {
+    version: 7,
+    description: 'reserved names, deliveries that are applied whole, corrected captures, refunds and locks',
+    apply: (state, batch, payload) => state.apply(batch, payload),
+  },
 ];
 
 export const NEWEST_RULES_VERSION = RULES_VERSIONS.length;

@@ -61,3 +61,6 @@ export const LABEL_TIMES_VERSION = 6;
 export const VERSIONED_ROUNDS_VERSION = 6;
 /** Webhooks can have batches, concurrency and patterns. */
 export const WEBHOOK_BATCHES_VERSION = 6;
+
+/** A partitioned ledger refuses reserved names, and works around accounts that already have one. */
+export const RESERVED_NAMES_VERSION = 7;

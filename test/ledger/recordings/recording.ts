@@ -11,6 +11,7 @@ export const RELEASES: Readonly<Record<number, string>> = {
   3: 'f0ce82c',
   4: '7baa989',
   5: 'ebdb59c',
+  6: '46b5804',
 };
 
 /** The release of this version was the first with events, so it supplies the events of older logs too. */
