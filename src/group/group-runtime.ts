@@ -22,6 +22,7 @@ import type { CallHandler, IncomingCall, PeerTransport } from '../raft/transport
 import { ChangeSignal } from '../platform/change-signal';
 import { RowMigration } from './row-migration';
 import { LeaderHandover } from './handover/leader-handover';
+import { OwnFitness } from './handover/own-fitness';
 import { PeerMonitor } from './handover/peer-monitor';
 import { throwArchiveUnavailable, type GroupArchive } from './storage/group-archive';
 import { GroupBackup, type GroupBackupOptions, startOf } from './storage/group-backup';
@@ -152,6 +153,7 @@ export class GroupRuntime {
   readonly outcomes: OutcomeManager;
   readonly calls: ReplicaCalls;
   readonly syncs: SyncMonitor;
+  readonly fitness: OwnFitness;
   readonly handover: LeaderHandover;
   readonly peerMonitor: PeerMonitor;
   isStopped = false;
@@ -196,9 +198,10 @@ export class GroupRuntime {
     this.write = write;
     this.writes = new WriteForwarding({ replica, write, call, nameOf, now, rulesVersion, leaderChange, resumeTraces });
     this.barrier = new ReadBarrier(replica, group, () => data.clusterId, this.peerMonitor);
-    this.leadership = new Leadership({ replica, call });
+    this.leadership = new Leadership({ replica, call, severityOf: (id) => this.peerMonitor.severityOf(id) });
     this.memberChanges = this.makeMemberChanges(call);
     this.rulesUpgrade = this.makeRulesUpgrade();
+    this.fitness = this.makeFitness();
     this.handover = this.makeHandover();
     this.stateMonitor = this.makeStateMonitor();
     this.holdExpiry = new HoldExpiry({ replica, reader: () => machine.reader, events, environment });
@@ -262,6 +265,14 @@ export class GroupRuntime {
     return this.stateMonitor.quarantine;
   }
 
+  get isLeader(): boolean {
+    return this.replica.isLeader;
+  }
+
+  get hasDiverged(): boolean {
+    return this.quarantine.reason !== undefined;
+  }
+
   private get scheduler(): Scheduler {
     return this.options.scheduler ?? this.environment.scheduler;
   }
@@ -286,7 +297,7 @@ export class GroupRuntime {
         let msUntilQuiescentRun = 0;
         return maintenance.every(ms, () => {
           msUntilQuiescentRun -= ms;
-          const isUrgent = this.syncs.stalled || this.handover.reason !== undefined;
+          const isUrgent = this.syncs.stalled || this.fitness.needsSteps || this.handover.reasons.length > 0;
           if (msUntilQuiescentRun > 0 && this.id !== 0 && this.replica.isQuiescent && !isUrgent) return;
           msUntilQuiescentRun = QUIESCENT_MAINTENANCE_INTERVAL_MS;
           task();
@@ -381,7 +392,7 @@ export class GroupRuntime {
     this.calls.endSessions();
     this.appliedSignal.notify();
     this.stopMaintenance?.();
-    this.peerMonitor.ledgerReplicas.delete(this.replica);
+    this.peerMonitor.ledgerReplicas.delete(this);
     const pendingStops = [this.maintenance.stop(), this.holdExpiry.stop(), this.replica.stop()];
     // Close the disk monitor now. The replica waits for its writes when it stops, and on a full disk those writes would
     // otherwise block forever.
@@ -396,15 +407,16 @@ export class GroupRuntime {
 
   private startMaintenance(): void {
     this.maintenance.start();
-    if (this.id < FIRST_STREAM_GROUP) this.peerMonitor.ledgerReplicas.add(this.replica);
+    if (this.id < FIRST_STREAM_GROUP) this.peerMonitor.ledgerReplicas.add(this);
     const migration = new RowMigration(this.replica, this.machine, this.options.events);
     this.stopMaintenance = this.maintenanceScheduler.every(MAINTENANCE_INTERVAL_MS, () => {
       if (!this.options.syncs) this.syncs.check(this.space.full);
       if (this.syncs.stalled && !this.replica.isLeader) this.replica.abandonWaitingCalls();
       // The probes wait until the other maintenance tasks have run, which would otherwise count as part of a round trip.
       if (!this.options.peerMonitor) this.scheduler.defer(() => void this.peerMonitor.step().catch(this.options.fatal));
+      this.fitness.step();
       void this.handover.step();
-      void this.stateMonitor.step();
+      void this.stateMonitor.comparison.step();
       void migration.run();
     });
   }
@@ -503,7 +515,6 @@ export class GroupRuntime {
       replica: this.replica,
       checks: () => this.machine.logTree.checks,
       call: (to, method, body) => this.queryMember(to, method, body),
-      handOver: () => this.leadership.handOver('', QUERY_TIMEOUT_MS),
       forbidSnapshots: (reason) => this.storage.snapshotter.disable(reason),
       nameOf,
       events,
@@ -568,23 +579,38 @@ export class GroupRuntime {
       ask: (peer) => this.handover.fitnessOf(peer),
       syncTimes: this.syncs.times,
       now: () => this.now(),
+      wallMicros: () => this.environment.clock.wallMicros(),
       busyMs: this.environment.busyMs ?? (() => 0),
     });
   }
 
-  private makeHandover(): LeaderHandover {
-    const { data, memoryShortage, nameOf, events } = this.options;
-    return new LeaderHandover({
+  private makeFitness(): OwnFitness {
+    const { data, memoryShortage, events } = this.options;
+    return new OwnFitness({
       memory: () => {
         const shortage = memoryShortage?.();
         if (shortage === undefined || shortage.node !== data.nodeName || shortage.limit) return 'enough';
         return shortage.isExhausted ? 'exhausted' : 'full';
       },
-      hasDiverged: () => this.quarantine.reason !== undefined,
+      hasDiverged: () => this.hasDiverged,
+      repairs: this.repairs,
       monitor: this.peerMonitor,
       syncs: this.syncs,
       space: this.space,
       replica: this.replica,
+      // Most reasons concern the whole node, which may have a thousand groups.
+      events: this.id === 0 ? events : undefined,
+    });
+  }
+
+  private makeHandover(): LeaderHandover {
+    const { nameOf, events } = this.options;
+    return new LeaderHandover({
+      own: this.fitness,
+      monitor: this.peerMonitor,
+      replica: this.replica,
+      isLedgerPartition: this.id < FIRST_STREAM_GROUP,
+      clock: this.environment.clock,
       call: (to, method, body) => this.queryMember(to, method, body),
       handOver: (to) => this.leadership.handOver(to, QUERY_TIMEOUT_MS),
       nameOf,

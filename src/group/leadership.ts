@@ -3,12 +3,15 @@ import { NodeError } from '../errors/node-error';
 import type { CoreStatus, NodeId } from '../raft/core';
 import type { Replica } from '../raft/replica/replica';
 import { CallError } from '../raft/transport';
+import { rankSuccessors } from './handover/successors';
 import { type CallMember, decodeBody, encodeJson, PEER_CALLS } from './peers/peer-calls';
 import { throwAsCallError, membershipRefusedError } from './peers/peer-errors';
 
 interface LeadershipOptions {
   readonly replica: Pick<Replica, 'isLeader' | 'status' | 'transferLeadership'>;
   readonly call: CallMember;
+  /** How unfit a voter was when it last answered. A leader that is stopping has no time to ask again. */
+  readonly severityOf: (voter: NodeId) => number;
 }
 
 /** Transfers leadership to another voter, at an operator's request or before the leader stops. */
@@ -20,10 +23,10 @@ export class Leadership {
    * forwards the call to the leader.
    */
   async handOver(name: string, deadlineMs: number): Promise<void> {
-    const { replica, call } = this.options;
+    const { replica, call, severityOf } = this.options;
     const status = replica.status();
     if (replica.isLeader) {
-      const target = name === '' ? bestSuccessor(status) : voterNamed(status, name);
+      const target = name === '' ? rankSuccessors(status, severityOf)[0]?.id : voterNamed(status, name);
       if (target === status.id) return;
       const refusal = target === undefined ? 'not_a_voter' : replica.transferLeadership(target);
       if (refusal !== undefined && refusal !== 'already_leader') throw transferRefusedError(name, refusal);
@@ -58,14 +61,6 @@ export class Leadership {
     }
     return encodeJson({});
   }
-}
-
-/** Returns the most up-to-date voter among those that have responded recently. */
-export function bestSuccessor(status: CoreStatus): NodeId | undefined {
-  const voters = new Set(status.configuration.voters);
-  const eligiblePeers = status.peers.filter((peer) => voters.has(peer.id) && peer.recentActive);
-  eligiblePeers.sort((a, b) => b.match - a.match);
-  return eligiblePeers[0]?.id;
 }
 
 function voterNamed(status: CoreStatus, name: string): NodeId | undefined {

@@ -32,6 +32,7 @@ import { JoinService } from './membership/join-service';
 import { LedgerGroups } from './groups/ledger-groups';
 import { NodeGroups } from './groups/node-groups';
 import { ClusterHealth, serveHealth } from './health/cluster-health';
+import { DISK_SAMPLE_INTERVAL_MS, DiskTrend } from './health/disk-trend';
 import { startupProblems } from './health/node-problems';
 import { NodeScrub } from './data/node-scrub';
 import type { DamagedFile } from '../log/repair/file-repairs';
@@ -81,6 +82,8 @@ export interface ProgramParts extends Pick<GroupOptions, 'rules' | 'ids' | 'scru
    * embedded in another program reads no environment variables.
    */
   readonly environment?: NodeJS.ProcessEnv;
+  /** Returns how many lines the node's log has dropped. */
+  readonly droppedLogLines?: () => number;
 }
 
 /** Maximum number of clusters that are remembered in `callers`. */
@@ -705,6 +708,9 @@ export class LedgerNode {
 
   private openHealth(data: DataDirectory, first: GroupRuntime, rpc: RpcPort, certificates: NodeCertificates): void {
     const scrub = this.startScrub(data, first);
+    const diskTrend = new DiskTrend();
+    const sampleDisk = (): void => diskTrend.add(first.space.freeBytes);
+    this.lifecycle.started('disk trend', maintenanceTimers.every(DISK_SAMPLE_INTERVAL_MS, sampleDisk));
     const node = {
       config: this.config,
       cluster: this.backend.cluster,
@@ -716,6 +722,7 @@ export class LedgerNode {
         ...this.startupDamage.values(),
         ...node.groups().flatMap(({ repairs }) => repairs.list()),
       ],
+      diskBytesPerDay: () => diskTrend.bytesPerDay,
       stuckPartitions: () => this.stuckPartitions(),
       memory: () => this.memory.uses,
       webhookLags: () => this.webhooks?.lagTrends,

@@ -1,160 +1,161 @@
-import { LeaderHandover } from '../../src/group/handover/leader-handover';
-import { PEER_CALLS, decodeJson, encodeJson } from '../../src/group/peers/peer-calls';
-import { LedGroups } from '../../src/node/groups/led-groups';
-import type { CoreStatus, NodeId } from '../../src/raft/core';
-import { CallError } from '../../src/raft/transport';
-import { configurationOf, idOf, leaderStatus } from '../node/membership/members';
-import { recordedEvents } from '../node/recorded-events';
+import { Severity, severityOfPeer } from '../../src/group/handover/fitness';
+import { type FitnessNode, FitnessWorld, VOTERS } from './fitness-world';
 
-class World {
-  full = true;
-  stalled = false;
-  readonly stalledOthers = new Set<NodeId>();
-  memory: 'enough' | 'exhausted' = 'enough';
-  readonly exhaustedOthers = new Set<NodeId>();
-  isLeader = true;
-  /** Other nodes whose disks are also full. */
-  others = new Set<NodeId>();
-  deaf = new Set<NodeId>();
-  behind = new Map<NodeId, number>();
-  readonly asked: NodeId[] = [];
-  readonly handedTo: NodeId[] = [];
-  onAsked: () => void = () => undefined;
-  readonly events = recordedEvents();
+const SETTLING_SECONDS = 14;
 
-  readonly disk = new LeaderHandover({
-    space: this,
-    syncs: this,
-    replica: this,
-    memory: () => this.memory,
-    hasDiverged: () => false,
-    monitor: { betterLeaders: [], ownConnectivity: () => ({ reached: [], leaders: [] }), wouldKeepLeading: () => true },
-    call: async (to, method) => {
-      expect(method).toBe(PEER_CALLS.fitness);
-      this.asked.push(to);
-      this.onAsked();
-      if (this.deaf.has(to)) throw new CallError('UNAVAILABLE', 'METHOD_UNKNOWN', 'no such call', { sent: true });
-      return encodeJson({
-        full: this.others.has(to),
-        memory: this.exhaustedOthers.has(to) ? 'exhausted' : 'enough',
-        ...(this.stalledOthers.has(to) && { stalled: true }),
-      });
-    },
-    handOver: async (to) => void this.handedTo.push(to),
-    nameOf: (id) => id,
-    events: this.events,
-  });
+const damage = (node: FitnessNode) => node.groups.forEach(({ id }) => node.damaged.add(id));
 
-  /** Three voters and a learner; this is node 1. */
-  status(): CoreStatus {
-    const status = leaderStatus(configurationOf([1, 2, 3], [4]), [2, 3, 4]);
-    return { ...status, peers: status.peers.map((peer) => ({ ...peer, match: this.behind.get(peer.id) ?? 10 })) };
-  }
+/** What goes wrong with a node, and what the log and health call it. A broken link has tests of its own. */
+const FAULTS: Record<string, [inject: (node: FitnessNode) => unknown, text: string]> = {
+  nothing: [() => undefined, ''],
+  slowness: [(node) => (node.syncMs = 200), 'much faster'],
+  damage: [damage, 'not repaired'],
+  memory: [(node) => (node.memory = 'exhausted'), 'memory is full'],
+  'blocking damage': [(node) => [damage(node), (node.isBlocked = true)], 'cannot apply the log'],
+  clock: [(node) => (node.clockLeadMs = 10_000 * (1 + VOTERS.indexOf(node.id))), 'clock is ahead'],
+  'a full disk': [(node) => (node.full = true), 'disk is full'],
+  'a stalled disk': [(node) => (node.stalled = true), 'disk is stalled'],
+  divergence: [(node) => node.groups.forEach(({ id }) => node.diverged.add(id)), 'state differs'],
+};
+const NAMES = Object.keys(FAULTS);
+const STOPPING_WRITES = NAMES.slice(NAMES.indexOf('blocking damage'));
+
+async function worldWith(partitions: number, faults: Record<string, string>): Promise<FitnessWorld> {
+  const world = new FitnessWorld(partitions);
+  await world.pass(6);
+  for (const [id, fault] of Object.entries(faults)) FAULTS[fault][0](world.nodes[id]);
+  return world;
 }
 
-describe('a leader whose disk is full', () => {
-  let world: World;
-  beforeEach(() => {
-    world = new World();
+/** Resolves to the nodes that lead in the end, and fails if leadership keeps moving. */
+async function settledLeaders(world: FitnessWorld): Promise<string> {
+  await world.pass(SETTLING_SECONDS);
+  const { transfers } = world;
+  await world.pass(5);
+  expect(world.transfers).toBe(transfers);
+  return [...new Set(world.leaders)].sort().join('');
+}
+
+const logOf = (node: FitnessNode): string => JSON.stringify(node.events);
+
+describe.each([1, 4])('with %i partitions', (partitions) => {
+  const pairs = NAMES.slice(1).flatMap((leader) => NAMES.map((follower) => [leader, follower]));
+
+  test.each(pairs)('%s on the leader and %s on a follower leave the lead to the fit voters', async (a, b) => {
+    const world = await worldWith(partitions, { a, b });
+    const leaders = await settledLeaders(world);
+    // Without a majority that can store votes, nobody can be elected.
+    if (a === 'a stalled disk' && b === a) return expect(world.nodes['a'].problems[0].cause).toBe('leader_unfit');
+    // A clock that is ahead of only one other clock is trusted.
+    const fit = b === 'nothing' ? /^b?c?$/ : a === 'clock' && b === a ? /^ac?$/ : /^c$/;
+    expect(leaders).toMatch(fit);
+    if (!leaders.includes('a')) expect(logOf(world.nodes['a'])).toContain(FAULTS[a][1]);
+    const causes = Object.values(world.nodes).flatMap(({ problems }) => problems.map(({ cause }) => cause));
+    expect(causes).toEqual([a, b].includes('clock') ? ['clock_ahead'] : []);
   });
 
-  test('transfers leadership to the most up-to-date voter with free space, never to a learner', async () => {
-    world.behind.set(idOf(2), 5);
-    world.behind.set(idOf(4), 11);
-    await world.disk.step();
-    expect({ asked: world.asked, handedTo: world.handedTo }).toEqual({ asked: [idOf(3)], handedTo: [idOf(3)] });
+  test.each(NAMES)('a broken link of the leader and %s at its other end leave the lead to the third', async (b) => {
+    const world = await worldWith(partitions, { b });
+    await world.pass(SETTLING_SECONDS);
+    world.cut.add('ab');
+    expect(await settledLeaders(world)).toBe('c');
   });
 
-  test('skips voters that are also full or do not respond', async () => {
-    world.others.add(idOf(2));
-    await world.disk.step();
-    expect(world.handedTo).toEqual([idOf(3)]);
-    world.deaf.add(idOf(3));
-    await world.disk.step();
-    expect(world.handedTo).toEqual([idOf(3)]);
-    expect(world.asked).toEqual([idOf(2), idOf(3), idOf(2), idOf(3)]);
+  test.each(NAMES.slice(2))('%s on the only node that reaches both others brings all leaders together', async (a) => {
+    const world = await worldWith(partitions, { a });
+    await world.pass(SETTLING_SECONDS);
+    world.cut.add('bc');
+    const leaders = await settledLeaders(world);
+    // The others cannot reach each other, so a stalled disk leaves them no majority.
+    if (a !== 'a stalled disk') expect(leaders).toBe('b');
+    else expect(leaders).not.toContain('a');
   });
 
-  test('does nothing if it has regained space or lost leadership when the responses arrive', async () => {
-    world.onAsked = () => (world.full = false);
-    await world.disk.step();
-    world.full = true;
-    world.onAsked = () => (world.isLeader = false);
-    await world.disk.step();
-    expect(world.handedTo).toEqual([]);
+  test.each(STOPPING_WRITES)('%s on the leader gives way even to voters with lesser problems', async (a) => {
+    expect(await settledLeaders(await worldWith(partitions, { a, b: 'memory', c: 'damage' }))).toBe('c');
   });
 
-  test('asks no peer while it has space or is not the leader, and never twice at once', async () => {
-    world.full = false;
-    await world.disk.step();
-    Object.assign(world, { full: true, isLeader: false });
-    await world.disk.step();
-    expect(world.asked).toEqual([]);
-    world.isLeader = true;
-    await Promise.all([world.disk.step(), world.disk.step()]);
-    expect(world.handedTo).toHaveLength(1);
-  });
-
-  test('tells its peers', () => {
-    expect(decodeJson(world.disk.serve())).toMatchObject({ full: true, stalled: false });
+  test.each(STOPPING_WRITES.slice(0, -1))('%s on the leader is reported if no voter can serve', async (a) => {
+    const world = await worldWith(partitions, { a, b: 'a full disk', c: 'a full disk' });
+    expect(await settledLeaders(world)).toContain('a');
+    const message = expect.stringContaining(FAULTS[a][1]);
+    expect(world.nodes['a'].problems).toContainEqual(expect.objectContaining({ cause: 'leader_unfit', message }));
   });
 });
 
-test('a leader whose disk is stalled hands over only if a majority can store votes without it', async () => {
-  const world = Object.assign(new World(), { full: false, stalled: true });
-  world.stalledOthers.add(idOf(3));
-  await world.disk.step();
-  expect(world.handedTo).toEqual([]);
-  world.stalledOthers.clear();
-  await world.disk.step();
-  expect(world.handedTo).toEqual([idOf(2)]);
+test('partitions return to a node once it is fit again, and not while its memory is nearly full', async () => {
+  const world = await worldWith(4, { b: 'clock' });
+  expect(await settledLeaders(world)).toBe('ac');
+  Object.assign(world.nodes['b'], { clockLeadMs: 0, memory: 'full' });
+  expect(await settledLeaders(world)).toBe('ac');
+  world.nodes['b'].memory = 'enough';
+  expect(await settledLeaders(world)).toBe('abc');
+  expect(logOf(world.nodes['b'])).toMatch(/not fit to lead, because its clock.*fit to lead again/);
 });
 
-test('a leader whose memory is exhausted hands over only to a voter that takes payments', async () => {
-  const world = Object.assign(new World(), { full: false, memory: 'exhausted' as const });
-  world.exhaustedOthers.add(idOf(2)).add(idOf(3));
-  await world.disk.step();
-  expect(world.handedTo).toEqual([]);
-  world.exhaustedOthers.delete(idOf(3));
-  await world.disk.step();
-  expect(world.handedTo).toEqual([idOf(3)]);
+test('damage moves only its own partition, and divergence moves all', async () => {
+  const world = await worldWith(4, {});
+  const before = [...world.leaders];
+  const last = before.lastIndexOf('a');
+  world.nodes['a'].damaged.add(last);
+  await settledLeaders(world);
+  expect(world.leaders.flatMap((leader, group) => (leader === before[group] ? [] : group))).toEqual([last]);
+  world.nodes['a'].diverged.add(before.indexOf('b'));
+  expect(await settledLeaders(world)).toBe('bc');
+});
+
+test("a leader whose clock is behind does not make the followers' clocks look wrong", async () => {
+  const world = await worldWith(1, { a: 'a full disk' });
+  world.nodes['a'].clockLeadMs = -60_000;
+  expect(await settledLeaders(world)).toBe('b');
+});
+
+test('a short problem of the clock or of a file moves nothing', async () => {
+  const world = await worldWith(1, { a: 'clock' });
+  world.nodes['a'].damaged.add(0);
+  await world.pass(2);
+  world.nodes['a'].clockLeadMs = 0;
+  world.nodes['a'].damaged.clear();
+  expect([await settledLeaders(world), world.transfers]).toEqual(['a', 0]);
 });
 
 test.each([
-  ['has no memory left', 'exhaustedOthers'],
-  ['has a full disk', 'others'],
-  ['has a hung disk', 'stalledOthers'],
-  ['does not answer', 'deaf'],
-] as const)('a group does not return to its preferred leader while that %s', async (_, unusable) => {
-  const world = new World();
-  const { configuration } = world.status();
-  const placed = { group: 1, members: configuration.servers.map(({ id }) => id) };
-  // Node 1 is preferred for group 2, which leaves group 1 to node 2.
-  const catalog = { revision: 1, group: () => placed, groups: () => [{ ...placed, group: 2 }, placed] };
-  const handOver = async (to: NodeId) => {
-    world.handedTo.push(to);
-    world.isLeader = false;
-  };
-  const groups = new LedGroups({
-    groups: () => [
-      {
-        id: 1,
-        replica: Object.assign(world, { leaderId: idOf(1) }),
-        handover: world.disk,
-        leadership: { handOver },
-      },
-    ],
-    self: idOf(1),
-    catalog: () => catalog,
-    configuration: () => configuration,
-    isSpread: () => false,
-    events: world.events,
-    environment: { clock: { monotonicMs: () => 0 } },
-  } as any);
-  world[unusable].add(idOf(2));
-  await groups.step();
-  expect(world.handedTo).toEqual([]);
-  world[unusable].clear();
-  await groups.step();
-  expect(world.handedTo).toEqual([idOf(2)]);
+  ['memory', 'a'],
+  ['a full disk', 'c'],
+])('with %s on the leader and followers that are far behind, %s leads', async (a, leader) => {
+  const world = await worldWith(1, { a });
+  [world.nodes['b'].lag, world.nodes['c'].lag] = [200, 100];
+  expect(await settledLeaders(world)).toBe(leader);
+});
+
+test.each(NAMES.slice(1))('a leader that stops passes over a voter with %s', async (b) => {
+  const world = await worldWith(1, { b });
+  await world.pass(SETTLING_SECONDS);
+  await world.nodes['a'].groups[0].leadership.handOver('', 0);
+  expect(world.leaders).toEqual(['c']);
+});
+
+describe('among other releases', () => {
+  const OLDER_FIELDS = ['full', 'stalled', 'diverged', 'memory', 'connectivity'];
+
+  test.each(NAMES.slice(2))('the older fields keep partitions away from a node with %s', async (b) => {
+    const world = await worldWith(4, { b });
+    world.nodes['b'].knownFields = OLDER_FIELDS;
+    await world.pass(SETTLING_SECONDS);
+    const { handover } = world.nodes['a'].groups[1];
+    expect(handover.wouldKeepLeading(await handover.fitnessOf('b'))).toBe(false);
+  });
+
+  test.each([
+    ['memory', 'a'],
+    ['a full disk', 'b'],
+  ])('with %s on the leader and followers that report only their disks, %s leads', async (a, leader) => {
+    const world = await worldWith(1, { a });
+    world.nodes['b'].knownFields = world.nodes['c'].knownFields = ['full'];
+    expect(await settledLeaders(world)).toBe(leader);
+  });
+
+  test('an unknown reason counts as one that stops writes', () => {
+    expect(severityOfPeer({ full: false, reasons: ['constructor'] })).toBe(Severity.STOPS_WRITES);
+  });
 });

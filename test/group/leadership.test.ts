@@ -1,4 +1,5 @@
-import { Leadership, bestSuccessor } from '../../src/group/leadership';
+import { rankSuccessors } from '../../src/group/handover/successors';
+import { Leadership } from '../../src/group/leadership';
 import { PEER_CALLS, decodeJson, encodeJson } from '../../src/group/peers/peer-calls';
 import type { CoreStatus } from '../../src/raft/core';
 import { CallError } from '../../src/raft/transport';
@@ -15,6 +16,7 @@ class World {
 
   readonly leadership = new Leadership({
     replica: this,
+    severityOf: () => 0,
     call: async (to, method, body, deadlineMs) => {
       this.calls.push({ to, method, name: decodeJson(body)['name'], deadlineMs });
       if (this.failure) throw this.failure;
@@ -134,7 +136,7 @@ describe('Leadership', () => {
   });
 });
 
-describe('bestSuccessor', () => {
+describe('the best successor', () => {
   test('is the most up-to-date voter among those that responded recently', () => {
     const status = leaderStatus(configurationOf([1, 2, 3, 5], [4]), [2, 3, 4, 5]);
     const match = [7, 9, 99, 50];
@@ -143,7 +145,7 @@ describe('bestSuccessor', () => {
       match: match[at] ?? 0,
       recentActive: peer.id !== idOf(5),
     }));
-    expect(bestSuccessor({ ...status, peers })).toBe(idOf(3));
-    expect(bestSuccessor({ ...status, peers: [] })).toBeUndefined();
+    expect(rankSuccessors({ ...status, peers }, () => 0)[0].id).toBe(idOf(3));
+    expect(rankSuccessors({ ...status, peers: [] }, () => 0)).toEqual([]);
   });
 });

@@ -25,6 +25,7 @@ class Cluster {
         },
         syncTimes: state.syncTimes,
         now: () => state.now,
+        wallMicros: () => 0,
         busyMs: () => state.busyMs,
       });
       return { self, state, monitor };

@@ -63,8 +63,8 @@ export class HalfConnected {
   /** After {@link STEADY_SECONDS} more. */
   expectSteady(): void {
     const term = this.newestTerm();
-    // A leader with a broken link may be handing over to a better connected node by now.
-    if (term === this.settledTerm + 1 && this.settledLeader?.running?.first.peerMonitor.betterLeaders.length) return;
+    // A leader with a broken link or a wrong clock may be handing over to a fitter node by now.
+    if (term === this.settledTerm + 1 && this.settledLeader?.running?.first.fitness.reasons.length) return;
     if (term !== this.settledTerm) {
       violated('a stable leader', `half-connected nodes drove the others from term ${this.settledTerm} to ${term}`);
     }

@@ -1,57 +1,108 @@
-/** What a node tells its peers about how well it could lead, and how two such reports compare. */
+/**
+ * The one rule for who may lead. Each node applies `whyUnfit` to itself and tells its peers the result. A leader gives
+ * way to a voter whose worst reason is less severe than its own, so leadership ends up on a voter that can serve if there
+ * is one, and never moves in a circle.
+ */
 import { z } from 'zod';
-import type { NodeId } from '../../raft/core';
+import { CONNECTIVITY_SCHEMA } from './connectivity';
 
-/** The minimum and the median of recent measurements, in milliseconds. */
-const LATENCY_SCHEMA = z.object({ least: z.number(), usual: z.number() });
-export type Latency = z.infer<typeof LATENCY_SCHEMA>;
+/** What it would mean for the cluster if a node led, from the best case to the worst. */
+export const Severity = {
+  FIT: 0,
+  OTHERS_ARE_BETTER: 1,
+  SOME_REQUESTS_FAIL: 2,
+  REFUSES_OWN_PAYMENTS: 3,
+  /** The voter lacks so much of the log that writes would pause while it catches up. */
+  MUST_CATCH_UP: 4,
+  REFUSES_OWN_CALLS: 5,
+  STOPS_WRITES: 6,
+  STOPS_EVERYTHING: 7,
+} as const;
 
-const CONNECTIVITY_SCHEMA = z.object({
-  /** The node itself and the members to which it is connected in both directions. */
-  reached: z.array(z.string()),
-  /** Those of the reached nodes that lead a partition of the ledger. */
-  leaders: z.array(z.string()),
-  /** The round trip to the nearest majority of the cluster's voters. */
-  majority: LATENCY_SCHEMA.optional(),
-  sync: LATENCY_SCHEMA.optional(),
-});
-export type Connectivity = z.infer<typeof CONNECTIVITY_SCHEMA>;
+/** The most severe reason comes first. The names are sent to other nodes, so they must not change. */
+const REASONS = {
+  diverged: [Severity.STOPS_EVERYTHING, 'its state differs from that of the majority'],
+  disk_stalled: [Severity.STOPS_WRITES, 'its disk is stalled'],
+  disk_full: [Severity.STOPS_WRITES, 'its disk is full'],
+  clock_ahead: [Severity.STOPS_WRITES, 'its clock is ahead of the clocks of the other voters'],
+  blocked_by_damage: [Severity.STOPS_WRITES, 'it cannot apply the log until a damaged file is repaired'],
+  diverged_elsewhere: [Severity.REFUSES_OWN_CALLS, 'its state of another partition differs from that of the majority'],
+  memory_exhausted: [Severity.REFUSES_OWN_PAYMENTS, 'its memory is full'],
+  damaged: [Severity.SOME_REQUESTS_FAIL, 'a damaged file is not repaired yet'],
+  poorly_connected: [Severity.OTHERS_ARE_BETTER, 'another voter is better connected'],
+  slow: [Severity.OTHERS_ARE_BETTER, 'another voter is much faster'],
+} as const;
+export type Unfitness = keyof typeof REASONS;
 
-/** The response to PEER_CALLS.fitness. Earlier releases report only whether the disk is full or stalled. */
+/** The response to PEER_CALLS.fitness. Earlier releases send only some of the first five fields. */
 export const FITNESS_SCHEMA = z.object({
   full: z.boolean(),
   stalled: z.boolean().optional(),
   diverged: z.boolean().optional(),
   memory: z.enum(['enough', 'full', 'exhausted']).optional(),
   connectivity: CONNECTIVITY_SCHEMA.optional(),
+  /** The result of `whyUnfit`. A later release may know more reasons. */
+  reasons: z.array(z.string()).optional(),
+  /** The node's wall clock in microseconds. */
+  clock: z.number().optional(),
 });
 export type Fitness = z.infer<typeof FITNESS_SCHEMA>;
 
-/** How much slower than another node a node must be for the difference to count. */
-interface Margin {
-  readonly factor: number;
-  readonly extraMs: number;
+/** What is known about one replica of a group, and about its node. */
+export interface Condition extends Pick<Fitness, 'full' | 'stalled' | 'diverged' | 'memory'> {
+  readonly divergedElsewhere?: boolean;
+  readonly clockAhead?: boolean;
+  readonly damage?: 'none' | 'unrepaired' | 'blocking';
+  /** The advantages that other voters of the group have had for a while. */
+  readonly advantagesOfOthers?: readonly ('better connected' | 'faster')[];
 }
 
-/** The gap between these margins keeps a group from moving back and forth. */
-export const GIVE_WAY_MARGIN: Margin = { factor: 2, extraMs: 30 };
-export const TAKE_BACK_MARGIN: Margin = { factor: 1.5, extraMs: 15 };
+/** Returns the reasons why a replica should not lead, beginning with the most severe one. It is fit if there is none. */
+export function whyUnfit(condition: Condition): Unfitness[] {
+  const { full, stalled, diverged, memory, divergedElsewhere, clockAhead, damage, advantagesOfOthers = [] } = condition;
+  const applies: Record<Unfitness, boolean | undefined> = {
+    diverged,
+    disk_stalled: stalled,
+    disk_full: full,
+    clock_ahead: clockAhead,
+    blocked_by_damage: damage === 'blocking',
+    diverged_elsewhere: divergedElsewhere,
+    memory_exhausted: memory === 'exhausted',
+    damaged: damage === 'unrepaired',
+    poorly_connected: advantagesOfOthers.includes('better connected'),
+    slow: advantagesOfOthers.includes('faster'),
+  };
+  return (Object.keys(REASONS) as Unfitness[]).filter((reason) => applies[reason]);
+}
 
-/**
- * Whether `node` would commit writes more slowly than `other`. Its best measurements are compared with the other node's
- * usual ones, because load delays some measurements of every node, whereas distance delays all measurements of one.
- */
-export function isSlower(node: Connectivity, other: Connectivity, { factor, extraMs }: Margin): boolean {
-  if (!node.majority || !other.majority) return false;
-  const [syncMs, otherSyncMs] = node.sync && other.sync ? [node.sync.least, other.sync.usual] : [0, 0];
-  return node.majority.least + syncMs > factor * (other.majority.usual + otherSyncMs) + extraMs;
+/** A reason that only a later release knows is assumed to stop writes. */
+export function severityOf(reasons: readonly string[]): number {
+  const of = (reason: string): number =>
+    Object.hasOwn(REASONS, reason) ? REASONS[reason as Unfitness][0] : Severity.STOPS_WRITES;
+  return Math.max(Severity.FIT, ...reasons.map(of));
+}
+
+/** @param report undefined if the peer did not answer */
+export function severityOfPeer(report: Fitness | undefined): number {
+  return report ? severityOf(report.reasons ?? whyUnfit(report)) : Severity.STOPS_WRITES;
+}
+
+/** Returns a clause about a node, such as `its disk is full and another voter is much faster`. */
+export function unfitnessText(reasons: readonly Unfitness[]): string {
+  return reasons.map((reason) => REASONS[reason][1]).join(' and ');
 }
 
 /**
- * Returns a negative number if `a` is better connected than `b`. Links to the ledger's leaders count first, because
- * cross-partition requests stop while two leaders cannot reach each other.
+ * Returns the report for peers. Earlier releases would keep handing groups to a node whose reasons they don't know, so
+ * those reasons are also expressed in the fields that they read.
  */
-export function compareReach(a: Connectivity, b: Connectivity, leaders: ReadonlySet<NodeId>): number {
-  const reachedLeaders = ({ reached }: Connectivity): number => reached.filter((id) => leaders.has(id)).length;
-  return reachedLeaders(b) - reachedLeaders(a) || b.reached.length - a.reached.length;
+export function reportOf(condition: Condition): Fitness {
+  const { full, stalled = false, diverged, divergedElsewhere, clockAhead, damage, memory = 'enough' } = condition;
+  return {
+    full: full || clockAhead === true || damage === 'blocking',
+    stalled,
+    diverged: diverged === true || divergedElsewhere === true,
+    memory: memory === 'enough' && damage === 'unrepaired' ? 'full' : memory,
+    reasons: whyUnfit(condition),
+  };
 }

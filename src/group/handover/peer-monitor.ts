@@ -1,15 +1,15 @@
 import type { Configuration, NodeId } from '../../raft/core';
-import type { Replica } from '../../raft/replica/replica';
 import type { WriteTimes } from '../write-times';
 import {
   compareReach,
   type Connectivity,
-  type Fitness,
   GIVE_WAY_MARGIN,
   isSlower,
   type Latency,
   TAKE_BACK_MARGIN,
-} from './fitness';
+} from './connectivity';
+import { type Fitness, severityOfPeer } from './fitness';
+import { PeerClocks } from './peer-clocks';
 import { RecentSamples, WINDOW_SAMPLES } from './recent-samples';
 
 interface PeerMonitorOptions {
@@ -21,6 +21,7 @@ interface PeerMonitorOptions {
   readonly ask: (peer: NodeId) => Promise<Fitness | undefined>;
   readonly syncTimes: Pick<WriteTimes, 'counts' | 'sum'>;
   readonly now: () => number;
+  readonly wallMicros: () => number;
   /** See GroupEnvironment. */
   readonly busyMs: () => number;
 }
@@ -28,11 +29,17 @@ interface PeerMonitorOptions {
 /** A member to which this node is connected. */
 interface Peer {
   readonly roundTrips: RecentSamples;
-  connectivity: Connectivity | undefined;
+  /** The answer to the last probe. */
+  report: Fitness | undefined;
   isBeingAsked: boolean;
   /** For how many steps in a row the peer has been better connected, or faster, than this node. */
   betterConnectedSteps: number;
   fasterSteps: number;
+}
+
+export interface LedgerReplica {
+  readonly isLeader: boolean;
+  readonly hasDiverged: boolean;
 }
 
 export interface BetterLeader {
@@ -52,7 +59,10 @@ const SATURATED_SHARE = 0.7;
 /** Measures the round trips to the other members, and compares this node's connections and speed with theirs. */
 export class PeerMonitor {
   /** This node's replicas of the ledger's partitions. */
-  readonly ledgerReplicas = new Set<Pick<Replica, 'isLeader'>>();
+  readonly ledgerReplicas = new Set<LedgerReplica>();
+  readonly clocks = new PeerClocks();
+  /** The leaders of the ledger's partitions that a peer reaches, but this node does not. */
+  unreachedLeaders: readonly NodeId[] = [];
   /** The peers that should lead in place of this node, with the best one first. */
   betterLeaders: readonly BetterLeader[] = [];
   private peers = new Map<NodeId, Peer>();
@@ -81,13 +91,18 @@ export class PeerMonitor {
     return Math.max(0, ...this.roundTrips().map(({ least }) => least));
   }
 
+  /** How unfit a member was to lead group 0 at the last probe; see `Severity`. */
+  severityOf(member: NodeId): number {
+    return severityOfPeer(this.peers.get(member)?.report);
+  }
+
   ownConnectivity(): Connectivity {
     const { self } = this.options;
     const reached = [self, ...this.linkedMembers()];
     const leads = (id: NodeId): boolean =>
       id === self
         ? [...this.ledgerReplicas].some(({ isLeader }) => isLeader)
-        : this.peers.get(id)?.connectivity?.leaders.includes(id) === true;
+        : this.peers.get(id)?.report?.connectivity?.leaders.includes(id) === true;
     const sync = this.syncs.isFull ? this.syncs.latency : undefined;
     return { reached, leaders: reached.filter(leads), majority: this.majorityLatency(), sync };
   }
@@ -102,6 +117,7 @@ export class PeerMonitor {
   /** Evaluates the last answers and asks the peers again. Call this once a second. */
   async step(): Promise<void> {
     this.peers = new Map(this.linkedMembers().map((id) => [id, this.peers.get(id) ?? newPeer()]));
+    this.clocks.keepOnly([...this.peers.keys()]);
     this.sampleOwnLoad();
     this.compare();
     await Promise.all([...this.peers].map(([id, peer]) => this.probe(id, peer)));
@@ -114,12 +130,14 @@ export class PeerMonitor {
 
   private async probe(id: NodeId, peer: Peer): Promise<void> {
     if (peer.isBeingAsked) return;
-    const { ask, now } = this.options;
+    const { ask, now, wallMicros } = this.options;
     const startedAt = now();
     peer.isBeingAsked = true;
     const fitness = await ask(id).finally(() => (peer.isBeingAsked = false));
-    peer.connectivity = fitness?.connectivity;
-    if (fitness) peer.roundTrips.add(now() - startedAt);
+    const roundTripMs = now() - startedAt;
+    peer.report = fitness;
+    if (fitness) peer.roundTrips.add(roundTripMs);
+    if (fitness?.clock !== undefined) this.clocks.observe(id, wallMicros() - fitness.clock, roundTripMs);
   }
 
   private majorityLatency(): Latency | undefined {
@@ -145,14 +163,15 @@ export class PeerMonitor {
 
   private compare(): void {
     const own = this.ownConnectivity();
-    const reports = [...this.peers.values()].flatMap(({ connectivity }) => connectivity ?? []);
+    const reports = [...this.peers.values()].flatMap(({ report }) => report?.connectivity ?? []);
     const leaders = new Set([own, ...reports].flatMap((report) => report.leaders));
     const missed = reports.flatMap(({ reached }) => reached).filter((id) => !own.reached.includes(id));
     this.missedSteps = new Map(missed.map((id) => [id, (this.missedSteps.get(id) ?? 0) + 1]));
+    this.unreachedLeaders = this.brokenLinks.filter((id) => leaders.has(id)).sort();
     const isBusy = this.stepsSinceSaturated < WINDOW_SAMPLES;
     const better: (BetterLeader & Connectivity)[] = [];
     for (const [id, peer] of this.peers) {
-      const { connectivity: other, roundTrips } = peer;
+      const [other, { roundTrips }] = [peer.report?.connectivity, peer];
       const order = other ? compareReach(other, own, leaders) : 1;
       const isFaster = other && order === 0 && roundTrips.isFull && isSlower(own, other, GIVE_WAY_MARGIN);
       peer.betterConnectedSteps = order < 0 ? peer.betterConnectedSteps + 1 : 0;
@@ -176,5 +195,5 @@ export class PeerMonitor {
 
 function newPeer(): Peer {
   const roundTrips = new RecentSamples();
-  return { roundTrips, connectivity: undefined, isBeingAsked: false, betterConnectedSteps: 0, fasterSteps: 0 };
+  return { roundTrips, report: undefined, isBeingAsked: false, betterConnectedSteps: 0, fasterSteps: 0 };
 }

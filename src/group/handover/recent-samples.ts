@@ -1,4 +1,4 @@
-import type { Latency } from './fitness';
+import type { Latency } from './connectivity';
 
 export const WINDOW_SAMPLES = 5;
 

@@ -1,7 +1,7 @@
 import { ChangeSignal } from '../../platform/change-signal';
 import type { GroupEnvironment } from '../../group/group-environment';
 import type { GroupRuntime } from '../../group/group-runtime';
-import { canWrite } from '../../group/handover/leader-handover';
+import { Severity, severityOfPeer } from '../../group/handover/fitness';
 import { NodeError } from '../../errors/node-error';
 import type { CatalogReader } from '../../ledger/reader';
 import { FIRST_STREAM_GROUP } from '../../ledger/metadata/catalog-table';
@@ -39,6 +39,8 @@ const HANDOVER_TIMEOUT_MS = 1_000;
 const POLL_INTERVAL_MS = 10;
 /** Maximum number of leadership transfers per step. They run one after another. */
 const MAX_HANDOVERS_PER_STEP = 16;
+/** A node that is unfit for this many groups has a problem of its own, so it is not asked about the others. */
+const MAX_REFUSALS_PER_STEP = 4;
 
 /**
  * Manages the groups that this node leads: brings their members in line with the catalog, and transfers leadership to
@@ -144,15 +146,19 @@ export class LedGroups {
       this.preferredCacheKey = { catalog: currentCatalog, revision, votersKey };
     }
     let remainingHandovers = MAX_HANDOVERS_PER_STEP;
-    const isFit = new Map<NodeId, boolean>();
+    const refusals = new Map<NodeId, number>();
     for (const group of this.groupsLedByThisNode()) {
       const to = this.preferredLeaderByGroup.get(group.id);
       if (to === undefined || to === self || remainingHandovers === 0 || !canLead(group, to)) continue;
+      const refused = refusals.get(to) ?? 0;
+      const losesVote = !this.mayVote(group.id, self);
+      if (refused >= MAX_REFUSALS_PER_STEP && !losesVote) continue;
       // The preferred leader may have given this group away; see LeaderHandover.
-      if (!isFit.has(to)) isFit.set(to, await group.handover.isFit(to));
+      const report = await group.handover.fitnessOf(to);
       // A leader that has to give up its vote takes even a slow successor, which can pass the group on.
       const mayTakeOver =
-        isFit.get(to) || (!this.mayVote(group.id, self) && canWrite(await group.handover.fitnessOf(to)));
+        group.handover.wouldKeepLeading(report) || (losesVote && severityOfPeer(report) < Severity.REFUSES_OWN_CALLS);
+      if (!mayTakeOver) refusals.set(to, report ? refused + 1 : MAX_REFUSALS_PER_STEP);
       if (!mayTakeOver || !canLead(group, to)) continue;
       remainingHandovers -= 1;
       events.debug({ group: group.id, to }, 'handing a group to the member that should lead it');

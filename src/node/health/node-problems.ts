@@ -11,6 +11,7 @@ import type { LagTrend } from '../../webhooks/lag-trend';
 import { checkFiles } from './damage-checks';
 import { checkConsumers } from './consumer-checks';
 import { type Finding, groupsText } from './finding';
+import { checkFitness } from './fitness-checks';
 import { checkLinks, checkZones } from './network-checks';
 import { checkReplicas } from './replica-checks';
 import {
@@ -29,6 +30,7 @@ export interface CheckedNode {
   /** The groups on this node, beginning with group 0. */
   readonly groups: () => readonly GroupRuntime[];
   readonly damagedFiles: () => readonly DamagedFile[];
+  readonly diskBytesPerDay: () => number | undefined;
   readonly stuckPartitions: () => readonly number[];
   readonly memory: () => readonly RatedUse[];
   readonly webhookLags?: () => ReadonlyMap<string, LagTrend> | undefined;
@@ -52,10 +54,14 @@ export function nodeProblems(node: CheckedNode): HealthProblem[] {
     replicas: [
       ...checkReadiness(cluster),
       ...checkReplicas(groups, ledgerPartitions),
+      ...checkFitness(groups, ledgerPartitions),
       ...checkLinks(groups[0]!.peerMonitor, members, config.electionTimeout[0], isSpread),
       ...checkZones(groups, members, ledgerPartitions),
     ],
-    disks: [...checkDisk(groups, config.segmentBytes), ...checkFiles(config.dataDir, node.damagedFiles())],
+    disks: [
+      ...checkDisk(groups, config.segmentBytes, node.diskBytesPerDay()),
+      ...checkFiles(config.dataDir, node.damagedFiles()),
+    ],
     memory: [...checkMemory(node.memory()), ...groups.flatMap(({ id, machine }) => [...checkSizes(id, machine.sizes)])],
     projection: checkProjection(status.projection, status.projectionLagRecords, node.projectionStalledMs()),
     archive: checkArchive(status.archive, config.archiveInterval),

@@ -8,6 +8,7 @@ import { reserveBytesFor } from '../../platform/disk-space';
 import { STANDBY_REASON } from '../../projection/source';
 import type { CertificateExpiry } from '../../security/live-certificates';
 import type { RatedUse } from '../memory/memory-monitor';
+import { checkGrowth } from './disk-trend';
 import type { Finding } from './finding';
 
 /** Free space is low below this multiple of the reserve at which writes stop. */
@@ -20,8 +21,15 @@ const CERTIFICATE_WARNING_MS = 14 * 86_400_000;
 
 const mebibytes = (bytes: number): string => `${Math.floor(bytes / 2 ** 20)} MiB`;
 
-/** @param groups the groups on this node, beginning with group 0 */
-export function* checkDisk(groups: readonly GroupRuntime[], segmentBytes: number): Iterable<Finding> {
+/**
+ * @param groups the groups on this node, beginning with group 0
+ * @param bytesPerDay see DiskTrend
+ */
+export function* checkDisk(
+  groups: readonly GroupRuntime[],
+  segmentBytes: number,
+  bytesPerDay?: number,
+): Iterable<Finding> {
   const { full, freeBytes } = groups[0]!.space;
   if (full || freeBytes < LOW_DISK_FACTOR * reserveBytesFor(segmentBytes)) {
     yield {
@@ -30,6 +38,7 @@ export function* checkDisk(groups: readonly GroupRuntime[], segmentBytes: number
       advice: 'Enlarge the disk or set --retention-bytes. Never delete files from the data directory.',
     };
   }
+  if (!full) yield* checkGrowth(bytesPerDay, freeBytes - reserveBytesFor(segmentBytes));
   if (groups[0]!.syncs.stalled) {
     yield {
       cause: 'disk_stalled',

@@ -56,10 +56,15 @@ export class ClockGuard {
       const peerNow = sample.wallMicros + (now - sample.takenAt) * 1_000;
       if (wall - peerNow > this.limitMicros) behind += 1;
     }
-    if (sampled === 0) return true;
-    const majority = Math.floor(voters.length / 2) + 1;
-    // If fewer peers than a majority have a sample, for example with two voters, the local clock is distrusted once all
-    // of the sampled peers are behind it.
-    return behind < Math.min(majority, sampled);
+    return sampled === 0 || !isAheadOfMajority(behind, sampled, voters.length);
   }
+}
+
+/**
+ * If fewer peers than a majority have a sample, for example with two voters, the local clock counts as ahead once all of
+ * the sampled peers are behind it.
+ * @param behind the number of the sampled peers whose clocks are too far behind
+ */
+export function isAheadOfMajority(behind: number, sampled: number, voters: number): boolean {
+  return behind >= Math.min(Math.floor(voters / 2) + 1, sampled);
 }

@@ -50,7 +50,7 @@ export class Replica {
   private lastExpiryCheckAt = 0;
   private leader: NodeId = NO_NODE;
   private configurationIndex = -1;
-  private voters: readonly NodeId[] = [];
+  private currentVoters: readonly NodeId[] = [];
   private hasWarnedOfLogAhead = false;
   private lastKnownCurrentAt = Number.NEGATIVE_INFINITY;
 
@@ -169,6 +169,15 @@ export class Replica {
    */
   logMicros(): number {
     return this.logTime.at(this.trustsClock() ? this.options.clock.wallMicros() : undefined);
+  }
+
+  /** A leader refuses writes unless it trusts its clock; see ClockGuard. */
+  trustsClock(): boolean {
+    return this.clockGuard.trusts(this.id, this.currentVoters);
+  }
+
+  get voters(): readonly NodeId[] {
+    return this.currentVoters;
   }
 
   /** Milliseconds since the state was last known to be up to date; infinite before the first linearizable read. */
@@ -307,10 +316,6 @@ export class Replica {
     this.stopTickingIfIdle();
   }
 
-  private trustsClock(): boolean {
-    return this.clockGuard.trusts(this.id, this.voters);
-  }
-
   /** Warns if log time is ahead of the wall clock. The warning is not repeated until the wall clock has caught up. */
   private warnIfLogAhead(): void {
     const { clock, limits, events } = this.options;
@@ -351,7 +356,7 @@ export class Replica {
     const { configuration, configurationIndex } = this.core.status();
     if (configurationIndex === this.configurationIndex) return;
     this.configurationIndex = configurationIndex;
-    this.voters = configuration.voters;
+    this.currentVoters = configuration.voters;
     this.options.listener.configurationChanged(configuration);
   }
 }

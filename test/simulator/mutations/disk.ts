@@ -148,8 +148,8 @@ export const DISK_MUTATIONS: readonly Mutation[] = [
     runs: ['--only', 'hung-leader', '--seconds', '1'],
     edits: [
       {
-        file: 'src/group/handover/leader-handover.ts',
-        original: `if (syncs.stalled) return 'the disk is stalled';`,
+        file: 'src/group/handover/fitness.ts',
+        original: `    disk_stalled: stalled,`,
         replacement: ``,
       },
     ],
