@@ -44,7 +44,6 @@ export function onStdoutClosed(end: () => void): void {
     if (error.code !== 'EPIPE') throw new Error(`the output cannot be written: ${reasonOf(error)}`, { cause: error });
     end();
   });
-  process.stderr.on('error', (error: NodeJS.ErrnoException) => {
-    if (error.code !== 'EPIPE') throw error;
-  });
+  // A failure of stderr cannot be reported anywhere, and a warning that is lost must not end a node or a command.
+  process.stderr.on('error', () => undefined);
 }

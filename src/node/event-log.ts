@@ -1,10 +1,20 @@
-import pretty from 'pino-pretty';
+import { prettyFactory } from 'pino-pretty';
 import pino, { type Logger } from 'pino';
 import { redactJson } from '../platform/redact';
 import type { NodeConfig } from './config/node-config';
+import { LogOutput } from './log-output';
+
+const STDERR = 2;
 
 /** Logs to stderr, as JSON or in a human-readable format. Standard output is reserved for the results of commands. */
-export function nodeLogger(config: Pick<NodeConfig, 'logLevel' | 'logFormat' | 'nodeName'>): Logger {
+export function nodeLogger(config: Pick<NodeConfig, 'logLevel' | 'logFormat' | 'nodeName'>): {
+  readonly log: Logger;
+  readonly output: Pick<LogOutput, 'droppedLines'>;
+} {
+  const output: LogOutput = new LogOutput(STDERR, (lines) =>
+    log.warn({ lines }, 'log lines were dropped, because stderr could not be written'),
+  );
+  process.on('exit', () => output.flushSync());
   const options = {
     level: config.logLevel,
     base: { node: config.nodeName },
@@ -12,18 +22,16 @@ export function nodeLogger(config: Pick<NodeConfig, 'logLevel' | 'logFormat' | '
     // Redact every line, because errors from libraries may quote URLs that contain credentials.
     hooks: { streamWrite: redactJson },
   };
-  if (config.logFormat === 'json') return pino(options, pino.destination({ dest: 2, sync: false, minLength: 0 }));
-  // Write synchronously. A transport in another thread could lose the last line before an exit, and that line is often
-  // the most important one.
-  return pino({ ...options, base: null }, prettyStream());
+  const log: Logger =
+    config.logFormat === 'json' ? pino(options, output) : pino({ ...options, base: null }, prettyStream(output));
+  return { log, output };
 }
 
-function prettyStream(): pino.DestinationStream {
-  return pretty({
+function prettyStream(output: LogOutput): pino.DestinationStream {
+  const format = prettyFactory({
     colorize: process.stderr.isTTY,
-    destination: 2,
-    sync: true,
     translateTime: 'SYS:HH:MM:ss.l',
     ignore: 'pid,hostname',
   });
+  return { write: (line) => output.write(format(line)) };
 }

@@ -1,6 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { Logger } from 'pino';
 import { makeSystemClockMovable } from '../platform/environment';
 import { disablePretenuring, reduceFullCollections } from '../platform/tuning/heap-settings';
 import type { NodeConfig } from './config/node-config';
@@ -24,30 +25,26 @@ export async function runNode(initialConfig: NodeConfig, fillDemo?: FillDemo): P
     ? { ...initialConfig, dataDir: await mkdtemp(join(tmpdir(), 'ledger-node-dev-')) }
     : initialConfig;
   if (config.dev) makeSystemClockMovable();
-  const log = nodeLogger(config);
+  const { log, output } = nodeLogger(config);
   const fatal = (error: unknown): void => {
     log.fatal(
       { err: error },
       'this node cannot go on and ends; everything that was acknowledged is on a majority of the nodes',
     );
-    log.flush();
     process.exit(1);
   };
   process.on('uncaughtException', fatal);
   process.on('unhandledRejection', fatal);
   try {
-    const node = new LedgerNode(config, log, fatal, { environment: process.env, isTemporary: config.dev });
+    const parts = { environment: process.env, isTemporary: config.dev, droppedLogLines: () => output.droppedLines };
+    const node = new LedgerNode(config, log, fatal, parts);
     return await runUntilStopped(node, log, fillDemo && (() => fillDemo(node.addresses.rpc, config.dataDir)));
   } finally {
     if (config.dev) await rm(config.dataDir, { recursive: true, force: true });
   }
 }
 
-async function runUntilStopped(
-  node: LedgerNode,
-  log: ReturnType<typeof nodeLogger>,
-  fillDemo?: () => ReturnType<FillDemo>,
-): Promise<number> {
+async function runUntilStopped(node: LedgerNode, log: Logger, fillDemo?: () => ReturnType<FillDemo>): Promise<number> {
   const stopped = Promise.race([stopOnSignals(node, log), stopWhenRemoved(node, log)]);
   try {
     await node.start();
@@ -71,7 +68,7 @@ async function runUntilStopped(
  * Waits until the node is removed from the cluster, and then stops the node. If the node is restarted, the leader
  * notifies it of the removal again.
  */
-async function stopWhenRemoved(node: LedgerNode, log: ReturnType<typeof nodeLogger>): Promise<number> {
+async function stopWhenRemoved(node: LedgerNode, log: Logger): Promise<number> {
   await node.untilRemoved;
   log.fatal(
     'this node was removed from the cluster and stops. To bring it back, run "ledger member add" with its name and start it ' +
@@ -82,13 +79,12 @@ async function stopWhenRemoved(node: LedgerNode, log: ReturnType<typeof nodeLogg
   return 1;
 }
 
-function stopOnSignals(node: LedgerNode, log: ReturnType<typeof nodeLogger>): Promise<number> {
+function stopOnSignals(node: LedgerNode, log: Logger): Promise<number> {
   return new Promise((resolve) => {
     const stop = (): void => {
       if (node.isStopping) return;
       const stopTimer = setTimeout(() => {
         log.error('the stop took too long; the next start will recover the rest');
-        log.flush();
         process.exit(0);
       }, STOP_TIMEOUT_MS);
       stopTimer.unref();
