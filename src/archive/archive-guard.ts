@@ -1,4 +1,4 @@
-import { describeNameFlag } from '../platform/cluster-identity';
+import { describeNameFlag, isCopy } from '../platform/cluster-identity';
 import { type Archive } from './archive';
 import { ArchiveError } from './archive-error';
 import { ArchiveIdentity } from './archive-identity';
@@ -86,6 +86,7 @@ export class ArchiveGuard {
   /** Returns the archive's id, or undefined while this node is watching, or waits for the leader to begin it. */
   private async admit(): Promise<string | undefined> {
     const { archive, clusterId, clusterName, knownArchives, askPeers, leadsFirstGroup } = this.options;
+    if (isCopy(clusterId)) await this.assertOnlyCopies();
     let known = await knownArchives.at(archive.address);
     const peers = known.id === undefined ? await askPeers() : undefined;
     if (peers?.ids[0] !== undefined) await knownArchives.save((known = { ...known, id: peers.ids[0] }));
@@ -116,6 +117,17 @@ export class ArchiveGuard {
     throw new ArchiveError(
       `${archive.url} is used by nodes that this node cannot reach. If this is a clone, give it another --archive-url. ` +
         `If it replaces the original, stop both, delete ${knownArchives.path} on all of its nodes, and start it again.`,
+    );
+  }
+
+  /** A copy may still read its older history from the original's archive. */
+  private async assertOnlyCopies(): Promise<void> {
+    const { archive } = this.options;
+    const owner = (await archive.clusters()).find((id) => !isCopy(id));
+    if (owner === undefined) return;
+    throw new ArchiveError(
+      `${archive.url} belongs to cluster ${owner}. This cluster was restored with --copy, so it only reads from ` +
+        'there. To archive it, give it another --archive-url.',
     );
   }
 

@@ -16,10 +16,12 @@ import type { LogBoundary } from '../log/log-store';
 import { OutcomeStore } from '../log/outcomes';
 import { SegmentedLog } from '../log/segmented-log';
 import { encodeCommand } from '../ledger/codecs/command-codec';
+import type { Command } from '../ledger/commands/commands';
 import { OUTCOME_ROW_BYTES } from '../ledger/records/outcome-row';
 import { IDS_DIRECTORY } from '../ids/id-store';
 import type { BackupSource } from '../raft/backup';
 import { EMPTY_CONFIGURATION, encodeConfiguration, type Server } from '../raft/core';
+import { COPY_ID_SUFFIX } from '../platform/cluster-identity';
 import { systemClock } from '../platform/environment';
 import { SnapshotReader, SnapshotStore, type StoredSnapshot } from '../raft/snapshot';
 import { LevelStableStore, type StableStore } from '../raft/stable';
@@ -35,8 +37,7 @@ const SYNC_EVERY_BYTES = 8 * MIB;
 /** A placeholder address. When the node first starts, it replaces the placeholder with its real address. */
 const UNKNOWN_ADDRESS = '127.0.0.1:8300';
 const INCOMING_SNAPSHOT_FILE = 'incoming.snapshot';
-/** Maximum number of group placements per catalog entry. */
-const MAX_PLACEMENTS_PER_ENTRY = 1_024;
+const MAX_COMMANDS_PER_ENTRY = 1_024;
 
 interface NewDirectoryOptions {
   readonly source: BackupSource;
@@ -48,6 +49,8 @@ interface NewDirectoryOptions {
   /** Called with the number of bytes of each write. */
   readonly onBytes: (bytes: number) => void;
 }
+
+type DirectoryPlace = Pick<NewDirectoryOptions, 'dataDir' | 'files'>;
 
 export interface NewDirectory {
   readonly clusterId: string;
@@ -75,14 +78,14 @@ export async function makeDirectory(options: NewDirectoryOptions): Promise<NewDi
   try {
     const createdAt = systemClock.wallMicros();
     await stable.initialise({ clusterId: '', nodeName, nodeId, createdAt, partitions: 0 });
-    const first = new GroupWriter({ ...options, clusterId, server, stable });
-    const configurationIndex = await first.run();
+    const configurationIndex = await new GroupWriter({ ...options, clusterId, server, stable }).run();
     const groups: number[] = [];
     for (let source = await options.source.next?.(); source; source = await source.next?.()) {
       await new GroupWriter({ ...options, source, clusterId, server: serverWithoutAddress, stable }).run();
       groups.push(source.header.group);
     }
-    if (groups.length > 0) await first.placeGroupsOnThisNode(groups);
+    const placements = groups.map((group): Command => ({ kind: 'place_group', group, members: [nodeId] }));
+    await appendToFirstGroup(options, stable, placements);
     // Joining comes last, because a node does not start on its own in a directory that belongs to no cluster.
     await stable.joinCluster(clusterId, partitions);
     return { clusterId, nodeId, configurationIndex };
@@ -91,14 +94,39 @@ export async function makeDirectory(options: NewDirectoryOptions): Promise<NewDi
   }
 }
 
+/** Appends system commands to a directory that `makeDirectory` has created, and in which no node has run yet. */
+export async function appendSystemCommands(place: DirectoryPlace, commands: readonly Command[]): Promise<void> {
+  if (commands.length === 0) return;
+  const stable = await LevelStableStore.open(place);
+  await appendToFirstGroup(place, stable, commands).finally(() => stable.close());
+}
+
+async function appendToFirstGroup(place: DirectoryPlace, stable: StableStore, commands: readonly Command[]): Promise<void> {
+  if (commands.length === 0) return;
+  const writer = new EntryWriter(place, 0);
+  const log = await writer.openLog();
+  try {
+    for (let from = 0; from < commands.length; from += MAX_COMMANDS_PER_ENTRY) {
+      const values = commands.slice(from, from + MAX_COMMANDS_PER_ENTRY).map((command) => encodeCommand(command));
+      const { lastIndex: index, lastTerm: term, nextOffset, lastTime: time, lastHash: hash } = log;
+      const end = { index, term, nextOffset, time, hash };
+      await writer.append(log, end, { kind: BatchKind.System, term }, encodeValues(RecordType.Ledger, values));
+    }
+    await stable.saveLogEnd(0, { index: log.lastIndex, term: log.lastTerm });
+  } finally {
+    await log.close();
+  }
+}
+
 class GroupWriter {
   private readonly group: number;
   private readonly folder: string;
-  private failure: LogFailedError | undefined;
+  private readonly entries: EntryWriter;
 
   constructor(private readonly options: GroupWriterOptions) {
     this.group = options.source.header.group;
     this.folder = groupFolder(options.dataDir, this.group);
+    this.entries = new EntryWriter(options, this.group);
   }
 
   /**
@@ -117,37 +145,6 @@ class GroupWriter {
     await stable.saveHardState(group, { term: last.term, vote: server.id });
     await stable.saveLogEnd(group, { index: last.index, term: last.term });
     return last.index;
-  }
-
-  /**
-   * Records in the catalog that this node is the only member of each group in `groups`. The catalog is stored in the
-   * group that is being written.
-   */
-  async placeGroupsOnThisNode(groups: readonly number[]): Promise<void> {
-    const { stable, server } = this.options;
-    const encodePlacement = (group: number): Buffer =>
-      encodeCommand({ kind: 'place_group', group, members: [server.id] });
-    const log = await this.openLog();
-    try {
-      let last: LogBoundary | undefined;
-      for (let from = 0; from < groups.length; from += MAX_PLACEMENTS_PER_ENTRY) {
-        const chunk = encodeValues(
-          RecordType.Ledger,
-          groups.slice(from, from + MAX_PLACEMENTS_PER_ENTRY).map(encodePlacement),
-        );
-        const end = {
-          index: log.lastIndex,
-          term: log.lastTerm,
-          nextOffset: log.nextOffset,
-          time: log.lastTime,
-          hash: log.lastHash,
-        };
-        last = await this.append(log, end, { kind: BatchKind.System, term: end.term }, chunk);
-      }
-      if (last) await stable.saveLogEnd(this.group, { index: last.index, term: last.term });
-    } finally {
-      await log.close();
-    }
   }
 
   /** Copies the snapshot and changes its cluster id. */
@@ -187,7 +184,7 @@ class GroupWriter {
    */
   private async writeLog(): Promise<LogBoundary> {
     const { files, source } = this.options;
-    const log = await this.openLog();
+    const log = await this.entries.openLog();
     const outcomes = await OutcomeStore.open({ log, files });
     try {
       if (source.header.before.index > 0) await log.reset(source.header.before);
@@ -197,17 +194,6 @@ class GroupWriter {
       await outcomes.close();
       await log.close();
     }
-  }
-
-  private openLog(): Promise<SegmentedLog> {
-    return SegmentedLog.open({
-      dir: join(this.folder, 'log'),
-      files: this.options.files,
-      group: this.group,
-      cacheBytes: CACHE_BYTES,
-      // Recording the error is enough, because the promise of the failed sync rejects too.
-      onFatal: (error) => (this.failure ??= error),
-    });
   }
 
   private async copyEntries(log: SegmentedLog, outcomes: OutcomeStore): Promise<LogBoundary> {
@@ -236,11 +222,32 @@ class GroupWriter {
     const snapshotTerm = source.header.snapshot?.term ?? 0;
     const configuration = { voters: [server.id], votersOutgoing: [], learners: [], servers: [server] };
     const term = Math.max(end.term, snapshotTerm) + 1;
-    return this.append(log, end, { kind: BatchKind.Configuration, term }, encodeConfiguration(configuration));
+    return this.entries.append(log, end, { kind: BatchKind.Configuration, term }, encodeConfiguration(configuration));
+  }
+}
+
+/** Writes the entries that a restore adds to a group's log. */
+class EntryWriter {
+  private failure: LogFailedError | undefined;
+
+  constructor(
+    private readonly place: DirectoryPlace,
+    private readonly group: number,
+  ) {}
+
+  openLog(): Promise<SegmentedLog> {
+    return SegmentedLog.open({
+      dir: join(groupFolder(this.place.dataDir, this.group), 'log'),
+      files: this.place.files,
+      group: this.group,
+      cacheBytes: CACHE_BYTES,
+      // Recording the error is enough, because the promise of the failed sync rejects too.
+      onFatal: (error) => (this.failure ??= error),
+    });
   }
 
   /** Appends an entry that takes up no offsets. */
-  private async append(
+  async append(
     log: SegmentedLog,
     end: LogBoundary,
     entry: Pick<BatchHeader, 'kind' | 'term'>,
@@ -285,4 +292,8 @@ function writeOutcomes(
 
 export function newClusterId(): string {
   return randomBytes(CLUSTER_ID_BYTES).toString('hex');
+}
+
+export function newCopyId(): string {
+  return newClusterId().slice(0, -COPY_ID_SUFFIX.length) + COPY_ID_SUFFIX;
 }

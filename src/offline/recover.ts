@@ -1,6 +1,7 @@
 import { cp, realpath, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { interruptedCommand } from '../node/data/replacement-marks';
+import { isCopy } from '../platform/cluster-identity';
 import type { FileSystem } from '../platform/files';
 import { StartupError } from '../platform/startup-error';
 import type { BackupHeader } from '../raft/backup';
@@ -58,7 +59,7 @@ export async function recover(options: RecoverOptions): Promise<RecoveryResult |
     if (!(await options.confirm(header, logs))) return undefined;
     const { nodeName, clusterId: oldClusterId } = header;
     const restored = await createVerifiedDirectory(
-      { source, dataDir: directory, nodeName, files, onProgress, expectedBytes },
+      { source, dataDir: directory, nodeName, files, onProgress, expectedBytes, copy: isCopy(oldClusterId) },
       temporary,
     );
     await copyProjection(files, directory, temporary);

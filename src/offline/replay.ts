@@ -3,6 +3,7 @@
  * position of each snapshot, and every outcome. Finally it checks the ledger's invariants.
  */
 
+import type { CatalogReader } from '../ledger/reader';
 import { type SealAudit } from './seal-audit';
 import { BatchKind, type BatchHeader, payloadOf } from '../log/batch';
 import { isAllZero } from '../log/flush-mark';
@@ -29,6 +30,8 @@ interface ReplayOptions {
   readonly committed: number;
   readonly outcomes: OutcomeFileReader;
   readonly report: OnFinding;
+  /** Called with the catalog after the last entry. */
+  readonly onCatalog?: ((catalog: CatalogReader) => void) | undefined;
   /** Receives the state after the last entry, and the entries that are not applied. */
   readonly seals: Pick<SealAudit, 'add' | 'addUnapplied'>;
 }
@@ -105,6 +108,7 @@ export class Replay {
       nextOffset: machine.nextOffset,
       catalog: machine.reader.catalog.groups().map(({ group }) => group),
     };
+    this.options.onCatalog?.(machine.reader.catalog);
     await machine.close();
     return replayed;
   }

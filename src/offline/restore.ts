@@ -6,7 +6,8 @@ import type { BackupSource } from '../raft/backup';
 import { directorySwap } from './directory-swap';
 import type { Finding, OnProgress } from './finding';
 import { holdingLock } from './locked-directory';
-import { makeDirectory, type NewDirectory } from './new-directory';
+import { appendSystemCommands, makeDirectory, newCopyId, type NewDirectory } from './new-directory';
+import { RestoredDeliveries, type RestoredWebhook } from './restored-deliveries';
 import { verifyDirectory, type VerifyReport } from './verify';
 
 export interface RestoreOptions {
@@ -16,6 +17,8 @@ export interface RestoreOptions {
   readonly nodeName: string;
   /** The id of the new cluster, if the source was written for it. Default: a new id. */
   readonly clusterId?: string | undefined;
+  /** Whether the new cluster is a copy for tests, which must not disturb the systems around the original. */
+  readonly copy?: boolean | undefined;
   readonly files: FileSystem;
   readonly onProgress: OnProgress;
   /** The approximate size of the source; 0 if unknown. */
@@ -27,6 +30,7 @@ export interface RestoreOptions {
 export interface RestoreResult extends NewDirectory {
   readonly nodeName: string;
   readonly verified: VerifyReport;
+  readonly webhooks: readonly RestoredWebhook[];
 }
 
 /**
@@ -52,7 +56,7 @@ export async function restore(options: RestoreOptions): Promise<RestoreResult> {
 
 /** Creates and verifies a data directory at `directory`, after removing anything that an earlier attempt left there. */
 export async function createVerifiedDirectory(options: RestoreOptions, directory: string): Promise<RestoreResult> {
-  const { source, files, nodeName, onProgress, expectedBytes } = options;
+  const { source, files, nodeName, onProgress, expectedBytes, copy = false } = options;
   await rm(directory, { recursive: true, force: true });
   let bytes = 0;
   try {
@@ -60,23 +64,25 @@ export async function createVerifiedDirectory(options: RestoreOptions, directory
       source,
       dataDir: directory,
       nodeName,
-      clusterId: options.clusterId,
+      clusterId: copy ? newCopyId() : options.clusterId,
       files,
       onBytes: (writtenBytes) => {
         bytes += writtenBytes;
         onProgress(bytes, expectedBytes, 'copying');
       },
     });
-    const verified = await verifyOrThrow(directory, files, onProgress);
+    const deliveries = new RestoredDeliveries(copy);
+    const verified = await verifyOrThrow(directory, options, deliveries);
     options.check?.(verified);
-    return { ...created, nodeName, verified };
+    await appendSystemCommands({ dataDir: directory, files }, deliveries.commands(verified));
+    return { ...created, nodeName, verified, webhooks: deliveries.webhooks };
   } catch (error) {
     await rm(directory, { recursive: true, force: true });
     throw error;
   }
 }
 
-async function verifyOrThrow(dataDir: string, files: FileSystem, onProgress: OnProgress): Promise<VerifyReport> {
+async function verifyOrThrow(dataDir: string, { files, onProgress }: RestoreOptions, deliveries: RestoredDeliveries): Promise<VerifyReport> {
   const damage: Finding[] = [];
   const report = await verifyDirectory({
     dataDir,
@@ -86,6 +92,7 @@ async function verifyOrThrow(dataDir: string, files: FileSystem, onProgress: OnP
       if (finding.kind === 'damage') damage.push(finding);
     },
     onProgress: (done, total) => onProgress(done, total, 'verifying'),
+    onCatalog: (catalog) => deliveries.read(catalog),
   });
   const [first] = damage;
   if (!first) return report;

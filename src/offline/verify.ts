@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import type { CatalogReader } from '../ledger/reader';
 import { groupFolder } from '../raft/stable/group-folders';
 import { SealAudit } from './seal-audit';
 import type { FileSystem } from '../platform/files';
@@ -20,6 +21,8 @@ interface VerifyOptions {
   readonly mayWrite?: boolean;
   readonly onFinding: OnFinding;
   readonly onProgress: OnProgress;
+  /** Called with the catalog after the last committed entry of group 0. */
+  readonly onCatalog?: (catalog: CatalogReader) => void;
 }
 
 /** The verification result for one group. */
@@ -203,7 +206,9 @@ class GroupVerifier {
     const report: OnFinding = (finding) => this.report(finding);
     const { group, start, seals } = this;
     const directory = join(groupFolder(this.options.dataDir, group), 'snapshots');
-    const replay = new Replay({ files, group, directory, snapshots, start, committed, outcomes, report, seals });
+    const onCatalog = group === FIRST_GROUP ? this.options.onCatalog : undefined;
+    const source = { files, group, directory, snapshots, start, committed, outcomes };
+    const replay = new Replay({ ...source, report, seals, onCatalog });
     try {
       for await (const item of auditLog({ files, group, segments })) {
         if (item.kind === 'segment') {

@@ -6,6 +6,16 @@ export interface ClusterIdentity {
   readonly clusterName?: string | undefined;
 }
 
+/**
+ * The id of a cluster that was restored with `--copy` ends with these digits. The id carries the mark because every node
+ * that joins learns the id before it opens an archive or a database, under any rules version.
+ */
+export const COPY_ID_SUFFIX = 'c0b1c0b1c0b1';
+
+export function isCopy(clusterId: string): boolean {
+  return clusterId.endsWith(COPY_ID_SUFFIX);
+}
+
 const CLUSTER_NAME_PATTERN = /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/;
 
 export const CLUSTER_NAME_RULE =

@@ -8,6 +8,7 @@ import { ArchivedLog } from '../../src/archive/archived-log';
 import { KNOWN_ARCHIVES_FILE, KnownArchives } from '../../src/archive/known-archives';
 import { FolderStore } from '../../src/archive/store/folder-store';
 import { INITIAL_BOUNDARY } from '../../src/log/continuity';
+import { newCopyId } from '../../src/offline/new-directory';
 import { NodeFiles } from '../../src/platform/node-files';
 
 const OLD_ARCHIVE = join(__dirname, 'format-1', 'plain');
@@ -63,6 +64,15 @@ test('a node refuses another archive of the same cluster, but follows its own to
   await expect(start('a')).rejects.toThrow(NOT_THE_ARCHIVE);
   await start('a', { archive: archiveAt('share') });
   expect((await memoryOf('a').at('share/')).id).toBe((await memoryOf('a').at('mount/')).id);
+});
+
+test("a copy writes nothing to the original's archive, but can have its own", async () => {
+  cpSync(OLD_ARCHIVE, subfolder('mount'), { recursive: true });
+  const files = () => readdirSync(subfolder('mount'), { recursive: true });
+  const [before, clusterId] = [files(), newCopyId()];
+  await expect(start('copy', { clusterId })).rejects.toThrow('restored with --copy');
+  expect(files()).toEqual(before);
+  expect((await start('copy', { clusterId, archive: archiveAt('other') })).isAdmitted).toBe(true);
 });
 
 test('only a leader that has heard from a majority begins an archive', async () => {

@@ -21,6 +21,7 @@ export interface ArchiveRestoreOptions extends ArchiveOptions {
   readonly nodeName?: string;
   readonly until?: string;
   readonly acceptLoss?: string;
+  readonly copy?: boolean;
 }
 
 interface RestoredGroup {
@@ -59,6 +60,7 @@ export function restoreFromArchive(options: ArchiveRestoreOptions, printer: Prin
     const restored = await restore({
       source,
       dataDir: options.dataDir,
+      copy: options.copy,
       expectedBytes: 0,
       files: new NodeFiles(),
       nodeName: options.nodeName ?? source.header.nodeName,

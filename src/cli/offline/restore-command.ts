@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import { restore, type RestoreResult } from '../../offline/restore';
 import { OptionError } from '../../node/config/units';
+import { isCopy } from '../../platform/cluster-identity';
 import { addArchiveOptions, isArchive } from './archive-options';
 import { type ArchiveRestoreOptions, restoreFromArchive } from './archive-restore';
 import { STDIO_PATH, withBackup } from './backup-file';
@@ -15,6 +16,7 @@ export function addRestoreCommand(program: Command): void {
     .requiredOption('--from <FILE>', 'backup file, - for stdin, or the folder or URL of an archive')
     .requiredOption('--data-dir <DIR>', 'a new or empty directory')
     .option('--node-name <NAME>', 'name of the node (default: as in the backup)')
+    .option('--copy', "make a test system: pause its webhooks, and never write to the original's archive or database")
     .option('--until <TIME|OFFSET>', 'from an archive: restore what is before this time, offset or PARTITION:OFFSET')
     .option('--accept-loss <GROUPS>', 'from an archive: leave out these lost or damaged groups of streams');
   addOutputOptions(addArchiveOptions(command)).action(async (options: RestoreOptions) =>
@@ -29,7 +31,7 @@ async function restoreArchive(options: RestoreOptions): Promise<void> {
   const advice = 'give every node the same --archive-url as before, because older history is read from there';
   printer.print(
     { type: 'summary', dataDir, ...origin, ...restored },
-    [...lines, ...newClusterLines(restored, dataDir), advice].join('\n'),
+    [...lines, ...contactLines(restored), ...newClusterLines(restored, dataDir), advice].join('\n'),
   );
 }
 
@@ -43,12 +45,26 @@ async function restoreBackup(options: RestoreOptions): Promise<void> {
   }
   await withBackup(options, printer, async (backup) => {
     const { clusterId, nodeName } = backup.source.header;
-    const restored = await restore(backup);
+    const restored = await restore({ ...backup, copy: options.copy });
     printer.print(
       { type: 'summary', dataDir, oldClusterId: clusterId, ...restored },
-      [`restored from node ${nodeName} of cluster ${clusterId}`, ...newClusterLines(restored, dataDir)].join('\n'),
+      [`restored from node ${nodeName} of cluster ${clusterId}`, ...contactLines(restored), ...newClusterLines(restored, dataDir)].join('\n'),
     );
   });
+}
+
+/** Says what the new cluster will contact, so that an operator does not start a test system that acts as the original. */
+function contactLines({ clusterId, webhooks }: RestoreResult): string[] {
+  const webhookLines = webhooks.map(({ name, url, isPaused }) =>
+    isPaused ? `webhook "${name}" to ${url} is paused` : `webhook "${name}" will post to ${url}, with the original's secret`,
+  );
+  if (isCopy(clusterId))
+    return [...webhookLines, 'this is a copy: it does not write to the archive or the database of the original'];
+  return [
+    ...webhookLines,
+    "with the original's --database-url and --archive-url, it takes over that database and writes to that archive",
+    'for a test system, restore with --copy instead',
+  ];
 }
 
 export function newClusterLines({ nodeName, clusterId, verified }: RestoreResult, dataDir: string): string[] {

@@ -22,6 +22,7 @@ export const MAX_SECRET_OVERLAP_MS = 30 * 86_400_000;
  * the oldest secret.
  */
 export const MAX_OLD_SECRETS = 10;
+export const PAUSED_IN_COPY = 'This cluster was restored with --copy. Change the URL before you resume the webhook.';
 const CONSUMER_PREFIX = 'webhook.';
 const MICROS_PER_MS = 1_000;
 const MICROS_PER_SECOND = 1_000_000;

@@ -1,6 +1,7 @@
 /** Checks of named consumers and webhooks. Each problem is reported only by the leader of the group concerned. */
 import type { GroupRuntime } from '../../group/group-runtime';
 import { firstUnprocessed } from '../../ledger/metadata/position-table';
+import { PAUSED_IN_COPY } from '../../ledger/metadata/webhook-rules';
 import { WebhookState } from '../../ledger/metadata/webhook-table';
 import { skipLostRecordsAdvice } from '../../service/streams/lost-records';
 import { PAUSED_BY_OPERATOR } from '../../service/streams/webhooks';
@@ -26,7 +27,7 @@ export function* checkConsumers(
         advice: 'Make the receiver faster, or replace the webhook with one that has --batch-size or --concurrency.',
       };
     }
-    if (state === WebhookState.ACTIVE || reason === PAUSED_BY_OPERATOR) continue;
+    if (state === WebhookState.ACTIVE || reason === PAUSED_BY_OPERATOR || reason === PAUSED_IN_COPY) continue;
     const word = state === WebhookState.PAUSED ? 'paused' : 'failing';
     yield {
       cause: `webhook_${word}`,

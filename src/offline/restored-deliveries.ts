@@ -1,0 +1,64 @@
+/** Prepares the webhooks and named consumers of a restored cluster for its first start. */
+import { type Command } from '../ledger/commands/commands';
+import { PAUSED_IN_COPY } from '../ledger/metadata/webhook-rules';
+import { type ConsumerPositions } from '../ledger/metadata/position-table';
+import { type Webhook, WebhookState } from '../ledger/metadata/webhook-table';
+import { type CatalogReader } from '../ledger/reader';
+import { redactUrl } from '../platform/redact';
+import type { VerifyReport } from './verify';
+
+export interface RestoredWebhook {
+  readonly name: string;
+  /** Without the parts that may be credentials. */
+  readonly url: string;
+  readonly isPaused: boolean;
+}
+
+export class RestoredDeliveries {
+  private storedWebhooks: readonly Webhook[] = [];
+  private consumers: readonly ConsumerPositions[] = [];
+  /** The groups of the streams' partitions, keyed by stream name and partition. */
+  private readonly groups = new Map<string, number>();
+
+  constructor(private readonly isCopy: boolean) {}
+
+  /** Keeps what is needed of the catalog at the restore point. */
+  read(catalog: CatalogReader): void {
+    this.storedWebhooks = catalog.webhooks();
+    this.consumers = ['', ...catalog.streams().map(({ name }) => name)].flatMap((stream) => catalog.consumers(stream));
+    for (const { group, stream, partition } of catalog.groups()) this.groups.set(`${stream}/${partition}`, group);
+  }
+
+  get webhooks(): RestoredWebhook[] {
+    return this.storedWebhooks.map(({ name, url, state }) => ({
+      name,
+      url: redactUrl(url),
+      isPaused: this.isCopy || state === WebhookState.PAUSED,
+    }));
+  }
+
+  /** The commands to append to the log of group 0. */
+  commands(verified: VerifyReport): Command[] {
+    const pauses = (this.isCopy ? this.storedWebhooks : []).map(
+      ({ name }): Command => ({ kind: 'report_webhook', name, state: WebhookState.PAUSED, reason: PAUSED_IN_COPY }),
+    );
+    return [...pauses, ...this.rewinds(verified)];
+  }
+
+  /**
+   * Positions are stored in group 0, which may be restored to a later moment than the partition that they refer to. A
+   * position beyond the partition's end would skip the new records that get the offsets of the lost ones.
+   */
+  private rewinds({ groups = [] }: VerifyReport): Command[] {
+    const replayed = groups.filter((report) => report.replayed.to !== undefined);
+    const ends = new Map(replayed.map((report) => [report.group, report.replayed.nextOffset]));
+    return this.consumers.flatMap(({ consumer, stream, epochs, offsets }): Command[] => {
+      const positions = [...offsets].flatMap((offset, partition) => {
+        const group = stream === '' ? partition : this.groups.get(`${stream}/${partition}`);
+        const end = group === undefined ? undefined : ends.get(group);
+        return end !== undefined && offset > end ? { partition, epoch: epochs[partition]!, nextOffset: end } : [];
+      });
+      return positions.length > 0 ? [{ kind: 'commit_positions', consumer, stream, positions }] : [];
+    });
+  }
+}
