@@ -53,10 +53,12 @@ import {
   type Time,
 } from './types';
 import {
+  type DeleteWebhookOptions,
   type ListWebhooksOptions,
   type RotateSecretOptions,
   type WebhookOptions,
   type WebhookFilter,
+  type WebhookUpdate,
 } from './streams/webhook-calls';
 import { attributesByKey } from '../ledger/commands/transfer-attributes';
 import { MAX_CONDITIONS } from '../ledger/commands/conditions';
@@ -484,13 +486,25 @@ const CONSUME_OPTION_FIELDS: Fields<ReadOptions & ConsumeOptions> = {
   onProgress: callback,
 };
 export const consumeOptions = optionsOf(CONSUME_OPTION_FIELDS);
+const webhookFilter = objectOf<WebhookFilter>('a record filter', { ...RECORD_FILTER_FIELDS, eventTypes });
 export const webhookOptions = optionsOf<ReadOptions & WebhookOptions>({
   ...COMMON_OPTION_FIELDS,
-  filter: objectOf<WebhookFilter>('a record filter', { ...RECORD_FILTER_FIELDS, eventTypes }),
+  filter: webhookFilter,
   format: oneOf(...DELIVERY_FORMATS),
   from: offset,
   batchSize: uint32,
   concurrency: uint32,
+});
+export const webhookUpdate = optionsOf<ReadOptions & WebhookUpdate>({
+  ...COMMON_OPTION_FIELDS,
+  url: name,
+  filter: webhookFilter,
+  batchSize: uint32,
+  concurrency: uint32,
+});
+export const deleteWebhookOptions = optionsOf<ReadOptions & DeleteWebhookOptions>({
+  ...COMMON_OPTION_FIELDS,
+  onDropped: plain('a function', (value) => typeof value === 'function'),
 });
 export const listWebhooksOptions = optionsOf<ReadOptions & ListWebhooksOptions>({
   ...COMMON_OPTION_FIELDS,

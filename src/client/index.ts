@@ -47,10 +47,13 @@ export type {
   SqlRows,
 } from './cluster-calls';
 export type {
+  DeleteWebhookOptions,
+  DroppedDeliveries,
   ListWebhooksOptions,
   RotateSecretOptions,
   WebhookFilter,
   WebhookOptions,
+  WebhookUpdate,
   WebhookView,
 } from './streams/webhook-calls';
 export type { Events } from './streams/events';

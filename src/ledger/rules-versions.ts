@@ -47,7 +47,8 @@ export const RULES_VERSIONS: readonly RulesVersion[] = [
   },
   {
     version: 7,
-    description: 'reserved names, deliveries that are applied whole, corrected captures, refunds and locks',
+    description:
+      'reserved names, deliveries that are applied whole, corrected captures, refunds and locks, updates of webhooks',
     apply: (state, batch, payload) => state.apply(batch, payload),
   },
 ];

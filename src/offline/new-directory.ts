@@ -101,7 +101,11 @@ export async function appendSystemCommands(place: DirectoryPlace, commands: read
   await appendToFirstGroup(place, stable, commands).finally(() => stable.close());
 }
 
-async function appendToFirstGroup(place: DirectoryPlace, stable: StableStore, commands: readonly Command[]): Promise<void> {
+async function appendToFirstGroup(
+  place: DirectoryPlace,
+  stable: StableStore,
+  commands: readonly Command[],
+): Promise<void> {
   if (commands.length === 0) return;
   const writer = new EntryWriter(place, 0);
   const log = await writer.openLog();

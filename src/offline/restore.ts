@@ -82,7 +82,11 @@ export async function createVerifiedDirectory(options: RestoreOptions, directory
   }
 }
 
-async function verifyOrThrow(dataDir: string, { files, onProgress }: RestoreOptions, deliveries: RestoredDeliveries): Promise<VerifyReport> {
+async function verifyOrThrow(
+  dataDir: string,
+  { files, onProgress }: RestoreOptions,
+  deliveries: RestoredDeliveries,
+): Promise<VerifyReport> {
   const damage: Finding[] = [];
   const report = await verifyDirectory({
     dataDir,

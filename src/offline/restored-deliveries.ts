@@ -39,9 +39,12 @@ export class RestoredDeliveries {
 
   /** The commands to append to the log of group 0. */
   commands(verified: VerifyReport): Command[] {
-    const pauses = (this.isCopy ? this.storedWebhooks : []).map(
-      ({ name }): Command => ({ kind: 'report_webhook', name, state: WebhookState.PAUSED, reason: PAUSED_IN_COPY }),
-    );
+    const pauses = (this.isCopy ? this.storedWebhooks : []).map(({ name }): Command => ({
+      kind: 'report_webhook',
+      name,
+      state: WebhookState.PAUSED,
+      reason: PAUSED_IN_COPY,
+    }));
     return [...pauses, ...this.rewinds(verified)];
   }
 

@@ -1,14 +1,11 @@
 import { sleep } from '../platform/waiting';
-import { type EventFilter, deliveryFilterOf } from '../service/events/event-filter';
-import type { RecordFilter } from '../service/follow/record-filter';
 import { changeSystem } from '../service/cluster/system-changes';
-import { DEFAULT_LIMITS } from '../group/limits';
 import { NodeError } from '../errors/node-error';
 import { WEBHOOK_REASON_MAX_BYTES, consumerOfWebhook } from '../ledger/metadata/webhook-rules';
 import { type Webhook, WebhookState } from '../ledger/metadata/webhook-table';
 import { type EventLog } from '../platform/environment';
 import { maintenanceTimers } from '../platform/maintenance-timers';
-import { decodeWebhookSettings } from '../service/streams/webhook-settings';
+import { storedFilterOf } from '../service/streams/webhook-settings';
 import { ANONYMOUS } from '../security/caller';
 import { AllowedTargets, type TargetRules } from '../security/allowed-targets';
 import { BodyLimit } from './body-limit';
@@ -143,7 +140,7 @@ export class WebhookDispatcher {
     const delivery = new WebhookDelivery(webhook, {
       node,
       post: (post) => this.poster.post(post),
-      filter: () => filterOf(webhook),
+      filter: () => storedFilterOf(webhook),
       bodyLimit,
       giveUpMs,
       now,
@@ -167,12 +164,6 @@ export class WebhookDispatcher {
     const command = { kind: 'report_webhook', name, state, reason: truncateReason(reason) } as const;
     await changeSystem(this.options.node, command, { caller: ANONYMOUS, budget: CALL_BUDGET });
   }
-}
-
-/** Decodes the webhook's filter, which was validated before it was stored. */
-function filterOf(webhook: Webhook): RecordFilter | EventFilter | undefined {
-  const { filter } = decodeWebhookSettings(webhook.filter);
-  return filter && deliveryFilterOf(filter, DEFAULT_LIMITS);
 }
 
 function truncateReason(text: string): string {

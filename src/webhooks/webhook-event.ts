@@ -3,14 +3,14 @@ import { createHash } from 'node:crypto';
 import { recordJson } from '../api/http/json/record-json';
 import { type LogRecordView } from '../group/node-port';
 import { meaningOf } from '../ledger/records/record-roles';
-import { decodeLogRecord, type LogRecord } from '../ledger/records/record-value';
-import { RecordType } from '../log/chunk';
+import { type LogRecord } from '../ledger/records/record-value';
 import { type Ledger } from '../partitions/ledger';
 import { resultName } from '../ledger/commands/result-codes';
 import { payersOf } from '../ledger/splits/split';
 import { eventJson } from '../proto/event-json';
 import { type EventMessage } from '../service/events/event-content';
 import { readCommitted } from '../service/events/nearby-records';
+import { contentOf, isDelivered } from '../service/streams/webhook-backlog';
 
 const READ_TIMEOUT_MS = 5_000;
 
@@ -25,20 +25,15 @@ export interface WebhookEvent {
   readonly payers: readonly string[];
 }
 
-/**
- * Builds the event for a record. Resolves to undefined for a replayed request, because the request changed nothing and
- * a receiver could mistake its event for a second payment. Also resolves to undefined for a record that a split
- * reserved and did not use, and for those that concern only the cluster.
- */
+/** Builds the event for a record. Resolves to undefined for a record that webhooks do not send. */
 export async function eventOf(
   ledger: Ledger,
   partition: number,
   record: LogRecordView,
 ): Promise<WebhookEvent | undefined> {
-  const content = record.type === RecordType.Ledger ? decodeLogRecord(record.value) : undefined;
+  const content = contentOf(record);
+  if (!isDelivered(content, record.timestamp)) return undefined;
   const meaning = content?.outcome && meaningOf(content.command?.kind ?? '', content.outcome, record.timestamp);
-  if (meaning && (meaning.result === undefined || meaning.tag === 'retry' || meaning.tag === 'unused'))
-    return undefined;
   const isPartitioned = ledger.partitionCount > 1;
   const startRecord = content && (await findStartRecord(ledger, partition, content));
   const position = isPartitioned ? `${partition}-${record.offset}` : record.offset;

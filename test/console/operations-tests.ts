@@ -43,13 +43,27 @@ export function operations(): void {
         amount: '1234.5',
       });
       await visit('webhooks');
-      await row(/^shop .* Failing .*503.* [1-9]\d*$/).waitFor();
+      await row(/^shop .* Failing .*503.* [1-9]\d* Edit$/).waitFor();
     } finally {
       // A paused webhook sends nothing to the port after the receiver has given it up.
       await client.pauseWebhook('shop');
       receiver.close().closeAllConnections();
     }
     await row(/^shop .* Paused/).waitFor();
+  });
+
+  test('a webhook is edited, and keeps what was not changed', async () => {
+    const [before] = await client.webhooks();
+    await row(/^shop /)
+      .getByRole('button', { name: 'Edit' })
+      .click();
+    await page.getByLabel('Accounts').fill('income:fees, "Smith, Bob"');
+    await page.getByLabel('Batch size').fill('50');
+    await page.getByRole('button', { name: 'Save' }).click();
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
+    expect(await client.webhooks()).toMatchObject([
+      { url: before!.url, state: 'paused', batchSize: 50, filter: { accounts: ['income:fees', 'Smith, Bob'] } },
+    ]);
   });
 
   test('the log of each partition is shown without flags or base64', async () => {

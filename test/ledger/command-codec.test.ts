@@ -117,6 +117,15 @@ describe('commands in the log', () => {
     { kind: 'delete_webhook', name: 'shop' },
     { kind: 'rotate_webhook_secret', name: 'shop', secret: Buffer.alloc(32, 8), overlapMs: 2_592_000_000 },
     { kind: 'delete_consumer', consumer: 'billing', stream: 'orders' },
+    {
+      kind: 'update_webhook',
+      name: 'shop',
+      url: 'https://new.example/',
+      replacesFilter: true,
+      filter: Buffer.of(8, 1),
+      batchSize: 100,
+      concurrency: 8,
+    },
     { kind: 'report_webhook', name: 'shop', state: 2, reason: 'down' },
     {
       kind: 'commit_positions',

@@ -117,6 +117,10 @@ function publishedByName(
     const { kind, ...fields } = command;
     return { [kind]: fields };
   }
+  if (command.kind === 'update_webhook') {
+    const { kind, replacesFilter: replaces_filter, batchSize: batch_size, ...fields } = command;
+    return { [kind]: { ...fields, replaces_filter, batch_size } };
+  }
   if (command.kind === 'rotate_webhook_secret') {
     const { kind, overlapMs: overlap_ms, ...fields } = command;
     return { [kind]: { ...fields, overlap_ms } };

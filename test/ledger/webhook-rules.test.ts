@@ -156,3 +156,45 @@ test('rules 3 know neither rotation nor the deletion of consumers', () => {
   const ledger = new LedgerUnderTest(new Tables(0), 3);
   expect(results(ledger, SHOP, rotate(2, 0), remove)).toEqual(['ok', 'malformed_record', 'malformed_record']);
 });
+
+describe('an update', () => {
+  const update = (change: object): Command => ({
+    kind: 'update_webhook',
+    name: 'shop',
+    replacesFilter: false,
+    filter: Buffer.alloc(0),
+    ...change,
+  });
+
+  test('changes only what it gives, and keeps the position and the secret', () => {
+    const ledger = new LedgerUnderTest();
+    const stored = () => ledger.state.reader.catalog.webhook('shop')!;
+    expect(results(ledger, update({ batchSize: 5 }), SHOP)).toEqual(['account_not_found', 'ok']);
+    ledger.apply(encodeValues(0, [Buffer.from('waiting')]));
+    results(ledger, update({ concurrency: 3 }), update({ batchSize: 5 }), update({ url: 'https://new.example/' }));
+    expect(stored()).toMatchObject({ url: 'https://new.example/', secret: SHOP.secret });
+    expect(stored().filter.toString('hex')).toBe('0801a00105a80103');
+    results(ledger, update({ replacesFilter: true }));
+    expect(stored().filter.toString('hex')).toBe('a00105a80103');
+    expect(positionOf(ledger)).toBe(0);
+    expect(results(ledger, update({ batchSize: 1_001 }))).toEqual(['malformed_record']);
+  });
+
+  test('ends a failure if it changes something, but never a pause', () => {
+    const ledger = new LedgerUnderTest();
+    const stateAfter = (...commands: Command[]) => (
+      results(ledger, ...commands),
+      ledger.state.reader.catalog.webhook('shop')!.state
+    );
+    expect(stateAfter(SHOP, report(1, 'down'), update({ url: SHOP.url }))).toBe(1);
+    expect(stateAfter(update({ batchSize: 2 }))).toBe(0);
+    expect(stateAfter(report(2), update({ batchSize: 3 }))).toBe(2);
+  });
+
+  test('is malformed under rules version 6', () => {
+    expect(results(new LedgerUnderTest(undefined, 6), SHOP, update({ batchSize: 2 }))).toEqual([
+      'ok',
+      'malformed_record',
+    ]);
+  });
+});

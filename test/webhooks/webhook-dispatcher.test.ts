@@ -9,6 +9,7 @@ import {
   listWebhooks,
   pauseWebhook,
   resumeWebhook,
+  updateWebhook,
 } from '../../src/service/streams/webhooks';
 import { WebhookState } from '../../src/ledger/metadata/webhook-table';
 import { encodeValues } from '../../src/log/chunk';
@@ -291,4 +292,55 @@ test('a batch that gets 413 is split, and a single record that is too large can 
   dispatcher = start();
   await until('the last record', () => accepted.length === 101);
   expect(accepted.at(-1)?.value).toBe('last');
+});
+
+const NO_FILTER = { types: [], commands: [], ledgers: [], accounts: [], handles: [], results: [] };
+
+test('an update sends the backlog with the new settings', async () => {
+  answer = (value) => (value === undefined ? 204 : 308);
+  await create();
+  await produce('a', 'b');
+  await until('a refusal', () => arrived.length > 0);
+  await updateWebhook(port.backend, { name: 'shop', url: `${url}/new`, batchSize: 10 }, CONTEXT);
+  await until('the position', async () => (await listWebhooks(port.backend, CONTEXT))[0]?.lag === 0);
+  expect(JSON.parse(arrived.at(-1)!.body)).toMatchObject([{ value: 'a' }, { value: 'b' }]);
+  expect(await state()).toMatchObject({ state: 'active', url: `${url}/new` });
+});
+
+test('a record that is written right after an update is selected by the new filter', async () => {
+  await createWebhook(port.backend, { name: 'shop', url, filter: { ...NO_FILTER, types: [1] }, from: 0 }, CONTEXT);
+  await until('the delivery to start', () => port.waiters > 0);
+  await updateWebhook(port.backend, { name: 'shop', filter: NO_FILTER }, CONTEXT);
+  await produce('a');
+  await until('the record', () => arrived.length === 1);
+  expect(valuesOf(arrived)).toEqual(['a']);
+});
+
+test.each([
+  [{}, 'WEBHOOK_SETTING_INVALID'],
+  [{ concurrency: 0 }, 'WEBHOOK_SETTING_INVALID'],
+  [{ filter: { ...NO_FILTER, types: [2] } }, 'WEBHOOK_SETTING_INVALID'],
+  [{ filter: { ...NO_FILTER, results: ['fine'] } }, 'FILTER_INVALID'],
+  [{ url: 'http://127.0.0.2/' }, 'WEBHOOK_NOT_ALLOWED'],
+  [{ url: 'http://127.0.0.1/in?token=***' }, 'WEBHOOK_URL_INVALID'],
+  [{ name: 'other', batchSize: 2 }, 'WEBHOOK_NOT_FOUND'],
+])('the update %j is refused', async (change, reason) => {
+  isLeader = false;
+  await create();
+  await expect(updateWebhook(port.backend, { name: 'shop', ...change }, CONTEXT)).rejects.toMatchObject({ reason });
+});
+
+test('a deletion counts the waiting records that match, and says if some cannot be read', async () => {
+  isLeader = false;
+  const filter = { ...NO_FILTER, types: [1] };
+  await Promise.all([
+    create(),
+    create('trimmed'),
+    createWebhook(port.backend, { name: 'none', url, filter, from: 0 }, CONTEXT),
+  ]);
+  await produce('a', 'b', 'c');
+  expect(await deleteWebhook(port.backend, 'shop', CONTEXT)).toEqual({ count: 3, isComplete: true });
+  expect(await deleteWebhook(port.backend, 'none', CONTEXT)).toEqual({ count: 0, isComplete: true });
+  port.firstOffset = 1;
+  expect(await deleteWebhook(port.backend, 'trimmed', CONTEXT)).toEqual({ count: 0, isComplete: false });
 });

@@ -378,6 +378,7 @@ type LogRecord struct {
 	//	*LogRecord_ReportWebhook
 	//	*LogRecord_RotateWebhookSecret
 	//	*LogRecord_DeleteConsumer
+	//	*LogRecord_UpdateWebhook
 	//	*LogRecord_StartCrossing
 	//	*LogRecord_ReserveCrossing
 	//	*LogRecord_DecideCrossing
@@ -608,6 +609,15 @@ func (x *LogRecord) GetDeleteConsumer() *DeleteConsumer {
 	if x != nil {
 		if x, ok := x.Command.(*LogRecord_DeleteConsumer); ok {
 			return x.DeleteConsumer
+		}
+	}
+	return nil
+}
+
+func (x *LogRecord) GetUpdateWebhook() *UpdateWebhook {
+	if x != nil {
+		if x, ok := x.Command.(*LogRecord_UpdateWebhook); ok {
+			return x.UpdateWebhook
 		}
 	}
 	return nil
@@ -870,6 +880,10 @@ type LogRecord_DeleteConsumer struct {
 	DeleteConsumer *DeleteConsumer `protobuf:"bytes,28,opt,name=delete_consumer,json=deleteConsumer,proto3,oneof"`
 }
 
+type LogRecord_UpdateWebhook struct {
+	UpdateWebhook *UpdateWebhook `protobuf:"bytes,29,opt,name=update_webhook,json=updateWebhook,proto3,oneof"`
+}
+
 type LogRecord_StartCrossing struct {
 	StartCrossing *StartCrossing `protobuf:"bytes,30,opt,name=start_crossing,json=startCrossing,proto3,oneof"`
 }
@@ -979,6 +993,8 @@ func (*LogRecord_ReportWebhook) isLogRecord_Command() {}
 func (*LogRecord_RotateWebhookSecret) isLogRecord_Command() {}
 
 func (*LogRecord_DeleteConsumer) isLogRecord_Command() {}
+
+func (*LogRecord_UpdateWebhook) isLogRecord_Command() {}
 
 func (*LogRecord_StartCrossing) isLogRecord_Command() {}
 
@@ -2570,6 +2586,101 @@ func (x *CreateWebhook) GetGuard() *ChangeGuard {
 	return nil
 }
 
+// Changes a webhook, which keeps its position and its secrets. An empty or zero field leaves its setting as it is.
+type UpdateWebhook struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Url   string                 `protobuf:"bytes,2,opt,name=url,proto3" json:"url,omitempty"`
+	// If true, `filter` replaces the webhook's filter, even if it is empty.
+	ReplacesFilter bool `protobuf:"varint,3,opt,name=replaces_filter,json=replacesFilter,proto3" json:"replaces_filter,omitempty"`
+	// An encoded log.v1.RecordFilter.
+	Filter        []byte       `protobuf:"bytes,4,opt,name=filter,proto3" json:"filter,omitempty"`
+	BatchSize     uint32       `protobuf:"varint,5,opt,name=batch_size,json=batchSize,proto3" json:"batch_size,omitempty"`
+	Concurrency   uint32       `protobuf:"varint,6,opt,name=concurrency,proto3" json:"concurrency,omitempty"`
+	Guard         *ChangeGuard `protobuf:"bytes,99,opt,name=guard,proto3" json:"guard,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UpdateWebhook) Reset() {
+	*x = UpdateWebhook{}
+	mi := &file_ledger_v1_record_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UpdateWebhook) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UpdateWebhook) ProtoMessage() {}
+
+func (x *UpdateWebhook) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_record_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UpdateWebhook.ProtoReflect.Descriptor instead.
+func (*UpdateWebhook) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *UpdateWebhook) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *UpdateWebhook) GetUrl() string {
+	if x != nil {
+		return x.Url
+	}
+	return ""
+}
+
+func (x *UpdateWebhook) GetReplacesFilter() bool {
+	if x != nil {
+		return x.ReplacesFilter
+	}
+	return false
+}
+
+func (x *UpdateWebhook) GetFilter() []byte {
+	if x != nil {
+		return x.Filter
+	}
+	return nil
+}
+
+func (x *UpdateWebhook) GetBatchSize() uint32 {
+	if x != nil {
+		return x.BatchSize
+	}
+	return 0
+}
+
+func (x *UpdateWebhook) GetConcurrency() uint32 {
+	if x != nil {
+		return x.Concurrency
+	}
+	return 0
+}
+
+func (x *UpdateWebhook) GetGuard() *ChangeGuard {
+	if x != nil {
+		return x.Guard
+	}
+	return nil
+}
+
 type DeleteWebhook struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -2580,7 +2691,7 @@ type DeleteWebhook struct {
 
 func (x *DeleteWebhook) Reset() {
 	*x = DeleteWebhook{}
-	mi := &file_ledger_v1_record_proto_msgTypes[23]
+	mi := &file_ledger_v1_record_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2592,7 +2703,7 @@ func (x *DeleteWebhook) String() string {
 func (*DeleteWebhook) ProtoMessage() {}
 
 func (x *DeleteWebhook) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[23]
+	mi := &file_ledger_v1_record_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2605,7 +2716,7 @@ func (x *DeleteWebhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteWebhook.ProtoReflect.Descriptor instead.
 func (*DeleteWebhook) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{23}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *DeleteWebhook) GetName() string {
@@ -2635,7 +2746,7 @@ type ReportWebhook struct {
 
 func (x *ReportWebhook) Reset() {
 	*x = ReportWebhook{}
-	mi := &file_ledger_v1_record_proto_msgTypes[24]
+	mi := &file_ledger_v1_record_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2647,7 +2758,7 @@ func (x *ReportWebhook) String() string {
 func (*ReportWebhook) ProtoMessage() {}
 
 func (x *ReportWebhook) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[24]
+	mi := &file_ledger_v1_record_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2660,7 +2771,7 @@ func (x *ReportWebhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportWebhook.ProtoReflect.Descriptor instead.
 func (*ReportWebhook) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{24}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ReportWebhook) GetName() string {
@@ -2705,7 +2816,7 @@ type RotateWebhookSecret struct {
 
 func (x *RotateWebhookSecret) Reset() {
 	*x = RotateWebhookSecret{}
-	mi := &file_ledger_v1_record_proto_msgTypes[25]
+	mi := &file_ledger_v1_record_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2717,7 +2828,7 @@ func (x *RotateWebhookSecret) String() string {
 func (*RotateWebhookSecret) ProtoMessage() {}
 
 func (x *RotateWebhookSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[25]
+	mi := &file_ledger_v1_record_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2730,7 +2841,7 @@ func (x *RotateWebhookSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateWebhookSecret.ProtoReflect.Descriptor instead.
 func (*RotateWebhookSecret) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{25}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *RotateWebhookSecret) GetName() string {
@@ -2820,7 +2931,7 @@ type StartCrossing struct {
 
 func (x *StartCrossing) Reset() {
 	*x = StartCrossing{}
-	mi := &file_ledger_v1_record_proto_msgTypes[26]
+	mi := &file_ledger_v1_record_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2832,7 +2943,7 @@ func (x *StartCrossing) String() string {
 func (*StartCrossing) ProtoMessage() {}
 
 func (x *StartCrossing) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[26]
+	mi := &file_ledger_v1_record_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2845,7 +2956,7 @@ func (x *StartCrossing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartCrossing.ProtoReflect.Descriptor instead.
 func (*StartCrossing) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{26}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *StartCrossing) GetTransfer() *TransferCommand {
@@ -3015,7 +3126,7 @@ type CheckCrossing struct {
 
 func (x *CheckCrossing) Reset() {
 	*x = CheckCrossing{}
-	mi := &file_ledger_v1_record_proto_msgTypes[27]
+	mi := &file_ledger_v1_record_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3027,7 +3138,7 @@ func (x *CheckCrossing) String() string {
 func (*CheckCrossing) ProtoMessage() {}
 
 func (x *CheckCrossing) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[27]
+	mi := &file_ledger_v1_record_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3040,7 +3151,7 @@ func (x *CheckCrossing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckCrossing.ProtoReflect.Descriptor instead.
 func (*CheckCrossing) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{27}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *CheckCrossing) GetCondition() *Conditions {
@@ -3104,7 +3215,7 @@ type ClaimId struct {
 
 func (x *ClaimId) Reset() {
 	*x = ClaimId{}
-	mi := &file_ledger_v1_record_proto_msgTypes[28]
+	mi := &file_ledger_v1_record_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3116,7 +3227,7 @@ func (x *ClaimId) String() string {
 func (*ClaimId) ProtoMessage() {}
 
 func (x *ClaimId) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[28]
+	mi := &file_ledger_v1_record_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3129,7 +3240,7 @@ func (x *ClaimId) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimId.ProtoReflect.Descriptor instead.
 func (*ClaimId) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{28}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ClaimId) GetId() []byte {
@@ -3190,7 +3301,7 @@ type Proposal struct {
 
 func (x *Proposal) Reset() {
 	*x = Proposal{}
-	mi := &file_ledger_v1_record_proto_msgTypes[29]
+	mi := &file_ledger_v1_record_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3202,7 +3313,7 @@ func (x *Proposal) String() string {
 func (*Proposal) ProtoMessage() {}
 
 func (x *Proposal) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[29]
+	mi := &file_ledger_v1_record_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3215,7 +3326,7 @@ func (x *Proposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
 func (*Proposal) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{29}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Proposal) GetPartition() uint32 {
@@ -3275,7 +3386,7 @@ type ReserveCrossing struct {
 
 func (x *ReserveCrossing) Reset() {
 	*x = ReserveCrossing{}
-	mi := &file_ledger_v1_record_proto_msgTypes[30]
+	mi := &file_ledger_v1_record_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3287,7 +3398,7 @@ func (x *ReserveCrossing) String() string {
 func (*ReserveCrossing) ProtoMessage() {}
 
 func (x *ReserveCrossing) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[30]
+	mi := &file_ledger_v1_record_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3300,7 +3411,7 @@ func (x *ReserveCrossing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveCrossing.ProtoReflect.Descriptor instead.
 func (*ReserveCrossing) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{30}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ReserveCrossing) GetFrom() uint32 {
@@ -3410,7 +3521,7 @@ type DecideCrossing struct {
 
 func (x *DecideCrossing) Reset() {
 	*x = DecideCrossing{}
-	mi := &file_ledger_v1_record_proto_msgTypes[31]
+	mi := &file_ledger_v1_record_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3422,7 +3533,7 @@ func (x *DecideCrossing) String() string {
 func (*DecideCrossing) ProtoMessage() {}
 
 func (x *DecideCrossing) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[31]
+	mi := &file_ledger_v1_record_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3435,7 +3546,7 @@ func (x *DecideCrossing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideCrossing.ProtoReflect.Descriptor instead.
 func (*DecideCrossing) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{31}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *DecideCrossing) GetStart() uint64 {
@@ -3505,7 +3616,7 @@ type SettleCrossing struct {
 
 func (x *SettleCrossing) Reset() {
 	*x = SettleCrossing{}
-	mi := &file_ledger_v1_record_proto_msgTypes[32]
+	mi := &file_ledger_v1_record_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3517,7 +3628,7 @@ func (x *SettleCrossing) String() string {
 func (*SettleCrossing) ProtoMessage() {}
 
 func (x *SettleCrossing) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[32]
+	mi := &file_ledger_v1_record_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3530,7 +3641,7 @@ func (x *SettleCrossing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleCrossing.ProtoReflect.Descriptor instead.
 func (*SettleCrossing) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{32}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *SettleCrossing) GetFrom() uint32 {
@@ -3597,7 +3708,7 @@ type ResolveCrossing struct {
 
 func (x *ResolveCrossing) Reset() {
 	*x = ResolveCrossing{}
-	mi := &file_ledger_v1_record_proto_msgTypes[33]
+	mi := &file_ledger_v1_record_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3609,7 +3720,7 @@ func (x *ResolveCrossing) String() string {
 func (*ResolveCrossing) ProtoMessage() {}
 
 func (x *ResolveCrossing) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[33]
+	mi := &file_ledger_v1_record_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3622,7 +3733,7 @@ func (x *ResolveCrossing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveCrossing.ProtoReflect.Descriptor instead.
 func (*ResolveCrossing) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{33}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ResolveCrossing) GetFrom() uint32 {
@@ -3691,7 +3802,7 @@ type FinishCrossings struct {
 
 func (x *FinishCrossings) Reset() {
 	*x = FinishCrossings{}
-	mi := &file_ledger_v1_record_proto_msgTypes[34]
+	mi := &file_ledger_v1_record_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3703,7 +3814,7 @@ func (x *FinishCrossings) String() string {
 func (*FinishCrossings) ProtoMessage() {}
 
 func (x *FinishCrossings) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[34]
+	mi := &file_ledger_v1_record_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3716,7 +3827,7 @@ func (x *FinishCrossings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishCrossings.ProtoReflect.Descriptor instead.
 func (*FinishCrossings) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{34}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *FinishCrossings) GetStarts() []uint64 {
@@ -3785,7 +3896,7 @@ type TransferCommand struct {
 
 func (x *TransferCommand) Reset() {
 	*x = TransferCommand{}
-	mi := &file_ledger_v1_record_proto_msgTypes[35]
+	mi := &file_ledger_v1_record_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3797,7 +3908,7 @@ func (x *TransferCommand) String() string {
 func (*TransferCommand) ProtoMessage() {}
 
 func (x *TransferCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[35]
+	mi := &file_ledger_v1_record_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3810,7 +3921,7 @@ func (x *TransferCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferCommand.ProtoReflect.Descriptor instead.
 func (*TransferCommand) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{35}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *TransferCommand) GetId() []byte {
@@ -4027,7 +4138,7 @@ type Label struct {
 
 func (x *Label) Reset() {
 	*x = Label{}
-	mi := &file_ledger_v1_record_proto_msgTypes[36]
+	mi := &file_ledger_v1_record_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4039,7 +4150,7 @@ func (x *Label) String() string {
 func (*Label) ProtoMessage() {}
 
 func (x *Label) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[36]
+	mi := &file_ledger_v1_record_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4052,7 +4163,7 @@ func (x *Label) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Label.ProtoReflect.Descriptor instead.
 func (*Label) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{36}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Label) GetKey() string {
@@ -4081,7 +4192,7 @@ type Labels struct {
 
 func (x *Labels) Reset() {
 	*x = Labels{}
-	mi := &file_ledger_v1_record_proto_msgTypes[37]
+	mi := &file_ledger_v1_record_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4093,7 +4204,7 @@ func (x *Labels) String() string {
 func (*Labels) ProtoMessage() {}
 
 func (x *Labels) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[37]
+	mi := &file_ledger_v1_record_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4106,7 +4217,7 @@ func (x *Labels) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Labels.ProtoReflect.Descriptor instead.
 func (*Labels) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{37}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Labels) GetOwn() []*Label {
@@ -4134,7 +4245,7 @@ type LabelChange struct {
 
 func (x *LabelChange) Reset() {
 	*x = LabelChange{}
-	mi := &file_ledger_v1_record_proto_msgTypes[38]
+	mi := &file_ledger_v1_record_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4146,7 +4257,7 @@ func (x *LabelChange) String() string {
 func (*LabelChange) ProtoMessage() {}
 
 func (x *LabelChange) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[38]
+	mi := &file_ledger_v1_record_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4159,7 +4270,7 @@ func (x *LabelChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LabelChange.ProtoReflect.Descriptor instead.
 func (*LabelChange) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{38}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *LabelChange) GetSet() []*Label {
@@ -4200,7 +4311,7 @@ type LabelTransfer struct {
 
 func (x *LabelTransfer) Reset() {
 	*x = LabelTransfer{}
-	mi := &file_ledger_v1_record_proto_msgTypes[39]
+	mi := &file_ledger_v1_record_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4212,7 +4323,7 @@ func (x *LabelTransfer) String() string {
 func (*LabelTransfer) ProtoMessage() {}
 
 func (x *LabelTransfer) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[39]
+	mi := &file_ledger_v1_record_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4225,7 +4336,7 @@ func (x *LabelTransfer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LabelTransfer.ProtoReflect.Descriptor instead.
 func (*LabelTransfer) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{39}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *LabelTransfer) GetId() string {
@@ -4314,7 +4425,7 @@ type Conditions struct {
 
 func (x *Conditions) Reset() {
 	*x = Conditions{}
-	mi := &file_ledger_v1_record_proto_msgTypes[40]
+	mi := &file_ledger_v1_record_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4326,7 +4437,7 @@ func (x *Conditions) String() string {
 func (*Conditions) ProtoMessage() {}
 
 func (x *Conditions) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[40]
+	mi := &file_ledger_v1_record_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4339,7 +4450,7 @@ func (x *Conditions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Conditions.ProtoReflect.Descriptor instead.
 func (*Conditions) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{40}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Conditions) GetConditions() []*LoggedCondition {
@@ -4366,7 +4477,7 @@ type LoggedCondition struct {
 
 func (x *LoggedCondition) Reset() {
 	*x = LoggedCondition{}
-	mi := &file_ledger_v1_record_proto_msgTypes[41]
+	mi := &file_ledger_v1_record_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4378,7 +4489,7 @@ func (x *LoggedCondition) String() string {
 func (*LoggedCondition) ProtoMessage() {}
 
 func (x *LoggedCondition) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[41]
+	mi := &file_ledger_v1_record_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4391,7 +4502,7 @@ func (x *LoggedCondition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoggedCondition.ProtoReflect.Descriptor instead.
 func (*LoggedCondition) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{41}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *LoggedCondition) GetAccount() string {
@@ -4446,7 +4557,7 @@ type Split struct {
 
 func (x *Split) Reset() {
 	*x = Split{}
-	mi := &file_ledger_v1_record_proto_msgTypes[42]
+	mi := &file_ledger_v1_record_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4458,7 +4569,7 @@ func (x *Split) String() string {
 func (*Split) ProtoMessage() {}
 
 func (x *Split) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[42]
+	mi := &file_ledger_v1_record_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4471,7 +4582,7 @@ func (x *Split) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Split.ProtoReflect.Descriptor instead.
 func (*Split) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{42}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Split) GetId() []byte {
@@ -4557,7 +4668,7 @@ type SplitRequest struct {
 
 func (x *SplitRequest) Reset() {
 	*x = SplitRequest{}
-	mi := &file_ledger_v1_record_proto_msgTypes[43]
+	mi := &file_ledger_v1_record_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4569,7 +4680,7 @@ func (x *SplitRequest) String() string {
 func (*SplitRequest) ProtoMessage() {}
 
 func (x *SplitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[43]
+	mi := &file_ledger_v1_record_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4582,7 +4693,7 @@ func (x *SplitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SplitRequest.ProtoReflect.Descriptor instead.
 func (*SplitRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{43}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *SplitRequest) GetId() string {
@@ -4792,7 +4903,7 @@ type SplitOpenHold struct {
 
 func (x *SplitOpenHold) Reset() {
 	*x = SplitOpenHold{}
-	mi := &file_ledger_v1_record_proto_msgTypes[44]
+	mi := &file_ledger_v1_record_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4804,7 +4915,7 @@ func (x *SplitOpenHold) String() string {
 func (*SplitOpenHold) ProtoMessage() {}
 
 func (x *SplitOpenHold) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[44]
+	mi := &file_ledger_v1_record_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4817,7 +4928,7 @@ func (x *SplitOpenHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SplitOpenHold.ProtoReflect.Descriptor instead.
 func (*SplitOpenHold) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{44}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *SplitOpenHold) GetId() string {
@@ -4845,7 +4956,7 @@ type SplitListedHold struct {
 
 func (x *SplitListedHold) Reset() {
 	*x = SplitListedHold{}
-	mi := &file_ledger_v1_record_proto_msgTypes[45]
+	mi := &file_ledger_v1_record_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4857,7 +4968,7 @@ func (x *SplitListedHold) String() string {
 func (*SplitListedHold) ProtoMessage() {}
 
 func (x *SplitListedHold) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[45]
+	mi := &file_ledger_v1_record_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4870,7 +4981,7 @@ func (x *SplitListedHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SplitListedHold.ProtoReflect.Descriptor instead.
 func (*SplitListedHold) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{45}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *SplitListedHold) GetId() string {
@@ -4899,7 +5010,7 @@ type SplitSource struct {
 
 func (x *SplitSource) Reset() {
 	*x = SplitSource{}
-	mi := &file_ledger_v1_record_proto_msgTypes[46]
+	mi := &file_ledger_v1_record_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4911,7 +5022,7 @@ func (x *SplitSource) String() string {
 func (*SplitSource) ProtoMessage() {}
 
 func (x *SplitSource) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[46]
+	mi := &file_ledger_v1_record_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4924,7 +5035,7 @@ func (x *SplitSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SplitSource.ProtoReflect.Descriptor instead.
 func (*SplitSource) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{46}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *SplitSource) GetAccount() string {
@@ -4962,7 +5073,7 @@ type SplitDestination struct {
 
 func (x *SplitDestination) Reset() {
 	*x = SplitDestination{}
-	mi := &file_ledger_v1_record_proto_msgTypes[47]
+	mi := &file_ledger_v1_record_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4974,7 +5085,7 @@ func (x *SplitDestination) String() string {
 func (*SplitDestination) ProtoMessage() {}
 
 func (x *SplitDestination) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[47]
+	mi := &file_ledger_v1_record_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4987,7 +5098,7 @@ func (x *SplitDestination) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SplitDestination.ProtoReflect.Descriptor instead.
 func (*SplitDestination) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{47}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *SplitDestination) GetAccount() string {
@@ -5032,7 +5143,7 @@ type SplitTarget struct {
 
 func (x *SplitTarget) Reset() {
 	*x = SplitTarget{}
-	mi := &file_ledger_v1_record_proto_msgTypes[48]
+	mi := &file_ledger_v1_record_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5044,7 +5155,7 @@ func (x *SplitTarget) String() string {
 func (*SplitTarget) ProtoMessage() {}
 
 func (x *SplitTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[48]
+	mi := &file_ledger_v1_record_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5057,7 +5168,7 @@ func (x *SplitTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SplitTarget.ProtoReflect.Descriptor instead.
 func (*SplitTarget) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{48}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *SplitTarget) GetId() string {
@@ -5133,7 +5244,7 @@ type Outcome struct {
 
 func (x *Outcome) Reset() {
 	*x = Outcome{}
-	mi := &file_ledger_v1_record_proto_msgTypes[49]
+	mi := &file_ledger_v1_record_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5145,7 +5256,7 @@ func (x *Outcome) String() string {
 func (*Outcome) ProtoMessage() {}
 
 func (x *Outcome) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[49]
+	mi := &file_ledger_v1_record_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5158,7 +5269,7 @@ func (x *Outcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outcome.ProtoReflect.Descriptor instead.
 func (*Outcome) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{49}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Outcome) GetResult() ResultCode {
@@ -5309,7 +5420,7 @@ type SetChart struct {
 
 func (x *SetChart) Reset() {
 	*x = SetChart{}
-	mi := &file_ledger_v1_record_proto_msgTypes[50]
+	mi := &file_ledger_v1_record_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5321,7 +5432,7 @@ func (x *SetChart) String() string {
 func (*SetChart) ProtoMessage() {}
 
 func (x *SetChart) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[50]
+	mi := &file_ledger_v1_record_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5334,7 +5445,7 @@ func (x *SetChart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetChart.ProtoReflect.Descriptor instead.
 func (*SetChart) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{50}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *SetChart) GetLedger() string {
@@ -5388,7 +5499,7 @@ type ChartEntry struct {
 
 func (x *ChartEntry) Reset() {
 	*x = ChartEntry{}
-	mi := &file_ledger_v1_record_proto_msgTypes[51]
+	mi := &file_ledger_v1_record_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5400,7 +5511,7 @@ func (x *ChartEntry) String() string {
 func (*ChartEntry) ProtoMessage() {}
 
 func (x *ChartEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[51]
+	mi := &file_ledger_v1_record_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5413,7 +5524,7 @@ func (x *ChartEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChartEntry.ProtoReflect.Descriptor instead.
 func (*ChartEntry) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{51}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ChartEntry) GetPattern() string {
@@ -5479,7 +5590,7 @@ type ClosePeriod struct {
 
 func (x *ClosePeriod) Reset() {
 	*x = ClosePeriod{}
-	mi := &file_ledger_v1_record_proto_msgTypes[52]
+	mi := &file_ledger_v1_record_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5491,7 +5602,7 @@ func (x *ClosePeriod) String() string {
 func (*ClosePeriod) ProtoMessage() {}
 
 func (x *ClosePeriod) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[52]
+	mi := &file_ledger_v1_record_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5504,7 +5615,7 @@ func (x *ClosePeriod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClosePeriod.ProtoReflect.Descriptor instead.
 func (*ClosePeriod) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{52}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ClosePeriod) GetLedger() string {
@@ -5543,7 +5654,7 @@ type SealPeriod struct {
 
 func (x *SealPeriod) Reset() {
 	*x = SealPeriod{}
-	mi := &file_ledger_v1_record_proto_msgTypes[53]
+	mi := &file_ledger_v1_record_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5555,7 +5666,7 @@ func (x *SealPeriod) String() string {
 func (*SealPeriod) ProtoMessage() {}
 
 func (x *SealPeriod) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[53]
+	mi := &file_ledger_v1_record_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5568,7 +5679,7 @@ func (x *SealPeriod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealPeriod.ProtoReflect.Descriptor instead.
 func (*SealPeriod) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{53}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *SealPeriod) GetLedger() string {
@@ -5621,7 +5732,7 @@ type LockRows struct {
 
 func (x *LockRows) Reset() {
 	*x = LockRows{}
-	mi := &file_ledger_v1_record_proto_msgTypes[54]
+	mi := &file_ledger_v1_record_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5633,7 +5744,7 @@ func (x *LockRows) String() string {
 func (*LockRows) ProtoMessage() {}
 
 func (x *LockRows) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[54]
+	mi := &file_ledger_v1_record_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5646,7 +5757,7 @@ func (x *LockRows) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LockRows.ProtoReflect.Descriptor instead.
 func (*LockRows) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{54}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *LockRows) GetEpoch() uint64 {
@@ -5688,7 +5799,7 @@ type CommitRound struct {
 
 func (x *CommitRound) Reset() {
 	*x = CommitRound{}
-	mi := &file_ledger_v1_record_proto_msgTypes[55]
+	mi := &file_ledger_v1_record_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5700,7 +5811,7 @@ func (x *CommitRound) String() string {
 func (*CommitRound) ProtoMessage() {}
 
 func (x *CommitRound) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[55]
+	mi := &file_ledger_v1_record_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5713,7 +5824,7 @@ func (x *CommitRound) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitRound.ProtoReflect.Descriptor instead.
 func (*CommitRound) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{55}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *CommitRound) GetEpoch() uint64 {
@@ -5743,7 +5854,7 @@ type RoundDelivery struct {
 
 func (x *RoundDelivery) Reset() {
 	*x = RoundDelivery{}
-	mi := &file_ledger_v1_record_proto_msgTypes[56]
+	mi := &file_ledger_v1_record_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5755,7 +5866,7 @@ func (x *RoundDelivery) String() string {
 func (*RoundDelivery) ProtoMessage() {}
 
 func (x *RoundDelivery) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[56]
+	mi := &file_ledger_v1_record_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5768,7 +5879,7 @@ func (x *RoundDelivery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoundDelivery.ProtoReflect.Descriptor instead.
 func (*RoundDelivery) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{56}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *RoundDelivery) GetPartition() uint32 {
@@ -5815,7 +5926,7 @@ type ApplyRound struct {
 
 func (x *ApplyRound) Reset() {
 	*x = ApplyRound{}
-	mi := &file_ledger_v1_record_proto_msgTypes[57]
+	mi := &file_ledger_v1_record_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5827,7 +5938,7 @@ func (x *ApplyRound) String() string {
 func (*ApplyRound) ProtoMessage() {}
 
 func (x *ApplyRound) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[57]
+	mi := &file_ledger_v1_record_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5840,7 +5951,7 @@ func (x *ApplyRound) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyRound.ProtoReflect.Descriptor instead.
 func (*ApplyRound) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{57}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ApplyRound) GetNumber() uint64 {
@@ -5901,7 +6012,7 @@ type RoundEffect struct {
 
 func (x *RoundEffect) Reset() {
 	*x = RoundEffect{}
-	mi := &file_ledger_v1_record_proto_msgTypes[58]
+	mi := &file_ledger_v1_record_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5913,7 +6024,7 @@ func (x *RoundEffect) String() string {
 func (*RoundEffect) ProtoMessage() {}
 
 func (x *RoundEffect) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[58]
+	mi := &file_ledger_v1_record_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5926,7 +6037,7 @@ func (x *RoundEffect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoundEffect.ProtoReflect.Descriptor instead.
 func (*RoundEffect) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{58}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *RoundEffect) GetResult() ResultCode {
@@ -6025,7 +6136,7 @@ type MovedId struct {
 
 func (x *MovedId) Reset() {
 	*x = MovedId{}
-	mi := &file_ledger_v1_record_proto_msgTypes[59]
+	mi := &file_ledger_v1_record_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6037,7 +6148,7 @@ func (x *MovedId) String() string {
 func (*MovedId) ProtoMessage() {}
 
 func (x *MovedId) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[59]
+	mi := &file_ledger_v1_record_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6050,7 +6161,7 @@ func (x *MovedId) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MovedId.ProtoReflect.Descriptor instead.
 func (*MovedId) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{59}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *MovedId) GetId() string {
@@ -6087,7 +6198,7 @@ type ChangeGuard struct {
 
 func (x *ChangeGuard) Reset() {
 	*x = ChangeGuard{}
-	mi := &file_ledger_v1_record_proto_msgTypes[60]
+	mi := &file_ledger_v1_record_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6099,7 +6210,7 @@ func (x *ChangeGuard) String() string {
 func (*ChangeGuard) ProtoMessage() {}
 
 func (x *ChangeGuard) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[60]
+	mi := &file_ledger_v1_record_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6112,7 +6223,7 @@ func (x *ChangeGuard) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeGuard.ProtoReflect.Descriptor instead.
 func (*ChangeGuard) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{60}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *ChangeGuard) GetKey() []byte {
@@ -6133,7 +6244,7 @@ var File_ledger_v1_record_proto protoreflect.FileDescriptor
 
 const file_ledger_v1_record_proto_rawDesc = "" +
 	"\n" +
-	"\x16ledger/v1/record.proto\x12\tledger.v1\"\xbf\x13\n" +
+	"\x16ledger/v1/record.proto\x12\tledger.v1\"\x82\x14\n" +
 	"\tLogRecord\x12>\n" +
 	"\rcreate_ledger\x18\x01 \x01(\v2\x17.ledger.v1.CreateLedgerH\x00R\fcreateLedger\x12;\n" +
 	"\fopen_account\x18\x02 \x01(\v2\x16.ledger.v1.OpenAccountH\x00R\vopenAccount\x128\n" +
@@ -6157,6 +6268,7 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\x0ereport_webhook\x18\x1a \x01(\v2\x18.ledger.v1.ReportWebhookH\x00R\rreportWebhook\x12T\n" +
 	"\x15rotate_webhook_secret\x18\x1b \x01(\v2\x1e.ledger.v1.RotateWebhookSecretH\x00R\x13rotateWebhookSecret\x12D\n" +
 	"\x0fdelete_consumer\x18\x1c \x01(\v2\x19.ledger.v1.DeleteConsumerH\x00R\x0edeleteConsumer\x12A\n" +
+	"\x0eupdate_webhook\x18\x1d \x01(\v2\x18.ledger.v1.UpdateWebhookH\x00R\rupdateWebhook\x12A\n" +
 	"\x0estart_crossing\x18\x1e \x01(\v2\x18.ledger.v1.StartCrossingH\x00R\rstartCrossing\x12G\n" +
 	"\x10reserve_crossing\x18\x1f \x01(\v2\x1a.ledger.v1.ReserveCrossingH\x00R\x0freserveCrossing\x12D\n" +
 	"\x0fdecide_crossing\x18  \x01(\v2\x19.ledger.v1.DecideCrossingH\x00R\x0edecideCrossing\x12D\n" +
@@ -6308,6 +6420,15 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\n" +
 	"created_by\x18\x06 \x01(\tR\tcreatedBy\x12\x16\n" +
 	"\x06others\x18\a \x03(\x06R\x06others\x12,\n" +
+	"\x05guard\x18c \x01(\v2\x16.ledger.v1.ChangeGuardR\x05guard\"\xe5\x01\n" +
+	"\rUpdateWebhook\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
+	"\x03url\x18\x02 \x01(\tR\x03url\x12'\n" +
+	"\x0freplaces_filter\x18\x03 \x01(\bR\x0ereplacesFilter\x12\x16\n" +
+	"\x06filter\x18\x04 \x01(\fR\x06filter\x12\x1d\n" +
+	"\n" +
+	"batch_size\x18\x05 \x01(\rR\tbatchSize\x12 \n" +
+	"\vconcurrency\x18\x06 \x01(\rR\vconcurrency\x12,\n" +
 	"\x05guard\x18c \x01(\v2\x16.ledger.v1.ChangeGuardR\x05guard\"Q\n" +
 	"\rDeleteWebhook\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12,\n" +
@@ -6739,7 +6860,7 @@ func file_ledger_v1_record_proto_rawDescGZIP() []byte {
 }
 
 var file_ledger_v1_record_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_ledger_v1_record_proto_msgTypes = make([]protoimpl.MessageInfo, 61)
+var file_ledger_v1_record_proto_msgTypes = make([]protoimpl.MessageInfo, 62)
 var file_ledger_v1_record_proto_goTypes = []any{
 	(ResultCode)(0),              // 0: ledger.v1.ResultCode
 	(AccountType)(0),             // 1: ledger.v1.AccountType
@@ -6766,49 +6887,50 @@ var file_ledger_v1_record_proto_goTypes = []any{
 	(*ConsumerPosition)(nil),     // 22: ledger.v1.ConsumerPosition
 	(*DeleteConsumer)(nil),       // 23: ledger.v1.DeleteConsumer
 	(*CreateWebhook)(nil),        // 24: ledger.v1.CreateWebhook
-	(*DeleteWebhook)(nil),        // 25: ledger.v1.DeleteWebhook
-	(*ReportWebhook)(nil),        // 26: ledger.v1.ReportWebhook
-	(*RotateWebhookSecret)(nil),  // 27: ledger.v1.RotateWebhookSecret
-	(*StartCrossing)(nil),        // 28: ledger.v1.StartCrossing
-	(*CheckCrossing)(nil),        // 29: ledger.v1.CheckCrossing
-	(*ClaimId)(nil),              // 30: ledger.v1.ClaimId
-	(*Proposal)(nil),             // 31: ledger.v1.Proposal
-	(*ReserveCrossing)(nil),      // 32: ledger.v1.ReserveCrossing
-	(*DecideCrossing)(nil),       // 33: ledger.v1.DecideCrossing
-	(*SettleCrossing)(nil),       // 34: ledger.v1.SettleCrossing
-	(*ResolveCrossing)(nil),      // 35: ledger.v1.ResolveCrossing
-	(*FinishCrossings)(nil),      // 36: ledger.v1.FinishCrossings
-	(*TransferCommand)(nil),      // 37: ledger.v1.TransferCommand
-	(*Label)(nil),                // 38: ledger.v1.Label
-	(*Labels)(nil),               // 39: ledger.v1.Labels
-	(*LabelChange)(nil),          // 40: ledger.v1.LabelChange
-	(*LabelTransfer)(nil),        // 41: ledger.v1.LabelTransfer
-	(*Conditions)(nil),           // 42: ledger.v1.Conditions
-	(*LoggedCondition)(nil),      // 43: ledger.v1.LoggedCondition
-	(*Split)(nil),                // 44: ledger.v1.Split
-	(*SplitRequest)(nil),         // 45: ledger.v1.SplitRequest
-	(*SplitOpenHold)(nil),        // 46: ledger.v1.SplitOpenHold
-	(*SplitListedHold)(nil),      // 47: ledger.v1.SplitListedHold
-	(*SplitSource)(nil),          // 48: ledger.v1.SplitSource
-	(*SplitDestination)(nil),     // 49: ledger.v1.SplitDestination
-	(*SplitTarget)(nil),          // 50: ledger.v1.SplitTarget
-	(*Outcome)(nil),              // 51: ledger.v1.Outcome
-	(*SetChart)(nil),             // 52: ledger.v1.SetChart
-	(*ChartEntry)(nil),           // 53: ledger.v1.ChartEntry
-	(*ClosePeriod)(nil),          // 54: ledger.v1.ClosePeriod
-	(*SealPeriod)(nil),           // 55: ledger.v1.SealPeriod
-	(*LockRows)(nil),             // 56: ledger.v1.LockRows
-	(*CommitRound)(nil),          // 57: ledger.v1.CommitRound
-	(*RoundDelivery)(nil),        // 58: ledger.v1.RoundDelivery
-	(*ApplyRound)(nil),           // 59: ledger.v1.ApplyRound
-	(*RoundEffect)(nil),          // 60: ledger.v1.RoundEffect
-	(*MovedId)(nil),              // 61: ledger.v1.MovedId
-	(*ChangeGuard)(nil),          // 62: ledger.v1.ChangeGuard
+	(*UpdateWebhook)(nil),        // 25: ledger.v1.UpdateWebhook
+	(*DeleteWebhook)(nil),        // 26: ledger.v1.DeleteWebhook
+	(*ReportWebhook)(nil),        // 27: ledger.v1.ReportWebhook
+	(*RotateWebhookSecret)(nil),  // 28: ledger.v1.RotateWebhookSecret
+	(*StartCrossing)(nil),        // 29: ledger.v1.StartCrossing
+	(*CheckCrossing)(nil),        // 30: ledger.v1.CheckCrossing
+	(*ClaimId)(nil),              // 31: ledger.v1.ClaimId
+	(*Proposal)(nil),             // 32: ledger.v1.Proposal
+	(*ReserveCrossing)(nil),      // 33: ledger.v1.ReserveCrossing
+	(*DecideCrossing)(nil),       // 34: ledger.v1.DecideCrossing
+	(*SettleCrossing)(nil),       // 35: ledger.v1.SettleCrossing
+	(*ResolveCrossing)(nil),      // 36: ledger.v1.ResolveCrossing
+	(*FinishCrossings)(nil),      // 37: ledger.v1.FinishCrossings
+	(*TransferCommand)(nil),      // 38: ledger.v1.TransferCommand
+	(*Label)(nil),                // 39: ledger.v1.Label
+	(*Labels)(nil),               // 40: ledger.v1.Labels
+	(*LabelChange)(nil),          // 41: ledger.v1.LabelChange
+	(*LabelTransfer)(nil),        // 42: ledger.v1.LabelTransfer
+	(*Conditions)(nil),           // 43: ledger.v1.Conditions
+	(*LoggedCondition)(nil),      // 44: ledger.v1.LoggedCondition
+	(*Split)(nil),                // 45: ledger.v1.Split
+	(*SplitRequest)(nil),         // 46: ledger.v1.SplitRequest
+	(*SplitOpenHold)(nil),        // 47: ledger.v1.SplitOpenHold
+	(*SplitListedHold)(nil),      // 48: ledger.v1.SplitListedHold
+	(*SplitSource)(nil),          // 49: ledger.v1.SplitSource
+	(*SplitDestination)(nil),     // 50: ledger.v1.SplitDestination
+	(*SplitTarget)(nil),          // 51: ledger.v1.SplitTarget
+	(*Outcome)(nil),              // 52: ledger.v1.Outcome
+	(*SetChart)(nil),             // 53: ledger.v1.SetChart
+	(*ChartEntry)(nil),           // 54: ledger.v1.ChartEntry
+	(*ClosePeriod)(nil),          // 55: ledger.v1.ClosePeriod
+	(*SealPeriod)(nil),           // 56: ledger.v1.SealPeriod
+	(*LockRows)(nil),             // 57: ledger.v1.LockRows
+	(*CommitRound)(nil),          // 58: ledger.v1.CommitRound
+	(*RoundDelivery)(nil),        // 59: ledger.v1.RoundDelivery
+	(*ApplyRound)(nil),           // 60: ledger.v1.ApplyRound
+	(*RoundEffect)(nil),          // 61: ledger.v1.RoundEffect
+	(*MovedId)(nil),              // 62: ledger.v1.MovedId
+	(*ChangeGuard)(nil),          // 63: ledger.v1.ChangeGuard
 }
 var file_ledger_v1_record_proto_depIdxs = []int32{
 	4,  // 0: ledger.v1.LogRecord.create_ledger:type_name -> ledger.v1.CreateLedger
 	5,  // 1: ledger.v1.LogRecord.open_account:type_name -> ledger.v1.OpenAccount
-	37, // 2: ledger.v1.LogRecord.transfer:type_name -> ledger.v1.TransferCommand
+	38, // 2: ledger.v1.LogRecord.transfer:type_name -> ledger.v1.TransferCommand
 	11, // 3: ledger.v1.LogRecord.expire_hold:type_name -> ledger.v1.ExpireHold
 	6,  // 4: ledger.v1.LogRecord.update_account:type_name -> ledger.v1.UpdateAccount
 	14, // 5: ledger.v1.LogRecord.set_dedup_age:type_name -> ledger.v1.SetDedupAge
@@ -6820,91 +6942,93 @@ var file_ledger_v1_record_proto_depIdxs = []int32{
 	20, // 11: ledger.v1.LogRecord.place_group:type_name -> ledger.v1.PlaceGroup
 	21, // 12: ledger.v1.LogRecord.commit_positions:type_name -> ledger.v1.CommitPositions
 	24, // 13: ledger.v1.LogRecord.create_webhook:type_name -> ledger.v1.CreateWebhook
-	25, // 14: ledger.v1.LogRecord.delete_webhook:type_name -> ledger.v1.DeleteWebhook
-	26, // 15: ledger.v1.LogRecord.report_webhook:type_name -> ledger.v1.ReportWebhook
-	27, // 16: ledger.v1.LogRecord.rotate_webhook_secret:type_name -> ledger.v1.RotateWebhookSecret
+	26, // 14: ledger.v1.LogRecord.delete_webhook:type_name -> ledger.v1.DeleteWebhook
+	27, // 15: ledger.v1.LogRecord.report_webhook:type_name -> ledger.v1.ReportWebhook
+	28, // 16: ledger.v1.LogRecord.rotate_webhook_secret:type_name -> ledger.v1.RotateWebhookSecret
 	23, // 17: ledger.v1.LogRecord.delete_consumer:type_name -> ledger.v1.DeleteConsumer
-	28, // 18: ledger.v1.LogRecord.start_crossing:type_name -> ledger.v1.StartCrossing
-	32, // 19: ledger.v1.LogRecord.reserve_crossing:type_name -> ledger.v1.ReserveCrossing
-	33, // 20: ledger.v1.LogRecord.decide_crossing:type_name -> ledger.v1.DecideCrossing
-	34, // 21: ledger.v1.LogRecord.settle_crossing:type_name -> ledger.v1.SettleCrossing
-	36, // 22: ledger.v1.LogRecord.finish_crossings:type_name -> ledger.v1.FinishCrossings
-	35, // 23: ledger.v1.LogRecord.resolve_crossing:type_name -> ledger.v1.ResolveCrossing
-	52, // 24: ledger.v1.LogRecord.set_chart:type_name -> ledger.v1.SetChart
-	54, // 25: ledger.v1.LogRecord.close_period:type_name -> ledger.v1.ClosePeriod
-	55, // 26: ledger.v1.LogRecord.seal_period:type_name -> ledger.v1.SealPeriod
-	30, // 27: ledger.v1.LogRecord.claim_id:type_name -> ledger.v1.ClaimId
-	29, // 28: ledger.v1.LogRecord.check_crossing:type_name -> ledger.v1.CheckCrossing
-	44, // 29: ledger.v1.LogRecord.split:type_name -> ledger.v1.Split
-	41, // 30: ledger.v1.LogRecord.label_transfer:type_name -> ledger.v1.LabelTransfer
-	56, // 31: ledger.v1.LogRecord.lock_rows:type_name -> ledger.v1.LockRows
-	57, // 32: ledger.v1.LogRecord.commit_round:type_name -> ledger.v1.CommitRound
-	59, // 33: ledger.v1.LogRecord.apply_round:type_name -> ledger.v1.ApplyRound
-	12, // 34: ledger.v1.LogRecord.use_placement_keys:type_name -> ledger.v1.UsePlacementKeys
-	13, // 35: ledger.v1.LogRecord.set_replication:type_name -> ledger.v1.SetReplication
-	51, // 36: ledger.v1.LogRecord.outcome:type_name -> ledger.v1.Outcome
-	3,  // 37: ledger.v1.LogRecord.seen:type_name -> ledger.v1.SeenOffset
-	7,  // 38: ledger.v1.OpenAccount.spending_limits:type_name -> ledger.v1.LoggedSpendingLimits
-	39, // 39: ledger.v1.OpenAccount.labels:type_name -> ledger.v1.Labels
-	62, // 40: ledger.v1.OpenAccount.guard:type_name -> ledger.v1.ChangeGuard
-	7,  // 41: ledger.v1.UpdateAccount.spending_limits:type_name -> ledger.v1.LoggedSpendingLimits
-	40, // 42: ledger.v1.UpdateAccount.labels:type_name -> ledger.v1.LabelChange
-	62, // 43: ledger.v1.UpdateAccount.guard:type_name -> ledger.v1.ChangeGuard
-	8,  // 44: ledger.v1.LoggedSpendingLimits.limits:type_name -> ledger.v1.LoggedSpendingLimit
-	9,  // 45: ledger.v1.LoggedSpendingLimit.zone:type_name -> ledger.v1.LoggedTimeZone
-	10, // 46: ledger.v1.LoggedTimeZone.changes:type_name -> ledger.v1.LoggedOffsetChange
-	62, // 47: ledger.v1.SetReplication.guard:type_name -> ledger.v1.ChangeGuard
-	62, // 48: ledger.v1.CreateAccessKey.guard:type_name -> ledger.v1.ChangeGuard
-	62, // 49: ledger.v1.RevokeAccessKey.guard:type_name -> ledger.v1.ChangeGuard
-	62, // 50: ledger.v1.SetAccessPolicy.guard:type_name -> ledger.v1.ChangeGuard
-	62, // 51: ledger.v1.CreateStream.guard:type_name -> ledger.v1.ChangeGuard
-	62, // 52: ledger.v1.DeleteStream.guard:type_name -> ledger.v1.ChangeGuard
-	22, // 53: ledger.v1.CommitPositions.positions:type_name -> ledger.v1.ConsumerPosition
-	62, // 54: ledger.v1.CommitPositions.guard:type_name -> ledger.v1.ChangeGuard
-	62, // 55: ledger.v1.DeleteConsumer.guard:type_name -> ledger.v1.ChangeGuard
-	62, // 56: ledger.v1.CreateWebhook.guard:type_name -> ledger.v1.ChangeGuard
-	62, // 57: ledger.v1.DeleteWebhook.guard:type_name -> ledger.v1.ChangeGuard
-	62, // 58: ledger.v1.ReportWebhook.guard:type_name -> ledger.v1.ChangeGuard
-	62, // 59: ledger.v1.RotateWebhookSecret.guard:type_name -> ledger.v1.ChangeGuard
-	37, // 60: ledger.v1.StartCrossing.transfer:type_name -> ledger.v1.TransferCommand
-	31, // 61: ledger.v1.StartCrossing.proposal:type_name -> ledger.v1.Proposal
-	0,  // 62: ledger.v1.StartCrossing.payee_refusal:type_name -> ledger.v1.ResultCode
-	42, // 63: ledger.v1.CheckCrossing.condition:type_name -> ledger.v1.Conditions
-	37, // 64: ledger.v1.ReserveCrossing.transfer:type_name -> ledger.v1.TransferCommand
-	0,  // 65: ledger.v1.DecideCrossing.result:type_name -> ledger.v1.ResultCode
-	37, // 66: ledger.v1.ResolveCrossing.transfer:type_name -> ledger.v1.TransferCommand
-	39, // 67: ledger.v1.TransferCommand.labels:type_name -> ledger.v1.Labels
-	42, // 68: ledger.v1.TransferCommand.conditions:type_name -> ledger.v1.Conditions
-	38, // 69: ledger.v1.Labels.own:type_name -> ledger.v1.Label
-	38, // 70: ledger.v1.Labels.inherited:type_name -> ledger.v1.Label
-	38, // 71: ledger.v1.LabelChange.set:type_name -> ledger.v1.Label
-	38, // 72: ledger.v1.LabelChange.deleted:type_name -> ledger.v1.Label
-	40, // 73: ledger.v1.LabelTransfer.change:type_name -> ledger.v1.LabelChange
-	39, // 74: ledger.v1.LabelTransfer.seen:type_name -> ledger.v1.Labels
-	62, // 75: ledger.v1.LabelTransfer.guard:type_name -> ledger.v1.ChangeGuard
-	43, // 76: ledger.v1.Conditions.conditions:type_name -> ledger.v1.LoggedCondition
-	45, // 77: ledger.v1.Split.request:type_name -> ledger.v1.SplitRequest
-	48, // 78: ledger.v1.SplitRequest.sources:type_name -> ledger.v1.SplitSource
-	49, // 79: ledger.v1.SplitRequest.destinations:type_name -> ledger.v1.SplitDestination
-	50, // 80: ledger.v1.SplitRequest.targets:type_name -> ledger.v1.SplitTarget
-	39, // 81: ledger.v1.SplitRequest.labels:type_name -> ledger.v1.Labels
-	42, // 82: ledger.v1.SplitRequest.conditions:type_name -> ledger.v1.Conditions
-	46, // 83: ledger.v1.SplitRequest.open_holds:type_name -> ledger.v1.SplitOpenHold
-	47, // 84: ledger.v1.SplitRequest.listed_holds:type_name -> ledger.v1.SplitListedHold
-	0,  // 85: ledger.v1.Outcome.result:type_name -> ledger.v1.ResultCode
-	53, // 86: ledger.v1.SetChart.entries:type_name -> ledger.v1.ChartEntry
-	62, // 87: ledger.v1.SetChart.guard:type_name -> ledger.v1.ChangeGuard
-	1,  // 88: ledger.v1.ChartEntry.type:type_name -> ledger.v1.AccountType
-	8,  // 89: ledger.v1.ChartEntry.spending_limits:type_name -> ledger.v1.LoggedSpendingLimit
-	58, // 90: ledger.v1.CommitRound.deliveries:type_name -> ledger.v1.RoundDelivery
-	60, // 91: ledger.v1.ApplyRound.effects:type_name -> ledger.v1.RoundEffect
-	61, // 92: ledger.v1.ApplyRound.moved_ids:type_name -> ledger.v1.MovedId
-	0,  // 93: ledger.v1.RoundEffect.result:type_name -> ledger.v1.ResultCode
-	94, // [94:94] is the sub-list for method output_type
-	94, // [94:94] is the sub-list for method input_type
-	94, // [94:94] is the sub-list for extension type_name
-	94, // [94:94] is the sub-list for extension extendee
-	0,  // [0:94] is the sub-list for field type_name
+	25, // 18: ledger.v1.LogRecord.update_webhook:type_name -> ledger.v1.UpdateWebhook
+	29, // 19: ledger.v1.LogRecord.start_crossing:type_name -> ledger.v1.StartCrossing
+	33, // 20: ledger.v1.LogRecord.reserve_crossing:type_name -> ledger.v1.ReserveCrossing
+	34, // 21: ledger.v1.LogRecord.decide_crossing:type_name -> ledger.v1.DecideCrossing
+	35, // 22: ledger.v1.LogRecord.settle_crossing:type_name -> ledger.v1.SettleCrossing
+	37, // 23: ledger.v1.LogRecord.finish_crossings:type_name -> ledger.v1.FinishCrossings
+	36, // 24: ledger.v1.LogRecord.resolve_crossing:type_name -> ledger.v1.ResolveCrossing
+	53, // 25: ledger.v1.LogRecord.set_chart:type_name -> ledger.v1.SetChart
+	55, // 26: ledger.v1.LogRecord.close_period:type_name -> ledger.v1.ClosePeriod
+	56, // 27: ledger.v1.LogRecord.seal_period:type_name -> ledger.v1.SealPeriod
+	31, // 28: ledger.v1.LogRecord.claim_id:type_name -> ledger.v1.ClaimId
+	30, // 29: ledger.v1.LogRecord.check_crossing:type_name -> ledger.v1.CheckCrossing
+	45, // 30: ledger.v1.LogRecord.split:type_name -> ledger.v1.Split
+	42, // 31: ledger.v1.LogRecord.label_transfer:type_name -> ledger.v1.LabelTransfer
+	57, // 32: ledger.v1.LogRecord.lock_rows:type_name -> ledger.v1.LockRows
+	58, // 33: ledger.v1.LogRecord.commit_round:type_name -> ledger.v1.CommitRound
+	60, // 34: ledger.v1.LogRecord.apply_round:type_name -> ledger.v1.ApplyRound
+	12, // 35: ledger.v1.LogRecord.use_placement_keys:type_name -> ledger.v1.UsePlacementKeys
+	13, // 36: ledger.v1.LogRecord.set_replication:type_name -> ledger.v1.SetReplication
+	52, // 37: ledger.v1.LogRecord.outcome:type_name -> ledger.v1.Outcome
+	3,  // 38: ledger.v1.LogRecord.seen:type_name -> ledger.v1.SeenOffset
+	7,  // 39: ledger.v1.OpenAccount.spending_limits:type_name -> ledger.v1.LoggedSpendingLimits
+	40, // 40: ledger.v1.OpenAccount.labels:type_name -> ledger.v1.Labels
+	63, // 41: ledger.v1.OpenAccount.guard:type_name -> ledger.v1.ChangeGuard
+	7,  // 42: ledger.v1.UpdateAccount.spending_limits:type_name -> ledger.v1.LoggedSpendingLimits
+	41, // 43: ledger.v1.UpdateAccount.labels:type_name -> ledger.v1.LabelChange
+	63, // 44: ledger.v1.UpdateAccount.guard:type_name -> ledger.v1.ChangeGuard
+	8,  // 45: ledger.v1.LoggedSpendingLimits.limits:type_name -> ledger.v1.LoggedSpendingLimit
+	9,  // 46: ledger.v1.LoggedSpendingLimit.zone:type_name -> ledger.v1.LoggedTimeZone
+	10, // 47: ledger.v1.LoggedTimeZone.changes:type_name -> ledger.v1.LoggedOffsetChange
+	63, // 48: ledger.v1.SetReplication.guard:type_name -> ledger.v1.ChangeGuard
+	63, // 49: ledger.v1.CreateAccessKey.guard:type_name -> ledger.v1.ChangeGuard
+	63, // 50: ledger.v1.RevokeAccessKey.guard:type_name -> ledger.v1.ChangeGuard
+	63, // 51: ledger.v1.SetAccessPolicy.guard:type_name -> ledger.v1.ChangeGuard
+	63, // 52: ledger.v1.CreateStream.guard:type_name -> ledger.v1.ChangeGuard
+	63, // 53: ledger.v1.DeleteStream.guard:type_name -> ledger.v1.ChangeGuard
+	22, // 54: ledger.v1.CommitPositions.positions:type_name -> ledger.v1.ConsumerPosition
+	63, // 55: ledger.v1.CommitPositions.guard:type_name -> ledger.v1.ChangeGuard
+	63, // 56: ledger.v1.DeleteConsumer.guard:type_name -> ledger.v1.ChangeGuard
+	63, // 57: ledger.v1.CreateWebhook.guard:type_name -> ledger.v1.ChangeGuard
+	63, // 58: ledger.v1.UpdateWebhook.guard:type_name -> ledger.v1.ChangeGuard
+	63, // 59: ledger.v1.DeleteWebhook.guard:type_name -> ledger.v1.ChangeGuard
+	63, // 60: ledger.v1.ReportWebhook.guard:type_name -> ledger.v1.ChangeGuard
+	63, // 61: ledger.v1.RotateWebhookSecret.guard:type_name -> ledger.v1.ChangeGuard
+	38, // 62: ledger.v1.StartCrossing.transfer:type_name -> ledger.v1.TransferCommand
+	32, // 63: ledger.v1.StartCrossing.proposal:type_name -> ledger.v1.Proposal
+	0,  // 64: ledger.v1.StartCrossing.payee_refusal:type_name -> ledger.v1.ResultCode
+	43, // 65: ledger.v1.CheckCrossing.condition:type_name -> ledger.v1.Conditions
+	38, // 66: ledger.v1.ReserveCrossing.transfer:type_name -> ledger.v1.TransferCommand
+	0,  // 67: ledger.v1.DecideCrossing.result:type_name -> ledger.v1.ResultCode
+	38, // 68: ledger.v1.ResolveCrossing.transfer:type_name -> ledger.v1.TransferCommand
+	40, // 69: ledger.v1.TransferCommand.labels:type_name -> ledger.v1.Labels
+	43, // 70: ledger.v1.TransferCommand.conditions:type_name -> ledger.v1.Conditions
+	39, // 71: ledger.v1.Labels.own:type_name -> ledger.v1.Label
+	39, // 72: ledger.v1.Labels.inherited:type_name -> ledger.v1.Label
+	39, // 73: ledger.v1.LabelChange.set:type_name -> ledger.v1.Label
+	39, // 74: ledger.v1.LabelChange.deleted:type_name -> ledger.v1.Label
+	41, // 75: ledger.v1.LabelTransfer.change:type_name -> ledger.v1.LabelChange
+	40, // 76: ledger.v1.LabelTransfer.seen:type_name -> ledger.v1.Labels
+	63, // 77: ledger.v1.LabelTransfer.guard:type_name -> ledger.v1.ChangeGuard
+	44, // 78: ledger.v1.Conditions.conditions:type_name -> ledger.v1.LoggedCondition
+	46, // 79: ledger.v1.Split.request:type_name -> ledger.v1.SplitRequest
+	49, // 80: ledger.v1.SplitRequest.sources:type_name -> ledger.v1.SplitSource
+	50, // 81: ledger.v1.SplitRequest.destinations:type_name -> ledger.v1.SplitDestination
+	51, // 82: ledger.v1.SplitRequest.targets:type_name -> ledger.v1.SplitTarget
+	40, // 83: ledger.v1.SplitRequest.labels:type_name -> ledger.v1.Labels
+	43, // 84: ledger.v1.SplitRequest.conditions:type_name -> ledger.v1.Conditions
+	47, // 85: ledger.v1.SplitRequest.open_holds:type_name -> ledger.v1.SplitOpenHold
+	48, // 86: ledger.v1.SplitRequest.listed_holds:type_name -> ledger.v1.SplitListedHold
+	0,  // 87: ledger.v1.Outcome.result:type_name -> ledger.v1.ResultCode
+	54, // 88: ledger.v1.SetChart.entries:type_name -> ledger.v1.ChartEntry
+	63, // 89: ledger.v1.SetChart.guard:type_name -> ledger.v1.ChangeGuard
+	1,  // 90: ledger.v1.ChartEntry.type:type_name -> ledger.v1.AccountType
+	8,  // 91: ledger.v1.ChartEntry.spending_limits:type_name -> ledger.v1.LoggedSpendingLimit
+	59, // 92: ledger.v1.CommitRound.deliveries:type_name -> ledger.v1.RoundDelivery
+	61, // 93: ledger.v1.ApplyRound.effects:type_name -> ledger.v1.RoundEffect
+	62, // 94: ledger.v1.ApplyRound.moved_ids:type_name -> ledger.v1.MovedId
+	0,  // 95: ledger.v1.RoundEffect.result:type_name -> ledger.v1.ResultCode
+	96, // [96:96] is the sub-list for method output_type
+	96, // [96:96] is the sub-list for method input_type
+	96, // [96:96] is the sub-list for extension type_name
+	96, // [96:96] is the sub-list for extension extendee
+	0,  // [0:96] is the sub-list for field type_name
 }
 
 func init() { file_ledger_v1_record_proto_init() }
@@ -6932,6 +7056,7 @@ func file_ledger_v1_record_proto_init() {
 		(*LogRecord_ReportWebhook)(nil),
 		(*LogRecord_RotateWebhookSecret)(nil),
 		(*LogRecord_DeleteConsumer)(nil),
+		(*LogRecord_UpdateWebhook)(nil),
 		(*LogRecord_StartCrossing)(nil),
 		(*LogRecord_ReserveCrossing)(nil),
 		(*LogRecord_DecideCrossing)(nil),
@@ -6951,15 +7076,15 @@ func file_ledger_v1_record_proto_init() {
 		(*LogRecord_UsePlacementKeys)(nil),
 		(*LogRecord_SetReplication)(nil),
 	}
-	file_ledger_v1_record_proto_msgTypes[35].OneofWrappers = []any{}
-	file_ledger_v1_record_proto_msgTypes[49].OneofWrappers = []any{}
+	file_ledger_v1_record_proto_msgTypes[36].OneofWrappers = []any{}
+	file_ledger_v1_record_proto_msgTypes[50].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ledger_v1_record_proto_rawDesc), len(file_ledger_v1_record_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   61,
+			NumMessages:   62,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -2199,7 +2199,7 @@ type Webhook struct {
 	CreatedBy string `protobuf:"bytes,10,opt,name=created_by,json=createdBy,proto3" json:"created_by,omitempty"`
 	// The `next_offset` of each ledger partition.
 	NextOffsets []uint64 `protobuf:"varint,11,rep,packed,name=next_offsets,json=nextOffsets,proto3" json:"next_offsets,omitempty"`
-	// Set if the webhook was created with them.
+	// Set if the webhook was created or updated with them.
 	BatchSize     *uint32 `protobuf:"varint,20,opt,name=batch_size,json=batchSize,proto3,oneof" json:"batch_size,omitempty"`
 	Concurrency   *uint32 `protobuf:"varint,21,opt,name=concurrency,proto3,oneof" json:"concurrency,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2327,6 +2327,121 @@ func (x *Webhook) GetConcurrency() uint32 {
 	return 0
 }
 
+// A field that is not set leaves its setting as it is. At least one must be set.
+type UpdateWebhookRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Url   *string                `protobuf:"bytes,2,opt,name=url,proto3,oneof" json:"url,omitempty"`
+	// Replaces the whole filter, also for the records that are still waiting. An empty filter selects everything.
+	Filter *RecordFilter `protobuf:"bytes,3,opt,name=filter,proto3" json:"filter,omitempty"`
+	// See CreateWebhookRequest.
+	BatchSize     *uint32 `protobuf:"varint,20,opt,name=batch_size,json=batchSize,proto3,oneof" json:"batch_size,omitempty"`
+	Concurrency   *uint32 `protobuf:"varint,21,opt,name=concurrency,proto3,oneof" json:"concurrency,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UpdateWebhookRequest) Reset() {
+	*x = UpdateWebhookRequest{}
+	mi := &file_log_v1_log_proto_msgTypes[34]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UpdateWebhookRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UpdateWebhookRequest) ProtoMessage() {}
+
+func (x *UpdateWebhookRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_log_v1_log_proto_msgTypes[34]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UpdateWebhookRequest.ProtoReflect.Descriptor instead.
+func (*UpdateWebhookRequest) Descriptor() ([]byte, []int) {
+	return file_log_v1_log_proto_rawDescGZIP(), []int{34}
+}
+
+func (x *UpdateWebhookRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *UpdateWebhookRequest) GetUrl() string {
+	if x != nil && x.Url != nil {
+		return *x.Url
+	}
+	return ""
+}
+
+func (x *UpdateWebhookRequest) GetFilter() *RecordFilter {
+	if x != nil {
+		return x.Filter
+	}
+	return nil
+}
+
+func (x *UpdateWebhookRequest) GetBatchSize() uint32 {
+	if x != nil && x.BatchSize != nil {
+		return *x.BatchSize
+	}
+	return 0
+}
+
+func (x *UpdateWebhookRequest) GetConcurrency() uint32 {
+	if x != nil && x.Concurrency != nil {
+		return *x.Concurrency
+	}
+	return 0
+}
+
+type UpdateWebhookResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UpdateWebhookResponse) Reset() {
+	*x = UpdateWebhookResponse{}
+	mi := &file_log_v1_log_proto_msgTypes[35]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UpdateWebhookResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UpdateWebhookResponse) ProtoMessage() {}
+
+func (x *UpdateWebhookResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_log_v1_log_proto_msgTypes[35]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UpdateWebhookResponse.ProtoReflect.Descriptor instead.
+func (*UpdateWebhookResponse) Descriptor() ([]byte, []int) {
+	return file_log_v1_log_proto_rawDescGZIP(), []int{35}
+}
+
 type DeleteWebhookRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -2336,7 +2451,7 @@ type DeleteWebhookRequest struct {
 
 func (x *DeleteWebhookRequest) Reset() {
 	*x = DeleteWebhookRequest{}
-	mi := &file_log_v1_log_proto_msgTypes[34]
+	mi := &file_log_v1_log_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2348,7 +2463,7 @@ func (x *DeleteWebhookRequest) String() string {
 func (*DeleteWebhookRequest) ProtoMessage() {}
 
 func (x *DeleteWebhookRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[34]
+	mi := &file_log_v1_log_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2361,7 +2476,7 @@ func (x *DeleteWebhookRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteWebhookRequest.ProtoReflect.Descriptor instead.
 func (*DeleteWebhookRequest) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{34}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *DeleteWebhookRequest) GetName() string {
@@ -2372,14 +2487,18 @@ func (x *DeleteWebhookRequest) GetName() string {
 }
 
 type DeleteWebhookResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The number of records or events that matched the filter and were not known to be delivered.
+	Dropped uint64 `protobuf:"varint,1,opt,name=dropped,proto3" json:"dropped,omitempty"`
+	// False if the server could not count all of them within a few seconds, and from an older server.
+	DroppedIsComplete bool `protobuf:"varint,2,opt,name=dropped_is_complete,json=droppedIsComplete,proto3" json:"dropped_is_complete,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *DeleteWebhookResponse) Reset() {
 	*x = DeleteWebhookResponse{}
-	mi := &file_log_v1_log_proto_msgTypes[35]
+	mi := &file_log_v1_log_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2391,7 +2510,7 @@ func (x *DeleteWebhookResponse) String() string {
 func (*DeleteWebhookResponse) ProtoMessage() {}
 
 func (x *DeleteWebhookResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[35]
+	mi := &file_log_v1_log_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2404,7 +2523,21 @@ func (x *DeleteWebhookResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteWebhookResponse.ProtoReflect.Descriptor instead.
 func (*DeleteWebhookResponse) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{35}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{37}
+}
+
+func (x *DeleteWebhookResponse) GetDropped() uint64 {
+	if x != nil {
+		return x.Dropped
+	}
+	return 0
+}
+
+func (x *DeleteWebhookResponse) GetDroppedIsComplete() bool {
+	if x != nil {
+		return x.DroppedIsComplete
+	}
+	return false
 }
 
 type PauseWebhookRequest struct {
@@ -2416,7 +2549,7 @@ type PauseWebhookRequest struct {
 
 func (x *PauseWebhookRequest) Reset() {
 	*x = PauseWebhookRequest{}
-	mi := &file_log_v1_log_proto_msgTypes[36]
+	mi := &file_log_v1_log_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2428,7 +2561,7 @@ func (x *PauseWebhookRequest) String() string {
 func (*PauseWebhookRequest) ProtoMessage() {}
 
 func (x *PauseWebhookRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[36]
+	mi := &file_log_v1_log_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2441,7 +2574,7 @@ func (x *PauseWebhookRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseWebhookRequest.ProtoReflect.Descriptor instead.
 func (*PauseWebhookRequest) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{36}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *PauseWebhookRequest) GetName() string {
@@ -2459,7 +2592,7 @@ type PauseWebhookResponse struct {
 
 func (x *PauseWebhookResponse) Reset() {
 	*x = PauseWebhookResponse{}
-	mi := &file_log_v1_log_proto_msgTypes[37]
+	mi := &file_log_v1_log_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2471,7 +2604,7 @@ func (x *PauseWebhookResponse) String() string {
 func (*PauseWebhookResponse) ProtoMessage() {}
 
 func (x *PauseWebhookResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[37]
+	mi := &file_log_v1_log_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2484,7 +2617,7 @@ func (x *PauseWebhookResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseWebhookResponse.ProtoReflect.Descriptor instead.
 func (*PauseWebhookResponse) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{37}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{39}
 }
 
 type ResumeWebhookRequest struct {
@@ -2496,7 +2629,7 @@ type ResumeWebhookRequest struct {
 
 func (x *ResumeWebhookRequest) Reset() {
 	*x = ResumeWebhookRequest{}
-	mi := &file_log_v1_log_proto_msgTypes[38]
+	mi := &file_log_v1_log_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2508,7 +2641,7 @@ func (x *ResumeWebhookRequest) String() string {
 func (*ResumeWebhookRequest) ProtoMessage() {}
 
 func (x *ResumeWebhookRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[38]
+	mi := &file_log_v1_log_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2521,7 +2654,7 @@ func (x *ResumeWebhookRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeWebhookRequest.ProtoReflect.Descriptor instead.
 func (*ResumeWebhookRequest) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{38}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ResumeWebhookRequest) GetName() string {
@@ -2539,7 +2672,7 @@ type ResumeWebhookResponse struct {
 
 func (x *ResumeWebhookResponse) Reset() {
 	*x = ResumeWebhookResponse{}
-	mi := &file_log_v1_log_proto_msgTypes[39]
+	mi := &file_log_v1_log_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2551,7 +2684,7 @@ func (x *ResumeWebhookResponse) String() string {
 func (*ResumeWebhookResponse) ProtoMessage() {}
 
 func (x *ResumeWebhookResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[39]
+	mi := &file_log_v1_log_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2564,7 +2697,7 @@ func (x *ResumeWebhookResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeWebhookResponse.ProtoReflect.Descriptor instead.
 func (*ResumeWebhookResponse) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{39}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{41}
 }
 
 type RotateWebhookSecretRequest struct {
@@ -2579,7 +2712,7 @@ type RotateWebhookSecretRequest struct {
 
 func (x *RotateWebhookSecretRequest) Reset() {
 	*x = RotateWebhookSecretRequest{}
-	mi := &file_log_v1_log_proto_msgTypes[40]
+	mi := &file_log_v1_log_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2591,7 +2724,7 @@ func (x *RotateWebhookSecretRequest) String() string {
 func (*RotateWebhookSecretRequest) ProtoMessage() {}
 
 func (x *RotateWebhookSecretRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[40]
+	mi := &file_log_v1_log_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2604,7 +2737,7 @@ func (x *RotateWebhookSecretRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateWebhookSecretRequest.ProtoReflect.Descriptor instead.
 func (*RotateWebhookSecretRequest) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{40}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *RotateWebhookSecretRequest) GetName() string {
@@ -2631,7 +2764,7 @@ type RotateWebhookSecretResponse struct {
 
 func (x *RotateWebhookSecretResponse) Reset() {
 	*x = RotateWebhookSecretResponse{}
-	mi := &file_log_v1_log_proto_msgTypes[41]
+	mi := &file_log_v1_log_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2643,7 +2776,7 @@ func (x *RotateWebhookSecretResponse) String() string {
 func (*RotateWebhookSecretResponse) ProtoMessage() {}
 
 func (x *RotateWebhookSecretResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[41]
+	mi := &file_log_v1_log_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2656,7 +2789,7 @@ func (x *RotateWebhookSecretResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateWebhookSecretResponse.ProtoReflect.Descriptor instead.
 func (*RotateWebhookSecretResponse) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{41}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *RotateWebhookSecretResponse) GetSecret() string {
@@ -2858,10 +2991,23 @@ const file_log_v1_log_proto_rawDesc = "" +
 	"batch_size\x18\x14 \x01(\rH\x00R\tbatchSize\x88\x01\x01\x12%\n" +
 	"\vconcurrency\x18\x15 \x01(\rH\x01R\vconcurrency\x88\x01\x01B\r\n" +
 	"\v_batch_sizeB\x0e\n" +
-	"\f_concurrency\"*\n" +
+	"\f_concurrency\"\xe1\x01\n" +
+	"\x14UpdateWebhookRequest\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x15\n" +
+	"\x03url\x18\x02 \x01(\tH\x00R\x03url\x88\x01\x01\x12,\n" +
+	"\x06filter\x18\x03 \x01(\v2\x14.log.v1.RecordFilterR\x06filter\x12\"\n" +
+	"\n" +
+	"batch_size\x18\x14 \x01(\rH\x01R\tbatchSize\x88\x01\x01\x12%\n" +
+	"\vconcurrency\x18\x15 \x01(\rH\x02R\vconcurrency\x88\x01\x01B\x06\n" +
+	"\x04_urlB\r\n" +
+	"\v_batch_sizeB\x0e\n" +
+	"\f_concurrency\"\x17\n" +
+	"\x15UpdateWebhookResponse\"*\n" +
 	"\x14DeleteWebhookRequest\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\"\x17\n" +
-	"\x15DeleteWebhookResponse\")\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\"a\n" +
+	"\x15DeleteWebhookResponse\x12\x18\n" +
+	"\adropped\x18\x01 \x01(\x04R\adropped\x12.\n" +
+	"\x13dropped_is_complete\x18\x02 \x01(\bR\x11droppedIsComplete\")\n" +
 	"\x13PauseWebhookRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"\x16\n" +
 	"\x14PauseWebhookResponse\"*\n" +
@@ -2874,7 +3020,7 @@ const file_log_v1_log_proto_rawDesc = "" +
 	"overlap_ms\x18\x02 \x01(\x04H\x00R\toverlapMs\x88\x01\x01B\r\n" +
 	"\v_overlap_ms\"5\n" +
 	"\x1bRotateWebhookSecretResponse\x12\x16\n" +
-	"\x06secret\x18\x01 \x01(\tR\x06secret2\xa6\v\n" +
+	"\x06secret\x18\x01 \x01(\tR\x06secret2\xf4\v\n" +
 	"\x03Log\x12:\n" +
 	"\aProduce\x12\x16.log.v1.ProduceRequest\x1a\x17.log.v1.ProduceResponse\x12:\n" +
 	"\aConsume\x12\x16.log.v1.ConsumeRequest\x1a\x17.log.v1.ConsumeResponse\x12D\n" +
@@ -2892,6 +3038,7 @@ const file_log_v1_log_proto_rawDesc = "" +
 	"\x0eDeleteConsumer\x12\x1d.log.v1.DeleteConsumerRequest\x1a\x1e.log.v1.DeleteConsumerResponse\x12L\n" +
 	"\rCreateWebhook\x12\x1c.log.v1.CreateWebhookRequest\x1a\x1d.log.v1.CreateWebhookResponse\x12I\n" +
 	"\fListWebhooks\x12\x1b.log.v1.ListWebhooksRequest\x1a\x1c.log.v1.ListWebhooksResponse\x12L\n" +
+	"\rUpdateWebhook\x12\x1c.log.v1.UpdateWebhookRequest\x1a\x1d.log.v1.UpdateWebhookResponse\x12L\n" +
 	"\rDeleteWebhook\x12\x1c.log.v1.DeleteWebhookRequest\x1a\x1d.log.v1.DeleteWebhookResponse\x12I\n" +
 	"\fPauseWebhook\x12\x1b.log.v1.PauseWebhookRequest\x1a\x1c.log.v1.PauseWebhookResponse\x12L\n" +
 	"\rResumeWebhook\x12\x1c.log.v1.ResumeWebhookRequest\x1a\x1d.log.v1.ResumeWebhookResponse\x12^\n" +
@@ -2910,7 +3057,7 @@ func file_log_v1_log_proto_rawDescGZIP() []byte {
 	return file_log_v1_log_proto_rawDescData
 }
 
-var file_log_v1_log_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
+var file_log_v1_log_proto_msgTypes = make([]protoimpl.MessageInfo, 44)
 var file_log_v1_log_proto_goTypes = []any{
 	(*Record)(nil),                      // 0: log.v1.Record
 	(*ProduceRequest)(nil),              // 1: log.v1.ProduceRequest
@@ -2946,14 +3093,16 @@ var file_log_v1_log_proto_goTypes = []any{
 	(*ListWebhooksRequest)(nil),         // 31: log.v1.ListWebhooksRequest
 	(*ListWebhooksResponse)(nil),        // 32: log.v1.ListWebhooksResponse
 	(*Webhook)(nil),                     // 33: log.v1.Webhook
-	(*DeleteWebhookRequest)(nil),        // 34: log.v1.DeleteWebhookRequest
-	(*DeleteWebhookResponse)(nil),       // 35: log.v1.DeleteWebhookResponse
-	(*PauseWebhookRequest)(nil),         // 36: log.v1.PauseWebhookRequest
-	(*PauseWebhookResponse)(nil),        // 37: log.v1.PauseWebhookResponse
-	(*ResumeWebhookRequest)(nil),        // 38: log.v1.ResumeWebhookRequest
-	(*ResumeWebhookResponse)(nil),       // 39: log.v1.ResumeWebhookResponse
-	(*RotateWebhookSecretRequest)(nil),  // 40: log.v1.RotateWebhookSecretRequest
-	(*RotateWebhookSecretResponse)(nil), // 41: log.v1.RotateWebhookSecretResponse
+	(*UpdateWebhookRequest)(nil),        // 34: log.v1.UpdateWebhookRequest
+	(*UpdateWebhookResponse)(nil),       // 35: log.v1.UpdateWebhookResponse
+	(*DeleteWebhookRequest)(nil),        // 36: log.v1.DeleteWebhookRequest
+	(*DeleteWebhookResponse)(nil),       // 37: log.v1.DeleteWebhookResponse
+	(*PauseWebhookRequest)(nil),         // 38: log.v1.PauseWebhookRequest
+	(*PauseWebhookResponse)(nil),        // 39: log.v1.PauseWebhookResponse
+	(*ResumeWebhookRequest)(nil),        // 40: log.v1.ResumeWebhookRequest
+	(*ResumeWebhookResponse)(nil),       // 41: log.v1.ResumeWebhookResponse
+	(*RotateWebhookSecretRequest)(nil),  // 42: log.v1.RotateWebhookSecretRequest
+	(*RotateWebhookSecretResponse)(nil), // 43: log.v1.RotateWebhookSecretResponse
 }
 var file_log_v1_log_proto_depIdxs = []int32{
 	0,  // 0: log.v1.ProduceRequest.record:type_name -> log.v1.Record
@@ -2975,49 +3124,52 @@ var file_log_v1_log_proto_depIdxs = []int32{
 	4,  // 16: log.v1.CreateWebhookRequest.filter:type_name -> log.v1.RecordFilter
 	33, // 17: log.v1.ListWebhooksResponse.webhooks:type_name -> log.v1.Webhook
 	4,  // 18: log.v1.Webhook.filter:type_name -> log.v1.RecordFilter
-	1,  // 19: log.v1.Log.Produce:input_type -> log.v1.ProduceRequest
-	3,  // 20: log.v1.Log.Consume:input_type -> log.v1.ConsumeRequest
-	1,  // 21: log.v1.Log.ProduceStream:input_type -> log.v1.ProduceRequest
-	3,  // 22: log.v1.Log.ConsumeStream:input_type -> log.v1.ConsumeRequest
-	6,  // 23: log.v1.Log.GetServers:input_type -> log.v1.GetServersRequest
-	10, // 24: log.v1.Log.CreateStream:input_type -> log.v1.CreateStreamRequest
-	12, // 25: log.v1.Log.SetStreamRetention:input_type -> log.v1.SetStreamRetentionRequest
-	14, // 26: log.v1.Log.ListStreams:input_type -> log.v1.ListStreamsRequest
-	16, // 27: log.v1.Log.DescribeStream:input_type -> log.v1.DescribeStreamRequest
-	20, // 28: log.v1.Log.DeleteStream:input_type -> log.v1.DeleteStreamRequest
-	22, // 29: log.v1.Log.JoinConsumer:input_type -> log.v1.JoinConsumerRequest
-	25, // 30: log.v1.Log.ResetConsumer:input_type -> log.v1.ResetConsumerRequest
-	27, // 31: log.v1.Log.DeleteConsumer:input_type -> log.v1.DeleteConsumerRequest
-	29, // 32: log.v1.Log.CreateWebhook:input_type -> log.v1.CreateWebhookRequest
-	31, // 33: log.v1.Log.ListWebhooks:input_type -> log.v1.ListWebhooksRequest
-	34, // 34: log.v1.Log.DeleteWebhook:input_type -> log.v1.DeleteWebhookRequest
-	36, // 35: log.v1.Log.PauseWebhook:input_type -> log.v1.PauseWebhookRequest
-	38, // 36: log.v1.Log.ResumeWebhook:input_type -> log.v1.ResumeWebhookRequest
-	40, // 37: log.v1.Log.RotateWebhookSecret:input_type -> log.v1.RotateWebhookSecretRequest
-	2,  // 38: log.v1.Log.Produce:output_type -> log.v1.ProduceResponse
-	5,  // 39: log.v1.Log.Consume:output_type -> log.v1.ConsumeResponse
-	2,  // 40: log.v1.Log.ProduceStream:output_type -> log.v1.ProduceResponse
-	5,  // 41: log.v1.Log.ConsumeStream:output_type -> log.v1.ConsumeResponse
-	7,  // 42: log.v1.Log.GetServers:output_type -> log.v1.GetServersResponse
-	11, // 43: log.v1.Log.CreateStream:output_type -> log.v1.CreateStreamResponse
-	13, // 44: log.v1.Log.SetStreamRetention:output_type -> log.v1.SetStreamRetentionResponse
-	15, // 45: log.v1.Log.ListStreams:output_type -> log.v1.ListStreamsResponse
-	17, // 46: log.v1.Log.DescribeStream:output_type -> log.v1.DescribeStreamResponse
-	21, // 47: log.v1.Log.DeleteStream:output_type -> log.v1.DeleteStreamResponse
-	24, // 48: log.v1.Log.JoinConsumer:output_type -> log.v1.JoinConsumerResponse
-	26, // 49: log.v1.Log.ResetConsumer:output_type -> log.v1.ResetConsumerResponse
-	28, // 50: log.v1.Log.DeleteConsumer:output_type -> log.v1.DeleteConsumerResponse
-	30, // 51: log.v1.Log.CreateWebhook:output_type -> log.v1.CreateWebhookResponse
-	32, // 52: log.v1.Log.ListWebhooks:output_type -> log.v1.ListWebhooksResponse
-	35, // 53: log.v1.Log.DeleteWebhook:output_type -> log.v1.DeleteWebhookResponse
-	37, // 54: log.v1.Log.PauseWebhook:output_type -> log.v1.PauseWebhookResponse
-	39, // 55: log.v1.Log.ResumeWebhook:output_type -> log.v1.ResumeWebhookResponse
-	41, // 56: log.v1.Log.RotateWebhookSecret:output_type -> log.v1.RotateWebhookSecretResponse
-	38, // [38:57] is the sub-list for method output_type
-	19, // [19:38] is the sub-list for method input_type
-	19, // [19:19] is the sub-list for extension type_name
-	19, // [19:19] is the sub-list for extension extendee
-	0,  // [0:19] is the sub-list for field type_name
+	4,  // 19: log.v1.UpdateWebhookRequest.filter:type_name -> log.v1.RecordFilter
+	1,  // 20: log.v1.Log.Produce:input_type -> log.v1.ProduceRequest
+	3,  // 21: log.v1.Log.Consume:input_type -> log.v1.ConsumeRequest
+	1,  // 22: log.v1.Log.ProduceStream:input_type -> log.v1.ProduceRequest
+	3,  // 23: log.v1.Log.ConsumeStream:input_type -> log.v1.ConsumeRequest
+	6,  // 24: log.v1.Log.GetServers:input_type -> log.v1.GetServersRequest
+	10, // 25: log.v1.Log.CreateStream:input_type -> log.v1.CreateStreamRequest
+	12, // 26: log.v1.Log.SetStreamRetention:input_type -> log.v1.SetStreamRetentionRequest
+	14, // 27: log.v1.Log.ListStreams:input_type -> log.v1.ListStreamsRequest
+	16, // 28: log.v1.Log.DescribeStream:input_type -> log.v1.DescribeStreamRequest
+	20, // 29: log.v1.Log.DeleteStream:input_type -> log.v1.DeleteStreamRequest
+	22, // 30: log.v1.Log.JoinConsumer:input_type -> log.v1.JoinConsumerRequest
+	25, // 31: log.v1.Log.ResetConsumer:input_type -> log.v1.ResetConsumerRequest
+	27, // 32: log.v1.Log.DeleteConsumer:input_type -> log.v1.DeleteConsumerRequest
+	29, // 33: log.v1.Log.CreateWebhook:input_type -> log.v1.CreateWebhookRequest
+	31, // 34: log.v1.Log.ListWebhooks:input_type -> log.v1.ListWebhooksRequest
+	34, // 35: log.v1.Log.UpdateWebhook:input_type -> log.v1.UpdateWebhookRequest
+	36, // 36: log.v1.Log.DeleteWebhook:input_type -> log.v1.DeleteWebhookRequest
+	38, // 37: log.v1.Log.PauseWebhook:input_type -> log.v1.PauseWebhookRequest
+	40, // 38: log.v1.Log.ResumeWebhook:input_type -> log.v1.ResumeWebhookRequest
+	42, // 39: log.v1.Log.RotateWebhookSecret:input_type -> log.v1.RotateWebhookSecretRequest
+	2,  // 40: log.v1.Log.Produce:output_type -> log.v1.ProduceResponse
+	5,  // 41: log.v1.Log.Consume:output_type -> log.v1.ConsumeResponse
+	2,  // 42: log.v1.Log.ProduceStream:output_type -> log.v1.ProduceResponse
+	5,  // 43: log.v1.Log.ConsumeStream:output_type -> log.v1.ConsumeResponse
+	7,  // 44: log.v1.Log.GetServers:output_type -> log.v1.GetServersResponse
+	11, // 45: log.v1.Log.CreateStream:output_type -> log.v1.CreateStreamResponse
+	13, // 46: log.v1.Log.SetStreamRetention:output_type -> log.v1.SetStreamRetentionResponse
+	15, // 47: log.v1.Log.ListStreams:output_type -> log.v1.ListStreamsResponse
+	17, // 48: log.v1.Log.DescribeStream:output_type -> log.v1.DescribeStreamResponse
+	21, // 49: log.v1.Log.DeleteStream:output_type -> log.v1.DeleteStreamResponse
+	24, // 50: log.v1.Log.JoinConsumer:output_type -> log.v1.JoinConsumerResponse
+	26, // 51: log.v1.Log.ResetConsumer:output_type -> log.v1.ResetConsumerResponse
+	28, // 52: log.v1.Log.DeleteConsumer:output_type -> log.v1.DeleteConsumerResponse
+	30, // 53: log.v1.Log.CreateWebhook:output_type -> log.v1.CreateWebhookResponse
+	32, // 54: log.v1.Log.ListWebhooks:output_type -> log.v1.ListWebhooksResponse
+	35, // 55: log.v1.Log.UpdateWebhook:output_type -> log.v1.UpdateWebhookResponse
+	37, // 56: log.v1.Log.DeleteWebhook:output_type -> log.v1.DeleteWebhookResponse
+	39, // 57: log.v1.Log.PauseWebhook:output_type -> log.v1.PauseWebhookResponse
+	41, // 58: log.v1.Log.ResumeWebhook:output_type -> log.v1.ResumeWebhookResponse
+	43, // 59: log.v1.Log.RotateWebhookSecret:output_type -> log.v1.RotateWebhookSecretResponse
+	40, // [40:60] is the sub-list for method output_type
+	20, // [20:40] is the sub-list for method input_type
+	20, // [20:20] is the sub-list for extension type_name
+	20, // [20:20] is the sub-list for extension extendee
+	0,  // [0:20] is the sub-list for field type_name
 }
 
 func init() { file_log_v1_log_proto_init() }
@@ -3030,14 +3182,15 @@ func file_log_v1_log_proto_init() {
 	file_log_v1_log_proto_msgTypes[25].OneofWrappers = []any{}
 	file_log_v1_log_proto_msgTypes[29].OneofWrappers = []any{}
 	file_log_v1_log_proto_msgTypes[33].OneofWrappers = []any{}
-	file_log_v1_log_proto_msgTypes[40].OneofWrappers = []any{}
+	file_log_v1_log_proto_msgTypes[34].OneofWrappers = []any{}
+	file_log_v1_log_proto_msgTypes[42].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_log_v1_log_proto_rawDesc), len(file_log_v1_log_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   42,
+			NumMessages:   44,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -36,6 +36,7 @@ const (
 	Log_DeleteConsumer_FullMethodName      = "/log.v1.Log/DeleteConsumer"
 	Log_CreateWebhook_FullMethodName       = "/log.v1.Log/CreateWebhook"
 	Log_ListWebhooks_FullMethodName        = "/log.v1.Log/ListWebhooks"
+	Log_UpdateWebhook_FullMethodName       = "/log.v1.Log/UpdateWebhook"
 	Log_DeleteWebhook_FullMethodName       = "/log.v1.Log/DeleteWebhook"
 	Log_PauseWebhook_FullMethodName        = "/log.v1.Log/PauseWebhook"
 	Log_ResumeWebhook_FullMethodName       = "/log.v1.Log/ResumeWebhook"
@@ -80,6 +81,9 @@ type LogClient interface {
 	// Creates a webhook, which sends new ledger records to a URL in HTTP POST requests.
 	CreateWebhook(ctx context.Context, in *CreateWebhookRequest, opts ...grpc.CallOption) (*CreateWebhookResponse, error)
 	ListWebhooks(ctx context.Context, in *ListWebhooksRequest, opts ...grpc.CallOption) (*ListWebhooksResponse, error)
+	// Changes a webhook, which keeps its position, its secret and its format. It needs rules version 7.
+	UpdateWebhook(ctx context.Context, in *UpdateWebhookRequest, opts ...grpc.CallOption) (*UpdateWebhookResponse, error)
+	// Deletes a webhook. What it has not delivered yet is never sent.
 	DeleteWebhook(ctx context.Context, in *DeleteWebhookRequest, opts ...grpc.CallOption) (*DeleteWebhookResponse, error)
 	// Stops delivery until ResumeWebhook is called. Delivery then continues where it stopped.
 	PauseWebhook(ctx context.Context, in *PauseWebhookRequest, opts ...grpc.CallOption) (*PauseWebhookResponse, error)
@@ -262,6 +266,16 @@ func (c *logClient) ListWebhooks(ctx context.Context, in *ListWebhooksRequest, o
 	return out, nil
 }
 
+func (c *logClient) UpdateWebhook(ctx context.Context, in *UpdateWebhookRequest, opts ...grpc.CallOption) (*UpdateWebhookResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(UpdateWebhookResponse)
+	err := c.cc.Invoke(ctx, Log_UpdateWebhook_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *logClient) DeleteWebhook(ctx context.Context, in *DeleteWebhookRequest, opts ...grpc.CallOption) (*DeleteWebhookResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(DeleteWebhookResponse)
@@ -340,6 +354,9 @@ type LogServer interface {
 	// Creates a webhook, which sends new ledger records to a URL in HTTP POST requests.
 	CreateWebhook(context.Context, *CreateWebhookRequest) (*CreateWebhookResponse, error)
 	ListWebhooks(context.Context, *ListWebhooksRequest) (*ListWebhooksResponse, error)
+	// Changes a webhook, which keeps its position, its secret and its format. It needs rules version 7.
+	UpdateWebhook(context.Context, *UpdateWebhookRequest) (*UpdateWebhookResponse, error)
+	// Deletes a webhook. What it has not delivered yet is never sent.
 	DeleteWebhook(context.Context, *DeleteWebhookRequest) (*DeleteWebhookResponse, error)
 	// Stops delivery until ResumeWebhook is called. Delivery then continues where it stopped.
 	PauseWebhook(context.Context, *PauseWebhookRequest) (*PauseWebhookResponse, error)
@@ -401,6 +418,9 @@ func (UnimplementedLogServer) CreateWebhook(context.Context, *CreateWebhookReque
 }
 func (UnimplementedLogServer) ListWebhooks(context.Context, *ListWebhooksRequest) (*ListWebhooksResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ListWebhooks not implemented")
+}
+func (UnimplementedLogServer) UpdateWebhook(context.Context, *UpdateWebhookRequest) (*UpdateWebhookResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method UpdateWebhook not implemented")
 }
 func (UnimplementedLogServer) DeleteWebhook(context.Context, *DeleteWebhookRequest) (*DeleteWebhookResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method DeleteWebhook not implemented")
@@ -676,6 +696,24 @@ func _Log_ListWebhooks_Handler(srv interface{}, ctx context.Context, dec func(in
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Log_UpdateWebhook_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(UpdateWebhookRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(LogServer).UpdateWebhook(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Log_UpdateWebhook_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(LogServer).UpdateWebhook(ctx, req.(*UpdateWebhookRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Log_DeleteWebhook_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(DeleteWebhookRequest)
 	if err := dec(in); err != nil {
@@ -802,6 +840,10 @@ var Log_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ListWebhooks",
 			Handler:    _Log_ListWebhooks_Handler,
+		},
+		{
+			MethodName: "UpdateWebhook",
+			Handler:    _Log_UpdateWebhook_Handler,
 		},
 		{
 			MethodName: "DeleteWebhook",

@@ -8,6 +8,7 @@ import {
   pauseWebhook,
   resumeWebhook,
   rotateWebhookSecret,
+  updateWebhook,
 } from '../../service/streams/webhooks';
 import { type GrpcApi, type UnaryHandlers } from './grpc-api';
 import { offsetOf } from './record-codec';
@@ -32,7 +33,14 @@ export function webhookCalls(api: GrpcApi): UntypedServiceImplementation {
         }),
       ),
     }),
-    DeleteWebhook: ({ name }, context) => deleteWebhook(node, name, context).then(() => ({})),
+    async UpdateWebhook({ name, url, filter, batch_size: batchSize, concurrency }, context) {
+      await updateWebhook(node, { name, url, filter: filter ?? undefined, batchSize, concurrency }, context);
+      return {};
+    },
+    async DeleteWebhook({ name }, context) {
+      const { count, isComplete } = await deleteWebhook(node, name, context);
+      return { dropped: count, dropped_is_complete: isComplete };
+    },
     PauseWebhook: ({ name }, context) => pauseWebhook(node, name, context).then(() => ({})),
     ResumeWebhook: ({ name }, context) => resumeWebhook(node, name, context).then(() => ({})),
     async RotateWebhookSecret({ name, overlap_ms }, context) {

@@ -11,19 +11,21 @@ export interface FormatFlags {
 }
 
 export function addFormatOptions(command: Command): Command {
-  return command
-    .option(
-      '--format <format>',
-      'records (the default), or events for one typed event per request',
-      oneOf('--format', DELIVERY_FORMATS),
-    )
-    .option(
-      '--event-type <type>',
-      'only events of this type, such as transfer.posted; can be repeated',
-      collectRepeated,
-    )
-    .hook('preAction', () => {
-      const { format, eventType } = command.opts<FormatFlags>();
-      if (eventType && format !== 'events') throw new UsageError('--event-type: needs --format events');
-    });
+  command.option(
+    '--format <format>',
+    'records (the default), or events for one typed event per request',
+    oneOf('--format', DELIVERY_FORMATS),
+  );
+  return addEventTypeOption(command).hook('preAction', () => {
+    const { format, eventType } = command.opts<FormatFlags>();
+    if (eventType && format !== 'events') throw new UsageError('--event-type: needs --format events');
+  });
+}
+
+export function addEventTypeOption(command: Command): Command {
+  return command.option(
+    '--event-type <type>',
+    'only events of this type, such as transfer.posted; can be repeated',
+    collectRepeated,
+  );
 }

@@ -48,7 +48,11 @@ async function restoreBackup(options: RestoreOptions): Promise<void> {
     const restored = await restore({ ...backup, copy: options.copy });
     printer.print(
       { type: 'summary', dataDir, oldClusterId: clusterId, ...restored },
-      [`restored from node ${nodeName} of cluster ${clusterId}`, ...contactLines(restored), ...newClusterLines(restored, dataDir)].join('\n'),
+      [
+        `restored from node ${nodeName} of cluster ${clusterId}`,
+        ...contactLines(restored),
+        ...newClusterLines(restored, dataDir),
+      ].join('\n'),
     );
   });
 }
@@ -56,7 +60,9 @@ async function restoreBackup(options: RestoreOptions): Promise<void> {
 /** Says what the new cluster will contact, so that an operator does not start a test system that acts as the original. */
 function contactLines({ clusterId, webhooks }: RestoreResult): string[] {
   const webhookLines = webhooks.map(({ name, url, isPaused }) =>
-    isPaused ? `webhook "${name}" to ${url} is paused` : `webhook "${name}" will post to ${url}, with the original's secret`,
+    isPaused
+      ? `webhook "${name}" to ${url} is paused`
+      : `webhook "${name}" will post to ${url}, with the original's secret`,
   );
   if (isCopy(clusterId))
     return [...webhookLines, 'this is a copy: it does not write to the archive or the database of the original'];

@@ -33,6 +33,7 @@ const COMMANDS = Object.keys({
   set_replication: true,
   commit_positions: true,
   create_webhook: true,
+  update_webhook: true,
   delete_webhook: true,
   report_webhook: true,
   rotate_webhook_secret: true,

@@ -52,6 +52,26 @@ export interface WebhookOptions extends WebhookDeliveryOptions {
   readonly from?: number;
 }
 
+/** A setting that is omitted stays as it is. */
+export interface WebhookUpdate extends WebhookDeliveryOptions {
+  readonly url?: string;
+  /** Replaces the whole filter, also for the records that are still waiting. `{}` selects everything. */
+  readonly filter?: WebhookFilter;
+}
+
+/** What a deleted webhook had not delivered. */
+export interface DroppedDeliveries {
+  /** The records or events that matched the filter and were not known to be delivered. */
+  readonly count: number;
+  /** False if the server could not count all of them, so there may be more. */
+  readonly isComplete: boolean;
+}
+
+export interface DeleteWebhookOptions {
+  /** Called once the webhook is deleted. */
+  readonly onDropped?: (dropped: DroppedDeliveries) => void;
+}
+
 export interface ListWebhooksOptions {
   /** Also returns the parts of URLs that may be credentials. */
   readonly fullUrls?: boolean;

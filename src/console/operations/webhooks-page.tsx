@@ -1,3 +1,4 @@
+import { EditWebhook } from '../actions/edit-webhook';
 import { apiPath } from '../api/http';
 import { type Webhooks } from '../api/types';
 import { useLoaded } from '../api/use-loaded';
@@ -32,6 +33,7 @@ const COLUMNS: readonly Column<Webhooks['webhooks'][number]>[] = [
   },
   { title: 'Since', isOptional: true, cell: ({ since }) => <Time micros={since} /> },
   { title: 'Records behind', isNumber: true, cell: ({ lag }) => formatCount(lag) },
+  { title: 'Actions', cell: (webhook) => <EditWebhook key={webhook.name} webhook={webhook} /> },
 ];
 
 export function WebhooksPage() {

@@ -298,6 +298,18 @@ export interface CreateWebhookCommand {
   readonly createdBy: string;
 }
 
+/** Changes the settings that it gives. Requires rules version 7. */
+export interface UpdateWebhookCommand {
+  readonly kind: 'update_webhook';
+  readonly name: string;
+  readonly url?: string | undefined;
+  readonly replacesFilter: boolean;
+  /** An encoded log.v1.RecordFilter; empty for all records. */
+  readonly filter: Buffer;
+  readonly batchSize?: number | undefined;
+  readonly concurrency?: number | undefined;
+}
+
 export interface DeleteWebhookCommand {
   readonly kind: 'delete_webhook';
   readonly name: string;
@@ -322,7 +334,11 @@ export interface RotateWebhookSecretCommand {
 }
 
 export type WebhookCommand =
-  CreateWebhookCommand | DeleteWebhookCommand | ReportWebhookCommand | RotateWebhookSecretCommand;
+  | CreateWebhookCommand
+  | UpdateWebhookCommand
+  | DeleteWebhookCommand
+  | ReportWebhookCommand
+  | RotateWebhookSecretCommand;
 
 /** A post, void or reversal of a cross-partition transfer. */
 export interface ReferringCrossTransfer extends ReferringCommand {

@@ -64,3 +64,5 @@ export const WEBHOOK_BATCHES_VERSION = 6;
 
 /** A partitioned ledger refuses reserved names, and works around accounts that already have one. */
 export const RESERVED_NAMES_VERSION = 7;
+/** A webhook can be updated. */
+export const WEBHOOK_UPDATES_VERSION = 7;

@@ -56,6 +56,14 @@ export const METADATA_CODECS = {
     createdBy: text,
     others: convertedField(blob, encodeOffsets, decodeOffsets),
   }),
+  update_webhook: commandCodec('update_webhook', {
+    name: text,
+    url: optional(text, ''),
+    replacesFilter: bool,
+    filter: blob,
+    batchSize: optional(uint, 0),
+    concurrency: optional(uint, 0),
+  }),
   delete_webhook: commandCodec('delete_webhook', { name: text }),
   report_webhook: commandCodec('report_webhook', { name: text, state: uint, reason: text }),
   rotate_webhook_secret: commandCodec('rotate_webhook_secret', {

@@ -8,7 +8,7 @@ import { createStream, deleteStream, placeGroup } from './catalog-rules';
 import { type MetadataDecision, MetadataResult } from './metadata-result';
 import { commitPositions, deleteConsumer } from './position-rules';
 import { setReplication } from './replication';
-import { createWebhook, deleteWebhook, reportWebhook, rotateWebhookSecret } from './webhook-rules';
+import { createWebhook, deleteWebhook, reportWebhook, rotateWebhookSecret, updateWebhook } from './webhook-rules';
 
 export type MetadataCommand = AccessCommand | CatalogCommand | WebhookCommand;
 type Rule<C> = (command: C, tables: Tables, time: number) => MetadataDecision;
@@ -24,6 +24,7 @@ const RULES: { readonly [C in MetadataCommand as C['kind']]: Rule<C> } = {
   commit_positions: commitPositions,
   delete_consumer: deleteConsumer,
   create_webhook: createWebhook,
+  update_webhook: updateWebhook,
   delete_webhook: deleteWebhook,
   report_webhook: reportWebhook,
   rotate_webhook_secret: rotateWebhookSecret,

@@ -1,8 +1,10 @@
+import { WireReader, WireWriter } from '../codecs/wire';
 import {
   type CreateWebhookCommand,
   type DeleteWebhookCommand,
   type ReportWebhookCommand,
   type RotateWebhookSecretCommand,
+  type UpdateWebhookCommand,
 } from '../commands/commands';
 import { isStreamName } from '../commands/identifiers';
 import { type Tables } from '../tables/tables';
@@ -15,6 +17,10 @@ export const WEBHOOK_NAME_MAX_LENGTH = 100;
 export const WEBHOOK_URL_MAX_BYTES = 2_000;
 export const WEBHOOK_FILTER_MAX_BYTES = 64 << 10;
 export const WEBHOOK_REASON_MAX_BYTES = 500;
+export const MAX_WEBHOOK_BATCH_SIZE = 1_000;
+export const MAX_WEBHOOK_CONCURRENCY = 64;
+/** The fields of `Webhook.filter` that hold delivery settings. log.v1.RecordFilter has reserved them. */
+export const DeliveryField = { BATCH_SIZE: 20, CONCURRENCY: 21 } as const;
 export const WEBHOOK_SECRET_BYTES = 32;
 export const MAX_SECRET_OVERLAP_MS = 30 * 86_400_000;
 /**
@@ -64,6 +70,41 @@ export function createWebhook(command: CreateWebhookCommand, tables: Tables, tim
   const epoch = Math.floor(time / MICROS_PER_SECOND) % 2 ** 32;
   position.epochs.forEach((previousEpoch, partition) => (position.epochs[partition] = Math.max(previousEpoch, epoch)));
   return MetadataResult.OK;
+}
+
+/** A paused webhook stays paused. A failing one starts afresh, so that the old failures do not soon pause it. */
+export function updateWebhook(command: UpdateWebhookCommand, { webhooks }: Tables, time: number): MetadataDecision {
+  const { name, url, filter, batchSize = 1, concurrency = 1 } = command;
+  const isWithinLimits =
+    Buffer.byteLength(url ?? '') <= WEBHOOK_URL_MAX_BYTES &&
+    filter.length <= WEBHOOK_FILTER_MAX_BYTES &&
+    batchSize <= MAX_WEBHOOK_BATCH_SIZE &&
+    concurrency <= MAX_WEBHOOK_CONCURRENCY;
+  if (!isWithinLimits) return MetadataResult.MALFORMED;
+  const webhook = webhooks.find(name);
+  if (!webhook) return MetadataResult.UNKNOWN_NAME;
+  const updated = { ...webhook, url: url ?? webhook.url, filter: updatedSettings(webhook.filter, command) };
+  if (updated.url === webhook.url && updated.filter.equals(webhook.filter)) return MetadataResult.OK;
+  const isFailing = webhook.state === WebhookState.FAILING;
+  webhooks.set(isFailing ? { ...updated, state: WebhookState.ACTIVE, reason: '', since: time } : updated);
+  return MetadataResult.OK;
+}
+
+/** The settings are merged here, so that concurrent updates of different ones do not undo each other. */
+function updatedSettings(stored: Buffer, command: UpdateWebhookCommand): Buffer {
+  let { batchSize, concurrency } = command;
+  const out = new WireWriter();
+  if (command.replacesFilter) out.raw(command.filter);
+  const reader = new WireReader();
+  reader.reset(stored, 0, stored.length);
+  for (let start = 0; reader.next(); start = reader.at) {
+    if (reader.field === DeliveryField.BATCH_SIZE) batchSize ??= reader.low;
+    else if (reader.field === DeliveryField.CONCURRENCY) concurrency ??= reader.low;
+    else if (!command.replacesFilter) out.raw(stored.subarray(start, reader.at));
+  }
+  out.uint(DeliveryField.BATCH_SIZE, batchSize ?? 0);
+  out.uint(DeliveryField.CONCURRENCY, concurrency ?? 0);
+  return out.finish();
 }
 
 export function deleteWebhook({ name }: DeleteWebhookCommand, { webhooks, positions }: Tables): MetadataDecision {

@@ -24,7 +24,7 @@ export function* checkConsumers(
         cause: 'webhook_behind',
         node: '',
         message: `The lag of the webhook "${name}" keeps growing, from ${growth.from} to ${growth.to} records within a minute.`,
-        advice: 'Make the receiver faster, or replace the webhook with one that has --batch-size or --concurrency.',
+        advice: `Make the receiver faster, or run "ledger webhook update ${name}" with --batch-size or --concurrency.`,
       };
     }
     if (state === WebhookState.ACTIVE || reason === PAUSED_BY_OPERATOR || reason === PAUSED_IN_COPY) continue;
@@ -36,7 +36,7 @@ export function* checkConsumers(
       advice:
         word === 'paused'
           ? `Remove that cause, and run "ledger webhook resume ${name}".`
-          : 'Repair the receiver. The delivery is being retried.',
+          : 'Repair the receiver, or give the webhook another URL with "ledger webhook update". The delivery is being retried.',
     };
   }
   for (const group of groups.filter(({ replica }) => replica.isLeader)) {

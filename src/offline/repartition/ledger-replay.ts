@@ -289,6 +289,7 @@ export class LedgerReplay {
         if (command.group >= FIRST_STREAM_GROUP) add(first, command, subject);
         break;
       case 'create_webhook':
+      case 'update_webhook':
       case 'delete_webhook':
       case 'report_webhook':
       case 'rotate_webhook_secret':

@@ -61,6 +61,7 @@ export const LogRecordField = {
   REPORT_WEBHOOK: 26,
   ROTATE_WEBHOOK_SECRET: 27,
   DELETE_CONSUMER: 28,
+  UPDATE_WEBHOOK: 29,
   START_CROSSING: 30,
   RESERVE_CROSSING: 31,
   DECIDE_CROSSING: 32,
@@ -222,6 +223,15 @@ export const CreateWebhookField = {
   FROM: 5,
   CREATED_BY: 6,
   OTHERS: 7,
+} as const;
+
+export const UpdateWebhookField = {
+  NAME: 1,
+  URL: 2,
+  REPLACES_FILTER: 3,
+  FILTER: 4,
+  BATCH_SIZE: 5,
+  CONCURRENCY: 6,
 } as const;
 
 export const DeleteWebhookField = {
@@ -604,6 +614,7 @@ export const COMMAND_FIELDS = {
   report_webhook: [26, ReportWebhookField],
   rotate_webhook_secret: [27, RotateWebhookSecretField],
   delete_consumer: [28, DeleteConsumerField],
+  update_webhook: [29, UpdateWebhookField],
   start_crossing: [30, StartCrossingField],
   reserve_crossing: [31, ReserveCrossingField],
   decide_crossing: [32, DecideCrossingField],
@@ -628,7 +639,7 @@ export const COMMAND_FIELDS = {
 export const WIRE_TYPES = {
   Transfer: 'bbbbbnnbnnnbnnbnnb---------------------bbnbnn',
   Condition: 'bnbbbb',
-  LogRecord: 'bbbbbbbbbb----bb---bbbbbbbbb-bbbbbbbb--bb--------bbb-------bbb-------b---------------------------------------b',
+  LogRecord: 'bbbbbbbbbb----bb---bbbbbbbbbbbbbbbbbb--bb--------bbb-------bbb-------b---------------------------------------b',
   SeenOffset: 'nn',
   CreateLedger: 'bnnnbb',
   OpenAccount: 'bbnnbbnbnb-----------------------------b',
@@ -651,6 +662,7 @@ export const WIRE_TYPES = {
   ConsumerPosition: 'nnn',
   DeleteConsumer: 'bb',
   CreateWebhook: 'bbbbnbb',
+  UpdateWebhook: 'bbnbnn',
   DeleteWebhook: 'b',
   ReportWebhook: 'bnb',
   RotateWebhookSecret: 'bbn',

@@ -1818,6 +1818,7 @@ export interface LogRecord<N = string> {
   report_webhook?: ReportWebhook | null;
   rotate_webhook_secret?: RotateWebhookSecret<N> | null;
   delete_consumer?: DeleteConsumer | null;
+  update_webhook?: UpdateWebhook | null;
   start_crossing?: StartCrossing<N> | null;
   reserve_crossing?: ReserveCrossing<N> | null;
   decide_crossing?: DecideCrossing<N> | null;
@@ -1860,6 +1861,7 @@ export interface LogRecordOut {
   report_webhook?: ReportWebhookOut | null;
   rotate_webhook_secret?: RotateWebhookSecretOut | null;
   delete_consumer?: DeleteConsumerOut | null;
+  update_webhook?: UpdateWebhookOut | null;
   start_crossing?: StartCrossingOut | null;
   reserve_crossing?: ReserveCrossingOut | null;
   decide_crossing?: DecideCrossingOut | null;
@@ -3302,6 +3304,26 @@ export interface UpdateAccountsResponseOut {
   position?: ReadPositionOut | null;
 }
 
+export interface UpdateWebhook {
+  name: string;
+  url: string;
+  replaces_filter: boolean;
+  filter: Buffer;
+  batch_size: number;
+  concurrency: number;
+  guard: ChangeGuard | null;
+}
+
+export interface UpdateWebhookOut {
+  name?: string;
+  url?: string;
+  replaces_filter?: boolean;
+  filter?: Buffer;
+  batch_size?: number;
+  concurrency?: number;
+  guard?: ChangeGuardOut | null;
+}
+
 export interface UsePlacementKeys {
   places_ids: boolean;
 }
@@ -3563,6 +3585,7 @@ export interface Messages {
   'ledger.v1.UpdateAccount': MessageTypeDefinition<UpdateAccountOut, UpdateAccount>;
   'ledger.v1.UpdateAccountsRequest': MessageTypeDefinition<UpdateAccountsRequestOut, UpdateAccountsRequest>;
   'ledger.v1.UpdateAccountsResponse': MessageTypeDefinition<UpdateAccountsResponseOut, UpdateAccountsResponse>;
+  'ledger.v1.UpdateWebhook': MessageTypeDefinition<UpdateWebhookOut, UpdateWebhook>;
   'ledger.v1.UsePlacementKeys': MessageTypeDefinition<UsePlacementKeysOut, UsePlacementKeys>;
   'ledger.v1.WatchBalancesRequest': MessageTypeDefinition<WatchBalancesRequestOut, WatchBalancesRequest>;
   'ledger.v1.WatchBalancesResponse': MessageTypeDefinition<WatchBalancesResponseOut, WatchBalancesResponse>;

@@ -133,9 +133,15 @@ export interface DeleteWebhookRequestOut {
   name?: string;
 }
 
-export type DeleteWebhookResponse = object;
+export interface DeleteWebhookResponse<N = string> {
+  dropped: N;
+  dropped_is_complete: boolean;
+}
 
-export type DeleteWebhookResponseOut = object;
+export interface DeleteWebhookResponseOut {
+  dropped?: Int64;
+  dropped_is_complete?: boolean;
+}
 
 export interface DescribeStreamRequest {
   name: string;
@@ -469,6 +475,26 @@ export interface StreamPartitionOut {
   next_offset?: Int64;
 }
 
+export interface UpdateWebhookRequest<N = string> {
+  name: string;
+  url?: string;
+  filter: RecordFilter<N> | null;
+  batch_size?: number;
+  concurrency?: number;
+}
+
+export interface UpdateWebhookRequestOut {
+  name?: string;
+  url?: string;
+  filter?: RecordFilterOut | null;
+  batch_size?: number;
+  concurrency?: number;
+}
+
+export type UpdateWebhookResponse = object;
+
+export type UpdateWebhookResponseOut = object;
+
 export interface Webhook<N = string> {
   name: string;
   url: string;
@@ -521,6 +547,7 @@ export interface LogDefinition extends ServiceDefinition {
   ResumeWebhook: MethodDefinition<ResumeWebhookRequestOut, ResumeWebhookResponse>;
   RotateWebhookSecret: MethodDefinition<RotateWebhookSecretRequestOut, RotateWebhookSecretResponse>;
   SetStreamRetention: MethodDefinition<SetStreamRetentionRequestOut, SetStreamRetentionResponse>;
+  UpdateWebhook: MethodDefinition<UpdateWebhookRequestOut, UpdateWebhookResponse>;
 }
 
 export interface Messages {
@@ -565,5 +592,7 @@ export interface Messages {
   'log.v1.SetStreamRetentionResponse': MessageTypeDefinition<SetStreamRetentionResponseOut, SetStreamRetentionResponse>;
   'log.v1.Stream': MessageTypeDefinition<StreamOut, Stream>;
   'log.v1.StreamPartition': MessageTypeDefinition<StreamPartitionOut, StreamPartition>;
+  'log.v1.UpdateWebhookRequest': MessageTypeDefinition<UpdateWebhookRequestOut, UpdateWebhookRequest>;
+  'log.v1.UpdateWebhookResponse': MessageTypeDefinition<UpdateWebhookResponseOut, UpdateWebhookResponse>;
   'log.v1.Webhook': MessageTypeDefinition<WebhookOut, Webhook>;
 }

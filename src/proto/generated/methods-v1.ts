@@ -58,7 +58,7 @@ export interface UnaryMethods {
   CreateWebhook: { request: log.CreateWebhookRequest; complete: log.CreateWebhookResponse; partial: log.CreateWebhookResponseOut };
   DeleteConsumer: { request: log.DeleteConsumerRequest; complete: log.DeleteConsumerResponse; partial: log.DeleteConsumerResponseOut };
   DeleteStream: { request: log.DeleteStreamRequest; complete: log.DeleteStreamResponse; partial: log.DeleteStreamResponseOut };
-  DeleteWebhook: { request: log.DeleteWebhookRequest; complete: log.DeleteWebhookResponse; partial: log.DeleteWebhookResponseOut };
+  DeleteWebhook: { request: log.DeleteWebhookRequest; complete: log.DeleteWebhookResponse<log.Int64>; partial: log.DeleteWebhookResponseOut };
   DescribeStream: { request: log.DescribeStreamRequest; complete: log.DescribeStreamResponse<log.Int64>; partial: log.DescribeStreamResponseOut };
   GetServers: { request: log.GetServersRequest; complete: log.GetServersResponse; partial: log.GetServersResponseOut };
   ListStreams: { request: log.ListStreamsRequest; complete: log.ListStreamsResponse<log.Int64>; partial: log.ListStreamsResponseOut };
@@ -69,4 +69,5 @@ export interface UnaryMethods {
   ResumeWebhook: { request: log.ResumeWebhookRequest; complete: log.ResumeWebhookResponse; partial: log.ResumeWebhookResponseOut };
   RotateWebhookSecret: { request: log.RotateWebhookSecretRequest; complete: log.RotateWebhookSecretResponse; partial: log.RotateWebhookSecretResponseOut };
   SetStreamRetention: { request: log.SetStreamRetentionRequest; complete: log.SetStreamRetentionResponse<log.Int64>; partial: log.SetStreamRetentionResponseOut };
+  UpdateWebhook: { request: log.UpdateWebhookRequest; complete: log.UpdateWebhookResponse; partial: log.UpdateWebhookResponseOut };
 }

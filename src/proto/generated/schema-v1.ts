@@ -25,6 +25,7 @@ export const SCHEMA: object = {
                 DeleteConsumer: {"requestType":"DeleteConsumerRequest","responseType":"DeleteConsumerResponse"},
                 CreateWebhook: {"requestType":"CreateWebhookRequest","responseType":"CreateWebhookResponse"},
                 ListWebhooks: {"requestType":"ListWebhooksRequest","responseType":"ListWebhooksResponse"},
+                UpdateWebhook: {"requestType":"UpdateWebhookRequest","responseType":"UpdateWebhookResponse"},
                 DeleteWebhook: {"requestType":"DeleteWebhookRequest","responseType":"DeleteWebhookResponse"},
                 PauseWebhook: {"requestType":"PauseWebhookRequest","responseType":"PauseWebhookResponse"},
                 ResumeWebhook: {"requestType":"ResumeWebhookRequest","responseType":"ResumeWebhookResponse"},
@@ -328,6 +329,30 @@ export const SCHEMA: object = {
                 concurrency: {"type":"uint32","id":21,"options":{"proto3_optional":true}},
               },
             },
+            UpdateWebhookRequest: {
+              oneofs: {
+                _url: {
+                  oneof: ["url"],
+                },
+                _batch_size: {
+                  oneof: ["batch_size"],
+                },
+                _concurrency: {
+                  oneof: ["concurrency"],
+                },
+              },
+              fields: {
+                name: {"type":"string","id":1},
+                url: {"type":"string","id":2,"options":{"proto3_optional":true}},
+                filter: {"type":"RecordFilter","id":3},
+                batch_size: {"type":"uint32","id":20,"options":{"proto3_optional":true}},
+                concurrency: {"type":"uint32","id":21,"options":{"proto3_optional":true}},
+              },
+            },
+            UpdateWebhookResponse: {
+              fields: {
+              },
+            },
             DeleteWebhookRequest: {
               fields: {
                 name: {"type":"string","id":1},
@@ -335,6 +360,8 @@ export const SCHEMA: object = {
             },
             DeleteWebhookResponse: {
               fields: {
+                dropped: {"type":"uint64","id":1},
+                dropped_is_complete: {"type":"bool","id":2},
               },
             },
             PauseWebhookRequest: {
@@ -1394,7 +1421,7 @@ export const SCHEMA: object = {
             LogRecord: {
               oneofs: {
                 command: {
-                  oneof: ["create_ledger","open_account","transfer","undecodable","expire_hold","update_account","set_dedup_age","create_access_key","revoke_access_key","set_access_policy","create_stream","delete_stream","place_group","commit_positions","create_webhook","delete_webhook","report_webhook","rotate_webhook_secret","delete_consumer","start_crossing","reserve_crossing","decide_crossing","settle_crossing","finish_crossings","resolve_crossing","set_chart","close_period","seal_period","claim_id","check_crossing","split","label_transfer","lock_rows","commit_round","apply_round","use_placement_keys","set_replication"],
+                  oneof: ["create_ledger","open_account","transfer","undecodable","expire_hold","update_account","set_dedup_age","create_access_key","revoke_access_key","set_access_policy","create_stream","delete_stream","place_group","commit_positions","create_webhook","delete_webhook","report_webhook","rotate_webhook_secret","delete_consumer","update_webhook","start_crossing","reserve_crossing","decide_crossing","settle_crossing","finish_crossings","resolve_crossing","set_chart","close_period","seal_period","claim_id","check_crossing","split","label_transfer","lock_rows","commit_round","apply_round","use_placement_keys","set_replication"],
                 },
               },
               fields: {
@@ -1417,6 +1444,7 @@ export const SCHEMA: object = {
                 report_webhook: {"type":"ReportWebhook","id":26},
                 rotate_webhook_secret: {"type":"RotateWebhookSecret","id":27},
                 delete_consumer: {"type":"DeleteConsumer","id":28},
+                update_webhook: {"type":"UpdateWebhook","id":29},
                 start_crossing: {"type":"StartCrossing","id":30},
                 reserve_crossing: {"type":"ReserveCrossing","id":31},
                 decide_crossing: {"type":"DecideCrossing","id":32},
@@ -1612,6 +1640,17 @@ export const SCHEMA: object = {
                 from: {"type":"uint64","id":5},
                 created_by: {"type":"string","id":6},
                 others: {"rule":"repeated","type":"fixed64","id":7},
+                guard: {"type":"ChangeGuard","id":99},
+              },
+            },
+            UpdateWebhook: {
+              fields: {
+                name: {"type":"string","id":1},
+                url: {"type":"string","id":2},
+                replaces_filter: {"type":"bool","id":3},
+                filter: {"type":"bytes","id":4},
+                batch_size: {"type":"uint32","id":5},
+                concurrency: {"type":"uint32","id":6},
                 guard: {"type":"ChangeGuard","id":99},
               },
             },

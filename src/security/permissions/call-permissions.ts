@@ -68,6 +68,7 @@ export const CALL_PERMISSIONS: Readonly<Record<string, CallPermission>> = {
   // checks.
   'log.v1.Log/CreateWebhook': needsOnAllObjects('admin'),
   'log.v1.Log/ListWebhooks': needsOnAllObjects('admin'),
+  'log.v1.Log/UpdateWebhook': needsOnAllObjects('admin'),
   'log.v1.Log/DeleteWebhook': needsOnAllObjects('admin'),
   'log.v1.Log/PauseWebhook': needsOnAllObjects('admin'),
   'log.v1.Log/ResumeWebhook': needsOnAllObjects('admin'),

@@ -36,6 +36,8 @@ export interface FeedOptions {
   /** Aborted when the reader disconnects or the server closes. The feed then throws. */
   readonly signal: AbortSignal;
   readonly time?: FeedClock;
+  /** Minimum time between two progress messages. The default is one second. */
+  readonly progressIntervalMs?: number;
   /** The call's lease, which charges the memory of the pages to the caller's quota. */
   readonly lease?: Lease | undefined;
 }
@@ -57,7 +59,7 @@ export async function* recordFeed(from: number, options: FeedOptions): AsyncGene
 /** Like `recordFeed`, but yields the records of each page together. */
 export async function* recordPages(from: number, options: FeedOptions): AsyncGenerator<FeedPage, never, undefined> {
   const { port, filter, signal, time = systemFeedClock } = options;
-  const progress = new ProgressReporter(from, time);
+  const progress = new ProgressReporter(from, time, options.progressIntervalMs ?? PROGRESS_INTERVAL_MS);
   const buffer = options.lease && new PageBuffer(options.lease, signal);
   let next = from;
   for (;;) {
@@ -89,20 +91,19 @@ class ProgressReporter {
   constructor(
     from: number,
     private readonly time: FeedClock,
+    private readonly intervalMs: number,
   ) {
     this.reportedOffset = from;
   }
 
   /** Whether a progress message is due, even though there is no record to send. */
   isDue(next: number): boolean {
-    return next > this.reportedOffset && this.time.now() >= this.reportedAt + PROGRESS_INTERVAL_MS;
+    return next > this.reportedOffset && this.time.now() >= this.reportedAt + this.intervalMs;
   }
 
   /** Returns the milliseconds until the next progress message, or undefined if the reader is up to date. */
   dueInMs(next: number): number | undefined {
-    return next > this.reportedOffset
-      ? Math.max(1, this.reportedAt + PROGRESS_INTERVAL_MS - this.time.now())
-      : undefined;
+    return next > this.reportedOffset ? Math.max(1, this.reportedAt + this.intervalMs - this.time.now()) : undefined;
   }
 
   report(next: number, records: readonly LogRecordView[] = []): FeedPage {

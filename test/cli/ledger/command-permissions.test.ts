@@ -121,6 +121,7 @@ const WITH_PERMISSIONS: Readonly<Record<string, string>> = {
   'webhook delete': 'shop',
   'webhook describe': 'shop',
   'webhook list': '',
+  'webhook update': 'shop --batch-size 2',
   'webhook pause': 'shop',
   'webhook resume': 'shop',
   'webhook rotate-secret': 'shop',

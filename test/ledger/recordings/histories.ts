@@ -14,7 +14,11 @@ import { LedgerUnderTest, linked, packed, pending, post, reversal, transfer, voi
 import { histories } from '../random-histories';
 import { type History, type LogEntry } from './recording';
 import { FLAWS, RequestDrawer, START_TIME } from './request-drawer';
-import { ACCESS_CONTROL_VERSION, CONTROLS_VERSION } from '../../../src/ledger/commands/versions';
+import {
+  ACCESS_CONTROL_VERSION,
+  CONTROLS_VERSION,
+  WEBHOOK_UPDATES_VERSION,
+} from '../../../src/ledger/commands/versions';
 
 const BATCHES = 200;
 
@@ -123,6 +127,31 @@ function silentPayee(version: number): History {
   return historyOf("a payee's partition that does not answer", ledger);
 }
 
+function webhooks(version: number, seed: number): History {
+  const [random, ledger] = [new SeededRandom(seed), new LedgerUnderTest(undefined, version)];
+  const pick = <T>(...choices: T[]): T => choices[random.below(choices.length)]!;
+  for (let i = 0; i < BATCHES; i++, ledger.wait(1_000)) {
+    const [name, url] = [pick('shop', 'mail'), `https://${pick('old', 'new')}.example/`];
+    const filter = Buffer.from(pick('', '0802', '0801220161', '0802a00105a80103', 'ff'), 'hex');
+    const settings = { batchSize: pick(undefined, 1, 1_000, 1_001), concurrency: pick(undefined, undefined, 64, 65) };
+    const update: Command = {
+      kind: 'update_webhook',
+      name,
+      url: pick(url, undefined),
+      replacesFilter: random.chance(0.5),
+      filter,
+      ...settings,
+    };
+    const other = pick<Command>(
+      { kind: 'create_webhook', name, url, secret: Buffer.alloc(32, i), filter, from: undefined, createdBy: '' },
+      { kind: 'report_webhook', name, state: random.below(3), reason: `${i}` },
+      { kind: 'delete_webhook', name: pick(name, 'unknown') },
+    );
+    ledger.apply(encodeValues(RecordType.Ledger, [encodeCommand(pick(update, other))]), 'system');
+  }
+  return historyOf('webhooks that are updated', ledger);
+}
+
 async function races(rulesVersion: number, block: number): Promise<History> {
   const partitions = newPartitions({ rulesVersion });
   const hasControls = rulesVersion >= CONTROLS_VERSION;
@@ -145,6 +174,7 @@ export async function historiesOf(version: number): Promise<History[]> {
     requests('many damaged records', seed + 4, [version, version], 0.3),
     ...[1, 2].map((number) => extremeValues(version, seed + number)),
     limits(version),
+    ...(version >= WEBHOOK_UPDATES_VERSION ? [webhooks(version, seed)] : []),
     ...(hasPartitions ? [silentPayee(version), await races(version, seed), await races(version, seed + 1)] : []),
   ];
 }

@@ -1,4 +1,4 @@
-/** `/api/v1/webhooks`: creates, shows, pauses and deletes webhooks. */
+/** `/api/v1/webhooks`: creates, shows, updates, pauses and deletes webhooks. */
 import { z } from 'zod';
 import { DELIVERY_FORMATS, type DeliveryFormat, EVENT_RECORD_TYPE } from '../../../proto/event-types';
 import { needsOnAllObjects } from '../../../security/permissions/call-permissions';
@@ -11,6 +11,7 @@ import {
   pauseWebhook,
   resumeWebhook,
   rotateWebhookSecret,
+  updateWebhook,
   type WebhookView,
 } from '../../../service/streams/webhooks';
 import { invalidJson } from '../body';
@@ -88,6 +89,20 @@ const WebhookRequest = requestBody(
   },
 );
 
+const UpdateRequest = requestBody(
+  'WebhookUpdateRequest',
+  {
+    url: field.text().optional().describe('The new URL, which also gets the deliveries that are waiting.'),
+    filter: field.objectOf(Filter, 'in filter').optional(),
+    batch_size: field.wholeNumber.optional().describe('From 1 to 1,000. Above 1, each body is an array.'),
+    concurrency: field.wholeNumber.optional().describe('From 1 to 64.'),
+  },
+  {
+    description: 'An omitted setting stays as it is. `filter` replaces the whole filter, and `{}` selects everything.',
+    example: { batch_size: 100 },
+  },
+);
+
 const RotationRequest = requestBody(
   'RotationRequest',
   {
@@ -127,8 +142,16 @@ const NewWebhookSchema = namedSchema(
   z.object({ name: Text, secret: Text.describe('The secret that signs deliveries. It is shown only once.') }),
 );
 
+const DeletedWebhookSchema = namedSchema(
+  'DeletedWebhook',
+  z.object({
+    deleted: Text,
+    dropped: Integer.describe('The records or events that matched the filter and were not known to be delivered.'),
+    dropped_is_complete: z.boolean().describe('False if they could not all be counted, so there may be more.'),
+  }),
+);
+
 const WEBHOOK_CHANGES = {
-  deleted: { change: deleteWebhook, id: 'deleteWebhook', schema: 'DeletedWebhook' },
   paused: { change: pauseWebhook, id: 'pauseWebhook', schema: 'PausedWebhook' },
   resumed: { change: resumeWebhook, id: 'resumeWebhook', schema: 'ResumedWebhook' },
 };
@@ -168,7 +191,35 @@ export const WEBHOOK_ROUTES = [
       return ok({ name, secret }, 201);
     },
   }),
-  webhookChangeRoute('DELETE /api/v1/webhooks/{name}', 'Delete a webhook', 'deleted'),
+  route('PATCH /api/v1/webhooks/{name}', {
+    id: 'updateWebhook',
+    isChange: true,
+    summary: 'Change a webhook, which keeps its position and its secret',
+    permission,
+    body: UpdateRequest,
+    responses: {
+      200: ['The webhook was updated.', namedSchema('UpdatedWebhook', z.object({ updated: Text }))],
+      400: 'The request is invalid, or the URL is not allowed.',
+      404: 'There is no such webhook.',
+    },
+    async handle(request, { node }) {
+      const { name } = request.params;
+      const { url, filter, batch_size: batchSize, concurrency } = request.body;
+      await updateWebhook(node, { name, url, filter: filterOf(filter, undefined), batchSize, concurrency }, request);
+      return ok({ updated: name });
+    },
+  }),
+  route('DELETE /api/v1/webhooks/{name}', {
+    id: 'deleteWebhook',
+    isChange: true,
+    summary: 'Delete a webhook',
+    permission,
+    responses: { 200: ['The webhook was deleted.', DeletedWebhookSchema], 404: 'There is no such webhook.' },
+    async handle(request, { node }) {
+      const { count, isComplete } = await deleteWebhook(node, request.params.name, request);
+      return ok({ deleted: request.params.name, dropped: count, dropped_is_complete: isComplete });
+    },
+  }),
   webhookChangeRoute('POST /api/v1/webhooks/{name}/pause', 'Pause the deliveries of a webhook', 'paused'),
   webhookChangeRoute('POST /api/v1/webhooks/{name}/resume', 'Resume deliveries from where they were paused', 'resumed'),
   route('POST /api/v1/webhooks/{name}/rotate-secret', {
@@ -187,7 +238,7 @@ export const WEBHOOK_ROUTES = [
 ];
 
 function webhookChangeRoute(
-  call: `${'POST' | 'DELETE'} /api/v1/webhooks/{name}${'' | '/pause' | '/resume'}`,
+  call: `POST /api/v1/webhooks/{name}/${'pause' | 'resume'}`,
   summary: string,
   action: keyof typeof WEBHOOK_CHANGES,
 ): Route {

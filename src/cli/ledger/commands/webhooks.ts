@@ -1,9 +1,10 @@
-/** The `webhook` subcommands: create, list, describe, pause, resume, rotate-secret and delete. */
+/** The `webhook` subcommands: create, list, describe, update, pause, resume, rotate-secret and delete. */
 import { type Command } from 'commander';
-import { type WebhookView } from '../../../client';
+import { type DroppedDeliveries, type WebhookView } from '../../../client';
+import { UsageError } from '../../../errors/command-errors';
 import { definedFields } from '../../../platform/values';
 import { durationMs, wholeNumberParser } from '../arguments';
-import { type FormatFlags, addFormatOptions } from '../delivery-format';
+import { type FormatFlags, addEventTypeOption, addFormatOptions } from '../delivery-format';
 import { timeText } from '../output';
 import { type Session } from '../session';
 import { CommandRefusedError } from '../terminal';
@@ -13,6 +14,11 @@ interface CreateFlags extends RecordFilterFlags, FormatFlags {
   readonly from?: number;
   readonly batchSize?: number;
   readonly concurrency?: number;
+}
+
+interface UpdateFlags extends Omit<CreateFlags, 'format' | 'from'> {
+  readonly url?: string;
+  readonly clearFilter?: boolean;
 }
 
 interface ShowFlags {
@@ -28,23 +34,14 @@ export function addWebhookCommands(program: Command, session: () => Session): vo
     .description('create a webhook and print its signing secret, which is shown only once')
     .argument('<name>', '1 to 100 letters, digits, ".", "_" and "-"')
     .argument('<url>', 'URL to post records to; the nodes must allow it with --webhook-allow');
-  addFilterOptions(addFormatOptions(createCommand))
-    .option(
-      '--from <offset>',
-      'offset of the first record to send (default: only new records)',
-      wholeNumberParser('--from', 0, 2 ** 53 - 1),
-    )
-    .option(
-      '--batch-size <count>',
-      'post up to this many records or events per request, as a JSON array (default: 1, no array)',
-      wholeNumberParser('--batch-size', 1, 1_000),
-    )
-    .option(
-      '--concurrency <count>',
-      'send up to this many requests at once per partition, in order for each payer (default: 1)',
-      wholeNumberParser('--concurrency', 1, 64),
-    )
-    .action((name: string, url: string, flags: CreateFlags) => create(session(), name, url, flags));
+  addFilterOptions(addFormatOptions(createCommand)).option(
+    '--from <offset>',
+    'offset of the first record to send (default: only new records)',
+    wholeNumberParser('--from', 0, 2 ** 53 - 1),
+  );
+  addDeliveryOptions(createCommand).action((name: string, url: string, flags: CreateFlags) =>
+    create(session(), name, url, flags),
+  );
   webhook
     .command('list')
     .description('list the webhooks with their state and lag')
@@ -55,6 +52,12 @@ export function addWebhookCommands(program: Command, session: () => Session): vo
   webhookCommand('describe', 'show a webhook, including its last error')
     .option('--full-urls', FULL_URLS_HELP, false)
     .action((name: string, flags: ShowFlags) => describe(session(), name, flags));
+  const updateCommand = webhookCommand('update', 'change the given settings, and keep the position and the secret')
+    .option('--url <url>', 'URL to post to from now on, including what is waiting')
+    .option('--clear-filter', 'remove the filters that this command does not give');
+  addDeliveryOptions(addFilterOptions(addEventTypeOption(updateCommand))).action((name: string, flags: UpdateFlags) =>
+    update(session(), name, flags),
+  );
   webhookCommand('pause', 'stop deliveries until the webhook is resumed').action((name: string) =>
     changeWebhookState(session(), 'paused', name),
   );
@@ -68,7 +71,23 @@ export function addWebhookCommands(program: Command, session: () => Session): vo
       parseOverlap,
     )
     .action((name: string, { overlap }: { overlap?: number }) => rotate(session(), name, overlap));
-  webhookCommand('delete', 'delete a webhook').action((name: string) => changeWebhookState(session(), 'deleted', name));
+  webhookCommand('delete', 'delete a webhook, and drop what it has not delivered').action((name: string) =>
+    remove(session(), name),
+  );
+}
+
+function addDeliveryOptions(command: Command): Command {
+  return command
+    .option(
+      '--batch-size <count>',
+      'post up to this many records or events per request, as a JSON array (a new webhook has 1, no array)',
+      wholeNumberParser('--batch-size', 1, 1_000),
+    )
+    .option(
+      '--concurrency <count>',
+      'send up to this many requests at once per partition, in order for each payer (a new webhook has 1)',
+      wholeNumberParser('--concurrency', 1, 64),
+    );
 }
 
 async function create(session: Session, name: string, url: string, flags: CreateFlags): Promise<void> {
@@ -77,6 +96,39 @@ async function create(session: Session, name: string, url: string, flags: Create
   const options = definedFields({ filter, format, from, batchSize, concurrency });
   const secret = await session.withClient((client) => client.createWebhook(name, url, options));
   printSecret(session, name, secret);
+}
+
+/** Each filter flag replaces only its own list, so that a change of the accounts does not widen the other criteria. */
+async function update(session: Session, name: string, flags: UpdateFlags): Promise<void> {
+  const { url, batchSize, concurrency, clearFilter, eventType } = flags;
+  const lists = eventType ? { ...filterOf(flags), eventTypes: eventType } : filterOf(flags);
+  if ((url ?? batchSize ?? concurrency ?? clearFilter ?? lists) === undefined)
+    throw new UsageError('webhook update: give --url, --batch-size, --concurrency or a filter');
+  const { state } = await session.withClient(async (client) => {
+    const webhook = findWebhook(await client.webhooks(), name);
+    const filter = clearFilter ? { ...lists } : lists && { ...webhook.filter, ...lists };
+    await client.updateWebhook(name, definedFields({ url, filter, batchSize, concurrency }));
+    return webhook;
+  });
+  session.output.record({ updated: name }, [['updated', name]]);
+  if (state === 'paused') session.output.note(`The webhook is still paused. Run "ledger webhook resume ${name}".`);
+}
+
+async function remove(session: Session, name: string): Promise<void> {
+  const onDropped = ({ count, isComplete }: DroppedDeliveries): void => {
+    session.output.record({ deleted: name, dropped: count, droppedIsComplete: isComplete }, [['deleted', name]]);
+    const items = `${count} undelivered ${count === 1 ? 'item' : 'items'}`;
+    session.output.note(
+      isComplete ? `This dropped ${items}.` : `This dropped at least ${items}; not all could be counted.`,
+    );
+  };
+  await session.withClient((client) => client.deleteWebhook(name, { onDropped }));
+}
+
+function findWebhook(webhooks: readonly WebhookView[], name: string): WebhookView {
+  const webhook = webhooks.find((candidate) => candidate.name === name);
+  if (!webhook) throw new CommandRefusedError('webhook_not_found', `There is no webhook "${name}".`);
+  return webhook;
 }
 
 function parseOverlap(value: string): number {
@@ -105,9 +157,7 @@ async function list(session: Session, { fullUrls }: ShowFlags): Promise<void> {
 }
 
 async function describe(session: Session, name: string, { fullUrls }: ShowFlags): Promise<void> {
-  const webhooks = await session.withClient((client) => client.webhooks({ fullUrls }));
-  const webhook = webhooks.find((candidate) => candidate.name === name);
-  if (!webhook) throw new CommandRefusedError('webhook_not_found', `There is no webhook "${name}".`);
+  const webhook = findWebhook(await session.withClient((client) => client.webhooks({ fullUrls })), name);
   const { url, state, reason, since, nextOffsets, lag, createdAt, createdBy } = webhook;
   session.output.record(webhook, [
     ['name', name],
@@ -130,14 +180,7 @@ function filterText({ filter }: WebhookView): string {
   return criteria.length === 0 ? 'all' : criteria.map(([name, list]) => `${name}: ${String(list)}`).join('; ');
 }
 
-async function changeWebhookState(
-  session: Session,
-  action: 'paused' | 'resumed' | 'deleted',
-  name: string,
-): Promise<void> {
-  await session.withClient((client) => {
-    if (action === 'deleted') return client.deleteWebhook(name);
-    return action === 'paused' ? client.pauseWebhook(name) : client.resumeWebhook(name);
-  });
+async function changeWebhookState(session: Session, action: 'paused' | 'resumed', name: string): Promise<void> {
+  await session.withClient((client) => (action === 'paused' ? client.pauseWebhook(name) : client.resumeWebhook(name)));
   session.output.record({ [action]: name }, [[action, name]]);
 }

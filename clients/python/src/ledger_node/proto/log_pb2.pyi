@@ -381,6 +381,24 @@ class Webhook(_message.Message):
     concurrency: int
     def __init__(self, name: _Optional[str] = ..., url: _Optional[str] = ..., filter: _Optional[_Union[RecordFilter, _Mapping]] = ..., state: _Optional[str] = ..., reason: _Optional[str] = ..., since: _Optional[int] = ..., next_offset: _Optional[int] = ..., lag: _Optional[int] = ..., created_at: _Optional[int] = ..., created_by: _Optional[str] = ..., next_offsets: _Optional[_Iterable[int]] = ..., batch_size: _Optional[int] = ..., concurrency: _Optional[int] = ...) -> None: ...
 
+class UpdateWebhookRequest(_message.Message):
+    __slots__ = ("name", "url", "filter", "batch_size", "concurrency")
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    URL_FIELD_NUMBER: _ClassVar[int]
+    FILTER_FIELD_NUMBER: _ClassVar[int]
+    BATCH_SIZE_FIELD_NUMBER: _ClassVar[int]
+    CONCURRENCY_FIELD_NUMBER: _ClassVar[int]
+    name: str
+    url: str
+    filter: RecordFilter
+    batch_size: int
+    concurrency: int
+    def __init__(self, name: _Optional[str] = ..., url: _Optional[str] = ..., filter: _Optional[_Union[RecordFilter, _Mapping]] = ..., batch_size: _Optional[int] = ..., concurrency: _Optional[int] = ...) -> None: ...
+
+class UpdateWebhookResponse(_message.Message):
+    __slots__ = ()
+    def __init__(self) -> None: ...
+
 class DeleteWebhookRequest(_message.Message):
     __slots__ = ("name",)
     NAME_FIELD_NUMBER: _ClassVar[int]
@@ -388,8 +406,12 @@ class DeleteWebhookRequest(_message.Message):
     def __init__(self, name: _Optional[str] = ...) -> None: ...
 
 class DeleteWebhookResponse(_message.Message):
-    __slots__ = ()
-    def __init__(self) -> None: ...
+    __slots__ = ("dropped", "dropped_is_complete")
+    DROPPED_FIELD_NUMBER: _ClassVar[int]
+    DROPPED_IS_COMPLETE_FIELD_NUMBER: _ClassVar[int]
+    dropped: int
+    dropped_is_complete: bool
+    def __init__(self, dropped: _Optional[int] = ..., dropped_is_complete: bool = ...) -> None: ...
 
 class PauseWebhookRequest(_message.Message):
     __slots__ = ("name",)

@@ -162,7 +162,7 @@ INCOME: AccountType
 EXPENSE: AccountType
 
 class LogRecord(_message.Message):
-    __slots__ = ("create_ledger", "open_account", "transfer", "undecodable", "expire_hold", "update_account", "set_dedup_age", "create_access_key", "revoke_access_key", "set_access_policy", "create_stream", "delete_stream", "place_group", "commit_positions", "create_webhook", "delete_webhook", "report_webhook", "rotate_webhook_secret", "delete_consumer", "start_crossing", "reserve_crossing", "decide_crossing", "settle_crossing", "finish_crossings", "resolve_crossing", "set_chart", "close_period", "seal_period", "claim_id", "check_crossing", "split", "label_transfer", "lock_rows", "commit_round", "apply_round", "use_placement_keys", "set_replication", "outcome", "seen")
+    __slots__ = ("create_ledger", "open_account", "transfer", "undecodable", "expire_hold", "update_account", "set_dedup_age", "create_access_key", "revoke_access_key", "set_access_policy", "create_stream", "delete_stream", "place_group", "commit_positions", "create_webhook", "delete_webhook", "report_webhook", "rotate_webhook_secret", "delete_consumer", "update_webhook", "start_crossing", "reserve_crossing", "decide_crossing", "settle_crossing", "finish_crossings", "resolve_crossing", "set_chart", "close_period", "seal_period", "claim_id", "check_crossing", "split", "label_transfer", "lock_rows", "commit_round", "apply_round", "use_placement_keys", "set_replication", "outcome", "seen")
     CREATE_LEDGER_FIELD_NUMBER: _ClassVar[int]
     OPEN_ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     TRANSFER_FIELD_NUMBER: _ClassVar[int]
@@ -182,6 +182,7 @@ class LogRecord(_message.Message):
     REPORT_WEBHOOK_FIELD_NUMBER: _ClassVar[int]
     ROTATE_WEBHOOK_SECRET_FIELD_NUMBER: _ClassVar[int]
     DELETE_CONSUMER_FIELD_NUMBER: _ClassVar[int]
+    UPDATE_WEBHOOK_FIELD_NUMBER: _ClassVar[int]
     START_CROSSING_FIELD_NUMBER: _ClassVar[int]
     RESERVE_CROSSING_FIELD_NUMBER: _ClassVar[int]
     DECIDE_CROSSING_FIELD_NUMBER: _ClassVar[int]
@@ -221,6 +222,7 @@ class LogRecord(_message.Message):
     report_webhook: ReportWebhook
     rotate_webhook_secret: RotateWebhookSecret
     delete_consumer: DeleteConsumer
+    update_webhook: UpdateWebhook
     start_crossing: StartCrossing
     reserve_crossing: ReserveCrossing
     decide_crossing: DecideCrossing
@@ -241,7 +243,7 @@ class LogRecord(_message.Message):
     set_replication: SetReplication
     outcome: Outcome
     seen: _containers.RepeatedCompositeFieldContainer[SeenOffset]
-    def __init__(self, create_ledger: _Optional[_Union[CreateLedger, _Mapping]] = ..., open_account: _Optional[_Union[OpenAccount, _Mapping]] = ..., transfer: _Optional[_Union[TransferCommand, _Mapping]] = ..., undecodable: _Optional[bytes] = ..., expire_hold: _Optional[_Union[ExpireHold, _Mapping]] = ..., update_account: _Optional[_Union[UpdateAccount, _Mapping]] = ..., set_dedup_age: _Optional[_Union[SetDedupAge, _Mapping]] = ..., create_access_key: _Optional[_Union[CreateAccessKey, _Mapping]] = ..., revoke_access_key: _Optional[_Union[RevokeAccessKey, _Mapping]] = ..., set_access_policy: _Optional[_Union[SetAccessPolicy, _Mapping]] = ..., create_stream: _Optional[_Union[CreateStream, _Mapping]] = ..., delete_stream: _Optional[_Union[DeleteStream, _Mapping]] = ..., place_group: _Optional[_Union[PlaceGroup, _Mapping]] = ..., commit_positions: _Optional[_Union[CommitPositions, _Mapping]] = ..., create_webhook: _Optional[_Union[CreateWebhook, _Mapping]] = ..., delete_webhook: _Optional[_Union[DeleteWebhook, _Mapping]] = ..., report_webhook: _Optional[_Union[ReportWebhook, _Mapping]] = ..., rotate_webhook_secret: _Optional[_Union[RotateWebhookSecret, _Mapping]] = ..., delete_consumer: _Optional[_Union[DeleteConsumer, _Mapping]] = ..., start_crossing: _Optional[_Union[StartCrossing, _Mapping]] = ..., reserve_crossing: _Optional[_Union[ReserveCrossing, _Mapping]] = ..., decide_crossing: _Optional[_Union[DecideCrossing, _Mapping]] = ..., settle_crossing: _Optional[_Union[SettleCrossing, _Mapping]] = ..., finish_crossings: _Optional[_Union[FinishCrossings, _Mapping]] = ..., resolve_crossing: _Optional[_Union[ResolveCrossing, _Mapping]] = ..., set_chart: _Optional[_Union[SetChart, _Mapping]] = ..., close_period: _Optional[_Union[ClosePeriod, _Mapping]] = ..., seal_period: _Optional[_Union[SealPeriod, _Mapping]] = ..., claim_id: _Optional[_Union[ClaimId, _Mapping]] = ..., check_crossing: _Optional[_Union[CheckCrossing, _Mapping]] = ..., split: _Optional[_Union[Split, _Mapping]] = ..., label_transfer: _Optional[_Union[LabelTransfer, _Mapping]] = ..., lock_rows: _Optional[_Union[LockRows, _Mapping]] = ..., commit_round: _Optional[_Union[CommitRound, _Mapping]] = ..., apply_round: _Optional[_Union[ApplyRound, _Mapping]] = ..., use_placement_keys: _Optional[_Union[UsePlacementKeys, _Mapping]] = ..., set_replication: _Optional[_Union[SetReplication, _Mapping]] = ..., outcome: _Optional[_Union[Outcome, _Mapping]] = ..., seen: _Optional[_Iterable[_Union[SeenOffset, _Mapping]]] = ...) -> None: ...
+    def __init__(self, create_ledger: _Optional[_Union[CreateLedger, _Mapping]] = ..., open_account: _Optional[_Union[OpenAccount, _Mapping]] = ..., transfer: _Optional[_Union[TransferCommand, _Mapping]] = ..., undecodable: _Optional[bytes] = ..., expire_hold: _Optional[_Union[ExpireHold, _Mapping]] = ..., update_account: _Optional[_Union[UpdateAccount, _Mapping]] = ..., set_dedup_age: _Optional[_Union[SetDedupAge, _Mapping]] = ..., create_access_key: _Optional[_Union[CreateAccessKey, _Mapping]] = ..., revoke_access_key: _Optional[_Union[RevokeAccessKey, _Mapping]] = ..., set_access_policy: _Optional[_Union[SetAccessPolicy, _Mapping]] = ..., create_stream: _Optional[_Union[CreateStream, _Mapping]] = ..., delete_stream: _Optional[_Union[DeleteStream, _Mapping]] = ..., place_group: _Optional[_Union[PlaceGroup, _Mapping]] = ..., commit_positions: _Optional[_Union[CommitPositions, _Mapping]] = ..., create_webhook: _Optional[_Union[CreateWebhook, _Mapping]] = ..., delete_webhook: _Optional[_Union[DeleteWebhook, _Mapping]] = ..., report_webhook: _Optional[_Union[ReportWebhook, _Mapping]] = ..., rotate_webhook_secret: _Optional[_Union[RotateWebhookSecret, _Mapping]] = ..., delete_consumer: _Optional[_Union[DeleteConsumer, _Mapping]] = ..., update_webhook: _Optional[_Union[UpdateWebhook, _Mapping]] = ..., start_crossing: _Optional[_Union[StartCrossing, _Mapping]] = ..., reserve_crossing: _Optional[_Union[ReserveCrossing, _Mapping]] = ..., decide_crossing: _Optional[_Union[DecideCrossing, _Mapping]] = ..., settle_crossing: _Optional[_Union[SettleCrossing, _Mapping]] = ..., finish_crossings: _Optional[_Union[FinishCrossings, _Mapping]] = ..., resolve_crossing: _Optional[_Union[ResolveCrossing, _Mapping]] = ..., set_chart: _Optional[_Union[SetChart, _Mapping]] = ..., close_period: _Optional[_Union[ClosePeriod, _Mapping]] = ..., seal_period: _Optional[_Union[SealPeriod, _Mapping]] = ..., claim_id: _Optional[_Union[ClaimId, _Mapping]] = ..., check_crossing: _Optional[_Union[CheckCrossing, _Mapping]] = ..., split: _Optional[_Union[Split, _Mapping]] = ..., label_transfer: _Optional[_Union[LabelTransfer, _Mapping]] = ..., lock_rows: _Optional[_Union[LockRows, _Mapping]] = ..., commit_round: _Optional[_Union[CommitRound, _Mapping]] = ..., apply_round: _Optional[_Union[ApplyRound, _Mapping]] = ..., use_placement_keys: _Optional[_Union[UsePlacementKeys, _Mapping]] = ..., set_replication: _Optional[_Union[SetReplication, _Mapping]] = ..., outcome: _Optional[_Union[Outcome, _Mapping]] = ..., seen: _Optional[_Iterable[_Union[SeenOffset, _Mapping]]] = ...) -> None: ...
 
 class SeenOffset(_message.Message):
     __slots__ = ("partition", "next_offset")
@@ -505,6 +507,24 @@ class CreateWebhook(_message.Message):
     others: _containers.RepeatedScalarFieldContainer[int]
     guard: ChangeGuard
     def __init__(self, name: _Optional[str] = ..., url: _Optional[str] = ..., secret: _Optional[bytes] = ..., filter: _Optional[bytes] = ..., created_by: _Optional[str] = ..., others: _Optional[_Iterable[int]] = ..., guard: _Optional[_Union[ChangeGuard, _Mapping]] = ..., **kwargs) -> None: ...
+
+class UpdateWebhook(_message.Message):
+    __slots__ = ("name", "url", "replaces_filter", "filter", "batch_size", "concurrency", "guard")
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    URL_FIELD_NUMBER: _ClassVar[int]
+    REPLACES_FILTER_FIELD_NUMBER: _ClassVar[int]
+    FILTER_FIELD_NUMBER: _ClassVar[int]
+    BATCH_SIZE_FIELD_NUMBER: _ClassVar[int]
+    CONCURRENCY_FIELD_NUMBER: _ClassVar[int]
+    GUARD_FIELD_NUMBER: _ClassVar[int]
+    name: str
+    url: str
+    replaces_filter: bool
+    filter: bytes
+    batch_size: int
+    concurrency: int
+    guard: ChangeGuard
+    def __init__(self, name: _Optional[str] = ..., url: _Optional[str] = ..., replaces_filter: bool = ..., filter: _Optional[bytes] = ..., batch_size: _Optional[int] = ..., concurrency: _Optional[int] = ..., guard: _Optional[_Union[ChangeGuard, _Mapping]] = ...) -> None: ...
 
 class DeleteWebhook(_message.Message):
     __slots__ = ("name", "guard")

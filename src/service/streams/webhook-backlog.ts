@@ -1,0 +1,88 @@
+/** Counts the records or events that a webhook has yet to deliver. */
+import { NodeError } from '../../errors/node-error';
+import { type LogRecordView } from '../../group/node-port';
+import { consumerOfWebhook } from '../../ledger/metadata/webhook-rules';
+import { type Webhook } from '../../ledger/metadata/webhook-table';
+import { meaningOf } from '../../ledger/records/record-roles';
+import { decodeLogRecord, type LogRecord } from '../../ledger/records/record-value';
+import { RecordType } from '../../log/chunk';
+import { waitAtMost, yieldToEventLoop } from '../../platform/waiting';
+import { type Backend } from '../backend';
+import { type Budget } from '../deadline';
+import { ApiError } from '../errors';
+import { eventFeed } from '../events/event-feed';
+import { EventFilter } from '../events/event-filter';
+import { recordPages } from '../follow/record-feed';
+import { storedFilterOf } from './webhook-settings';
+
+const MAX_COUNTING_MS = 3_000;
+
+export interface WebhookBacklog {
+  /** The stored position is up to a second old, so this can include items that have just been accepted. */
+  readonly count: number;
+  /** False if the time ran out or some records could not be read. There may then be more than `count`. */
+  readonly isComplete: boolean;
+}
+
+/**
+ * A webhook does not send a replayed request, because it changed nothing and a receiver could mistake it for a second
+ * payment. Nor does it send a record that a split reserved and did not use, or one that concerns only the cluster.
+ */
+export function isDelivered(content: LogRecord | undefined, timestamp: number): boolean {
+  if (!content?.outcome) return true;
+  const { result, tag } = meaningOf(content.command?.kind ?? '', content.outcome, timestamp);
+  return result !== undefined && tag !== 'retry' && tag !== 'unused';
+}
+
+export function contentOf({ type, value }: LogRecordView): LogRecord | undefined {
+  return type === RecordType.Ledger ? decodeLogRecord(value) : undefined;
+}
+
+/** Uses at most a third of the budget. */
+export async function countBacklog(node: Backend, webhook: Webhook, budget: Budget): Promise<WebhookBacklog> {
+  const stop = new AbortController();
+  let [count, completed] = [0, 0];
+  const scans = Array.from({ length: node.ledger.partitionCount }, async (_, partition) => {
+    try {
+      for await (const items of backlogSteps(node, webhook, partition, budget, stop.signal)) count += items;
+      completed++;
+    } catch (error) {
+      // A webhook must be deletable while its records are lost or unreachable. The result says that some are uncounted.
+      if (!stop.signal.aborted && !(error instanceof NodeError || error instanceof ApiError)) throw error;
+    }
+  });
+  try {
+    await waitAtMost(Promise.all(scans), Math.min(MAX_COUNTING_MS, budget.workMs / 3));
+  } finally {
+    stop.abort();
+  }
+  return { count, isComplete: completed === scans.length };
+}
+
+/** Yields the number of items in each step through a partition, up to its current end. */
+async function* backlogSteps(
+  { ledger, streams }: Backend,
+  webhook: Webhook,
+  partition: number,
+  budget: Budget,
+  signal: AbortSignal,
+): AsyncGenerator<number, void, undefined> {
+  const nextOffset = ledger.reader.catalog.consumer(consumerOfWebhook(webhook.name), '')?.offsets[partition] ?? 0;
+  const port = streams.group(partition);
+  const end = await port.leaderOffset(budget.workMs);
+  if (nextOffset >= end) return;
+  const filter = storedFilterOf(webhook);
+  const options = { port, budget: () => budget, signal };
+  if (filter instanceof EventFilter) {
+    for await (const { events, record } of eventFeed(ledger, { partition, nextOffset }, filter, options)) {
+      yield events.length;
+      if (record.offset + 1 >= end) return;
+    }
+  } else {
+    for await (const page of recordPages(nextOffset, { ...options, filter, progressIntervalMs: 0 })) {
+      yield page.records.filter((record) => isDelivered(contentOf(record), record.timestamp)).length;
+      if (page.nextOffset >= end) return;
+      await yieldToEventLoop();
+    }
+  }
+}
