@@ -4,11 +4,13 @@ import { type GroupPosition, type RowsResult, type RowsRequest } from '../group/
 import type { HistoryResultOf, AsOf, HistoryQuery } from '../ledger/history';
 import { HistoryRefusal, type HistoryRefusalReason } from '../projection/history/history-service';
 import type { ProjectionTarget } from '../projection/database';
+import { budgetProblem, readConnections } from '../projection/connection-budget';
 import { ProjectionProcess } from '../projection/process';
 import { type FetchResult, type ProjectionStatus, STANDBY_REASON } from '../projection/source';
 import { ReadRefusedError, type ReadResult, type ReadFailure, type ReadRequest } from '../projection/read-rows';
 import type { EventLog } from '../platform/environment';
 import { maintenanceTimers } from '../platform/maintenance-timers';
+import { StartupError } from '../platform/startup-error';
 import { StallClock } from './stall-clock';
 import type { NodeConfig } from './config/node-config';
 import type { DataDirectory } from './data/data-directory';
@@ -71,6 +73,9 @@ interface ProjectionParts {
 export function startProjection(parts: ProjectionParts): NodeProjection | undefined {
   const { config, events } = parts;
   if (config.database.kind === 'off') return undefined;
+  // A node that joins a cluster learns the number of partitions only after its options were checked.
+  const problem = budgetProblem(parts.data.partitions, config.databaseConnections);
+  if (problem) throw new StartupError(problem, 2);
   const warning = retentionWarning(config);
   if (warning) events.warn({}, warning);
   const projection = new NodeProjection(parts);
@@ -86,10 +91,11 @@ export function projectionTarget({ database, dataDir }: Pick<NodeConfig, 'databa
 
 /**
  * Feeds the projection processes and logs their status. All processes write to one database. On a Postgres server, each
- * partition has its own process, and if one process fails, the others continue.
+ * partition has its own process, and if one process fails, the others continue to write. The first process runs all
+ * reads, so that they share one pool of connections.
  */
 export class NodeProjection {
-  private readonly processes: readonly ProjectionProcess[];
+  private readonly processes: ProjectionProcess[] = [];
   private readonly partitions: readonly number[];
   /** The groups whose logs are being retained for the projection, keyed by partition. */
   private readonly retainedGroups = new Map<number, ProjectedGroup>();
@@ -103,10 +109,12 @@ export class NodeProjection {
     const target = projectionTarget(config);
     this.partitions = Array.from({ length: partitions }, (_, partition) => partition);
     this.stallClocks = this.partitions.map(() => new StallClock());
-    this.processes = (target.kind === 'embedded' ? [0] : this.partitions).map(
-      (group) =>
+    const reads = readConnections(partitions, config.databaseConnections);
+    for (const group of target.kind === 'embedded' ? [0] : this.partitions) {
+      this.processes.push(
         new ProjectionProcess({
-          config: { clusterId, group, partitions, projector: config.nodeName, target },
+          config: { clusterId, group, partitions, projector: config.nodeName, target, readConnections: reads },
+          reader: this.processes[0],
           source: { fetch: (fromIndex, maxBytes, partition) => this.fetch(fromIndex, maxBytes, partition) },
           onCrash: (stderr) =>
             events.error({ ...this.logFields(group), stderr }, 'the process of the projection ended'),
@@ -118,7 +126,8 @@ export class NodeProjection {
               'the embedded Postgres is still closing; let its process end, or its rows must be rebuilt from the log',
             ),
         }),
-    );
+      );
+    }
   }
 
   start(): void {
@@ -153,13 +162,9 @@ export class NodeProjection {
     await Promise.all(positions.map(({ group, index }) => this.processOf(group).waitForIndex(index, timeoutMs, group)));
   }
 
-  /**
-   * Runs a user's SQL statement. Any running process will do, because every process can read the rows of all
-   * partitions. Rejects with ReadRefusedError.
-   */
+  /** Runs a user's SQL statement, which can read the rows of all partitions. Rejects with ReadRefusedError. */
   read(request: ReadRequest, signal?: AbortSignal): Promise<ReadResult> {
-    const runningProcess = this.processes.find((process) => process.status().state === 'running');
-    return (runningProcess ?? this.processOf(0)).read(request, signal);
+    return this.processOf(0).read(request, signal);
   }
 
   /**

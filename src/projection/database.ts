@@ -120,7 +120,19 @@ export class DatabaseBrokenError extends Error {
 
 /** Thrown if the server is unreachable or not responding. Uncommitted work is lost. */
 export class DatabaseLostError extends Error {
-  override readonly name = 'DatabaseLostError';
+  override readonly name: string = 'DatabaseLostError';
+}
+
+/** Ends the message of a {@link DatabaseFullError}. The server's own words depend on its language. */
+export const DATABASE_FULL_HINT = "Lower the nodes' --database-connections, or raise the server's limit.";
+
+/** Thrown if the server, the database or the role allows no further connection. */
+export class DatabaseFullError extends DatabaseLostError {
+  override readonly name = 'DatabaseFullError';
+
+  constructor(message: string) {
+    super(`${message} ${DATABASE_FULL_HINT}`);
+  }
 }
 
 export function copyStatement(table: string, columns: readonly string[], from: string): string {

@@ -8,7 +8,8 @@
 import { setMaxListeners } from 'node:events';
 import { Backoff } from '../platform/backoff';
 import { systemRandom } from '../platform/environment';
-import { type Database } from './database';
+import { hasIndexConnection } from './connection-budget';
+import { type Database, DATABASE_FULL_HINT } from './database';
 import { EmbeddedDatabase } from './embedded/embedded-database';
 import { EmbeddedFolder } from './embedded/embedded-folder';
 import { NodeLink } from './node-link';
@@ -17,15 +18,15 @@ import { EmbeddedHistory } from './history/embedded-history';
 import { ServerHistory } from './history/server-history';
 import { exitWithNode } from './orphan-watch';
 import { PostgresDatabase } from './postgres/postgres-database';
+import { PostgresPool } from './postgres/postgres-pool';
 import { Projector } from './projector';
 import { ReadRefusedError } from './read-rows';
 import { EmbeddedReadService, type ReadService, ServerReadService } from './read-service';
 import { ORPHAN_GRACE_MS, projectedPartitions, type ProjectionConfig } from './protocol';
 import { NamedSchema } from './schema/named-schema';
 import { DatabaseMultiplexer } from './schema/database-multiplexer';
-import { schemaOf, dropOutdatedUnionViews, createUnionViews } from './schema/union-schema';
-import { type MigrationSteps } from './session';
-import { sourceOf } from './source';
+import { schemaOf, createUnionViews } from './schema/union-schema';
+import { type ProjectionStatus, sourceOf } from './source';
 
 /** Bounds of the backoff between projector retries. */
 const MIN_RETRY_MS = 250;
@@ -70,88 +71,109 @@ async function main(): Promise<void> {
   } else {
     const { target } = config;
     let connect: Connect;
+    let pool: PostgresPool | undefined;
     if (target.kind === 'postgres') {
       connect = () => PostgresDatabase.connect(target.url);
-      service = new ServerReadService(target.url);
+      pool = new PostgresPool(target.url, config.readConnections);
+      service = new ServerReadService(pool);
     } else {
       const sharedDatabase = new DatabaseMultiplexer(() => EmbeddedDatabase.open(target.dir, link));
       connect = () => sharedDatabase.connect();
       service = new EmbeddedReadService(() => sharedDatabase.current);
     }
-    await projectAll(config, link, connect, stopController.signal);
+    await projectAll(config, link, { connect, pool }, stopController.signal);
     await service.close();
   }
   if (process.connected) process.disconnect();
 }
 
+interface Connections {
+  readonly connect: Connect;
+  /** The connections for reads, or undefined for the embedded Postgres. */
+  readonly pool: PostgresPool | undefined;
+}
+
+/** The history queries of one partition. */
+interface PartitionHistory {
+  readonly service: HistoryService;
+  /** Must be called with each connection that the partition's projector opens. */
+  readonly onOpen: (database: Database) => void;
+  readonly onStatus: (status: ProjectionStatus) => void;
+}
+
 async function projectAll(
   config: ProjectionConfig,
   link: NodeLink,
-  connect: Connect,
+  { connect, pool }: Connections,
   signal: AbortSignal,
 ): Promise<void> {
-  const groups = projectedPartitions(config);
-  const projections = new Map(groups.map((group) => [group, partitionProjection({ ...config, group }, link, connect)]));
+  const histories = Array.from({ length: config.partitions }, (_, group) =>
+    partitionHistory({ ...config, group }, pool),
+  );
+  const historyOf = (group: number): PartitionHistory => {
+    const history = histories[group];
+    if (!history) throw new Error(`The ledger has no partition ${group}.`);
+    return history;
+  };
+  link.setHistoryHandlers({
+    execute: (group, query, needs, deadlineMs) => historyOf(group).service.execute(query, needs, deadlineMs),
+    onOtherStatus: (group, status) => historyOf(group).onStatus(status),
+  });
   // Each projector listens for the signal while it waits.
   setMaxListeners(0, signal);
-  link.setHistoryHandler((group, query, needs, deadlineMs) => {
-    const projection = projections.get(group);
-    if (!projection) throw new Error(`This process does not project partition ${group}.`);
-    return projection.service.execute(query, needs, deadlineMs);
-  });
   try {
-    await Promise.all([...projections.values()].map(({ run }) => run(signal)));
+    await Promise.all(
+      projectedPartitions(config).map((group) =>
+        partitionProjector({ ...config, group }, link, connect, historyOf(group)).run(signal),
+      ),
+    );
   } finally {
     link.close();
   }
 }
 
-interface PartitionProjection {
-  readonly service: HistoryService;
-  readonly run: (signal: AbortSignal) => Promise<void>;
+function partitionHistory(config: ProjectionConfig, pool: PostgresPool | undefined): PartitionHistory {
+  const embeddedHistory = new EmbeddedHistory();
+  const database = pool ? new ServerHistory(pool, schemaOf(config.group, config.partitions)) : embeddedHistory;
+  const service = new HistoryService(database, config, () => performance.now());
+  return {
+    service,
+    onOpen: (opened) => embeddedHistory.use(opened),
+    onStatus: (status) => {
+      service.onStatus(status);
+      // The server allows fewer connections than the budget, and writing comes first.
+      if (status.why.endsWith(DATABASE_FULL_HINT)) void pool?.makeRoom();
+    },
+  };
 }
 
-function partitionProjection(config: ProjectionConfig, link: NodeLink, connect: Connect): PartitionProjection {
+function partitionProjector(
+  config: ProjectionConfig,
+  link: NodeLink,
+  connect: Connect,
+  history: PartitionHistory,
+): Projector {
   const { group, partitions, target } = config;
   const schema = schemaOf(group, partitions);
-  const embeddedHistory = new EmbeddedHistory();
-  const history = target.kind === 'postgres' ? new ServerHistory(target.url, schema) : embeddedHistory;
-  const service = new HistoryService(history, config, () => performance.now());
-  const connectToSchema: Connect = async () =>
-    schema === 'ledger' ? connect() : new NamedSchema(await connect(), schema);
-  const projector = new Projector({
+  let connection: Database;
+  return new Projector({
     identity: config,
     openDatabase: async () => {
-      const database = await connectToSchema();
-      embeddedHistory.use(database);
+      connection = await connect();
+      const database = schema === 'ledger' ? connection : new NamedSchema(connection, schema);
+      history.onOpen(database);
       return database;
     },
-    openExtraConnection: target.kind === 'postgres' ? connectToSchema : undefined,
-    onMigration: partitions > 1 ? unionViewSteps(connect, partitions) : undefined,
+    openExtraConnection: target.kind === 'postgres' && hasIndexConnection(partitions) ? connect : undefined,
+    onMigrated: partitions > 1 ? () => createUnionViews(connection, partitions) : undefined,
     source: sourceOf(link, group),
     onStatus: (status) => {
       link.updateStatus(group, status);
-      service.onStatus(status);
+      history.onStatus(status);
     },
     monotonic: () => performance.now(),
     backoff: new Backoff(systemRandom, MIN_RETRY_MS, MAX_RETRY_MS, 0.25),
   });
-  return { service, run: (signal) => projector.run(signal).finally(() => history.close()) };
-}
-
-/**
- * Returns migration hooks for the views that combine all partitions. The hooks drop these views before a migration and
- * recreate them afterwards.
- */
-function unionViewSteps(connect: Connect, partitions: number): MigrationSteps {
-  const withConnection = async (work: (database: Database) => Promise<void>): Promise<void> => {
-    const database = await connect();
-    await work(database).finally(() => database.close());
-  };
-  return {
-    before: () => withConnection(dropOutdatedUnionViews),
-    after: () => withConnection((database) => createUnionViews(database, partitions)),
-  };
 }
 
 main().catch((error: unknown) => {

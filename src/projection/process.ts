@@ -26,6 +26,8 @@ interface ProjectionProcessOptions {
   /** The target database, and what to project into it: see {@link projectedPartitions}. */
   readonly config: ProjectionConfig;
   readonly source: PartitionLogs;
+  /** The process that runs this partition's reads, so that all partitions share one pool. By default, this process. */
+  readonly reader?: ProjectionProcess | undefined;
   /** Called with every status report, for logs and metrics. */
   readonly onStatus?: (status: ProjectionStatus, partition: number) => void;
   /** Called with the process's stderr output, including stack traces, after the process has exited unexpectedly. */
@@ -108,6 +110,8 @@ export class ProjectionProcess {
   );
   private readonly pacer = new FetchPacer(() => performance.now());
   private readonly statuses = new Map<number, ProjectionStatus>();
+  /** The statuses of the partitions that have this process as their reader. */
+  private readonly otherStatuses = new Map<number, ProjectionStatus>();
 
   constructor(private readonly options: ProjectionProcessOptions) {
     for (const partition of projectedPartitions(options.config)) this.statuses.set(partition, NOT_STARTED_STATUS);
@@ -130,6 +134,7 @@ export class ProjectionProcess {
    * @param signal cancels the statement
    */
   read(request: ReadRequest, signal?: AbortSignal): Promise<ReadResult> {
+    if (this.options.reader) return this.options.reader.read(request, signal);
     const { child } = this;
     if (!child || !this.shouldRun) {
       return Promise.reject(new ReadRefusedError('unavailable', `The projection is not running: ${this.status().why}`));
@@ -166,7 +171,8 @@ export class ProjectionProcess {
     partition = this.options.config.group,
   ): Promise<HistoryResultOf<Q>> {
     const { slots } = this.historyQueries;
-    return slots.runWithin(deadlineMs, (leftMs) => this.sendQuery(query, needs, leftMs, partition), query.caller);
+    const { reader = this } = this.options;
+    return slots.runWithin(deadlineMs, (leftMs) => reader.sendQuery(query, needs, leftMs, partition), query.caller);
   }
 
   private async sendQuery<Q extends HistoryQuery>(
@@ -283,6 +289,7 @@ export class ProjectionProcess {
       child.once('close', (code, signal) => onProcessEnd(signal ?? `code ${code}`));
     });
     this.send(child, { type: 'configure', ...this.options.config });
+    for (const [group, status] of this.otherStatuses) this.setOtherStatus(group, status);
     this.historyQueries.resendAll((message) => this.send(child, message));
   }
 
@@ -360,7 +367,13 @@ export class ProjectionProcess {
   private setStatus(partition: number, status: ProjectionStatus): void {
     this.statuses.set(partition, status);
     this.statusChanged.notify();
+    this.options.reader?.setOtherStatus(partition, status);
     this.options.onStatus?.(status, partition);
+  }
+
+  private setOtherStatus(group: number, status: ProjectionStatus): void {
+    this.otherStatuses.set(group, status);
+    if (this.child) this.send(this.child, { type: 'otherStatus', group, status });
   }
 }
 

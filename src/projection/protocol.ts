@@ -14,6 +14,8 @@ export interface ProjectionConfig extends ProjectorIdentity {
   readonly target: ProjectionTarget;
   /** Number of ledger partitions. */
   readonly partitions: number;
+  /** Maximum number of connections to a Postgres server for reads. An older node does not send this field. */
+  readonly readConnections?: number;
 }
 
 /**
@@ -47,6 +49,8 @@ export type ToChild =
       /** The timeout, in milliseconds from now. */
       readonly deadlineMs: number;
     }
+  /** The status of a partition that another process projects, and whose queries this process answers. */
+  | { readonly type: 'otherStatus'; readonly group: number; readonly status: ProjectionStatus }
   /** Tells the process to finish the transaction in flight, close the database and exit. */
   | { readonly type: 'stop' };
 

@@ -1,11 +1,12 @@
 import { type Database } from './database';
 import { yieldToEventLoop } from '../platform/waiting';
-import { PostgresPool } from './postgres/postgres-pool';
+import { NoFreeConnectionError, PostgresPool, type ReadKind } from './postgres/postgres-pool';
 import { readCancelledError, type ReadResult, ReadRefusedError, type ReadRequest, readRows } from './read-rows';
 import { SlotQueue } from '../platform/slot-queue';
 
-/** Maximum number of connections for reads, in addition to the projector's own connection. */
-const MAX_CONNECTIONS = 4;
+/** Maximum number of statements that run on a server at once. */
+const MAX_RUNNING = 4;
+const USER_STATEMENTS: ReadKind = { name: 'ledger-node reader', isSlow: true };
 /** Maximum number of reads that may wait for a free slot. */
 const MAX_WAITING = 64;
 const NEVER_ABORTED = new AbortController().signal;
@@ -20,15 +21,30 @@ export interface ReadService {
 /** Runs reads on a Postgres server. The reads use their own connections, so that they do not block the projector. */
 export class ServerReadService implements ReadService {
   private readonly pool: PostgresPool;
-  private readonly enqueue = createReadQueue(MAX_CONNECTIONS);
+  private readonly enqueue = createReadQueue(MAX_RUNNING);
 
-  constructor(url: string) {
-    this.pool = new PostgresPool(url, { name: 'ledger-node reader' });
+  /** @param server the node's pool, or the URL for a pool of its own */
+  constructor(server: PostgresPool | string) {
+    this.pool = typeof server === 'string' ? new PostgresPool(server) : server;
   }
 
-  read(request: ReadRequest, signal: AbortSignal = NEVER_ABORTED): Promise<ReadResult> {
+  async read(request: ReadRequest, signal: AbortSignal = NEVER_ABORTED): Promise<ReadResult> {
     const limits = { deadline: performance.now() + request.timeoutMs, signal, isOnServer: true };
-    return this.enqueue(signal, () => this.pool.use((database) => readRows(database, request, limits)));
+    const wait = new AbortController();
+    const endWait = (): void => wait.abort();
+    const timer = setTimeout(endWait, request.timeoutMs);
+    signal.addEventListener('abort', endWait);
+    try {
+      return await this.enqueue(signal, () =>
+        this.pool.use(USER_STATEMENTS, (database) => readRows(database, request, limits), wait.signal),
+      );
+    } catch (error) {
+      if (!(error instanceof NoFreeConnectionError)) throw error;
+      throw signal.aborted ? readCancelledError() : new ReadRefusedError('late', error.message, { cause: error });
+    } finally {
+      clearTimeout(timer);
+      signal.removeEventListener('abort', endWait);
+    }
   }
 
   close(): Promise<void> {

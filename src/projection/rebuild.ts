@@ -1,15 +1,22 @@
 /**
- * Rebuilds the whole projection from the log. The new projection is built next to the existing projection, and replaces
- * it at the end.
+ * Rebuilds the whole projection from the log. The new rows are built next to the existing ones, and replace them at the
+ * end. On a server, the tables themselves stay, because other people's objects depend on them.
  */
 import { mkdir, rename, rm } from 'node:fs/promises';
 import { type ProjectorIdentity, tryLock } from './checkpoint';
-import { type Database, FULL_SCAN_TIMEOUT_MS, type ProjectionTarget, type Queries, type Transaction } from './database';
+import { type Database, FULL_SCAN_TIMEOUT_MS, type ProjectionTarget, type Queries } from './database';
 import { EmbeddedDatabase } from './embedded/embedded-database';
 import { PostgresDatabase } from './postgres/postgres-database';
+import { createMissingObjects } from './replacement/missing-objects';
+import { replaceRows } from './replacement/replace-rows';
+import { dropShadow, ShadowInUseError, shadowOf, ShadowSchema } from './replacement/shadow-schema';
 import { ProjectionSession } from './session';
+import { appliedVersion, migrate } from './schema/migrate';
 import { NamedSchema } from './schema/named-schema';
-import { createUnionViews, createUnionViewsIn, schemaOf } from './schema/union-schema';
+import { setReplicaIdentities } from './schema/replication';
+import { SCHEMA_VERSION } from './schema/schema';
+import { ReferencedRowsError } from './schema/users-references';
+import { createUnionViews, schemaOf } from './schema/union-schema';
 import { type PartitionLogs } from './source';
 import { type ChangeSet } from './rows/change-set';
 
@@ -33,7 +40,7 @@ export interface RebuildResult {
   readonly offset: number;
 }
 
-/** Thrown if the rebuild is refused for a reason that the operator can fix. Nothing was changed. */
+/** Thrown if the rebuild stops for a reason that the operator can fix. Unless the message says so, no row was changed. */
 export class RebuildRefusedError extends Error {
   override readonly name = 'RebuildRefusedError';
 }
@@ -41,18 +48,14 @@ export class RebuildRefusedError extends Error {
 /** The `application_name` that the server shows for the connections. */
 const APPLICATION_NAME = 'ledger-node rebuild';
 const POOLER_MESSAGE =
-  'There is a connection pooler in front of this Postgres, which cannot hold a lock for the duration of a rebuild: ' +
-  'give --database-url the address of the server itself.';
-/** Suffix of the schema in which the new tables are built while the live tables stay in use. */
-const SHADOW_SUFFIX = '_rebuild';
-/** Suffix that an old schema has after it was replaced, until it is dropped. */
-const REPLACED_SUFFIX = '_replaced';
+  'There is a connection pooler in front of this Postgres that shares sessions or allows only one connection, so it ' +
+  'cannot hold a lock for the duration of a rebuild: give --database-url the address of the server itself.';
 const FETCH_BYTES = 1024 * 1024;
 
 /**
  * Rebuilds the projection.
  * @throws RebuildRefusedError if a node is projecting into the database, the existing projection belongs to another
- *   cluster, or views in other schemas depend on the existing projection
+ *   cluster, or a user's rows or objects would be lost
  */
 export async function rebuild(options: RebuildOptions): Promise<RebuildResult> {
   const { target } = options;
@@ -67,71 +70,80 @@ function schemasOf({ partitions = 1 }: RebuildOptions): string[] {
 async function rebuildServer(options: RebuildOptions, url: string): Promise<RebuildResult> {
   const connect = (): Promise<Database> => PostgresDatabase.connect(url, { name: APPLICATION_NAME });
   const schemas = schemasOf(options);
-  const allSchemas = [...new Set(['ledger', ...schemas])];
-  const liveDatabase = await connect();
+  const database = await connect();
   try {
-    if (liveDatabase.isPooled) throw new RebuildRefusedError(POOLER_MESSAGE);
-    for (const group of schemas.keys()) {
-      if (await tryLock(liveDatabase, { ...options.identity, group })) continue;
-      throw new RebuildRefusedError('A node projects into this database: stop it first.');
-    }
-    for (const schema of allSchemas) await assertOwnRows(liveDatabase, schema, options.identity.clusterId);
-    await assertNoDependentViews(liveDatabase, allSchemas);
-    for (const schema of allSchemas)
-      for (const suffix of [SHADOW_SUFFIX, REPLACED_SUFFIX]) await dropSchema(liveDatabase, schema + suffix);
-    await liveDatabase.script('SET check_function_bodies = off');
+    await assertReplaceable(database, options);
+    for (const schema of schemas) await dropShadow(database, schema);
+    await database.script('SET check_function_bodies = off');
     const results: RebuildResult[] = [];
+    const replacedSchemas: string[] = [];
     for (const [group, schema] of schemas.entries()) {
-      const inShadowSchema = (database: Database): Database =>
-        new NamedSchema(database, schema + SHADOW_SUFFIX, schema);
-      results.push(
-        await projectLogInto(inShadowSchema(liveDatabase), group, options, async () => inShadowSchema(await connect())),
-      );
+      // Without old rows to keep, the live schema is filled directly.
+      const isReplaced = (await appliedVersion(database, schema)) > 0;
+      const inSchema = (inner: Database): Database =>
+        isReplaced ? new ShadowSchema(inner, schema) : new NamedSchema(inner, schema);
+      const connectToSchema = async (): Promise<Database> => inSchema(await connect());
+      results.push(await projectLogInto(inSchema(database), group, options, connectToSchema));
+      if (isReplaced) replacedSchemas.push(schema);
     }
-    await liveDatabase.transaction((transaction) => swapSchemas(transaction, schemas));
-    for (const schema of allSchemas) await dropSchema(liveDatabase, schema + REPLACED_SUFFIX);
+    await replaceAll(database, replacedSchemas, schemas.length);
     return totalOf(results);
+  } catch (error) {
+    const isRefusal = error instanceof ReferencedRowsError || error instanceof ShadowInUseError;
+    throw isRefusal ? new RebuildRefusedError(error.message, { cause: error }) : error;
   } finally {
-    await liveDatabase.close();
+    await database.close();
   }
 }
 
-async function swapSchemas(transaction: Transaction, schemas: readonly string[]): Promise<void> {
-  for (const schema of schemas) {
-    // Raise the epoch above all earlier epochs, so that an old projector is fenced off.
-    await transaction.script(`
-      DO $switch$ BEGIN
-        IF to_regclass('${schema}.checkpoint') IS NOT NULL THEN
-          UPDATE ${schema}${SHADOW_SUFFIX}.checkpoint SET epoch = epoch + (SELECT coalesce(max(epoch), 0) FROM ${schema}.checkpoint);
-          ALTER SCHEMA ${schema} RENAME TO ${schema}${REPLACED_SUFFIX};
-        END IF;
-      END $switch$;
-      ALTER SCHEMA ${schema}${SHADOW_SUFFIX} RENAME TO ${schema};`);
+/** Takes the locks of all projectors, and checks that the schemas are this cluster's. */
+async function assertReplaceable(database: Database, options: RebuildOptions): Promise<void> {
+  const schemas = schemasOf(options);
+  if (database.isPooled) throw new RebuildRefusedError(POOLER_MESSAGE);
+  for (const group of schemas.keys()) {
+    if (await tryLock(database, { ...options.identity, group })) continue;
+    throw new RebuildRefusedError('A node projects into this database: stop it first.');
   }
-  if (schemas.length === 1) return;
-  await transaction.script(`
-    DO $switch$ BEGIN
-      IF to_regnamespace('ledger') IS NOT NULL THEN ALTER SCHEMA ledger RENAME TO ledger${REPLACED_SUFFIX}; END IF;
-    END $switch$;`);
-  await createUnionViewsIn(transaction, schemas.length);
+  for (const schema of new Set(['ledger', ...schemas]))
+    await assertOwnRows(database, schema, options.identity.clusterId);
+  // An interrupted rebuild may have run before a restore, so the scratch rows can be those of another cluster.
+  for (const schema of schemas) await assertOwnRows(database, shadowOf(schema), undefined);
+  for (const schema of schemas) {
+    if ((await appliedVersion(database, schema)) <= SCHEMA_VERSION) continue;
+    throw new RebuildRefusedError(
+      `A newer version of the program has migrated the schema "${schema}": rebuild with that version, or use an empty database.`,
+    );
+  }
+}
+
+/** Replaces the rows of all partitions in one transaction, and drops the scratch schemas. */
+async function replaceAll(database: Database, schemas: readonly string[], partitions: number): Promise<void> {
+  for (const schema of schemas) {
+    const live = new NamedSchema(database, schema);
+    await migrate(live);
+    await database.transaction((transaction) => createMissingObjects(transaction, schema));
+    await setReplicaIdentities(live);
+  }
+  if (partitions > 1) await createUnionViews(database, partitions);
+  try {
+    await database.transaction(async (transaction) => {
+      for (const schema of schemas) await replaceRows(transaction, schema);
+    });
+  } catch (error) {
+    if (error instanceof ReferencedRowsError) for (const schema of schemas) await dropShadow(database, schema);
+    throw error;
+  }
+  for (const schema of schemas) {
+    await dropShadow(database, schema).catch((error: unknown) => {
+      if (!(error instanceof ShadowInUseError)) throw error;
+      throw new RebuildRefusedError(`The rows were replaced. ${error.message}`, { cause: error });
+    });
+    await analyze(new NamedSchema(database, schema));
+  }
 }
 
 function totalOf(results: readonly RebuildResult[]): RebuildResult {
   return results.reduce((first, other) => ({ ...first, records: first.records + other.records }));
-}
-
-/**
- * Drops the table parts one at a time, because a transaction locks every table and index that it drops, and a server
- * only has capacity for a few thousand locks.
- */
-async function dropSchema(liveDatabase: Database, schema: string): Promise<void> {
-  const { rows } = await liveDatabase.query(
-    `SELECT i.inhrelid::regclass::text AS part FROM pg_inherits i
-       JOIN pg_class t ON t.oid = i.inhparent WHERE t.relnamespace = to_regnamespace($1)`,
-    [schema],
-  );
-  for (const { part } of rows) await liveDatabase.script(`DROP TABLE ${part}`);
-  await liveDatabase.script(`DROP SCHEMA IF EXISTS ${schema} CASCADE`);
 }
 
 async function rebuildFolder(options: RebuildOptions, dir: string): Promise<RebuildResult> {
@@ -182,13 +194,19 @@ async function projectLogInto(
   const onCommitted = (count: number): void => onProgress((records += count));
   const first = await nextChangeSet();
   if (first) await session.write(first, { backlog: () => Infinity, next: nextChangeSet, onCommitted });
-  for (const table of ['accounts', 'balances', 'transfers']) {
-    await database.script(`ANALYZE ledger.${table}`, FULL_SCAN_TIMEOUT_MS);
-  }
+  // Otherwise the index of amounts would be deleted from the live schema, and sent to the subscribers again later.
+  if (database instanceof ShadowSchema) await session.checkWhileIdle(() => true);
+  await analyze(database);
   return { records, index: session.checkpoint.index, offset: session.checkpoint.offset };
 }
 
-async function assertOwnRows(liveDatabase: Queries, schema: string, clusterId: string): Promise<void> {
+async function analyze(database: Database): Promise<void> {
+  for (const table of ['accounts', 'balances', 'transfers'])
+    await database.script(`ANALYZE ledger.${table}`, FULL_SCAN_TIMEOUT_MS);
+}
+
+/** @param clusterId undefined accepts the rows of any cluster */
+async function assertOwnRows(liveDatabase: Queries, schema: string, clusterId: string | undefined): Promise<void> {
   const [checkpointTable] = (await liveDatabase.query(`SELECT to_regclass('${schema}.checkpoint')::text AS there`))
     .rows;
   if (typeof checkpointTable?.['there'] !== 'string') {
@@ -198,6 +216,7 @@ async function assertOwnRows(liveDatabase: Queries, schema: string, clusterId: s
       `The database has a schema "${schema}" that is not this program's: it is not replaced.`,
     );
   }
+  if (clusterId === undefined) return;
   const [other] = (
     await liveDatabase.query(`SELECT cluster_id FROM ${schema}.checkpoint WHERE cluster_id <> $1 LIMIT 1`, [clusterId])
   ).rows;
@@ -207,22 +226,3 @@ async function assertOwnRows(liveDatabase: Queries, schema: string, clusterId: s
     );
   }
 }
-
-async function assertNoDependentViews(liveDatabase: Queries, schemas: readonly string[]): Promise<void> {
-  const [dependent] = (await liveDatabase.query(DEPENDENT_VIEWS_SQL, [`{${schemas.join(',')}}`])).rows;
-  if (typeof dependent?.['names'] !== 'string') return;
-  throw new RebuildRefusedError(
-    `These depend on tables that would be replaced: ${dependent['names']}. Drop them, and recreate them afterwards.`,
-  );
-}
-
-/** Finds views in other schemas that depend on the given schemas and would be dropped together with those schemas. */
-const DEPENDENT_VIEWS_SQL = `
-SELECT string_agg(DISTINCT format('%I.%I', n.nspname, c.relname), ', ') AS names
-  FROM pg_depend d
-  JOIN pg_rewrite r ON d.classid = 'pg_rewrite'::regclass AND r.oid = d.objid
-  JOIN pg_class c ON c.oid = r.ev_class
-  JOIN pg_namespace n ON n.oid = c.relnamespace
-  JOIN pg_class t ON d.refclassid = 'pg_class'::regclass AND t.oid = d.refobjid
-  JOIN pg_namespace tn ON tn.oid = t.relnamespace
- WHERE tn.nspname = ANY ($1::text::name[]) AND n.nspname <> ALL ($1::text::name[])`;

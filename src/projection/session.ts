@@ -19,6 +19,7 @@ import { loadCrossTransfers } from './rows/cross-transfer-cache';
 import { catchUpGroups } from './rows/group-catch-up';
 import { loadLedgers } from './rows/ledger-cache';
 import { appliedVersion, migrate, REQUIRED_SCHEMA_VERSION } from './schema/migrate';
+import { areTransfersWatched, setReplicaIdentities } from './schema/replication';
 import { PartIndexer } from './rows/part-indexer';
 import { sleep, yieldToEventLoop } from '../platform/waiting';
 import { type FetchedBatch, type ProjectionSource } from './source';
@@ -73,20 +74,13 @@ export interface SessionOptions {
    * possible.
    */
   readonly openExtraConnection?: (() => Promise<Database>) | undefined;
-  /**
-   * Hooks that run before and after the migration. They are needed if views in another schema depend on this schema.
-   */
-  readonly onMigration?: MigrationSteps | undefined;
+  /** Runs after the migration, to update the views in another schema that depend on this schema. */
+  readonly onMigrated?: (() => Promise<void>) | undefined;
   /**
    * The log. If it is given, the session can adopt the rows of an earlier cluster, if this cluster was restored from
    * that cluster.
    */
   readonly source?: ProjectionSource | undefined;
-}
-
-export interface MigrationSteps {
-  before(): Promise<void>;
-  after(): Promise<void>;
 }
 
 /**
@@ -138,12 +132,11 @@ export class ProjectionSession {
     identity: ProjectorIdentity,
     signal: AbortSignal,
     onStandby: (checkpoint: StoredCheckpoint | undefined) => void,
-    { partOffsets, openExtraConnection, onMigration, source }: SessionOptions = {},
+    { partOffsets, openExtraConnection, onMigrated, source }: SessionOptions = {},
   ): Promise<ProjectionSession | undefined> {
     const migrateAll = async (): Promise<void> => {
-      await onMigration?.before();
       await migrate(database);
-      await onMigration?.after();
+      await onMigrated?.();
     };
     try {
       let isMigrated = false;
@@ -163,6 +156,7 @@ export class ProjectionSession {
         }
       }
       await migrateAll();
+      await setReplicaIdentities(database);
       if (source) await adoptRows(database, identity, source);
       const claim = await database.transaction(async (transaction) => {
         const claimedCheckpoint = await claimCheckpoint(transaction, identity);
@@ -230,9 +224,10 @@ export class ProjectionSession {
     for (let changeSet: ChangeSet | undefined = first; changeSet;) {
       const isFarBehind: boolean =
         this.needsPart(changeSet) && supplier.backlog() >= this.parts.size * BULK_LOAD_BACKLOG_FRACTION;
-      changeSet = isFarBehind
-        ? await this.bulkLoadPart(changeSet, supplier)
-        : await this.writeInTransaction(changeSet, supplier);
+      changeSet =
+        isFarBehind && !(await areTransfersWatched(this.database))
+          ? await this.bulkLoadPart(changeSet, supplier)
+          : await this.writeInTransaction(changeSet, supplier);
       // The embedded Postgres has one connection. Without this, each statement of a query would wait for a transaction.
       await yieldToEventLoop();
     }
@@ -265,8 +260,7 @@ export class ProjectionSession {
       ? [...this.parts.allocate(changeSet.firstOffset, changeSet.lastOffset)]
       : [];
     const balances = new BalanceUpdates();
-    // Ids are looked up in all table parts, so every part must have its index first.
-    if (changeSet.tentativeIdSpends.length > 0) await this.indexer?.waitUntilIdle();
+    if (needsAllParts(changeSet)) await this.indexer?.waitUntilIdle();
     this.indexer?.throwIfFailed();
     this.writing = this.database
       .transaction(async (transaction) => {
@@ -304,15 +298,22 @@ export class ProjectionSession {
     let records = 0;
     let changeSetAfterPart: ChangeSet | undefined;
     let isFull = false;
+    let hasAwaitedIndexes = false;
     await this.database.transaction(async (transaction) => {
       this.reader = transaction;
       await part.create(transaction, this.database.persistence);
       let end = part.end;
       for (let changeSet = first, isLast = false; !isLast; changeSet = changeSetAfterPart ?? first) {
         const to = this.end(changeSet);
-        this.writing = this.writeRows(transaction, changeSet, to, part);
+        // Once this transaction has locked an earlier part, the indexer waits for it, so it must not wait again.
+        const awaitsIndexes: boolean =
+          !hasAwaitedIndexes && (needsAllParts(changeSet) || changeSet.firstOffset < part.first);
+        hasAwaitedIndexes ||= awaitsIndexes;
+        const indexed = awaitsIndexes ? this.indexer?.waitInTransaction(transaction) : undefined;
+        const write = (): Promise<void> => this.writeRows(transaction, changeSet, to, part);
+        this.writing = indexed ? indexed.then(write) : write();
         records += changeSet.records;
-        tentativeIdSpends.push(...changeSet.tentativeIdSpends);
+        for (const offset of changeSet.tentativeIdSpends) tentativeIdSpends.push(offset);
         balances.add(changeSet.accounts.balances);
         end = Math.max(end, changeSet.lastOffset + 1);
         isFull = changeSet.lastOffset + 1 >= part.end;
@@ -326,10 +327,7 @@ export class ProjectionSession {
       await part.attach(transaction, end);
       isFull &&= this.indexer !== undefined && tentativeIdSpends.length === 0;
       if (!isFull) await part.createIndexes(transaction);
-      if (tentativeIdSpends.length > 0) {
-        await this.indexer?.waitUntilIdle();
-        await spendIds(transaction, tentativeIdSpends, this.group);
-      }
+      if (tentativeIdSpends.length > 0) await spendIds(transaction, tentativeIdSpends, this.group);
     });
     this.reader = this.database;
     await this.onCommitted(records, supplier);
@@ -391,6 +389,14 @@ export class ProjectionSession {
     await this.indexer?.close();
     await this.database.close();
   }
+}
+
+/**
+ * Whether writing a change set looks up and updates transfers in all table parts. That needs their indexes, and takes
+ * locks that stop an index build.
+ */
+function needsAllParts(changeSet: ChangeSet): boolean {
+  return changeSet.tentativeIdSpends.length > 0 || changeSet.labels.updatesTransfers;
 }
 
 /** Runs `next` while the write is in progress, and waits for both even if one of them fails. */

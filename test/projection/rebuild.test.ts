@@ -162,18 +162,13 @@ describe.each(KINDS)('a projection into %s', (kind) => {
 
   if (kind === 'postgres') {
     test(
-      'is kept if a rebuild fails, if a projector is running, or if other objects depend on it',
+      'is kept if a rebuild fails or if a projector is running',
       async () => {
         await expect(rebuildIt('f'.repeat(32))).rejects.toThrow(`The database holds the rows of cluster ${CLUSTER}`);
         const projecting = new RunningProjector(place, history);
         await projecting.reaches(history.lastIndex);
         await expect(rebuildIt()).rejects.toThrow('A node projects into this database: stop it first.');
         await projecting.stop();
-        await withDatabase((database) =>
-          database.script('CREATE VIEW public.mine AS SELECT posted FROM ledger.account_balances'),
-        );
-        await expect(rebuildIt()).rejects.toThrow('These depend on tables that would be replaced: public.mine.');
-        await withDatabase((database) => database.script('DROP VIEW public.mine'));
         const whole = history.fetch.bind(history);
         history.fetch = async (from) => {
           if (from > 20) throw new Error('the log cannot be read');
@@ -197,6 +192,8 @@ describe.each(KINDS)('a projection into %s', (kind) => {
         const locks = (value: string) =>
           withDatabase((database) => database.query(`ALTER SYSTEM SET max_locks_per_transaction = ${value}`));
         const script = jest.spyOn(PostgresDatabase.prototype, 'script');
+        // Without old rows, the small parts are made in the live schema.
+        await place.empty();
         // This is enough to read all parts with their indexes, but not to drop them.
         await locks('16');
         await place.server?.restart();
@@ -206,7 +203,7 @@ describe.each(KINDS)('a projection into %s', (kind) => {
           const { rows } = await withDatabase((database) => database.query(parts));
           expect(Number(rows[0]?.['count'])).toBeGreaterThan(100);
           expect(await differences()).toEqual([]);
-          // This rebuild has to drop all those parts.
+          // This rebuild has to compare all those parts.
           await rebuildIt();
           const schemas = `SELECT nspname FROM pg_namespace WHERE nspname LIKE 'ledger%'`;
           expect((await withDatabase((database) => database.query(schemas))).rows).toEqual([{ nspname: 'ledger' }]);

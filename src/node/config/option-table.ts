@@ -58,6 +58,11 @@ export const OPTIONS: readonly OptionSpec[] = [
     { default: '30m' },
   ),
   valueOption('database-url', 'URL|off', 'postgres://... for the projection (default: embedded in the data directory)'),
+  valueOption(
+    'database-connections',
+    'N',
+    'most connections to that Postgres server (default: 8 more than the partitions, at least 10)',
+  ),
   valueOption('partitions', 'N', 'partitions of the ledger, fixed at bootstrap', { default: '1' }),
   valueOption('partition-replicas', '3|all', 'nodes that hold each partition, set at bootstrap (default: all)'),
   switchOption('placement-keys', 'place accounts by the part of their names in braces, fixed at bootstrap'),

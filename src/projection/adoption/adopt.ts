@@ -6,6 +6,7 @@
 import { BatchKind, type BatchHeader, NO_HASH } from '../../log/batch';
 import { type ProjectorIdentity, readCheckpoint, type StoredCheckpoint } from '../checkpoint';
 import { type Database, type Queries } from '../database';
+import { protectingReferences } from '../schema/users-references';
 import { type ProjectionSource } from '../source';
 import { LogSearch } from './log-search';
 import { rewind } from './rewind';
@@ -45,7 +46,10 @@ export async function adoptRows(
       [clusterId, String(group), storedCheckpoint.clusterId, String(storedCheckpoint.index)],
     );
     if (affected !== 1) throw new Error(`Cluster ${storedCheckpoint.clusterId} is still writing to this database.`);
-    if (lastSharedEntry) await rewind(transaction, log, lastSharedEntry, storedCheckpoint.clusterId);
+    if (!lastSharedEntry) return;
+    await protectingReferences(transaction, () =>
+      rewind(transaction, log, lastSharedEntry, storedCheckpoint.clusterId, database.persistence),
+    );
   });
 }
 

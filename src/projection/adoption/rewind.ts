@@ -8,7 +8,8 @@ import { decodeCommand, encodeTransfer } from '../../ledger/codecs/command-codec
 import { OUTCOME_ROW_BYTES } from '../../ledger/records/outcome-row';
 import { ResultCode, resultName } from '../../ledger/commands/result-codes';
 import { decidedRecord } from '../../ledger/splits/leg-records';
-import { FULL_SCAN_TIMEOUT_MS, type Transaction } from '../database';
+import { type Database, FULL_SCAN_TIMEOUT_MS, type Transaction } from '../database';
+import { coverRange, partRanges } from '../rows/transfer-parts';
 import { OFFSETS_PER_BLOCK } from '../schema/migrations/amount-blocks';
 import { batchTimeSql } from '../schema/migrations/shifted-records';
 import { type FetchedBatch } from '../source';
@@ -24,6 +25,7 @@ export async function rewind(
   log: LogSearch,
   to: BatchHeader,
   oldClusterId: string,
+  persistence: Database['persistence'],
 ): Promise<void> {
   const offset = to.baseOffset + to.count - 1;
   const time = `(timestamptz 'epoch' + ${to.time} * interval '1 microsecond')`;
@@ -36,6 +38,11 @@ export async function rewind(
   await run(holdsSql(offset));
   await run(labelsSql(offset));
   await run(deleteSql(offset, time));
+  // The parts stay, because users' objects may depend on them, and subscribers would not learn of a dropped part. New
+  // rows can now fall between two parts.
+  const end = (await partRanges(transaction)).at(-1)?.end ?? 0;
+  for (const part of await coverRange(transaction, persistence, { first: offset + 1, end }))
+    await part.createIndexes(transaction);
   await reopenCrossTransfers(transaction, log, to);
   await run(`
     UPDATE ledger.checkpoint
@@ -46,14 +53,16 @@ export async function rewind(
 
 /**
  * Returns SQL that saves a copy of the transfers to be removed. After a recovery, these rows may be the only record of
- * transfers that were acknowledged and then lost.
+ * transfers that were acknowledged and then lost. The table is filled while it is unlogged, so that a publication of all
+ * tables does not send its rows to a subscriber that lacks the table.
  */
 function saveRewoundTransfersSql(offset: number, oldClusterId: string): string {
   if (!/^[0-9a-f]{32}$/.test(oldClusterId)) throw new Error(`The checkpoint has "${oldClusterId}" as its cluster id.`);
   return `
     DO $keep$ BEGIN
       IF EXISTS (SELECT FROM ledger.transfers WHERE log_offset > ${offset}) THEN
-        CREATE TABLE ledger.taken_back_${oldClusterId} AS SELECT * FROM ledger.transfer_history WHERE log_offset > ${offset};
+        CREATE UNLOGGED TABLE ledger.taken_back_${oldClusterId} AS SELECT * FROM ledger.transfer_history WHERE log_offset > ${offset};
+        ALTER TABLE ledger.taken_back_${oldClusterId} REPLICA IDENTITY FULL, SET LOGGED;
       END IF;
     END $keep$`;
 }
@@ -146,18 +155,9 @@ function labelsSql(offset: number): string {
   return `${restoreSql('accounts', 'account', 'handle')}; ${restoreSql('transfers', 'transfer', 'log_offset')}`;
 }
 
-/**
- * Returns SQL that deletes the rows after the offset. Table parts that begin after the offset are dropped, because new
- * rows could otherwise fall into a gap before those parts.
- */
+/** Returns SQL that deletes the rows after the offset. */
 function deleteSql(offset: number, time: string): string {
   return `
-    DO $parts$ DECLARE part regclass; BEGIN
-      FOR part IN SELECT c.oid FROM pg_inherits i JOIN pg_class c ON c.oid = i.inhrelid
-                   WHERE i.inhparent = 'ledger.transfers'::regclass AND substring(c.relname FROM '[0-9]+$')::bigint > ${offset} LOOP
-        EXECUTE format('DROP TABLE %s', part);
-      END LOOP;
-    END $parts$;
     DELETE FROM ledger.transfers WHERE log_offset > ${offset};
     DELETE FROM ledger.holds WHERE log_offset > ${offset};
     DELETE FROM ledger.account_changes WHERE log_offset > ${offset};

@@ -2,9 +2,10 @@
  * Connects to the Postgres server that a URL specifies. Handles multiple hosts, TLS and authentication, and detects
  * connection poolers and standbys.
  */
-import { Client } from 'pg';
-import { DatabaseLostError } from '../database';
+import { Client, DatabaseError } from 'pg';
+import { DatabaseFullError, DatabaseLostError } from '../database';
 import { parsePostgresUrl, type PostgresHost, type PostgresSettings, type SslMode } from './postgres-url';
+import { haveOwnSessions } from './session-probe';
 import { messageOf } from '../../platform/error-text';
 import { isLoopback } from '../../platform/loopback';
 
@@ -20,7 +21,7 @@ interface ConnectOptions {
 export interface PostgresConnection {
   readonly client: Client;
   /**
-   * True if the connection goes through a pooler such as PgBouncer, Supavisor or Neon's pooler. Each transaction may
+   * True if the connection goes through a pooler in transaction mode, such as PgBouncer. Each transaction may
    * then run in a different session, and other applications use that session before and after the transaction.
    */
   readonly isPooled: boolean;
@@ -34,6 +35,12 @@ export interface PostgresConnection {
 const KEEP_ALIVE_DELAY_MS = 15_000;
 /** A type parser that leaves every value as the text that Postgres sends. */
 const getTextParser = () => (value: string) => value;
+const TOO_MANY_CONNECTIONS_CODE = '53300';
+/** How long the result of probing a proxy is used. */
+const PROBE_LIFETIME_MS = 600_000;
+
+/** The last probe of each proxy, by address, user and database. `isPooled` is undefined if the probe failed. */
+const probes = new Map<string, { readonly isPooled: Promise<boolean | undefined>; readonly expiresAt: number }>();
 
 /**
  * Connects to the first host that accepts writes. If no host accepts writes, connects to the first reachable standby,
@@ -44,6 +51,7 @@ export async function connectToPostgres(url: string, options: ConnectOptions): P
   const settings = parsePostgresUrl(url);
   const failures: string[] = [];
   let standby: PostgresConnection | undefined;
+  let isFull = false;
   for (const host of settings.hosts) {
     try {
       const connection = await connectToHost(settings, host, options);
@@ -54,13 +62,19 @@ export async function connectToPostgres(url: string, options: ConnectOptions): P
       if (standby) await connection.client.end();
       standby ??= connection;
     } catch (error) {
+      isFull ||= error instanceof Error && isRefusedAsFull(error.cause);
       failures.push(
         settings.hosts.length > 1 ? `${host.host}:${host.port}: ${errorMessageOf(error)}` : errorMessageOf(error),
       );
     }
   }
   if (standby) return standby;
-  throw new DatabaseLostError(`Postgres cannot be reached: ${failures.join('; ')}.`);
+  const message = `Postgres cannot be reached: ${failures.join('; ')}.`;
+  throw isFull ? new DatabaseFullError(message) : new DatabaseLostError(message);
+}
+
+function isRefusedAsFull(error: unknown): boolean {
+  return error instanceof DatabaseError && error.code === TOO_MANY_CONNECTIONS_CODE;
 }
 
 /**
@@ -78,17 +92,57 @@ async function connectToHost(
   options: ConnectOptions,
 ): Promise<PostgresConnection> {
   const failures: string[] = [];
+  const timeout = settings.connectTimeout ?? options.connectTimeout;
   for (const encrypted of encryptionAttempts(settings.sslMode, host)) {
-    const client = clientFor(settings, host, encrypted, options);
+    const newClient = (): Client => clientFor(settings, host, encrypted, options);
+    const client = newClient();
     try {
-      return await open(client, settings.requiresChannelBinding, settings.connectTimeout ?? options.connectTimeout);
+      const { isProxied, ...server } = await withTimeout(client, timeout, () => open(client, settings));
+      const key = JSON.stringify([host, settings.user, settings.database, settings.options]);
+      const isPooled = isProxied && (await isPooler(key, () => probe(client, newClient(), settings, timeout)));
+      return { client, isPooled, ...server };
     } catch (error) {
       client.connection.stream.destroy();
       const failure = errorMessageOf(error);
+      if (isRefusedAsFull(error)) throw new Error(failure, { cause: error });
       if (!failures.includes(failure)) failures.push(failure);
     }
   }
   throw new Error(failures.join('; '));
+}
+
+/** Probes a proxy, unless that was done recently. If the probe fails, a pooler is assumed, which works everywhere. */
+async function isPooler(key: string, startProbe: () => Promise<boolean | undefined>): Promise<boolean> {
+  let last = probes.get(key);
+  if (!last || performance.now() > last.expiresAt) {
+    last = { isPooled: startProbe(), expiresAt: performance.now() + PROBE_LIFETIME_MS };
+    probes.set(key, last);
+  }
+  const isPooled = await last.isPooled;
+  if (isPooled === undefined) probes.delete(key);
+  return isPooled ?? true;
+}
+
+/**
+ * Returns true if the two clients share sessions, or undefined if the probe could not be completed, for example
+ * because no second connection is allowed. If `client` has failed, its next statement reports that.
+ */
+async function probe(
+  client: Client,
+  other: Client,
+  settings: PostgresSettings,
+  timeout: number,
+): Promise<boolean | undefined> {
+  const [probed] = await Promise.allSettled([
+    withTimeout(other, timeout, async () => {
+      await open(other, settings);
+      const isPooled = !(await withTimeout(client, 2 * timeout, () => haveOwnSessions([client, other])));
+      await other.end();
+      return isPooled;
+    }),
+  ]);
+  other.connection.stream.destroy();
+  return probed.status === 'fulfilled' ? probed.value : undefined;
 }
 
 /**
@@ -136,40 +190,51 @@ function clientFor(
 }
 
 /**
- * Opens the connection and runs a first query.
- * @param timeout in milliseconds. The timeout covers the first query too, because a pooler may accept the connection
- *   but have no free session.
+ * Destroys the connection if `work` takes too long. The first queries need a timeout too, because a pooler may accept
+ * the connection but have no free session.
+ * @param timeout in milliseconds
  */
-async function open(client: Client, requiresChannelBinding: boolean, timeout: number): Promise<PostgresConnection> {
-  const abort = (reason: string): unknown => client.connection.stream.destroy(new Error(reason));
-  const timer = setTimeout(() => abort(`no answer within ${timeout / 1000} s`), timeout);
+async function withTimeout<T>(client: Client, timeout: number, work: () => Promise<T>): Promise<T> {
+  const timer = setTimeout(() => abort(client, `no answer within ${timeout / 1000} s`), timeout);
   try {
-    if (requiresChannelBinding) requireChannelBinding(client, abort);
-    await client.connect();
-    const { rows } = await client.query<Record<'pid' | 'version' | 'standby', string>>(
-      `SELECT pg_backend_pid() AS pid, current_setting('server_version_num') AS version, pg_is_in_recovery()::text AS standby`,
-    );
-    const { pid, standby, version } = rows[0] ?? { pid: '', standby: '', version: '' };
-    return {
-      client,
-      // A pooler reports a made-up process id to its clients. That id differs from the process id of the real backend.
-      isPooled: Number(pid) !== (client as Client & { readonly processID: number | null }).processID,
-      isStandby: standby === 'true',
-      serverVersion: Number(version),
-    };
+    return await work();
   } finally {
     clearTimeout(timer);
   }
+}
+
+function abort(client: Client, reason: string): void {
+  client.connection.stream.destroy(new Error(reason));
+}
+
+/** Opens the connection and runs a first query. */
+async function open(
+  client: Client,
+  { requiresChannelBinding }: PostgresSettings,
+): Promise<Pick<PostgresConnection, 'isStandby' | 'serverVersion'> & { readonly isProxied: boolean }> {
+  if (requiresChannelBinding) requireChannelBinding(client);
+  await client.connect();
+  const { rows } = await client.query<Record<'pid' | 'version' | 'standby', string>>(
+    `SELECT pg_backend_pid() AS pid, current_setting('server_version_num') AS version, pg_is_in_recovery()::text AS standby`,
+  );
+  const { pid, standby, version } = rows[0] ?? { pid: '', standby: '', version: '' };
+  return {
+    // Every pooler reports a made-up process id to its clients, but so do some proxies that share no sessions.
+    isProxied: Number(pid) !== (client as Client & { readonly processID: number | null }).processID,
+    isStandby: standby === 'true',
+    serverVersion: Number(version),
+  };
 }
 
 /**
  * Aborts the connection unless the server offers channel binding. Otherwise the driver would send the password to a
  * server that has not proved that it owns the certificate.
  */
-function requireChannelBinding({ connection }: Client, abort: (reason: string) => unknown): void {
+function requireChannelBinding(client: Client): void {
+  const { connection } = client;
   let isBindingOffered = false;
   const checkBindingOffered = (): void => {
-    if (!isBindingOffered) abort('the server does not offer channel_binding=require');
+    if (!isBindingOffered) abort(client, 'the server does not offer channel_binding=require');
   };
   connection.on('authenticationSASL', ({ mechanisms }: { readonly mechanisms: readonly string[] }) => {
     isBindingOffered = mechanisms.includes('SCRAM-SHA-256-PLUS');

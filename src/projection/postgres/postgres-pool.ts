@@ -1,76 +1,189 @@
-import { DatabaseLostError } from '../database';
+import { ChangeSignal } from '../../platform/change-signal';
+import { SlotQueue } from '../../platform/slot-queue';
+import { DEFAULT_READ_CONNECTIONS } from '../connection-budget';
+import { DatabaseFullError, DatabaseLostError } from '../database';
 import { PostgresDatabase, type PostgresOptions } from './postgres-database';
 
 /** How long an idle connection is kept open. */
 const IDLE_TIMEOUT_MS = 30_000;
+/** How long a read without a signal of its own waits for a connection. */
+const WAIT_TIMEOUT_MS = 60_000;
+/** The pause between two attempts to connect to a server that has no free connection. */
+const RETRY_INTERVAL_MS = 250;
+/** How long a connection is left to a projector. This is longer than a projector's pause between two attempts. */
+const RESERVATION_MS = 60_000;
+/** Slow reads leave this fraction of the connections to the quick ones. */
+const QUICK_READS_FRACTION = 1 / 4;
+
+/** A kind of read. Only reads that pass the same object share connections, because each kind has its own settings. */
+export interface ReadKind extends PostgresOptions {
+  readonly name: string;
+  /** Whether such a read may keep its connection for many seconds. */
+  readonly isSlow: boolean;
+}
 
 interface IdleConnection {
+  readonly kind: ReadKind;
   readonly database: PostgresDatabase;
   readonly expiry: NodeJS.Timeout;
 }
 
+/** Thrown if a read stopped waiting before a connection became free. */
+export class NoFreeConnectionError extends Error {
+  override readonly name = 'NoFreeConnectionError';
+}
+
 /**
- * A pool of connections for reads. The pool does not limit how many connections are in use, so callers must enforce a
- * limit.
+ * The connections for all reads of a node. A read waits if all connections are in use, or if the server allows no more.
+ * The callers limit how many reads can wait.
  */
 export class PostgresPool {
+  /** The connection that was used last comes last. */
   private readonly idleConnections: IdleConnection[] = [];
+  private readonly slots: SlotQueue;
+  private readonly slowSlots: SlotQueue;
+  private readonly released = new ChangeSignal();
+  /** Includes the connections that are being opened or closed. */
+  private openCount = 0;
+  private reservation = { limit: Infinity, until: -Infinity };
+  private nextConnectAt = -Infinity;
   private isClosed = false;
 
   constructor(
     private readonly url: string,
-    private readonly options: PostgresOptions,
-  ) {}
+    private readonly size = DEFAULT_READ_CONNECTIONS,
+  ) {
+    const failure = (): Error => this.noFreeConnectionError();
+    const queueOf = (maxRunning: number): SlotQueue =>
+      new SlotQueue({
+        maxRunning,
+        maxRunningPerCaller: maxRunning,
+        maxWaiting: Infinity,
+        queueFull: failure,
+        abandoned: failure,
+      });
+    this.slots = queueOf(size);
+    this.slowSlots = queueOf(Math.max(1, size - Math.ceil(size * QUICK_READS_FRACTION)));
+  }
 
   /**
    * Runs `read` on a connection from the pool.
    * @param read must be read-only, because `read` is retried if a pooled connection turns out to be dead
+   * @param signal ends the wait for a connection
+   * @throws NoFreeConnectionError
    */
-  async use<T>(read: (database: PostgresDatabase) => Promise<T>): Promise<T> {
-    const pooled = this.take();
-    if (pooled) {
-      try {
-        return await this.useOnce(pooled, read);
-      } catch (error) {
-        if (!(error instanceof DatabaseLostError)) throw error;
-        // The server has probably restarted, so the other idle connections are dead as well.
-        await this.closeIdle();
-      }
-    }
-    return this.useOnce(await PostgresDatabase.connect(this.url, this.options), read);
+  use<T>(kind: ReadKind, read: (database: PostgresDatabase) => Promise<T>, signal?: AbortSignal): Promise<T> {
+    // Most reads never wait, so they need no timer.
+    const waitSignal = (): AbortSignal => (signal ??= AbortSignal.timeout(WAIT_TIMEOUT_MS));
+    const run = (): Promise<T> => {
+      if (signal?.aborted) return Promise.reject(this.noFreeConnectionError());
+      return this.slots.run(waitSignal, () => this.useConnection(kind, read, waitSignal), kind.name);
+    };
+    return kind.isSlow ? this.slowSlots.run(waitSignal, run, kind.name) : run();
+  }
+
+  /** Gives up one connection for a while. Call this when the server has refused a projector for lack of connections. */
+  async makeRoom(): Promise<void> {
+    const limit = Math.max(1, Math.min(this.limit, this.openCount) - 1);
+    this.reservation = { limit, until: performance.now() + RESERVATION_MS };
+    await this.closeOldestIdle();
   }
 
   async close(): Promise<void> {
     this.isClosed = true;
-    await this.closeIdle();
+    this.released.notify();
+    while (await this.closeOldestIdle());
   }
 
-  private async closeIdle(): Promise<void> {
-    for (let pooled = this.take(); pooled; pooled = this.take()) await pooled.close();
+  private get limit(): number {
+    return performance.now() < this.reservation.until ? this.reservation.limit : this.size;
   }
 
-  private take(): PostgresDatabase | undefined {
-    const pooled = this.idleConnections.pop();
-    clearTimeout(pooled?.expiry);
-    return pooled?.database;
-  }
-
-  private async useOnce<T>(database: PostgresDatabase, read: (database: PostgresDatabase) => Promise<T>): Promise<T> {
-    try {
-      return await read(database);
-    } finally {
-      if (database.isLost || this.isClosed) await database.close();
-      else this.release(database);
+  private async useConnection<T>(
+    kind: ReadKind,
+    read: (database: PostgresDatabase) => Promise<T>,
+    waitSignal: () => AbortSignal,
+  ): Promise<T> {
+    for (let isRetry = false; ; isRetry = true) {
+      const { database, isNew } = await this.acquire(kind, waitSignal);
+      try {
+        return await read(database);
+      } catch (error) {
+        if (isNew || isRetry || !(error instanceof DatabaseLostError)) throw error;
+        // The server has probably restarted, so the other idle connections are dead as well.
+        while (await this.closeOldestIdle());
+      } finally {
+        await this.release(kind, database);
+      }
     }
   }
 
-  private release(database: PostgresDatabase): void {
-    const expiry = setTimeout(() => {
-      this.idleConnections.splice(this.idleConnections.indexOf(pooled), 1);
-      void database.close();
-    }, IDLE_TIMEOUT_MS);
-    expiry.unref();
-    const pooled = { database, expiry };
-    this.idleConnections.push(pooled);
+  private async acquire(
+    kind: ReadKind,
+    waitSignal: () => AbortSignal,
+  ): Promise<{ readonly database: PostgresDatabase; readonly isNew: boolean }> {
+    let refusal: DatabaseFullError | undefined;
+    for (;;) {
+      const idle = this.takeIdle(this.idleConnections.findLastIndex((connection) => connection.kind === kind));
+      if (idle) return { database: idle, isNew: false };
+      if (this.openCount < this.limit && performance.now() >= this.nextConnectAt) {
+        const connected = await this.connect(kind);
+        if (connected instanceof PostgresDatabase) return { database: connected, isNew: true };
+        refusal = connected;
+      } else if (await this.closeOldestIdle()) {
+        this.nextConnectAt = -Infinity;
+      } else {
+        await this.released.next(RETRY_INTERVAL_MS, waitSignal());
+        if (waitSignal().aborted || this.isClosed) throw this.noFreeConnectionError(refusal);
+      }
+    }
+  }
+
+  /** Returns the server's refusal if it has no free connection. */
+  private async connect(kind: ReadKind): Promise<PostgresDatabase | DatabaseFullError> {
+    this.openCount++;
+    try {
+      return await PostgresDatabase.connect(this.url, kind);
+    } catch (error) {
+      this.openCount--;
+      if (!(error instanceof DatabaseFullError)) throw error;
+      this.nextConnectAt = performance.now() + RETRY_INTERVAL_MS;
+      return error;
+    }
+  }
+
+  private takeIdle(index: number): PostgresDatabase | undefined {
+    const [idle] = index < 0 ? [] : this.idleConnections.splice(index, 1);
+    clearTimeout(idle?.expiry);
+    return idle?.database;
+  }
+
+  /** @returns false if no connection is idle */
+  private async closeOldestIdle(): Promise<boolean> {
+    const database = this.takeIdle(0);
+    if (database) await this.disconnect(database);
+    return database !== undefined;
+  }
+
+  private async disconnect(database: PostgresDatabase): Promise<void> {
+    try {
+      await database.close();
+    } finally {
+      this.openCount--;
+      this.released.notify();
+    }
+  }
+
+  private async release(kind: ReadKind, database: PostgresDatabase): Promise<void> {
+    if (database.isLost || this.isClosed || this.openCount > this.limit) return this.disconnect(database);
+    // All connections have the same timeout, so the oldest one expires first.
+    const expiry = setTimeout(() => void this.closeOldestIdle(), IDLE_TIMEOUT_MS).unref();
+    this.idleConnections.push({ kind, database, expiry });
+    this.released.notify();
+  }
+
+  private noFreeConnectionError(refusal?: Error): Error {
+    const reason = refusal?.message ?? 'Try again later, or raise --database-connections.';
+    return new NoFreeConnectionError(`No connection to Postgres became free in time. ${reason}`, { cause: refusal });
   }
 }

@@ -24,6 +24,10 @@ const APPLY_CHANGE_SQL = `labels = nullif((coalesce(t.labels, '{}') - u.deleted)
 export class ChangedLabels {
   private readonly steps: Step[] = [];
 
+  get updatesTransfers(): boolean {
+    return this.steps.some(({ kind }) => kind !== 'account');
+  }
+
   /**
    * Queues an update that gives a transfer the labels of the transfer that it refers to.
    * @param id the id of the transfer at `offset`

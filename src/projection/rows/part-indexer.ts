@@ -1,6 +1,11 @@
-import { type Database, DatabaseLostError } from '../database';
+import { type Database, DatabaseLostError, type Transaction } from '../database';
 import { createMissingIndexes, partsWithoutIndexes } from './transfer-parts';
 import { messageOf } from '../../platform/error-text';
+import { waitAtMost } from '../../platform/waiting';
+
+/** A waiting transaction sends a statement this often, because the server ends a transaction that is idle for a minute. */
+const KEEP_ALIVE_INTERVAL_MS = 5_000;
+const MAX_WAIT_IN_TRANSACTION_MS = 300_000;
 
 /**
  * Builds the large indexes of full table parts on a separate connection while the next part is being loaded. This keeps
@@ -54,6 +59,20 @@ export class PartIndexer {
   /** Resolves when all queued indexes are built. Rejects if {@link throwIfFailed} would throw. */
   async waitUntilIdle(): Promise<void> {
     await this.queue;
+    this.throwIfFailed();
+  }
+
+  /**
+   * Like {@link waitUntilIdle}, for a transaction that has only read the queued parts. The wait is limited, because the
+   * build may be queued behind another user's statement that waits for this transaction, and Postgres cannot see that
+   * cycle. Without the indexes, the transaction is slower but still correct.
+   */
+  async waitInTransaction(transaction: Transaction): Promise<void> {
+    const deadline = performance.now() + MAX_WAIT_IN_TRANSACTION_MS;
+    while (this.isBusy && performance.now() < deadline) {
+      await waitAtMost(this.queue, KEEP_ALIVE_INTERVAL_MS);
+      await transaction.query('SELECT');
+    }
     this.throwIfFailed();
   }
 

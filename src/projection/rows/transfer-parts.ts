@@ -6,6 +6,7 @@
  */
 import { type Database, FULL_SCAN_TIMEOUT_MS, type Queries, type Transaction } from '../database';
 import { AMOUNT_SQL, approximateSql } from '../schema/migrations/amount-blocks';
+import { PART_IDENTITY_SQL } from '../schema/replication';
 
 /** Number of offsets per table part. Smaller parts make queries slower, and larger parts make writes slower. */
 const OFFSETS_PER_PART = 2 ** 21;
@@ -92,6 +93,9 @@ export class TransferPart {
     const unloggedKeyword = persistence === 'UNLOGGED' ? 'UNLOGGED ' : '';
     await transaction.script(`
       CREATE ${unloggedKeyword}TABLE ledger.${this.name} (LIKE ledger.transfers INCLUDING DEFAULTS INCLUDING CONSTRAINTS);
+      DO $identity$ BEGIN
+        EXECUTE 'ALTER TABLE ledger.${this.name} REPLICA IDENTITY ' || ${PART_IDENTITY_SQL};
+      END $identity$;
       ${SMALL_INDEXES_SQL.replaceAll('%', this.name)}`);
   }
 
@@ -169,6 +173,46 @@ export async function partsWithoutIndexes(queries: Queries): Promise<string[]> {
   return rows.map((row) => row['name'] ?? '');
 }
 
+/** The offsets from `first` up to, but not including, `end`. */
+export interface OffsetRange {
+  readonly first: number;
+  readonly end: number;
+}
+
+/** Returns the offsets of each part, in ascending order. */
+export async function partRanges(queries: Queries): Promise<OffsetRange[]> {
+  const boundSql = (word: string): string =>
+    `coalesce(substring(pg_get_expr(c.relpartbound, c.oid) FROM '${word} \\(''?(\\d+)''?\\)')::bigint, 0)`;
+  const { rows } = await queries.query(
+    `SELECT ${boundSql('FROM')} AS first, ${boundSql('TO')} AS "end"
+       FROM pg_inherits i JOIN pg_class c ON c.oid = i.inhrelid WHERE i.inhparent = 'ledger.transfers'::regclass ORDER BY 2`,
+  );
+  return rows.map((row) => ({ first: Number(row['first']), end: Number(row['end']) }));
+}
+
+/**
+ * Creates and attaches a part for each piece of a range that no part covers.
+ * @returns the new parts, which still lack their large indexes
+ */
+export async function coverRange(
+  transaction: Transaction,
+  persistence: Database['persistence'],
+  range: OffsetRange,
+): Promise<TransferPart[]> {
+  const parts: TransferPart[] = [];
+  let first = range.first;
+  for (const existing of [...(await partRanges(transaction)), { first: range.end, end: range.end }]) {
+    const end = Math.min(existing.first, range.end);
+    if (first < end) parts.push(new TransferPart(first, end));
+    first = Math.max(first, existing.end);
+  }
+  for (const part of parts) {
+    await part.create(transaction, persistence);
+    await part.attach(transaction, part.end);
+  }
+  return parts;
+}
+
 export class TransferParts {
   /**
    * @param endOffset the first offset for which no part exists
@@ -180,11 +224,7 @@ export class TransferParts {
   ) {}
 
   static async load(queries: Queries, size = OFFSETS_PER_PART): Promise<TransferParts> {
-    const { rows } = await queries.query(
-      `SELECT coalesce(max(substring(pg_get_expr(c.relpartbound, c.oid) FROM 'TO \\(''?(\\d+)''?\\)')::bigint), 0)::text AS "end"
-         FROM pg_inherits i JOIN pg_class c ON c.oid = i.inhrelid WHERE i.inhparent = 'ledger.transfers'::regclass`,
-    );
-    return new TransferParts(Number(rows[0]?.['end']), size);
+    return new TransferParts((await partRanges(queries)).at(-1)?.end ?? 0, size);
   }
 
   /** The first offset for which no part exists. */

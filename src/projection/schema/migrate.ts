@@ -1,5 +1,6 @@
 import { type Database, FULL_SCAN_TIMEOUT_MS, type Queries, type Transaction } from '../database';
 import { BOOTSTRAP_SQL, schemaSteps } from './schema';
+import { keepingViewOptions } from './view-options';
 
 /**
  * A lock that serializes transactions that change tables or views. The projector lock is not enough, because each Raft
@@ -16,6 +17,20 @@ export const SCHEMA_LOCK_SQL = `SELECT pg_advisory_xact_lock(hashtextextended('l
 export const REQUIRED_SCHEMA_VERSION = 11;
 
 const COMPATIBLE_MIGRATIONS_SQL = `CREATE TABLE IF NOT EXISTS ledger.compatible_migrations (LIKE ledger.migrations INCLUDING ALL)`;
+
+/**
+ * The functions run with their caller's privileges, and `balance_at` reads `shifted_records` beside `batches`. Without
+ * this grant, the migration that adds the table would take the function away from its users. Both tables have only
+ * offsets and times.
+ */
+const GRANT_SHIFTED_RECORDS_SQL = `
+DO $grant$ DECLARE reader text; BEGIN
+  FOR reader IN SELECT CASE a.grantee WHEN 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END
+                  FROM pg_class c, aclexplode(c.relacl) a
+                 WHERE c.oid = 'ledger.batches'::regclass AND a.privilege_type = 'SELECT' AND a.grantee <> c.relowner LOOP
+    EXECUTE 'GRANT SELECT ON ledger.shifted_records TO ' || reader;
+  END LOOP;
+END $grant$`;
 
 /**
  * Migrates the schema to the current version. The migrations and their entries in the migration tables are committed in
@@ -39,21 +54,31 @@ export async function migrate(
           'a newer version of the program has migrated it. Upgrade this node, or give it another database.',
       );
     }
+    if (appliedCount >= steps.length) return;
     // An older projector may be writing. Its transactions begin with the checkpoint, so this order avoids a deadlock.
-    if (appliedCount >= REQUIRED_SCHEMA_VERSION && appliedCount < steps.length)
+    if (appliedCount >= REQUIRED_SCHEMA_VERSION)
       await transaction.script('LOCK TABLE ledger.checkpoint', FULL_SCAN_TIMEOUT_MS);
-    for (const [i, step] of steps.entries()) {
-      if (i < appliedCount) continue;
-      await transaction.script(step.sql, FULL_SCAN_TIMEOUT_MS);
-      const isCompatible = i >= REQUIRED_SCHEMA_VERSION;
-      if (isCompatible) await transaction.script(COMPATIBLE_MIGRATIONS_SQL);
-      const table = isCompatible ? 'ledger.compatible_migrations' : 'ledger.migrations';
-      await transaction.query(`INSERT INTO ${table} (version, name) VALUES ($1::text::integer, $2)`, [
-        String(i + 1),
-        step.name,
-      ]);
-    }
+    await keepingViewOptions(transaction, () => applySteps(transaction, steps, appliedCount));
   });
+}
+
+async function applySteps(
+  transaction: Transaction,
+  steps: ReturnType<typeof schemaSteps>,
+  appliedCount: number,
+): Promise<void> {
+  for (const [i, step] of steps.entries()) {
+    if (i < appliedCount) continue;
+    await transaction.script(step.sql, FULL_SCAN_TIMEOUT_MS);
+    if (step.sql.includes('TABLE ledger.shifted_records (')) await transaction.script(GRANT_SHIFTED_RECORDS_SQL);
+    const isCompatible = i >= REQUIRED_SCHEMA_VERSION;
+    if (isCompatible) await transaction.script(COMPATIBLE_MIGRATIONS_SQL);
+    const table = isCompatible ? 'ledger.compatible_migrations' : 'ledger.migrations';
+    await transaction.query(`INSERT INTO ${table} (version, name) VALUES ($1::text::integer, $2)`, [
+      String(i + 1),
+      step.name,
+    ]);
+  }
 }
 
 /** Returns the number of the last migration that was applied to a schema, or 0 if there is none. */

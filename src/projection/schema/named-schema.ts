@@ -42,15 +42,7 @@ export class NamedSchema implements Database {
   }
 
   transaction<T>(work: (transaction: Transaction) => Promise<T>): Promise<T> {
-    return this.inner.transaction((transaction) =>
-      work({
-        query: (sql, parameters) => transaction.query(this.rewrite(sql), parameters),
-        table: (sql, parameters) => transaction.table(this.rewrite(sql), parameters),
-        script: (sql, timeoutMs) => transaction.script(this.rewrite(sql), timeoutMs),
-        copy: (table, columns, rows) => transaction.copy(this.rewrite(table), columns, rows),
-        queryBounded: (statement) => transaction.queryBounded({ ...statement, sql: this.rewrite(statement.sql) }),
-      }),
-    );
+    return this.inner.transaction((transaction) => work(rewriting(transaction, (sql) => this.rewrite(sql))));
   }
 
   maintain(): Promise<void> {
@@ -61,9 +53,24 @@ export class NamedSchema implements Database {
     return this.inner.close();
   }
 
-  private rewrite(sql: string): string {
+  protected rewrite(sql: string): string {
     return inSchema(sql, this.name, this.finalName);
   }
+}
+
+/** Returns a view of a transaction whose statements use another schema name instead of `ledger`. */
+export function transactionIn(transaction: Transaction, name: string): Transaction {
+  return rewriting(transaction, (sql) => inSchema(sql, name));
+}
+
+function rewriting(transaction: Transaction, rewrite: (sql: string) => string): Transaction {
+  return {
+    query: (sql, parameters) => transaction.query(rewrite(sql), parameters),
+    table: (sql, parameters) => transaction.table(rewrite(sql), parameters),
+    script: (sql, timeoutMs) => transaction.script(rewrite(sql), timeoutMs),
+    copy: (table, columns, rows) => transaction.copy(rewrite(table), columns, rows),
+    queryBounded: (statement) => transaction.queryBounded({ ...statement, sql: rewrite(statement.sql) }),
+  };
 }
 
 /**

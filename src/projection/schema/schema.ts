@@ -173,6 +173,10 @@ COMMENT ON TABLE ledger.charts IS 'Each chart of accounts as a ledger.v1.SetChar
  */
 const CREATE_TABLE_PATTERN = /CREATE TABLE(?! ledger\.transfers \(LIKE)/g;
 
+export function withUnloggedTables(sql: string): string {
+  return sql.replaceAll(CREATE_TABLE_PATTERN, 'CREATE UNLOGGED TABLE');
+}
+
 export function schemaSteps(persistence: Database['persistence']): readonly SchemaStep[] {
   const steps = [
     { name: 'tables', sql: TABLES_SQL },
@@ -200,7 +204,7 @@ export function schemaSteps(persistence: Database['persistence']): readonly Sche
     { name: 'one plan for all searches by label', sql: LABEL_SEARCH_PLAN_MIGRATION },
   ];
   if (persistence === 'LOGGED') return steps;
-  return steps.map(({ name, sql }) => ({ name, sql: sql.replaceAll(CREATE_TABLE_PATTERN, 'CREATE UNLOGGED TABLE') }));
+  return steps.map(({ name, sql }) => ({ name, sql: withUnloggedTables(sql) }));
 }
 
 /** The number of the last migration. */

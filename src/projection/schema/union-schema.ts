@@ -3,11 +3,12 @@
  * (`ledger_0`, `ledger_1`, …), so that the partitions' projectors never block each other. The `ledger` schema has views
  * and functions over all partitions, under the same names as for a single-partition ledger.
  */
-import { type Database, type Transaction } from '../database';
+import { type Database, FULL_SCAN_TIMEOUT_MS, type Transaction } from '../database';
 import { eventsViewSql } from './events';
 import { appliedVersion, SCHEMA_LOCK_SQL } from './migrate';
 import { SCHEMA_VERSION } from './schema';
 import { balanceAtMomentSql, effectiveBalanceSql } from './migrations/shifted-records';
+import { keepingViewOptions } from './view-options';
 
 /**
  * Size of the handle range of each partition. The views add a multiple of this size to make handles globally unique.
@@ -33,6 +34,7 @@ const UNION_RELATIONS: Readonly<Record<string, readonly string[]>> = {
   holds: ['debit_account', 'credit_account'],
   account_changes: ['account'],
   account_controls: ['account'],
+  label_changes: [],
   dated_totals: ['account'],
   batches: [],
   shifted_records: [],
@@ -51,64 +53,54 @@ const VIEWS_WITH_TRANSIT_FLAG = new Set(['account_balances', 'account_statement'
  */
 const COPIED_FUNCTIONS = ['offset_at', 'wait_for_offset'];
 
+const UNION_VIEWS = ['migrations', 'ledgers', 'sagas', 'events', ...Object.keys(UNION_RELATIONS)];
+
 /**
- * Creates the views over all partitions, once every partition has been migrated. Each projector calls this after
- * migrating its own schema.
+ * Creates or updates the views over all partitions, once every partition has been migrated. Each projector calls this
+ * after migrating its own schema. The views and functions are replaced in place, which keeps their privileges and the
+ * users' objects that depend on them. A migration must therefore not drop or retype a column that they show.
  * @param database a connection that does not rewrite schema names
  */
 export function createUnionViews(database: Database, partitions: number): Promise<void> {
   return database.transaction((transaction) => createUnionViewsIn(transaction, partitions));
 }
 
-/** Like {@link createUnionViews}, as part of a larger transaction. */
-export async function createUnionViewsIn(transaction: Transaction, partitions: number): Promise<void> {
-  await transaction.query(SCHEMA_LOCK_SQL);
+async function createUnionViewsIn(transaction: Transaction, partitions: number): Promise<void> {
+  await transaction.script(SCHEMA_LOCK_SQL, FULL_SCAN_TIMEOUT_MS);
   const allSchemas = Array.from({ length: partitions }, (_, partition) => schemaOf(partition, partitions));
   for (const schema of allSchemas) if ((await appliedVersion(transaction, schema)) < SCHEMA_VERSION) return;
   const unionVersion = await unionVersionOf(transaction);
-  if (unionVersion !== undefined && unionVersion >= SCHEMA_VERSION) return;
   if (unionVersion === undefined) await assertSchemaIsEmpty(transaction);
-  else await dropUnion(transaction);
-  await transaction.script(`
-      CREATE SCHEMA IF NOT EXISTS ledger;
-      CREATE VIEW ledger.migrations AS SELECT * FROM ledger_0.migrations;
-      COMMENT ON VIEW ledger.migrations IS 'The migrations of each of the ${partitions} partitions.';
-      CREATE VIEW ledger.ledgers AS SELECT * FROM ledger_0.ledgers;`);
-  // The `sagas` view looks up holds by the offset of the transfer that created each hold.
-  for (const schema of allSchemas) {
-    await transaction.script(`CREATE INDEX IF NOT EXISTS holds_made ON ${schema}.holds (log_offset)`);
-  }
-  for (const [name, handles] of Object.entries(UNION_RELATIONS)) {
-    await transaction.script(await unionViewSql(transaction, allSchemas, name, handles));
-  }
-  await transaction.script(SAGAS_VIEW_SQL);
-  await transaction.script(eventsViewSql('a.partition'));
-  await transaction.script(await copiedFunctionsSql(transaction));
-  await transaction.script(unionFunctionsSql(allSchemas));
+  else if (unionVersion > SCHEMA_VERSION || (unionVersion === SCHEMA_VERSION && (await hasAllViews(transaction))))
+    return;
+  await transaction.script('CREATE SCHEMA IF NOT EXISTS ledger');
+  await keepingViewOptions(transaction, () => replaceUnion(transaction, allSchemas));
   await transaction.script(`COMMENT ON SCHEMA ledger IS '${versionComment(SCHEMA_VERSION)}'`);
 }
 
-/**
- * Drops the views of an older version before a migration, because the views would prevent changes to the tables that
- * they read. {@link createUnionViews} recreates the views afterwards.
- */
-export async function dropOutdatedUnionViews(database: Database): Promise<void> {
-  await database.transaction(async (transaction) => {
-    await transaction.query(SCHEMA_LOCK_SQL);
-    const unionVersion = await unionVersionOf(transaction);
-    if (unionVersion !== undefined && unionVersion < SCHEMA_VERSION) await dropUnion(transaction);
-  });
+async function replaceUnion(transaction: Transaction, schemas: readonly string[]): Promise<void> {
+  // Replacing a view waits for the queries that are reading it.
+  const run = (sql: string): Promise<void> => transaction.script(sql, FULL_SCAN_TIMEOUT_MS);
+  await run(`
+      CREATE OR REPLACE VIEW ledger.migrations AS SELECT * FROM ledger_0.migrations;
+      COMMENT ON VIEW ledger.migrations IS 'The migrations of each of the ${schemas.length} partitions.';
+      CREATE OR REPLACE VIEW ledger.ledgers AS SELECT * FROM ledger_0.ledgers;`);
+  // The `sagas` view looks up holds by the offset of the transfer that created each hold.
+  for (const schema of schemas) await run(`CREATE INDEX IF NOT EXISTS holds_made ON ${schema}.holds (log_offset)`);
+  for (const [name, handles] of Object.entries(UNION_RELATIONS))
+    await run(await unionViewSql(transaction, schemas, name, handles));
+  await run(SAGAS_VIEW_SQL);
+  await run(eventsViewSql('a.partition').replace('CREATE VIEW', 'CREATE OR REPLACE VIEW'));
+  await run(await copiedFunctionsSql(transaction));
+  await run(unionFunctionsSql(schemas));
 }
 
-async function dropUnion(transaction: Transaction): Promise<void> {
-  const { rows } = await transaction.query(
-    // One statement drops all views, because some of them depend on others.
-    `SELECT 'DROP VIEW ' || string_agg(format('ledger.%I', c.relname), ', ') AS statement FROM pg_class c
-      WHERE c.relnamespace = to_regnamespace('ledger') AND c.relkind = 'v'
-      UNION ALL
-     SELECT format('DROP ROUTINE %s', p.oid::regprocedure) FROM pg_proc p WHERE p.pronamespace = to_regnamespace('ledger')`,
+async function hasAllViews(transaction: Transaction): Promise<boolean> {
+  const { affected } = await transaction.query(
+    `SELECT FROM pg_class WHERE relnamespace = to_regnamespace('ledger') AND relname = ANY ($1::text::name[])`,
+    [`{${UNION_VIEWS.join()}}`],
   );
-  for (const { statement } of rows) await transaction.script(statement ?? '');
+  return affected === UNION_VIEWS.length;
 }
 
 function versionComment(version: number): string {
@@ -138,26 +130,44 @@ async function unionViewSql(
   name: string,
   handles: readonly string[],
 ): Promise<string> {
-  const { rows } = await transaction.query(
-    `SELECT attname::text AS column FROM pg_attribute
-      WHERE attrelid = 'ledger_0.${name}'::regclass AND attnum > 0 AND NOT attisdropped ORDER BY attnum`,
-  );
-  const columns = rows.map((row) => row['column'] ?? '');
+  const ownColumns = await columnsOf(transaction, `ledger_0.${name}`);
+  const addedColumns = [
+    ...(ownColumns.includes('partition') ? [] : ['partition']),
+    ...(VIEWS_WITH_TRANSIT_FLAG.has(name) ? ['in_transit'] : []),
+  ];
+  // Postgres can only append columns to a view, so the existing columns keep their places.
+  const existingColumns = await columnsOf(transaction, `ledger.${name}`);
+  if (existingColumns.filter((column) => !addedColumns.includes(column)).some((column, i) => column !== ownColumns[i]))
+    throw new Error(`The database has a table or view ledger.${name} that is not this program's: rename it.`);
+  const columns = [...new Set([...existingColumns, ...ownColumns, ...addedColumns])];
   const parts = schemas.map((schema, partition) => {
-    const selectedColumns = columns.map((column) =>
-      handles.includes(column) && partition > 0
-        ? `${column} + ${partition * HANDLES_PER_PARTITION} AS ${column}`
-        : column,
-    );
-    if (!columns.includes('partition')) selectedColumns.push(`${partition} AS partition`);
-    if (VIEWS_WITH_TRANSIT_FLAG.has(name)) selectedColumns.push(`starts_with(account, 'in-transit:') AS in_transit`);
+    const firstHandle = partition * HANDLES_PER_PARTITION;
+    const selectedColumns = columns.map((column) => {
+      if (addedColumns.includes(column))
+        return column === 'partition'
+          ? `${partition} AS partition`
+          : `starts_with(account, 'in-transit:') AS ${column}`;
+      if (name === 'label_changes' && column === 'key')
+        return `CASE kind WHEN 'account' THEN key + ${firstHandle} ELSE key END AS key`;
+      return handles.includes(column) && partition > 0 ? `${column} + ${firstHandle} AS ${column}` : column;
+    });
     return `SELECT ${selectedColumns.join(', ')} FROM ${schema}.${name}`;
   });
-  return `CREATE VIEW ledger.${name} AS\n${parts.join('\nUNION ALL\n')};`;
+  return `CREATE OR REPLACE VIEW ledger.${name} AS\n${parts.join('\nUNION ALL\n')};`;
+}
+
+/** Returns the columns of a table or view in their order, or none if it does not exist. */
+async function columnsOf(transaction: Transaction, relation: string): Promise<string[]> {
+  const { rows } = await transaction.query(
+    `SELECT attname::text AS column FROM pg_attribute
+      WHERE attrelid = to_regclass($1) AND attnum > 0 AND NOT attisdropped ORDER BY attnum`,
+    [relation],
+  );
+  return rows.map((row) => row['column'] ?? '');
 }
 
 const SAGAS_VIEW_SQL = `
-CREATE VIEW ledger.sagas AS
+CREATE OR REPLACE VIEW ledger.sagas AS
 SELECT p.id,
        p.debit_account,
        p.credit_account,
@@ -205,15 +215,15 @@ function unionFunctionsSql(schemas: readonly string[]): string {
   const joinPartitionSql = (part: (schema: string, partition: number) => string, separator: string): string =>
     schemas.map(part).join(separator);
   return `
-CREATE FUNCTION ledger.balance_at_offset(of_account bigint, at_offset bigint) RETURNS ${totalsTableTypeSql}
+CREATE OR REPLACE FUNCTION ledger.balance_at_offset(of_account bigint, at_offset bigint) RETURNS ${totalsTableTypeSql}
 LANGUAGE sql STABLE PARALLEL SAFE ROWS 1 AS $function$
   ${joinPartitionSql((schema, i) => `SELECT * FROM ${schema}.balance_at_offset(of_account % ${HANDLES_PER_PARTITION}, at_offset) WHERE of_account / ${HANDLES_PER_PARTITION} = ${i}`, '\n  UNION ALL ')}
 $function$;
-CREATE FUNCTION ledger.balance_at(account_name text, moment timestamptz) RETURNS ${totalsTableTypeSql}
+CREATE OR REPLACE FUNCTION ledger.balance_at(account_name text, moment timestamptz) RETURNS ${totalsTableTypeSql}
 LANGUAGE sql STABLE PARALLEL SAFE ROWS 1 AS $function$
   ${joinPartitionSql(balanceAtMomentSql, '\n  UNION ALL ')}
 $function$;
-CREATE FUNCTION ledger.effective_balance(account_name text, moment timestamptz) RETURNS numeric
+CREATE OR REPLACE FUNCTION ledger.effective_balance(account_name text, moment timestamptz) RETURNS numeric
 LANGUAGE sql STABLE PARALLEL SAFE AS $function$
   ${joinPartitionSql(effectiveBalanceSql, '\n  UNION ALL ')}
 $function$;`;
