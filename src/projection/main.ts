@@ -9,6 +9,7 @@ import { setMaxListeners } from 'node:events';
 import { Backoff } from '../platform/backoff';
 import { systemRandom } from '../platform/environment';
 import { hasIndexConnection } from './connection-budget';
+import { refuseOriginalsDatabase } from './copy-guard';
 import { type Database, DATABASE_FULL_HINT } from './database';
 import { EmbeddedDatabase } from './embedded/embedded-database';
 import { EmbeddedFolder } from './embedded/embedded-folder';
@@ -73,7 +74,7 @@ async function main(): Promise<void> {
     let connect: Connect;
     let pool: PostgresPool | undefined;
     if (target.kind === 'postgres') {
-      connect = () => PostgresDatabase.connect(target.url);
+      connect = async () => refuseOriginalsDatabase(await PostgresDatabase.connect(target.url), config.clusterId);
       pool = new PostgresPool(target.url, config.readConnections);
       service = new ServerReadService(pool);
     } else {

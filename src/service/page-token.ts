@@ -2,10 +2,13 @@
  * Page tokens of lists. A token holds a position and a digest of the filters. The digest prevents the token from being
  * used with different filters, because the list would then skip items. Tokens are not secret.
  *
- * Layout (big-endian, base64url): u8 version, a u64 for each number of the position, and 8 bytes of SHA-256.
+ * Layout (big-endian, base64url): u8 version, a u64 for each number of the position, and 8 bytes of SHA-256. The tag of
+ * the cluster follows.
  */
 import { createHash } from 'node:crypto';
 import { type Limits, DEFAULT_PAGE_ITEMS } from '../group/limits';
+import { type Ledger } from '../partitions/ledger';
+import { CursorTags } from './cluster-tag';
 import { type ApiError, invalid } from './errors';
 
 const VERSION = 2;
@@ -35,6 +38,17 @@ export function decodePageToken(
   if (!hasExpectedLayout || !position.every(isValid)) throw tokenError('is invalid. Use one from an earlier response.');
   if (bytes.subarray(-DIGEST_BYTES).equals(digestOf(filters))) return position;
   throw tokenError('belongs to a list with other filters; ask for its first page.');
+}
+
+export function withClusterTag(ledger: Ledger, token: string): string {
+  return new CursorTags(ledger).add(token);
+}
+
+/** Returns the token for `decodePageToken`. Throws if another cluster gave it, whose positions mean other items. */
+export function withoutClusterTag(ledger: Ledger, token: string): string {
+  const bare = token === '' ? token : new CursorTags(ledger).remove(token);
+  if (bare !== undefined) return bare;
+  throw tokenError('is from another cluster, or from before a restore or a repartition; ask for the first page.');
 }
 
 /** Whether the token is as long as one whose position has `count` numbers. */

@@ -66,3 +66,5 @@ export const WEBHOOK_BATCHES_VERSION = 6;
 export const RESERVED_NAMES_VERSION = 7;
 /** A webhook can be updated. */
 export const WEBHOOK_UPDATES_VERSION = 7;
+/** Every node understands the cursors that name their cluster; see CursorTags. */
+export const TAGGED_CURSORS_VERSION = 7;

@@ -2,8 +2,8 @@
  * Cursors depend on neither the node nor the filter. They consist of positions, which count the slots of a partition's
  * log: each record has one slot for each of the two accounts that it can open, and then one for its request.
  */
-import { createHash } from 'node:crypto';
 import { type Ledger } from '../../partitions/ledger';
+import { clusterTag } from '../cluster-tag';
 import { invalid } from '../errors';
 
 const SLOTS_PER_RECORD = 3;
@@ -29,11 +29,10 @@ export function offsetOf(position: number): number {
 }
 
 export class EventCursors {
-  /** Tells clusters apart, because a restored or repartitioned one uses the same offsets for other records. */
   private readonly tag: string;
 
   constructor(private readonly ledger: Ledger) {
-    this.tag = createHash('sha256').update(ledger.partition(0).tokenFor(0)).digest('hex').slice(0, 8);
+    this.tag = clusterTag(ledger.partition(0));
   }
 
   /** @param positions the next position of each partition */

@@ -1,8 +1,9 @@
 /** Lists accounts page by page, ordered by handle. */
 import { type SearchStep } from '../../ledger/account-search';
-import { checkedPageSize, decodePageToken, encodePageToken } from '../page-token';
+import { checkedPageSize, decodePageToken, encodePageToken, withClusterTag, withoutClusterTag } from '../page-token';
 import { type AccountView, type LedgerReader } from '../../ledger/reader';
-import { type Consistency, type ReadPort } from '../../group/node-port';
+import { type Consistency } from '../../group/node-port';
+import { type Ledger } from '../../partitions/ledger';
 import { yieldToEventLoop } from '../../platform/waiting';
 import { type CallContext } from '../call-context';
 import { errorForResult, invalid, notFound, refusalInfo } from '../errors';
@@ -62,13 +63,13 @@ function checkPage(page: PageRequest, limits: Limits): { from: number; size: num
  * that other accounts do not decide where the page ends. It stops early only if half of the call's time has passed.
  */
 export async function readAccountPage(
-  port: ReadPort,
+  port: Ledger,
   limits: Limits,
   page: PageRequest,
   consistency: Consistency,
   { access, budget }: CallContext,
 ): Promise<Read<AccountPage>> {
-  const { from, size } = checkPage(page, limits);
+  const { from, size } = checkPage({ ...page, token: withoutClusterTag(port, page.token) }, limits);
   const startedAt = performance.now();
   const ledger = page.ledger === '' ? undefined : page.ledger;
   const prefix = prefixOf(page);
@@ -110,7 +111,7 @@ export async function readAccountPage(
     const { accounts, next, isInterrupted, isNextSecret } = read.value;
     const usedMs = performance.now() - startedAt;
     if (next === undefined || !isInterrupted || (usedMs > budget.workMs / 2 && !isNextSecret)) {
-      const nextToken = next === undefined ? '' : encodePageToken([next], filtersKey(page));
+      const nextToken = next === undefined ? '' : withClusterTag(port, encodePageToken([next], filtersKey(page)));
       return { value: { accounts, nextToken }, position: read.position };
     }
     await yieldToEventLoop();

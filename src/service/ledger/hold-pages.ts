@@ -4,7 +4,7 @@ import { type Consistency } from '../../group/node-port';
 import { type TransferView } from '../../ledger/reader';
 import { type Ledger } from '../../partitions/ledger';
 import { type CallContext } from '../call-context';
-import { checkedPageSize, decodePageToken, encodePageToken } from '../page-token';
+import { checkedPageSize, decodePageToken, encodePageToken, withClusterTag, withoutClusterTag } from '../page-token';
 import { checkedAccountName, readableAccount } from './readable';
 import { type Read, readAt } from './reads';
 import { CONTROLS, requireRules } from './require-rules';
@@ -33,12 +33,13 @@ export async function readHoldPage(
   const name = checkedAccountName(account, 'account');
   const limit = checkedPageSize(size, limits);
   const filters = JSON.stringify(['holds', name, side]);
-  const [after = 0] = token === '' ? [] : decodePageToken(token, 1, filters, Number.isSafeInteger);
+  const [after = 0] =
+    token === '' ? [] : decodePageToken(withoutClusterTag(ledger, token), 1, filters, Number.isSafeInteger);
   // The account's partition may be on an older node, which does not know this query.
   await requireRules(ledger, CONTROLS, budget);
   return readAt(ledger, consistency, budget, (reader) => {
     const { handle } = readableAccount(reader, access, name, 'account').account;
     const { transfers, next } = reader.openHolds(handle, { after, limit, side });
-    return { transfers, nextToken: next === undefined ? '' : encodePageToken([next], filters) };
+    return { transfers, nextToken: next === undefined ? '' : withClusterTag(ledger, encodePageToken([next], filters)) };
   });
 }

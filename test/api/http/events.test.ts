@@ -183,6 +183,8 @@ describe('GET /api/v1/accounts/{name}/events', () => {
   });
 });
 
+const idAt = (offset: number) => expect.stringMatching(new RegExp(`^${offset}~[0-9a-f]{8}$`));
+
 describe('GET /api/v1/records/events', () => {
   test("sends an account's records from an offset, each with its command and outcome", async () => {
     await pay('Alice', 'Bob', '1', 'a');
@@ -191,7 +193,7 @@ describe('GET /api/v1/records/events', () => {
     const reader = await EventReader.open('/api/v1/records/events?from=0&account=Carol');
     const [first] = await reader.first(1);
     expect(first).toMatchObject({
-      id: '3',
+      id: idAt(3),
       event: 'record',
       data: {
         offset: 3,
@@ -213,16 +215,29 @@ describe('GET /api/v1/records/events', () => {
     const reader = await EventReader.open('/api/v1/records/events');
     await eventually('it to wait', () => port.waiters === 1);
     await produce(Buffer.from('new'));
-    expect(await reader.first(1)).toMatchObject([{ id: '1', data: { value: 'new' } }]);
+    expect(await reader.first(1)).toMatchObject([{ id: idAt(1), data: { value: 'new' } }]);
   });
 
   test('resumes after the last event, even if that event had only an id', async () => {
     await produce(Buffer.from('a'), Buffer.from('b'));
     const nothing = await EventReader.open('/api/v1/records/events?from=0&account=Bob');
-    expect(await nothing.first(1)).toEqual([{ id: '1' }]);
+    expect(await nothing.first(1)).toEqual([{ id: idAt(1) }]);
     await produce(Buffer.from('c'));
     const reader = await EventReader.open('/api/v1/records/events?from=0', { 'Last-Event-ID': '1' });
-    expect(await reader.first(1)).toMatchObject([{ id: '2', data: { value: 'c' } }]);
+    expect(await reader.first(1)).toMatchObject([{ id: idAt(2), data: { value: 'c' } }]);
+  });
+
+  test('resumes after an id of its own, and refuses the id of another cluster', async () => {
+    await produce(Buffer.from('a'), Buffer.from('b'));
+    const answer = await fetch(`${server.url}/api/v1/records/events`, { headers: { 'Last-Event-ID': '0~0123abcd' } });
+    expect(await answer.json()).toMatchObject({
+      code: 'event_id_invalid',
+      message: expect.stringContaining('restore'),
+    });
+    const [first] = await (await EventReader.open('/api/v1/records/events?from=0')).first(1);
+    const headers = { 'Last-Event-ID': first!.id! };
+    const reader = await EventReader.open('/api/v1/records/events', headers);
+    expect(await reader.first(1)).toMatchObject([{ data: { value: 'b' } }]);
   });
 
   test.each([

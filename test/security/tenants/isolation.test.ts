@@ -114,8 +114,12 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
     do {
       const page = await cluster.as(who).must(method, { page_size: 4, ...request, page_token });
       page_token = page.next_page_token;
-      // The first 17 bytes of a transfer list's token hold the log position of the first page.
-      const token = Buffer.from(page_token, 'base64url').toString('hex', method === 'ListTransfers' ? 17 : 0);
+      // The first 17 bytes of a transfer list's token hold the log position of the first page. The cluster's tag
+      // follows the tilde.
+      const token = Buffer.from(page_token.split('~')[0]!, 'base64url').toString(
+        'hex',
+        method === 'ListTransfers' ? 17 : 0,
+      );
       found.push({ items: page.transfers ?? page.accounts, token });
     } while (page_token !== '');
     return found;

@@ -1,5 +1,6 @@
 /** Balances and records as server-sent events, which a browser's EventSource resumes by itself. */
 import { needsOnListedObjects, READ_ACCOUNTS } from '../../../security/permissions/call-permissions';
+import { CursorTags } from '../../../service/cluster-tag';
 import { invalid } from '../../../service/errors';
 import { watchBalances, watchedNames, type BalanceChanges } from '../../../service/follow/balance-watch';
 import { recordFeed } from '../../../service/follow/record-feed';
@@ -60,7 +61,7 @@ export const EVENT_ROUTES = [
       200: ['`record` events, each with a command and its outcome.', 'text/event-stream'],
       400: 'The request is invalid, or the offset is no longer retained.',
     },
-    handle: (request, { partitions, limits }) => recordEvents(partitions, limits, request),
+    handle: (request, { node, partitions, limits }) => recordEvents(node, partitions, limits, request),
   }),
 ];
 
@@ -98,7 +99,12 @@ function balanceEvent({ balances, position }: BalanceChanges): Parameters<EventS
   return { id, event: 'balance', data: { ...namedBalanceJson(state), offset, token: id } };
 }
 
-async function recordEvents(partitions: Partitions, limits: Limits, request: HttpRequest): Promise<EventReply> {
+async function recordEvents(
+  node: Backend,
+  partitions: Partitions,
+  limits: Limits,
+  request: HttpRequest,
+): Promise<EventReply> {
   request.lease.becomeStream();
   const { access, query, lastEventId, budget } = request;
   const name = query.get('stream') ?? '';
@@ -115,7 +121,8 @@ async function recordEvents(partitions: Partitions, limits: Limits, request: Htt
     limits,
   );
   const port = await partitions.find(name, wholeNumber(query, 'partition'), budget);
-  const from = lastEventId === undefined ? await startOffset(port, request) : offsetAfterEvent(lastEventId);
+  const tags = new CursorTags(node.ledger, port);
+  const from = lastEventId === undefined ? await startOffset(port, request) : offsetAfterEvent(lastEventId, tags);
   const page = await port.readRecords(from, 1, budget.workMs);
   if (from < page.firstOffset) throw offsetOutOfRange(from, page);
   const follow = async (stream: EventStream): Promise<void> => {
@@ -125,7 +132,7 @@ async function recordEvents(partitions: Partitions, limits: Limits, request: Htt
       access.authorize('consume', streamObject(name));
       // The event id is the last offset that was scanned. If no record matched, the event is sent with the id but
       // without data.
-      const id = String(nextOffset - 1);
+      const id = tags.add(String(nextOffset - 1));
       await stream.send(record ? { id, event: 'record', data: recordJson(record) } : { id });
     }
   };
@@ -142,9 +149,13 @@ async function startOffset(port: GroupPort, { query, budget }: HttpRequest): Pro
   return query.has('from') ? wholeNumber(query, 'from') : port.leaderOffset(budget.workMs);
 }
 
-function offsetAfterEvent(lastEventId: string): number {
-  if (/^\d{1,15}$/.test(lastEventId)) return Number(lastEventId) + 1;
-  const message = 'Last-Event-ID must be the id of an event of this stream, which is a record offset.';
+function offsetAfterEvent(lastEventId: string, tags: CursorTags): number {
+  const offset = tags.remove(lastEventId);
+  if (offset !== undefined && /^\d{1,15}$/.test(offset)) return Number(offset) + 1;
+  const message =
+    offset === undefined
+      ? 'Last-Event-ID is from another stream or cluster, or from before a restore. Omit it, and start with "from_time".'
+      : 'Last-Event-ID must be the id of an event of this stream, or a record offset.';
   throw invalid('Last-Event-ID', 'EVENT_ID_INVALID', message);
 }
 

@@ -1,0 +1,39 @@
+/** Ties cursors to their cluster, because a restored or repartitioned cluster uses the same offsets for other records. */
+import { hash } from 'node:crypto';
+import { type GroupPort } from '../group/node-port';
+import { TAGGED_CURSORS_VERSION } from '../ledger/commands/versions';
+import { type Ledger } from '../partitions/ledger';
+
+type Log = Pick<GroupPort, 'tokenFor'>;
+
+const TAGGED_CURSOR = /^(.+)~([0-9a-f]{8})$/;
+
+/** Returns eight hex digits that identify a log and its cluster. */
+export function clusterTag(log: Log): string {
+  return hash('sha256', log.tokenFor(0)).slice(0, 8);
+}
+
+/** Adds tags to the cursors of one log that older releases gave out without one, and checks them. */
+export class CursorTags {
+  private readonly tag: string;
+
+  constructor(
+    private readonly ledger: Ledger,
+    log: Log = ledger.partition(0),
+  ) {
+    this.tag = clusterTag(log);
+  }
+
+  /** Leaves the cursor bare until all nodes are upgraded, because a reader may take it to an older node. */
+  add(cursor: string): string {
+    const isUnderstood = this.ledger.partition(0).reader.rulesVersion() >= TAGGED_CURSORS_VERSION;
+    return isUnderstood ? `${cursor}~${this.tag}` : cursor;
+  }
+
+  /** Returns the bare cursor, or undefined if it has the tag of another log. A cursor without a tag is accepted. */
+  remove(cursor: string): string | undefined {
+    const [, bare, tag] = TAGGED_CURSOR.exec(cursor) ?? [];
+    if (bare === undefined) return cursor;
+    return tag === this.tag ? bare : undefined;
+  }
+}

@@ -1,0 +1,30 @@
+import { type Command, encodeCommand } from '../../src/ledger/codecs/command-codec';
+import { encodeValues, RecordType } from '../../src/log/chunk';
+import { RestoredDeliveries } from '../../src/offline/restored-deliveries';
+import { type VerifyReport } from '../../src/offline/verify';
+import { LedgerUnderTest } from '../ledger/ledger-under-test';
+
+test('a position beyond the restored end of its partition is moved back to that end', () => {
+  const ledger = new LedgerUnderTest();
+  const { catalog } = ledger.state.reader;
+  const apply = (commands: Command[]) =>
+    ledger.apply(encodeValues(RecordType.Ledger, commands.map(encodeCommand)), 'system');
+  const commit = (stream: string, offsets: number[]): Command => ({
+    kind: 'commit_positions',
+    consumer: 'billing',
+    stream,
+    positions: offsets.map((nextOffset, partition) => ({ partition, epoch: 0, nextOffset })),
+  });
+  apply([{ kind: 'create_stream', name: 'orders', partitions: 2 }, commit('orders', [4, 30]), commit('', [0, 12, 7])]);
+  const deliveries = new RestoredDeliveries(false);
+  deliveries.read(catalog);
+  const groups = [1, 2, ...catalog.groups().map(({ group }) => group)].map((group) => ({
+    group,
+    replayed: { to: 1, nextOffset: 10 },
+  }));
+  apply(deliveries.commands({ groups } as unknown as VerifyReport));
+  expect(['orders', ''].map((stream) => [...catalog.consumer('billing', stream)!.offsets])).toEqual([
+    [4, 10],
+    [0, 10, 7],
+  ]);
+});
