@@ -19,6 +19,7 @@ const MODULES = [
   'security',
   'group',
   'partitions',
+  'audit',
   'streams',
   'archive',
   'proto',

@@ -8,7 +8,7 @@ const MAX_PARTITIONS = 4;
 
 export const USAGE = `usage: ./scripts/simulate [--seed N] [--seeds COUNT] [--nodes 3|5] [--partitions N] [--seconds S] [--jobs N]
                           [--keep-going] [--minutes M] [--without KIND,...] [--only KIND,...] [--shrink] [--trace]
-                          [--mutate NAME] [--spread] [--rules N]
+                          [--mutate NAME] [--spread] [--rules N] [--audit]
        ./scripts/simulate --all-planted-bugs | --planted-bugs NAME,... | --planted-bug-sample KEY
        ./scripts/simulate --list-mutations
 
@@ -20,6 +20,7 @@ Runs whole clusters of the real program on simulated machines, one cluster per s
   --spread       keep each partition on three nodes during the faults (default: with 5 nodes and 4 partitions, unless
                  --partitions is given)
   --rules N      begin with this older rules version, and upgrade the nodes during the first half of the faults
+  --audit        every node also audits during the faults, not only one at the end; this changes the course of a seed
   --minutes M    begin no further seed after this much real time
   --seconds S    simulated seconds with faults (default 20)
   --jobs N       the number of processes (default 1), which does not affect the output
@@ -49,6 +50,7 @@ export interface RunOptions {
   /** Number of partitions. If undefined, it depends on the seed. */
   readonly partitions: number | undefined;
   readonly spread: boolean;
+  readonly audit: boolean;
   readonly rules: number | undefined;
   readonly seconds: number;
   /** Wall-clock time after which no further seed is started. */
@@ -83,6 +85,7 @@ export function parseRunOptions(argv: readonly string[]): RunOptions {
       without: option,
       only: option,
       spread: flag,
+      audit: flag,
       shrink: flag,
       trace: flag,
       mutate: option,
@@ -96,6 +99,7 @@ export function parseRunOptions(argv: readonly string[]): RunOptions {
     nodes: values.nodes === undefined ? undefined : Number(values.nodes),
     partitions: values.partitions === undefined ? undefined : Number(values.partitions),
     spread: values.spread ?? false,
+    audit: values.audit ?? false,
     rules: rulesIn(values.rules),
     minutes: Number(values.minutes ?? Infinity),
     seconds: Number(values.seconds ?? 20),
@@ -145,6 +149,7 @@ export function commandFor(seed: number, choice: RunOptions): string {
   const cluster = `--nodes ${nodesOf(seed, choice)} --partitions ${partitionsOf(seed, choice)}`;
   const parts = [`./scripts/simulate --seed ${seed} ${cluster} --seconds ${seconds}`];
   if (isSpread(seed, choice)) parts.push('--spread');
+  if (choice.audit) parts.push('--audit');
   if (rules !== undefined) parts.push(`--rules ${rules}`);
   if (without.length > 0) parts.push(`--without ${without.join(',')}`);
   if (mutate !== undefined) parts.push(`--mutate ${mutate}`);

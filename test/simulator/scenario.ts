@@ -2,6 +2,7 @@ import { LedgerError, type LedgerClient } from '../../src/client';
 import { MAX_VOTERS } from '../../src/group/limits';
 import type { Configuration } from '../../src/raft/core';
 import type { Replica } from '../../src/raft/replica/replica';
+import { expectAuditPasses } from '../support/audit-ledger';
 import type { RunReport } from './client-history';
 import type { FaultKind } from './fault-plan';
 import { connectLibrary, LibraryClient } from './library-client';
@@ -59,7 +60,15 @@ export abstract class Scenario {
     await sim.until('agreement of all nodes', RECOVERY_SECONDS, () => this.agree());
     await this.expectOutcomes();
     if (sim.damage.wasHurt(this.judge)) await this.expectRepairedRows(this.judge);
-    return this.check();
+    const report = await this.check();
+    await this.expectPassedAudit(this.judge);
+    return report;
+  }
+
+  private async expectPassedAudit({ life, running }: SimNode): Promise<void> {
+    const isDone = this.watch(expectAuditPasses(running!.service.ledger, { time: life!.timers }));
+    // A damaged node may still stop.
+    await this.sim.until('end of the audit', RECOVERY_SECONDS, () => isDone() || !life!.isAlive);
   }
 
   /** If all nodes were damaged, the final checks read rows that the node's own scrub may not have reached yet. */

@@ -21,7 +21,10 @@ export type SeedResult =
   | { readonly kind: 'clean'; readonly report: SeedReport }
   | { readonly kind: 'failed'; readonly seed: number; readonly failure: SeedFailure };
 
-export type SeedChoice = Pick<RunOptions, 'nodes' | 'partitions' | 'spread' | 'rules' | 'seconds' | 'without'>;
+export type SeedChoice = Pick<
+  RunOptions,
+  'nodes' | 'partitions' | 'spread' | 'audit' | 'rules' | 'seconds' | 'without'
+>;
 
 /** Runs one seed to completion. */
 export async function runSeed(
@@ -33,7 +36,17 @@ export async function runSeed(
   const partitions = partitionsOf(seed, choice);
   const { rules, seconds, without } = choice;
   const spread = isSpread(seed, choice);
-  const sim = new Simulation({ seed, nodes, partitions, spread, rules, seconds, without, everyLine });
+  const sim = new Simulation({
+    seed,
+    nodes,
+    partitions,
+    spread,
+    audit: choice.audit,
+    rules,
+    seconds,
+    without,
+    everyLine,
+  });
   // An unhandled rejection would end a real node. Here it must fail this seed, and not the process that runs many seeds.
   const fail = (error: unknown): void => sim.fail(error);
   process.on('unhandledRejection', fail);

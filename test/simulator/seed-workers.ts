@@ -32,7 +32,7 @@ export async function* inWorkers(choice: RunOptions, script: string): AsyncGener
       if (next < first + seeds)
         worker.send({
           seed: next++,
-          choice: { nodes, partitions, spread, rules, seconds, without },
+          choice: { nodes, partitions, spread, audit: choice.audit, rules, seconds, without },
         } satisfies SeedRequest);
     };
     worker.on('message', (message) => {

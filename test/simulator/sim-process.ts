@@ -22,6 +22,7 @@ import type { ReplicaOptions } from '../../src/raft/replica/replica-options';
 import { LevelStableStore } from '../../src/raft/stable';
 import { FileKeyValues } from '../raft/stable/file-key-values';
 import type { FaultyFiles } from '../support/faulty-files';
+import { auditInBackground } from './background-audit';
 import type { ProcessLife } from './process-life';
 import { simConsumerCoordinator } from './sim-consumer-coordinator';
 import { SimServer } from './sim-server';
@@ -101,6 +102,7 @@ export class SimProcess {
     if (!open || !life.isAlive) return;
     machine.running = { ...open, first, others, writes: first.writes, service, door, consumers };
     this.membership(data, first, addresses).start();
+    if (this.world.options.audit) auditInBackground(service, life, (error) => this.world.fail(error));
   }
 
   private async enterCluster(data: DataDirectory): Promise<void> {

@@ -31,6 +31,7 @@ export interface NodeSettings {
 
 /** A simulated cluster as one of its nodes sees it. */
 export interface SimWorld {
+  readonly options: { readonly audit?: boolean };
   readonly time: VirtualTime;
   readonly trace: Trace;
   readonly calls: Calls;

@@ -44,6 +44,8 @@ export interface SimulationOptions {
   readonly partitions?: number;
   /** Whether each partition other than 0 is on three nodes during the faults. */
   readonly spread?: boolean;
+  /** Whether every node audits in the background. */
+  readonly audit?: boolean;
   /** The newest rules version that the nodes support before their upgrade. Default: the current one. */
   readonly rules?: number;
   /** Length of the phase with faults, in simulated seconds. */

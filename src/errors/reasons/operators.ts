@@ -25,6 +25,21 @@ export const OPERATOR_REASONS = {
     '`ledger health` or `ledger status` found a problem.',
     'Follow the advice of `ledger health`.',
   ],
+  AUDIT_FAILED: [
+    'FAILED_PRECONDITION',
+    'The audit has found a difference in the books. No period can be closed until it is resolved.',
+    'Operators: run `ledger audit`, and follow docs/recovery.md.',
+  ],
+  AUDIT_INCOMPLETE: [
+    undefined,
+    '`ledger audit` found no difference, but could not check everything.',
+    'Solve the problems that `ledger health` reports, and run the audit again.',
+  ],
+  ENTRIES_LOST: [
+    'FAILED_PRECONDITION',
+    'A partition has lost entries that another partition builds on, so the ledger refuses all writes.',
+    'Operators: stop the nodes, and follow docs/recovery.md.',
+  ],
   TRANSFER_NOT_DONE: [
     'UNAVAILABLE',
     'No other node took over the leadership in time. The old leader continues.',

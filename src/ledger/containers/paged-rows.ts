@@ -223,6 +223,19 @@ export class FrozenRows implements CapturedRows {
     copyNumbers[rowInPage] = this.copiedRows;
   }
 
+  /** Copies a row as it was when frozen into `target`, which it returns. The row's page must not have been read. */
+  readRow(row: number, target: Uint32Array): Uint32Array {
+    const { wordsPerRow } = this;
+    const number = row >>> this.pageShift;
+    invariant(this.isPageRead[number] === false, 'A frozen row must exist, and its page must not have been read.');
+    const rowInPage = row & ((1 << this.pageShift) - 1);
+    const copy = (this.copyNumbers[number]?.[rowInPage] ?? 0) - 1;
+    const source = (copy < 0 ? this.pages[number] : this.blocks[Math.floor(copy / BLOCK_ROWS)]) as Uint32Array;
+    const from = (copy < 0 ? rowInPage : copy % BLOCK_ROWS) * wordsPerRow;
+    for (let i = 0; i < wordsPerRow; i++) target[i] = source[from + i] as number;
+    return target;
+  }
+
   /**
    * Returns a copy of a page as it was when frozen. Each page can be read only once, because reading releases the
    * page's entry in `copyNumbers`.

@@ -122,13 +122,7 @@ function assertPostedTotals(tables: Tables): void {
     addTo(debitsHeld, holds.debit(hold), holds.amount(hold));
     addTo(creditsHeld, holds.credit(hold), holds.amount(hold));
   }
-  for (const { debit, credit, moved, decision, kind } of tables.crossTransfers.open()) {
-    if (decision !== undefined || usesExistingHold(kind)) continue;
-    addTo(debitsHeld, debit, moved);
-    addTo(creditsHeld, credit, moved);
-  }
-  for (const { debit, credit, amount, status } of tables.crossTransfers.incoming()) {
-    if (status !== 'held') continue;
+  for (const { debit, credit, amount } of reservationsOf(tables)) {
     addTo(debitsHeld, debit, amount);
     addTo(creditsHeld, credit, amount);
   }
@@ -147,6 +141,15 @@ function assertPostedTotals(tables: Tables): void {
       `The ACCOUNT_HAS_HOLDS flag of account ${handle} does not match its holds.`,
     );
   }
+}
+
+/** The amounts that undecided cross-partition transfers have put on hold. They have no row in the table of holds. */
+export function* reservationsOf({
+  crossTransfers,
+}: Tables): Generator<{ readonly debit: number; readonly credit: number; readonly amount: bigint }> {
+  for (const { debit, credit, moved, decision, kind } of crossTransfers.open())
+    if (decision === undefined && !usesExistingHold(kind)) yield { debit, credit, amount: moved };
+  for (const incoming of crossTransfers.incoming()) if (incoming.status === 'held') yield incoming;
 }
 
 /** No transfer may be reversed by more than it moved, and the stored totals must match the reversals. */

@@ -309,6 +309,19 @@ export class HoldTable {
   }
 }
 
+/** Decodes a copy of a row. Returns undefined if the hold has ended. */
+export function pendingHoldIn(
+  row: Uint32Array,
+): { debit: number; credit: number; amount: bigint; expiresAt: number } | undefined {
+  if (word(row, Word.STATUS) !== HoldStatus.PENDING) return undefined;
+  return {
+    debit: word(row, Word.DEBIT),
+    credit: word(row, Word.CREDIT),
+    amount: toBigInt128(row, Word.AMOUNT),
+    expiresAt: joinWords(word(row, Word.EXPIRES_AT), word(row, Word.EXPIRES_AT + 1)),
+  };
+}
+
 function blockOf(hold: number): number {
   return Math.floor((hold - 1) / BLOCK_HOLDS);
 }

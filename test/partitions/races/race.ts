@@ -2,6 +2,7 @@
 import { inspect } from 'node:util';
 import { RULES_VERSIONS } from '../../../src/ledger/rules-versions';
 import { MILLISECOND } from '../../simulator/virtual-time';
+import { expectAuditPasses } from '../../support/audit-ledger';
 import { drawSizes } from '../../support/drawn-sizes';
 import { type RareStates } from '../../support/rare-states';
 import { SeededRandom } from '../../support/seeded-random';
@@ -127,9 +128,8 @@ export async function* runRaces(first: number, count: number, options: RaceOptio
       const mismatch = await findMismatch(plan, history, newReference, ignored);
       if (mismatch) problems.push({ check: `serial (${mismatch.field})`, text: mismatch.text });
       problems.push(...storedProblems(world, plan, history));
-      // This check reads the whole state, so once per block is enough.
-      if ((seed + 1) % RACES_PER_BLOCK === 0 || seed + 1 === first + count)
-        for (const { leader } of partitions) leader.state.assertInvariants();
+      // These checks read the whole state, so once per block is enough.
+      if ((seed + 1) % RACES_PER_BLOCK === 0 || seed + 1 === first + count) await checkBooks(world);
     } catch (error) {
       problems.push({ check: `error (${String(error).replace(/\d+/g, 'N').slice(0, 80)})`, text: inspect(error) });
       [partitions, references] = [drawPartitions(seed, options), []];
@@ -139,6 +139,11 @@ export async function* runRaces(first: number, count: number, options: RaceOptio
     const reported = problems.filter(({ check }) => !ignored.includes(check));
     yield { seed, kinds, problems: reported, describe: () => describe(world, plan) };
   }
+}
+
+async function checkBooks(world: World): Promise<void> {
+  for (const { leader } of world.partitions) leader.state.assertInvariants();
+  await expectAuditPasses(world.ledger, { pause: async () => undefined });
 }
 
 function describe({ ledger }: World, { scene, racers }: RacePlan): string {

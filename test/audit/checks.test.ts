@@ -1,0 +1,188 @@
+/** Each check of the audit finds a fault that is planted in the state, and nothing else. */
+import { Auditor } from '../../src/audit/auditor';
+import { LossGuard } from '../../src/audit/loss-guard';
+import { NodeError } from '../../src/errors/node-error';
+import { scanBooks } from '../../src/ledger/audit/books-scan';
+import { Posting } from '../../src/ledger/rules/posting';
+import { ColdWord, HotWord } from '../../src/ledger/tables/account-table';
+import { type Tables } from '../../src/ledger/tables/tables';
+import { systemCrossTransferClock } from '../../src/partitions/cross/cross-transfer-clock';
+import { createLedger, linked, openAccount, pending } from '../ledger/ledger-under-test';
+import { FundedPartitions, pay } from '../partitions/funded-partitions';
+import { InMemoryPartitions } from '../partitions/in-memory-partitions';
+import { until } from '../projection/until';
+import { auditLedger } from '../support/audit-ledger';
+
+const PASSED = { differences: [], unchecked: [] };
+const QUIET = { debug: () => undefined, info: () => undefined, warn: () => undefined, error: () => undefined };
+let world: FundedPartitions;
+
+beforeEach(async () => void (world = await FundedPartitions.start()));
+afterEach(() => world.stop());
+
+const tablesOf = (partition: number, of: InMemoryPartitions = world): Tables =>
+  of.groups[partition]!['state']['tables'];
+
+function addTo(partition: number, name: string, table: 'hot' | 'cold', word: number, amount: number): void {
+  const { accounts } = tablesOf(partition);
+  const handle = accounts.findText(name);
+  accounts[table].writablePageOf(handle)[accounts[table].startOf(handle) + word]! += amount;
+}
+
+/** Audits as the leader of every partition, a minute after the last batch, on a clock that the pauses advance. */
+function auditAsLeader(onPause = (): unknown => undefined) {
+  let now = 0;
+  return auditLedger(world.ledger, {
+    time: { ...systemCrossTransferClock, now: () => now },
+    leaderTime: (partition) => world.groups[partition]!['time'] + 60_000_000,
+    pause: async (ms = 0) => void ((now += ms), await onPause()),
+  });
+}
+
+test('balanced books pass, with holds and transactions across partitions', async () => {
+  await world.submit(pending({ id: 'hold', from: 'a', to: 'b', amount: '5' }));
+  await world.submit(...linked('both', pay('1', 'c', 'd'), pay('2', 'd', 'a')));
+  await world.untilIdle();
+  expect(await auditAsLeader()).toEqual(PASSED);
+});
+
+test('money that appears in one account is reported with its ledger, partition and amount', async () => {
+  addTo(2, 'c', 'hot', HotWord.CREDITS_POSTED, 863);
+  expect((await auditLedger(world.ledger)).differences).toMatchObject([
+    { cause: 'ledger_unbalanced', ledger: 'USD', partitions: [2], amount: '8.63' },
+  ]);
+});
+
+test('held amounts that differ from the open holds are reported, even if they sum to zero', async () => {
+  await world.submit(pending({ id: 'hold', from: 'c', to: 'g', amount: '5' }));
+  addTo(2, 'c', 'cold', ColdWord.DEBITS_PENDING, 1);
+  const wrongPayer = { cause: 'held_amount_wrong', amount: '0.01', requests: ['hold'] };
+  expect((await auditLedger(world.ledger)).differences).toMatchObject([
+    { cause: 'ledger_unbalanced', amount: '-0.01', message: expect.stringContaining('held') },
+    wrongPayer,
+  ]);
+  addTo(2, 'g', 'cold', ColdWord.CREDITS_PENDING, 1);
+  expect((await auditLedger(world.ledger)).differences).toMatchObject([wrongPayer, wrongPayer]);
+});
+
+test.each([true, false])('a payment with one side is reported once (full audit: %s)', async (isFull) => {
+  await world.submit(pay('first', 'd', 'c'));
+  const tables = tablesOf(1);
+  const [payer, inTransit] = ['d', 'in-transit:1:2:USD'].map((name) => tables.accounts.findText(name));
+  new Posting(tables).post(payer!, inTransit!, Uint32Array.of(700, 0, 0, 0));
+  expect((await auditLedger(world.ledger, { isFull, pause: async () => undefined })).differences).toMatchObject([
+    { cause: 'in_transit_unbalanced', partitions: [1, 2], amount: '-7.00', message: expect.stringMatching(/vanished/) },
+  ]);
+});
+
+test('an overdue hold is reported only if it stays open while the audit watches it', async () => {
+  await world.submit(pending({ id: 'late', from: 'c', to: 'g', amount: '5', timeoutMs: 1_000 }));
+  expect((await auditAsLeader()).differences).toMatchObject([
+    { cause: 'hold_overdue', partitions: [2], amount: '5.00', requests: ['late'] },
+  ]);
+  world.groups[3]!.leader = undefined;
+  expect(await auditAsLeader()).toEqual({ differences: [], unchecked: ['the progress of partition 2: NO_LEADER'] });
+  world.groups[3]!.leader = 'node-1';
+  expect(await auditAsLeader(() => world.expireAfter(2_000))).toEqual(PASSED);
+});
+
+test.each([
+  ['transfer', 2, 'reserve_crossing', [pay('stuck', 'd', 'c')], { requests: ['stuck'], partitions: [1, 2] }],
+  ['round', 0, 'commit_round', linked('t', pay('1', 'd', 'c'), pay('2', 'c', 'b')), { partitions: [1] }],
+] as const)('a stuck %s is reported, and is no difference in money', async (_, partition, kind, commands, expected) => {
+  await world.untilIdle();
+  const step = world.holdBack(partition, kind);
+  const submitted = world.submit(...commands);
+  await step.arrived;
+  const { differences } = await auditAsLeader();
+  expect(new Set(differences.map(({ cause }) => cause))).toEqual(new Set(['request_stuck']));
+  expect(differences).toContainEqual(expect.objectContaining(expected));
+  step.release();
+  await submitted;
+  await world.untilIdle();
+  expect(await auditAsLeader()).toEqual(PASSED);
+});
+
+test('all slices of a scan see one state, while the accounts and holds change', async () => {
+  const single = new InMemoryPartitions(1);
+  const names = Array.from({ length: 2_500 }, (_, i) => `account-${i}`);
+  await single.submit(createLedger('USD', { min: undefined }));
+  await single.submit(...names.map((name) => openAccount(name)));
+  await single.submit(
+    ...names.map((to, i) => pending({ id: `h${i}`, from: names[(i + 9) % 2_500]!, to, amount: '1' })),
+  );
+  const tables = tablesOf(0, single);
+  const scan = scanBooks(tables);
+  let [step, slices] = [scan.next(), 0];
+  for (; !step.done; step = scan.next()) {
+    const [from, to] = [names[slices++]!, names.at(-slices)!];
+    const results = await single.results(
+      pay(`p${slices}`, from, to),
+      pending({ id: `n${slices}`, from, to, amount: '3' }),
+    );
+    expect(results).toEqual(['ok', 'ok']);
+  }
+  single.stop();
+  expect(slices).toBe(2);
+  expect(step.value).toMatchObject({ sums: new Map([[1, { posted: 0n, held: 0n }]]), mismatches: [] });
+  expect(tables.accounts.hot.isFrozen).toBe(false);
+});
+
+describe('the guard against lost entries', () => {
+  const request = { type: 1, kind: 'records', chunk: Buffer.alloc(0), count: 1, subject: '' } as const;
+  const newGuard = (hasLeader = (_partition: number) => true) =>
+    new LossGuard({ ledger: world.ledger, time: systemCrossTransferClock, hasLeader, electionMs: 10, events: QUIET });
+  const writeThrough = (guard: LossGuard, kind: 'records' | 'system' = 'records') =>
+    guard.guard(async () => 'written' as any)({ ...request, kind }, 60_000);
+
+  test('holds a write back until the check has passed', async () => {
+    const guard = newGuard();
+    const written = writeThrough(guard);
+    expect(guard.allowsWrites).toBe(false);
+    guard.start();
+    expect(await written).toBe('written');
+  });
+
+  test('does not wait for a partition that is down', async () => {
+    const guard = newGuard((partition) => partition !== 3);
+    guard.start();
+    expect(await writeThrough(guard).finally(() => guard.stop())).toBe('written');
+  });
+
+  test('refuses records, but not system records, if a partition ends before what another has seen', async () => {
+    tablesOf(1).crossTransfers.addDependency(2, tablesOf(2).nextOffset + 1);
+    const guard = newGuard();
+    guard.start();
+    await expect(writeThrough(guard)).rejects.toMatchObject({ reason: 'ENTRIES_LOST' });
+    expect(await writeThrough(guard, 'system')).toBe('written');
+    expect(guard.losses).toMatchObject([{ cause: 'entries_lost', partitions: [2, 1] }]);
+  });
+});
+
+test('the background audit keeps an alarm through an outage, and ends it when the difference is gone', async () => {
+  const auditor = new Auditor({
+    ledger: world.ledger,
+    time: systemCrossTransferClock,
+    intervalMs: 5,
+    guard: undefined,
+    leaderTime: () => undefined,
+    projection: () => undefined,
+    wallMicros: () => Date.now() * 1_000,
+    events: QUIET,
+  });
+  addTo(2, 'c', 'hot', HotWord.CREDITS_POSTED, 1);
+  auditor.start();
+  try {
+    await until('the alarm', () => auditor.differences.length === 1);
+    world.groups[2]!.beforeRead = () => Promise.reject(new NodeError('NO_LEADER', 'No leader.'));
+    const status = await auditor.follow(0, 60_000);
+    expect(status).toMatchObject({ done: true, differences: [{ cause: 'ledger_unbalanced' }] });
+    expect([status.unchecked.length > 0, auditor.passedAt]).toEqual([true, undefined]);
+    world.groups[2]!.beforeRead = () => undefined;
+    addTo(2, 'c', 'hot', HotWord.CREDITS_POSTED, -1);
+    await until('a passed audit', () => auditor.passedAt !== undefined);
+    expect(auditor.differences).toEqual([]);
+  } finally {
+    auditor.stop();
+  }
+});
