@@ -270,3 +270,32 @@ test.each([
   const { report } = await reconcile('Date,Amount\n2025-01-31 20:00 CST,70', [], 0n, `time-zone: ${zone}`);
   expect(report.last_day).toBe(day);
 });
+
+test.each([
+  ['Phone company 14.05', '1405'],
+  ['14.05.', '1405'],
+  ['Card 05/14 shop', '0514'],
+  ['Paid 14/05/2025', '1405'],
+  ['Paid 14.05.25', '140525'],
+  ['Paid 2025-05-14', '20250514'],
+  ['Rent 05/2025', '052025'],
+  ['Shop at 14:05', '1405'],
+  ['Net 58.82', '5882'],
+  ['Due 3 May 2031', '2031'],
+  ['Paid 14.05.2025', '14.05.2025'],
+])('the line "%s" does not name the invoice %s', async (text, invoice) => {
+  const transfers = [paid('old', 70, '04-10', { labels: { invoice } }), paid('recent', 70, '05-14')];
+  expect((await reconcile(csv(`${text},70`), transfers)).writes).not.toContain('old');
+});
+
+test.each([
+  ['Invoice 1405 of 14.05', '1405'],
+  ['Invoice 1405 May', '1405'],
+  ['Invoice 05/25', '05-25'],
+  ['INV 14/05', 'INV-1405'],
+  ['Order 7/14/05/113', '71405113'],
+  ['Fee may-2025', 'MAY-2025'],
+])('the line "%s" names the invoice %s', async (text, invoice) => {
+  const transfers = [paid('old', 70, '04-10', { labels: { invoice } }), paid('recent', 70, '05-14')];
+  expect((await reconcile(csv(`${text},70`), transfers)).writes).toEqual(['old']);
+});

@@ -10,7 +10,7 @@ import { mentionsCharge } from './bank-charges';
 import { type LedgerItem, sumOf } from './items';
 import { decodeMatches, type LabelledTransfer } from './match-labels';
 import { type ReconciledAccount } from './reconciliation-types';
-import { canNamePayment, normaliseReference } from './references';
+import { canNamePayment, formsOfReference } from './references';
 
 /** A line finds the posts of further holds only by their own ids and those of the holds. */
 const MAX_HOLDS = 500_000;
@@ -66,7 +66,7 @@ export class LedgerTransfers {
     );
     const groupOfHold = this.transactionsOfHolds.get(refersTo ?? '');
     const names = values.filter((value) => value !== ledger && canNamePayment(value));
-    const references = [id, group, refersTo, groupOfHold, ...names].map((one) => normaliseReference(one ?? ''));
+    const references = [id, group, refersTo, groupOfHold, ...names].flatMap((one) => formsOfReference(one ?? ''));
     const otherAccount = creditAccount === name ? transfer.debitAccount : creditAccount;
     const description = transfer.metadata && Buffer.from(transfer.metadata, 'hex').toString('utf8');
     return {

@@ -1,7 +1,9 @@
 /** Extracts and normalizes the references by which a bank statement and the ledger can identify the same payment. */
+import { isCalendarDate } from '../../readers/formats/date-format';
 import { CURRENCIES } from '../../readers/profiles/column-mapping';
 import { parseExact } from '../../readers/statement/exact';
 import { calendarMicros } from '../../text/time-text';
+import { datesIn, groupingOf } from './dates-in-text';
 
 /** Normalizes a reference for comparison, because banks change its letter case and some drop its punctuation. */
 export function normaliseReference(reference: string): string {
@@ -9,6 +11,12 @@ export function normaliseReference(reference: string): string {
     .normalize('NFKC')
     .toLowerCase()
     .replaceAll(/[^\p{L}\p{N}]+/gu, '');
+}
+
+/** Returns the forms in which a line can contain a reference. */
+export function formsOfReference(reference: string): string[] {
+  const grouping = groupingOf(reference);
+  return [normaliseReference(reference), ...(grouping === undefined ? [] : [grouping])];
 }
 
 /** Maximum number of words in a reference, unless the reference is a whole cell. */
@@ -38,7 +46,9 @@ export function withoutAmount(text: string, amount: string): string {
 
 /** Whether a label's value can be a reference. Unrelated payments have the same currency or date. */
 export function canNamePayment(value: string): boolean {
-  return !CURRENCIES.has(value.trim().toUpperCase()) && calendarMicros(value) === undefined;
+  const isDate =
+    calendarMicros(value) !== undefined || (/^\d\d?[./]\d\d?[./]\d{4}$/.test(value) && isCalendarDate(value));
+  return !isDate && !CURRENCIES.has(value.trim().toUpperCase());
 }
 
 /** Finds known references in a bank's text, even if the bank has divided them by spaces, slashes or line breaks. */
@@ -55,21 +65,26 @@ export class ReferenceScanner {
   /** Returns the known references that the texts contain. */
   scan(texts: readonly string[]): string[] {
     const cells = new Set(texts.flatMap((text) => text.split(CELL_SEPARATOR)));
-    const whole = [...texts, ...cells].map(normaliseReference).filter((text) => this.known.has(text));
+    const whole = [...texts, ...cells].flatMap((text) => {
+      const reference = normaliseReference(text);
+      return this.known.has(reference) && !isOnlyDates(text) ? reference : [];
+    });
     return [...new Set([...whole, ...[...cells].flatMap((cell) => this.scanCell(cell))])];
   }
 
   private scanCell(cell: string): string[] {
     // Words have odd indexes, and the gaps between them have even indexes.
-    const parts = ` ${cell.normalize('NFKC').toLowerCase().replace(SEPA_KEYWORD, ' $&')} `.split(/([\p{L}\p{N}]+)/u);
-    const found: string[] = [];
+    const text = ` ${cell.normalize('NFKC').toLowerCase().replace(SEPA_KEYWORD, ' $&')} `;
+    const parts = text.split(/([\p{L}\p{N}]+)/u);
+    const { groupings, isDate } = datesOfParts(text, parts);
+    const found = groupings.filter((grouping) => this.known.has(grouping));
     let foundUntil = 0;
     for (let first = 1; first < parts.length; first += 2) {
       let [run, isWordOpen] = ['', false];
       for (let last = first; last < Math.min(parts.length, first + 2 * MAX_WORDS); last += 2) {
         run += parts[last]!;
         if (run.length >= HEAD_LENGTH && !this.heads.has(run.slice(0, HEAD_LENGTH))) break;
-        if (last > foundUntil && this.known.has(run) && isDelimited(run, parts, first, last)) {
+        if (last > foundUntil && this.known.has(run) && !isDate(first, last) && isDelimited(run, parts, first, last)) {
           // `INV/7/2` does not name `INV/7` as well, but `INV/7 2` may name either.
           if (isWordOpen) found.pop();
           found.push(run);
@@ -80,6 +95,32 @@ export class ReferenceScanner {
     }
     return found;
   }
+}
+
+/** Returns the groupings of a text's dates, and a test of whether a run of its parts has only digits of dates. */
+function datesOfParts(
+  text: string,
+  parts: readonly string[],
+): { readonly groupings: string[]; readonly isDate: (first: number, last: number) => boolean } {
+  const spans = /\d/.test(text) ? datesIn(text) : [];
+  if (spans.length === 0) return { groupings: [], isDate: () => false };
+  const isInDate = new Uint8Array(text.length);
+  for (const { start, end } of spans) isInDate.fill(1, start, end);
+  let end = 0;
+  const areDigitsOfDate = parts.map((part, i) => {
+    end += part.length;
+    return i % 2 === 0 || (isInDate[end - 1] === 1 && /^\d/.test(part));
+  });
+  return {
+    groupings: spans.flatMap(({ grouping }) => grouping ?? []),
+    isDate: (first, last) => areDigitsOfDate.slice(first, last + 1).every(Boolean),
+  };
+}
+
+function isOnlyDates(cell: string): boolean {
+  const text = ` ${cell.normalize('NFKC').toLowerCase()} `;
+  const parts = text.split(/([\p{L}\p{N}]+)/u);
+  return datesOfParts(text, parts).isDate(1, parts.length - 2);
 }
 
 function isDelimited(run: string, parts: readonly string[], first: number, last: number): boolean {
