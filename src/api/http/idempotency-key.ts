@@ -2,9 +2,12 @@
  * The header `Idempotency-Key`. Every write either honours or rejects the header, because ignoring the header would
  * make the caller's retries unsafe.
  */
+import { isUtf8 } from 'node:buffer';
+import { hash } from 'node:crypto';
 import { type IncomingMessage } from 'node:http';
-import { formatId, normaliseId } from '../../ledger/commands/identifiers';
+import { formatId, normaliseId, TEXT_ID_MAX_BYTES } from '../../ledger/commands/identifiers';
 import { type ApiError, invalid } from '../../service/errors';
+import { checkIdempotencyKey } from '../../service/ledger/repeated-changes';
 import { type JsonObject } from './body';
 import { type Route } from './route';
 
@@ -21,12 +24,19 @@ export function idempotencyKeyOf(request: IncomingMessage, route: Route): string
     throw invalid(IDEMPOTENCY_HEADER, 'IDEMPOTENCY_KEY_NOT_SUPPORTED', message);
   }
   const [value = '', ...more] = request.headersDistinct['idempotency-key'] ?? [];
+  if (more.length > 0) throw invalidIdempotencyKey(`Give ${IDEMPOTENCY_HEADER} only once.`);
+  // Node.js reads a header as Latin-1, which is what browsers send. Most other clients send UTF-8.
+  const bytes = Buffer.from(value, 'latin1');
+  const text = isUtf8(bytes) ? bytes.toString('utf8') : value;
   // Accept the key with or without quotes. The IETF draft for this header requires quotes, but most clients omit them.
-  const key = /^"(.*)"$/.exec(value)?.[1] ?? value;
-  if (more.length === 0 && /^[ !#-[\]-~]+$/.test(key)) return key;
-  throw invalidIdempotencyKey(
-    `Give ${IDEMPOTENCY_HEADER} once, in printable ASCII without quotes or backslashes inside.`,
-  );
+  const key = /^"((?:[^"\\]|\\["\\])*)"$/.exec(text)?.[1]?.replace(/\\(.)/g, '$1') ?? text;
+  checkIdempotencyKey(key);
+  return key;
+}
+
+/** Returns the id that a key stands for. A key that is too long for an id, or for a record's key, is hashed. */
+function idOfKey(key: string): string {
+  return Buffer.byteLength(key) <= TEXT_ID_MAX_BYTES ? key : hash('sha256', key);
 }
 
 /** Returns the body with the key as its id. Throws INVALID_ARGUMENT if the body has a different id. */
@@ -39,8 +49,13 @@ export function withIdempotencyKey(
   const bodyValue = body[field] ?? '';
   // A field of the wrong type is reported later, when the body is validated.
   if (typeof bodyValue !== 'string') return body;
-  if (bodyValue === '') return { ...body, [field]: key };
-  if (bodyValue === key || (field !== 'idempotency_key' && canonicalId(bodyValue) === canonicalId(key))) return body;
+  const [id, isRecord] = [idOfKey(key), field === 'idempotency_key'];
+  if (!isRecord && normaliseId(id) === undefined)
+    throw invalidIdempotencyKey(
+      `${IDEMPOTENCY_HEADER} must not be the nil or the max UUID. Give each request its own key.`,
+    );
+  if (bodyValue === '') return { ...body, [field]: id };
+  if (bodyValue === key || (!isRecord && canonicalId(bodyValue) === canonicalId(id))) return body;
   throw invalidIdempotencyKey(
     `${IDEMPOTENCY_HEADER} and ${field} differ. Give only one of them, or the same value in both.`,
   );

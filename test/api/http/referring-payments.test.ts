@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto';
 import { HttpTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 
@@ -134,5 +135,49 @@ describe('a payment that refers to another transfer', () => {
       body: { code: 'field_unknown' },
     });
     expect(port.submitted).toHaveLength(writes);
+  });
+});
+
+describe('the header Idempotency-Key', () => {
+  const send = async (path: string, key: string, body: object) => {
+    const headers = { 'Idempotency-Key': Buffer.from(key).toString('latin1') };
+    const answer = await fetch(`${server.url}/api/v1${path}`, { method: 'POST', headers, body: JSON.stringify(body) });
+    return { status: answer.status, body: await answer.json(), again: answer.headers.has('idempotency-replayed') };
+  };
+  const payment = { from: 'Alice', to: 'Bob', amount: '5' };
+
+  test.each([
+    ['order-1', 'order-1'],
+    ['"say \\"1\\""', 'say "1"'],
+    ['shop\\größe', 'shop\\größe'],
+    ['k'.repeat(255), hash('sha256', 'k'.repeat(255))],
+  ])('%s pays once', async (key, id) => {
+    const body = { ...payment, amount: '5.00', request_id: id };
+    expect(await send('/transfers', key, payment)).toEqual({ status: 201, body, again: false });
+    expect(await send('/transfers', key, payment)).toEqual({ status: 201, body, again: true });
+    expect(await send('/transfers', key, { ...payment, amount: '4' })).toMatchObject({ status: 409 });
+    expect(await look(encodeURIComponent(id))).toMatchObject({ amount_moved: '5.00' });
+  });
+
+  test.each(['order-1', 'ü'.repeat(200)])('%s works on the other routes', async (key) => {
+    await post('/transfers', PAYMENT);
+    for (const [path, body] of [
+      [`/transfers/${A}/reverse`, { amount: '1' }],
+      ['/transactions', { transfers: [payment] }],
+    ] as const) {
+      const own = key + path.length;
+      expect(await send(path, own, body)).toMatchObject({ status: 201, again: false });
+      expect(await send(path, own, body)).toMatchObject({ status: 201, again: true });
+    }
+  });
+
+  test.each([
+    ['order-1', { request_id: 'order-1' }, 'request_id'],
+    ['order-1', { request_id: A }, 'Idempotency-Key'],
+    ['0'.repeat(32), {}, 'Idempotency-Key'],
+    ['k'.repeat(256), {}, '255'],
+  ])('%s with %j is refused', async (key, fields, named) => {
+    const { status, body } = await send('/transfers', key, { ...payment, ...fields });
+    expect([status, JSON.stringify(body)]).toEqual([400, expect.stringContaining(named)]);
   });
 });

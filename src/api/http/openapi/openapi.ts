@@ -177,7 +177,8 @@ function headerParameters({ idempotencyKey, isChange, responses }: Route): objec
     { name, in: 'header', description, schema: STRING_SCHEMA },
   ];
   if (isChange) return header('Idempotency-Key', 'Requests with the same key take effect at most once.');
-  if (idempotencyKey) return header('Idempotency-Key', `Another way to give \`${idempotencyKey}\`.`);
+  if (idempotencyKey)
+    return header('Idempotency-Key', `Any text of up to 255 characters, in place of \`${idempotencyKey}\`.`);
   if (!responses[200]?.includes('text/event-stream')) return [];
   return header('Last-Event-ID', 'The id of the last event received. The stream resumes after it.');
 }

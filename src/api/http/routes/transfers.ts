@@ -25,7 +25,7 @@ import { commandFromParts, transferCommand, type TransferItem } from '../../../s
 import { RETURNED_BALANCES_VIEW } from '../json/account-json';
 import { DEFAULT_LEDGER, ledgerOfAccounts } from '../payment-ledger';
 import { type TransferCommand } from '../../../ledger/commands/commands';
-import { type JsonObject } from '../body';
+import { type JsonObject, parseObject } from '../body';
 import { type Backend } from '../../../service/backend';
 import { CONSISTENCY_PARAMETERS, consistencyOf, PAGE_PARAMETERS, wholeNumber } from '../query';
 import { errorReply, ok, replayHeaders, type Reply } from '../reply';
@@ -169,7 +169,7 @@ async function createTransfer(request: HttpRequest<TransferBody>, services: Serv
   const id = normaliseId(item.id);
   const takesAnyId = request.body.id !== '' || (request.json['id'] === '' && item.id === '');
   if (takesAnyId && id === undefined) throw fieldError('id_invalid', 'id');
-  if (id === undefined || (!takesAnyId && id.kind !== 'uuid'))
+  if (id === undefined || (!takesAnyId && id.kind !== 'uuid' && !isIdFromHeader(request)))
     throw errorForResult(refusalInfo('request_id_invalid'), 'request_id');
   const refersToEarlierTransfer =
     (item.kind !== TransferKind.PLAIN && item.kind !== TransferKind.PENDING) || item.reverses !== '';
@@ -177,6 +177,11 @@ async function createTransfer(request: HttpRequest<TransferBody>, services: Serv
   const ledger = request.body.ledger ?? (await ledgerOfAccounts(node, item, request));
   const command = await readPayment(node, id, { ...item, ledger }, request.budget);
   return submitPayment(services, request, command, request.json);
+}
+
+/** Whether the header alone gave the id. A key is any text, whereas a `request_id` in the body is a UUID. */
+function isIdFromHeader({ idempotencyKey, file }: HttpRequest<TransferBody>): boolean {
+  return idempotencyKey !== undefined && (parseObject(file)['request_id'] ?? '') === '';
 }
 
 /** @param json the body of the request */
