@@ -1,5 +1,6 @@
 import { checkedZone, fiscalYearStart } from '../../src/service/accounting/calendar';
 import { timeZoneOf } from '../../src/text/time-zones';
+import { storedZoneName } from '../../src/text/zone-names';
 
 const time = (text: string): number => Date.parse(text) * 1000;
 
@@ -29,8 +30,7 @@ test.each(['02-29', '13-01', '4', '2024-04-01'])('a fiscal year cannot start on 
 
 test.each([
   ['BST', 'Europe/London'],
-  ['ist', 'Europe/Dublin'],
-  ['CST', 'Asia/Shanghai'],
+  ['sst', 'Asia/Singapore'],
   ['AST', 'America/Halifax'],
 ])('reports and spending limits refuse %s, and %s is suggested', (name, suggestion) => {
   expect(() => checkedZone(name)).toThrow(suggestion);
@@ -57,3 +57,27 @@ test.each(['America/Santiago', 'America/Havana', 'Asia/Beirut', 'Australia/Lord_
     }
   },
 );
+
+test.each([
+  'IST',
+  'ist',
+  'CST',
+  'AET',
+  'CNT',
+  'NET',
+  'PNT',
+  'PRT',
+  'VST',
+  'BST',
+  'ACT',
+  'ART',
+  'AST',
+  'ECT',
+  'MIT',
+  'NST',
+  'SST',
+])('a limit that is stored in %s keeps the meaning that Intl gives the name', (name) => {
+  const { timeZone } = new Intl.DateTimeFormat('en', { timeZone: name }).resolvedOptions();
+  for (const day of [time('2024-01-15'), time('2024-07-15')])
+    expect(checkedZone(storedZoneName(name)).localTime(day)).toBe(checkedZone(timeZone).localTime(day));
+});

@@ -3,13 +3,13 @@ import { type UntypedServiceImplementation } from '@grpc/grpc-js';
 import { normaliseName } from '../../ledger/commands/identifiers';
 import { type CreateTransfersResponse } from '../../proto/generated/ledger-v1';
 import { type Int64 } from '../../proto/generated/log-v1';
-import { createLedgerCommand, openAccountCommand } from '../../service/ledger/account-item';
+import { createLedgerCommand } from '../../service/ledger/account-item';
 import { readAccountPage } from '../../service/ledger/account-pages';
 import { type CallContext } from '../../service/call-context';
 import { dryRun } from '../../service/ledger/dry-run';
 import { invalid } from '../../service/errors';
 import { readHoldPage } from '../../service/ledger/hold-pages';
-import { loadTimeZonesOf } from '../../service/ledger/spending-items';
+import { accountOpeningItems } from '../../service/ledger/account-openings';
 import { checkedId, findReadableAccount, readableAccount } from '../../service/ledger/readable';
 import { portOfAccount, readAt } from '../../service/ledger/reads';
 import { sagasOf } from '../../service/ledger/sagas';
@@ -79,8 +79,7 @@ function writeHandlers(api: GrpcApi): UnaryHandlers {
 
     async OpenAccounts(request, context) {
       checkCount(request.accounts.length, limits, 'accounts');
-      await loadTimeZonesOf(request.accounts);
-      const commands = request.accounts.map((spec) => openAccountCommand(spec, ledger.reader));
+      const commands = await accountOpeningItems(ledger, request.accounts, context);
       const { outcomes, position } = await submitItems(ledger, limits, commands, 'accounts', context);
       return { results: outcomes.map(openAccountResult), position };
     },

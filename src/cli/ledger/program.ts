@@ -31,6 +31,7 @@ import { addWatchCommand } from './commands/watch';
 import { addWebhookCommands } from './commands/webhooks';
 import { addGlobalOptions, rejectUnsupportedCsv, Session } from './session';
 import { type Terminal } from './terminal';
+import { warnOfZones, zonesOfFlags } from './zone-warnings';
 
 /**
  * Runs `ledger` with the given arguments, which don't include the program name.
@@ -64,6 +65,7 @@ function buildProgram(terminal: Terminal): Command {
     .addHelpText('after', '\nExit status: 0 success, 1 refused by the ledger, 2 usage error, 3 cluster unreachable.');
   addGlobalOptions(program);
   program.hook('preAction', (_, command) => rejectUnsupportedCsv(program, command));
+  program.hook('preAction', (_, command) => warnOfZones(terminal, zonesOfFlags(command.opts())));
   const session = (): Session => new Session(terminal, program);
   addRecordCommands(program, session);
   addEventsCommand(program, session);

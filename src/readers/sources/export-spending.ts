@@ -9,7 +9,7 @@ import { type CalendarPeriod, MICROS_PER_MINUTE, periodAt } from '../../ledger/s
 import { MAX_SPENDING_LIMITS } from '../../ledger/spending/spending-limits';
 import { calendarMicros } from '../../text/time-text';
 import { timeZoneOf } from '../../text/time-zones';
-import { zoneProblem } from '../../text/zone-names';
+import { storedZoneName, zoneProblem } from '../../text/zone-names';
 import { ExactDecimal, parseExact, ZERO } from '../statement/exact';
 import { type ExportRow } from './export-transactions';
 
@@ -109,7 +109,7 @@ function release(payment: readonly Debit[], amount: Decimal): void {
 }
 
 function countedPeriod(usage: SpendingUsage, debits: readonly Debit[]): CountedPeriod {
-  const { per, time_zone: timeZone } = usage;
+  const [per, timeZone] = [usage.per, storedZoneName(usage.time_zone)];
   const [zone, resetsAt] = [timeZoneOf(timeZone, Date.now())!, calendarMicros(usage.resets_at)!];
   const periodOf = (time: number): number => periodAt(per, zone, Math.floor(time / MICROS_PER_MINUTE));
   let [amount, count, firstLine] = [ZERO, 0, Infinity];
@@ -134,6 +134,7 @@ function usagesOf(cell: string, line: number): SpendingUsage[] {
     throw new UsageError(`${problem} cannot be read; export the transfers again`);
   }
   for (const { time_zone: zone } of usages)
-    if (!timeZoneOf(zone, Date.now())) throw new UsageError(`${problem}: "${zone}" ${zoneProblem(zone)}`);
+    if (!timeZoneOf(storedZoneName(zone), Date.now()))
+      throw new UsageError(`${problem}: "${zone}" ${zoneProblem(zone)}`);
   return usages;
 }

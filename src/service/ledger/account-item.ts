@@ -36,7 +36,7 @@ export function openAccountCommand(spec: AccountSpec, reader: LedgerReader): Ope
   if (spec.metadata.length > METADATA_MAX_BYTES) return itemError('metadata_too_large', 'metadata');
   const labels = labelsOf(spec.labels);
   if (labels instanceof ItemError) return labels;
-  const spendingLimits = spendingSettingOf(spec.spending_limits, scale);
+  const spendingLimits = spendingSettingOf(spec.spending_limits, scale, () => reader.account(name)?.spending?.limits);
   if (spendingLimits instanceof ItemError) return spendingLimits;
   const { ledger, metadata } = spec;
   const importedTimeField = importedTime === 0 ? {} : { importedTime };
@@ -67,7 +67,7 @@ export function updateAccountCommand(update: AccountUpdate, reader: LedgerReader
   if (max instanceof ItemError) return withAccountLookup(max);
   const labels = labelChangeOf(update.labels, update.delete_labels);
   if (labels instanceof ItemError) return labels;
-  const spendingLimits = spendingSettingOf(update.spending_limits, scale);
+  const spendingLimits = spendingSettingOf(update.spending_limits, scale, () => view?.spending?.limits);
   if (spendingLimits instanceof ItemError) return withAccountLookup(spendingLimits);
   const frozen = FREEZES.find((freeze) => freeze === update.frozen);
   if (frozen !== update.frozen)

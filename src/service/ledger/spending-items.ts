@@ -13,11 +13,14 @@ import { systemClock } from '../../platform/environment';
 import { definedFields } from '../../platform/values';
 import { type SpendingLimit as LimitMessage, type SpendingLimits } from '../../proto/generated/ledger-v1';
 import { loadTimeZone, timeZoneOf } from '../../text/time-zones';
-import { zoneProblem } from '../../text/zone-names';
+import { isRefusedAbbreviation, zoneProblem } from '../../text/zone-names';
 import { invalid } from '../errors';
 import { ItemError, namedItemError } from './item-error';
 
 export type SpendingLimitSpec = Pick<LimitMessage, 'amount' | 'count' | 'per' | 'time_zone'>;
+
+/** Returns the limits that a request replaces or repeats. It is called only for a zone whose name is otherwise refused. */
+export type StoredLimits = () => readonly SpendingLimit[] | undefined;
 
 /** About 600 names exist. */
 const MAX_ZONES_PER_CALL = 1_000;
@@ -41,9 +44,10 @@ export async function loadTimeZonesOf(
 export function spendingSettingOf(
   message: SpendingLimits | null | undefined,
   scale: number | undefined,
+  stored: StoredLimits,
 ): SpendingSetting | undefined | ItemError {
   if (!message) return undefined;
-  if (!message.from_chart) return spendingLimitsOf(message.limits, scale, 'spending_limits');
+  if (!message.from_chart) return spendingLimitsOf(message.limits, scale, 'spending_limits', stored);
   return message.limits.length === 0 ? 'chart' : limitError('spending_limits', 'Give limits or from_chart, not both.');
 }
 
@@ -52,19 +56,25 @@ export function spendingLimitsOf(
   specs: readonly SpendingLimitSpec[],
   scale: number | undefined,
   field: string,
+  stored: StoredLimits,
 ): SpendingLimit[] | ItemError {
   if (specs.length > MAX_SPENDING_LIMITS)
     return limitError(field, `At most ${MAX_SPENDING_LIMITS} limits are allowed, not ${specs.length}.`);
   const limits: SpendingLimit[] = [];
   for (const [i, spec] of specs.entries()) {
-    const limit = limitOf(spec, scale, `${field}[${i}]`);
+    const limit = limitOf(spec, scale, `${field}[${i}]`, stored);
     if (limit instanceof ItemError) return limit;
     limits.push(limit);
   }
   return limits;
 }
 
-function limitOf(spec: SpendingLimitSpec, scale: number | undefined, field: string): SpendingLimit | ItemError {
+function limitOf(
+  spec: SpendingLimitSpec,
+  scale: number | undefined,
+  field: string,
+  stored: StoredLimits,
+): SpendingLimit | ItemError {
   const { amount: text, count } = spec;
   const per = SPENDING_PERIODS.find((period) => period === spec.per);
   if (per === undefined) return limitError(`${field}.per`, `The period must be one of ${SPENDING_PERIODS.join(', ')}.`);
@@ -76,7 +86,10 @@ function limitOf(spec: SpendingLimitSpec, scale: number | undefined, field: stri
     return limitError(`${field}.amount`, 'The amount must be a decimal of at least zero, such as 500.00.');
   const minor = scale === undefined ? 0n : minorFromLimit(amount, 'max', scale);
   if (typeof minor === 'string') return namedItemError(minor, `${field}.amount`);
-  const zone = timeZoneOf(spec.time_zone || UTC.name, Date.now());
+  // A program must be able to write back a limit that it has read, whatever its zone is called.
+  const zone = isRefusedAbbreviation(spec.time_zone)
+    ? stored()?.find((limit) => limit.zone.name === spec.time_zone)?.zone
+    : timeZoneOf(spec.time_zone || UTC.name, Date.now());
   if (zone === undefined) return limitError(`${field}.time_zone`, `The time zone ${zoneProblem(spec.time_zone)}.`);
   return { amount: text === undefined ? undefined : amount, count, per, zone };
 }

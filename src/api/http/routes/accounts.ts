@@ -7,7 +7,6 @@ import { ResultCode, resultInfo } from '../../../ledger/commands/result-codes';
 import { type Ledger } from '../../../partitions/ledger';
 import { LimitChange } from '../../../proto/generated/ledger-v1';
 import { OPEN_ACCOUNTS, READ_ACCOUNTS, READ_LIST } from '../../../security/permissions/call-permissions';
-import { openAccountCommand } from '../../../service/ledger/account-item';
 import { readAccountPage } from '../../../service/ledger/account-pages';
 import { type CallContext } from '../../../service/call-context';
 import { errorForResult, invalid, notFound } from '../../../service/errors';
@@ -15,7 +14,8 @@ import { readHoldPage } from '../../../service/ledger/hold-pages';
 import { ItemError, singleOutcome, unwrapOrThrow } from '../../../service/ledger/item-error';
 import { readableAccount } from '../../../service/ledger/readable';
 import { type AccountState, portOfAccount, type Read, readAt, stateOf } from '../../../service/ledger/reads';
-import { loadTimeZonesOf, spendingLimitSpec } from '../../../service/ledger/spending-items';
+import { accountOpeningItems } from '../../../service/ledger/account-openings';
+import { spendingLimitSpec } from '../../../service/ledger/spending-items';
 import { refuseItem, submitItems } from '../../../service/ledger/submit-items';
 import { ACCOUNT_VIEW } from '../json/account-json';
 import * as field from '../fields';
@@ -158,8 +158,8 @@ export const ACCOUNT_ROUTES = [
         ...(typeof min === 'string' && { min_balance: min }),
         ...(typeof max === 'string' && { max_balance: max }),
       };
-      await loadTimeZonesOf([spec]);
-      const openCommand = unwrapOrThrow(openAccountCommand(spec, services.node.ledger.reader));
+      const [item] = await accountOpeningItems(services.node.ledger, [spec], request);
+      const openCommand = unwrapOrThrow(item!);
       const command = max === null ? { ...openCommand, max: { kind: 'none' } as const } : openCommand;
       return writeAccount(services, request, command, command.name);
     },

@@ -10,6 +10,7 @@ import { readDocument } from '../read-document';
 import { type ReconcileFlags } from '../run-reconcile';
 import { oneOf, type Session } from '../session';
 import { confirmOnTerminal, UsageError } from '../terminal';
+import { warnOfZones } from '../zone-warnings';
 import { TIME_ZONE_OPTION, zonedRange, type ZonedRangeFlags, zonedTime } from '../zoned-times';
 
 interface LedgerFlag {
@@ -155,6 +156,11 @@ async function setChart(session: Session, file: string, ledgerFlag: string | und
   if (ledgerFlag !== undefined && ledgerOption !== undefined && ledgerFlag !== ledgerOption) {
     throw new UsageError(`chart set: the file is for the ledger ${ledgerOption}, but --ledger says ${ledgerFlag}`);
   }
+  const limits = chart.accounts.flatMap(({ spendingLimits = [] }) => spendingLimits);
+  warnOfZones(
+    session.terminal,
+    limits.map(({ timeZone }) => timeZone),
+  );
   const [ledger, stored] = await session.withClient(async (client) => {
     const code = ledgerFlag ?? ledgerOption ?? (await chosenLedger(client, undefined)).code;
     return [code, await client.accounting.setChart(code, chart)] as const;

@@ -1,6 +1,7 @@
 /** Runs `ledger import` on one file: validates the file, then sends its rows. */
 import { type Session } from '../session';
 import { CommandRefusedError, UsageError } from '../terminal';
+import { warnOfZones } from '../zone-warnings';
 import { BUILT_IN_PROFILES } from '../../../readers/profiles/built-in-profiles';
 import { type CheckedFile } from './checked-file';
 import { FilePasses } from '../../../readers/file-passes';
@@ -48,6 +49,7 @@ async function importFile(
     throw new UsageError('import --dry-run: a dry run cannot change accounts, so --controls cannot be used with it');
   const profile = withFlags(overrides.baseProfile, overrides.flags);
   const { terminal } = session;
+  if (overrides.flags['time-zone'] === undefined) warnOfZones(terminal, [profile['time-zone']]);
   const refusedPath = options.refused ?? (options.dryRun ? undefined : siblingPath(file, 'refused', '--refused'));
   await withInput(terminal, file, options.sheet, async (path, sheet, folder) => {
     if (sheet) describeSheet(session, sheet, options.sheet !== undefined);

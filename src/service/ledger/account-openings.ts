@@ -1,0 +1,25 @@
+/** Validates the accounts that a request opens, for both APIs. */
+import { type OpenAccountCommand } from '../../ledger/codecs/command-codec';
+import { type LedgerReader } from '../../ledger/reader';
+import { type Ledger } from '../../partitions/ledger';
+import { type AccountSpec } from '../../proto/generated/ledger-v1';
+import { isRefusedAbbreviation } from '../../text/zone-names';
+import { type CallContext } from '../call-context';
+import { openAccountCommand } from './account-item';
+import { type ItemError } from './item-error';
+import { loadTimeZonesOf } from './spending-items';
+
+export async function accountOpeningItems(
+  ledger: Ledger,
+  specs: readonly AccountSpec[],
+  { budget }: CallContext,
+): Promise<(OpenAccountCommand | ItemError)[]> {
+  await loadTimeZonesOf(specs);
+  const itemsOf = (reader: LedgerReader): (OpenAccountCommand | ItemError)[] =>
+    specs.map((spec) => openAccountCommand(spec, reader));
+  // Such a zone is compared with the stored account, whose partition may be on another node.
+  const readsAccounts = specs.some((spec) =>
+    spec.spending_limits?.limits.some(({ time_zone }) => isRefusedAbbreviation(time_zone)),
+  );
+  return readsAccounts ? ledger.lookUp(budget.workMs, itemsOf) : itemsOf(ledger.reader);
+}
