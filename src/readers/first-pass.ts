@@ -8,6 +8,7 @@ import { TableTotals } from './formats/table-totals';
 import { type ImportProfile } from './profiles/import-profile';
 import { RowReader } from './row-reader';
 import { type ScannedFile } from './scanned-file';
+import { type HeldBalances } from './statement/order-tie';
 import { scanStatement } from './statement/statement-scan';
 import { ValidationErrors } from './validation-errors';
 
@@ -21,11 +22,12 @@ export interface ScanContext {
   readonly statementFlags?: Readonly<Record<string, unknown>>;
   /** Whether these rows all belong to ledgers in which `1.500` means one and a half. */
   readonly haveThreeDecimals: (owners: readonly AmountOwner[]) => Promise<boolean>;
+  readonly heldBalances?: HeldBalances;
 }
 
 /** Scans the file. Throws a UsageError if its format is ambiguous. */
 export async function scanFile(first: FilePasses, context: ScanContext): Promise<ScannedFile> {
-  const { profile, folder, isResumed = false } = context;
+  const { profile, isResumed = false } = context;
   const { table } = first.reader;
   if (!table?.statement) rejectStatementOptions(context);
   const errors = new ValidationErrors();
@@ -35,7 +37,7 @@ export async function scanFile(first: FilePasses, context: ScanContext): Promise
   );
   await check.read(first.records(), profile.quotes === undefined && !isResumed);
   if (table) await decideFormats(context, table);
-  if (table?.statement) return scanStatement(first, { profile, folder, isRefusedRowsFile: check.isRefusedRowsFile });
+  if (table?.statement) return scanStatement(first, { ...context, isRefusedRowsFile: check.isRefusedRowsFile });
   const shouldCheckTotals =
     profile['ignore-balances'] !== true && profile.only === undefined && profile.skip === undefined;
   const totals =
@@ -50,8 +52,16 @@ export async function scanFile(first: FilePasses, context: ScanContext): Promise
 }
 
 function rejectStatementOptions({ profile, statementFlags }: ScanContext): void {
-  const { credits, direction, status, order } = profile;
-  const statementOptions = { credits, direction, status, order, ...statementFlags };
+  const { credits, direction, status, order, strict, unused } = profile;
+  const statementOptions = {
+    credits,
+    direction,
+    status,
+    order,
+    strict: strict || undefined,
+    unused,
+    ...statementFlags,
+  };
   const [flag] = Object.entries(statementOptions).find(([, value]) => value !== undefined) ?? [];
   if (flag === undefined) return;
   throw new UsageError(

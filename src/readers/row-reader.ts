@@ -76,7 +76,7 @@ export class RowReader {
 
   /** Empty unless the user's file is a table. */
   columnUses(): ColumnUse[] {
-    return (!this.options.table?.statement?.isBankFile && this.header?.columnUses()) || [];
+    return (!this.options.table?.statement?.isBankFile && (this.statement ?? this.header)?.columnUses()) || [];
   }
 
   has(field: string): boolean {

@@ -21,6 +21,7 @@ const NO_MAPPING: MappingRules = {
   only: new Map(),
   skip: new Map(),
   ignoresColumns: false,
+  unused: [],
 };
 
 export interface HeaderOptions {

@@ -36,6 +36,8 @@ export interface MappingRules {
    */
   readonly skip: ReadonlyMap<string, readonly string[]>;
   readonly ignoresColumns: boolean;
+  /** The columns that `--unused` declares to be irrelevant. A file need not have them. */
+  readonly unused: readonly string[];
 }
 
 /**
@@ -99,6 +101,7 @@ export class HeaderMapping {
   private readonly templates: { readonly field: string; readonly column: number; readonly parts: Template }[] = [];
   private readonly conditions: readonly Condition[];
   private readonly unnamedColumns: readonly number[];
+  private readonly declaredUnused: ReadonlySet<number>;
   /** The currency named in the header of the amount column, if any. */
   currency: string | undefined;
 
@@ -119,7 +122,9 @@ export class HeaderMapping {
       ...this.conditionsOf('--only', rules.only, true),
       ...this.conditionsOf('--skip', rules.skip, false),
     ];
+    this.declaredUnused = new Set(rules.unused.map((name) => this.indexOf(name)));
     this.addImplicitSources();
+    this.requireUnused();
     this.unnamedColumns = rules.ignoresColumns ? [] : [...this.names.keys()].filter((i) => this.names[i] === '');
   }
 
@@ -151,6 +156,12 @@ export class HeaderMapping {
     return index === undefined || index === this.indexOf(first) ? undefined : { index, title: this.titleOf(index) };
   }
 
+  /** Returns the file's other columns that the rules would have taken for a field, had its column been missing. */
+  rivalColumnsOf(field: string): number[] {
+    const columns = (this.rules.map.get(field) ?? []).map((name) => this.indexOf(name));
+    return columns.filter((column) => column >= 0 && column !== this.columnOf(field));
+  }
+
   columnUses(): ColumnUse[] {
     return [...this.names.keys()].slice(this.firstColumn).map((index) => ({
       column: this.titleOf(index),
@@ -178,7 +189,7 @@ export class HeaderMapping {
     );
   }
 
-  /** Returns the columns that are neither mapped to a field nor used by `--skip`. */
+  /** Returns the columns that are not mapped to a field, used by `--skip` or named by `--unused`. */
   unusedColumns(): { readonly index: number; readonly title: string }[] {
     // The column that names the counter account (for example a type column) still counts as unused, because that column
     // may also indicate the direction of the payment.
@@ -187,7 +198,7 @@ export class HeaderMapping {
       [...used, ...this.conditions.filter(({ isIncluded }) => !isIncluded)].map(({ column }) => column),
     );
     return [...this.names.keys()]
-      .filter((index) => index >= this.firstColumn && !usedColumns.has(index))
+      .filter((index) => index >= this.firstColumn && !usedColumns.has(index) && !this.declaredUnused.has(index))
       .map((index) => ({ index, title: this.titleOf(index) }));
   }
 
@@ -247,6 +258,17 @@ export class HeaderMapping {
     }
     const unnamedColumn = this.unnamedColumns.find((column) => (cells[column] ?? '').trim() !== '');
     if (unnamedColumn !== undefined) throw new RowError(`column ${unnamedColumn + 1} has no name`);
+  }
+
+  private requireUnused(): void {
+    const used = this.columnUses().find(
+      ({ usedAs }, i) => usedAs.length > 0 && this.declaredUnused.has(this.firstColumn + i),
+    );
+    if (!used) return;
+    const advice = 'map that field to another column, or leave it out with --set FIELD=';
+    throw new UsageError(
+      `import: --unused names the column ${used.column}, which is used as ${used.usedAs[0]}; ${advice}`,
+    );
   }
 
   private titleOf(index: number): string {
@@ -316,7 +338,7 @@ export class HeaderMapping {
     const used = new Set([...this.sources, ...this.conditions].map(({ column }) => column));
     for (const { parts } of this.templates) for (const part of parts) if (typeof part === 'number') used.add(part);
     for (const [column, name] of this.names.entries()) {
-      if (column < this.firstColumn || name === '') continue;
+      if (column < this.firstColumn || name === '' || this.declaredUnused.has(column)) continue;
       // Columns mapped to debit or credit take precedence over a column that just happens to be called Amount.
       if (name === 'amount' && (this.has('debit') || this.has('credit'))) continue;
       if (this.implicitColumns.has(name) && !map.has(name) && !set.has(name)) {

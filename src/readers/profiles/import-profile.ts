@@ -31,6 +31,8 @@ export const PROFILE_SCHEMA = z.strictObject({
   columns: z.string().optional(),
   'ignore-columns': booleanSchema.optional(),
   'ignore-balances': booleanSchema.optional(),
+  strict: booleanSchema.optional(),
+  unused: z.union([z.string(), z.array(z.string())]).optional(),
   'own-account': z.string().optional(),
   map: texts.optional(),
   set: z.record(z.string(), z.string()).optional(),
@@ -104,6 +106,7 @@ export function withFlags(profile: ImportProfile, flags: ImportProfile): ImportP
     status: { ...profile.status, ...flags.status },
     only: { ...profile.only, ...flags.only },
     skip: { ...profile.skip, ...flags.skip },
+    unused: [...listOf(profile.unused ?? []), ...listOf(flags.unused ?? [])],
   };
   const isEmpty = (value: unknown): boolean => typeof value === 'object' && Object.keys(value as object).length === 0;
   return Object.fromEntries(Object.entries(merged).filter(([, value]) => value !== undefined && !isEmpty(value)));
@@ -146,6 +149,7 @@ export function mappingOf(profile: ImportProfile): MappingRules {
     only: conditionsOf(profile.only),
     skip: conditionsOf(profile.skip),
     ignoresColumns: profile['ignore-columns'] === true,
+    unused: listOf(profile.unused ?? []).map(columnName),
   };
 }
 

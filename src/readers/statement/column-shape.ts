@@ -9,16 +9,23 @@ const MAX_AMOUNT_LENGTH = 60;
 /** These letters tell directions apart, even if the column has free text. */
 const MAX_DIRECTION_LETTERS = 2;
 const UNIT_PATTERN = /^(?:[cd]r|kr|zł|kč|ft|fr|rs|rp|lei|euros?|円|元|원|\p{L}{1,2}\$)$/iu;
-export const EMPTY_PATTERN = /^(?:[-–—]*|n\/?a|null|nil|none)$/i;
+const EMPTY_PATTERN = /^(?:[-–—]*|n\/?a|null|nil|none)$/i;
 const PAYMENT_FIELDS = ['amount', 'debit', 'credit'];
 const MIN_COUNTED_ROWS = 4;
 const MICROSECONDS_PATTERN = /^1\d{15}$/;
+
+function isUnit(word: string): boolean {
+  return CURRENCIES.has(word.toUpperCase()) || UNIT_PATTERN.test(word);
+}
+
+function decimalsOf(amount: string): number {
+  return AMOUNT_PATTERN.exec(amount)?.[2]?.length ?? 0;
+}
 
 /** Returns the size of an amount in a tiny unit. It is only good for comparing the cells of a file. */
 function roughSizeOf(text = ''): bigint | undefined {
   const [, whole, fraction = ''] = (text.length <= MAX_AMOUNT_LENGTH && AMOUNT_PATTERN.exec(text)) || [];
   if (whole === undefined) return undefined;
-  const isUnit = (word: string): boolean => CURRENCIES.has(word.toUpperCase()) || UNIT_PATTERN.test(word);
   // Other letters make a whole number a reference, such as INV 17.
   if (fraction === '' && text.match(/\p{L}+\$?/gu)?.every(isUnit) === false) return undefined;
   return BigInt(whole.replace(/\D/g, '') + fraction.padEnd(18, '0'));
@@ -40,6 +47,11 @@ export class ColumnShape {
   private balanceSteps = 0;
   /** Whether a cell has only an amount with decimals. The other cells may then be words such as "free". */
   private hasBareAmount = false;
+  /** How many decimals the column's numbers have, and how many the payments have. */
+  private readonly decimals = new Set<number>();
+  private readonly paymentDecimals = new Set<number>();
+  /** Whether a number has a currency, a sign or thousands separators. */
+  private hasMarkOfMoney = false;
   /** Whether all numbers have four or more bare digits, beside payments with decimals, as those of cards or cheques do. */
   private hasOnlyCodes = true;
   private exceedsPayment = false;
@@ -73,6 +85,28 @@ export class ColumnShape {
       : [];
   }
 
+  /** Whether a number is written like money, or like the file's payments. The 12 of a flat beside 800.00 is not. */
+  get hasFormatOfAmounts(): boolean {
+    const { decimals, paymentDecimals } = this;
+    // A spreadsheet drops trailing zeros, so 12.5 fits beside 30 and 7.25.
+    const fits = (count: number): boolean => paymentDecimals.has(count) || (paymentDecimals.size > 1 && count === 1);
+    return this.hasMarkOfMoney || decimals.has(2) || [...decimals].some(fits);
+  }
+
+  get isRunningBalance(): boolean {
+    return this.balanceSteps > 0;
+  }
+
+  private learnFormat(text: string, texts: FieldTexts): void {
+    this.decimals.add(decimalsOf(text));
+    this.hasMarkOfMoney ||=
+      /\p{Sc}|^[-+−(]|-$|\d[.,'’ ]\d{3}[.,'’ ]\d/u.test(text) || (text.match(/\p{L}+/gu)?.every(isUnit) ?? false);
+    for (const field of PAYMENT_FIELDS) {
+      const payment = texts.get(field);
+      if (signOf(payment)) this.paymentDecimals.add(decimalsOf(payment!));
+    }
+  }
+
   private learnDirection(isFilled: boolean, texts: FieldTexts): void {
     const direction = [signOf(texts.get('amount')), signOf(texts.get('debit')), signOf(texts.get('credit'))];
     const key = [...direction, texts.get('direction')?.slice(0, MAX_DIRECTION_LETTERS)].join();
@@ -99,6 +133,7 @@ export class ColumnShape {
     this.hasFraction ||= /[.,](?:\d{2,}|[1-9])\D*$/.test(text);
     this.hasBareAmount ||= /^\P{L}*[.,]\d\d\P{L}?$/u.test(text);
     this.learnNumbering(text, texts);
+    if (size > 0n) this.learnFormat(text, texts);
     if (payment === undefined) return;
     this.exceedsPayment ||= payment > 0n && size > payment;
     const isNegative = signOf(text) === 'minus';

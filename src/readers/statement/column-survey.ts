@@ -2,12 +2,11 @@
  * Looks for unmapped columns that could affect a row's amount, direction or date, or whether the row should be imported.
  */
 import { CURRENCIES, describeUnused, type HeaderMapping } from '../profiles/column-mapping';
-import { currencyCode } from '../formats/amount-format';
-import { ColumnShape, EMPTY_PATTERN } from './column-shape';
+import { ColumnShape } from './column-shape';
 import { type Sign } from './column-sign';
 import { signOf } from './row-amounts';
 import { type FieldTexts } from './statement-fields';
-import { type Direction, foldText, type Status, type Vocabulary } from './words';
+import { type Direction, foldText, OUTGOING_HINTS, type Status, type Vocabulary } from './words';
 
 /** A column with more distinct values than this is treated as free text. */
 const MAX_WORDS = 40;
@@ -23,6 +22,9 @@ const FEE_NAME_PATTERN =
 /** Names of other money that may come on top of the amount, whatever else the name says. */
 const COST_NAME_PATTERN =
   /\b(?:costs?|mark.?up|margin|spread|surcharges?|levy|duty|withheld|deduct\w+|discount|penalty|tip)\b|provision|aufschlag|kosten\b/;
+/** Names of money. Whole numbers under such a name are amounts, whatever the format of the payments. */
+const AMOUNT_NAME_PATTERN =
+  /\b(?:amounts?|amt|sum|total|net|gross|tax(?:es)?|interest|debits?|credits?|withdrawals?|deposits?|refunds?|refunded|paid|netto|brutto|summe|soll|haben|zinsen|montant|importe|importo|bedrag|belopp|kwota|taxe|impuesto)\b|betrag|steuer/;
 /** The amount on a statement includes its sales tax, but the tax on a separate fee may be separate too. */
 const SALES_TAX_NAME_PATTERN = /\b(?:vat|gst|hst|mwst|ust|tva|iva|btw|sales tax)\b/;
 /** Names of columns whose words say who paid, for what, where or how. */
@@ -81,6 +83,8 @@ export interface SurveyResult {
    */
   readonly inferredColumns: ReadonlyMap<string, number>;
   readonly ambiguities: readonly Ambiguity[];
+  /** The 1-based numbers of the columns that were examined, except those with neither a name nor a value. */
+  readonly surveyedColumns: readonly number[];
 }
 
 interface Word {
@@ -98,6 +102,10 @@ interface Column {
   /** The first two lines on which the column has a non-zero number. */
   readonly numbers: number[];
   readonly shape: ColumnShape;
+  /** Set if the column's name is as good for this field as the name of the column that was chosen. */
+  readonly rivalOf: 'balance' | 'status' | undefined;
+  /** The first line on which the column contradicts the chosen one. */
+  contradiction?: { readonly line: number; readonly text: string };
 }
 
 export class ColumnSurvey {
@@ -128,6 +136,7 @@ export class ColumnSurvey {
         words: new Map(),
         isFreeText: false,
         numbers: [],
+        rivalOf: (['balance', 'status'] as const).find((field) => header.rivalColumnsOf(field).includes(index)),
         shape: new ColumnShape(/\bdate\b|datum|fecha|timestamp/.test(foldText(title))),
       };
     });
@@ -142,6 +151,7 @@ export class ColumnSurvey {
       const text = (cells[column.index] ?? '').trim();
       if (column.numbers.length < 2 && NUMBER_PATTERN.test(text)) column.numbers.push(line);
       column.shape.learn(text, texts, line);
+      if (column.rivalOf && this.contradicts(column.rivalOf, text, texts)) column.contradiction ??= { line, text };
       let word = column.words.get(text);
       if (!word) {
         column.isFreeText ||= column.words.size >= MAX_WORDS || text.length > MAX_WORD_LENGTH;
@@ -161,7 +171,7 @@ export class ColumnSurvey {
     const { header } = this;
     const inferredColumns = new Map<string, number>();
     const ambiguities: Ambiguity[] = [];
-    if (!header) return { inferredColumns, ambiguities };
+    if (!header) return { inferredColumns, ambiguities, surveyedColumns: [] };
     if (header.has('amount') && !header.isDecided('direction') && !header.has('debit')) {
       const column = this.directionColumn();
       if (column) inferredColumns.set('direction', header.numberOf(column.index));
@@ -188,7 +198,21 @@ export class ColumnSurvey {
     if (!header.isDecided('currency')) ambiguities.push(...this.currencyAmbiguities());
     ambiguities.push(...this.missingColumnAmbiguities(header), ...this.dateAmbiguities(header));
     if (!header.isSet('fee') && !header.has('net')) ambiguities.push(...this.amountAmbiguities(header));
-    return { inferredColumns, ambiguities };
+    ambiguities.push(...this.columns.flatMap((column) => rivalAmbiguity(column, header) ?? []));
+    const surveyedColumns = this.columns
+      .filter(({ index, title, words }) => title !== String(header.numberOf(index)) || [...words.keys()].some(Boolean))
+      .map(({ index }) => header.numberOf(index));
+    return { inferredColumns, ambiguities, surveyedColumns };
+  }
+
+  private contradicts(field: 'balance' | 'status', text: string, texts: FieldTexts): boolean {
+    const chosen = texts.get(field) ?? '';
+    if (field === 'status') return this.isUnbooked(text) && !this.isUnbooked(chosen);
+    return text !== '' && chosen !== '' && text.replace(/\D/g, '') !== chosen.replace(/\D/g, '');
+  }
+
+  private isUnbooked(text: string): boolean {
+    return ['pending', 'failed', 'skip'].includes(this.statuses.meaningOf(text) ?? '');
   }
 
   /**
@@ -227,9 +251,16 @@ export class ColumnSurvey {
       const advice = `add --map 'direction=${title}' if that column decides, --map debit=COLUMN --charges plus if amounts without a minus went out, or --set direction= if the signs are right`;
       return { lines: word.lines, message: `column ${title} says ${text}, but the amount has no minus: ${advice}` };
     }
-    const isPairOfMarks = words.size === 2 && [...words.keys()].every((text) => /^\D{1,2}$/.test(text));
+    // Two marks are evidence only if no word in the title explains them, as Block explains A and B.
+    const isPairOfMarks =
+      !/\p{L}{3}/u.test(name) && words.size === 2 && [...words.keys()].every((text) => /^\D{1,2}$/.test(text));
     const unknownWord = wordsOfPositiveRows.find(([candidate]) => this.directions.meaningOf(candidate) !== 'in');
-    const outgoingWord = wordsOfPositiveRows.find(([candidate]) => candidate !== '-' && this.isOutgoing(candidate));
+    // Among the flats A to D or the sizes S, M and L, a letter is no direction.
+    const isSeries =
+      [...words.keys()].filter((text) => /^\p{L}$/u.test(text) && !this.directions.meaningOf(text)).length > 1;
+    const outgoingWord = wordsOfPositiveRows.find(
+      ([candidate]) => candidate !== '-' && this.isOutgoing(candidate) && !(isSeries && candidate.length === 1),
+    );
     const [text, word] = outgoingWord ?? (hasDirectionOrTypeName || isPairOfMarks ? unknownWord : undefined) ?? [];
     if (!word) return undefined;
     return { lines: word.lines, message: unknownDirectionMessage(title, text) };
@@ -242,7 +273,7 @@ export class ColumnSurvey {
     const isMark = ([text, { signs }]: [string, Word]): boolean => {
       if (this.hasMinus) return entries.length === 2 && words.has('') && isIncoming(text) && !signs.has('plus');
       if (isIncoming(text)) return entries.length === 2 || /^cr/i.test(text);
-      return entries.length === 2 && words.has('') && /^(?:\p{L}{1,2}|-)$/u.test(text);
+      return entries.length === 2 && words.has('') && text === '-';
     };
     const [mark, marked] = entries.find(isMark) ?? [];
     const [other, rest] =
@@ -255,7 +286,7 @@ export class ColumnSurvey {
     return { lines, message: `column ${title} marks only some rows with ${mark}: ${advice}` };
   }
 
-  /** If nothing in a file says that money went out, any unknown column of a few words may be what says it. */
+  /** If nothing in a file says that money went out, a column with words such as "Card purchase" may be what says it. */
   private wordAmbiguities({ index, title, words, isFreeText }: Column, header: HeaderMapping): Ambiguity[] {
     if (
       this.hasMinus ||
@@ -268,8 +299,14 @@ export class ColumnSurvey {
     const areFew = entries.length <= MAX_UNREPEATED_DIRECTIONS || entries.some(([, { lines }]) => lines.length > 1);
     if (!areFew || !entries.every(([text]) => DIRECTION_SHAPE_PATTERN.test(text))) return [];
     return entries.flatMap(([text, { lines }]) => {
-      const meaning = this.directions.meaningOf(text) ?? this.statuses.meaningOf(text);
-      if (meaning || EMPTY_PATTERN.test(text) || CURRENCIES.has(currencyCode(text))) return [];
+      const isHint = (word: string): boolean => OUTGOING_HINTS.has(word) || (word.length > 3 && this.isOutgoing(word));
+      if (
+        this.directions.meaningOf(text) ||
+        !wordsOfTitle(text)
+          .split(/\P{L}+/u)
+          .some(isHint)
+      )
+        return [];
       return { lines, message: unknownDirectionMessage(title, text), isByShape: true };
     });
   }
@@ -301,7 +338,8 @@ export class ColumnSurvey {
       const lines = isCost ? numbers : shape.otherAmountLines;
       const isIdentifier = !shape.hasFraction && (isUsedAsText(header, index) || IDENTIFIER_NAME_PATTERN.test(words));
       const isInformative = INFORMATIVE_NAME_PATTERN.test(name) || (!feeColumn && SALES_TAX_NAME_PATTERN.test(name));
-      if (lines.length === 0 || isIdentifier || (isInformative && !isCost)) return [];
+      const isMoney = isCost || AMOUNT_NAME_PATTERN.test(words) || shape.hasFormatOfAmounts;
+      if (lines.length === 0 || !isMoney || isIdentifier || (isInformative && !isCost)) return [];
       const advice =
         feeColumn === undefined
           ? `add --map 'FIELD=${title}', where FIELD is amount, fee, net, debit, credit or balance, or --set fee= if the column moves no money`
@@ -311,7 +349,7 @@ export class ColumnSurvey {
   }
 
   private findUnbookedStatus({ words }: Column): readonly [string, Word] | undefined {
-    return [...words].find(([text]) => ['pending', 'failed', 'skip'].includes(this.statuses.meaningOf(text) ?? ''));
+    return [...words].find(([text]) => this.isUnbooked(text));
   }
 
   private statusAmbiguity(column: Column): Ambiguity | undefined {
@@ -374,6 +412,21 @@ export class ColumnSurvey {
       },
     ];
   }
+}
+
+/** Reports a second column of statuses or running balances that would give another result than the first. */
+function rivalAmbiguity(
+  { title, rivalOf, contradiction, shape }: Column,
+  header: HeaderMapping,
+): Ambiguity | undefined {
+  if (!rivalOf || !contradiction || (rivalOf === 'balance' && !shape.isRunningBalance)) return undefined;
+  const chosen = header.columnUses().find(({ usedAs }) => usedAs.includes(rivalOf))?.column;
+  const advice = `add --map '${rivalOf}=${chosen}' or --map '${rivalOf}=${title}'`;
+  return {
+    lines: [contradiction.line],
+    escapesBalances: rivalOf === 'balance',
+    message: `column ${title} says ${contradiction.text}, which differs from column ${chosen}: ${advice}`,
+  };
 }
 
 function wordsOfTitle(title: string): string {

@@ -22,6 +22,9 @@ export class RowOrder implements StatementObserver {
   /** Number of consecutive row pairs that suggest oldest-first order, minus the number that suggest newest-first. */
   private balanceVotes = 0;
   private dateVotes = 0;
+  /** Number of consecutive row pairs whose dates differ. */
+  private dateSteps = 0;
+  private rows = 0;
   /**
    * Number of opening balances. If the file has several statements, dates are not used to infer the row order, because
    * the statements are in date order whatever the order of the rows within each statement.
@@ -38,7 +41,14 @@ export class RowOrder implements StatementObserver {
     return (this.balanceVotes || (this.openingCount > 1 ? 0 : this.dateVotes)) < 0;
   }
 
+  /** Whether the file has running balances, but neither they nor the dates show the order. */
+  get isTied(): boolean {
+    const areDatesSorted = this.openingCount <= 1 && this.dateSteps > 0 && Math.abs(this.dateVotes) === this.dateSteps;
+    return this.anchors.size > 0 && this.rows > 1 && this.balanceVotes === 0 && !areDatesSorted;
+  }
+
   entry({ account, net, balance, isCounted, texts }: StatementEntry): void {
+    this.rows++;
     this.voteByDate(texts.get('effective_time'));
     const anchor = this.anchors.get(account);
     if (balance === undefined) {
@@ -66,7 +76,9 @@ export class RowOrder implements StatementObserver {
     if (text === undefined || text === this.lastDate?.text) return;
     const time = this.dates.read(text);
     if (typeof time === 'string') return;
-    if (this.lastDate) this.dateVotes += Math.sign(time - this.lastDate.time);
+    const vote = Math.sign(time - (this.lastDate?.time ?? time));
+    this.dateVotes += vote;
+    this.dateSteps += Math.abs(vote);
     this.lastDate = { text, time };
   }
 }

@@ -113,11 +113,20 @@ export class StatementAudit implements StatementObserver {
     else if (this.unassignedSummaries.length < MAX_UNASSIGNED_SUMMARIES) this.unassignedSummaries.push(summary);
   }
 
-  /** Runs the checks that need all rows. Throws a UsageError for an ambiguity that the balances don't resolve. */
-  finish(ambiguities: readonly Ambiguity[]): void {
+  /** Runs the checks that need all rows. */
+  finish(): void {
     const accountAudits = [...this.accountAudits.values()];
     for (const { balances } of accountAudits) balances.finish();
     this.totals.finish(accountAudits.map(({ sums }) => sums));
+  }
+
+  get addsUp(): boolean {
+    return this.isConsistent;
+  }
+
+  /** Throws a UsageError for an ambiguity that the balances don't resolve. */
+  requireResolved(ambiguities: readonly Ambiguity[]): void {
+    const accountAudits = [...this.accountAudits.values()];
     const isCovered = (line: number, trustsZero: boolean): boolean =>
       accountAudits.every(({ balances, first }) => first === undefined || balances.covers(line, trustsZero));
     const unresolvedAmbiguity = ambiguities.find(

@@ -1,6 +1,6 @@
 /** Converts the rows of a statement, whose amounts are relative to the statement's own account, into transfers. */
 import { type Decimal } from 'decimal.js';
-import { type HeaderMapping } from '../profiles/column-mapping';
+import { type ColumnUse, type HeaderMapping } from '../profiles/column-mapping';
 import { lineId } from '../ids/derived-ids';
 import { MAPPED_COLUMNS } from '../formats/file-header';
 import { type ImportRow, type NamedTransfer } from '../import-row';
@@ -75,6 +75,7 @@ export class StatementReader {
   private readonly balances = new Map<string, Decimal>();
   private readonly hasBalances: boolean;
   private readonly partyColumn: number | undefined;
+  private hasStoredParty = false;
   private lastLocalTime = 0;
 
   constructor(
@@ -84,6 +85,14 @@ export class StatementReader {
     this.hasBalances = header.has('balance') || header.has('owed');
     this.partyColumn = this.hasBalances || options.rules.isBankFile ? undefined : partyColumn(header);
     if (options.table.isLearning) options.rules.survey.begin(header, options.ledger);
+  }
+
+  /** How the rows so far have used each column. */
+  columnUses(): ColumnUse[] {
+    const party = this.hasStoredParty ? this.header.numberOf(this.partyColumn!) - 1 : -1;
+    return this.header
+      .columnUses()
+      .map((use, i) => (i === party ? { ...use, usedAs: [...use.usedAs, `label ${PARTY_LABEL}`] } : use));
   }
 
   /** Reads a line above the header, where some banks put balances and totals. */
@@ -248,6 +257,7 @@ export class StatementReader {
     values['id'] = id;
     const party = hasContentId && this.partyColumn !== undefined ? partyName(cells[this.partyColumn]) : '';
     if (party !== '') values['labels'] = { ...transfer.labels, [PARTY_LABEL]: party };
+    this.hasStoredParty ||= party !== '';
     const reference =
       hasContentId && this.options.rules.isBankFile && !texts.has('reference')
         ? partyName(entryReferenceOf(cells))

@@ -32,11 +32,22 @@ function wordsOf<T extends string>(lists: Readonly<Partial<Record<T, string>>>):
 export const DIRECTION_WORDS = wordsOf<Direction>({
   in: `in, +, c, cr, cr., crdt, credit, credits, received, deposit, income, incoming, inflow, money in, paid in,
     h, haben, gutschrift, eingang, einnahme, bij, entrée, recette, abono, ingreso, haber, crédito, avere, accredito,
-    entrata, entrada, kredit, uznanie`,
+    entrata, entrada, kredit, uznanie, insättning, inbetalning, innskudd, indbetaling, einzahlung, wpłata, příjem, bevétel,
+    jóváírás, giriş, para girişi, приход, пополнение, зачисление, 收入, 入金, 입금`,
   out: `out, -, d, dr, dr., db, dbit, debit, debits, sent, withdrawal, expense, outgoing, outflow, money out, paid out,
     s, soll, belastung, ausgang, ausgabe, af, debet, sortie, dépense, cargo, gasto, debe, débito, dare, addebito,
-    uscita, saída, obciążenie`,
+    uscita, saída, obciążenie, uttag, utbetalning, uttak, udbetaling, auszahlung, retrait, retiro, egreso, wypłata, výdaj,
+    kiadás, terhelés, çıkış, para çıkışı, расход, списание, снятие, 支出, 出金, 출금`,
 });
+
+/** Words that suggest that money went out, but do not prove it: a shop receives the purchases that a card pays. */
+export const OUTGOING_HINTS: ReadonlySet<string> = new Set(
+  `purchase, purchases, payment, payout, refund, charge, chargeback, spend, spent, spending, withdraw, withdrawn,
+  withdrawals, expenses, outbound, buy, kauf, lastschrift, abbuchung, achat, paiement, prélèvement, compra, pago, pagamento,
+  prelievo, betaling, afschrijving, köp, kjøp, køb, osto, otto, borç, покупка, оплата, дебет, 借, 借方, 支, 消费`
+    .split(',')
+    .map(foldText),
+);
 
 export const STATUS_WORDS = wordsOf<Status>({
   booked: `completed, complete, cleared, posted, booked, book, settled, processed, executed, reconciled, paid, done, ok,

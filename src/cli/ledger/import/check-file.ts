@@ -8,6 +8,7 @@ import { type CheckedFile } from './checked-file';
 import { checkedExport } from './export-import';
 import { type ImportOptions } from './import-options';
 import { haveThreeDecimals } from './ledger-scales';
+import { heldBalances } from './statement/opening-balance';
 import { CheckedStatement } from './statement/statement-import';
 import { VerbatimRows } from './verbatim-rows';
 
@@ -34,6 +35,7 @@ export async function checkFile(initialPasses: FilePasses, context: CheckContext
       'split-days': options.splitDays,
     },
     haveThreeDecimals: (owners) => session.connected((client) => haveThreeDecimals(client, owners)),
+    heldBalances: (accounts) => session.connected((client) => heldBalances(client, accounts, options)),
   });
   const { passes, skipped, check, errors, notes, figures: accountFigures } = scannedFile;
   if (accountFigures) return new CheckedStatement(scannedFile, accountFigures, context);

@@ -154,5 +154,11 @@ function addStatementFlags(command: Command): Command {
       'order of the rows (default: detected from the balances or dates)',
       oneOf('--order', ROW_ORDERS),
     )
+    .option('--strict', 'stop at every column of a statement that is not used, instead of warning of it')
+    .option(
+      '--unused <column>',
+      'a column of a statement that does not matter, so that it causes no warning and no stop; repeatable',
+      (column: string, earlier: readonly string[] = []) => [...earlier, column],
+    )
     .option('--ignore-balances', 'import the file even if its balances or totals do not add up');
 }

@@ -45,7 +45,7 @@ async function round(seed: number, onFile: (path: string) => void): Promise<void
   }
   for (const content of random.chance(0.4) ? [firstPart, statement] : [statement]) {
     const { exitCode, stderr } = await imported(content);
-    expect(`status ${exitCode}: ${stderr}`).toMatch(/^status 0: (?!.*warning)/s);
+    expect(`status ${exitCode}: ${stderr}`).toMatch(/^status 0: (?!.*warning(?!: these columns are not used))/s);
   }
   expect(node.posted(own)).toBe(decimal(closing));
 }

@@ -71,7 +71,10 @@ test.each(LAYOUTS.map(([columns, ...options]) => [columns, options] as const))(
       expect(original).toEqual({ ...original, exitCode: 0, hasWritten: true });
       for (const [i, renamed] of header.entries()) {
         const result = { renamed, ...(await imported(header.with(i, UNKNOWN), rows, options)) };
-        const expected = result.exitCode === 0 ? { books: original.books } : { hasWritten: false };
+        // Whole numbers under an unknown name are no evidence of a fee, so they only cause a warning.
+        const isWarned = renamed === 'Fee' && round % 3 === 1;
+        const books = isWarned ? {} : { books: original.books };
+        const expected = result.exitCode === 0 ? books : { hasWritten: false };
         expect(result).toEqual({ ...result, ...expected, stderr: expect.stringContaining(UNKNOWN) });
       }
     }
@@ -83,21 +86,26 @@ test.each([
     'Date,Amount,X|2025-05-02,100.00,|2025-05-03,70.00,CR',
     "--map 'direction=X' --direction 'CR=in' --direction '=out'",
   ],
-  ['Date,Amount,X|2025-05-02,100.00,|2025-05-03,70.00,K', "--map 'direction=X' --direction 'K=in' --direction '=out'"],
   ['Date Posted,Amount|2025-05-02,-30.00', "--map 'effective_time=Date Posted'"],
   ['Date Posted,Amount|2 May,-30.00', '--set effective_time='],
-  ...['1.50', '2', '45.00', '150', '.5', '0.1250', 'R$ 2', '2 USD'].map((fee) => [
-    `Date,Amount,X|2025-05-02,-30.00,${fee}`,
-    '--set fee=',
-  ]),
+  ...['1.50', '45.00', '-2', 'R$ 2', '2 USD'].map((fee) => [`Date,Amount,X|2025-05-02,-30.00,${fee}`, '--set fee=']),
   ...['Tax', 'Foreign tax', 'Merchant discount', 'Card levy', 'Currency conversion cost', 'FxRateMarkup'].map(
     (name) => [`Date,Amount,${name}|2025-05-02,-30.00,2`, '--set fee='],
   ),
-  ['Date,Amount,X|2025-05-02,-10.00,5|2025-05-03,-20.00,5', '--set fee='],
+  ['Date,Amount,X|2025-05-02,-10.00,5.00|2025-05-03,-20.00,5.00', '--set fee='],
   ['Date,Amount,X|2025-05-02,-10.00,n/a|2025-05-03,-20.00,20.00', '--set fee='],
   ['Date,Amount,X|2025-05-02,-10.00,free|2025-05-03,-10.00,free|2025-05-04,-10.00,0.50', '--set fee='],
   ['Date,Amount,Surcharge|2025-05-02,-30.00,30.00', '--set fee='],
   ['Date,Amount,X|2025-05-02,-30,1500', '--set fee='],
+  ['Date,Amount,X|2025-05-02,-17.25,0.5|2025-05-03,-12.75,|2025-05-04,-1,0.5|2025-05-05,1,', '--set fee='],
+  [
+    'Date,Amount,Status,Payment Status|2025-05-02,-30.00,Booked,Paid|2025-05-03,-5.00,Booked,Failed',
+    "--map 'status=Payment Status'",
+  ],
+  [
+    'Date,Amount,Balance,Ledger Balance|2025-05-02,-10.00,90.00,-10.00|2025-05-03,-20.00,70.00,-30.00',
+    "--map 'balance=Ledger Balance'",
+  ],
   ['Date,Amount,X|2025-05-02,-30.00,EUR', '--set currency='],
 ])('%s stops, and the suggested %s settles it', async (lines, advice) => {
   const [own, file] = [node.newName(), lines.replaceAll('|', '\n')];
@@ -150,11 +158,11 @@ test('columns that repeat only the debits or only the credits are not fees', asy
 });
 
 test.each([
-  ['Uttag', 'Insättning', '-30.00'],
-  ['支出', '收入', '-30.00'],
+  ['Card purchase', 'Salary', '-30.00'],
+  ['借', '贷', '-30.00'],
   ['Para çıkışı', '', '-30.00'],
-  ['Uttag', 'Uttag', '-170.00'],
-])('the unknown directions "%s" and "%s" in an unknown column stop the import', async (out, other, balance) => {
+  ['Direct debit', 'Direct debit', '-170.00'],
+])('the likely directions "%s" and "%s" in an unknown column stop the import', async (out, other, balance) => {
   const [own, file] = [node.newName(), `Date,Amount,Zorp\n2025-05-02,100.00,${out}\n2025-05-03,70.00,${other}`];
   expect(await node.bank(own, file)).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('direction=Zorp') });
   await node.bank(own, file, '--map', 'direction=Zorp', '--direction', `${other}=in`, '--direction', `${out}=out`);
@@ -181,4 +189,50 @@ test('balances prove nothing about the rows after the last of them', async () =>
     exitCode: 2,
     stderr: expect.stringContaining('fee=Fee'),
   });
+});
+
+test.each([
+  ['Team', 'Juniors', 'Seniors', 'Juniors'],
+  ['Flat', '12', '7', '3'],
+  ['Flat', 'A', 'B', 'D'],
+  ['Block', 'A', 'B', 'A'],
+  ['Hours', '1.5', '2', '0.5'],
+  ['Reminded', '', 'x', ''],
+])('the column %s with %s, %s and %s causes a warning, and stops only with --strict', async (title, ...cells) => {
+  const own = node.newName();
+  const file = [`Date,Amount,${title},`, ...cells.map((cell, i) => `2025-05-1${i},${20 + 10 * i}.00,${cell},`)].join(
+    '\n',
+  );
+  const named = `these columns are not used: ${title};`;
+  expect(await node.bank(own, file, '--strict')).toMatchObject({ exitCode: 2, stderr: expect.stringContaining(named) });
+  expect(node.posted(own)).toBe('0.00');
+  expect(await node.bank(own, file)).toMatchObject({
+    exitCode: 0,
+    stderr: expect.stringContaining(`warning: ${named}`),
+  });
+  expect(node.posted(own)).toBe('90.00');
+  expect(await node.bank(own, file, '--strict', '--unused', title)).toMatchObject({
+    exitCode: 0,
+    stderr: expect.not.stringContaining('warning'),
+  });
+});
+
+test('--unused refuses a column that is used', async () => {
+  expect(await node.bank(node.newName(), 'Date,Amount\n2025-05-02,1.00', '--unused', 'date')).toMatchObject({
+    exitCode: 2,
+    stderr: expect.stringContaining('Date, which is used as effective_time'),
+  });
+});
+
+test.each([
+  ['Payer', [], 'Payer (label statement:party)'],
+  ['Payer', ['--unused', 'Payer'], 'Payer (not used)'],
+  ['Payer', ['--set', 'id=paid-{Date}'], 'Payer (not used)'],
+  ['Team', [], 'Team (not used)'],
+])('the report says whether the column %s is stored with %j', async (title, options, printed) => {
+  const [own, name] = [node.newName(), `Ann ${node.newName()}`];
+  const { stderr } = await node.bank(own, `Date,Description,Amount,${title}\n2025-05-02,Dues,1.00,${name}`, ...options);
+  expect(stderr).toContain(printed);
+  const { stdout } = await node.run('consume', '--output', 'json');
+  expect(stdout.includes(name)).toBe(!printed.includes('not used'));
 });

@@ -53,6 +53,21 @@ export async function openingRows(
   });
 }
 
+/** Returns the balances from which a statement must continue. An account that is to get an opening balance has none. */
+export async function heldBalances(
+  client: LedgerClient,
+  accounts: readonly string[],
+  { openingBalance, resume }: ImportOptions,
+): Promise<(string | undefined)[]> {
+  // An interrupted import has left the account between its opening and its closing balance.
+  const read = resume ? undefined : await ifReadable(client.balances(accounts));
+  return accounts.map((_, i) => {
+    const balance = read?.balances[i];
+    if (hasTransfers(balance)) return balance.posted;
+    return read && openingBalance === undefined ? '0' : undefined;
+  });
+}
+
 interface Opening {
   readonly id: string;
   readonly account: string;
