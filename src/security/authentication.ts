@@ -63,7 +63,7 @@ export class Authentication {
       return { caller: { by, subject }, revalidate };
     }
     const { tokens, keys, isRequired } = this.options;
-    if (tokens && JWT_PATTERN.test(token)) return authenticateJwt(tokens, token, session);
+    if (tokens && JWT_PATTERN.test(token)) return authenticateJwt(tokens, token, connection, session);
     const findKeyCaller = (): Caller => {
       const caller = keys?.find(token);
       if (caller) return caller;
@@ -90,9 +90,15 @@ export class Authentication {
 function authenticateJwt(
   tokens: IssuerTokens,
   token: string,
+  connection: ConnectionCaller,
   session: TokenSession | undefined,
 ): AuthenticatedCaller | Promise<AuthenticatedCaller> {
   const toAuthenticated = (holder: Awaited<ReturnType<IssuerTokens['verify']>>): AuthenticatedCaller => {
+    if (holder.thumbprint !== undefined && holder.thumbprint !== connection.thumbprint) {
+      const message =
+        'The token is not accepted: it is bound to a client certificate that this connection did not present.';
+      throw new RefusedError('CREDENTIALS_INVALID', message);
+    }
     const validity = session?.accept(holder) ?? holder;
     const revalidate = (): void => {
       if (Date.now() < validity.expiresAt) return;

@@ -1,5 +1,6 @@
+import { createHash } from 'node:crypto';
 import type { Duplex } from 'node:stream';
-import { TLSSocket } from 'node:tls';
+import { type PeerCertificate, TLSSocket } from 'node:tls';
 import { SUBJECT_MAX_BYTES } from '../log/chunk';
 import { ANONYMOUS, type Caller } from './caller';
 import { commonNameOf, uriOf } from './certificate-names';
@@ -13,6 +14,8 @@ export interface ConnectionCaller extends Caller {
    * certificate.
    */
   readonly certificateError?: string;
+  /** The SHA-256 hash of the client's certificate in base64url, even if the certificate was not accepted. */
+  readonly thumbprint?: string;
 }
 
 /** Returns the caller that a connection's client certificate identifies. Call it after the TLS handshake. */
@@ -21,6 +24,11 @@ export function callerOfCertificate(socket: Duplex): ConnectionCaller {
   const certificate = socket.getPeerCertificate();
   // Node.js returns an empty object if the client presented no certificate.
   if (Object.keys(certificate).length === 0) return { ...ANONYMOUS, encrypted: true };
+  const thumbprint = createHash('sha256').update(certificate.raw).digest('base64url');
+  return { thumbprint, ...holderOf(certificate, socket) };
+}
+
+function holderOf(certificate: PeerCertificate, socket: TLSSocket): ConnectionCaller {
   if (!socket.authorized) {
     const certificateError = describeTlsError(socket.authorizationError);
     return { ...ANONYMOUS, encrypted: true, certificateError };

@@ -1,6 +1,6 @@
 /** Verifies access tokens of an OpenID Connect issuer: JWTs that are checked against its published keys. */
 import { createHash } from 'node:crypto';
-import { errors, type JWTPayload, jwtVerify, type JWTVerifyOptions } from 'jose';
+import { errors, type JWTHeaderParameters, type JWTPayload, jwtVerify, type JWTVerifyOptions } from 'jose';
 import { type EventLog } from '../platform/environment';
 import { type Caller } from './caller';
 import { FileKeys, type IssuerKeys, type KeySet, RemoteKeys } from './issuer-keys';
@@ -11,9 +11,12 @@ export interface TokenHolder {
   readonly caller: Caller;
   /** Milliseconds since the Unix epoch. */
   readonly expiresAt: number;
+  /** The hash of the client certificate without which the token is not valid, if there is one. */
+  readonly thumbprint?: string;
 }
 
 interface VerifiedToken {
+  readonly protectedHeader: JWTHeaderParameters;
   readonly payload: JWTPayload;
   readonly keys: KeySet;
 }
@@ -38,6 +41,10 @@ const CLOCK_TOLERANCE_SECONDS = 10;
 const CACHE_TTL_MS = 60_000;
 const MAX_CACHED_TOKENS = 4096;
 const MAX_ROLES = 1_000;
+/** The types of logout tokens (OpenID Connect Back-Channel Logout), other security events (RFC 8417) and DPoP proofs. */
+const OTHER_TOKEN_TYPES = /^(application\/)?(logout|secevent|dpop)\+jwt$/i;
+const LOGOUT_EVENT = 'http://schemas.openid.net/event/backchannel-logout';
+const CERTIFICATE_BINDING = 'x5t#S256';
 
 export class IssuerTokens {
   private readonly known = new Map<string, CachedToken>();
@@ -81,10 +88,17 @@ export class IssuerTokens {
 
   /** Verifies a token and caches the result. Rejects with a RefusedError. */
   async verify(token: string): Promise<TokenHolder> {
-    const { payload, keys } = await this.verifyWithNewestKeys(token).catch((error: unknown) => {
+    const { protectedHeader, payload, keys } = await this.verifyWithNewestKeys(token).catch((error: unknown) => {
       throw refusalOf(error);
     });
-    const holder = { caller: this.callerOf(payload), expiresAt: ((payload.exp ?? 0) + CLOCK_TOLERANCE_SECONDS) * 1000 };
+    // The issuer signs these with the same keys and for the same audience. A logout token need not have a type.
+    if (
+      OTHER_TOKEN_TYPES.test(String(protectedHeader.typ)) ||
+      claimByPath(payload['events'], LOGOUT_EVENT) !== undefined
+    )
+      throw invalidTokenError('it is a logout token or another message, and not an access token');
+    const expiresAt = ((payload.exp ?? 0) + CLOCK_TOLERANCE_SECONDS) * 1000;
+    const holder = { caller: this.callerOf(payload), expiresAt, ...bindingOf(payload) };
     if (this.known.size >= MAX_CACHED_TOKENS) this.known.clear();
     this.known.set(digestOf(token), {
       holder,
@@ -120,13 +134,13 @@ export class IssuerTokens {
 
   private async verifyWithKeySet(keys: KeySet, token: string): Promise<VerifiedToken> {
     try {
-      return { payload: (await jwtVerify(token, keys, this.requirements)).payload, keys };
+      return { ...(await jwtVerify(token, keys, this.requirements)), keys };
     } catch (error) {
       if (!(error instanceof errors.JWKSMultipleMatchingKeys)) throw error;
       // A token without a key id can belong to any of the published keys during a rotation, so try each of them.
       for await (const key of error) {
         try {
-          return { payload: (await jwtVerify(token, key, this.requirements)).payload, keys };
+          return { ...(await jwtVerify(token, key, this.requirements)), keys };
         } catch (failure) {
           if (!(failure instanceof errors.JWSSignatureVerificationFailed)) throw failure;
         }
@@ -134,6 +148,17 @@ export class IssuerTokens {
       throw new errors.JWSSignatureVerificationFailed();
     }
   }
+}
+
+/**
+ * A token with the claim `cnf` is valid only with proof that the caller has a key (RFC 7800). The only proof that a node
+ * can check is the TLS handshake with a client certificate (RFC 8705).
+ */
+function bindingOf({ cnf }: JWTPayload): Pick<TokenHolder, 'thumbprint'> {
+  if (cnf === undefined || cnf === null) return {};
+  const thumbprint = claimByPath(cnf, CERTIFICATE_BINDING);
+  if (typeof thumbprint === 'string' && Object.keys(cnf).length === 1) return { thumbprint };
+  throw invalidTokenError('it is bound to a key, as with DPoP, and this node needs a bearer token');
 }
 
 function rolesFromClaim(payload: JWTPayload, claim: string): readonly string[] {

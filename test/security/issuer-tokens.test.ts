@@ -6,6 +6,8 @@ import { type Caller } from '../../src/security/caller';
 import { IssuerTokens } from '../../src/security/issuer-tokens';
 import { AUDIENCE, ISSUER, TokenIssuer } from './support/token-issuer';
 
+const LOGOUT_EVENT = 'http://schemas.openid.net/event/backchannel-logout';
+
 let issuer: TokenIssuer;
 let tokens: IssuerTokens;
 
@@ -24,11 +26,24 @@ test('a token names its subject, and is remembered', async () => {
   expect(tokens.findCached(token)).toBe(holder);
 });
 
+test.each(['JWT', 'at+jwt'])('accepts a token of the type %s, even with a claim named events', async (type) => {
+  const token = await issuer.token('alice', 60, { events: ['launch'] }, type);
+  expect((await tokens.verify(token)).caller.subject).toBe('alice');
+});
+
 test.each([
   ['that has expired', () => issuer.token('alice', -60), 'it has expired'],
   ['of another issuer', () => issuer.token('alice', 60, { iss: 'https://elsewhere.example.com' }), 'its claim "iss"'],
   ['for another audience', () => issuer.token('alice', 60, { aud: 'shop' }), 'its claim "aud"'],
   ['without a subject', () => issuer.token(''), 'it names no subject'],
+  ['for a logout', () => issuer.token('alice', 60, { events: { [LOGOUT_EVENT]: {} } }), 'it is a logout token'],
+  ['of the type for logouts', () => issuer.token('alice', 60, {}, 'application/Logout+JWT'), 'it is a logout token'],
+  ['that needs a DPoP proof', () => issuer.token('alice', 60, { cnf: { jkt: 'hash' } }), 'it is bound to a key'],
+  [
+    'that needs two proofs',
+    () => issuer.token('alice', 60, { cnf: { jkt: 'a', 'x5t#S256': 'b' } }),
+    'it is bound to a key',
+  ],
   ['signed with a secret', secretToken, 'it is not a valid JWT'],
   ['that is none', async () => 'a.b.c', 'it is not a valid JWT'],
 ])('refuses a token %s', async (_what, make, why) => {

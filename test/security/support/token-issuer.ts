@@ -32,9 +32,9 @@ export class TokenIssuer {
   }
 
   /** @param seconds how long from now the token is valid */
-  token(subject: string, seconds = 600, claims: JWTPayload = {}): Promise<string> {
+  token(subject: string, seconds = 600, claims: JWTPayload = {}, typ?: string): Promise<string> {
     return new SignJWT({ iss: ISSUER, aud: AUDIENCE, sub: subject, ...claims })
-      .setProtectedHeader({ alg: 'ES256' })
+      .setProtectedHeader({ alg: 'ES256', typ })
       .setExpirationTime(Math.floor(Date.now() / 1000) + seconds)
       .sign(this.key);
   }

@@ -1,0 +1,66 @@
+import { createHash, randomUUID, X509Certificate } from 'node:crypto';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { get } from 'node:https';
+import { join } from 'node:path';
+import { ClusterProcess } from '../../src/bench/cluster-process';
+import { LedgerClient } from '../../src/client';
+import { AUDIENCE, ISSUER, TokenIssuer } from '../security/support/token-issuer';
+
+let issuer: TokenIssuer;
+let cluster: ClusterProcess;
+
+beforeAll(async () => {
+  issuer = await TokenIssuer.create();
+  const flags = ['--oidc-issuer', ISSUER, '--oidc-audience', AUDIENCE, '--oidc-keys', issuer.keys];
+  cluster = await ClusterProcess.start({ nodes: 1, tls: true, flags: [...flags, '--oidc-roles-claim', 'groups'] });
+}, 180_000);
+
+afterAll(async () => {
+  await cluster?.close();
+  issuer.remove();
+});
+
+/** Resolves to the answers of HTTP and gRPC. */
+async function answersTo(token: string, hasCertificate = false): Promise<unknown[]> {
+  const { caFile, certFile, keyFile } = cluster.credentials;
+  const certificate = hasCertificate && { cert: readFileSync(certFile), key: readFileSync(keyFile) };
+  const options = { ca: readFileSync(caFile), ...certificate, headers: { authorization: `Bearer ${token}` } };
+  const status = await new Promise((resolve, reject) => {
+    const url = `https://${cluster.node(0).addresses.http}/api/v1/ledgers`;
+    get(url, { ...options, agent: false }, (response) => resolve(response.resume().statusCode)).on('error', reject);
+  });
+  const accessTokenFile = join(issuer.folder, 'token');
+  writeFileSync(accessTokenFile, token);
+  const credentials = hasCertificate ? cluster.credentials : { caFile };
+  let client: LedgerClient | undefined;
+  try {
+    client = await LedgerClient.connect({ addresses: cluster.addresses, ...credentials, accessTokenFile });
+    await client.members();
+    return [status, 'ok'];
+  } catch (error) {
+    return [status, error.reason];
+  } finally {
+    await client?.close();
+  }
+}
+
+test.each([
+  [250, () => randomUUID()],
+  [430, (at: number) => String(at).padStart(20, 'r')],
+  [1_000, (at: number) => String(at).padStart(7, 'r')],
+])('%i roles of the length that the manual states fit into the headers', async (length, roleOf) => {
+  const groups = Array.from({ length }, (_, at) => roleOf(at));
+  // An issuer adds other claims, and its signature may be longer than this one.
+  const token = await issuer.token('alice', 600, { groups, other: 'x'.repeat(1_200) });
+  expect(await answersTo(token)).toEqual([200, 'ok']);
+});
+
+test('a token that is bound to a certificate works only with that certificate', async () => {
+  const { raw } = new X509Certificate(readFileSync(cluster.credentials.certFile));
+  const boundTo = (bytes: Buffer) =>
+    issuer.token('alice', 600, { cnf: { 'x5t#S256': createHash('sha256').update(bytes).digest('base64url') } });
+  const token = await boundTo(raw);
+  expect(await answersTo(token, true)).toEqual([200, 'ok']);
+  expect(await answersTo(token)).toEqual([401, 'CREDENTIALS_INVALID']);
+  expect(await answersTo(await boundTo(raw.subarray(1)), true)).toEqual([401, 'CREDENTIALS_INVALID']);
+});
