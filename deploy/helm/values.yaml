@@ -46,7 +46,8 @@ database:
 archive:
   # s3://BUCKET/PREFIX?region=NAME, or with ?endpoint=URL for another S3-compatible server. Default: no archive.
   url: ''
-  # A Secret with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`.
+  # A Secret with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. To use a role instead, add
+  # credentials=chain to the URL and set serviceAccountName.
   credentialsSecret: ''
   # A Secret whose key `archive.key` is the output of `ledger-node keygen`. Default: the archive is not encrypted.
   keySecret: ''
@@ -66,6 +67,8 @@ resources:
   limits:
     memory: 4Gi
 
+# An existing ServiceAccount for the pods, such as one with an AWS role for the archive.
+serviceAccountName: ''
 podAnnotations: {}
 nodeSelector: {}
 tolerations: []

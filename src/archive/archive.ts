@@ -15,9 +15,10 @@ import { type Keyring, NONCE_BYTES } from '../discovery/keyring';
 import { StartupError } from '../platform/startup-error';
 import { ArchiveError, MissingKeyError } from './archive-error';
 import { ArchiveKeys } from './archive-keys';
-import { type ArchiveLocation, describeLocation } from './store/archive-url';
+import { type ArchiveLocation, describeLocation, isEndpoint } from './store/archive-url';
 import { FolderStore } from './store/folder-store';
 import { LIST_PAGE_SIZE, type ObjectStore } from './store/object-store';
+import type { AccessKey } from './store/s3-store';
 
 export interface ArchiveSettings {
   readonly location: ArchiveLocation;
@@ -47,7 +48,9 @@ export class Archive {
    * Opens the archive without sending a request, so that a node can start while the archive is down. Rejects with
    * StartupError.
    */
-  static async open({ location, keyFile }: ArchiveSettings, environment: NodeJS.ProcessEnv): Promise<Archive> {
+  static async open(settings: ArchiveSettings, environment: NodeJS.ProcessEnv): Promise<Archive> {
+    const { keyFile } = settings;
+    const location = withConfiguredEndpoint(settings.location, environment);
     const keys = keyFile === undefined ? undefined : await ArchiveKeys.fromFile(keyFile);
     const url = describeLocation(location);
     const server = location.kind === 's3' && location.endpoint ? `?endpoint=${new URL(location.endpoint).href}` : '';
@@ -165,15 +168,29 @@ function checksumOf(parts: readonly Buffer[]): Buffer {
   return checksum;
 }
 
+/** The endpoint is part of the archive's address, so it is resolved here and not by the SDK. */
+function withConfiguredEndpoint(location: ArchiveLocation, environment: NodeJS.ProcessEnv): ArchiveLocation {
+  if (location.kind === 'folder' || location.credentials !== 'chain' || location.endpoint !== undefined)
+    return location;
+  const variable = ['AWS_ENDPOINT_URL_S3', 'AWS_ENDPOINT_URL'].find((name) => environment[name]);
+  if (variable === undefined || environment['AWS_IGNORE_CONFIGURED_ENDPOINT_URLS'] === 'true') return location;
+  const endpoint = environment[variable] ?? '';
+  if (!isEndpoint(endpoint)) throw new StartupError(`${variable} must be a URL such as https://s3.example.com`, 2);
+  return { ...location, endpoint };
+}
+
 async function openStore(location: ArchiveLocation, environment: NodeJS.ProcessEnv): Promise<ObjectStore> {
   if (location.kind === 'folder') return new FolderStore(location.path);
-  const { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey } = environment;
-  if (!accessKeyId || !secretAccessKey) {
-    const message = `${describeLocation(location)} needs credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY`;
-    throw new StartupError(message, 2);
-  }
-  const { S3Store } = await import('./store/s3-store.js');
   const region = location.region ?? (environment['AWS_REGION'] || DEFAULT_REGION);
-  const sessionToken = environment['AWS_SESSION_TOKEN'] || undefined;
-  return new S3Store(location, { accessKeyId, secretAccessKey, sessionToken, region });
+  const access = location.credentials === 'chain' ? { region } : { ...accessKeyOf(location, environment), region };
+  const { S3Store } = await import('./store/s3-store.js');
+  return new S3Store(location, access);
+}
+
+function accessKeyOf(location: ArchiveLocation, environment: NodeJS.ProcessEnv): AccessKey {
+  const { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey } = environment;
+  if (accessKeyId && secretAccessKey)
+    return { accessKeyId, secretAccessKey, sessionToken: environment['AWS_SESSION_TOKEN'] || undefined };
+  const advice = 'set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or add credentials=chain to the URL to use a role';
+  throw new StartupError(`${describeLocation(location)} needs credentials: ${advice}`, 2);
 }

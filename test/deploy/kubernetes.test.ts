@@ -155,6 +155,16 @@ describeWith('helm', 'the settings of the Helm chart', () => {
     expect(volumes.find(({ name }) => name === 'archive-key').secret.secretName).toBe('key');
   });
 
+  test('the archive can use the role of a service account instead of a Secret', () => {
+    const pod = podOf(render('insecure=true', 'archive.url=s3://books?credentials=chain', 'serviceAccountName=pay'));
+    const [{ args, envFrom }] = pod.containers;
+    expect([pod.serviceAccountName, args.at(-1), envFrom]).toEqual([
+      'pay',
+      '--archive-url=s3://books?credentials=chain',
+      undefined,
+    ]);
+  });
+
   test('each node gets a database of its own from one Secret', () => {
     const { env } = podOf(render('insecure=true', 'database.secret=db')).containers[0];
     const { name } = env.find(({ valueFrom }) => valueFrom?.secretKeyRef?.name === 'db');

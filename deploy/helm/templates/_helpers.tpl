@@ -91,8 +91,8 @@ unquoted `off` as false.
 {{- fail "Set database.url or database.secret, not both." }}
 {{- end }}
 {{- with .Values.archive }}
-{{- if and (or .url .credentialsSecret .keySecret) (not (and .url .credentialsSecret)) }}
-{{- fail "An archive needs both archive.url and archive.credentialsSecret (docs/deployment.md)." }}
+{{- if and (or .url .credentialsSecret .keySecret) (not (and .url (or .credentialsSecret (contains "credentials=chain" (.url | default ""))))) }}
+{{- fail "An archive needs both archive.url and archive.credentialsSecret, unless the URL has credentials=chain (docs/deployment.md)." }}
 {{- end }}
 {{- end }}
 {{- if lt (int .Values.replicas) (int .Values.bootstrapExpect) }}

@@ -22,6 +22,9 @@ spec:
       annotations: {{- toYaml . | nindent 8 }}
       {{- end }}
     spec:
+      {{- with .Values.serviceAccountName }}
+      serviceAccountName: {{ quote . }}
+      {{- end }}
       automountServiceAccountToken: false
       # Otherwise Kubernetes sets environment variables for every Service in the namespace.
       enableServiceLinks: false

@@ -14,11 +14,14 @@ export interface BucketLocation {
   /** The URL of the server, or undefined for Amazon S3. */
   readonly endpoint: string | undefined;
   readonly region: string | undefined;
+  /** Set if the AWS SDK finds the credentials. Otherwise they come from three environment variables. */
+  readonly credentials?: 'chain';
 }
 
 export type ArchiveLocation = FolderLocation | BucketLocation;
 
-const USAGE_HINT = 'write a folder, or s3://bucket/prefix with an optional ?endpoint=URL&region=NAME';
+const USAGE_HINT = 'write a folder, or s3://bucket/prefix with an optional ?endpoint=URL&region=NAME&credentials=chain';
+const PARAMETERS = ['endpoint', 'region', 'credentials'];
 const BUCKET_PATTERN = /^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/;
 const PREFIX_PATTERN = /^([\w-][\w.-]*\/)*$/;
 
@@ -50,13 +53,20 @@ function parseBucketUrl(url: URL): BucketLocation | string {
   const path = url.pathname.replace(/^\/|\/$/g, '');
   const prefix = path === '' ? '' : `${path}/`;
   if (!PREFIX_PATTERN.test(prefix)) return 'the prefix may have letters, digits, "_", "-", "." and "/"';
-  const unknownParameter = [...url.searchParams.keys()].find((name) => name !== 'endpoint' && name !== 'region');
+  const unknownParameter = [...url.searchParams.keys()].find((name) => !PARAMETERS.includes(name));
   if (unknownParameter !== undefined) return `the parameter "${unknownParameter}" is unknown: ${USAGE_HINT}`;
   const endpoint = url.searchParams.get('endpoint') ?? undefined;
-  if (endpoint !== undefined && !(/^https?:\/\/[^@]+$/.test(endpoint) && URL.canParse(endpoint))) {
+  if (endpoint !== undefined && !isEndpoint(endpoint)) {
     return 'the endpoint must be a URL such as https://s3.example.com';
   }
-  return { kind: 's3', bucket: url.host, prefix, endpoint, region: url.searchParams.get('region') || undefined };
+  const credentials = url.searchParams.get('credentials');
+  if (credentials !== null && credentials !== 'chain') return 'the parameter "credentials" can only be "chain"';
+  const region = url.searchParams.get('region') || undefined;
+  return { kind: 's3', bucket: url.host, prefix, endpoint, region, ...(credentials && { credentials }) };
+}
+
+export function isEndpoint(text: string): boolean {
+  return /^https?:\/\/[^@]+$/.test(text) && URL.canParse(text);
 }
 
 /** Returns the URL or path of the archive's root, with a trailing slash, for messages. */

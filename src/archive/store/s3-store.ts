@@ -1,5 +1,6 @@
 /** This module is loaded on demand, because loading the AWS SDK takes time and memory, and most nodes do not use S3. */
 import { createHash } from 'node:crypto';
+import { once } from 'node:events';
 import {
   DeleteObjectCommand,
   GetObjectCommand,
@@ -7,6 +8,7 @@ import {
   NoSuchKey,
   PutObjectCommand,
   S3Client,
+  type S3ClientConfig,
 } from '@aws-sdk/client-s3';
 import { errorText } from '../../platform/error-text';
 import { copyInto } from '../../platform/tuning/rarely-counted-memory';
@@ -15,12 +17,14 @@ import { ArchiveUnavailableError } from '../archive-error';
 import { type BucketLocation, describeLocation } from './archive-url';
 import { LIST_PAGE_SIZE, type ObjectStore } from './object-store';
 
-export interface BucketAccess {
+export interface AccessKey {
   readonly accessKeyId: string;
   readonly secretAccessKey: string;
   readonly sessionToken: string | undefined;
-  readonly region: string;
 }
+
+/** Without a key, the SDK's credential chain looks for one in the environment of the process. */
+export type BucketAccess = { readonly region: string } | (AccessKey & { readonly region: string });
 
 /** Timeout of a request. It includes the retries and the transfer of the body, which can be a few MiB. */
 const REQUEST_TIMEOUT_MS = 60_000;
@@ -50,23 +54,23 @@ export class S3Store implements ObjectStore {
 
   constructor(
     private readonly location: BucketLocation,
-    { region, sessionToken, ...key }: BucketAccess,
+    access: BucketAccess,
   ) {
     const { endpoint } = location;
     // Turn off the SDK's warning that future SDK versions need a newer Node.js. The SDK version is pinned, so operators
     // cannot act on the warning.
     process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true';
-    // Credentials, region and defaults mode are all explicit, so the SDK never asks an instance metadata service.
+    // The region and the defaults mode are explicit, so only the credential chain may ask an instance metadata service.
     this.client = new S3Client({
-      credentials: { ...key, ...(sessionToken !== undefined && { sessionToken }) },
-      region,
+      ...('accessKeyId' in access && { credentials: credentialsOf(access), ignoreConfiguredEndpointUrls: true }),
+      region: access.region,
       defaultsMode: 'standard',
-      ignoreConfiguredEndpointUrls: true,
       ...(endpoint !== undefined && { endpoint, forcePathStyle: true }),
       // Uploads have a Content-MD5 header, because not every compatible server knows the SDK's newer checksum headers.
       requestChecksumCalculation: 'WHEN_REQUIRED',
       responseChecksumValidation: 'WHEN_REQUIRED',
-      requestHandler: { connectionTimeout: CONNECT_TIMEOUT_MS },
+      // The chain's own requests use this handler too, and no signal aborts them.
+      requestHandler: { connectionTimeout: CONNECT_TIMEOUT_MS, socketTimeout: REQUEST_TIMEOUT_MS },
     });
   }
 
@@ -170,7 +174,9 @@ export class S3Store implements ObjectStore {
     const timer = setTimeout(() => request.abort(), REQUEST_TIMEOUT_MS);
     this.requests.add(request);
     try {
-      return await send(request.signal);
+      // The SDK ignores the signal while it waits for credentials.
+      const aborted = once(request.signal, 'abort').then(() => Promise.reject(new Error('The request was aborted.')));
+      return await Promise.race([send(request.signal), aborted]);
     } catch (cause) {
       const reason = request.signal.aborted ? 'there was no answer in time' : errorText(cause).replace(/\.$/, '');
       throw new ArchiveUnavailableError(`${describeLocation(this.location)}${key} cannot be ${verb}: ${reason}.`, {
@@ -181,6 +187,14 @@ export class S3Store implements ObjectStore {
       this.requests.delete(request);
     }
   }
+}
+
+function credentialsOf({
+  accessKeyId,
+  secretAccessKey,
+  sessionToken,
+}: AccessKey): NonNullable<S3ClientConfig['credentials']> {
+  return { accessKeyId, secretAccessKey, ...(sessionToken !== undefined && { sessionToken }) };
 }
 
 async function md5Of(body: Buffer): Promise<string> {
