@@ -1,5 +1,5 @@
 # The first stage builds with `npm ci` and `npm run build`. The second contains only the runtime files.
-FROM node:22-bookworm-slim AS build
+FROM node:24-bookworm-slim AS build
 WORKDIR /src
 COPY package.json package-lock.json .npmrc ./
 COPY vendor vendor
@@ -7,7 +7,7 @@ RUN npm ci
 COPY . .
 RUN npm run build && npm prune --omit=dev
 
-FROM node:22-bookworm-slim
+FROM node:24-bookworm-slim
 RUN useradd --system --home-dir /var/lib/ledger-node --create-home ledger \
   && install --directory --owner ledger --mode 700 /var/lib/ledger-archive
 WORKDIR /opt/ledger-node
@@ -15,7 +15,7 @@ COPY --from=build /src/node_modules node_modules
 COPY --from=build /src/vendor vendor
 COPY --from=build /src/proto proto
 COPY --from=build /src/dist dist
-COPY --from=build /src/package.json /src/LICENSE ./
+COPY --from=build /src/package.json /src/LICENSE /src/docker/health-check.cjs ./
 RUN ln -s /opt/ledger-node/dist/cli/ledger-node.js /usr/local/bin/ledger-node \
   && ln -s /opt/ledger-node/dist/cli/ledger.js /usr/local/bin/ledger
 USER ledger
@@ -25,5 +25,5 @@ EXPOSE 8300/tcp 8301/udp 8000/tcp
 STOPSIGNAL SIGTERM
 ENV LEDGER_NODE_DATA_DIR=/var/lib/ledger-node/data
 HEALTHCHECK --interval=5s --timeout=2s --start-period=30s \
-  CMD ["node", "-e", "fetch('http://127.0.0.1:8000/healthz').then(r => process.exit(r.ok ? 0 : 1), () => process.exit(1))"]
+  CMD ["node", "/opt/ledger-node/health-check.cjs"]
 ENTRYPOINT ["ledger-node"]

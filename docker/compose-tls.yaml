@@ -29,17 +29,6 @@ x-node: &node
       --peer-tls-key-file "/mnt/certificates/certs/nodes/$$HOSTNAME/peer.key"
       --peer-tls-ca-file "/mnt/certificates/certs/nodes/$$HOSTNAME/peer-ca.crt"
       --encrypt-key-file "/mnt/certificates/certs/nodes/$$HOSTNAME/gossip.key"
-  healthcheck:
-    test:
-      - CMD
-      - node
-      - -e
-      - >-
-        require('https').get('https://127.0.0.1:8000/healthz', { rejectUnauthorized: false },
-        (answer) => process.exit(answer.statusCode === 200 ? 0 : 1)).on('error', () => process.exit(1))
-    interval: 5s
-    timeout: 2s
-    start_period: 30s
   environment:
     # All nodes share this volume. See docs/archive.md for an archive on another machine.
     LEDGER_NODE_ARCHIVE_URL: /var/lib/ledger-archive
