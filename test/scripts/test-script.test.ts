@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { chmodSync, cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 
@@ -57,6 +57,14 @@ test('as CI calls it, it counts each test once, and counts a failed check, a bro
     'failed: --fail-on-skip allows no skipped test',
   ]);
   expect(stdout).toMatch(/^first error in test\/integration\/broken.test.ts: It cannot be loaded\./m);
+});
+
+test('--node runs the tests, but not the build, with another Node.js', () => {
+  write('other/node', `#!/bin/sh\necho "$@" >> ${project}/other/calls\nexec ${process.execPath} "$@"\n`);
+  chmodSync(join(project, 'other/node'), 0o755);
+  expect(run('--node', 'other').last).toBe('1 passed, 0 failed, 1 skipped');
+  const calls = readFileSync(join(project, 'other/calls'), 'utf8');
+  expect([calls.includes('jest.js'), calls.includes('build.mjs')]).toEqual([true, false]);
 });
 
 test('each shard has the quick tier, the core and its part of the other files', () => {
