@@ -6,6 +6,7 @@ import { sayDuration } from '../progress';
 import { machine, machineText } from '../report';
 import { measureGrowth } from './growth';
 import { OrderRates, type Setup, SETUPS } from './rates';
+import { measureStorage } from './storage';
 
 const SETUP_NAMES = Object.keys(SETUPS) as Setup[];
 const START_SECONDS = 15;
@@ -16,6 +17,7 @@ interface OrdersFlags extends Record<
 > {
   readonly search: boolean;
   readonly growth?: string;
+  readonly storage?: boolean;
 }
 
 export function addOrdersOptions(command: Command): Command {
@@ -24,6 +26,7 @@ export function addOrdersOptions(command: Command): Command {
     '--growth [orders,...]',
     'instead: memory, snapshots, restart, rate and disk of one node at these sizes',
   );
+  const storage = new Option('--storage', 'instead: bytes per order on a node, in Postgres and in the archive');
   return command
     .description('rate of the order of examples/marketplace, beside the same order in PostgreSQL')
     .option('--setups <name,...>', setups, 'peer,plain,server')
@@ -34,6 +37,7 @@ export function addOrdersOptions(command: Command): Command {
     .option('--in-flight <n>', 'concurrent orders', '256')
     .option('--rounds <n>', 'rounds, after the warm-up', '3')
     .option('--seconds <n>', 'seconds per set-up and round', '30')
+    .addOption(storage.conflicts(['setups', 'search', 'nodes', 'partitions', 'rounds', 'seconds', 'growth']))
     .addOption(growth.preset('1000000,10000000').conflicts(['setups', 'search', 'nodes', 'rounds', 'seconds']));
 }
 
@@ -47,6 +51,7 @@ export async function measureOrders(flags: OrdersFlags, signal: AbortSignal): Pr
   const setting = `Partitions: ${common.partitions}; ${common.buyers} buyers; ${common.inFlight} in flight; ${machineText(machine())}.`;
   if (flags.growth !== undefined)
     return `${await measureGrowth({ ...common, sizes: parseSizes(flags.growth) })}\n\n${setting}`;
+  if (flags.storage) return `${await measureStorage({ ...common, postgres: findProgram('postgres') })}\n\n${setting}`;
   const setups = parseNames('--setups', flags.setups, SETUP_NAMES);
   const nodes = parseInteger('--nodes', flags.nodes, 1, 9);
   const rounds = parseInteger('--rounds', flags.rounds, 1, 100);
