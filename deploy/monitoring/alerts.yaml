@@ -11,6 +11,23 @@ groups:
           summary: No node of {{ $labels.job }} leads group {{ $labels.group }}, so writes stop.
           runbook: 'docs/operations.md#when-something-fails'
 
+      # Without metrics, no other critical alert can fire. This also covers targets that have disappeared, as pods do.
+      - alert: LedgerIsUnreachable
+        expr: count by (job) (last_over_time(ledger_raft_term{group="0"}[7d])) unless on (job) up == 1
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: No node of {{ $labels.job }} can be reached, so the ledger is probably down.
+          runbook: 'docs/operations.md#when-something-fails'
+
+      - alert: LedgerLeaderIsUnfit
+        expr: ledger_health_problems{cause="leader_unfit"} > 0
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} leads although it is unfit, and no voter can take over. "ledger health" says why.'
+          runbook: 'docs/operations.md#which-node-leads'
+
       - alert: LedgerNodeIsDown
         expr: up == 0 and on (instance, job) last_over_time(ledger_raft_term{group="0"}[7d])
         for: 1m
@@ -152,7 +169,7 @@ groups:
           runbook: 'docs/operations.md#check-health'
 
       - alert: LedgerResourcesAreLow
-        expr: ledger_health_problems{cause=~"disk_low|memory_low|heap_low|rows_low|rows_full"} > 0
+        expr: ledger_health_problems{cause=~"disk_low|disk_filling|memory_low|heap_low|rows_low|rows_full"} > 0
         for: 5m
         labels: { severity: warning }
         annotations:

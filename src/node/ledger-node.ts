@@ -171,6 +171,7 @@ export class LedgerNode {
       certificateExpiries: () => this.certificates?.ends() ?? [],
       problems: () => this.health?.ownProblems() ?? [],
       memory: () => this.memory.uses,
+      droppedLogLines: () => parts.droppedLogLines?.() ?? 0,
       callsRefused: () => this.apiServers.refused(),
       requestPaths: () => this.backend.ledger.pathCounts,
       writeTimes: () => this.backend.ledger.writeTimes,

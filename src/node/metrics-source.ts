@@ -11,6 +11,7 @@ type PassThroughMetric =
   | 'archive'
   | 'cluster'
   | 'certificateExpiries'
+  | 'droppedLogLines'
   | 'callsRefused'
   | 'writeTimes'
   | 'requestPaths'

@@ -37,6 +37,7 @@ export interface MetricsSource {
   calls?(): Pick<CallMonitor, 'readTimes' | 'roundTimes' | 'slowCalls'>;
   /** The round trip to each connected member in seconds, by name. */
   roundTrips?(): ReadonlyMap<string, number>;
+  droppedLogLines?(): number;
   memory?(): readonly RatedUse[];
   /** The problems that this node's health checks find. */
   problems?(): readonly HealthProblem[];
@@ -197,6 +198,9 @@ export class NodeMetrics {
     );
     for (const [name, help, read] of MEMORY_METRICS)
       this.add(name, help, ['kind'], () => (source.memory?.() ?? []).map((use) => [{ kind: use.kind }, read(use)]));
+    this.addValue('ledger_stderr_dropped_lines_total', 'Log lines that could not be written to stderr.', () =>
+      source.droppedLogLines?.(),
+    );
     this.addValue('ledger_disk_full', '1 while the disk is full and writes are rejected.', () => source.disk()?.full);
     this.addValue(
       'ledger_disk_free_bytes',

@@ -8,7 +8,7 @@ import { parse } from 'yaml';
 import { freePorts } from '../../src/bench/free-ports';
 import { DevNode } from '../docs/dev-node';
 import { anchors, read, ROOT } from '../docs/documents';
-import { describeWith } from './program';
+import { describeWith, succeed } from './program';
 
 const RULES = 'deploy/monitoring/alerts.yaml';
 const TIMEOUT_MS = 120_000;
@@ -42,6 +42,29 @@ async function start() {
   const flags = [`--config.file=${file}`, `--web.listen-address=${address}`, data, '--log.level=error'];
   prometheus = spawn('prometheus', flags, { stdio: ['ignore', 'ignore', 'inherit'] });
 }
+
+describeWith('promtool', 'the alert for a cluster that cannot be reached', () => {
+  test('fires if all nodes are down or no longer scraped, and not while one answers', () => {
+    const upByJob = { down: ['1 0x9', '1 0x9'], gone: ['1 stale', '1 stale'], degraded: ['1 0x9', '1x10'] };
+    const series = Object.entries(upByJob).flatMap(([job, nodes]) =>
+      nodes.flatMap((values, instance) => [
+        { series: `up{job="${job}",instance="${instance}"}`, values },
+        { series: `ledger_raft_term{job="${job}",instance="${instance}",group="0"}`, values: '1 stale' },
+      ]),
+    );
+    const critical = 'count by (job) (ALERTS{alertname="LedgerIsUnreachable",alertstate="firing",severity="critical"})';
+    const firing = ['down', 'gone'].map((job) => ({ labels: `{job="${job}"}`, value: 1 }));
+    const scenario = {
+      interval: '1m',
+      input_series: [...series, { series: 'up{job="other"}', values: '0x10' }],
+      promql_expr_test: [{ expr: critical, eval_time: '4m', exp_samples: firing }],
+    };
+    const own = mkdtempSync(join(tmpdir(), 'ledger-promtool-'));
+    writeFileSync(join(own, 'test.yml'), JSON.stringify({ rule_files: [join(ROOT, RULES)], tests: [scenario] }));
+    expect(succeed('promtool', 'test', 'rules', join(own, 'test.yml'))).toContain('SUCCESS');
+    rmSync(own, { recursive: true });
+  });
+});
 
 describeWith('prometheus', 'a Prometheus with the alerts and the dashboard', () => {
   beforeAll(start);
@@ -109,7 +132,8 @@ describeWith('prometheus', 'a Prometheus with the alerts and the dashboard', () 
     // The alert fires after a minute, and is pending until then.
     await until('the alert', async () => {
       const rules = (await ask('rules')).groups.flatMap((group) => group.rules);
-      return rules.find(({ name }) => name === 'LedgerNodeIsDown').state !== 'inactive';
+      const expected = rules.filter(({ name }) => name === 'LedgerNodeIsDown' || name === 'LedgerIsUnreachable');
+      return expected.filter(({ state }) => state !== 'inactive').length === 2;
     });
   });
 });

@@ -1,10 +1,10 @@
 /** Real nodes give way and keep paying. test/group/leader-handover.test.ts has the whole table of combinations. */
-import { type LedgerClient } from '../../../src/client';
-import type { GroupRuntime } from '../../../src/group/group-runtime';
-import { Rules } from '../../../src/ledger/rules-versions';
-import { systemClock } from '../../../src/platform/environment';
-import { NodesInProcess } from '../node-in-process';
-import { eventually } from './streams';
+import { type LedgerClient } from '../../src/client';
+import type { GroupRuntime } from '../../src/group/group-runtime';
+import { Rules } from '../../src/ledger/rules-versions';
+import { systemClock } from '../../src/platform/environment';
+import { NodesInProcess } from '../node/node-in-process';
+import { eventually } from '../node/groups/streams';
 
 const NAMES = ['a', 'b', 'c'];
 const TIMEOUT_MS = 300_000;
