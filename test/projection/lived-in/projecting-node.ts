@@ -1,0 +1,56 @@
+import { ProjectionProcess } from '../../../src/projection/process';
+import { compiled } from '../compiled';
+import { type History } from '../history';
+import { CLUSTER } from '../running-projector';
+import { until } from '../until';
+
+/** The projection processes of one node, connected as the node connects them. */
+export class ProjectingNode {
+  readonly processes: ProjectionProcess[] = [];
+
+  /** @param options `entry` is the program of an earlier release */
+  constructor(
+    url: string,
+    private readonly logs: readonly History[],
+    options: { clusterId?: string; projector?: string; entry?: string; readConnections?: number } = {},
+  ) {
+    const { entry, ...config } = options;
+    const target = { kind: 'postgres', url } as const;
+    for (const [group, source] of logs.entries()) {
+      this.processes.push(
+        new ProjectionProcess({
+          config: { clusterId: CLUSTER, projector: 'one', group, partitions: logs.length, target, ...config },
+          source,
+          reader: entry ? undefined : this.processes[0],
+          entry: entry ?? compiled('main'),
+        }),
+      );
+    }
+    for (const process of this.processes) process.start();
+  }
+
+  untilAll(what: string, condition: (status: ReturnType<ProjectionProcess['status']>, log: History) => boolean) {
+    return until(
+      what,
+      () => this.processes.every((process, group) => condition(process.status(), this.logs[group]!)),
+      () => JSON.stringify(this.processes.map((process) => process.status())),
+    );
+  }
+
+  catchUp(): Promise<void> {
+    return this.untilAll(
+      'all partitions have caught up',
+      ({ state, checkpointIndex }, log) => state === 'running' && checkpointIndex === log.lastIndex,
+    );
+  }
+
+  /** Ends the processes as a crash of the machine would. */
+  kill9(): Promise<void> {
+    for (const { pid } of this.processes) process.kill(pid!, 'SIGKILL');
+    return this.stop();
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all(this.processes.map((process) => process.stop()));
+  }
+}
