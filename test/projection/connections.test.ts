@@ -1,0 +1,110 @@
+import { once } from 'node:events';
+import { type AddressInfo, connect, createServer } from 'node:net';
+import { budgetProblem, readConnections } from '../../src/projection/connection-budget';
+import { PostgresDatabase } from '../../src/projection/postgres/postgres-database';
+import { NoFreeConnectionError, PostgresPool } from '../../src/projection/postgres/postgres-pool';
+import { start, type TestPostgres } from '../support/postgres';
+import { POOLERS, startPooler } from './poolers';
+import { until } from './until';
+import { Messages, typeOf } from './wire';
+
+jest.setTimeout(300_000);
+
+const QUICK = { name: 'quick', isSlow: false };
+const SLOW = { name: 'slow', isSlow: true };
+
+let server: TestPostgres;
+let admin: PostgresDatabase;
+let roles = 0;
+
+beforeAll(async () => {
+  server = await start();
+  admin = await PostgresDatabase.connect(server.url);
+});
+afterAll(async () => {
+  await admin.close();
+  await server.stop();
+});
+
+async function urlWithLimit(connections: number): Promise<string> {
+  await admin.script(`CREATE ROLE role_${++roles} LOGIN CONNECTION LIMIT ${connections}`);
+  return server.url.replace('//postgres@', `//role_${roles}@`);
+}
+
+/** Runs many reads of both kinds, and returns the most connections that one of them saw. */
+async function mostConnections(pool: PostgresPool): Promise<number> {
+  const sql = 'SELECT count(*) AS n FROM pg_stat_activity WHERE usename = current_user';
+  const reads = Array.from({ length: 24 }, (_, i) => pool.use(i % 3 ? QUICK : SLOW, (database) => database.query(sql)));
+  return Math.max(...(await Promise.all(reads)).map(({ rows }) => Number(rows[0]?.['n'])));
+}
+
+test('a budget reserves the writers their connections', () => {
+  expect([readConnections(1, 10), readConnections(8, 10), readConnections(8, undefined)]).toEqual([8, 2, 8]);
+  expect(budgetProblem(8, 10)).toBeUndefined();
+  expect(budgetProblem(8, 9)).toContain('give at least 10');
+});
+
+test.each([
+  ['the pool', 3, 20],
+  ['the server', 8, 3],
+])('reads wait if %s allows no more connections', async (_, size, limit) => {
+  const pool = new PostgresPool(await urlWithLimit(limit), size);
+  expect(await mostConnections(pool).finally(() => pool.close())).toBeLessThanOrEqual(3);
+});
+
+test('slow reads leave a connection to quick ones, and a read can stop waiting', async () => {
+  const pool = new PostgresPool(await urlWithLimit(20), 2);
+  const [finish, giveUp] = [new AbortController(), new AbortController()];
+  const finished = once(finish.signal, 'abort');
+  const running = pool.use(SLOW, () => finished);
+  const waiting = pool.use(SLOW, () => finished, giveUp.signal);
+  expect((await pool.use(QUICK, (database) => database.query('SELECT 1'))).affected).toBe(1);
+  giveUp.abort();
+  await expect(waiting).rejects.toThrow(NoFreeConnectionError);
+  finish.abort();
+  await running;
+  await pool.close();
+});
+
+test('reads make room for a writer that the server has refused', async () => {
+  const url = await urlWithLimit(2);
+  const pool = new PostgresPool(url);
+  let running = 0;
+  const hold = () => (running++, until('two reads run', () => running >= 2));
+  await Promise.all([pool.use(QUICK, hold), pool.use(QUICK, hold)]);
+  await expect(PostgresDatabase.connect(url)).rejects.toThrow('--database-connections');
+  await pool.makeRoom();
+  expect(await mostConnections(pool)).toBe(1);
+  await (await PostgresDatabase.connect(url)).close();
+  await pool.close();
+});
+
+async function isPooled(url: string): Promise<boolean> {
+  const database = await PostgresDatabase.connect(url);
+  await database.close();
+  return database.isPooled;
+}
+
+test('a proxy that makes up process ids but shares no sessions is no pooler', async () => {
+  const url = new URL(server.url);
+  const port = Number(url.port);
+  const proxy = createServer((client) => {
+    const [postgres, messages] = [connect(port, url.hostname), new Messages(true)];
+    client.on('error', () => postgres.destroy()).pipe(postgres);
+    postgres.on('error', () => client.destroy()).on('end', () => client.end());
+    postgres.on('data', (piece) => {
+      for (const whole of messages.add(piece)) client.write(typeOf(whole) === 'K' ? whole.fill(7, 5, 9) : whole);
+    });
+  });
+  await once(proxy.listen(0, '127.0.0.1'), 'listening');
+  url.port = String((proxy.address() as AddressInfo).port);
+  expect(await isPooled(url.href).finally(() => proxy.close())).toBe(false);
+});
+
+test.each(POOLERS.filter(({ missing }) => !missing))(
+  'a pooler in transaction mode is recognised ($kind)',
+  async ({ kind }) => {
+    const pooler = await startPooler(kind, server.url);
+    expect(await isPooled(pooler.url).finally(() => pooler.close())).toBe(true);
+  },
+);
