@@ -159,6 +159,18 @@ export class GroupStorage {
     );
   }
 
+  /** Stores the loss mark, after the leader has revealed that this node lacks entries that it had acknowledged. */
+  async recordLoss(mark: LogPosition): Promise<void> {
+    const { group, data, events } = this.options;
+    if (!data.stable.lossMark(group)) {
+      events.warn(
+        { lastIndex: this.log.lastIndex, term: mark.term },
+        'this node lacks entries that it had acknowledged, so its disk is an old image or loses writes; it gets them from the leader, and votes for no shorter log until then',
+      );
+    }
+    await retryOnFullDisk(this.space, () => data.stable.saveLossMark(group, mark));
+  }
+
   /**
    * Deletes the loss mark. Call this when this node has the lost entries again, or when it is certain that those
    * entries were never committed.

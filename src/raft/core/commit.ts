@@ -32,7 +32,7 @@ export function clearLossIfRecovered(r: RaftState): void {
   if (r.lost === undefined || r.installing !== undefined) return;
   const { durable } = r.log;
   if (!isAtLeastAsUpToDate({ index: durable, term: r.log.termOf(durable) }, r.lost)) return;
-  r.lost = undefined;
+  r.lost = r.outbox.lossBound = undefined;
   r.outbox.lossRecovered = true;
 }
 

@@ -1,9 +1,16 @@
 import { clearLossIfRecovered } from './commit';
+import { leaderClaims, narrowBound, onEntryMissing } from './discovered-loss';
 import { invariant } from './errors';
-import type { Append, Heartbeat, InstallSnapshot } from './messages';
+import type { Append, AppendResp, Heartbeat, InstallSnapshot } from './messages';
 import type { RaftState } from './raft-state';
 import { acceptQuiesceRequest } from './quiescence';
 import { type Entry, type NodeId, type SnapshotMeta, NO_NODE } from './types';
+
+/**
+ * A leader that knows that this node lags sends it an append after a heartbeat. After this many heartbeats without one,
+ * the leader must be counting entries that this node no longer has.
+ */
+const MAX_UNCONFIRMED_HEARTBEATS = 5;
 
 /** Handles AppendEntries (3.5). The caller has checked that `m` comes from the leader of this term. */
 export function handleAppend(r: RaftState, m: Append): void {
@@ -15,12 +22,19 @@ export function handleAppend(r: RaftState, m: Append): void {
     return;
   }
   if (!log.has(m.prevIndex, m.prevTerm)) {
+    onEntryMissing(r, m.prevIndex);
+    r.rejectedCommit = Math.max(r.rejectedCommit, m.commit);
     reject(r, m.from, m.prevIndex, m.prevTerm);
     return;
   }
   const conflictAt = firstConflictPosition(r, m.entries);
+  if (conflictAt !== undefined) onEntryMissing(r, m.prevIndex + 1 + conflictAt);
   if (conflictAt !== undefined) replaceLog(r, m.entries.slice(conflictAt));
   const lastMatchedIndex = m.prevIndex + m.entries.length;
+  const claims = leaderClaims(r);
+  claims.matched = Math.max(claims.matched, lastMatchedIndex);
+  claims.unconfirmedHeartbeats = 0;
+  narrowBound(r, m.commit);
   // An append that only announces a commit needs no response, because the entries were acknowledged when they arrived.
   // If that acknowledgement was lost, the leader asks again after the next heartbeat, and the commit is no longer new.
   const isAnnouncement = m.entries.length === 0 && m.commit === m.prevIndex && m.commit > log.commit;
@@ -31,12 +45,7 @@ export function handleAppend(r: RaftState, m: Append): void {
 }
 
 export function handleHeartbeat(r: RaftState, m: Heartbeat): void {
-  if (r.lost !== undefined && m.commit > r.log.lastIndex) {
-    // This node has lost entries that it had acknowledged, and the leader has to be told.
-    reject(r, m.from, m.commit, m.term);
-  } else if (r.installing === undefined) {
-    r.log.commitTo(m.commit);
-  }
+  if (r.installing === undefined && m.commit > r.log.commit) commitFromHeartbeat(r, m);
   r.outbox.messages.push({
     type: 'heartbeatResp',
     from: r.id,
@@ -45,6 +54,26 @@ export function handleHeartbeat(r: RaftState, m: Heartbeat): void {
     context: m.context,
     ...(acceptQuiesceRequest(r, m) && { rest: true }),
   });
+}
+
+/**
+ * Commits what a heartbeat says, if this log is known to be the leader's that far. A disk that was rolled back may have
+ * fewer entries than the leader counts, or other ones from an earlier term.
+ */
+function commitFromHeartbeat(r: RaftState, m: Heartbeat): void {
+  const { log } = r;
+  const claims = leaderClaims(r);
+  claims.acknowledged = Math.max(claims.acknowledged, m.commit);
+  // A log that ends with an entry of the leader's term matches the leader's log throughout.
+  const matched = log.lastTerm === m.term ? log.lastIndex : Math.max(claims.matched, log.commit);
+  if (m.commit <= matched) {
+    log.commitTo(m.commit);
+    return;
+  }
+  if (m.commit > log.lastIndex) onEntryMissing(r, m.commit);
+  else if (r.lost === undefined && ++claims.unconfirmedHeartbeats < MAX_UNCONFIRMED_HEARTBEATS) return;
+  // The leader then stops counting the entries after `matched`, and sends them again.
+  sendRejection(r, m.from, { index: m.commit, hintIndex: matched, lost: true });
 }
 
 /**
@@ -130,15 +159,23 @@ function accept(r: RaftState, to: NodeId, index: number): void {
  */
 function reject(r: RaftState, to: NodeId, prevIndex: number, prevTerm: number): void {
   const hintIndex = r.log.lastIndexUpToTerm(prevIndex, prevTerm);
+  sendRejection(r, to, { index: prevIndex, hintIndex, lost: r.lost !== undefined && prevIndex > r.log.lastIndex });
+}
+
+function sendRejection(
+  r: RaftState,
+  to: NodeId,
+  { index, hintIndex, lost }: Pick<AppendResp, 'index' | 'hintIndex' | 'lost'>,
+): void {
   r.outbox.sendAfterSync({
     type: 'appendResp',
     from: r.id,
     to,
     term: r.term,
     reject: true,
-    index: prevIndex,
+    index,
     hintIndex,
     hintTerm: r.log.termAt(hintIndex) ?? 0,
-    lost: r.lost !== undefined && prevIndex > r.log.lastIndex,
+    lost,
   });
 }

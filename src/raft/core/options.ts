@@ -86,7 +86,7 @@ export interface CoreOptions {
    * Set if the log was truncated at startup because of corruption other than a torn write, which may have removed
    * acknowledged entries. The value is the last position that may have been acknowledged. Until its log has caught up
    * with that position, this node does not campaign and does not vote for candidates whose logs are behind that
-   * position.
+   * position. A running node sets such a bound itself if its leader reveals a loss (see Ready.lossBound).
    */
   readonly mayHaveLost?: LogPosition;
 }

@@ -1,6 +1,6 @@
 import type { Message } from './messages';
 import type { ReadRefusal, ReadState } from './ready';
-import type { NodeId, SnapshotMeta } from './types';
+import type { LogPosition, NodeId, SnapshotMeta } from './types';
 
 /** Collects messages and requests to the replica for the next Ready. */
 export class Outbox {
@@ -11,6 +11,7 @@ export class Outbox {
   readonly snapshotsToSend: { to: NodeId }[] = [];
   readonly reads: { peer: NodeId; from: number }[] = [];
   installSnapshot: SnapshotMeta | undefined;
+  lossBound: LogPosition | undefined;
   lossRecovered = false;
 
   get isEmpty(): boolean {
@@ -22,6 +23,7 @@ export class Outbox {
       this.snapshotsToSend.length === 0 &&
       this.reads.length === 0 &&
       this.installSnapshot === undefined &&
+      this.lossBound === undefined &&
       !this.lossRecovered
     );
   }

@@ -17,6 +17,17 @@ import {
 } from './types';
 import { UncommittedTail } from './log/uncommitted-tail';
 
+/** What a follower has learned from the leader of one term, since this process started. */
+export interface LeaderClaims {
+  readonly term: number;
+  /** According to the leader's heartbeats, this node has acknowledged the entries up to this index. */
+  acknowledged: number;
+  /** An append or a snapshot has shown that this log matches the leader's up to this index. */
+  matched: number;
+  /** The heartbeats since the last accepted append whose commit index this node could not confirm. */
+  unconfirmedHeartbeats: number;
+}
+
 /**
  * The whole consensus state of one node. The other modules in this folder hold the rules that read and change this
  * state, grouped by topic as in the Raft dissertation. Code outside this folder uses RaftCore instead.
@@ -78,6 +89,13 @@ export class RaftState {
   installing: SnapshotMeta | undefined;
   /** The last log position that this node may have acknowledged and then lost. See CoreOptions.mayHaveLost. */
   lost: LogPosition | undefined;
+  /** See discovered-loss.ts. */
+  claims: LeaderClaims = { term: 0, acknowledged: 0, matched: 0, unconfirmedHeartbeats: 0 };
+  /**
+   * The commit index of the last append that this node had to reject. Only voters that have lost entries could elect a
+   * shorter log, so this node neither votes for one nor leads with one.
+   */
+  rejectedCommit = 0;
 
   constructor(readonly options: CoreOptions) {
     checkOptions(options);

@@ -1,5 +1,5 @@
 import type { Message } from './messages';
-import type { Entry, HardState, ReadRefusalReason, SnapshotMeta, SoftState, NodeId } from './types';
+import type { Entry, HardState, LogPosition, ReadRefusalReason, SnapshotMeta, SoftState, NodeId } from './types';
 
 /**
  * Identifies the writes of one Ready. The replica passes this object to `core.appended` once these writes and all
@@ -34,8 +34,8 @@ export interface ReadRefusal {
  * 1. truncates the log from `truncateFrom` and appends `entries` before it calls the core again, so that the LogView
  *    reflects them;
  * 2. sends `messages`, concurrently with step 3;
- * 3. makes `hardState` and the log durable. Only when the writes of this and of all earlier Readys are durable does it
- *    send `messagesAfterSync` and call `core.appended(ack)`;
+ * 3. makes `hardState`, `lossBound` and the log durable. Only when the writes of this and of all earlier Readys are
+ *    durable does it send `messagesAfterSync` and call `core.appended(ack)`;
  * 4. applies `committed` and calls `core.applied`; installs `installSnapshot` and calls `core.snapshotInstalled`.
  */
 export interface Ready {
@@ -69,6 +69,8 @@ export interface Ready {
   readonly reads: readonly { readonly peer: NodeId; readonly from: number }[];
   /** Replace log and state with this received snapshot, then call `core.snapshotInstalled`. */
   readonly installSnapshot?: SnapshotMeta;
+  /** A new value of CoreOptions.mayHaveLost to persist. See discovered-loss.ts. */
+  readonly lossBound?: LogPosition;
   /**
    * Set when the log again holds every entry that this node may have lost (see CoreOptions.mayHaveLost). The replica
    * can then remove the mark on disk that records the possible loss.

@@ -19,7 +19,7 @@ export function takeReady(r: RaftState, reported: ReportedState): Ready | undefi
   const hardStateChanged = r.term !== reported.hardState.term || r.vote !== reported.hardState.vote;
   const softStateChanged = r.role !== reported.role || r.leader !== reported.leader;
   const committed = committedRange(r);
-  const needsStorage = hardStateChanged || r.log.hasPending;
+  const needsStorage = hardStateChanged || r.log.hasPending || r.outbox.lossBound !== undefined;
   if (!needsStorage && !softStateChanged && committed === undefined && r.outbox.isEmpty) return undefined;
 
   const { outbox } = r;
@@ -56,6 +56,7 @@ export function takeReady(r: RaftState, reported: ReportedState): Ready | undefi
     ready.committed = committed;
   }
   if (outbox.installSnapshot !== undefined) ready.installSnapshot = outbox.installSnapshot;
+  if (outbox.lossBound !== undefined) ready.lossBound = outbox.lossBound;
   if (outbox.lossRecovered) ready.lossRecovered = true;
   return ready;
 }

@@ -92,6 +92,8 @@ export interface ReplicaOptions {
   readonly mayHaveLost?: LogPosition;
   /** Saves the term and vote, and resolves when they are durable. */
   saveHardState(hardState: HardState): Promise<void>;
+  /** Durably stores a new value for `mayHaveLost`. */
+  saveLossBound(bound: LogPosition): Promise<void>;
   /** Called when the log again holds every entry that this node may have lost, so that `mayHaveLost` can be cleared. */
   lossRecovered(): Promise<void>;
   /** Whether the disk is too full for new writes. A leader with a full disk refuses its callers' proposals. */

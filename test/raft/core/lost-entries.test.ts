@@ -65,13 +65,6 @@ describe('a node that may have lost the end of its log', () => {
     expect(solo.core.status().commit).toBe(0);
   });
 
-  test('a node without a recorded loss fails loudly instead', () => {
-    const solo = new Solo([1, 2, 3], {}, cut([1, 1, 2]));
-    expect(() => solo.hear(2, 'heartbeat', { term: 2, commit: 5, context: 0 })).toThrow(
-      /acknowledged entries are lost/,
-    );
-  });
-
   test('there is no loss if the snapshot covers the lost position', () => {
     const meta = { index: 5, term: 2, configuration: configuration([1, 2, 3]) };
     const log = new MemoryLog({ index: 5, term: 2 });

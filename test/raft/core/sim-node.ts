@@ -191,6 +191,7 @@ export class SimNode {
     }
     for (const message of ready.messages) this.world.send(message);
     this.enqueue(ready);
+    if (ready.lossBound) this.disk.lost = ready.lossBound;
     if (ready.lossRecovered) delete this.disk.lost;
     for (const { to } of ready.snapshotsToSend) this.world.sendSnapshot(this, to);
     for (const { peer, from } of ready.reads) this.world.load(this, peer, from);

@@ -63,6 +63,7 @@ export class ReplicaCluster {
         saved.push(hardState);
         return new Promise((resolve) => setImmediate(resolve));
       },
+      saveLossBound: () => Promise.resolve(),
       lossRecovered: () => Promise.resolve(),
       send: (to, message) => this.deliver(id, to, message),
       snapshots: {

@@ -92,6 +92,7 @@ export class LoneReplica {
         await this.voteDisk.write();
         this.saved.push(hardState);
       },
+      saveLossBound: async () => undefined,
       lossRecovered: async () => undefined,
       diskFull: () => this.diskFull,
       send: (_to, message) => void this.sent.push(message),

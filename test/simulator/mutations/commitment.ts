@@ -69,7 +69,7 @@ export const COMMIT_MUTATIONS: readonly Mutation[] = [
       },
       {
         file: 'src/raft/core/follower.ts',
-        original: `r.log.commitTo(m.commit);`,
+        original: `commitFromHeartbeat(r, m);`,
         replacement: `r.log.commitTo(Math.min(m.commit, r.log.lastIndex));`,
       },
     ],
