@@ -463,6 +463,7 @@ export class GroupRuntime {
       configurations: storage.configurations,
       ...(storage.mayHaveLost && { mayHaveLost: storage.mayHaveLost }),
       saveHardState: (hardState) => data.stable.saveHardState(group, hardState),
+      saveLossBound: (bound) => storage.recordLoss(bound),
       lossRecovered: () => storage.clearRecordedLoss(),
       beginWrite: () => this.syncs.begin(),
       diskFull: () => this.space.full,

@@ -7,6 +7,7 @@ import {
   BLOCK_ENTRIES,
   decodeFilter,
   decodeIndexHeader,
+  entriesMatchFilter,
   entriesPosition,
   filterBytes,
   isValidEntryBlock,
@@ -20,6 +21,7 @@ import { IdFileDamageError, type RunName, undefinedIfDamaged } from './run-forma
 import type { RunFolder } from './run-writer';
 
 const VERIFIED_BLOCKS_PER_READ = 64;
+const FILTER_SAMPLE_BYTES = 1_024;
 
 /** Finds rows by id in one or more runs. If a file is corrupt, the methods throw or reject with IdFileDamageError. */
 export interface IdIndex {
@@ -131,6 +133,15 @@ export class FileIndex implements IdIndex {
     for (let block = 0; block * BLOCK_ENTRIES < this.name.count;) block += await entries.readBlocks(block, buffer);
   }
 
+  /** Checks that the file still has this index's filter, for a reader that loads the filter from the file again. */
+  async checkFilterOnDisk(): Promise<void> {
+    const [starts, remainders] = filterBytes(this.filter) as [Buffer, Buffer];
+    const expected = remainders.subarray(0, FILTER_SAMPLE_BYTES);
+    const position = INDEX_HEADER_BYTES + starts.length;
+    if (!expected.equals(await readBytes(this.file, position, expected.length)))
+      throw new IdFileDamageError(this.file.path, position, 'its filter differs from the one in memory');
+  }
+
   async close(): Promise<void> {
     await this.file.close();
   }
@@ -150,6 +161,8 @@ export class FileIndex implements IdIndex {
 
   private check(block: Buffer, blockNumber: number): void {
     if (!isValidEntryBlock(block, blockNumber)) throw this.blockDamageError(blockNumber);
+    if (entriesMatchFilter(block, blockNumber, this.filter)) return;
+    throw new IdFileDamageError(this.file.path, this.positionOf(blockNumber), 'its entries belong to another index');
   }
 
   private blockDamageError(blockNumber: number): IdFileDamageError {

@@ -3,7 +3,6 @@ import { checkAt, type Pace, pacedFile, type ScrubPass } from '../log/repair/scr
 import { listIfExists, type ReadableFile } from '../platform/files';
 import type { SpilledRuns } from './spilled-runs';
 import { FileIndex } from './id-index';
-import { verifyChecksums } from './id-run';
 import { indexFile } from './index-format';
 import { asIdFileDamage, IdFileDamageError, runFile } from './run-format';
 import type { RunFolder } from './run-writer';
@@ -52,11 +51,11 @@ export function idScrubPasses(
 }
 
 function runFiles(spillStore: () => SpilledRuns): IdFile[] {
-  return spillStore().runs.map(({ name }): IdFile => ({
-    name: runFile(name),
-    firstRow: name.first,
-    verify: (file) => verifyChecksums(file, name),
-    isInUse: () => spillStore().runNamed(name) !== undefined,
+  return spillStore().runs.map((run): IdFile => ({
+    name: runFile(run.name),
+    firstRow: run.name.first,
+    verify: (file) => run.scrub(file),
+    isInUse: () => spillStore().runNamed(run.name) !== undefined,
   }));
 }
 

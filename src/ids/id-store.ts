@@ -1,7 +1,7 @@
 import { basename, join } from 'node:path';
 import { FileRepairs } from '../log/repair/file-repairs';
 import type { ScrubPass } from '../log/repair/scrub';
-import { isDiskFull } from '../platform/files';
+import { isDiskFull, listIfExists } from '../platform/files';
 import { invariant } from '../ledger/invariant';
 import { CHAIN_ROWS, chainStart } from '../ledger/tables/row-chain';
 import type { SpilledRow } from '../ledger/tables/spill-store';
@@ -9,6 +9,7 @@ import { type CapturedRows } from '../ledger/containers/paged-rows';
 import { type TransferTable } from '../ledger/tables/transfer-table';
 import type { EventLog } from '../platform/environment';
 import { type Attachment, SnapshotError } from '../raft/snapshot';
+import { checksumsDirectory, checksumsFile, removeUnusedChecksums } from './block-checksums';
 import { SpilledRuns } from './spilled-runs';
 import type { IdIndex } from './id-index';
 import { IdRun } from './id-run';
@@ -84,6 +85,7 @@ export class IdStore {
   prefetchMisses = 0;
   private spilledRuns: SpilledRuns;
   private runningWrite: Promise<void> | undefined;
+  private recordingChecksums: Promise<void> = Promise.resolve();
   readonly repairs: FileRepairs;
   /** The runs of the snapshot that is being restored. */
   private restoredNames: readonly string[] = [];
@@ -174,7 +176,7 @@ export class IdStore {
       this.restoredNames = [];
     }
     await previous.close();
-    if (this.mayMerge) this.mergeInBackground(this.spilledRuns);
+    if (this.mayMerge) this.beginMerging();
     return this.spilledRuns;
   }
 
@@ -324,10 +326,38 @@ export class IdStore {
     this.runningWrite = this.write(table).finally(() => (this.runningWrite = undefined));
   }
 
-  /** Starts merging indexes in the background. Call `removeOrphans` first, since merges create and remove files. */
+  /**
+   * Starts merging indexes and recording missing checksums in the background. Call `removeOrphans` first, since both
+   * create files.
+   */
   beginMerging(): void {
+    const { spilledRuns, options } = this;
     this.mayMerge = true;
-    this.mergeInBackground(this.spilledRuns);
+    this.mergeInBackground(spilledRuns);
+    if (this.isOffline || spilledRuns.runs.length === 0) return;
+    this.recordingChecksums = this.recordingChecksums
+      .then(() => this.recordMissingChecksums(spilledRuns))
+      .catch((error: unknown) => {
+        const { events, directory } = options;
+        events.error({ err: error, directory }, 'could not record the checksums of runs; the scrub will try again');
+      });
+  }
+
+  /** A run of an older version has no recorded checksums, so its first reader would wait until all of it is verified. */
+  private async recordMissingChecksums(spilledRuns: SpilledRuns): Promise<void> {
+    const { files, directory } = this.options;
+    const recorded = new Set(await listIfExists(files, checksumsDirectory(directory)));
+    for (const run of spilledRuns.runs.filter(({ name }) => !recorded.has(checksumsFile(name))).reverse()) {
+      if (this.stopped || this.spilledRuns !== spilledRuns) return;
+      try {
+        await run.recordChecksums();
+      } catch (error) {
+        if (!(error instanceof IdFileDamageError)) throw error;
+        this.startRepair(error);
+      } finally {
+        if (this.spilledRuns !== spilledRuns) await run.close();
+      }
+    }
   }
 
   /** Merges adjacent indexes of similar size until none are left to merge. This also happens after each new run. */
@@ -345,6 +375,7 @@ export class IdStore {
     this.stopped = true;
     await this.repairs.stop();
     await this.idle();
+    await this.recordingChecksums;
     await this.maker.close();
     await this.spilledRuns.close();
   }
@@ -363,6 +394,7 @@ export class IdStore {
       const run = parseRunFileName(file);
       if (run ? await this.hasIntactRows(run) : parseIndexFileName(file)) await files.unlink(join(directory, file));
     }
+    await removeUnusedChecksums(this.options);
   }
 
   private async hasIntactRows({ first, count }: RunName): Promise<boolean> {

@@ -120,6 +120,20 @@ export function isValidEntryBlock(block: Buffer, number: number): boolean {
   return block.readUInt32LE(ENTRY_BYTES * BLOCK_ENTRIES) === entriesChecksum(block, number);
 }
 
+/**
+ * Whether every entry of the block has a hash of the bucket in which the filter has that entry. The checksum does not say
+ * which index a block belongs to, but the entries of another index cross the boundaries of the buckets at other places.
+ */
+export function entriesMatchFilter(block: Buffer, number: number, { bits, starts, remainders }: FilterParts): boolean {
+  const first = number * BLOCK_ENTRIES;
+  const end = Math.min(remainders.length, first + BLOCK_ENTRIES);
+  for (let entry = first, at = 0; entry < end; entry++, at += ENTRY_BYTES) {
+    const bucket = (block.readUInt32LE(at) >>> 1) >>> (31 - bits);
+    if (entry < (starts[bucket] as number) || entry >= (starts[bucket + 1] as number)) return false;
+  }
+  return true;
+}
+
 const blockNumberBytes = Buffer.alloc(4);
 
 /**

@@ -7,7 +7,7 @@ import type { IdRun } from './id-run';
 import { parseIndexFileName, indexFile } from './index-format';
 import { nextMerge } from './index-merge';
 import { writeIndex } from './index-writer';
-import { IdFileDamageError, type RunName } from './run-format';
+import { BLOCK_ROWS, IdFileDamageError, type RunName, undefinedIfDamaged } from './run-format';
 import type { WrittenIndex, RunMaker } from './run-maker';
 import { indexOfAllRows, spansOf } from './run-spans';
 import type { RunFolder } from './run-writer';
@@ -18,6 +18,8 @@ import type { WantedIds } from './wanted-ids';
  * number, indexes are therefore merged while they are opened, and not in the background.
  */
 const MAX_UNMERGED_INDEXES = 256;
+/** The number of blocks of rows that are tried, in case some are damaged, to confirm an index. */
+const MAX_SAMPLED_BLOCKS = 16;
 
 /** Opens, merges and repairs indexes. Indexes are derived data, so a damaged index is rebuilt from the rows. */
 export class IndexManager {
@@ -39,7 +41,8 @@ export class IndexManager {
       for (const run of runs) {
         const last = indexes.at(-1);
         if (last && run.name.first < endOf(last.name)) continue;
-        indexes.push((await this.openLargestIndex(storedNames.get(run.name.first) ?? [])) ?? (await this.rebuild(run)));
+        const stored = await this.openLargestIndex(storedNames.get(run.name.first) ?? [], runsByEnd);
+        indexes.push(stored ?? (await this.rebuild(run)));
         if (indexes.length > MAX_UNMERGED_INDEXES) await this.mergeOpened(indexes);
       }
       return indexes;
@@ -80,6 +83,7 @@ export class IndexManager {
       indexesToMerge = nextMerge(fileIndexesOf(spillStore))
     ) {
       try {
+        for (const index of indexesToMerge) await index.checkFilterOnDisk();
         await spillStore.replace(indexesToMerge, [await this.openWritten(await this.maker.merge(indexesToMerge))]);
       } catch (error) {
         if (!(error instanceof IdFileDamageError) || !(await this.repair(spillStore, error))) throw error;
@@ -131,10 +135,14 @@ export class IndexManager {
     return names;
   }
 
-  private async openLargestIndex(candidates: RunName[]): Promise<FileIndex | undefined> {
+  private async openLargestIndex(
+    candidates: RunName[],
+    runsByEnd: ReadonlyMap<number, IdRun>,
+  ): Promise<FileIndex | undefined> {
     for (const name of candidates.sort((a, b) => b.count - a.count)) {
       const index = await FileIndex.open(this.folder, name);
-      if (index) return index;
+      if (index && (await isIndexOf(index, runsByEnd.get(endOf(name))!))) return index;
+      await index?.close();
     }
     return undefined;
   }
@@ -142,6 +150,23 @@ export class IndexManager {
   private async remove(name: RunName): Promise<void> {
     await unlinkIfExists(this.folder.files, join(this.folder.directory, indexFile(name)));
   }
+}
+
+/**
+ * Whether the filter knows the ids of a block of the index's last run. The header of an index does not name its rows, and
+ * the filter of another index would make every old id look new.
+ */
+async function isIndexOf({ filter }: FileIndex, lastRun: IdRun): Promise<boolean> {
+  const { first, count } = lastRun.name;
+  const step = Math.ceil(count / BLOCK_ROWS / MAX_SAMPLED_BLOCKS) * BLOCK_ROWS;
+  for (let row = first + count - BLOCK_ROWS; row >= first; row -= step) {
+    const hashes = await lastRun.sampleHashes(row).catch(undefinedIfDamaged);
+    if (!hashes) continue;
+    const found = new Set<number>();
+    filter.probe(hashes, (id) => found.add(id));
+    if (found.size === BLOCK_ROWS) return true;
+  }
+  return false;
 }
 
 function fileIndexesOf(spillStore: SpilledRuns): readonly FileIndex[] {

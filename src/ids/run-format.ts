@@ -170,10 +170,13 @@ export function blockPosition(inRun: number): number {
  * Writes the trailer of a block: its checksum and the position of its extras.
  * @param first number of the block's first row
  * @param extrasAt position of the block's extras within the run's extras; 0 if the block has no extras
+ * @returns the checksum of the rows alone
  */
-export function sealBlock(block: Buffer, first: number, extrasAt: number): void {
+export function sealBlock(block: Buffer, first: number, extrasAt: number): number {
+  const rows = rowsChecksum(block, first);
   block.writeUInt32LE(extrasAt, EXTRAS_AT);
-  block.writeUInt32LE(blockChecksum(block, first), BLOCK_ROW_DATA_BYTES);
+  block.writeUInt32LE(blockChecksum(block, rows), BLOCK_ROW_DATA_BYTES);
+  return rows;
 }
 
 /** Position of the extras of a block's rows; see `sealBlock`. */
@@ -205,10 +208,12 @@ export function extrasChecksum(extras: Uint8Array, first: number): number {
 /**
  * Throws IdFileDamageError if the block is damaged.
  * @param first number of the block's first row
+ * @returns the checksum of the rows alone, which is the same in every run that has them
  */
-export function checkBlock(file: string, position: number, block: Buffer, first: number): void {
-  const hasValidSize = block.length === BLOCK_BYTES;
-  if (hasValidSize && block.readUInt32LE(BLOCK_ROW_DATA_BYTES) === blockChecksum(block, first)) return;
+export function checkBlock(file: string, position: number, block: Buffer, first: number): number {
+  const rows = rowsChecksum(block, first);
+  if (block.length === BLOCK_BYTES && block.readUInt32LE(BLOCK_ROW_DATA_BYTES) === blockChecksum(block, rows))
+    return rows;
   throw new IdFileDamageError(file, position, `the checksum of the rows from ${first} on does not match`);
 }
 
@@ -222,9 +227,12 @@ export function copyRowFromBlock(block: Buffer, inBlock: number): Uint32Array {
 
 const rowNumberBytes = Buffer.alloc(8);
 
-function blockChecksum(block: Buffer, first: number): number {
+function rowsChecksum(block: Buffer, first: number): number {
   writeU64(rowNumberBytes, first, 0);
-  const rows = crc32(block.subarray(0, BLOCK_ROW_DATA_BYTES), crc32(rowNumberBytes));
+  return crc32(block.subarray(0, BLOCK_ROW_DATA_BYTES), crc32(rowNumberBytes));
+}
+
+function blockChecksum(block: Buffer, rows: number): number {
   // Without extras the checksum is the same as in version 1.
   return extrasAt(block) === 0 ? rows : crc32(block.subarray(EXTRAS_AT, BLOCK_BYTES), rows);
 }

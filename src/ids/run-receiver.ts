@@ -3,7 +3,8 @@ import { type FileSystem, type RandomAccessFile, readBytes, unlinkIfExists, with
 import { IncomingSnapshot } from '../raft/snapshot/incoming-snapshot';
 import { asSnapshotError, throwAsSnapshotError } from '../raft/snapshot/snapshot-error';
 import { type Attachment, type AttachmentStore, SnapshotError } from '../raft/snapshot';
-import { verifyChecksums, verifyRun } from './id-run';
+import { BlockChecksums } from './block-checksums';
+import { verifyRun } from './run-checks';
 import { asIdFileDamage, IdFileDamageError, runBytes, parseRunFileName, type RunName } from './run-format';
 
 type RunVerifier = (file: RandomAccessFile, name: RunName) => Promise<unknown>;
@@ -66,8 +67,12 @@ export class RunReceiver implements AttachmentStore {
   }
 
   checkChecksums(name: string): Promise<void> {
-    return this.checkWith(verifyChecksums, name);
+    return this.checkWith(this.verifyChecksums, name);
   }
+
+  /** Comparing with the recorded checksums is faster than computing the hash. */
+  private readonly verifyChecksums: RunVerifier = async (file, name) =>
+    verifyRun(file, name, { known: await BlockChecksums.read({ files: this.files, directory: this.directory }, name) });
 
   private async checkWith(verifier: RunVerifier, name: string): Promise<void> {
     const run = parseRunFileName(name);
@@ -108,7 +113,7 @@ export class RunReceiver implements AttachmentStore {
   private async hasIntact(name: string, run: RunName): Promise<boolean> {
     if (!(await this.files.exists(this.pathOf(name)))) return false;
     if (this.owner?.isIntact(run) === true || this.verifiedNames.has(name)) return true;
-    if (await this.findDamage(this.pathOf(name), run, verifyChecksums)) return false;
+    if (await this.findDamage(this.pathOf(name), run, this.verifyChecksums)) return false;
     this.verifiedNames.add(name);
     return true;
   }

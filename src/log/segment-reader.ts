@@ -1,6 +1,6 @@
 /**
  * Finds and reads batches in a segment. A search starts at a position from the sparse index, and then skips from one
- * batch header to the next.
+ * batch header to the next. It follows the hash chain from there, because an intact batch may have been meant for another log.
  */
 import type { FileSystem, RandomAccessFile } from '../platform/files';
 import {
@@ -16,7 +16,7 @@ import { boundaryAfter } from './continuity';
 import { FLUSH_MARK_BYTES, nextMarkPosition, readFlushMark } from './flush-mark';
 import { LogDamageError } from './log-errors';
 import type { LogBoundary } from './log-store';
-import type { Segment } from './segment';
+import { hashPrefixOf, type IndexedBatch, type Segment } from './segment';
 import { SEGMENT_HEADER_BYTES } from './segment-header';
 import { SegmentWindow } from './segment-window';
 
@@ -51,9 +51,14 @@ export class SegmentReader {
   async read(from: number, upTo: number, maxBytes: number): Promise<Buffer[]> {
     const batches: Buffer[] = [];
     let bytes = 0;
-    let at = this.segment.index.positionOfIndex(from) ?? SEGMENT_HEADER_BYTES;
+    const chain = new ChainWalk(this.segment, this.segment.index.beforeIndex(from));
+    let at = chain.start;
     for (let index = from; index <= upTo; index++) {
-      const { header, position } = await this.find(at, (h) => h.index >= index, index);
+      const { header, position } = await this.find(
+        at,
+        chain.until((h) => h.index >= index),
+        index,
+      );
       bytes += header.length;
       if (batches.length > 0 && bytes > maxBytes) break;
       batches.push(await this.readVerified(position, header, index));
@@ -64,20 +69,25 @@ export class SegmentReader {
 
   /** Returns the header of the batch that contains the record, which must be in this segment. */
   async atOffset(offset: number): Promise<BatchHeader> {
-    const at = this.segment.index.positionOfOffset(offset) ?? SEGMENT_HEADER_BYTES;
-    const { header } = await this.find(at, (h) => h.baseOffset + h.count > offset, this.segment.lastIndex);
+    const chain = new ChainWalk(this.segment, this.segment.index.beforeOffset(offset));
+    const isWanted = chain.until((h) => h.baseOffset + h.count > offset);
+    const { header } = await this.find(chain.start, isWanted, this.segment.lastIndex);
     return header;
   }
 
   /** Returns the byte position at which the batch at `index` ends. */
   async endOf(index: number): Promise<number> {
-    const at = this.segment.index.positionOfIndex(index) ?? SEGMENT_HEADER_BYTES;
-    const { header, position } = await this.find(at, (h) => h.index >= index, index);
+    const chain = new ChainWalk(this.segment, this.segment.index.beforeIndex(index));
+    const { header, position } = await this.find(
+      chain.start,
+      chain.until((h) => h.index >= index),
+      index,
+    );
     return position + header.length;
   }
 
   /** Finds the first batch at or after position `at` for which `test` is true. Such a batch must exist. */
-  private async find(at: number, test: (header: BatchHeader) => boolean, wantedIndex: number): Promise<FoundBatch> {
+  private async find(at: number, test: BatchTest, wantedIndex: number): Promise<FoundBatch> {
     for (let position = at; ;) {
       const bytes = await this.window.upTo(position, MAX_SEEK_BYTES);
       const found = withDamageContext(this.segment, position, wantedIndex, () =>
@@ -102,16 +112,49 @@ export class SegmentReader {
   }
 }
 
+/** Checks that the batches of a search continue from the indexed batch at which it begins. */
+class ChainWalk {
+  readonly start: number;
+  private previousHash: Buffer | undefined;
+
+  constructor(
+    segment: Segment,
+    private readonly first: IndexedBatch | undefined,
+  ) {
+    this.start = first?.position ?? SEGMENT_HEADER_BYTES;
+    this.previousHash = first ? undefined : segment.before.hash;
+  }
+
+  /** Returns a test for `walkToBatch` that throws BrokenWalkError for a batch outside the chain. */
+  until(isWanted: (header: BatchHeader) => boolean): BatchTest {
+    return (header, position) => {
+      const belongs = this.previousHash?.equals(header.previousHash) ?? hashPrefixOf(header) === this.first?.hashPrefix;
+      if (!belongs)
+        throw new BrokenWalkError(position, `The batch at byte ${position} does not continue the hash chain.`);
+      this.previousHash = header.hash;
+      return isWanted(header);
+    };
+  }
+}
+
+type BatchTest = (header: BatchHeader, position: number) => boolean;
+
 /**
  * Returns the log boundary after entry `index`. The function is synchronous, because a truncation must take effect
  * immediately. It reads at most {@link MAX_SEEK_BYTES} bytes, and is needed only if the entry is no longer in memory.
  */
 export function readBoundarySync(files: FileSystem, segment: Segment, index: number): LogBoundary {
-  const start = segment.index.positionOfIndex(index) ?? SEGMENT_HEADER_BYTES;
+  const chain = new ChainWalk(segment, segment.index.beforeIndex(index));
+  const { start } = chain;
   const buffer = Buffer.alloc(MAX_SEEK_BYTES);
   const bytes = buffer.subarray(0, files.readSync(segment.path, buffer, start));
   const found = withDamageContext(segment, start, index, () =>
-    walkToBatch(bytes, start, segment.header.id, (h) => h.index >= index),
+    walkToBatch(
+      bytes,
+      start,
+      segment.header.id,
+      chain.until((h) => h.index >= index),
+    ),
   );
   if ('header' in found && found.header.index === index) return boundaryAfter(found.header);
   throw damageError(segment, start, index, 'The header of the entry was not found.');
@@ -146,12 +189,15 @@ export interface PausedWalk {
   readonly position: number;
 }
 
-/** Thrown if there should be a batch or a flush mark at `position`, but there is neither. */
+/** Thrown if there should be a batch or a flush mark of this log at `position`, but there is none. */
 export class BrokenWalkError extends Error {
   override readonly name = 'BrokenWalkError';
 
-  constructor(readonly position: number) {
-    super(`There is neither a batch nor a flush mark at byte ${position}.`);
+  constructor(
+    readonly position: number,
+    message = `There is neither a batch nor a flush mark at byte ${position}.`,
+  ) {
+    super(message);
   }
 }
 
@@ -162,19 +208,14 @@ export class BrokenWalkError extends Error {
  * @param test true for the wanted batch and all later ones
  * @throws BrokenWalkError, BatchFormatError
  */
-export function walkToBatch(
-  bytes: Buffer,
-  start: number,
-  segmentId: Buffer,
-  test: (header: BatchHeader) => boolean,
-): FoundBatch | PausedWalk {
+export function walkToBatch(bytes: Buffer, start: number, segmentId: Buffer, test: BatchTest): FoundBatch | PausedWalk {
   let at = 0;
   for (;;) {
     // Batches are contiguous within a flush. The end of a flush is followed by zero padding and the next flush mark.
     if (bytes.length - at < BATCH_HEADER_BYTES) return { position: start + at };
     if (bytes.readUInt32LE(at) === BATCH_MAGIC) {
       const header = readHeader(bytes, at);
-      if (test(header)) return { header, position: start + at };
+      if (test(header, start + at)) return { header, position: start + at };
       at += header.length;
     } else {
       const markAt = nextMarkPosition(start + at) - start;

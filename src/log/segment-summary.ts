@@ -13,7 +13,7 @@ import { SUMMARY_SUFFIX } from './segment-files';
 import type { SegmentList } from './segment-list';
 import type { TermRun, TermRuns } from './term-runs';
 
-const VERSION = 1;
+const VERSION = 2;
 const CRC_BYTES = 4;
 /** The summary of the largest segment has less than 1 MiB, unless it spans very many elections. */
 const MAX_BYTES = 16 << 20;

@@ -11,7 +11,18 @@ export interface SegmentFile {
   readonly capacity: number;
 }
 
-type IndexRow = readonly [index: number, baseOffset: number, position: number];
+type IndexRow = readonly [index: number, baseOffset: number, position: number, hashPrefix: number];
+
+/** A batch in the sparse index. */
+export interface IndexedBatch {
+  readonly position: number;
+  /** The first four bytes of its hash, which tell it from a batch of another log at the same position. */
+  readonly hashPrefix: number;
+}
+
+export function hashPrefixOf({ hash }: Pick<BatchHeader, 'hash'>): number {
+  return hash.readInt32LE(0);
+}
 
 /** What a segment knows about its batches. */
 export interface SegmentContents {
@@ -160,7 +171,7 @@ export class Segment {
 
   /** Takes the place of reading a complete segment. */
   restore({ end, position, firstTime, index: rows }: SegmentContents): void {
-    for (const [index, baseOffset, at] of rows) this.index.add({ index, baseOffset }, at);
+    for (const row of rows) this.index.addRow(row);
     this.position = position;
     this.firstTime = firstTime;
     this.truncateSuffix(end);
@@ -199,33 +210,39 @@ const SPACING_BYTES = 64 * 1024;
 
 /**
  * The positions of some of a segment's batches. When the log is opened, they come from the segment or its summary.
- * The index needs three numbers for every 64 KiB of log, or about 40 MB for 100 GB of log.
+ * The index needs four numbers for every 64 KiB of log, or about 50 MB for 100 GB of log.
  */
 export class SparseIndex {
   private readonly indexes: number[] = [];
   private readonly offsets: number[] = [];
   private readonly positions: number[] = [];
+  private readonly hashPrefixes: number[] = [];
 
   /**
    * Adds a batch to the index if the batch is far enough from the last indexed batch. Batches must be passed in log
    * order.
    */
-  add(header: Pick<BatchHeader, 'index' | 'baseOffset'>, position: number): void {
+  add(header: Pick<BatchHeader, 'index' | 'baseOffset' | 'hash'>, position: number): void {
     const last = this.positions.at(-1);
     if (last !== undefined && position - last < SPACING_BYTES) return;
-    this.indexes.push(header.index);
-    this.offsets.push(header.baseOffset);
+    this.addRow([header.index, header.baseOffset, position, hashPrefixOf(header)]);
+  }
+
+  addRow([index, baseOffset, position, hashPrefix]: IndexRow): void {
+    this.indexes.push(index);
+    this.offsets.push(baseOffset);
     this.positions.push(position);
+    this.hashPrefixes.push(hashPrefix);
   }
 
   rows(): IndexRow[] {
-    return this.indexes.map((index, i) => [index, this.offsets[i]!, this.positions[i]!]);
+    return this.indexes.map((index, i) => [index, this.offsets[i]!, this.positions[i]!, this.hashPrefixes[i]!]);
   }
 
   /** Removes the batches from `from` on. */
   truncateSuffix(from: number): void {
     const keepCount = lastIndexWhere(this.indexes, (index) => index < from) + 1;
-    for (const column of [this.indexes, this.offsets, this.positions]) column.length = keepCount;
+    for (const column of [this.indexes, this.offsets, this.positions, this.hashPrefixes]) column.length = keepCount;
   }
 
   /**
@@ -236,8 +253,17 @@ export class SparseIndex {
     return this.positions[lastIndexWhere(this.indexes, (value) => value <= index)];
   }
 
-  /** Returns the position from which to search for the entry that contains a record. */
-  positionOfOffset(offset: number): number | undefined {
-    return this.positions[lastIndexWhere(this.offsets, (value) => value <= offset)];
+  /** Like `positionOfIndex`, with what is known about the batch there. */
+  beforeIndex(index: number): IndexedBatch | undefined {
+    return this.batchAt(lastIndexWhere(this.indexes, (value) => value <= index));
+  }
+
+  /** Returns the batch from which to search for the entry that contains a record. */
+  beforeOffset(offset: number): IndexedBatch | undefined {
+    return this.batchAt(lastIndexWhere(this.offsets, (value) => value <= offset));
+  }
+
+  private batchAt(row: number): IndexedBatch | undefined {
+    return row < 0 ? undefined : { position: this.positions[row]!, hashPrefix: this.hashPrefixes[row]! };
   }
 }

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import type { LedgerMachine } from '../group/ledger-machine';
+import { removeUnusedChecksums } from '../ids/block-checksums';
 import { IdStore, type IdStoreOptions } from '../ids/id-store';
 import { WantedIds } from '../ids/wanted-ids';
 import { IdCollector } from '../ledger/id-collector';
@@ -77,6 +78,7 @@ export class BoundedState {
     for (const file of await files.list(directory)) {
       if (!this.permanentFiles.has(file)) await files.unlink(join(directory, file));
     }
+    await removeUnusedChecksums(this.options);
   }
 }
 

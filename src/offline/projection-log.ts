@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import type { GroupHistory } from '../group/storage/group-archive';
 import type { LogBoundary } from '../log/log-store';
-import { firstMissingOutcome } from '../group/storage/outcome-manager';
+import { firstInvalidOutcome, firstMissingOutcome } from '../group/storage/outcome-manager';
 import type { FileSystem } from '../platform/files';
-import { firstCorruptOutcome, OUTCOME_ROW_BYTES } from '../ledger/records/outcome-row';
+import { OUTCOME_ROW_BYTES } from '../ledger/records/outcome-row';
 import type { FetchResult, FetchedBatch, ProjectionSource } from '../projection/source';
 import { StartupError } from '../platform/startup-error';
 import { groupFolder } from '../raft/stable/group-folders';
@@ -119,7 +119,7 @@ export class ProjectionLog implements ProjectionSource {
   private async readOutcomes(batch: Buffer, baseOffset: number, count: number): Promise<Buffer> {
     if (count === 0) return Buffer.alloc(0);
     const rows = (await this.outcomes.read(batch)) ?? Buffer.alloc(count * OUTCOME_ROW_BYTES);
-    const firstDamagedRow = firstCorruptOutcome(rows, baseOffset);
+    const firstDamagedRow = firstInvalidOutcome(rows, baseOffset, [batch]);
     const firstInvalidRow = firstDamagedRow >= 0 ? firstDamagedRow : firstMissingOutcome(batch, rows);
     if (firstInvalidRow < 0) return rows;
     const { file, position } = this.outcomes.locate(baseOffset + firstInvalidRow);

@@ -94,7 +94,7 @@ test('the sparse index leads to at or before the batch, by index and offset', ()
     const found = index.positionOfIndex(entry);
     expect(found).toBeLessThanOrEqual(at);
     expect(at - found!).toBeLessThan(64 * 1024);
-    expect(index.positionOfOffset(offset)).toBeLessThanOrEqual(position);
+    expect(index.beforeOffset(offset)?.position).toBeLessThanOrEqual(position);
   }
   const cut = placed[200]!;
   index.truncateSuffix(cut.index);

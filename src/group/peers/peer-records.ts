@@ -15,6 +15,7 @@ import {
   PeerBodyError,
 } from './peer-calls';
 import type { ProjectionFeed } from '../projection-feed';
+import { firstForeignOutcome } from '../storage/foreign-outcomes';
 import type { RecordReader } from '../storage/record-reader';
 
 interface PeerRecordsOptions {
@@ -120,7 +121,11 @@ function decodeBatches(body: Buffer, fromIndex: number): FetchedBatch[] {
     const outcomesAt = at + header.length;
     const end = outcomesAt + header.count * OUTCOME_ROW_BYTES;
     if (end > body.length) throw new PeerBodyError(`A peer's answer ends within batch ${header.index}.`);
-    decodedResponse.push({ batch: body.subarray(at, outcomesAt), outcomes: body.subarray(outcomesAt, end) });
+    const [batch, outcomes] = [body.subarray(at, outcomesAt), body.subarray(outcomesAt, end)];
+    // A peer of an older version does not notice this itself.
+    if (firstForeignOutcome(outcomes, header.baseOffset, [batch]) >= 0)
+      throw new PeerBodyError(`A peer sent outcomes that do not belong to batch ${header.index}.`);
+    decodedResponse.push({ batch, outcomes });
     at = end;
   }
   return decodedResponse;

@@ -64,7 +64,10 @@ export class GroupScrub {
     const path = snapshots.pathOf(snapshot.file);
     try {
       const open = () => Promise.resolve(pacedFile(this.options.files, path, pace));
-      await SnapshotReader.use({ open }, path, (reader) => reader.verify());
+      await SnapshotReader.use({ open }, path, (reader) => {
+        snapshots.checkIdentity(snapshot, reader);
+        return reader.verify();
+      });
     } catch (error) {
       if (!(error instanceof SnapshotError) || (error.code !== 'DAMAGED' && error.code !== 'MISSING')) throw error;
       if (!snapshots.has(snapshot)) return;

@@ -6,6 +6,7 @@ import type { OutcomeStore } from '../../log/outcomes';
 import { firstCorruptOutcome, isOutcomeRowSet, OUTCOME_ROW_BYTES } from '../../ledger/records/outcome-row';
 import type { FetchedBatch } from '../../projection/source';
 import type { EventLog } from '../../platform/environment';
+import { firstForeignOutcome } from './foreign-outcomes';
 import { chunksOf, readExpandedRows } from './plain-outcomes';
 
 /** An outcome on this node's disk is corrupt or missing. */
@@ -73,7 +74,7 @@ export class OutcomeManager {
     if (offset < log.firstOffset) {
       throw new LogRangeError('compacted', `Record ${offset} was dropped: the log begins with ${log.firstOffset}.`);
     }
-    const firstCorruptRow = firstCorruptOutcome(rows, offset);
+    const firstCorruptRow = firstInvalidOutcome(rows, offset, batches);
     if (firstCorruptRow >= 0) throw this.damageAt(offset + firstCorruptRow);
     return rows;
   }
@@ -135,6 +136,12 @@ export class OutcomeManager {
 
 function areOutcomesValid(rows: Buffer, { baseOffset, count }: BatchHeader): boolean {
   return rows.length === count * OUTCOME_ROW_BYTES && firstCorruptOutcome(rows, baseOffset) < 0;
+}
+
+/** Returns the position in `rows` of an outcome that is corrupt or belongs to another log, or -1. */
+export function firstInvalidOutcome(rows: Buffer, firstOffset: number, batches: readonly Buffer[]): number {
+  const corrupt = firstCorruptOutcome(rows, firstOffset);
+  return corrupt >= 0 ? corrupt : firstForeignOutcome(rows, firstOffset, batches);
 }
 
 /**

@@ -16,6 +16,7 @@ import { PACKED_ROW_BYTES, PACKED_ROW_WORDS } from '../../ledger/codecs/packed-r
 import { highWord, lowWord, word, wordsOf } from '../../ledger/codecs/words';
 import { BatchKind, payloadOf, readHeader } from '../../log/batch';
 import { type Chunk, chunksIfValid, RecordType } from '../../log/chunk';
+import { firstForeignOutcome } from './foreign-outcomes';
 
 /**
  * Minimum number of rows in a chunk for compact storage. For a smaller chunk, it is faster to write all rows together
@@ -108,6 +109,7 @@ export async function readPlainRows(
   for (const { offset } of chunks) {
     const rows = await readRow(offset);
     if (!isChunkSummaryRow(rows) || firstCorruptOutcome(rows, offset) >= 0) return undefined;
+    if (firstForeignOutcome(rows, offset, [batch]) >= 0) return undefined;
     storedRuns.push({ offset, rows });
   }
   return storedRuns;

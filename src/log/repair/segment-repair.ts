@@ -7,7 +7,7 @@
 import { join } from 'node:path';
 import { type FileSystem, readBytes } from '../../platform/files';
 import { readSalvaged, type SalvagedFile, withSalvagedFile } from '../../platform/salvaged-file';
-import { BATCH_HEADER_BYTES, readHeader, verifyBatch } from '../batch';
+import { type BatchHeader, BATCH_HEADER_BYTES, readHeader, verifyBatch } from '../batch';
 import { continuityViolation, boundaryAfter, INITIAL_BOUNDARY } from '../continuity';
 import {
   FLUSH_MARK_BYTES,
@@ -24,7 +24,13 @@ import { recordLoss } from '../lost-entries';
 import { entriesCutOff } from './quarantine';
 import { Segment } from '../segment';
 import { SegmentFiles } from '../segment-files';
-import { decodeSegmentHeader, firstIndexOf, SEGMENT_HEADER_BYTES, segmentName } from '../segment-header';
+import {
+  type SegmentHeader,
+  decodeSegmentHeader,
+  firstIndexOf,
+  SEGMENT_HEADER_BYTES,
+  segmentName,
+} from '../segment-header';
 import { intactBatches } from './segment-salvage';
 import { scanSegment } from '../segment-scan';
 import { SegmentWindow } from '../segment-window';
@@ -121,6 +127,10 @@ class SegmentRepair {
   private readonly readWindow: SegmentWindow;
   /** Positions of the good batches in the damaged file, by index. */
   private readonly intactPositions = new Map<number, number>();
+  /** Further positions of intact batches with the same index. A misdirected write can leave those of another log. */
+  private readonly rivalPositions = new Map<number, number[]>();
+  /** The positions of the batches that directly follow a mark of another segment. */
+  private readonly afterForeignMarks = new Set<number>();
   private readonly receivedBatchBytes = new Map<number, Buffer>();
   /**
    * What the flush marks say about the end of the segment. `durable` is the last index that was certainly durable, and
@@ -147,8 +157,11 @@ class SegmentRepair {
   async run(): Promise<void> {
     const before = await this.before();
     const { damage, replacement } = this.options;
-    for await (const { header, position } of intactBatches(this.source))
-      this.intactPositions.set(header.index, position);
+    for await (const { header, position } of intactBatches(this.source)) {
+      if (header.group !== this.options.group) continue;
+      if (!this.intactPositions.has(header.index)) this.intactPositions.set(header.index, position);
+      else this.rivalPositions.set(header.index, [...(this.rivalPositions.get(header.index) ?? []), position]);
+    }
     // The marks only show where the segment ends, which an open log knows.
     if (!replacement) await this.findMarks();
     const last = await this.lastIndex(before);
@@ -189,14 +202,21 @@ class SegmentRepair {
 
   private async before(): Promise<LogBoundary> {
     if (this.options.replacement) return this.options.replacement.before;
-    const header = decodeSegmentHeader(await this.readWindow.upTo(0, SEGMENT_HEADER_BYTES));
-    if (typeof header !== 'string') return header.before;
+    const header = await this.ownHeader();
+    if (header) return header.before;
     if (this.options.before) return this.options.before;
     if (this.firstIndex === 1) return INITIAL_BOUNDARY;
     throw new RepairRefusedError(
       'boundary_unknown',
       `The header of ${this.options.damage.file} is damaged. To repair it, the end of the log before entry ${this.firstIndex} is needed.`,
     );
+  }
+
+  /** Returns undefined if the header is damaged, or is that of another segment. */
+  private async ownHeader(): Promise<SegmentHeader | undefined> {
+    const header = decodeSegmentHeader(await this.readWindow.upTo(0, SEGMENT_HEADER_BYTES));
+    if (typeof header === 'string') return undefined;
+    return header.group === this.options.group && header.before.index + 1 === this.firstIndex ? header : undefined;
   }
 
   private get firstIndex(): number {
@@ -206,16 +226,15 @@ class SegmentRepair {
   }
 
   /**
-   * Finds the flush marks outside of batches. The segment's id may be unknown because the header is damaged, so a mark
-   * with any id is accepted. That is safe because the file was filled with zeros before use, so it cannot contain marks
-   * of other segments.
+   * Finds the flush marks outside of batches. If the header is damaged, the segment's id is unknown, so a mark with any
+   * id is accepted. A mark of another segment can then only make the segment seem longer than it was.
    */
   private async findMarks(): Promise<void> {
     const batches = [...this.intactPositions.values()].sort((a, b) => a - b);
     let next = 0;
     let batchEnd = 0;
-    const header = decodeSegmentHeader(await this.readWindow.upTo(0, SEGMENT_HEADER_BYTES));
-    let segmentId = typeof header === 'string' ? undefined : Buffer.from(header.id);
+    const header = await this.ownHeader();
+    let segmentId = header && Buffer.from(header.id);
     let followsCorruptMark = false;
     for (let at = SEGMENT_HEADER_BYTES; at + FLUSH_MARK_BYTES <= this.size; at += FLUSH_MARK_BYTES) {
       for (; next < batches.length && batches[next]! <= at; next++) batchEnd = await this.endOfBatch(batches[next]!);
@@ -229,6 +248,12 @@ class SegmentRepair {
         if (segmentId && wasFlushMark(bytes, 0, segmentId, at)) followsCorruptMark = true;
         // A batch is longer than a mark, so no two batches begin within these bytes.
         else if (followsCorruptMark) this.uncountedBatches += 1;
+        continue;
+      }
+      if (header && !segmentId?.equals(id)) {
+        // This write may have replaced the segment's own marks and batches.
+        followsCorruptMark = true;
+        this.afterForeignMarks.add(at + FLUSH_MARK_BYTES);
         continue;
       }
       segmentId ??= Buffer.from(id);
@@ -273,6 +298,7 @@ class SegmentRepair {
     let end = before;
     let requiredBytes = 0;
     for (let index = before.index + 1; index <= last; index++) {
+      await this.dropForeignBatches(end);
       const batch = await this.batch(index);
       if (!batch) throw this.stillDamagedError(index, last, `Entry ${index} is missing.`);
       const header = readHeader(batch);
@@ -283,6 +309,49 @@ class SegmentRepair {
     }
     await this.checkEnd(before, end);
     return requiredBytes;
+  }
+
+  /**
+   * Keeps only the local batch that continues the chain after `end`, so that the entry is fetched if there is none.
+   * The batches that continue a foreign batch are foreign too.
+   */
+  private async dropForeignBatches(end: LogBoundary): Promise<void> {
+    const index = end.index + 1;
+    const first = this.intactPositions.get(index);
+    if (first === undefined || this.receivedBatchBytes.has(index)) return;
+    for (const position of [first, ...(this.rivalPositions.get(index) ?? [])]) {
+      if (!(await this.headerAt(position)).previousHash.equals(end.hash)) continue;
+      this.intactPositions.set(index, position);
+      return;
+    }
+    const chain = await this.chainFrom(first);
+    // After an entry of a peer, it may be the peer's log that differs. An open log knows its end, which decides that.
+    const isCertain =
+      !this.receivedBatchBytes.has(end.index) ||
+      this.options.replacement !== undefined ||
+      chain.some(({ position }) => this.afterForeignMarks.has(position));
+    if (isCertain) for (const batch of chain) this.intactPositions.delete(batch.index);
+  }
+
+  /** Returns the batch at a position, and the local batches that continue its hash chain. */
+  private async chainFrom(position: number): Promise<{ readonly index: number; readonly position: number }[]> {
+    let header = await this.headerAt(position);
+    const chain = [{ index: header.index, position }];
+    for (
+      let at = this.intactPositions.get(header.index + 1);
+      at !== undefined;
+      at = this.intactPositions.get(header.index + 1)
+    ) {
+      const next = await this.headerAt(at);
+      if (!next.previousHash.equals(header.hash)) break;
+      header = next;
+      chain.push({ index: header.index, position: at });
+    }
+    return chain;
+  }
+
+  private async headerAt(position: number): Promise<BatchHeader> {
+    return readHeader((await this.readWindow.view(position, BATCH_HEADER_BYTES))!);
   }
 
   /**

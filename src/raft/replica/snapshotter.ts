@@ -310,6 +310,10 @@ export class Snapshotter {
     try {
       const { index, nextOffset, attachments } = meta;
       await this.options.machine.restore(reader.chunks(), { index, nextOffset, attachments });
+    } catch (error) {
+      // An intact chunk of another snapshot can fail the restore before the hash at the end of the file reveals it.
+      if (!(error instanceof SnapshotError)) await reader.verify();
+      throw error;
     } finally {
       await reader.close();
     }

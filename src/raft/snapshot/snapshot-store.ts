@@ -170,7 +170,22 @@ export class SnapshotStore {
   async read(index: number): Promise<SnapshotReader> {
     const snapshot = this.list().findLast((file) => file.meta.index === index);
     if (snapshot === undefined) throw new SnapshotError('MISSING', `There is no snapshot at index ${index}.`);
-    return SnapshotReader.open(this.options.files, this.pathOf(snapshot.file));
+    const reader = await SnapshotReader.open(this.options.files, this.pathOf(snapshot.file));
+    try {
+      this.checkIdentity(snapshot, reader);
+      return reader;
+    } catch (error) {
+      await reader.close();
+      throw error;
+    }
+  }
+
+  /** Throws SnapshotError if the file of a listed snapshot now has the header of another snapshot. */
+  checkIdentity({ file, meta }: StoredSnapshot, { owner, meta: found }: SnapshotReader): void {
+    const isOwn = owner.clusterId === this.options.clusterId && owner.group === this.options.group;
+    if (isOwn && nameOf(found) === file && found.hash.equals(meta.hash)) return;
+    const other = `${nameOf(found)} of group ${owner.group} of cluster ${owner.clusterId}`;
+    throw new SnapshotError('DAMAGED', `The snapshot ${file} has been overwritten with ${other}.`);
   }
 
   /**
@@ -291,7 +306,10 @@ export class SnapshotStore {
 
   private async findError(snapshot: StoredSnapshot): Promise<SnapshotError | undefined> {
     try {
-      await this.inspect(this.pathOf(snapshot.file), true);
+      await SnapshotReader.use(this.options.files, this.pathOf(snapshot.file), (reader) => {
+        this.checkIdentity(snapshot, reader);
+        return reader.verify();
+      });
       return undefined;
     } catch (error) {
       if (error instanceof SnapshotError) return error;
