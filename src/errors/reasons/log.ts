@@ -73,7 +73,7 @@ export const LOG_REASONS = {
   ],
   EVENT_ID_INVALID: [
     'INVALID_ARGUMENT',
-    'The Last-Event-ID does not belong to this stream.',
+    'The Last-Event-ID does not belong to this stream, or is from before a restore.',
     'Send the id of the last event unchanged, or omit the header.',
   ],
 } satisfies Reasons;

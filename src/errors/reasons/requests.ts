@@ -52,7 +52,7 @@ export const REQUEST_REASONS = {
   ],
   PAGE_TOKEN_INVALID: [
     'INVALID_ARGUMENT',
-    'The page token belongs to a different query.',
+    'The page token belongs to a different query, or is from before a restore.',
     'Start again with the first page.',
   ],
   ID_AMBIGUOUS: [

@@ -19,7 +19,7 @@ export const WEBHOOK_REASONS = {
   WEBHOOK_EXISTS: [
     'ALREADY_EXISTS',
     'A webhook with this name already exists.',
-    'Delete it first, or choose another name.',
+    'Change it with `ledger webhook update`, or choose another name.',
   ],
   WEBHOOK_NOT_FOUND: ['NOT_FOUND', 'There is no webhook with this name.', 'See `ledger webhook list`.'],
   WEBHOOK_OVERLAP_INVALID: [
@@ -29,7 +29,7 @@ export const WEBHOOK_REASONS = {
   ],
   WEBHOOK_SETTING_INVALID: [
     'INVALID_ARGUMENT',
-    'A webhook has a batch size from 1 to 1,000, and a concurrency from 1 to 64.',
+    'A webhook has a batch size from 1 to 1,000, and a concurrency from 1 to 64. An update must give a setting, and cannot change the format.',
     FIX_REQUEST_ADVICE,
   ],
   TOO_MANY_WEBHOOKS: ['FAILED_PRECONDITION', 'A cluster can have at most 100 webhooks.', 'Delete unused webhooks.'],
