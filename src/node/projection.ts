@@ -159,7 +159,10 @@ export class NodeProjection {
 
   /** Resolves when the rows reflect the batches at these positions. Rejects with ReadRefusedError. */
   async waitForPositions(positions: readonly GroupPosition[], timeoutMs: number): Promise<void> {
-    await Promise.all(positions.map(({ group, index }) => this.processOf(group).waitForIndex(index, timeoutMs, group)));
+    const deadline = performance.now() + timeoutMs;
+    // On standby, each wait polls the database, and one caller must not fill the queue of reads with all partitions.
+    for (const { group, index } of positions)
+      await this.processOf(group).waitForIndex(index, Math.max(1, deadline - performance.now()), group);
   }
 
   /** Runs a user's SQL statement, which can read the rows of all partitions. Rejects with ReadRefusedError. */

@@ -50,7 +50,9 @@ function longHistory(): History {
     openAccount('empty'),
   );
   const [bank, shop] = ['bank', 'shop'].map((name) => history.state.reader.account(name)!.handle);
-  const rows = encodePackedRows(Array.from({ length: BATCH }, (_, n) => packed(n + 1, bank!, shop!, 1n)));
+  const rowsOf = (batch: number): Buffer =>
+    encodePackedRows(Array.from({ length: BATCH }, (_, n) => packed(batch * BATCH + n + 1, bank!, shop!, 1n)));
+  const rows = rowsOf(0);
   const fillUpTo = (offset: number): void => {
     while (history.state.nextOffset < offset) history.appendRows(rows);
   };
@@ -59,7 +61,11 @@ function longHistory(): History {
     ...transfer({ id: 'old', from: 'bank', to: 'shop', amount: '5' }),
     labels: { order: 'old' },
   } as Command);
+  // These rows keep the indexer busy while the second part begins.
+  for (let batch = 1; batch <= 8; batch++) history.appendRows(rowsOf(batch));
   fillUpTo(PART);
+  history.appendCommands(transfer({ id: 'end of the first part', from: 'bank', to: 'shop', amount: '1' }));
+  fillUpTo(PART + 4 * BATCH);
   const after = trade(history, 'after', { name: 'old', offset });
   trade(history, 'later', after);
   fillUpTo(2 * PART - 2 * BATCH);
@@ -75,6 +81,8 @@ test('a rebuild finishes with refunds, label changes and refusals on both sides 
   const { records } = await rebuild({ identity, target: place.target, source, onProgress: () => undefined });
   expect(records).toBe(source.state.nextOffset);
   expect(await partRanges(database)).toHaveLength(3);
+  const inFirstPart = await database.table('SELECT id FROM ledger.transfers_0 WHERE labels IS NOT NULL');
+  expect(inFirstPart.rows).toEqual([['old']]);
   const { rows } = await database.table(
     `SELECT id, labels ->> 'order', labels ->> 'seen', spends_id::text FROM ledger.transfers
       WHERE labels IS NOT NULL OR result <> 'ok' ORDER BY log_offset`,

@@ -62,6 +62,8 @@ test.each([1, 4])('a failover, a restore and a rebuild disturb nobody, with %i p
   await market.trade();
   await copy.update();
   await node.kill9();
+  await place.server.kill9();
+  await place.server.restart();
   await standby.catchUp();
   await place.expectUndisturbed(objects);
   await copy.update();
