@@ -10,7 +10,7 @@ const { join } = require('node:path');
 /** @type {Record<string, Record<string, number | number[]>>} */
 const SMALL_SIZES = {
   'ids/spilled-runs.ts': { RECENT_BLOCKS: [1, 8] },
-  'ids/id-run.ts': { BLOCKS_PER_READ: 4 },
+  'ids/run-checks.ts': { BLOCKS_PER_READ: 4 },
   'ids/index-merge.ts': { BLOCKS_PER_READ: 2 },
   'ids/index-writer.ts': { BLOCKS_PER_WRITE: 2 },
   'ids/run-writer.ts': { UNITS_PER_WRITE: [1, 4] },

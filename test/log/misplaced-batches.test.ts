@@ -36,9 +36,14 @@ async function misplaced(from: number, to: number, perFlush: number) {
 async function repair({ files, file, batches }: Awaited<ReturnType<typeof written>>, replacement?: SegmentReplacement) {
   const damage = { file, position: 512, fromIndex: 1, toIndex: 1 };
   const options = { files, dir: DIRECTORY, group: 0, damage, replacement, committed: 0 };
-  const error = await repairSegment({ ...options, batches: [] }).catch((thrown) => thrown);
-  expect(error).toBeInstanceOf(LogDamageError);
-  await repairSegment({ ...options, batches: batches.slice(error.damage.fromIndex - 1, error.damage.toIndex) });
+  const fetched: Buffer[] = [];
+  for (let attempts = 0; attempts < 2; attempts++) {
+    const error = await repairSegment({ ...options, batches: fetched }).catch((thrown) => thrown);
+    if (error === undefined) return;
+    expect(error).toBeInstanceOf(LogDamageError);
+    fetched.push(...batches.slice(error.damage.fromIndex - 1, error.damage.toIndex));
+  }
+  await repairSegment({ ...options, batches: fetched });
 }
 
 describe.each([

@@ -27,7 +27,7 @@ export function addBackupCommand(program: Command): void {
     .addOption(
       new Option(
         '--partitions-from <DIR...>',
-        'directories of other stopped nodes, for the partitions that this one lacks',
+        'directories of other stopped nodes; the newest log of each partition is used',
       ).conflicts('addr'),
     );
   addOutputOptions(command).action((options: BackupOptions) => backup(options));

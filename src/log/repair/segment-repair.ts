@@ -303,6 +303,14 @@ class SegmentRepair {
       if (!batch) throw this.stillDamagedError(index, last, `Entry ${index} is missing.`);
       const header = readHeader(batch);
       const violation = continuityViolation(end, header, this.options.group);
+      if (violation && this.options.replacement && before.index === 0 && index > 1 && !this.receivedBatchBytes.has(1)) {
+        // Every log begins with the same hash, so only the entries that follow can reveal the start of another log.
+        const { file, position } = this.options.damage;
+        throw new LogDamageError(
+          { file, position, fromIndex: 1, toIndex: index - 1 },
+          'The first entries may be foreign.',
+        );
+      }
       if (violation) throw new RepairRefusedError('differs', `Entry ${index} cannot be repaired: ${violation}.`);
       requiredBytes += Segment.spaceFor(header.length);
       end = boundaryAfter(header);
