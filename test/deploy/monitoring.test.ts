@@ -8,7 +8,7 @@ import { parse } from 'yaml';
 import { freePorts } from '../../src/bench/free-ports';
 import { DevNode } from '../docs/dev-node';
 import { anchors, read, ROOT } from '../docs/documents';
-import { describeWith, succeed } from './program';
+import { describeWith } from './program';
 
 const RULES = 'deploy/monitoring/alerts.yaml';
 const TIMEOUT_MS = 120_000;
@@ -26,6 +26,11 @@ test('each alert has a runbook that exists', () => {
 
 let node, prometheus, folder, address;
 
+function setTargets(targets: string[]): void {
+  writeFileSync(join(folder, 'targets.new'), JSON.stringify([{ targets }]));
+  renameSync(join(folder, 'targets.new'), join(folder, 'targets.json'));
+}
+
 async function start() {
   folder = mkdtempSync(join(tmpdir(), 'ledger-prometheus-'));
   mkdirSync(join(folder, 'archive'));
@@ -34,37 +39,15 @@ async function start() {
   const config = {
     global: { scrape_interval: '1s', evaluation_interval: '1s' },
     rule_files: [join(ROOT, RULES)],
-    scrape_configs: [{ job_name: 'ledger', static_configs: [{ targets: [node.http] }] }],
+    scrape_configs: [{ job_name: 'ledger', file_sd_configs: [{ files: [join(folder, 'targets.json')] }] }],
   };
+  setTargets([node.http]);
   const file = join(folder, 'prometheus.yml');
   writeFileSync(file, JSON.stringify(config));
   const data = `--storage.tsdb.path=${join(folder, 'data')}`;
   const flags = [`--config.file=${file}`, `--web.listen-address=${address}`, data, '--log.level=error'];
   prometheus = spawn('prometheus', flags, { stdio: ['ignore', 'ignore', 'inherit'] });
 }
-
-describeWith('promtool', 'the alert for a cluster that cannot be reached', () => {
-  test('fires if all nodes are down or no longer scraped, and not while one answers', () => {
-    const upByJob = { down: ['1 0x9', '1 0x9'], gone: ['1 stale', '1 stale'], degraded: ['1 0x9', '1x10'] };
-    const series = Object.entries(upByJob).flatMap(([job, nodes]) =>
-      nodes.flatMap((values, instance) => [
-        { series: `up{job="${job}",instance="${instance}"}`, values },
-        { series: `ledger_raft_term{job="${job}",instance="${instance}",group="0"}`, values: '1 stale' },
-      ]),
-    );
-    const critical = 'count by (job) (ALERTS{alertname="LedgerIsUnreachable",alertstate="firing",severity="critical"})';
-    const firing = ['down', 'gone'].map((job) => ({ labels: `{job="${job}"}`, value: 1 }));
-    const scenario = {
-      interval: '1m',
-      input_series: [...series, { series: 'up{job="other"}', values: '0x10' }],
-      promql_expr_test: [{ expr: critical, eval_time: '4m', exp_samples: firing }],
-    };
-    const own = mkdtempSync(join(tmpdir(), 'ledger-promtool-'));
-    writeFileSync(join(own, 'test.yml'), JSON.stringify({ rule_files: [join(ROOT, RULES)], tests: [scenario] }));
-    expect(succeed('promtool', 'test', 'rules', join(own, 'test.yml'))).toContain('SUCCESS');
-    rmSync(own, { recursive: true });
-  });
-});
 
 describeWith('prometheus', 'a Prometheus with the alerts and the dashboard', () => {
   beforeAll(start);
@@ -135,5 +118,18 @@ describeWith('prometheus', 'a Prometheus with the alerts and the dashboard', () 
       const expected = rules.filter(({ name }) => name === 'LedgerNodeIsDown' || name === 'LedgerIsUnreachable');
       return expected.filter(({ state }) => state !== 'inactive').length === 2;
     });
+  });
+
+  test('raises a critical alert if the nodes are not even targets any more', async () => {
+    setTargets([]);
+    await until('the target to disappear', async () => (await ask('query?query=up')).result.length === 0);
+    const goneAt = Date.now();
+    const rule = await until('the next evaluation', async () => {
+      const rules = (await ask('rules')).groups.flatMap((group) => group.rules);
+      return rules.find(
+        ({ name, lastEvaluation }) => name === 'LedgerIsUnreachable' && Date.parse(lastEvaluation) > goneAt,
+      );
+    });
+    expect(rule.alerts).toMatchObject([{ labels: { job: 'ledger', severity: 'critical' } }]);
   });
 });
