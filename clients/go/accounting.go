@@ -3,6 +3,7 @@ package ledger
 import (
 	"context"
 	"io"
+	"iter"
 
 	"google.golang.org/protobuf/proto"
 
@@ -12,6 +13,32 @@ import (
 // Totals sums the balances of the accounts that match a pattern, such as "wallets:*". It needs a projection.
 func (c *Client) Totals(ctx context.Context, request *ledgerv1.GetTotalsRequest) (*ledgerv1.GetTotalsResponse, error) {
 	return call[ledgerv1.GetTotalsResponse](ctx, c, plan{method: ledgerv1.Accounting_GetTotals_FullMethodName}, request)
+}
+
+// StatementPage returns one page of an account's statement, with its opening and closing balances. It needs a projection.
+func (c *Client) StatementPage(ctx context.Context, request *ledgerv1.GetStatementRequest) (*ledgerv1.GetStatementResponse, error) {
+	return call[ledgerv1.GetStatementResponse](ctx, c, plan{method: ledgerv1.Accounting_GetStatement_FullMethodName}, request)
+}
+
+// Statement yields the rows of all pages. With the group "transaction", each is a whole transaction. An error is the last item.
+func (c *Client) Statement(ctx context.Context, request *ledgerv1.GetStatementRequest) iter.Seq2[*ledgerv1.StatementRow, error] {
+	return pages(request.PageToken, func(token string) ([]*ledgerv1.StatementRow, string, error) {
+		next := proto.CloneOf(request)
+		next.PageToken = token
+		page, err := c.StatementPage(ctx, next)
+		return page.GetRows(), page.GetNextPageToken(), err
+	})
+}
+
+// DailyBalances yields the closing balance of each day, for an account or a pattern. An error is the last item.
+func (c *Client) DailyBalances(ctx context.Context, request *ledgerv1.GetDailyBalancesRequest) iter.Seq2[*ledgerv1.DailyBalance, error] {
+	return pages(request.PageToken, func(token string) ([]*ledgerv1.DailyBalance, string, error) {
+		next := proto.CloneOf(request)
+		next.PageToken = token
+		p := plan{method: ledgerv1.Accounting_GetDailyBalances_FullMethodName}
+		page, err := call[ledgerv1.GetDailyBalancesResponse](ctx, c, p, next)
+		return page.GetDays(), page.GetNextPageToken(), err
+	})
 }
 
 // Report returns a trial balance, a balance sheet or an income statement. It needs a projection.

@@ -125,7 +125,7 @@ export const uint32 = plain<number>(
 );
 const uint64 = plain<UInt64>('a whole number from 0 to 2^64 - 1 (beyond 2^53 as a bigint)', isUInt64);
 /** Offsets and times are declared as numbers, but a bigint is accepted too because it is just as exact. */
-const wholeNumber = uint64 as unknown as Shape<number>;
+export const wholeNumber = uint64 as unknown as Shape<number>;
 /**
  * A time. Numbers that look like seconds or milliseconds, such as `Date.now()`, are rejected because
  * they would fall in January 1970.
@@ -165,7 +165,9 @@ function areLabels(given: unknown, isValue: (value: unknown) => boolean): boolea
   return 6 * characters <= MAX_LABELS_LENGTH || JSON.stringify(Object.entries(labels)).length <= MAX_LABELS_LENGTH;
 }
 
-const labels = plain<Labels>('an object of at most 2 KiB whose values are text', (given) => areLabels(given, isText));
+export const labels = plain<Labels>('an object of at most 2 KiB whose values are text', (given) =>
+  areLabels(given, isText),
+);
 export const labelChange = plain<LabelChange>('an object of at most 2 KiB whose values are text or null', (given) =>
   areLabels(given, (one) => one === null || isText(one)),
 );
@@ -398,7 +400,11 @@ export const getTransferOptions = optionsOf<GetTransferOptions>({
   pageSize: uint32,
   pageToken: text,
 });
-export const balanceOptions = optionsOf<BalanceOptions>({ ...COMMON_OPTION_FIELDS, at: pointInTime });
+export const balanceOptions = optionsOf<BalanceOptions>({
+  ...COMMON_OPTION_FIELDS,
+  at: pointInTime,
+  before: pointInTime,
+});
 const PRODUCE_OPTION_FIELDS: Fields<ReadOptions & ProduceOptions> = {
   ...COMMON_OPTION_FIELDS,
   atLeastOnce: flag,

@@ -231,7 +231,7 @@ export class LedgerCalls {
     name: string,
     options: Timed<BalanceOptions>,
   ): Promise<BalanceView & { readonly position: ReadPosition }> {
-    const at = options.at ? pointToWire(options.at) : null;
+    const at = pointToWire(options);
     const request = { account: name, consistency: this.consistency(options), at };
     const response = await this.batchedRead(
       options,

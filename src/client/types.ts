@@ -634,6 +634,8 @@ export interface BalanceOptions extends ReadOptions {
    * `available`.
    */
   readonly at?: PointInTime;
+  /** Like `at`, but exclusive, as the end of a statement is. The start of June gives the end of May. */
+  readonly before?: PointInTime;
 }
 
 export interface TransferFilter {

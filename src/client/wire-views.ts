@@ -3,7 +3,7 @@ import * as wire from '../proto/generated/ledger-v1';
 import { ConsistencyLevel } from '../proto/generated/ledger-v1';
 import { type Int64 } from '../proto/generated/log-v1';
 import { KIND_NUMBERS } from './batching/batch-codec';
-import { LedgerError } from './errors';
+import { invalidArgument, LedgerError } from './errors';
 import { isReturnedAccount, requestedAmount } from './returned-fields';
 import { spendingLimitView, spendingSettingToWire } from './spending-messages';
 import { microsOf } from './times';
@@ -12,7 +12,9 @@ import {
   type AccountHandle,
   type AccountInput,
   type AccountView,
+  type BalanceOptions,
   type BalanceView,
+  type StatementEntry,
   type DryRunTransfer,
   type HoldView,
   type ItemOutcome,
@@ -20,7 +22,6 @@ import {
   type ListTransfersOptions,
   type ListedTransfer,
   type OpenAccountOutcome,
-  type PointInTime,
   type ReadConsistency,
   type ReadPosition,
   type TimeBasis,
@@ -269,10 +270,22 @@ function requireField<T>(value: T | null, fieldName: string): T {
   throw new LedgerError('INTERNAL', 'MALFORMED_ANSWER', `The server's answer holds no ${fieldName}.`);
 }
 
-export function pointToWire(at: PointInTime): Partial<wire.PointInTime<Int64>> {
-  if ('offset' in at && at.offset !== undefined) return { offset: String(at.offset) };
-  const { by, time } = at as { readonly time: Time; readonly by?: TimeBasis };
-  return { time: String(microsOf(time)), by: basisToWire(by) };
+/** Returns null for the present. `before` is sent as the point just before it, which older servers understand too. */
+export function pointToWire({
+  at,
+  before,
+}: Pick<BalanceOptions, 'at' | 'before'>): Partial<wire.PointInTime<Int64>> | null {
+  if (at && before) throw invalidArgument('Give the option at or before, but not both.', { field: 'before' });
+  const point = at ?? before;
+  if (!point) return null;
+  const step = before ? 1 : 0;
+  if ('offset' in point && point.offset !== undefined)
+    return { offset: String(step === 0 ? point.offset : Number(point.offset) - step) };
+  const { by, time } = point as { readonly time: Time; readonly by?: TimeBasis };
+  return {
+    time: String(step === 0 ? microsOf(time) : Math.max(0, Number(microsOf(time)) - step)),
+    by: basisToWire(by),
+  };
 }
 
 export function listRequest(
@@ -329,22 +342,23 @@ function listedTransfer({
     ...(hold && { changedHold: holdView(hold) }),
     ...(afterExpiry && { afterExpiry }),
     ...(hold && (view.kind === 'post' || view.kind === 'void') && hold.resolved_by !== view.id && { keepRest: true }),
-    entry:
-      entry === null
-        ? undefined
-        : {
-            side: entry.side === wire.Side.DEBIT ? 'debit' : 'credit',
-            change: entry.change,
-            pendingChange: entry.pending_change,
-            balance: entry.balance,
-          },
+    entry: entry === null ? undefined : entryView(entry),
   });
+}
+
+export function entryView({
+  side,
+  change,
+  pending_change: pendingChange,
+  balance,
+}: wire.StatementEntry): StatementEntry {
+  return { side: side === wire.Side.DEBIT ? 'debit' : 'credit', change, pendingChange, balance };
 }
 
 export function sideToWire(side: 'debit' | 'credit' | undefined): number {
   return side === undefined ? wire.Side.ANY : side === 'debit' ? wire.Side.DEBIT : wire.Side.CREDIT;
 }
 
-function basisToWire(by: 'posting' | 'effective' | undefined): number {
+export function basisToWire(by: 'posting' | 'effective' | undefined): number {
   return by === 'effective' ? wire.TimeBasis.BY_EFFECT : wire.TimeBasis.BY_POSTING;
 }

@@ -31,6 +31,26 @@ export interface PastBalanceQuery extends CallerQuery {
   readonly at: HistoryPoint;
 }
 
+/** Asks for the balance of an account before each of several times, all as of one state. */
+export interface BalancesQuery extends CallerQuery {
+  readonly kind: 'balances';
+  readonly account: number;
+  /** The scale of the account's ledger, which the projection does not know before the account is open. */
+  readonly scale: number;
+  readonly ends: readonly number[];
+  readonly by: TimeBasis;
+  /** Set for every page after the first: the `asOf` of the first page. */
+  readonly asOf?: AsOf | undefined;
+}
+
+export type PostedTotals = Pick<PastBalance, 'posted' | 'debitsPosted' | 'creditsPosted'>;
+
+export interface BalancesResult {
+  readonly asOf: AsOf;
+  /** If time runs out, the last ones are missing. */
+  readonly balances: readonly PostedTotals[];
+}
+
 /** The last log entry and record that a result reflects. */
 export interface AsOf {
   /** Raft index. */
@@ -66,6 +86,10 @@ export interface PastTransfersQuery extends CallerQuery {
   readonly refusedPayee?: { readonly name: string; readonly partition: number; readonly handle: number };
   /** If set, only the transfers with these canonical ids are listed. */
   readonly ids?: readonly string[];
+  /** If set, only the transfers of these transactions are listed. It cannot be combined with `ids`. */
+  readonly transactions?: readonly string[];
+  /** Lists an account's transactions instead of its transfers; see projection/history/transaction-page.ts. */
+  readonly grouped?: boolean;
   readonly ledger?: string;
   readonly kinds?: readonly string[];
   /** If set, only transfers with these results are listed. */
@@ -213,7 +237,7 @@ export interface SearchResult {
   readonly transfers: readonly string[];
 }
 
-export type AccountHistoryQuery = PastBalanceQuery | PastTransfersQuery;
+export type AccountHistoryQuery = PastBalanceQuery | BalancesQuery | PastTransfersQuery;
 export type HistoryQuery = AccountHistoryQuery | SumsQuery | ActivityQuery | SearchQuery | EventRecordsQuery;
 
 export interface PastBalance {
@@ -277,6 +301,8 @@ export interface PastTransfer extends Omit<TransferView, StoredOnlyFields> {
   /** Set for a forced post whose hold had already been released by its expiry. */
   readonly afterExpiry?: true;
   readonly entry?: StatementEntry;
+  /** Set in a grouped list, where the transfer stands for its transaction: whom the account paid, or was paid by. */
+  readonly otherAccounts?: readonly string[];
   readonly labels?: Labels;
 }
 
@@ -305,6 +331,7 @@ export interface HistoryResults {
   readonly search: SearchResult;
   readonly eventRecords: EventRecordsResult;
   readonly balance: PastBalanceResult;
+  readonly balances: BalancesResult;
   readonly transfers: PastTransfersResult;
   readonly sums: SumsResult;
 }

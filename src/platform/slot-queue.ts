@@ -10,6 +10,9 @@ interface SlotQueueOptions {
 /** Ends a task's wait. Without an error, the task gets a slot. */
 type Waiter = (error?: Error) => void;
 
+/** Arranges for `abandon` to be called when a task should stop waiting. Returns the function that cancels this. */
+type WatchWait = (abandon: () => void) => () => void;
+
 interface CallerTasks {
   readonly caller: string;
   readonly waiters: Waiter[];
@@ -33,11 +36,31 @@ export class SlotQueue {
    * @param createAbortSignal is only called if the task has to wait, and returns a signal that removes the task from
    *   the queue when it is aborted
    */
-  async run<T>(createAbortSignal: () => AbortSignal, task: () => Promise<T>, caller = ''): Promise<T> {
+  run<T>(createAbortSignal: () => AbortSignal, task: () => Promise<T>, caller = ''): Promise<T> {
+    const watchSignal: WatchWait = (abandon) => {
+      const signal = createAbortSignal();
+      signal.addEventListener('abort', abandon);
+      return () => signal.removeEventListener('abort', abandon);
+    };
+    return this.runWatched(watchSignal, task, caller);
+  }
+
+  /** Like `run`, for a task whose timeout includes the wait. The task is given the milliseconds that remain. */
+  runWithin<T>(timeoutMs: number, task: (remainingMs: number) => Promise<T>, caller = ''): Promise<T> {
+    const deadline = performance.now() + timeoutMs;
+    // A timer costs a small fraction of `AbortSignal.timeout`, and under load nearly every task waits.
+    const watchTimer: WatchWait = (abandon) => {
+      const timer = setTimeout(abandon, Math.min(Math.max(0, Math.ceil(timeoutMs)), 2 ** 31 - 1)).unref();
+      return () => clearTimeout(timer);
+    };
+    return this.runWatched(watchTimer, () => task(Math.max(1, deadline - performance.now())), caller);
+  }
+
+  private async runWatched<T>(watch: WatchWait, task: () => Promise<T>, caller: string): Promise<T> {
     const tasks = this.callers.get(caller) ?? { caller, waiters: [], runningCount: 0 };
     this.callers.set(caller, tasks);
     if (this.hasSlotFor(tasks)) this.countRunning(tasks, 1);
-    else await this.wait(tasks, createAbortSignal());
+    else await this.wait(tasks, watch);
     try {
       return await task();
     } finally {
@@ -46,16 +69,6 @@ export class SlotQueue {
       if (!isIdle(tasks)) this.callers.set(caller, tasks);
       this.startNext();
     }
-  }
-
-  /** Like `run`, for a task whose timeout includes the wait. The task is given the milliseconds that remain. */
-  runWithin<T>(timeoutMs: number, task: (remainingMs: number) => Promise<T>, caller?: string): Promise<T> {
-    const deadline = performance.now() + timeoutMs;
-    return this.run(
-      () => AbortSignal.timeout(Math.min(Math.max(0, Math.ceil(timeoutMs)), 2 ** 31 - 1)),
-      () => task(Math.max(1, deadline - performance.now())),
-      caller,
-    );
   }
 
   private hasSlotFor({ runningCount }: CallerTasks): boolean {
@@ -75,12 +88,12 @@ export class SlotQueue {
     if (next && this.hasSlotFor(next)) next.waiters[0]?.();
   }
 
-  private wait(tasks: CallerTasks, signal: AbortSignal): Promise<void> {
+  private wait(tasks: CallerTasks, watch: WatchWait): Promise<void> {
     const { maxWaiting, queueFull, abandoned } = this.options;
     return new Promise((resolve, reject) => {
-      const onAbort = (): void => leaveQueue(abandoned());
+      const stopWatching = watch(() => leaveQueue(abandoned()));
       const leaveQueue: Waiter = (error) => {
-        signal.removeEventListener('abort', onAbort);
+        stopWatching();
         tasks.waiters.splice(tasks.waiters.indexOf(leaveQueue), 1);
         this.waitingCount--;
         if (error) {
@@ -92,7 +105,6 @@ export class SlotQueue {
         }
       };
       tasks.waiters.push(leaveQueue);
-      signal.addEventListener('abort', onAbort);
       if (++this.waitingCount <= maxWaiting) return;
       const longest = [...this.callers.values()].reduce((a, b) => (b.waiters.length > a.waiters.length ? b : a), tasks);
       longest.waiters.at(-1)?.(queueFull());

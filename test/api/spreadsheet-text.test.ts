@@ -22,6 +22,6 @@ test.each(['-1+1', '=5', "'-5", '+49 30'])('%j is not a number', (text) => {
 test('a statement escapes formulas in user text, and its amounts stay numbers', () => {
   const times = { offset: 1, timestamp: 0, effectiveTime: 0 };
   const rest = { kind: 'plain', side: 'debit', pendingChange: '0.00', balance: '-5.00', code: 0, userData: '0' };
-  const line = csvEntry({ ...times, ...rest, id: '=1+1', otherAccount: '@SUM(A1)', change: '-5.00' });
+  const line = csvEntry({ ...times, ...rest, id: '=1+1', otherAccounts: ['@SUM(A1)'], change: '-5.00' });
   expect(line.split(',').slice(3, 10)).toEqual(["'=1+1", 'plain', 'debit', "'@SUM(A1)", '-5.00', '0.00', '-5.00']);
 });

@@ -695,6 +695,625 @@ func (x *GetTotalsResponse) GetPosition() *ReadPosition {
 	return nil
 }
 
+type GetStatementRequest struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Account string                 `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
+	// "transaction" gives one row for each transaction, which a page never splits. The default is "transfer".
+	Group string `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
+	// These fields have the same meaning as in ListTransfersRequest.
+	By            TimeBasis    `protobuf:"varint,3,opt,name=by,proto3,enum=ledger.v1.TimeBasis" json:"by,omitempty"`
+	FromOffset    *int64       `protobuf:"varint,4,opt,name=from_offset,json=fromOffset,proto3,oneof" json:"from_offset,omitempty"`
+	ToOffset      *int64       `protobuf:"varint,5,opt,name=to_offset,json=toOffset,proto3,oneof" json:"to_offset,omitempty"`
+	FromTime      *uint64      `protobuf:"varint,6,opt,name=from_time,json=fromTime,proto3,oneof" json:"from_time,omitempty"`
+	ToTime        *uint64      `protobuf:"varint,7,opt,name=to_time,json=toTime,proto3,oneof" json:"to_time,omitempty"`
+	NewestFirst   bool         `protobuf:"varint,8,opt,name=newest_first,json=newestFirst,proto3" json:"newest_first,omitempty"`
+	Labels        []*Label     `protobuf:"bytes,9,rep,name=labels,proto3" json:"labels,omitempty"`
+	PageSize      uint32       `protobuf:"varint,10,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
+	PageToken     string       `protobuf:"bytes,11,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	Consistency   *Consistency `protobuf:"bytes,12,opt,name=consistency,proto3" json:"consistency,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetStatementRequest) Reset() {
+	*x = GetStatementRequest{}
+	mi := &file_ledger_v1_accounting_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetStatementRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetStatementRequest) ProtoMessage() {}
+
+func (x *GetStatementRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_accounting_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetStatementRequest.ProtoReflect.Descriptor instead.
+func (*GetStatementRequest) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *GetStatementRequest) GetAccount() string {
+	if x != nil {
+		return x.Account
+	}
+	return ""
+}
+
+func (x *GetStatementRequest) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *GetStatementRequest) GetBy() TimeBasis {
+	if x != nil {
+		return x.By
+	}
+	return TimeBasis_BY_POSTING
+}
+
+func (x *GetStatementRequest) GetFromOffset() int64 {
+	if x != nil && x.FromOffset != nil {
+		return *x.FromOffset
+	}
+	return 0
+}
+
+func (x *GetStatementRequest) GetToOffset() int64 {
+	if x != nil && x.ToOffset != nil {
+		return *x.ToOffset
+	}
+	return 0
+}
+
+func (x *GetStatementRequest) GetFromTime() uint64 {
+	if x != nil && x.FromTime != nil {
+		return *x.FromTime
+	}
+	return 0
+}
+
+func (x *GetStatementRequest) GetToTime() uint64 {
+	if x != nil && x.ToTime != nil {
+		return *x.ToTime
+	}
+	return 0
+}
+
+func (x *GetStatementRequest) GetNewestFirst() bool {
+	if x != nil {
+		return x.NewestFirst
+	}
+	return false
+}
+
+func (x *GetStatementRequest) GetLabels() []*Label {
+	if x != nil {
+		return x.Labels
+	}
+	return nil
+}
+
+func (x *GetStatementRequest) GetPageSize() uint32 {
+	if x != nil {
+		return x.PageSize
+	}
+	return 0
+}
+
+func (x *GetStatementRequest) GetPageToken() string {
+	if x != nil {
+		return x.PageToken
+	}
+	return ""
+}
+
+func (x *GetStatementRequest) GetConsistency() *Consistency {
+	if x != nil {
+		return x.Consistency
+	}
+	return nil
+}
+
+type StatementRow struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The id of the transfer, or of the transaction if the row stands for one. Empty for the expiry of a hold.
+	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// The transaction that the row belongs to, if there is one.
+	Transaction string `protobuf:"bytes,2,opt,name=transaction,proto3" json:"transaction,omitempty"`
+	// `plain`, `pending`, `post`, `void`, `reversal`, `adjust` or `expiry`.
+	Kind   string   `protobuf:"bytes,3,opt,name=kind,proto3" json:"kind,omitempty"`
+	Labels []*Label `protobuf:"bytes,4,rep,name=labels,proto3" json:"labels,omitempty"`
+	// The net change of the account, and its balance afterwards.
+	Entry *StatementEntry `protobuf:"bytes,5,opt,name=entry,proto3" json:"entry,omitempty"`
+	// Whom the account paid, or was paid by. A grouped statement has only the accounts that the caller may read.
+	OtherAccounts []string `protobuf:"bytes,6,rep,name=other_accounts,json=otherAccounts,proto3" json:"other_accounts,omitempty"`
+	Force         bool     `protobuf:"varint,7,opt,name=force,proto3" json:"force,omitempty"`
+	// The remaining fields are those of the row's first transfer.
+	Offset    int64  `protobuf:"varint,8,opt,name=offset,proto3" json:"offset,omitempty"`
+	Timestamp uint64 `protobuf:"varint,9,opt,name=timestamp,proto3" json:"timestamp,omitempty"`
+	// Equal to `timestamp` if the transfer has no effective time of its own.
+	EffectiveTime uint64 `protobuf:"varint,10,opt,name=effective_time,json=effectiveTime,proto3" json:"effective_time,omitempty"`
+	Code          uint32 `protobuf:"varint,11,opt,name=code,proto3" json:"code,omitempty"`
+	UserData      uint64 `protobuf:"varint,12,opt,name=user_data,json=userData,proto3" json:"user_data,omitempty"`
+	Metadata      []byte `protobuf:"bytes,13,opt,name=metadata,proto3" json:"metadata,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StatementRow) Reset() {
+	*x = StatementRow{}
+	mi := &file_ledger_v1_accounting_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StatementRow) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StatementRow) ProtoMessage() {}
+
+func (x *StatementRow) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_accounting_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StatementRow.ProtoReflect.Descriptor instead.
+func (*StatementRow) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *StatementRow) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *StatementRow) GetTransaction() string {
+	if x != nil {
+		return x.Transaction
+	}
+	return ""
+}
+
+func (x *StatementRow) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *StatementRow) GetLabels() []*Label {
+	if x != nil {
+		return x.Labels
+	}
+	return nil
+}
+
+func (x *StatementRow) GetEntry() *StatementEntry {
+	if x != nil {
+		return x.Entry
+	}
+	return nil
+}
+
+func (x *StatementRow) GetOtherAccounts() []string {
+	if x != nil {
+		return x.OtherAccounts
+	}
+	return nil
+}
+
+func (x *StatementRow) GetForce() bool {
+	if x != nil {
+		return x.Force
+	}
+	return false
+}
+
+func (x *StatementRow) GetOffset() int64 {
+	if x != nil {
+		return x.Offset
+	}
+	return 0
+}
+
+func (x *StatementRow) GetTimestamp() uint64 {
+	if x != nil {
+		return x.Timestamp
+	}
+	return 0
+}
+
+func (x *StatementRow) GetEffectiveTime() uint64 {
+	if x != nil {
+		return x.EffectiveTime
+	}
+	return 0
+}
+
+func (x *StatementRow) GetCode() uint32 {
+	if x != nil {
+		return x.Code
+	}
+	return 0
+}
+
+func (x *StatementRow) GetUserData() uint64 {
+	if x != nil {
+		return x.UserData
+	}
+	return 0
+}
+
+func (x *StatementRow) GetMetadata() []byte {
+	if x != nil {
+		return x.Metadata
+	}
+	return nil
+}
+
+type GetStatementResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Rows  []*StatementRow        `protobuf:"bytes,1,rep,name=rows,proto3" json:"rows,omitempty"`
+	// Empty on the last page. A page may be short or even empty although more pages follow.
+	NextPageToken string        `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
+	Position      *ReadPosition `protobuf:"bytes,3,opt,name=position,proto3" json:"position,omitempty"`
+	// The balances before and after the whole range. Not set if there is a filter by labels.
+	Opening       *Balance `protobuf:"bytes,4,opt,name=opening,proto3" json:"opening,omitempty"`
+	Closing       *Balance `protobuf:"bytes,5,opt,name=closing,proto3" json:"closing,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetStatementResponse) Reset() {
+	*x = GetStatementResponse{}
+	mi := &file_ledger_v1_accounting_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetStatementResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetStatementResponse) ProtoMessage() {}
+
+func (x *GetStatementResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_accounting_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetStatementResponse.ProtoReflect.Descriptor instead.
+func (*GetStatementResponse) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *GetStatementResponse) GetRows() []*StatementRow {
+	if x != nil {
+		return x.Rows
+	}
+	return nil
+}
+
+func (x *GetStatementResponse) GetNextPageToken() string {
+	if x != nil {
+		return x.NextPageToken
+	}
+	return ""
+}
+
+func (x *GetStatementResponse) GetPosition() *ReadPosition {
+	if x != nil {
+		return x.Position
+	}
+	return nil
+}
+
+func (x *GetStatementResponse) GetOpening() *Balance {
+	if x != nil {
+		return x.Opening
+	}
+	return nil
+}
+
+func (x *GetStatementResponse) GetClosing() *Balance {
+	if x != nil {
+		return x.Closing
+	}
+	return nil
+}
+
+type GetDailyBalancesRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Set either `account`, or `ledger` and `pattern`. The balances of the accounts that match a pattern are summed.
+	Account string `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
+	Ledger  string `protobuf:"bytes,2,opt,name=ledger,proto3" json:"ledger,omitempty"`
+	Pattern string `protobuf:"bytes,3,opt,name=pattern,proto3" json:"pattern,omitempty"`
+	// The first day, such as "2024-05-01".
+	FromDay string `protobuf:"bytes,4,opt,name=from_day,json=fromDay,proto3" json:"from_day,omitempty"`
+	// The day after the last one. By default, the last day is today.
+	ToDay string `protobuf:"bytes,5,opt,name=to_day,json=toDay,proto3" json:"to_day,omitempty"`
+	// The zone whose midnight ends each day, such as "Europe/Paris" or "+02:00". Default: UTC.
+	TimeZone string    `protobuf:"bytes,6,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
+	By       TimeBasis `protobuf:"varint,7,opt,name=by,proto3,enum=ledger.v1.TimeBasis" json:"by,omitempty"`
+	// Maximum number of days per page, at most 1,000. 0 selects the default of 100.
+	PageSize      uint32       `protobuf:"varint,8,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
+	PageToken     string       `protobuf:"bytes,9,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	Consistency   *Consistency `protobuf:"bytes,10,opt,name=consistency,proto3" json:"consistency,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetDailyBalancesRequest) Reset() {
+	*x = GetDailyBalancesRequest{}
+	mi := &file_ledger_v1_accounting_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetDailyBalancesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetDailyBalancesRequest) ProtoMessage() {}
+
+func (x *GetDailyBalancesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_accounting_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetDailyBalancesRequest.ProtoReflect.Descriptor instead.
+func (*GetDailyBalancesRequest) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *GetDailyBalancesRequest) GetAccount() string {
+	if x != nil {
+		return x.Account
+	}
+	return ""
+}
+
+func (x *GetDailyBalancesRequest) GetLedger() string {
+	if x != nil {
+		return x.Ledger
+	}
+	return ""
+}
+
+func (x *GetDailyBalancesRequest) GetPattern() string {
+	if x != nil {
+		return x.Pattern
+	}
+	return ""
+}
+
+func (x *GetDailyBalancesRequest) GetFromDay() string {
+	if x != nil {
+		return x.FromDay
+	}
+	return ""
+}
+
+func (x *GetDailyBalancesRequest) GetToDay() string {
+	if x != nil {
+		return x.ToDay
+	}
+	return ""
+}
+
+func (x *GetDailyBalancesRequest) GetTimeZone() string {
+	if x != nil {
+		return x.TimeZone
+	}
+	return ""
+}
+
+func (x *GetDailyBalancesRequest) GetBy() TimeBasis {
+	if x != nil {
+		return x.By
+	}
+	return TimeBasis_BY_POSTING
+}
+
+func (x *GetDailyBalancesRequest) GetPageSize() uint32 {
+	if x != nil {
+		return x.PageSize
+	}
+	return 0
+}
+
+func (x *GetDailyBalancesRequest) GetPageToken() string {
+	if x != nil {
+		return x.PageToken
+	}
+	return ""
+}
+
+func (x *GetDailyBalancesRequest) GetConsistency() *Consistency {
+	if x != nil {
+		return x.Consistency
+	}
+	return nil
+}
+
+type DailyBalance struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Day   string                 `protobuf:"bytes,1,opt,name=day,proto3" json:"day,omitempty"`
+	// Credits minus debits at the end of the day.
+	Posted        string `protobuf:"bytes,2,opt,name=posted,proto3" json:"posted,omitempty"`
+	DebitsPosted  string `protobuf:"bytes,3,opt,name=debits_posted,json=debitsPosted,proto3" json:"debits_posted,omitempty"`
+	CreditsPosted string `protobuf:"bytes,4,opt,name=credits_posted,json=creditsPosted,proto3" json:"credits_posted,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DailyBalance) Reset() {
+	*x = DailyBalance{}
+	mi := &file_ledger_v1_accounting_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DailyBalance) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DailyBalance) ProtoMessage() {}
+
+func (x *DailyBalance) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_accounting_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DailyBalance.ProtoReflect.Descriptor instead.
+func (*DailyBalance) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *DailyBalance) GetDay() string {
+	if x != nil {
+		return x.Day
+	}
+	return ""
+}
+
+func (x *DailyBalance) GetPosted() string {
+	if x != nil {
+		return x.Posted
+	}
+	return ""
+}
+
+func (x *DailyBalance) GetDebitsPosted() string {
+	if x != nil {
+		return x.DebitsPosted
+	}
+	return ""
+}
+
+func (x *DailyBalance) GetCreditsPosted() string {
+	if x != nil {
+		return x.CreditsPosted
+	}
+	return ""
+}
+
+type GetDailyBalancesResponse struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Ledger string                 `protobuf:"bytes,1,opt,name=ledger,proto3" json:"ledger,omitempty"`
+	// Oldest first.
+	Days []*DailyBalance `protobuf:"bytes,2,rep,name=days,proto3" json:"days,omitempty"`
+	// Empty on the last page. A page may be short although more pages follow.
+	NextPageToken string        `protobuf:"bytes,3,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
+	Position      *ReadPosition `protobuf:"bytes,4,opt,name=position,proto3" json:"position,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetDailyBalancesResponse) Reset() {
+	*x = GetDailyBalancesResponse{}
+	mi := &file_ledger_v1_accounting_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetDailyBalancesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetDailyBalancesResponse) ProtoMessage() {}
+
+func (x *GetDailyBalancesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_accounting_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetDailyBalancesResponse.ProtoReflect.Descriptor instead.
+func (*GetDailyBalancesResponse) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *GetDailyBalancesResponse) GetLedger() string {
+	if x != nil {
+		return x.Ledger
+	}
+	return ""
+}
+
+func (x *GetDailyBalancesResponse) GetDays() []*DailyBalance {
+	if x != nil {
+		return x.Days
+	}
+	return nil
+}
+
+func (x *GetDailyBalancesResponse) GetNextPageToken() string {
+	if x != nil {
+		return x.NextPageToken
+	}
+	return ""
+}
+
+func (x *GetDailyBalancesResponse) GetPosition() *ReadPosition {
+	if x != nil {
+		return x.Position
+	}
+	return nil
+}
+
 type GetReportRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Ledger string                 `protobuf:"bytes,1,opt,name=ledger,proto3" json:"ledger,omitempty"`
@@ -720,7 +1339,7 @@ type GetReportRequest struct {
 
 func (x *GetReportRequest) Reset() {
 	*x = GetReportRequest{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[9]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -732,7 +1351,7 @@ func (x *GetReportRequest) String() string {
 func (*GetReportRequest) ProtoMessage() {}
 
 func (x *GetReportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[9]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -745,7 +1364,7 @@ func (x *GetReportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetReportRequest.ProtoReflect.Descriptor instead.
 func (*GetReportRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{9}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *GetReportRequest) GetLedger() string {
@@ -837,7 +1456,7 @@ type ReportRow struct {
 
 func (x *ReportRow) Reset() {
 	*x = ReportRow{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[10]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -849,7 +1468,7 @@ func (x *ReportRow) String() string {
 func (*ReportRow) ProtoMessage() {}
 
 func (x *ReportRow) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[10]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -862,7 +1481,7 @@ func (x *ReportRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportRow.ProtoReflect.Descriptor instead.
 func (*ReportRow) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{10}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ReportRow) GetName() string {
@@ -943,7 +1562,7 @@ type GetReportResponse struct {
 
 func (x *GetReportResponse) Reset() {
 	*x = GetReportResponse{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[11]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -955,7 +1574,7 @@ func (x *GetReportResponse) String() string {
 func (*GetReportResponse) ProtoMessage() {}
 
 func (x *GetReportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[11]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -968,7 +1587,7 @@ func (x *GetReportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetReportResponse.ProtoReflect.Descriptor instead.
 func (*GetReportResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{11}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *GetReportResponse) GetRows() []*ReportRow {
@@ -1039,7 +1658,7 @@ type UncoveredAccounts struct {
 
 func (x *UncoveredAccounts) Reset() {
 	*x = UncoveredAccounts{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[12]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1051,7 +1670,7 @@ func (x *UncoveredAccounts) String() string {
 func (*UncoveredAccounts) ProtoMessage() {}
 
 func (x *UncoveredAccounts) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[12]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1064,7 +1683,7 @@ func (x *UncoveredAccounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UncoveredAccounts.ProtoReflect.Descriptor instead.
 func (*UncoveredAccounts) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{12}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *UncoveredAccounts) GetAccounts() uint64 {
@@ -1093,7 +1712,7 @@ type Earnings struct {
 
 func (x *Earnings) Reset() {
 	*x = Earnings{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[13]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1105,7 +1724,7 @@ func (x *Earnings) String() string {
 func (*Earnings) ProtoMessage() {}
 
 func (x *Earnings) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[13]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1118,7 +1737,7 @@ func (x *Earnings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Earnings.ProtoReflect.Descriptor instead.
 func (*Earnings) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{13}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Earnings) GetYearStart() int64 {
@@ -1155,7 +1774,7 @@ type ClosePeriodRequest struct {
 
 func (x *ClosePeriodRequest) Reset() {
 	*x = ClosePeriodRequest{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[14]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1167,7 +1786,7 @@ func (x *ClosePeriodRequest) String() string {
 func (*ClosePeriodRequest) ProtoMessage() {}
 
 func (x *ClosePeriodRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[14]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1180,7 +1799,7 @@ func (x *ClosePeriodRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClosePeriodRequest.ProtoReflect.Descriptor instead.
 func (*ClosePeriodRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{14}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ClosePeriodRequest) GetLedger() string {
@@ -1218,7 +1837,7 @@ type ClosePreview struct {
 
 func (x *ClosePreview) Reset() {
 	*x = ClosePreview{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[15]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1230,7 +1849,7 @@ func (x *ClosePreview) String() string {
 func (*ClosePreview) ProtoMessage() {}
 
 func (x *ClosePreview) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[15]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1243,7 +1862,7 @@ func (x *ClosePreview) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClosePreview.ProtoReflect.Descriptor instead.
 func (*ClosePreview) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{15}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ClosePreview) GetAlreadyClosed() bool {
@@ -1292,7 +1911,7 @@ type SignedSeal struct {
 
 func (x *SignedSeal) Reset() {
 	*x = SignedSeal{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[16]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1304,7 +1923,7 @@ func (x *SignedSeal) String() string {
 func (*SignedSeal) ProtoMessage() {}
 
 func (x *SignedSeal) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[16]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1317,7 +1936,7 @@ func (x *SignedSeal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignedSeal.ProtoReflect.Descriptor instead.
 func (*SignedSeal) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{16}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *SignedSeal) GetClusterId() string {
@@ -1394,7 +2013,7 @@ type TypeTotal struct {
 
 func (x *TypeTotal) Reset() {
 	*x = TypeTotal{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[17]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1406,7 +2025,7 @@ func (x *TypeTotal) String() string {
 func (*TypeTotal) ProtoMessage() {}
 
 func (x *TypeTotal) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[17]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1419,7 +2038,7 @@ func (x *TypeTotal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TypeTotal.ProtoReflect.Descriptor instead.
 func (*TypeTotal) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{17}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *TypeTotal) GetType() AccountType {
@@ -1451,7 +2070,7 @@ type ClosedPeriodInfo struct {
 
 func (x *ClosedPeriodInfo) Reset() {
 	*x = ClosedPeriodInfo{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[18]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1463,7 +2082,7 @@ func (x *ClosedPeriodInfo) String() string {
 func (*ClosedPeriodInfo) ProtoMessage() {}
 
 func (x *ClosedPeriodInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[18]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1476,7 +2095,7 @@ func (x *ClosedPeriodInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClosedPeriodInfo.ProtoReflect.Descriptor instead.
 func (*ClosedPeriodInfo) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{18}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ClosedPeriodInfo) GetBefore() int64 {
@@ -1528,7 +2147,7 @@ type ClosePeriodResponse struct {
 
 func (x *ClosePeriodResponse) Reset() {
 	*x = ClosePeriodResponse{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[19]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1540,7 +2159,7 @@ func (x *ClosePeriodResponse) String() string {
 func (*ClosePeriodResponse) ProtoMessage() {}
 
 func (x *ClosePeriodResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[19]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1553,7 +2172,7 @@ func (x *ClosePeriodResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClosePeriodResponse.ProtoReflect.Descriptor instead.
 func (*ClosePeriodResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{19}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ClosePeriodResponse) GetPeriod() *ClosedPeriodInfo {
@@ -1594,7 +2213,7 @@ type ListClosedPeriodsRequest struct {
 
 func (x *ListClosedPeriodsRequest) Reset() {
 	*x = ListClosedPeriodsRequest{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[20]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1606,7 +2225,7 @@ func (x *ListClosedPeriodsRequest) String() string {
 func (*ListClosedPeriodsRequest) ProtoMessage() {}
 
 func (x *ListClosedPeriodsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[20]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1619,7 +2238,7 @@ func (x *ListClosedPeriodsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListClosedPeriodsRequest.ProtoReflect.Descriptor instead.
 func (*ListClosedPeriodsRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{20}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ListClosedPeriodsRequest) GetLedger() string {
@@ -1647,7 +2266,7 @@ type ListClosedPeriodsResponse struct {
 
 func (x *ListClosedPeriodsResponse) Reset() {
 	*x = ListClosedPeriodsResponse{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[21]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1659,7 +2278,7 @@ func (x *ListClosedPeriodsResponse) String() string {
 func (*ListClosedPeriodsResponse) ProtoMessage() {}
 
 func (x *ListClosedPeriodsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[21]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1672,7 +2291,7 @@ func (x *ListClosedPeriodsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListClosedPeriodsResponse.ProtoReflect.Descriptor instead.
 func (*ListClosedPeriodsResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{21}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ListClosedPeriodsResponse) GetPeriods() []*ClosedPeriodInfo {
@@ -1700,7 +2319,7 @@ type GetBalanceProofRequest struct {
 
 func (x *GetBalanceProofRequest) Reset() {
 	*x = GetBalanceProofRequest{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[22]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1712,7 +2331,7 @@ func (x *GetBalanceProofRequest) String() string {
 func (*GetBalanceProofRequest) ProtoMessage() {}
 
 func (x *GetBalanceProofRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[22]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1725,7 +2344,7 @@ func (x *GetBalanceProofRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBalanceProofRequest.ProtoReflect.Descriptor instead.
 func (*GetBalanceProofRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{22}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *GetBalanceProofRequest) GetAccount() string {
@@ -1757,7 +2376,7 @@ type GetBalanceProofResponse struct {
 
 func (x *GetBalanceProofResponse) Reset() {
 	*x = GetBalanceProofResponse{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[23]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1769,7 +2388,7 @@ func (x *GetBalanceProofResponse) String() string {
 func (*GetBalanceProofResponse) ProtoMessage() {}
 
 func (x *GetBalanceProofResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[23]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1782,7 +2401,7 @@ func (x *GetBalanceProofResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBalanceProofResponse.ProtoReflect.Descriptor instead.
 func (*GetBalanceProofResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{23}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *GetBalanceProofResponse) GetAccount() string {
@@ -1864,7 +2483,7 @@ type ReconcileRequest struct {
 
 func (x *ReconcileRequest) Reset() {
 	*x = ReconcileRequest{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[24]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1876,7 +2495,7 @@ func (x *ReconcileRequest) String() string {
 func (*ReconcileRequest) ProtoMessage() {}
 
 func (x *ReconcileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[24]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1889,7 +2508,7 @@ func (x *ReconcileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReconcileRequest.ProtoReflect.Descriptor instead.
 func (*ReconcileRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{24}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ReconcileRequest) GetAccount() string {
@@ -2007,7 +2626,7 @@ type ManualMatch struct {
 
 func (x *ManualMatch) Reset() {
 	*x = ManualMatch{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[25]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2019,7 +2638,7 @@ func (x *ManualMatch) String() string {
 func (*ManualMatch) ProtoMessage() {}
 
 func (x *ManualMatch) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[25]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2032,7 +2651,7 @@ func (x *ManualMatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ManualMatch.ProtoReflect.Descriptor instead.
 func (*ManualMatch) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{25}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ManualMatch) GetLine() string {
@@ -2067,7 +2686,7 @@ type ReconcileResponse struct {
 
 func (x *ReconcileResponse) Reset() {
 	*x = ReconcileResponse{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[26]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2079,7 +2698,7 @@ func (x *ReconcileResponse) String() string {
 func (*ReconcileResponse) ProtoMessage() {}
 
 func (x *ReconcileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[26]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2092,7 +2711,7 @@ func (x *ReconcileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReconcileResponse.ProtoReflect.Descriptor instead.
 func (*ReconcileResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{26}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ReconcileResponse) GetSummary() *ReconciliationSummary {
@@ -2152,7 +2771,7 @@ type ReconciliationSummary struct {
 
 func (x *ReconciliationSummary) Reset() {
 	*x = ReconciliationSummary{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[27]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2164,7 +2783,7 @@ func (x *ReconciliationSummary) String() string {
 func (*ReconciliationSummary) ProtoMessage() {}
 
 func (x *ReconciliationSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[27]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2177,7 +2796,7 @@ func (x *ReconciliationSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReconciliationSummary.ProtoReflect.Descriptor instead.
 func (*ReconciliationSummary) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{27}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ReconciliationSummary) GetAccount() string {
@@ -2241,7 +2860,7 @@ type ReconciliationReport struct {
 
 func (x *ReconciliationReport) Reset() {
 	*x = ReconciliationReport{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[28]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2253,7 +2872,7 @@ func (x *ReconciliationReport) String() string {
 func (*ReconciliationReport) ProtoMessage() {}
 
 func (x *ReconciliationReport) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[28]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2266,7 +2885,7 @@ func (x *ReconciliationReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReconciliationReport.ProtoReflect.Descriptor instead.
 func (*ReconciliationReport) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{28}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ReconciliationReport) GetFirstDay() string {
@@ -2330,7 +2949,7 @@ type ReconciledBalances struct {
 
 func (x *ReconciledBalances) Reset() {
 	*x = ReconciledBalances{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[29]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2342,7 +2961,7 @@ func (x *ReconciledBalances) String() string {
 func (*ReconciledBalances) ProtoMessage() {}
 
 func (x *ReconciledBalances) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[29]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2355,7 +2974,7 @@ func (x *ReconciledBalances) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReconciledBalances.ProtoReflect.Descriptor instead.
 func (*ReconciledBalances) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{29}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ReconciledBalances) GetBank() string {
@@ -2417,7 +3036,7 @@ type AppliedCounts struct {
 
 func (x *AppliedCounts) Reset() {
 	*x = AppliedCounts{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[30]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2429,7 +3048,7 @@ func (x *AppliedCounts) String() string {
 func (*AppliedCounts) ProtoMessage() {}
 
 func (x *AppliedCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[30]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2442,7 +3061,7 @@ func (x *AppliedCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppliedCounts.ProtoReflect.Descriptor instead.
 func (*AppliedCounts) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{30}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *AppliedCounts) GetLabelled() uint32 {
@@ -2478,7 +3097,7 @@ type MatchedLine struct {
 
 func (x *MatchedLine) Reset() {
 	*x = MatchedLine{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[31]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2490,7 +3109,7 @@ func (x *MatchedLine) String() string {
 func (*MatchedLine) ProtoMessage() {}
 
 func (x *MatchedLine) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[31]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2503,7 +3122,7 @@ func (x *MatchedLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MatchedLine.ProtoReflect.Descriptor instead.
 func (*MatchedLine) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{31}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *MatchedLine) GetLine() uint32 {
@@ -2574,7 +3193,7 @@ type UnmatchedLine struct {
 
 func (x *UnmatchedLine) Reset() {
 	*x = UnmatchedLine{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[32]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2586,7 +3205,7 @@ func (x *UnmatchedLine) String() string {
 func (*UnmatchedLine) ProtoMessage() {}
 
 func (x *UnmatchedLine) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[32]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2599,7 +3218,7 @@ func (x *UnmatchedLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnmatchedLine.ProtoReflect.Descriptor instead.
 func (*UnmatchedLine) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{32}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *UnmatchedLine) GetLine() uint32 {
@@ -2662,7 +3281,7 @@ type UnmatchedTransfer struct {
 
 func (x *UnmatchedTransfer) Reset() {
 	*x = UnmatchedTransfer{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[33]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2674,7 +3293,7 @@ func (x *UnmatchedTransfer) String() string {
 func (*UnmatchedTransfer) ProtoMessage() {}
 
 func (x *UnmatchedTransfer) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[33]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2687,7 +3306,7 @@ func (x *UnmatchedTransfer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnmatchedTransfer.ProtoReflect.Descriptor instead.
 func (*UnmatchedTransfer) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{33}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *UnmatchedTransfer) GetTransfer() string {
@@ -2722,7 +3341,7 @@ type RefusedLine struct {
 
 func (x *RefusedLine) Reset() {
 	*x = RefusedLine{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[34]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2734,7 +3353,7 @@ func (x *RefusedLine) String() string {
 func (*RefusedLine) ProtoMessage() {}
 
 func (x *RefusedLine) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[34]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2747,7 +3366,7 @@ func (x *RefusedLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusedLine.ProtoReflect.Descriptor instead.
 func (*RefusedLine) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{34}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *RefusedLine) GetLine() uint32 {
@@ -2791,7 +3410,7 @@ type ExportJournalRequest struct {
 
 func (x *ExportJournalRequest) Reset() {
 	*x = ExportJournalRequest{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[35]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2803,7 +3422,7 @@ func (x *ExportJournalRequest) String() string {
 func (*ExportJournalRequest) ProtoMessage() {}
 
 func (x *ExportJournalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[35]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2816,7 +3435,7 @@ func (x *ExportJournalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportJournalRequest.ProtoReflect.Descriptor instead.
 func (*ExportJournalRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{35}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ExportJournalRequest) GetLedger() string {
@@ -2882,7 +3501,7 @@ type JournalChunk struct {
 
 func (x *JournalChunk) Reset() {
 	*x = JournalChunk{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[36]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2894,7 +3513,7 @@ func (x *JournalChunk) String() string {
 func (*JournalChunk) ProtoMessage() {}
 
 func (x *JournalChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[36]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2907,7 +3526,7 @@ func (x *JournalChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalChunk.ProtoReflect.Descriptor instead.
 func (*JournalChunk) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{36}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *JournalChunk) GetData() []byte {
@@ -2990,7 +3609,74 @@ const file_ledger_v1_accounting_proto_rawDesc = "" +
 	"\rdebits_posted\x18\x02 \x01(\tR\fdebitsPosted\x12%\n" +
 	"\x0ecredits_posted\x18\x03 \x01(\tR\rcreditsPosted\x12\x16\n" +
 	"\x06posted\x18\x04 \x01(\tR\x06posted\x123\n" +
-	"\bposition\x18\x05 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"\xf6\x02\n" +
+	"\bposition\x18\x05 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"\xee\x03\n" +
+	"\x13GetStatementRequest\x12\x18\n" +
+	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x14\n" +
+	"\x05group\x18\x02 \x01(\tR\x05group\x12$\n" +
+	"\x02by\x18\x03 \x01(\x0e2\x14.ledger.v1.TimeBasisR\x02by\x12$\n" +
+	"\vfrom_offset\x18\x04 \x01(\x03H\x00R\n" +
+	"fromOffset\x88\x01\x01\x12 \n" +
+	"\tto_offset\x18\x05 \x01(\x03H\x01R\btoOffset\x88\x01\x01\x12 \n" +
+	"\tfrom_time\x18\x06 \x01(\x04H\x02R\bfromTime\x88\x01\x01\x12\x1c\n" +
+	"\ato_time\x18\a \x01(\x04H\x03R\x06toTime\x88\x01\x01\x12!\n" +
+	"\fnewest_first\x18\b \x01(\bR\vnewestFirst\x12(\n" +
+	"\x06labels\x18\t \x03(\v2\x10.ledger.v1.LabelR\x06labels\x12\x1b\n" +
+	"\tpage_size\x18\n" +
+	" \x01(\rR\bpageSize\x12\x1d\n" +
+	"\n" +
+	"page_token\x18\v \x01(\tR\tpageToken\x128\n" +
+	"\vconsistency\x18\f \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistencyB\x0e\n" +
+	"\f_from_offsetB\f\n" +
+	"\n" +
+	"_to_offsetB\f\n" +
+	"\n" +
+	"_from_timeB\n" +
+	"\n" +
+	"\b_to_time\"\x96\x03\n" +
+	"\fStatementRow\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
+	"\vtransaction\x18\x02 \x01(\tR\vtransaction\x12\x12\n" +
+	"\x04kind\x18\x03 \x01(\tR\x04kind\x12(\n" +
+	"\x06labels\x18\x04 \x03(\v2\x10.ledger.v1.LabelR\x06labels\x12/\n" +
+	"\x05entry\x18\x05 \x01(\v2\x19.ledger.v1.StatementEntryR\x05entry\x12%\n" +
+	"\x0eother_accounts\x18\x06 \x03(\tR\rotherAccounts\x12\x14\n" +
+	"\x05force\x18\a \x01(\bR\x05force\x12\x16\n" +
+	"\x06offset\x18\b \x01(\x03R\x06offset\x12\x1c\n" +
+	"\ttimestamp\x18\t \x01(\x04R\ttimestamp\x12%\n" +
+	"\x0eeffective_time\x18\n" +
+	" \x01(\x04R\reffectiveTime\x12\x12\n" +
+	"\x04code\x18\v \x01(\rR\x04code\x12\x1b\n" +
+	"\tuser_data\x18\f \x01(\x04R\buserData\x12\x1a\n" +
+	"\bmetadata\x18\r \x01(\fR\bmetadata\"\xfc\x01\n" +
+	"\x14GetStatementResponse\x12+\n" +
+	"\x04rows\x18\x01 \x03(\v2\x17.ledger.v1.StatementRowR\x04rows\x12&\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x123\n" +
+	"\bposition\x18\x03 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\x12,\n" +
+	"\aopening\x18\x04 \x01(\v2\x12.ledger.v1.BalanceR\aopening\x12,\n" +
+	"\aclosing\x18\x05 \x01(\v2\x12.ledger.v1.BalanceR\aclosing\"\xd0\x02\n" +
+	"\x17GetDailyBalancesRequest\x12\x18\n" +
+	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
+	"\x06ledger\x18\x02 \x01(\tR\x06ledger\x12\x18\n" +
+	"\apattern\x18\x03 \x01(\tR\apattern\x12\x19\n" +
+	"\bfrom_day\x18\x04 \x01(\tR\afromDay\x12\x15\n" +
+	"\x06to_day\x18\x05 \x01(\tR\x05toDay\x12\x1b\n" +
+	"\ttime_zone\x18\x06 \x01(\tR\btimeZone\x12$\n" +
+	"\x02by\x18\a \x01(\x0e2\x14.ledger.v1.TimeBasisR\x02by\x12\x1b\n" +
+	"\tpage_size\x18\b \x01(\rR\bpageSize\x12\x1d\n" +
+	"\n" +
+	"page_token\x18\t \x01(\tR\tpageToken\x128\n" +
+	"\vconsistency\x18\n" +
+	" \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistency\"\x84\x01\n" +
+	"\fDailyBalance\x12\x10\n" +
+	"\x03day\x18\x01 \x01(\tR\x03day\x12\x16\n" +
+	"\x06posted\x18\x02 \x01(\tR\x06posted\x12#\n" +
+	"\rdebits_posted\x18\x03 \x01(\tR\fdebitsPosted\x12%\n" +
+	"\x0ecredits_posted\x18\x04 \x01(\tR\rcreditsPosted\"\xbc\x01\n" +
+	"\x18GetDailyBalancesResponse\x12\x16\n" +
+	"\x06ledger\x18\x01 \x01(\tR\x06ledger\x12+\n" +
+	"\x04days\x18\x02 \x03(\v2\x17.ledger.v1.DailyBalanceR\x04days\x12&\n" +
+	"\x0fnext_page_token\x18\x03 \x01(\tR\rnextPageToken\x123\n" +
+	"\bposition\x18\x04 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"\xf6\x02\n" +
 	"\x10GetReportRequest\x12\x16\n" +
 	"\x06ledger\x18\x01 \x01(\tR\x06ledger\x12)\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x15.ledger.v1.ReportKindR\x04kind\x12\x17\n" +
@@ -3201,7 +3887,7 @@ const file_ledger_v1_accounting_proto_rawDesc = "" +
 	"ReportKind\x12\x11\n" +
 	"\rTRIAL_BALANCE\x10\x00\x12\x11\n" +
 	"\rBALANCE_SHEET\x10\x01\x12\x14\n" +
-	"\x10INCOME_STATEMENT\x10\x022\x8d\x06\n" +
+	"\x10INCOME_STATEMENT\x10\x022\xbb\a\n" +
 	"\n" +
 	"Accounting\x12L\n" +
 	"\vListLedgers\x12\x1d.ledger.v1.ListLedgersRequest\x1a\x1e.ledger.v1.ListLedgersResponse\x12@\n" +
@@ -3213,7 +3899,9 @@ const file_ledger_v1_accounting_proto_rawDesc = "" +
 	"\x11ListClosedPeriods\x12#.ledger.v1.ListClosedPeriodsRequest\x1a$.ledger.v1.ListClosedPeriodsResponse\x12X\n" +
 	"\x0fGetBalanceProof\x12!.ledger.v1.GetBalanceProofRequest\x1a\".ledger.v1.GetBalanceProofResponse\x12H\n" +
 	"\tReconcile\x12\x1b.ledger.v1.ReconcileRequest\x1a\x1c.ledger.v1.ReconcileResponse0\x01\x12K\n" +
-	"\rExportJournal\x12\x1f.ledger.v1.ExportJournalRequest\x1a\x17.ledger.v1.JournalChunk0\x01B8\n" +
+	"\rExportJournal\x12\x1f.ledger.v1.ExportJournalRequest\x1a\x17.ledger.v1.JournalChunk0\x01\x12O\n" +
+	"\fGetStatement\x12\x1e.ledger.v1.GetStatementRequest\x1a\x1f.ledger.v1.GetStatementResponse\x12[\n" +
+	"\x10GetDailyBalances\x12\".ledger.v1.GetDailyBalancesRequest\x1a#.ledger.v1.GetDailyBalancesResponseB8\n" +
 	"\x14ledgernode.ledger.v1P\x01Z\x1eledger-node/ledger/v1;ledgerv1b\x06proto3"
 
 var (
@@ -3229,7 +3917,7 @@ func file_ledger_v1_accounting_proto_rawDescGZIP() []byte {
 }
 
 var file_ledger_v1_accounting_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_ledger_v1_accounting_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
+var file_ledger_v1_accounting_proto_msgTypes = make([]protoimpl.MessageInfo, 43)
 var file_ledger_v1_accounting_proto_goTypes = []any{
 	(ReportKind)(0),                   // 0: ledger.v1.ReportKind
 	(*ListLedgersRequest)(nil),        // 1: ledger.v1.ListLedgersRequest
@@ -3241,116 +3929,142 @@ var file_ledger_v1_accounting_proto_goTypes = []any{
 	(*ChartResponse)(nil),             // 7: ledger.v1.ChartResponse
 	(*GetTotalsRequest)(nil),          // 8: ledger.v1.GetTotalsRequest
 	(*GetTotalsResponse)(nil),         // 9: ledger.v1.GetTotalsResponse
-	(*GetReportRequest)(nil),          // 10: ledger.v1.GetReportRequest
-	(*ReportRow)(nil),                 // 11: ledger.v1.ReportRow
-	(*GetReportResponse)(nil),         // 12: ledger.v1.GetReportResponse
-	(*UncoveredAccounts)(nil),         // 13: ledger.v1.UncoveredAccounts
-	(*Earnings)(nil),                  // 14: ledger.v1.Earnings
-	(*ClosePeriodRequest)(nil),        // 15: ledger.v1.ClosePeriodRequest
-	(*ClosePreview)(nil),              // 16: ledger.v1.ClosePreview
-	(*SignedSeal)(nil),                // 17: ledger.v1.SignedSeal
-	(*TypeTotal)(nil),                 // 18: ledger.v1.TypeTotal
-	(*ClosedPeriodInfo)(nil),          // 19: ledger.v1.ClosedPeriodInfo
-	(*ClosePeriodResponse)(nil),       // 20: ledger.v1.ClosePeriodResponse
-	(*ListClosedPeriodsRequest)(nil),  // 21: ledger.v1.ListClosedPeriodsRequest
-	(*ListClosedPeriodsResponse)(nil), // 22: ledger.v1.ListClosedPeriodsResponse
-	(*GetBalanceProofRequest)(nil),    // 23: ledger.v1.GetBalanceProofRequest
-	(*GetBalanceProofResponse)(nil),   // 24: ledger.v1.GetBalanceProofResponse
-	(*ReconcileRequest)(nil),          // 25: ledger.v1.ReconcileRequest
-	(*ManualMatch)(nil),               // 26: ledger.v1.ManualMatch
-	(*ReconcileResponse)(nil),         // 27: ledger.v1.ReconcileResponse
-	(*ReconciliationSummary)(nil),     // 28: ledger.v1.ReconciliationSummary
-	(*ReconciliationReport)(nil),      // 29: ledger.v1.ReconciliationReport
-	(*ReconciledBalances)(nil),        // 30: ledger.v1.ReconciledBalances
-	(*AppliedCounts)(nil),             // 31: ledger.v1.AppliedCounts
-	(*MatchedLine)(nil),               // 32: ledger.v1.MatchedLine
-	(*UnmatchedLine)(nil),             // 33: ledger.v1.UnmatchedLine
-	(*UnmatchedTransfer)(nil),         // 34: ledger.v1.UnmatchedTransfer
-	(*RefusedLine)(nil),               // 35: ledger.v1.RefusedLine
-	(*ExportJournalRequest)(nil),      // 36: ledger.v1.ExportJournalRequest
-	(*JournalChunk)(nil),              // 37: ledger.v1.JournalChunk
-	(*Consistency)(nil),               // 38: ledger.v1.Consistency
-	(Rounding)(0),                     // 39: ledger.v1.Rounding
-	(*ReadPosition)(nil),              // 40: ledger.v1.ReadPosition
-	(AccountType)(0),                  // 41: ledger.v1.AccountType
-	(*SpendingLimit)(nil),             // 42: ledger.v1.SpendingLimit
-	(*PointInTime)(nil),               // 43: ledger.v1.PointInTime
-	(TimeBasis)(0),                    // 44: ledger.v1.TimeBasis
-	(Side)(0),                         // 45: ledger.v1.Side
+	(*GetStatementRequest)(nil),       // 10: ledger.v1.GetStatementRequest
+	(*StatementRow)(nil),              // 11: ledger.v1.StatementRow
+	(*GetStatementResponse)(nil),      // 12: ledger.v1.GetStatementResponse
+	(*GetDailyBalancesRequest)(nil),   // 13: ledger.v1.GetDailyBalancesRequest
+	(*DailyBalance)(nil),              // 14: ledger.v1.DailyBalance
+	(*GetDailyBalancesResponse)(nil),  // 15: ledger.v1.GetDailyBalancesResponse
+	(*GetReportRequest)(nil),          // 16: ledger.v1.GetReportRequest
+	(*ReportRow)(nil),                 // 17: ledger.v1.ReportRow
+	(*GetReportResponse)(nil),         // 18: ledger.v1.GetReportResponse
+	(*UncoveredAccounts)(nil),         // 19: ledger.v1.UncoveredAccounts
+	(*Earnings)(nil),                  // 20: ledger.v1.Earnings
+	(*ClosePeriodRequest)(nil),        // 21: ledger.v1.ClosePeriodRequest
+	(*ClosePreview)(nil),              // 22: ledger.v1.ClosePreview
+	(*SignedSeal)(nil),                // 23: ledger.v1.SignedSeal
+	(*TypeTotal)(nil),                 // 24: ledger.v1.TypeTotal
+	(*ClosedPeriodInfo)(nil),          // 25: ledger.v1.ClosedPeriodInfo
+	(*ClosePeriodResponse)(nil),       // 26: ledger.v1.ClosePeriodResponse
+	(*ListClosedPeriodsRequest)(nil),  // 27: ledger.v1.ListClosedPeriodsRequest
+	(*ListClosedPeriodsResponse)(nil), // 28: ledger.v1.ListClosedPeriodsResponse
+	(*GetBalanceProofRequest)(nil),    // 29: ledger.v1.GetBalanceProofRequest
+	(*GetBalanceProofResponse)(nil),   // 30: ledger.v1.GetBalanceProofResponse
+	(*ReconcileRequest)(nil),          // 31: ledger.v1.ReconcileRequest
+	(*ManualMatch)(nil),               // 32: ledger.v1.ManualMatch
+	(*ReconcileResponse)(nil),         // 33: ledger.v1.ReconcileResponse
+	(*ReconciliationSummary)(nil),     // 34: ledger.v1.ReconciliationSummary
+	(*ReconciliationReport)(nil),      // 35: ledger.v1.ReconciliationReport
+	(*ReconciledBalances)(nil),        // 36: ledger.v1.ReconciledBalances
+	(*AppliedCounts)(nil),             // 37: ledger.v1.AppliedCounts
+	(*MatchedLine)(nil),               // 38: ledger.v1.MatchedLine
+	(*UnmatchedLine)(nil),             // 39: ledger.v1.UnmatchedLine
+	(*UnmatchedTransfer)(nil),         // 40: ledger.v1.UnmatchedTransfer
+	(*RefusedLine)(nil),               // 41: ledger.v1.RefusedLine
+	(*ExportJournalRequest)(nil),      // 42: ledger.v1.ExportJournalRequest
+	(*JournalChunk)(nil),              // 43: ledger.v1.JournalChunk
+	(*Consistency)(nil),               // 44: ledger.v1.Consistency
+	(Rounding)(0),                     // 45: ledger.v1.Rounding
+	(*ReadPosition)(nil),              // 46: ledger.v1.ReadPosition
+	(AccountType)(0),                  // 47: ledger.v1.AccountType
+	(*SpendingLimit)(nil),             // 48: ledger.v1.SpendingLimit
+	(*PointInTime)(nil),               // 49: ledger.v1.PointInTime
+	(TimeBasis)(0),                    // 50: ledger.v1.TimeBasis
+	(*Label)(nil),                     // 51: ledger.v1.Label
+	(*StatementEntry)(nil),            // 52: ledger.v1.StatementEntry
+	(*Balance)(nil),                   // 53: ledger.v1.Balance
+	(Side)(0),                         // 54: ledger.v1.Side
 }
 var file_ledger_v1_accounting_proto_depIdxs = []int32{
-	38, // 0: ledger.v1.ListLedgersRequest.consistency:type_name -> ledger.v1.Consistency
-	39, // 1: ledger.v1.LedgerInfo.rounding:type_name -> ledger.v1.Rounding
+	44, // 0: ledger.v1.ListLedgersRequest.consistency:type_name -> ledger.v1.Consistency
+	45, // 1: ledger.v1.LedgerInfo.rounding:type_name -> ledger.v1.Rounding
 	2,  // 2: ledger.v1.ListLedgersResponse.ledgers:type_name -> ledger.v1.LedgerInfo
-	40, // 3: ledger.v1.ListLedgersResponse.position:type_name -> ledger.v1.ReadPosition
-	41, // 4: ledger.v1.ChartEntrySpec.type:type_name -> ledger.v1.AccountType
-	42, // 5: ledger.v1.ChartEntrySpec.spending_limits:type_name -> ledger.v1.SpendingLimit
+	46, // 3: ledger.v1.ListLedgersResponse.position:type_name -> ledger.v1.ReadPosition
+	47, // 4: ledger.v1.ChartEntrySpec.type:type_name -> ledger.v1.AccountType
+	48, // 5: ledger.v1.ChartEntrySpec.spending_limits:type_name -> ledger.v1.SpendingLimit
 	4,  // 6: ledger.v1.SetChartRequest.accounts:type_name -> ledger.v1.ChartEntrySpec
-	38, // 7: ledger.v1.GetChartRequest.consistency:type_name -> ledger.v1.Consistency
+	44, // 7: ledger.v1.GetChartRequest.consistency:type_name -> ledger.v1.Consistency
 	4,  // 8: ledger.v1.ChartResponse.accounts:type_name -> ledger.v1.ChartEntrySpec
-	40, // 9: ledger.v1.ChartResponse.position:type_name -> ledger.v1.ReadPosition
-	43, // 10: ledger.v1.GetTotalsRequest.at:type_name -> ledger.v1.PointInTime
-	38, // 11: ledger.v1.GetTotalsRequest.consistency:type_name -> ledger.v1.Consistency
-	40, // 12: ledger.v1.GetTotalsResponse.position:type_name -> ledger.v1.ReadPosition
-	0,  // 13: ledger.v1.GetReportRequest.kind:type_name -> ledger.v1.ReportKind
-	44, // 14: ledger.v1.GetReportRequest.by:type_name -> ledger.v1.TimeBasis
-	38, // 15: ledger.v1.GetReportRequest.consistency:type_name -> ledger.v1.Consistency
-	41, // 16: ledger.v1.ReportRow.type:type_name -> ledger.v1.AccountType
-	11, // 17: ledger.v1.GetReportResponse.rows:type_name -> ledger.v1.ReportRow
-	11, // 18: ledger.v1.GetReportResponse.types:type_name -> ledger.v1.ReportRow
-	11, // 19: ledger.v1.GetReportResponse.total:type_name -> ledger.v1.ReportRow
-	40, // 20: ledger.v1.GetReportResponse.position:type_name -> ledger.v1.ReadPosition
-	13, // 21: ledger.v1.GetReportResponse.uncovered:type_name -> ledger.v1.UncoveredAccounts
-	14, // 22: ledger.v1.GetReportResponse.earnings:type_name -> ledger.v1.Earnings
-	18, // 23: ledger.v1.ClosePreview.totals:type_name -> ledger.v1.TypeTotal
-	41, // 24: ledger.v1.TypeTotal.type:type_name -> ledger.v1.AccountType
-	17, // 25: ledger.v1.ClosedPeriodInfo.seal:type_name -> ledger.v1.SignedSeal
-	18, // 26: ledger.v1.ClosedPeriodInfo.totals:type_name -> ledger.v1.TypeTotal
-	19, // 27: ledger.v1.ClosePeriodResponse.period:type_name -> ledger.v1.ClosedPeriodInfo
-	40, // 28: ledger.v1.ClosePeriodResponse.position:type_name -> ledger.v1.ReadPosition
-	16, // 29: ledger.v1.ClosePeriodResponse.preview:type_name -> ledger.v1.ClosePreview
-	38, // 30: ledger.v1.ListClosedPeriodsRequest.consistency:type_name -> ledger.v1.Consistency
-	19, // 31: ledger.v1.ListClosedPeriodsResponse.periods:type_name -> ledger.v1.ClosedPeriodInfo
-	40, // 32: ledger.v1.ListClosedPeriodsResponse.position:type_name -> ledger.v1.ReadPosition
-	17, // 33: ledger.v1.GetBalanceProofResponse.seal:type_name -> ledger.v1.SignedSeal
-	45, // 34: ledger.v1.ReconcileRequest.money_in:type_name -> ledger.v1.Side
-	26, // 35: ledger.v1.ReconcileRequest.match:type_name -> ledger.v1.ManualMatch
-	28, // 36: ledger.v1.ReconcileResponse.summary:type_name -> ledger.v1.ReconciliationSummary
-	32, // 37: ledger.v1.ReconcileResponse.matched:type_name -> ledger.v1.MatchedLine
-	33, // 38: ledger.v1.ReconcileResponse.only_at_bank:type_name -> ledger.v1.UnmatchedLine
-	34, // 39: ledger.v1.ReconcileResponse.only_in_ledger:type_name -> ledger.v1.UnmatchedTransfer
-	35, // 40: ledger.v1.ReconcileResponse.refused:type_name -> ledger.v1.RefusedLine
-	40, // 41: ledger.v1.ReconcileResponse.position:type_name -> ledger.v1.ReadPosition
-	45, // 42: ledger.v1.ReconciliationSummary.money_in:type_name -> ledger.v1.Side
-	30, // 43: ledger.v1.ReconciliationSummary.balances:type_name -> ledger.v1.ReconciledBalances
-	31, // 44: ledger.v1.ReconciliationSummary.applied:type_name -> ledger.v1.AppliedCounts
-	29, // 45: ledger.v1.ReconciliationSummary.report:type_name -> ledger.v1.ReconciliationReport
-	38, // 46: ledger.v1.ExportJournalRequest.consistency:type_name -> ledger.v1.Consistency
-	1,  // 47: ledger.v1.Accounting.ListLedgers:input_type -> ledger.v1.ListLedgersRequest
-	5,  // 48: ledger.v1.Accounting.SetChart:input_type -> ledger.v1.SetChartRequest
-	6,  // 49: ledger.v1.Accounting.GetChart:input_type -> ledger.v1.GetChartRequest
-	8,  // 50: ledger.v1.Accounting.GetTotals:input_type -> ledger.v1.GetTotalsRequest
-	10, // 51: ledger.v1.Accounting.GetReport:input_type -> ledger.v1.GetReportRequest
-	15, // 52: ledger.v1.Accounting.ClosePeriod:input_type -> ledger.v1.ClosePeriodRequest
-	21, // 53: ledger.v1.Accounting.ListClosedPeriods:input_type -> ledger.v1.ListClosedPeriodsRequest
-	23, // 54: ledger.v1.Accounting.GetBalanceProof:input_type -> ledger.v1.GetBalanceProofRequest
-	25, // 55: ledger.v1.Accounting.Reconcile:input_type -> ledger.v1.ReconcileRequest
-	36, // 56: ledger.v1.Accounting.ExportJournal:input_type -> ledger.v1.ExportJournalRequest
-	3,  // 57: ledger.v1.Accounting.ListLedgers:output_type -> ledger.v1.ListLedgersResponse
-	7,  // 58: ledger.v1.Accounting.SetChart:output_type -> ledger.v1.ChartResponse
-	7,  // 59: ledger.v1.Accounting.GetChart:output_type -> ledger.v1.ChartResponse
-	9,  // 60: ledger.v1.Accounting.GetTotals:output_type -> ledger.v1.GetTotalsResponse
-	12, // 61: ledger.v1.Accounting.GetReport:output_type -> ledger.v1.GetReportResponse
-	20, // 62: ledger.v1.Accounting.ClosePeriod:output_type -> ledger.v1.ClosePeriodResponse
-	22, // 63: ledger.v1.Accounting.ListClosedPeriods:output_type -> ledger.v1.ListClosedPeriodsResponse
-	24, // 64: ledger.v1.Accounting.GetBalanceProof:output_type -> ledger.v1.GetBalanceProofResponse
-	27, // 65: ledger.v1.Accounting.Reconcile:output_type -> ledger.v1.ReconcileResponse
-	37, // 66: ledger.v1.Accounting.ExportJournal:output_type -> ledger.v1.JournalChunk
-	57, // [57:67] is the sub-list for method output_type
-	47, // [47:57] is the sub-list for method input_type
-	47, // [47:47] is the sub-list for extension type_name
-	47, // [47:47] is the sub-list for extension extendee
-	0,  // [0:47] is the sub-list for field type_name
+	46, // 9: ledger.v1.ChartResponse.position:type_name -> ledger.v1.ReadPosition
+	49, // 10: ledger.v1.GetTotalsRequest.at:type_name -> ledger.v1.PointInTime
+	44, // 11: ledger.v1.GetTotalsRequest.consistency:type_name -> ledger.v1.Consistency
+	46, // 12: ledger.v1.GetTotalsResponse.position:type_name -> ledger.v1.ReadPosition
+	50, // 13: ledger.v1.GetStatementRequest.by:type_name -> ledger.v1.TimeBasis
+	51, // 14: ledger.v1.GetStatementRequest.labels:type_name -> ledger.v1.Label
+	44, // 15: ledger.v1.GetStatementRequest.consistency:type_name -> ledger.v1.Consistency
+	51, // 16: ledger.v1.StatementRow.labels:type_name -> ledger.v1.Label
+	52, // 17: ledger.v1.StatementRow.entry:type_name -> ledger.v1.StatementEntry
+	11, // 18: ledger.v1.GetStatementResponse.rows:type_name -> ledger.v1.StatementRow
+	46, // 19: ledger.v1.GetStatementResponse.position:type_name -> ledger.v1.ReadPosition
+	53, // 20: ledger.v1.GetStatementResponse.opening:type_name -> ledger.v1.Balance
+	53, // 21: ledger.v1.GetStatementResponse.closing:type_name -> ledger.v1.Balance
+	50, // 22: ledger.v1.GetDailyBalancesRequest.by:type_name -> ledger.v1.TimeBasis
+	44, // 23: ledger.v1.GetDailyBalancesRequest.consistency:type_name -> ledger.v1.Consistency
+	14, // 24: ledger.v1.GetDailyBalancesResponse.days:type_name -> ledger.v1.DailyBalance
+	46, // 25: ledger.v1.GetDailyBalancesResponse.position:type_name -> ledger.v1.ReadPosition
+	0,  // 26: ledger.v1.GetReportRequest.kind:type_name -> ledger.v1.ReportKind
+	50, // 27: ledger.v1.GetReportRequest.by:type_name -> ledger.v1.TimeBasis
+	44, // 28: ledger.v1.GetReportRequest.consistency:type_name -> ledger.v1.Consistency
+	47, // 29: ledger.v1.ReportRow.type:type_name -> ledger.v1.AccountType
+	17, // 30: ledger.v1.GetReportResponse.rows:type_name -> ledger.v1.ReportRow
+	17, // 31: ledger.v1.GetReportResponse.types:type_name -> ledger.v1.ReportRow
+	17, // 32: ledger.v1.GetReportResponse.total:type_name -> ledger.v1.ReportRow
+	46, // 33: ledger.v1.GetReportResponse.position:type_name -> ledger.v1.ReadPosition
+	19, // 34: ledger.v1.GetReportResponse.uncovered:type_name -> ledger.v1.UncoveredAccounts
+	20, // 35: ledger.v1.GetReportResponse.earnings:type_name -> ledger.v1.Earnings
+	24, // 36: ledger.v1.ClosePreview.totals:type_name -> ledger.v1.TypeTotal
+	47, // 37: ledger.v1.TypeTotal.type:type_name -> ledger.v1.AccountType
+	23, // 38: ledger.v1.ClosedPeriodInfo.seal:type_name -> ledger.v1.SignedSeal
+	24, // 39: ledger.v1.ClosedPeriodInfo.totals:type_name -> ledger.v1.TypeTotal
+	25, // 40: ledger.v1.ClosePeriodResponse.period:type_name -> ledger.v1.ClosedPeriodInfo
+	46, // 41: ledger.v1.ClosePeriodResponse.position:type_name -> ledger.v1.ReadPosition
+	22, // 42: ledger.v1.ClosePeriodResponse.preview:type_name -> ledger.v1.ClosePreview
+	44, // 43: ledger.v1.ListClosedPeriodsRequest.consistency:type_name -> ledger.v1.Consistency
+	25, // 44: ledger.v1.ListClosedPeriodsResponse.periods:type_name -> ledger.v1.ClosedPeriodInfo
+	46, // 45: ledger.v1.ListClosedPeriodsResponse.position:type_name -> ledger.v1.ReadPosition
+	23, // 46: ledger.v1.GetBalanceProofResponse.seal:type_name -> ledger.v1.SignedSeal
+	54, // 47: ledger.v1.ReconcileRequest.money_in:type_name -> ledger.v1.Side
+	32, // 48: ledger.v1.ReconcileRequest.match:type_name -> ledger.v1.ManualMatch
+	34, // 49: ledger.v1.ReconcileResponse.summary:type_name -> ledger.v1.ReconciliationSummary
+	38, // 50: ledger.v1.ReconcileResponse.matched:type_name -> ledger.v1.MatchedLine
+	39, // 51: ledger.v1.ReconcileResponse.only_at_bank:type_name -> ledger.v1.UnmatchedLine
+	40, // 52: ledger.v1.ReconcileResponse.only_in_ledger:type_name -> ledger.v1.UnmatchedTransfer
+	41, // 53: ledger.v1.ReconcileResponse.refused:type_name -> ledger.v1.RefusedLine
+	46, // 54: ledger.v1.ReconcileResponse.position:type_name -> ledger.v1.ReadPosition
+	54, // 55: ledger.v1.ReconciliationSummary.money_in:type_name -> ledger.v1.Side
+	36, // 56: ledger.v1.ReconciliationSummary.balances:type_name -> ledger.v1.ReconciledBalances
+	37, // 57: ledger.v1.ReconciliationSummary.applied:type_name -> ledger.v1.AppliedCounts
+	35, // 58: ledger.v1.ReconciliationSummary.report:type_name -> ledger.v1.ReconciliationReport
+	44, // 59: ledger.v1.ExportJournalRequest.consistency:type_name -> ledger.v1.Consistency
+	1,  // 60: ledger.v1.Accounting.ListLedgers:input_type -> ledger.v1.ListLedgersRequest
+	5,  // 61: ledger.v1.Accounting.SetChart:input_type -> ledger.v1.SetChartRequest
+	6,  // 62: ledger.v1.Accounting.GetChart:input_type -> ledger.v1.GetChartRequest
+	8,  // 63: ledger.v1.Accounting.GetTotals:input_type -> ledger.v1.GetTotalsRequest
+	16, // 64: ledger.v1.Accounting.GetReport:input_type -> ledger.v1.GetReportRequest
+	21, // 65: ledger.v1.Accounting.ClosePeriod:input_type -> ledger.v1.ClosePeriodRequest
+	27, // 66: ledger.v1.Accounting.ListClosedPeriods:input_type -> ledger.v1.ListClosedPeriodsRequest
+	29, // 67: ledger.v1.Accounting.GetBalanceProof:input_type -> ledger.v1.GetBalanceProofRequest
+	31, // 68: ledger.v1.Accounting.Reconcile:input_type -> ledger.v1.ReconcileRequest
+	42, // 69: ledger.v1.Accounting.ExportJournal:input_type -> ledger.v1.ExportJournalRequest
+	10, // 70: ledger.v1.Accounting.GetStatement:input_type -> ledger.v1.GetStatementRequest
+	13, // 71: ledger.v1.Accounting.GetDailyBalances:input_type -> ledger.v1.GetDailyBalancesRequest
+	3,  // 72: ledger.v1.Accounting.ListLedgers:output_type -> ledger.v1.ListLedgersResponse
+	7,  // 73: ledger.v1.Accounting.SetChart:output_type -> ledger.v1.ChartResponse
+	7,  // 74: ledger.v1.Accounting.GetChart:output_type -> ledger.v1.ChartResponse
+	9,  // 75: ledger.v1.Accounting.GetTotals:output_type -> ledger.v1.GetTotalsResponse
+	18, // 76: ledger.v1.Accounting.GetReport:output_type -> ledger.v1.GetReportResponse
+	26, // 77: ledger.v1.Accounting.ClosePeriod:output_type -> ledger.v1.ClosePeriodResponse
+	28, // 78: ledger.v1.Accounting.ListClosedPeriods:output_type -> ledger.v1.ListClosedPeriodsResponse
+	30, // 79: ledger.v1.Accounting.GetBalanceProof:output_type -> ledger.v1.GetBalanceProofResponse
+	33, // 80: ledger.v1.Accounting.Reconcile:output_type -> ledger.v1.ReconcileResponse
+	43, // 81: ledger.v1.Accounting.ExportJournal:output_type -> ledger.v1.JournalChunk
+	12, // 82: ledger.v1.Accounting.GetStatement:output_type -> ledger.v1.GetStatementResponse
+	15, // 83: ledger.v1.Accounting.GetDailyBalances:output_type -> ledger.v1.GetDailyBalancesResponse
+	72, // [72:84] is the sub-list for method output_type
+	60, // [60:72] is the sub-list for method input_type
+	60, // [60:60] is the sub-list for extension type_name
+	60, // [60:60] is the sub-list for extension extendee
+	0,  // [0:60] is the sub-list for field type_name
 }
 
 func init() { file_ledger_v1_accounting_proto_init() }
@@ -3363,20 +4077,21 @@ func file_ledger_v1_accounting_proto_init() {
 	file_ledger_v1_accounting_proto_msgTypes[1].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[3].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[9].OneofWrappers = []any{}
-	file_ledger_v1_accounting_proto_msgTypes[22].OneofWrappers = []any{}
-	file_ledger_v1_accounting_proto_msgTypes[24].OneofWrappers = []any{}
+	file_ledger_v1_accounting_proto_msgTypes[15].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[28].OneofWrappers = []any{}
-	file_ledger_v1_accounting_proto_msgTypes[29].OneofWrappers = []any{}
-	file_ledger_v1_accounting_proto_msgTypes[31].OneofWrappers = []any{}
-	file_ledger_v1_accounting_proto_msgTypes[32].OneofWrappers = []any{}
+	file_ledger_v1_accounting_proto_msgTypes[30].OneofWrappers = []any{}
+	file_ledger_v1_accounting_proto_msgTypes[34].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[35].OneofWrappers = []any{}
+	file_ledger_v1_accounting_proto_msgTypes[37].OneofWrappers = []any{}
+	file_ledger_v1_accounting_proto_msgTypes[38].OneofWrappers = []any{}
+	file_ledger_v1_accounting_proto_msgTypes[41].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ledger_v1_accounting_proto_rawDesc), len(file_ledger_v1_accounting_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   37,
+			NumMessages:   43,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -33,6 +33,8 @@ const (
 	Accounting_GetBalanceProof_FullMethodName   = "/ledger.v1.Accounting/GetBalanceProof"
 	Accounting_Reconcile_FullMethodName         = "/ledger.v1.Accounting/Reconcile"
 	Accounting_ExportJournal_FullMethodName     = "/ledger.v1.Accounting/ExportJournal"
+	Accounting_GetStatement_FullMethodName      = "/ledger.v1.Accounting/GetStatement"
+	Accounting_GetDailyBalances_FullMethodName  = "/ledger.v1.Accounting/GetDailyBalances"
 )
 
 // AccountingClient is the client API for Accounting service.
@@ -57,6 +59,10 @@ type AccountingClient interface {
 	Reconcile(ctx context.Context, in *ReconcileRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[ReconcileResponse], error)
 	// Returns the transfers of a ledger as a journal with balance assertions. It needs the projection.
 	ExportJournal(ctx context.Context, in *ExportJournalRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[JournalChunk], error)
+	// Returns one page of an account's statement, with a row for each transfer or transaction. It needs the projection.
+	GetStatement(ctx context.Context, in *GetStatementRequest, opts ...grpc.CallOption) (*GetStatementResponse, error)
+	// Returns the closing balance of each day in a range, one page at a time. It needs the projection.
+	GetDailyBalances(ctx context.Context, in *GetDailyBalancesRequest, opts ...grpc.CallOption) (*GetDailyBalancesResponse, error)
 }
 
 type accountingClient struct {
@@ -185,6 +191,26 @@ func (c *accountingClient) ExportJournal(ctx context.Context, in *ExportJournalR
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Accounting_ExportJournalClient = grpc.ServerStreamingClient[JournalChunk]
 
+func (c *accountingClient) GetStatement(ctx context.Context, in *GetStatementRequest, opts ...grpc.CallOption) (*GetStatementResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(GetStatementResponse)
+	err := c.cc.Invoke(ctx, Accounting_GetStatement_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *accountingClient) GetDailyBalances(ctx context.Context, in *GetDailyBalancesRequest, opts ...grpc.CallOption) (*GetDailyBalancesResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(GetDailyBalancesResponse)
+	err := c.cc.Invoke(ctx, Accounting_GetDailyBalances_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // AccountingServer is the server API for Accounting service.
 // All implementations must embed UnimplementedAccountingServer
 // for forward compatibility.
@@ -207,6 +233,10 @@ type AccountingServer interface {
 	Reconcile(*ReconcileRequest, grpc.ServerStreamingServer[ReconcileResponse]) error
 	// Returns the transfers of a ledger as a journal with balance assertions. It needs the projection.
 	ExportJournal(*ExportJournalRequest, grpc.ServerStreamingServer[JournalChunk]) error
+	// Returns one page of an account's statement, with a row for each transfer or transaction. It needs the projection.
+	GetStatement(context.Context, *GetStatementRequest) (*GetStatementResponse, error)
+	// Returns the closing balance of each day in a range, one page at a time. It needs the projection.
+	GetDailyBalances(context.Context, *GetDailyBalancesRequest) (*GetDailyBalancesResponse, error)
 	mustEmbedUnimplementedAccountingServer()
 }
 
@@ -246,6 +276,12 @@ func (UnimplementedAccountingServer) Reconcile(*ReconcileRequest, grpc.ServerStr
 }
 func (UnimplementedAccountingServer) ExportJournal(*ExportJournalRequest, grpc.ServerStreamingServer[JournalChunk]) error {
 	return status.Error(codes.Unimplemented, "method ExportJournal not implemented")
+}
+func (UnimplementedAccountingServer) GetStatement(context.Context, *GetStatementRequest) (*GetStatementResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method GetStatement not implemented")
+}
+func (UnimplementedAccountingServer) GetDailyBalances(context.Context, *GetDailyBalancesRequest) (*GetDailyBalancesResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method GetDailyBalances not implemented")
 }
 func (UnimplementedAccountingServer) mustEmbedUnimplementedAccountingServer() {}
 func (UnimplementedAccountingServer) testEmbeddedByValue()                    {}
@@ -434,6 +470,42 @@ func _Accounting_ExportJournal_Handler(srv interface{}, stream grpc.ServerStream
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Accounting_ExportJournalServer = grpc.ServerStreamingServer[JournalChunk]
 
+func _Accounting_GetStatement_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(GetStatementRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AccountingServer).GetStatement(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Accounting_GetStatement_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AccountingServer).GetStatement(ctx, req.(*GetStatementRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Accounting_GetDailyBalances_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(GetDailyBalancesRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AccountingServer).GetDailyBalances(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Accounting_GetDailyBalances_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AccountingServer).GetDailyBalances(ctx, req.(*GetDailyBalancesRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Accounting_ServiceDesc is the grpc.ServiceDesc for Accounting service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -472,6 +544,14 @@ var Accounting_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "GetBalanceProof",
 			Handler:    _Accounting_GetBalanceProof_Handler,
+		},
+		{
+			MethodName: "GetStatement",
+			Handler:    _Accounting_GetStatement_Handler,
+		},
+		{
+			MethodName: "GetDailyBalances",
+			Handler:    _Accounting_GetDailyBalances_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

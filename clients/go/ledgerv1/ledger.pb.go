@@ -2531,15 +2531,17 @@ func (x *GetAccountResponse) GetPosition() *ReadPosition {
 	return nil
 }
 
-// A point in the ledger's history. Set either `offset` (just after the record at that offset) or `time` (after all
-// records up to and including that time), not both.
+// A point in the ledger's history. Set exactly one of `offset` (just after the record at that offset), `time` (after all
+// records up to and including that time) and `before`.
 type PointInTime struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Offset *int64                 `protobuf:"varint,1,opt,name=offset,proto3,oneof" json:"offset,omitempty"`
 	// Microseconds since the Unix epoch.
 	Time *uint64 `protobuf:"varint,2,opt,name=time,proto3,oneof" json:"time,omitempty"`
 	// The kind of time that `time` refers to. Offsets always refer to posting order.
-	By            TimeBasis `protobuf:"varint,3,opt,name=by,proto3,enum=ledger.v1.TimeBasis" json:"by,omitempty"`
+	By TimeBasis `protobuf:"varint,3,opt,name=by,proto3,enum=ledger.v1.TimeBasis" json:"by,omitempty"`
+	// Like `time`, but exclusive, as the end of a statement or a report is. The start of June gives the end of May.
+	Before        *uint64 `protobuf:"varint,4,opt,name=before,proto3,oneof" json:"before,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2593,6 +2595,13 @@ func (x *PointInTime) GetBy() TimeBasis {
 		return x.By
 	}
 	return TimeBasis_BY_POSTING
+}
+
+func (x *PointInTime) GetBefore() uint64 {
+	if x != nil && x.Before != nil {
+		return *x.Before
+	}
+	return 0
 }
 
 type GetBalanceRequest struct {
@@ -6864,13 +6873,15 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\x12GetAccountResponse\x12,\n" +
 	"\aaccount\x18\x01 \x01(\v2\x12.ledger.v1.AccountR\aaccount\x12,\n" +
 	"\abalance\x18\x02 \x01(\v2\x12.ledger.v1.BalanceR\abalance\x123\n" +
-	"\bposition\x18\x03 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"}\n" +
+	"\bposition\x18\x03 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"\xa5\x01\n" +
 	"\vPointInTime\x12\x1b\n" +
 	"\x06offset\x18\x01 \x01(\x03H\x00R\x06offset\x88\x01\x01\x12\x17\n" +
 	"\x04time\x18\x02 \x01(\x04H\x01R\x04time\x88\x01\x01\x12$\n" +
-	"\x02by\x18\x03 \x01(\x0e2\x14.ledger.v1.TimeBasisR\x02byB\t\n" +
+	"\x02by\x18\x03 \x01(\x0e2\x14.ledger.v1.TimeBasisR\x02by\x12\x1b\n" +
+	"\x06before\x18\x04 \x01(\x04H\x02R\x06before\x88\x01\x01B\t\n" +
 	"\a_offsetB\a\n" +
-	"\x05_time\"\x8f\x01\n" +
+	"\x05_timeB\t\n" +
+	"\a_before\"\x8f\x01\n" +
 	"\x11GetBalanceRequest\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x128\n" +
 	"\vconsistency\x18\x02 \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistency\x12&\n" +

@@ -14,15 +14,18 @@ import { invalid } from '../../service/errors';
 import { type Read } from '../../service/ledger/reads';
 import { accountingStreams } from './streams/accounting-streams';
 import { type GrpcApi, type UnaryHandlers } from './grpc-api';
-import { parsePoint, parseTimeBasis, parseTimestamp } from './history-calls';
+import { getDailyBalances, getStatement, parsePoint, parseTimeBasis, parseTimestamp } from './history-calls';
 import { decodeConsistency } from './ledger-codec';
 
 export function accountingService(api: GrpcApi): UntypedServiceImplementation {
   return { ...accountingStreams(api), ...api.unaryMethods(accountingCalls(api)) };
 }
 
-function accountingCalls({ node }: GrpcApi): UnaryHandlers<'partial'> {
+function accountingCalls(api: GrpcApi): UnaryHandlers<'partial'> {
+  const { node } = api;
   return {
+    GetStatement: (request, context) => getStatement(api, request, context),
+    GetDailyBalances: (request, context) => getDailyBalances(api, request, context),
     async ListLedgers({ consistency }, context) {
       const { value, position } = await listLedgers(node.ledger, decodeConsistency(consistency), context);
       return { ledgers: value.map(ledgerToWire), position };

@@ -1,13 +1,23 @@
-/** Handlers for `GetBalance` at a past point in time and for `ListTransfers`. */
+/** Handlers for past balances, lists of transfers and statements. */
 import { type Consistency } from '../../group/node-port';
 import { readPastBalance, readTransferPage } from '../../service/history/history-answers';
 import { VALIDATION_ERRORS } from '../../ledger/commands/result-codes';
 import { isPlausibleMicros } from '../../ledger/commands/time-numbers';
-import { type HistoryPoint, type PastBalance, type PastHold, type TimeBasis } from '../../ledger/history';
+import {
+  type HistoryPoint,
+  type PastBalance,
+  type PastHold,
+  type PastTransfer,
+  type TimeBasis,
+} from '../../ledger/history';
 import {
   type Balance,
   type GetBalanceRequest,
   type GetBalanceResponse,
+  type GetDailyBalancesRequest,
+  type GetDailyBalancesResponse,
+  type GetStatementRequest,
+  type GetStatementResponse,
   type Hold,
   type ListedTransfer,
   type ListTransfersRequest,
@@ -15,12 +25,21 @@ import {
   type PointInTime,
   Side,
   type StatementEntry,
+  type StatementRow,
   TimeBasis as Basis,
 } from '../../proto/generated/ledger-v1';
 import { type Int64 } from '../../proto/generated/log-v1';
 import { type CallContext } from '../../service/call-context';
 import { invalid } from '../../service/errors';
-import { checkTransferQuery, pointOf, type TransferListRequest } from '../../service/history/history-queries';
+import { readDailyBalances } from '../../service/history/daily-balances';
+import { otherAccountsOf, requestIdOf } from '../../service/history/statement-rows';
+import { checkedAccountName } from '../../service/ledger/readable';
+import {
+  checkTransferQuery,
+  pointBefore,
+  pointOf,
+  type TransferListRequest,
+} from '../../service/history/history-queries';
 import { transferViewOf } from '../../service/history/history-views';
 import { type AccountState } from '../../service/ledger/reads';
 import { type GrpcApi } from './grpc-api';
@@ -70,6 +89,75 @@ export async function listTransfers(
     opening: bounds ? pastBalanceToWire(bounds.account, bounds.opening) : null,
     closing: bounds ? pastBalanceToWire(bounds.account, bounds.closing) : null,
   };
+}
+
+const NO_FILTERS = {
+  side: Side.ANY,
+  ids: [],
+  ledger: '',
+  kinds: [],
+  results: [],
+  codes: [],
+  min_amount: '',
+  max_amount: '',
+};
+
+export async function getStatement(
+  { node, limits }: GrpcApi,
+  request: GetStatementRequest,
+  context: CallContext,
+): Promise<GetStatementResponse<Int64>> {
+  checkedAccountName(request.account, 'account');
+  if (!['', 'transfer', 'transaction'].includes(request.group))
+    throw invalid('group', 'FILTER_INVALID', 'group must be transfer or transaction.');
+  const list = { ...parseListRequest({ ...request, ...NO_FILTERS }), grouped: request.group === 'transaction' };
+  const consistency = (): Consistency => decodeConsistency(request.consistency);
+  const page = await readTransferPage(node.ledger, checkTransferQuery(list, limits), consistency, context);
+  const { account, answer } = page;
+  return {
+    rows: answer.transfers.map(statementRowToWire),
+    next_page_token: page.nextPageToken,
+    position: page.position,
+    opening: account && answer.opening ? pastBalanceToWire(account, answer.opening) : null,
+    closing: account && answer.closing ? pastBalanceToWire(account, answer.closing) : null,
+  };
+}
+
+function statementRowToWire(past: PastTransfer): StatementRow<Int64> {
+  return {
+    id: requestIdOf(past),
+    transaction: past.group ?? '',
+    kind: past.kind,
+    labels: Object.entries(past.labels ?? {}).map(([key, value]) => ({ key, value })),
+    entry: past.entry ? entryToWire(past.entry) : null,
+    other_accounts: [...otherAccountsOf(past)],
+    force: past.forced === true,
+    offset: past.offset,
+    timestamp: past.timestamp,
+    effective_time: past.effectiveTime ?? past.timestamp,
+    code: past.code,
+    user_data: past.userData,
+    metadata: Buffer.from(past.metadata, 'hex'),
+  };
+}
+
+export async function getDailyBalances(
+  { node, limits }: GrpcApi,
+  request: GetDailyBalancesRequest,
+  context: CallContext,
+): Promise<GetDailyBalancesResponse<Int64>> {
+  const { account, ledger, pattern, from_day: from, to_day: to, time_zone: timeZone } = request;
+  const page = { pageSize: request.page_size, pageToken: request.page_token };
+  const query = { account, ledger, pattern, from, to, timeZone, by: parseTimeBasis(request.by), ...page };
+  const consistency = decodeConsistency(request.consistency);
+  const { value, position } = await readDailyBalances(node.ledger, query, consistency, limits, context);
+  const days = value.days.map(({ day, posted, debitsPosted, creditsPosted }) => ({
+    day,
+    posted,
+    debits_posted: debitsPosted,
+    credits_posted: creditsPosted,
+  }));
+  return { ledger: value.ledger, days, next_page_token: value.nextPageToken, position };
 }
 
 function pastBalanceToWire({ account }: AccountState, balance: PastBalance): Balance<Int64> {
@@ -139,7 +227,12 @@ function parseListRequest(request: ListTransfersRequest): TransferListRequest {
   };
 }
 
-export function parsePoint({ offset, time, by }: PointInTime): HistoryPoint {
+export function parsePoint({ offset, time, before, by }: PointInTime): HistoryPoint {
+  if (before !== undefined) {
+    if ((offset ?? time) !== undefined)
+      throw invalid('at.before', 'MOMENT_INVALID', 'Give only one of offset, time and before.');
+    return pointBefore(pointOf(undefined, parseTimestamp(before, 'at.before'), parseTimeBasis(by)));
+  }
   return pointOf(parseOffset(offset, 'at.offset'), parseTimestamp(time, 'at.time'), parseTimeBasis(by));
 }
 

@@ -3,8 +3,10 @@ import { z } from 'zod';
 import { type HistoryPoint, type TimeBasis } from '../../ledger/history';
 import { checkedZone } from '../../service/accounting/calendar';
 import { invalid } from '../../service/errors';
-import { pointOf, type TransferListRequest } from '../../service/history/history-queries';
-import { type Point, readPoint, readTime, timeInsteadOfOffset } from '../../text/time-text';
+import { pointBefore, pointOf, type TransferListRequest } from '../../service/history/history-queries';
+import { type Calendar } from '../../text/calendar';
+import { type Point, readTime, timeInsteadOfOffset } from '../../text/time-text';
+import { readZonedPoint } from '../../text/zoned-point';
 import {
   CONSISTENCY_PARAMETERS,
   enumParameter,
@@ -23,9 +25,15 @@ const TimeBasisParameter = z
   .default('posting')
   .describe('Whether ordering and times refer to posting time or effective time.');
 
+const TimeZoneParameter = optionalText(
+  'The zone of dates, and of times without an offset, such as Europe/Paris. Default: UTC.',
+);
+
 export const POINT_IN_TIME_PARAMETERS = {
-  at: optionalText('Returns the balance at this offset, date or time.'),
+  at: optionalText('Returns the balance at this offset, date or time, including what happened exactly then.'),
   by: TimeBasisParameter,
+  before: optionalText('Like `at`, but exclusive: `before=2024-06-01` is the end of May.'),
+  time_zone: TimeZoneParameter,
 };
 
 export const RANGE_PARAMETERS = {
@@ -36,6 +44,7 @@ export const RANGE_PARAMETERS = {
   newest_first: z.boolean().default(false).describe('Reverses the order.'),
   ...LABEL_FILTER,
   ...CONSISTENCY_PARAMETERS,
+  time_zone: TimeZoneParameter,
 };
 
 export const TRANSFER_FILTERS = {
@@ -54,13 +63,18 @@ export function parseTimeBasis(query: URLSearchParams): TimeBasis {
   return enumParameter(query, 'by', ['posting', 'effective']) ?? 'posting';
 }
 
-/** Parses `at`, which is an offset, a date or a time. Returns undefined, meaning now, if it is absent. */
+/** Parses `at` or `before`, which is an offset, a date or a time. Returns undefined, meaning now, if both are absent. */
 export function parsePointInTime(query: URLSearchParams): HistoryPoint | undefined {
   const by = parseTimeBasis(query);
-  if (query.has('at')) {
-    const point = parsePoint(query, 'at', 'to');
-    return 'offset' in point ? pointOf(point.offset, undefined, by) : pointOf(undefined, point.time, by);
+  if (query.has('at') && query.has('before'))
+    throw invalid('before', 'MOMENT_INVALID', 'Give at or before, but not both.');
+  const name = query.has('before') ? 'before' : 'at';
+  if (query.has(name)) {
+    const given = parsePoint(query, name, 'to');
+    const point = 'offset' in given ? pointOf(given.offset, undefined, by) : pointOf(undefined, given.time, by);
+    return name === 'before' ? pointBefore(point) : point;
   }
+  zoneOf(query);
   if (by === 'posting') return undefined;
   throw invalid('by', 'MOMENT_INVALID', 'A balance by effective time needs a point in time: specify it with at.');
 }
@@ -71,6 +85,7 @@ export function parsePointInTime(query: URLSearchParams): HistoryPoint | undefin
  */
 export function parseListRequest(query: URLSearchParams, account: string | undefined): TransferListRequest {
   const { from, to } = parseRange(query);
+  if (!from && !to) zoneOf(query);
   const text = (name: string): string => query.get(name) ?? '';
   return {
     account: account ?? text('account'),
@@ -85,6 +100,7 @@ export function parseListRequest(query: URLSearchParams, account: string | undef
     labels: labelsInQuery(query),
     by: parseTimeBasis(query),
     newestFirst: parseNewestFirst(query),
+    grouped: enumParameter(query, 'group', ['transfer', 'transaction']) === 'transaction',
     fromOffset: from && 'offset' in from ? from.offset : undefined,
     fromTime: from && 'time' in from ? from.time : undefined,
     toOffset: to && 'offset' in to ? to.offset : undefined,
@@ -111,8 +127,14 @@ function parseRange(query: URLSearchParams): { readonly from: Point | undefined;
   return { from: end('from'), to: end('to') };
 }
 
+/** Refuses an unknown zone. Requests without a date call this too, so that a typo does not go unnoticed. */
+function zoneOf(query: URLSearchParams): Calendar | undefined {
+  const name = query.get('time_zone');
+  return name ? checkedZone(name) : undefined;
+}
+
 function parsePoint(query: URLSearchParams, name: string, end: 'from' | 'to'): Point {
-  const point = readPoint(query.get(name) ?? '', end);
+  const point = readZonedPoint(query.get(name) ?? '', end, zoneOf(query));
   if (typeof point === 'string') throw invalid(name, 'MOMENT_INVALID', `${name}: ${point}.`);
   return point;
 }

@@ -2,7 +2,7 @@
 import { type Command } from 'commander';
 import { type Labels, type AccountInput } from '../../client/types';
 import { definedFields } from '../../platform/values';
-import { type Point, readPoint, readTime, timeInsteadOfOffset } from '../../text/time-text';
+import { type Point, readTime, timeInsteadOfOffset } from '../../text/time-text';
 import { addLabel } from './label-options';
 import { UsageError } from './terminal';
 
@@ -49,21 +49,6 @@ export interface LimitOptions {
 /** Converts a balance limit to the client's form, in which null means no limit. The server validates the amount. */
 export function limitOrNone(value: string | undefined): string | null | undefined {
   return value === 'none' ? null : value;
-}
-
-/** Returns a parser for a log offset or a time. */
-export function pointParser(name: string, end: 'from' | 'to' = 'to'): (value: string) => Point {
-  return (value) => {
-    const parsedPoint = readPoint(value, end);
-    if (typeof parsedPoint === 'string') throw new UsageError(`${name}: ${parsedPoint}`);
-    return parsedPoint;
-  };
-}
-
-/** Returns a parser for `--from` or `--to`. An empty value leaves that end of the range open. */
-export function rangeEndParser(end: 'from' | 'to'): (value: string) => Point | undefined {
-  const parsePoint = pointParser(`--${end}`, end);
-  return (value) => (value === '' ? undefined : parsePoint(value));
 }
 
 /** Rejects a date without separators, such as `--from 20240531`, which would otherwise be read as an offset. */

@@ -173,6 +173,7 @@ const CSV_COMMANDS = [
   'saga list',
   'saga show',
   'sql',
+  'daily-balances',
   'statement',
   'status',
   'health',

@@ -1,5 +1,8 @@
 /** Time options that depend on `--time-zone`, and can therefore be read only after all options are known. */
+import { type PointInTime, type TimeBasis } from '../../client';
 import { Calendar } from '../../text/calendar';
+import { type Point } from '../../text/time-text';
+import { readZonedPoint } from '../../text/zoned-point';
 import { UsageError } from './terminal';
 
 export const TIME_ZONE_OPTION = [
@@ -26,4 +29,44 @@ export function zonedRange({ from, to, timeZone }: ZonedRangeFlags): { from?: nu
     ...(to !== undefined && { to: zonedTime('--to', to, timeZone) }),
     ...(timeZone !== undefined && { timeZone }),
   };
+}
+
+/** Reads the options that are given, each of which is a log offset or a time. */
+export function zonedPoints<Name extends string>(
+  texts: Readonly<Record<Name, string | undefined>>,
+  timeZone: string | undefined,
+): Partial<Record<Name, Point>> {
+  const zone = timeZone === undefined ? undefined : new Calendar(timeZone);
+  const points: Partial<Record<Name, Point>> = {};
+  for (const [name, text] of Object.entries(texts) as [Name, string | undefined][]) {
+    if (text === undefined) continue;
+    const point = readZonedPoint(text, name === 'from' ? 'from' : 'to', zone);
+    if (typeof point === 'string') throw new UsageError(`--${name}: ${point}`);
+    points[name] = point;
+  }
+  return points;
+}
+
+export const BEFORE_OPTION = [
+  '--before <time|offset>',
+  'like --at, but exclusive: --before 2024-06-01 is the end of May',
+] as const;
+
+export interface PastPointFlags {
+  readonly at?: string;
+  readonly before?: string;
+  readonly timeZone?: string;
+  readonly by?: TimeBasis;
+}
+
+/** Converts `--at` or `--before` to the client's options. `point` is the one that is given. */
+export function pastPointOf({ at, before, timeZone, by }: PastPointFlags): {
+  readonly point: Point | undefined;
+  readonly options: { readonly at?: PointInTime; readonly before?: PointInTime };
+} {
+  if (at !== undefined && before !== undefined) throw new UsageError('give --at or --before, but not both');
+  const points = zonedPoints({ at, before }, timeZone);
+  const point = points.at ?? points.before;
+  if (!point) return { point, options: {} };
+  return { point, options: { [points.at ? 'at' : 'before']: by && 'time' in point ? { ...point, by } : point } };
 }

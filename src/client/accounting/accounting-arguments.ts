@@ -3,7 +3,9 @@ import { ACCOUNT_TYPES } from '../../ledger/accounting/chart';
 import {
   COMMON_OPTION_FIELDS,
   flag,
+  labels,
   limit,
+  wholeNumber,
   name,
   optionsOf,
   pointInTime,
@@ -15,6 +17,9 @@ import {
 import { listOf, objectOf, oneOf, plain } from '../shape';
 import { type ReadOptions } from '../types';
 import {
+  type AccountPattern,
+  type DailyBalanceOptions,
+  type StatementOptions,
   type BalanceProofOptions,
   type BalanceSheetOptions,
   type ChartEntryInput,
@@ -50,7 +55,37 @@ export const chart = objectOf<ChartInput>(
 
 export const chartOptions = optionsOf<ChartOptions>({ ...COMMON_OPTION_FIELDS, account: name });
 
-export const totalsOptions = optionsOf<TotalsOptions>({ ...COMMON_OPTION_FIELDS, at: pointInTime });
+export const totalsOptions = optionsOf<TotalsOptions>({
+  ...COMMON_OPTION_FIELDS,
+  at: pointInTime,
+  before: pointInTime,
+});
+
+const PAGE_FIELDS = { ...COMMON_OPTION_FIELDS, by: oneOf('posting', 'effective'), pageSize: uint32, pageToken: text };
+
+export const statementOptions = optionsOf<StatementOptions>({
+  ...PAGE_FIELDS,
+  group: oneOf('transfer', 'transaction'),
+  labels,
+  newestFirst: flag,
+  fromOffset: wholeNumber,
+  toOffset: wholeNumber,
+  fromTime: time,
+  toTime: time,
+});
+
+export const accountPattern = objectOf<AccountPattern>(
+  'a name, or a ledger and a pattern',
+  { ledger: name, pattern: name },
+  { required: ['ledger', 'pattern'] },
+);
+
+export const dailyBalanceOptions = optionsOf<DailyBalanceOptions>({
+  ...PAGE_FIELDS,
+  from: text,
+  to: text,
+  timeZone: text,
+});
 
 export const reportOptions = optionsOf<ReportOptions & BalanceSheetOptions>({
   ...COMMON_OPTION_FIELDS,

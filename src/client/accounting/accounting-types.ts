@@ -5,7 +5,13 @@ import { type ErrorReason, type ResultName } from '../names';
 import { type AccountType } from '../../ledger/accounting/chart';
 import { type SignedSeal } from '../../proof/balance-proof';
 import {
+  type BalanceView,
   type CallOptions,
+  type Labels,
+  type ListTransfersOptions,
+  type ReadPosition,
+  type StatementEntry,
+  type TransferView,
   type PointInTime,
   type ReadOptions,
   type TimeBasis,
@@ -69,6 +75,80 @@ export interface ChartOptions extends ReadOptions {
 export interface TotalsOptions extends ReadOptions {
   /** Requests the totals at a point in the past, like the `at` option of `balance`. */
   readonly at?: PointInTime;
+  /** Like `at`, but exclusive. */
+  readonly before?: PointInTime;
+}
+
+type StatementFilter = 'labels' | 'by' | 'newestFirst' | `${'from' | 'to'}${'Offset' | 'Time'}`;
+
+export interface StatementOptions
+  extends ReadOptions, Pick<ListTransfersOptions, StatementFilter | 'pageSize' | 'pageToken'> {
+  /** Whether each row is a transfer or a whole transaction, which a page never splits. Default: `transfer`. */
+  readonly group?: 'transfer' | 'transaction';
+}
+
+/** The net effect of a transfer or a transaction on an account. */
+export interface StatementRow extends StatementEntry {
+  /** The id of the transfer, or of the transaction if the row stands for one. Empty for the expiry of a hold. */
+  readonly id: string;
+  /** The transaction that the row belongs to, or an empty string. */
+  readonly transaction: string;
+  readonly kind: TransferView['kind'] | 'reversal';
+  readonly labels: Labels;
+  /** Whom the account paid, or was paid by. A grouped statement has only the accounts that the caller may read. */
+  readonly otherAccounts: readonly string[];
+  readonly force: boolean;
+  /** The remaining fields are those of the row's first transfer. */
+  readonly offset: number;
+  readonly timestamp: number;
+  /** Equal to `timestamp` if the transfer has no effective time of its own. */
+  readonly effectiveTime: number;
+  readonly code: number;
+  readonly userData: bigint;
+  readonly metadata: Buffer;
+}
+
+export interface StatementPage {
+  readonly rows: readonly StatementRow[];
+  /** Empty on the last page. A page may be short or even empty although more pages follow. */
+  readonly nextPageToken: string;
+  readonly position: ReadPosition;
+  /** The balances before and after the whole range. Undefined if there is a filter by labels. */
+  readonly opening: BalanceView | undefined;
+  readonly closing: BalanceView | undefined;
+}
+
+/** The accounts of a ledger whose names match a pattern, such as `sellers:*:payable`. */
+export interface AccountPattern {
+  readonly ledger: string;
+  readonly pattern: string;
+}
+
+export interface DailyBalanceOptions extends ReadOptions {
+  /** The first day, such as `2024-05-01`. */
+  readonly from: string;
+  /** The day after the last one. By default, the last day is today. */
+  readonly to?: string;
+  /** The zone whose midnight ends each day, such as `Europe/Paris` or `+02:00`. Default: UTC. */
+  readonly timeZone?: string;
+  /** Which time of a transfer counts. Default: `posting`. */
+  readonly by?: TimeBasis;
+  /** Maximum number of days per page, from 1 to 1,000. Default: 100. */
+  readonly pageSize?: number;
+  readonly pageToken?: string;
+}
+
+/** The totals at the end of a day. */
+export interface DailyBalance extends Omit<Totals, 'accounts'> {
+  readonly day: string;
+}
+
+export interface DailyBalancePage {
+  readonly ledger: string;
+  readonly days: readonly DailyBalance[];
+  /** Empty on the last page. A page may be short although more pages follow. */
+  readonly nextPageToken: string;
+  readonly position: ReadPosition;
 }
 
 export interface Totals {

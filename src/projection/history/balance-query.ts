@@ -1,6 +1,8 @@
 /** Computes an account's balance at a point in its history, by posting time or by effective time. */
 import {
   type AsOf,
+  type BalancesQuery,
+  type BalancesResult,
   type PastBalanceResult,
   type ListCursor,
   type HistoryPoint,
@@ -8,7 +10,7 @@ import {
 } from '../../ledger/history';
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type TextRow } from '../database';
-import { parseMinorUnits, parseSafeInteger } from './number-parsing';
+import { formatAtScale, parseMinorUnits, parseSafeInteger } from './number-parsing';
 import { type HistoryDatabase, type HistoryStatement } from './history-database';
 import { cutSql, timestampSql, INFINITE_TIME, offsetAtSql, offsetBeforeSql } from './sql-fragments';
 
@@ -199,16 +201,76 @@ export async function queryBalance(
   return { asOf, offset, ...(isOpen && { balance }) };
 }
 
+/** This many balances share a round trip. */
+const BALANCES_PER_READ = 32;
+
+export async function queryBalances(
+  database: HistoryDatabase,
+  group: number,
+  query: BalancesQuery,
+  isLate: () => boolean,
+): Promise<BalancesResult | undefined> {
+  const { account, by, ends, scale } = query;
+  const asOf = query.asOf ?? (await balanceByPosting(database, group, account, { offset: -1 }))?.asOf;
+  if (!asOf) return undefined;
+  const balanceAt = by === 'posting' ? balanceByPosting : balanceByEffectiveOrder;
+  const balances: BalancesResult['balances'][number][] = [];
+  do {
+    const times = ends.slice(balances.length, balances.length + BALANCES_PER_READ);
+    const reads = times.map((time) => balanceAt(database, group, account, { time, offset: -1 }, asOf.offset));
+    for (const found of await Promise.all(reads)) {
+      if (!found) return undefined;
+      const { posted, debitsPosted, creditsPosted } = found.balance;
+      balances.push({
+        posted: formatAtScale(posted, scale),
+        debitsPosted: formatAtScale(debitsPosted, scale),
+        creditsPosted: formatAtScale(creditsPosted, scale),
+      });
+    }
+  } while (balances.length < ends.length && !isLate());
+  return { asOf, balances };
+}
+
+/**
+ * Selects the closing balance of the account $9 as of the offset $6, for a statement that has already read the account's
+ * newest rows up to that offset as `w`. This saves a statement for the page that applications read most.
+ */
+export const CLOSING_BALANCE_SQL = `
+  SELECT b.*, a.min_balance::text AS current_min_balance,
+         (coalesce((SELECT ARRAY[h.min_balance_before] FROM ledger.account_changes h
+                     WHERE h.account = a.handle AND h.result = 'ok' AND h.log_offset > $6::text::bigint
+                     ORDER BY h.log_offset LIMIT 1), ARRAY[a.min_balance]))[1]::text AS min_balance
+    FROM ledger.accounts a
+    LEFT JOIN (SELECT ${['debits', 'credits', 'debits_pending', 'credits_pending'].map(ownTotalSql).join(', ')}
+                 FROM (SELECT * FROM w ORDER BY log_offset DESC LIMIT 1) t
+              ) b (debits_posted, credits_posted, debits_pending, credits_pending) ON true
+   WHERE a.handle = $9::text::bigint`;
+
+function ownTotalSql(total: string): string {
+  return `(CASE WHEN t.debit_account = $9::text::bigint THEN t.payer_${total} ELSE t.payee_${total} END)::text`;
+}
+
+/** Converts the columns of {@link CLOSING_BALANCE_SQL}, or of a statement for a balance. */
+export function balancesIn(
+  row: TextRow,
+  scale: number,
+  byPosting: boolean,
+): Pick<HistoricalBalance, 'balance' | 'initial' | 'posted'> {
+  return {
+    posted: parseMinorUnits(row['credits_posted'], scale) - parseMinorUnits(row['debits_posted'], scale),
+    balance: balanceIn(row, scale, byPosting),
+    initial: balanceIn({ min_balance: row['current_min_balance'] ?? null }, scale, byPosting),
+  };
+}
+
 function balanceResult(row: TextRow, byPosting: boolean): HistoricalBalance {
   const scale = row['scale'] === null ? 0 : parseSafeInteger(row['scale']);
   return {
     asOf: { index: parseSafeInteger(row['raft_index']), offset: parseSafeInteger(row['reflected']) },
     offset: parseSafeInteger(row['at_offset']),
     scale,
-    posted: parseMinorUnits(row['credits_posted'], scale) - parseMinorUnits(row['debits_posted'], scale),
     isOpen: row['is_open'] === 'true',
-    balance: balanceIn(row, scale, byPosting),
-    initial: balanceIn({ min_balance: row['current_min_balance'] ?? null }, scale, byPosting),
+    ...balancesIn(row, scale, byPosting),
   };
 }
 

@@ -27,12 +27,8 @@ export function positionIn(row: TextRow | undefined, clusterId: string): AsOf | 
 
 const FIRST_SHIFTED_SQL = `(SELECT s.last_offset FROM ledger.shifted_records s ORDER BY s.partition, s.last_offset LIMIT 1)::text AS first_shifted`;
 
-const STATE_QUERY: HistoryStatement = {
-  name: 'history state',
-  readsCheckpoint: true,
-  sql: `SELECT cluster_id, raft_index::text, log_offset::text, ${FIRST_SHIFTED_SQL}
-          FROM ledger.checkpoint WHERE partition = $1::text::integer`,
-};
+/** The columns of the checkpoint `c` from which {@link stateIn} reads. */
+export const STATE_COLUMNS_SQL = `c.cluster_id, c.raft_index::text, c.log_offset::text, ${FIRST_SHIFTED_SQL}`;
 
 const START_TIME_SQL = timestampSql('$2');
 const END_TIME_SQL = timestampSql('$4');
@@ -84,15 +80,7 @@ interface TimeOffsets {
   readonly beforeCursor?: number;
 }
 
-export async function readProjectedState(
-  database: HistoryDatabase,
-  group: number,
-): Promise<ProjectedState | undefined> {
-  const [row] = await database.rows(STATE_QUERY, [String(group)]);
-  return row && stateIn(row);
-}
-
-function stateIn(row: TextRow): ProjectedState {
+export function stateIn(row: TextRow): ProjectedState {
   return {
     position: { index: parseSafeInteger(row['raft_index']), offset: parseSafeInteger(row['log_offset']) },
     firstShifted: row['first_shifted'] === null ? Infinity : parseSafeInteger(row['first_shifted']),

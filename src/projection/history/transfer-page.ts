@@ -6,13 +6,22 @@ import {
   type PastTransfersResult,
   type PastTransfersQuery,
 } from '../../ledger/history';
-import { MAX_OFFSET, balanceByEffectiveOrder, balanceByPosting, type HistoricalBalance } from './balance-query';
-import { type QueryRange, resolveQueryRange } from './query-range';
+import { type TextRow } from '../database';
+import { AccountNames } from './account-names';
+import {
+  MAX_OFFSET,
+  balanceByEffectiveOrder,
+  balanceByPosting,
+  balancesIn,
+  type HistoricalBalance,
+} from './balance-query';
+import { type ProjectedState, type QueryRange, resolveQueryRange, stateIn } from './query-range';
 import { type HistoryDatabase } from './history-database';
 import { withCutResolved, withRanks } from './round-order';
+import { readRowDetails } from './row-details';
 import { countDated, MAX_SCOPE_WINDOW_ROWS, sparseCost, type SparseIndex } from './sparse-scans';
 import { INFINITE_TIME } from './sql-fragments';
-import { effectOn, entryOf, transferOf } from './transfer-row';
+import { COLUMN, effectOn, entryOf, type RowDetails, transferOf } from './transfer-row';
 import { compareInList, type IndexScan, type ListedRow, readWindow } from './transfer-windows';
 
 /**
@@ -37,6 +46,8 @@ const ROWS_BEFORE_SPARSE = { min: 1_200, max: 12_000 };
 class ScanCursor {
   /** If set, the first window of the label index was incomplete, and the scan must be discarded. */
   hasCommonLabels = false;
+  /** See `Window`. This is the summary of the first one. */
+  summary: TextRow | undefined;
   private rows: ListedRow[] = [];
   private scanLimit: number;
   private windowCount = 0;
@@ -86,13 +97,15 @@ class ScanCursor {
   /** Reads the next rows, if there are any. */
   async fetchMore(): Promise<void> {
     if (!this.scanPosition) return;
-    await this.considerSparseIndex();
+    const sparse = !this.scan.sparse && sparseIndexFor(this.scan, this.query);
+    if (sparse) await this.considerSparseIndex(sparse);
     if (this.scan.sparse === 'scope') this.scanLimit = Math.min(MAX_SCOPE_WINDOW_ROWS, this.scanLimit);
     this.rowsRead += this.scanLimit;
     const windowLimits = { scanLimit: this.scanLimit, resultLimit: this.query.limit + 1 };
     const bounds = { ...this.bounds, after: this.scanPosition };
-    const scan = { ...this.scan, countsLabels: this.scan.index === 'labels' && this.windowCount === 0 };
+    const scan = this.windowCount === 0 ? this.scan : { ...this.scan, countsLabels: false, readsClosing: false };
     const window = await readWindow(this.database, this.group, scan, this.query, bounds, windowLimits);
+    this.summary ??= window.summary;
     this.hasCommonLabels = window.hasCommonLabels === true;
     if (++this.windowCount === MAX_WINDOWS_FOR_LABELS && this.query.labels) this.switchToLabelIndex();
     this.rows.push(...window.rows);
@@ -100,10 +113,8 @@ class ScanCursor {
     if (window.rows.length < windowLimits.resultLimit) this.scanLimit = Math.min(MAX_WINDOW_ROWS, this.scanLimit * 4);
   }
 
-  private async considerSparseIndex(): Promise<void> {
+  private async considerSparseIndex(sparse: SparseIndex): Promise<void> {
     const { query, scan } = this;
-    const sparse = sparseIndexFor(scan, query);
-    if (!sparse || scan.sparse) return;
     // Such a window counts only the rows of the scope, so even the first one could read the whole index.
     const rowsRead =
       query.scope && scan.hasEffectiveTime ? await countDated(this.database, ROWS_BEFORE_SPARSE.max) : this.rowsRead;
@@ -128,98 +139,125 @@ export async function queryTransfers(
   group: number,
   request: PastTransfersQuery,
   isLate: () => boolean,
+  names = new AccountNames(),
 ): Promise<PastTransfersResult | undefined> {
   const query = await withCutResolved(database, request);
   const range = await resolveQueryRange(database, group, query);
-  return range && readTransfersIn(database, group, query, range, isLate);
+  return range && (await readTransfersIn({ database, group, names, isLate }, query, range)).page;
 }
 
-/** Like `queryTransfers`, for a known range. The statements that most pages need start together. */
+export interface PageSource {
+  readonly database: HistoryDatabase;
+  readonly group: number;
+  readonly names: AccountNames;
+  readonly isLate: () => boolean;
+}
+
+/**
+ * Like `queryTransfers`, for a known range. The newest page of an account usually takes one statement.
+ * @returns also the state that the first statement saw, which is undefined if nothing has been projected
+ */
 export async function readTransfersIn(
-  database: HistoryDatabase,
-  group: number,
+  source: PageSource,
   query: PastTransfersQuery,
   range: QueryRange,
-  isLate: () => boolean,
-): Promise<PastTransfersResult> {
+): Promise<{ readonly page: PastTransfersResult; readonly state: ProjectedState | undefined }> {
+  const { database, group, names } = source;
+  const readsClosing = startsWithClosingBalance(query);
   const startScans = async (usesLabelIndex: boolean): Promise<ScanCursor[]> => {
-    const scans = planScans(query, range, usesLabelIndex).map(
+    const scans = planScans(query, range, usesLabelIndex, readsClosing).map(
       (scan) => new ScanCursor(database, group, scan, query, range),
     );
     await Promise.all(scans.map((scan) => scan.fetchMore()));
     return scans.some(({ hasCommonLabels }) => hasCommonLabels) ? startScans(false) : scans;
   };
-  const [sources, rangeBalances] = await Promise.all([
+  const [scans, rangeBalances] = await Promise.all([
     startScans(query.labels !== undefined),
-    readRangeBalances(database, group, query, range),
+    readsClosing ? undefined : readRangeBalances(database, group, query, range),
   ]);
-  const page = new Page(query, rangeBalances?.runningBalance);
+  const summary = scans[0]?.summary ?? {};
+  const { rows, next } = await mergeScans(scans, query, source.isLate);
+  const clusterId = summary['cluster_id'];
+  names.useCluster(clusterId ?? '');
+  const pageRows = { group, visible: range.visible.offset, account: query.account, rows: rows.map(({ row }) => row) };
+  const details = await readRowDetails(database, names, pageRows);
+  const balances = readsClosing ? balancesOfWholeHistory(summary, details.scale, range) : rangeBalances;
+  const page = await withRanks(database, query, {
+    asOf: range.visible,
+    transfers: transfersOf(rows, query, details, balances?.runningBalance),
+    ...(next && { next }),
+    ...(balances && { opening: balances.opening, closing: balances.closing }),
+  });
+  return { page, state: clusterId ? stateIn(summary) : undefined };
+}
+
+/** Takes rows from the scans in list order, until the page is full. */
+async function mergeScans(
+  scans: readonly ScanCursor[],
+  query: PastTransfersQuery,
+  isLate: () => boolean,
+): Promise<{ readonly rows: readonly ListedRow[]; readonly next: ListCursor | undefined }> {
+  const rows: ListedRow[] = [];
+  let bytes = 0;
+  const isFull = (): boolean => rows.length >= query.limit || bytes >= MAX_PAGE_BYTES;
   // Other callers' labels decide which index is used. Looking for the next match hides that choice, because a further
   // page is then offered only if there is a match.
   const looksAhead = query.labels !== undefined;
-  let windowsLeft = query.scope && query.by === 'posting' ? MAX_WINDOWS_FOR_SCOPE - sources.length : Infinity;
+  let windowsLeft = query.scope && query.by === 'posting' ? MAX_WINDOWS_FOR_SCOPE - scans.length : Infinity;
   for (;;) {
-    const laggingScan = nextScanToAdvance(sources, query);
+    const laggingScan = nextScanToAdvance(scans, query);
     if (!laggingScan) {
-      const next = scanWithNextRow(sources, query);
-      if (!next?.head || page.isFull) break;
-      page.add(next.head);
+      const next = scanWithNextRow(scans, query);
+      if (!next?.head || isFull()) break;
+      rows.push(next.head);
+      bytes += ESTIMATED_ROW_BYTES + (next.head.row[COLUMN.metadata]?.length ?? 0);
       next.take();
-    } else if ((page.isFull && !looksAhead) || windowsLeft === 0 || isLate()) {
+    } else if ((isFull() && !looksAhead) || windowsLeft === 0 || isLate()) {
       break;
     } else {
       windowsLeft--;
       await laggingScan.fetchMore();
     }
   }
-  const next = page.isFull ? page.last : firstInListOrder(sources, (source) => source.horizon, query)?.horizon;
-  const fetchMore = sources.some((source) => source.head !== undefined || source.horizon !== undefined);
-  return withRanks(database, query, {
-    asOf: range.visible,
-    transfers: page.transfers,
-    ...(fetchMore && next && { next }),
-    ...(rangeBalances && { opening: rangeBalances.opening, closing: rangeBalances.closing }),
+  if (scans.every(({ head, horizon }) => !head && !horizon)) return { rows, next: undefined };
+  return {
+    rows,
+    next: isFull() ? rows.at(-1)?.position : firstInListOrder(scans, (scan) => scan.horizon, query)?.horizon,
+  };
+}
+
+/** @param runningBalance the posted balance at the start of the page, if the page has to compute balances itself */
+function transfersOf(
+  rows: readonly ListedRow[],
+  { account, by, newestFirst, grouped }: PastTransfersQuery,
+  details: RowDetails & { readonly scale: number },
+  runningBalance: bigint | undefined,
+): PastTransfer[] {
+  return rows.map(({ row, reversedBy }) => {
+    const transfer = transferOf(row, reversedBy, details, grouped);
+    if (account === undefined) return transfer;
+    const effect = effectOn(row, account, details.scale);
+    if (runningBalance !== undefined && !newestFirst) runningBalance += effect.change;
+    transfer.entry = entryOf(effect, runningBalance ?? (by === 'posting' ? effect.posted : undefined));
+    if (runningBalance !== undefined && newestFirst) runningBalance -= effect.change;
+    return transfer;
   });
 }
 
-class Page {
-  readonly transfers: PastTransfer[] = [];
-  last: ListCursor | undefined;
-  private bytes = 0;
-
-  /** @param runningBalance the posted balance at the start of the page, if the page has to compute balances itself */
-  constructor(
-    private readonly query: PastTransfersQuery,
-    private runningBalance: bigint | undefined,
-  ) {}
-
-  get isFull(): boolean {
-    return this.transfers.length >= this.query.limit || this.bytes >= MAX_PAGE_BYTES;
-  }
-
-  add({ row, position }: ListedRow): void {
-    const { account, by, newestFirst } = this.query;
-    const transfer = transferOf(row);
-    this.last = position;
-    this.bytes += ESTIMATED_ROW_BYTES + transfer.metadata.length;
-    if (account === undefined) {
-      this.transfers.push(transfer);
-      return;
-    }
-    const effect = effectOn(row, account);
-    if (this.runningBalance !== undefined && !newestFirst) this.runningBalance += effect.change;
-    const entry = entryOf(effect, this.runningBalance ?? (by === 'posting' ? effect.posted : undefined));
-    this.transfers.push(Object.assign(transfer, { entry }));
-    if (this.runningBalance !== undefined && newestFirst) this.runningBalance -= effect.change;
-  }
-}
-
-function planScans(query: PastTransfersQuery, range: QueryRange, usesLabelIndex: boolean): IndexScan[] {
-  const { account, by, ids, newestFirst = false, side } = query;
-  const onlyIndex = query.refusedPayee ? 'refusedPayee' : ids ? 'ids' : usesLabelIndex ? 'labels' : undefined;
+function planScans(
+  query: PastTransfersQuery,
+  range: QueryRange,
+  usesLabelIndex: boolean,
+  readsClosing: boolean,
+): IndexScan[] {
+  const { account, by, ids, transactions, newestFirst = false, side } = query;
+  const idIndex = ids ? 'ids' : transactions && 'transactions';
+  const onlyIndex = query.refusedPayee ? 'refusedPayee' : (idIndex ?? (usesLabelIndex ? 'labels' : undefined));
   const name = onlyIndex ?? (account === undefined ? 'all' : (side ?? 'bothSides'));
   return (by === 'posting' ? [false] : [false, true]).map((hasEffectiveTime) => ({
     index: name === 'all' && !hasEffectiveTime ? narrowestIndex(query) : name,
+    countsLabels: name === 'labels',
+    readsClosing,
     hasEffectiveTime,
     sortsShifted: range.sortsShifted && !hasEffectiveTime,
     newestFirst,
@@ -291,6 +329,20 @@ interface RangeBalances {
   readonly runningBalance: bigint | undefined;
 }
 
+/** Whether the list is an account's whole statement and begins with its newest row, which has the closing balance. */
+function startsWithClosingBalance(query: PastTransfersQuery): boolean {
+  const { account, after, by, newestFirst, fromOffset, toOffset, fromTime, toTime } = query;
+  const isWholeHistory = (after ?? fromOffset ?? toOffset ?? fromTime ?? toTime) === undefined;
+  return (
+    account !== undefined && by === 'posting' && newestFirst === true && isWholeHistory && includesAllMovements(query)
+  );
+}
+
+function balancesOfWholeHistory(summary: TextRow, scale: number, { sortsShifted }: QueryRange): RangeBalances {
+  const { initial, balance, posted } = balancesIn(summary, scale, true);
+  return { opening: initial, closing: balance, runningBalance: sortsShifted ? posted : undefined };
+}
+
 /**
  * Returns the opening and closing balances of the range. No balances are returned if the filters could exclude
  * transfers that move money.
@@ -334,6 +386,7 @@ async function readRangeBalances(
 function includesAllMovements({
   side,
   ids,
+  transactions,
   kinds,
   codes,
   minAmount,
@@ -343,6 +396,6 @@ function includesAllMovements({
   labels,
   reconciled,
 }: PastTransfersQuery): boolean {
-  const filters = [side, ids, kinds, codes, minAmount, maxAmount, ledger, labels, reconciled];
+  const filters = [side, ids, transactions, kinds, codes, minAmount, maxAmount, ledger, labels, reconciled];
   return filters.every((filter) => filter === undefined) && (results === undefined || results.includes('ok'));
 }

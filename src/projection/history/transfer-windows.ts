@@ -8,12 +8,14 @@ import { type TextRow } from '../database';
 import { IS_NOT_PLAIN_SQL, IS_REFUSED_SQL } from '../rows/transfer-parts';
 import { AMOUNT_SQL, approximateSql, BLOCKS_END_SQL, OFFSETS_PER_BLOCK } from '../schema/migrations/amount-blocks';
 import { batchTimeSql } from '../schema/migrations/shifted-records';
+import { CLOSING_BALANCE_SQL } from './balance-query';
 import { parseSafeInteger } from './number-parsing';
 import { type HistoryDatabase, type HistoryStatement } from './history-database';
+import { STATE_COLUMNS_SQL } from './query-range';
 import { scopeParameter, transferInScopeSql } from './read-scope';
 import { type SparseIndex, sparseKey, sparseWindowSql } from './sparse-scans';
 import { cutSql, microsSql, offsetBeforeSql, timestampSql } from './sql-fragments';
-import { COLUMNS, JOINS, KIND_SQL } from './transfer-row';
+import { COLUMN, KIND_SQL, type StoredRow, storedRowSql } from './transfer-row';
 
 /**
  * Selects the index to scan. If `hasEffectiveTime` is true, the scan covers only transfers with an explicit effective
@@ -21,9 +23,21 @@ import { COLUMNS, JOINS, KIND_SQL } from './transfer-row';
  */
 export interface IndexScan {
   readonly index:
-    'all' | 'blocks' | 'debit' | 'credit' | 'bothSides' | 'ids' | 'labels' | 'refused' | 'refusedPayee' | 'notPlain';
+    | 'all'
+    | 'blocks'
+    | 'debit'
+    | 'credit'
+    | 'bothSides'
+    | 'ids'
+    | 'transactions'
+    | 'labels'
+    | 'refused'
+    | 'refusedPayee'
+    | 'notPlain';
   /** Makes a window of the label index stop and report it if the labels are common. */
   readonly countsLabels?: boolean;
+  /** Makes a window that begins with the account's newest row return the closing balance too. */
+  readonly readsClosing?: boolean;
   /** Takes the place of the index `all`. */
   readonly sparse?: SparseIndex;
   readonly hasEffectiveTime: boolean;
@@ -34,7 +48,8 @@ export interface IndexScan {
 
 /** A transfer's row, with its position in the list. */
 export interface ListedRow {
-  readonly row: TextRow;
+  readonly row: StoredRow;
+  readonly reversedBy: readonly string[];
   readonly position: ListCursor;
 }
 
@@ -45,6 +60,7 @@ const INDEX_CONDITIONS: Record<Exclude<IndexScan['index'], 'labels'>, string> = 
   credit: 't.credit_account = $2::text::bigint',
   bothSides: '$2::text::bigint IN (t.debit_account, t.credit_account)',
   ids: 't.id = ANY (ARRAY(SELECT jsonb_array_elements_text($2::text::jsonb)))',
+  transactions: 't.group_id = ANY (ARRAY(SELECT jsonb_array_elements_text($2::text::jsonb)))',
   refused: `$2::text IS NULL AND t.${IS_REFUSED_SQL}`,
   // With one partition, a row with one of the excluded results names no payee's account either.
   refusedPayee: `t.unknown_credit = $2::text::jsonb ->> 'name' AND t.${IS_REFUSED_SQL}
@@ -54,8 +70,10 @@ const INDEX_CONDITIONS: Record<Exclude<IndexScan['index'], 'labels'>, string> = 
 };
 
 /** Looks up each id of $2 on its own. Without statistics, Postgres would rather read the whole range of offsets. */
-const ROWS_OF_IDS_SQL = `(SELECT t.* FROM (SELECT DISTINCT jsonb_array_elements_text($2::text::jsonb)) wanted (id),
-  LATERAL (SELECT * FROM ledger.transfers t WHERE t.id = wanted.id OFFSET 0) t)`;
+function rowsOfIdsSql(column: 'id' | 'group_id'): string {
+  return `(SELECT t.* FROM (SELECT DISTINCT jsonb_array_elements_text($2::text::jsonb)) wanted (id),
+    LATERAL (SELECT * FROM ledger.transfers t WHERE t.${column} = wanted.id OFFSET 0) t)`;
+}
 
 /** A post or reversal inherits labels, so its own match ends with its id; see `labelSuffix`. */
 const HAS_MATCH_SQL = `(t.labels ->> $20::text IS NOT NULL AND
@@ -69,7 +87,7 @@ const EARLIER_LABELS_SQL = `CASE WHEN $22::text IS NOT NULL THEN (
    ORDER BY c.log_offset LIMIT 1) END`;
 
 /**
- * The query's filters, which use parameters $9 to $21. Parameters $1 to $8 select the index range and the window size.
+ * The query's filters, which use parameters $9 to $22. Parameters $1 to $8 select the index range and the window size.
  * An incoming cross-partition transfer appears only in lists for its payee.
  */
 const FILTERS_SQL = `
@@ -78,14 +96,29 @@ const FILTERS_SQL = `
           OR t.credit_account = $9::text::bigint AND $10::text IS DISTINCT FROM 'debit')
    AND ($13::text IS NULL OR (SELECT $13::text::jsonb) ? t.result)
    AND ($17::text = 'all' OR t.effective_time IS NULL)
-   AND ($18::text IS NULL OR t.labels @> (SELECT $18::text::jsonb))
-   AND ($11::text IS NULL OR t.ledger = $11::text)
+   AND ($18::text IS NULL OR t.labels @> (SELECT $18::text::jsonb))`;
+/** Postgres sets up every expression of a plan for each run, so a list without these filters has a statement without them. */
+const RARE_FILTERS_SQL = `
+       ($11::text IS NULL OR t.ledger = $11::text)
    AND ($12::text IS NULL OR ${KIND_SQL} = ANY (ARRAY(SELECT jsonb_array_elements_text($12::text::jsonb))))
    AND ($14::text IS NULL OR t.code = ANY (ARRAY(SELECT jsonb_array_elements_text($14::text::jsonb)::bigint)))
    AND ($15::text IS NULL OR ${AMOUNT_SQL} >= $15::text::numeric)
    AND ($16::text IS NULL OR ${AMOUNT_SQL} <= $16::text::numeric)
    AND ($19::text IS NULL OR t.id = ANY (ARRAY(SELECT jsonb_array_elements_text($19::text::jsonb))))
    AND ($20::text IS NULL OR ${HAS_MATCH_SQL} = $21::text::boolean AND (t.amount_moved <> 0 OR ${IS_OPEN_HOLD_SQL}))`;
+const NO_RARE_FILTERS_SQL = `num_nonnulls(${[11, 12, 14, 15, 16, 19, 20, 21, 22].map((n) => `$${n}::text`).join(', ')}) = 0`;
+
+function hasRareFilters({ index }: IndexScan, query: PastTransfersQuery): boolean {
+  const { ledger, kinds, codes, minAmount, maxAmount, ids, reconciled, labelsAt } = query;
+  const filter = ledger ?? kinds ?? codes ?? minAmount ?? maxAmount ?? reconciled ?? labelsAt;
+  return filter !== undefined || (ids !== undefined && index !== 'ids');
+}
+
+/** The reversals of the transfers `f.ids` up to the offset $6, as pairs of ids in log order. */
+const REVERSALS_SQL = `(
+  SELECT json_agg(ARRAY[t.refers_to, t.id] ORDER BY t.log_offset)::text
+    FROM (SELECT refers_to, id, log_offset, kind, result FROM ledger.transfers WHERE refers_to = ANY (f.ids) AND refers_to IS NOT NULL OFFSET 0) t
+   WHERE ${KIND_SQL} = 'reversal' AND t.result = 'ok' AND t.log_offset <= $6::text::bigint)`;
 
 /** Returns the condition for rows from the position ($3, $4) to the time $5, in the order of a column of times. */
 function timeRangeSql(time: string, newestFirst: boolean): string {
@@ -178,7 +211,9 @@ const RESTRICTION_SQL: Record<Restriction, (row: string) => string> = {
 
 function restrictionOf({ index }: IndexScan, { account, scope }: PastTransfersQuery): Restriction {
   if (scope) return 'scope';
-  return account !== undefined && (index === 'ids' || index === 'labels') ? 'account' : 'none';
+  return account !== undefined && (index === 'ids' || index === 'transactions' || index === 'labels')
+    ? 'account'
+    : 'none';
 }
 
 /**
@@ -188,8 +223,8 @@ function restrictionOf({ index }: IndexScan, { account, scope }: PastTransfersQu
 const MIN_ROWS_OF_COMMON_LABEL = 2_000;
 const LABEL_MATCHES_SQL = `m AS MATERIALIZED (SELECT * FROM ledger.transfers_with_labels($2::text::jsonb, ${MIN_ROWS_OF_COMMON_LABEL})),`;
 
-function statementOf(scan: IndexScan, restriction: Restriction): HistoryStatement {
-  const { index, sparse, hasEffectiveTime, sortsShifted, newestFirst, countsLabels } = scan;
+function statementOf(name: string, scan: IndexScan, restriction: Restriction, isFiltered: boolean): HistoryStatement {
+  const { index, sparse, hasEffectiveTime, sortsShifted, newestFirst, countsLabels, readsClosing } = scan;
   const range = rangeSql(scan);
   const columns = hasEffectiveTime ? ['effective_time', 'log_offset'] : ['log_offset'];
   const orderSql = (alias: string, backwards: boolean): string =>
@@ -214,9 +249,11 @@ function statementOf(scan: IndexScan, restriction: Restriction): HistoryStatemen
     : `${indexSql} AND ${isWholeLog ? 'true' : restrictionSql('t')} AND ${windowSql}`;
   // Without statistics, the partition looks selective, and Postgres would read every row through the primary key.
   const partitionSql = `(t.partition = $1::text::integer)${hasEffectiveTime && !offsetsSql ? ' IS TRUE' : ''}`;
-  const tableSql = index === 'ids' ? ROWS_OF_IDS_SQL : 'ledger.transfers';
-  const filtersSql = isWholeLog || sparse ? `${FILTERS_SQL} AND ${restrictionSql('t')}` : FILTERS_SQL;
-  const indexName = `${sparse ?? index}${countsLabels ? ' counted' : ''}${restriction === 'none' ? '' : ` of ${restriction}`}`;
+  const tableSql =
+    index === 'ids' ? rowsOfIdsSql('id') : index === 'transactions' ? rowsOfIdsSql('group_id') : 'ledger.transfers';
+  const filtersSql = `${FILTERS_SQL} AND ${isFiltered ? RARE_FILTERS_SQL : NO_RARE_FILTERS_SQL}
+   AND ${isWholeLog || sparse ? restrictionSql('t') : 'true'}`;
+  const rowSql = storedRowSql(isFiltered ? `coalesce(${EARLIER_LABELS_SQL}, t.labels::text)` : undefined);
   const coveredSql = `${indexSql} AND ${restrictionSql('t')}`;
   const rowsSql = sortsShifted ? sortedWindowSql(coveredSql, newestFirst) : 'w';
   const listOrderSql = `${sortsShifted ? `t.time${newestFirst ? ' DESC' : ''}, ` : ''}${orderSql('t', newestFirst)}`;
@@ -228,29 +265,36 @@ function statementOf(scan: IndexScan, restriction: Restriction): HistoryStatemen
       ? `(${sideSql('debit')} UNION ALL ${sideSql('credit')}) t ORDER BY ${orderSql('t', newestFirst)} LIMIT $7::text::bigint`
       : `${tableSql} t WHERE ${partitionSql} AND ${condition}`;
   return {
-    // Postgres keeps only 63 bytes of a name, and the embedded one adds the schema.
-    name: `history ${indexName}${hasEffectiveTime ? ' dated' : ''}${sortsShifted ? ' sorted' : ''}${newestFirst ? ' desc' : ''}`,
+    name,
+    readsCheckpoint: true,
     sql: `
 WITH ${countsLabels ? LABEL_MATCHES_SQL : ''} w AS MATERIALIZED (
   SELECT t.* FROM ${index === 'blocks' ? blockWindowSql(scan) : sourceSql})
-SELECT e.seen::text, ${microsSql('z.time')} AS seen_time, z.log_offset::text AS seen_offset, f.*
-       ${countsLabels ? ', (SELECT count(*) FROM m)::text AS label_matches' : ''}
+SELECT ${STATE_COLUMNS_SQL}, e.seen::text, ${microsSql('z.time')} AS seen_time, z.log_offset::text AS seen_offset,
+       f.rows::text, ${REVERSALS_SQL} AS reversals
+       ${countsLabels ? ', (SELECT count(*) FROM m)::text AS label_matches' : ''} ${readsClosing ? ', b.*' : ''}
   FROM (SELECT count(*) AS seen FROM w) e
+  LEFT JOIN ledger.checkpoint c ON c.partition = $1::text::integer
   LEFT JOIN LATERAL (SELECT w.log_offset, ${endTimeSql} AS time
                        FROM (SELECT partition, log_offset, time, effective_time FROM w ORDER BY ${orderSql('w', !newestFirst)} LIMIT 1) w OFFSET 0) z ON true
   LEFT JOIN LATERAL (
-    SELECT ${COLUMNS}, coalesce(${EARLIER_LABELS_SQL}, t.labels::text) AS labels
-      FROM (SELECT t.* FROM ${rowsSql} t WHERE ${filtersSql} ORDER BY ${listOrderSql} LIMIT $8::text::bigint) t
-      ${JOINS} OFFSET 0) f ON true`,
+    SELECT json_agg(${rowSql}) AS rows, array_agg(t.id) FILTER (WHERE t.result = 'ok') AS ids
+      FROM (SELECT t.* FROM ${rowsSql} t WHERE ${filtersSql} ORDER BY ${listOrderSql} LIMIT $8::text::bigint) t) f ON true
+  ${readsClosing ? `LEFT JOIN (${CLOSING_BALANCE_SQL} OFFSET 0) b ON true` : ''}`,
   };
 }
 
 const STATEMENTS = new Map<string, HistoryStatement>();
 
-function cachedStatementOf(scan: IndexScan, restriction: Restriction): HistoryStatement {
-  const key = `${scan.sparse ?? scan.index} ${scan.hasEffectiveTime} ${scan.sortsShifted} ${scan.newestFirst} ${scan.countsLabels} ${restriction}`;
-  const statement = STATEMENTS.get(key) ?? statementOf(scan, restriction);
-  STATEMENTS.set(key, statement);
+function cachedStatementOf(scan: IndexScan, query: PastTransfersQuery): HistoryStatement {
+  const [restriction, isFiltered] = [restrictionOf(scan, query), hasRareFilters(scan, query)];
+  // Postgres keeps only 63 bytes of a name.
+  const name =
+    `history ${scan.sparse ?? scan.index}${scan.countsLabels ? ' counted' : ''}${restriction === 'none' ? '' : ` of ${restriction}`}` +
+    `${scan.hasEffectiveTime ? ' dated' : ''}${scan.sortsShifted ? ' sorted' : ''}${scan.newestFirst ? ' desc' : ''}` +
+    `${isFiltered ? ' filtered' : ''}${scan.readsClosing ? ' closing' : ''}`;
+  const statement = STATEMENTS.get(name) ?? statementOf(name, scan, restriction, isFiltered);
+  STATEMENTS.set(name, statement);
   return statement;
 }
 
@@ -268,6 +312,8 @@ export interface Bounds {
 }
 
 export interface Window {
+  /** The statement's only row, which also has the state of the projection and any closing balance. */
+  readonly summary: TextRow;
   readonly rows: readonly ListedRow[];
   /** The position up to which the window was scanned, or undefined if the scan reached its end. */
   readonly scannedTo: ListCursor | undefined;
@@ -299,12 +345,13 @@ export async function readWindow(
     refused: null,
     notPlain: null,
     ids: jsonParameter(query.ids),
+    transactions: jsonParameter(query.transactions),
     labels: jsonParameter(query.labels),
     debit: numberParameter(account),
     credit: numberParameter(account),
     bothSides: numberParameter(account),
   };
-  const foundRows = await database.rows(cachedStatementOf(scan, restrictionOf(scan, query)), [
+  const [summary] = await database.rows(cachedStatementOf(scan, query), [
     String(group),
     keys[scan.index],
     String(bounds.after.time),
@@ -325,33 +372,47 @@ export async function readWindow(
     keys.labels,
     scan.index === 'ids' ? null : keys.ids,
     query.reconciled?.key ?? null,
-    String(query.reconciled?.isMatched === true),
+    query.reconciled ? String(query.reconciled.isMatched) : null,
     numberParameter(query.labelsAt?.[group]),
     ...(query.scope ? [scopeParameter(query.scope)] : []),
   ]);
-  return windowOf(foundRows, scan, query, size);
+  if (!summary) throw new Error('The query for a window of transfers returned no row; expected one.');
+  return windowOf(summary, scan, query, size);
 }
 
-function windowOf(foundRows: readonly TextRow[], scan: IndexScan, query: PastTransfersQuery, size: WindowSize): Window {
-  const first = foundRows[0];
-  if (!first) throw new Error('The query for a window of transfers returned no row; expected at least one.');
-  if (Number(first['label_matches']) >= MIN_ROWS_OF_COMMON_LABEL)
-    return { rows: [], scannedTo: undefined, hasCommonLabels: true };
+const NO_REVERSALS: readonly string[] = [];
+
+function windowOf(summary: TextRow, scan: IndexScan, query: PastTransfersQuery, size: WindowSize): Window {
+  if (Number(summary['label_matches']) >= MIN_ROWS_OF_COMMON_LABEL)
+    return { summary, rows: [], scannedTo: undefined, hasCommonLabels: true };
   const isLogOrder = query.by === 'posting' && !scan.sortsShifted;
-  const positionOf = (row: TextRow, time: string, offset: string): ListCursor => ({
-    time: isLogOrder ? 0 : parseSafeInteger(row[time]),
-    offset: parseSafeInteger(row[offset]),
+  const positionOf = (time: string | null | undefined, offset: string | null | undefined): ListCursor => ({
+    time: isLogOrder ? 0 : parseSafeInteger(time),
+    offset: parseSafeInteger(offset),
   });
-  const rows = foundRows
-    .filter((row) => (row['log_offset'] ?? null) !== null)
-    .map((row) => ({ row, position: positionOf(row, scan.hasEffectiveTime ? 'effective_time' : 'time', 'log_offset') }))
-    // The joins do not have to keep the order of the rows.
+  const reversals = reversalsIn(summary);
+  const rows = (JSON.parse(summary['rows'] ?? '[]') as StoredRow[])
+    .map((row) => ({
+      row,
+      reversedBy: (row[COLUMN.result] === 'ok' ? reversals?.get(row[COLUMN.id] ?? '') : undefined) ?? NO_REVERSALS,
+      position: positionOf(row[scan.hasEffectiveTime ? COLUMN.effective_time : COLUMN.time], row[COLUMN.offset]),
+    }))
+    // An aggregate does not have to keep the order of the rows.
     .sort((a, b) => compareInList(a.position, b.position, query));
   // If the result limit may have cut off matching rows, the window ends at the last row that was returned.
-  if (rows.length >= size.resultLimit) return { rows, scannedTo: rows.at(-1)?.position };
-  if (parseSafeInteger(first['seen']) < size.scanLimit) return { rows, scannedTo: undefined };
-  const scannedTime = query.scope && { scannedTime: parseSafeInteger(first['seen_time']) };
-  return { rows, scannedTo: { ...positionOf(first, 'seen_time', 'seen_offset'), ...scannedTime } };
+  if (rows.length >= size.resultLimit) return { summary, rows, scannedTo: rows.at(-1)?.position };
+  if (parseSafeInteger(summary['seen']) < size.scanLimit) return { summary, rows, scannedTo: undefined };
+  const scannedTime = query.scope && { scannedTime: parseSafeInteger(summary['seen_time']) };
+  return { summary, rows, scannedTo: { ...positionOf(summary['seen_time'], summary['seen_offset']), ...scannedTime } };
+}
+
+function reversalsIn({ reversals }: TextRow): ReadonlyMap<string, readonly string[]> | undefined {
+  if (!reversals) return undefined;
+  const idsByOriginal = new Map<string, string[]>();
+  for (const [original, id] of JSON.parse(reversals) as [string, string][]) {
+    if (!idsByOriginal.get(original)?.push(id)) idsByOriginal.set(original, [id]);
+  }
+  return idsByOriginal;
 }
 
 /** Returns a negative number if `a` comes before `b` in the list. */

@@ -683,7 +683,79 @@ CREATE VIEW ledger.transfer_history AS
               WHERE g.partition = t.partition AND g.number = t.hold)
         END, c.name) AS credit_account,
     t.ledger,
-    t.amount,
+        CASE
+            WHEN t.ledger IS NOT NULL THEN t.amount
+            ELSE COALESCE(( SELECT COALESCE(t.amount + 0::numeric * (('1e-'::text || l.scale)::numeric), t.unscaled_amount * (('1e-'::text || l.scale)::numeric)) AS "coalesce"
+               FROM ledger.ledgers l
+              WHERE l.code = COALESCE(( SELECT a.ledger
+                       FROM ledger.accounts a
+                      WHERE a.name = (t.unknown_debit COLLATE "C") AND a.opened_offset <= t.log_offset), ( SELECT a.ledger
+                       FROM ledger.accounts a
+                      WHERE a.handle = COALESCE(t.debit_account, "substring"(t.unknown_debit, '^#([0-9]{1,15})$'::text)::bigint) AND a.opened_offset <= t.log_offset), ( SELECT a.ledger
+                       FROM ledger.accounts a
+                      WHERE a.name = (t.unknown_credit COLLATE "C") AND a.opened_offset <= t.log_offset), ( SELECT a.ledger
+                       FROM ledger.accounts a
+                      WHERE a.handle = COALESCE(t.credit_account, "substring"(t.unknown_credit, '^#([0-9]{1,15})$'::text)::bigint) AND a.opened_offset <= t.log_offset), ( SELECT r.ledger
+                       FROM ( SELECT r_1.log_offset,
+                                r_1.debit_account,
+                                r_1.credit_account,
+                                r_1."time",
+                                r_1.effective_time,
+                                r_1.imported_time,
+                                r_1.expires_at,
+                                r_1.hold,
+                                r_1.code,
+                                r_1.partition,
+                                r_1.group_index,
+                                r_1.group_size,
+                                r_1.spends_id,
+                                r_1.balancing,
+                                r_1.kind,
+                                r_1.id,
+                                r_1.ledger,
+                                r_1.result,
+                                r_1.amount,
+                                r_1.amount_moved,
+                                r_1.payer_debits,
+                                r_1.payer_credits,
+                                r_1.payer_debits_pending,
+                                r_1.payer_credits_pending,
+                                r_1.payee_debits,
+                                r_1.payee_credits,
+                                r_1.payee_debits_pending,
+                                r_1.payee_credits_pending,
+                                r_1.user_data,
+                                r_1.amount_held,
+                                r_1.amount_released,
+                                r_1.refers_to,
+                                r_1.group_id,
+                                r_1.metadata,
+                                r_1.unknown_debit,
+                                r_1.unknown_credit,
+                                r_1.unscaled_amount,
+                                r_1.labels,
+                                r_1.force
+                               FROM ledger.transfers r_1
+                              WHERE r_1.id = t.refers_to
+                             OFFSET 0) r
+                      WHERE r.result = 'ok'::text AND r.log_offset < t.log_offset
+                     LIMIT 1), ( SELECT s.code
+                       FROM ( SELECT s_1."time",
+                                COALESCE(s_1.ledger, ( SELECT a.ledger
+                                       FROM ledger.accounts a
+                                      WHERE a.name = (s_1.unknown_debit COLLATE "C") AND a.opened_offset <= s_1.log_offset), ( SELECT a.ledger
+                                       FROM ledger.accounts a
+                                      WHERE a.handle = COALESCE(s_1.debit_account, "substring"(s_1.unknown_debit, '^#([0-9]{1,15})$'::text)::bigint) AND a.opened_offset <= s_1.log_offset), ( SELECT a.ledger
+                                       FROM ledger.accounts a
+                                      WHERE a.name = (s_1.unknown_credit COLLATE "C") AND a.opened_offset <= s_1.log_offset), ( SELECT a.ledger
+                                       FROM ledger.accounts a
+                                      WHERE a.handle = COALESCE(s_1.credit_account, "substring"(s_1.unknown_credit, '^#([0-9]{1,15})$'::text)::bigint) AND a.opened_offset <= s_1.log_offset)) AS code
+                               FROM ledger.transfers s_1
+                              WHERE t.amount IS NULL AND s_1.group_id = t.group_id
+                             OFFSET 0) s
+                      WHERE s."time" = t."time" AND s.code IS NOT NULL
+                     LIMIT 1))), t.amount)
+        END AS amount,
     t.amount_moved,
     t.result,
     t.code,
@@ -753,6 +825,16 @@ BEGIN
 END
 $function$;
 
+CREATE OR REPLACE FUNCTION ledger.balance_before(account_name text, moment timestamp with time zone)
+ RETURNS TABLE(debits_posted numeric, credits_posted numeric, debits_pending numeric, credits_pending numeric, posted numeric, as_of_offset bigint)
+ LANGUAGE plpgsql
+ STABLE PARALLEL SAFE ROWS 1
+AS $function$
+BEGIN
+  RETURN QUERY SELECT * FROM ledger.balance_at(account_name, moment - interval '1 microsecond');
+END
+$function$;
+
 CREATE OR REPLACE FUNCTION ledger.corrections_before(moment timestamp with time zone, cut bigint, only_undated boolean)
  RETURNS TABLE(account bigint, debits numeric, credits numeric, first_postings integer, opened integer)
  LANGUAGE plpgsql
@@ -780,6 +862,52 @@ BEGIN
                            WHERE a.opened_offset BETWEEN s.first_offset AND s.last_offset) p (handle, debit, credit)
            WHERE s.sign <> 0 GROUP BY 1) c,
          LATERAL (SELECT coalesce(sum(b.debits_posted + b.credits_posted), 0) AS total FROM ledger.balance_at_offset(c.handle, cut) b) k;
+END
+$function$;
+
+CREATE OR REPLACE FUNCTION ledger.daily_balances(pattern text, from_day date, to_day date, time_zone text DEFAULT 'UTC'::text, by_time text DEFAULT 'posting'::text)
+ RETURNS TABLE(day date, ledger text, posted numeric)
+ LANGUAGE plpgsql
+ STABLE PARALLEL SAFE STRICT
+ SET jit TO 'off'
+AS $function$
+DECLARE
+  segments text[] := string_to_array(pattern, ':');
+  fixed text[] := regexp_match(time_zone, '^(?:UTC|GMT)?([+-])([0-9]{1,2})(?::?([0-9][0-9]))?$', 'i');
+  zone text := time_zone;
+  names text[];
+  codes text[];
+BEGIN
+  IF by_time NOT IN ('posting', 'effective') THEN
+    RAISE EXCEPTION 'by_time must be posting or effective, not %', by_time USING ERRCODE = 'invalid_parameter_value';
+  END IF;
+  IF to_day - from_day > 36600 THEN
+    RAISE EXCEPTION 'a range has at most 36600 days' USING ERRCODE = 'invalid_parameter_value';
+  END IF;
+  -- Postgres counts an offset towards the west, and gives an abbreviation no summer time. The APIs do neither.
+  IF fixed IS NOT NULL THEN
+    zone := 'UTC' || translate(fixed[1], '+-', '-+') || fixed[2] || ':' || coalesce(fixed[3], '00');
+  ELSIF strpos(time_zone, '/') = 0 AND upper(time_zone) NOT IN ('UTC', 'GMT') THEN
+    RAISE EXCEPTION 'the time zone % is unknown or ambiguous', time_zone
+      USING ERRCODE = 'invalid_parameter_value', HINT = 'Write a name such as Europe/Paris, or an offset such as UTC+2.';
+  END IF;
+  -- The statement is planned for its pattern, so that a fixed beginning can use the index of names.
+  EXECUTE 'SELECT array_agg(a.name), array_agg(a.ledger) FROM ledger.accounts a
+            WHERE a.name LIKE $1 AND cardinality(string_to_array(a.name, '':'')) = $2 AND NOT ($3 AND starts_with(a.name, ''in-transit:''))'
+    INTO names, codes
+    USING (SELECT string_agg(CASE WHEN s = '*' THEN '_%' ELSE regexp_replace(s, '([\\%_])', '\\\1', 'g') END, ':' ORDER BY n)
+             FROM unnest(segments) WITH ORDINALITY u (s, n)),
+          cardinality(segments), '*' = ANY (segments) AND to_regnamespace('ledger_1') IS NOT NULL;
+  RETURN QUERY
+  SELECT d.day, a.code, round(coalesce(sum(CASE WHEN by_time = 'effective' THEN ledger.effective_balance_before(a.name, d.ends_at)
+                                                ELSE (SELECT b.posted FROM ledger.balance_before(a.name, d.ends_at) b) END), 0), l.scale)
+    -- Where clocks skip or repeat midnight, the next day begins at the earlier of these two moments.
+    FROM (SELECT from_day + n AS day,
+                 least((from_day + n + 1)::timestamp AT TIME ZONE zone,
+                       ((from_day + n + 1)::timestamp - interval '1 second') AT TIME ZONE zone + interval '1 second') AS ends_at
+            FROM generate_series(0, to_day - from_day - 1) n) d,
+         unnest(names, codes) a (name, code) JOIN ledger.ledgers l ON l.code = a.code
+   GROUP BY 1, 2, l.scale ORDER BY 1, 2;
 END
 $function$;
 
@@ -816,6 +944,16 @@ CREATE OR REPLACE FUNCTION ledger.effective_balance(account_name text, moment ti
 AS $function$
   SELECT b.credits_posted - b.debits_posted + ledger.dated_sum(a.handle, true, moment) - ledger.dated_sum(a.handle, false, moment)
     FROM ledger.accounts a, ledger.totals_at(a.handle, moment, 9007199254740991, ledger.offset_at(moment, 0), 9007199254740991, true) b WHERE a.name = account_name
+$function$;
+
+CREATE OR REPLACE FUNCTION ledger.effective_balance_before(account_name text, moment timestamp with time zone)
+ RETURNS numeric
+ LANGUAGE plpgsql
+ STABLE PARALLEL SAFE
+AS $function$
+BEGIN
+  RETURN ledger.effective_balance(account_name, moment - interval '1 microsecond');
+END
 $function$;
 
 CREATE OR REPLACE FUNCTION ledger.offset_at(moment timestamp with time zone, of_partition integer DEFAULT 0)

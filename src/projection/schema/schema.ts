@@ -25,6 +25,7 @@ import { LABELS_MIGRATION } from './migrations/labels';
 import { NAME_GROUPS_MIGRATION } from './migrations/name-groups';
 import { REFUSED_PARTIES_MIGRATION } from './migrations/refused-parties';
 import { SHIFTED_RECORDS_MIGRATION } from './migrations/shifted-records';
+import { STATEMENTS_MIGRATION } from './migrations/statements';
 
 interface SchemaStep {
   readonly name: string;
@@ -202,6 +203,7 @@ export function schemaSteps(persistence: Database['persistence']): readonly Sche
     { name: 'an index of the accounts of a policy', sql: ACCOUNT_PATHS_MIGRATION },
     { name: 'the accounts of refused requests', sql: REFUSED_PARTIES_MIGRATION },
     { name: 'one plan for all searches by label', sql: LABEL_SEARCH_PLAN_MIGRATION },
+    { name: 'amounts of refused requests, and daily balances', sql: STATEMENTS_MIGRATION },
   ];
   if (persistence === 'LOGGED') return steps;
   return steps.map(({ name, sql }) => ({ name, sql: withUnloggedTables(sql) }));

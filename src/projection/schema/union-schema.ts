@@ -51,7 +51,13 @@ const VIEWS_WITH_TRANSIT_FLAG = new Set(['account_balances', 'account_statement'
 /**
  * Functions that can be copied unchanged, because every table that they read exists as a view in the `ledger` schema.
  */
-const COPIED_FUNCTIONS = ['offset_at', 'wait_for_offset'];
+const COPIED_FUNCTIONS = [
+  'offset_at',
+  'wait_for_offset',
+  'balance_before',
+  'effective_balance_before',
+  'daily_balances',
+];
 
 const UNION_VIEWS = ['migrations', 'ledgers', 'sagas', 'events', ...Object.keys(UNION_RELATIONS)];
 

@@ -696,6 +696,20 @@ export interface CreateWebhookOut {
   guard?: ChangeGuardOut | null;
 }
 
+export interface DailyBalance {
+  day: string;
+  posted: string;
+  debits_posted: string;
+  credits_posted: string;
+}
+
+export interface DailyBalanceOut {
+  day?: string;
+  posted?: string;
+  debits_posted?: string;
+  credits_posted?: string;
+}
+
 export interface DecideCrossing<N = string> {
   start: N;
   result: number;
@@ -1238,6 +1252,46 @@ export interface GetConsistencyProofResponseOut {
   head?: SignedHeadOut | null;
 }
 
+export interface GetDailyBalancesRequest<N = string> {
+  account: string;
+  ledger: string;
+  pattern: string;
+  from_day: string;
+  to_day: string;
+  time_zone: string;
+  by: number;
+  page_size: number;
+  page_token: string;
+  consistency: Consistency<N> | null;
+}
+
+export interface GetDailyBalancesRequestOut {
+  account?: string;
+  ledger?: string;
+  pattern?: string;
+  from_day?: string;
+  to_day?: string;
+  time_zone?: string;
+  by?: number;
+  page_size?: number;
+  page_token?: string;
+  consistency?: ConsistencyOut | null;
+}
+
+export interface GetDailyBalancesResponse<N = string> {
+  ledger: string;
+  days: DailyBalance[];
+  next_page_token: string;
+  position: ReadPosition<N> | null;
+}
+
+export interface GetDailyBalancesResponseOut {
+  ledger?: string;
+  days?: DailyBalanceOut[];
+  next_page_token?: string;
+  position?: ReadPositionOut | null;
+}
+
 export interface GetHeadRequest {
   partition: number;
   node_name: string;
@@ -1322,6 +1376,52 @@ export interface GetReportResponseOut {
   position?: ReadPositionOut | null;
   uncovered?: UncoveredAccountsOut | null;
   earnings?: EarningsOut | null;
+}
+
+export interface GetStatementRequest<N = string> {
+  account: string;
+  group: string;
+  by: number;
+  from_offset?: N;
+  to_offset?: N;
+  from_time?: N;
+  to_time?: N;
+  newest_first: boolean;
+  labels: Label[];
+  page_size: number;
+  page_token: string;
+  consistency: Consistency<N> | null;
+}
+
+export interface GetStatementRequestOut {
+  account?: string;
+  group?: string;
+  by?: number;
+  from_offset?: Int64;
+  to_offset?: Int64;
+  from_time?: Int64;
+  to_time?: Int64;
+  newest_first?: boolean;
+  labels?: LabelOut[];
+  page_size?: number;
+  page_token?: string;
+  consistency?: ConsistencyOut | null;
+}
+
+export interface GetStatementResponse<N = string> {
+  rows: StatementRow<N>[];
+  next_page_token: string;
+  position: ReadPosition<N> | null;
+  opening: Balance<N> | null;
+  closing: Balance<N> | null;
+}
+
+export interface GetStatementResponseOut {
+  rows?: StatementRowOut[];
+  next_page_token?: string;
+  position?: ReadPositionOut | null;
+  opening?: BalanceOut | null;
+  closing?: BalanceOut | null;
 }
 
 export interface GetTotalsRequest<N = string> {
@@ -2108,12 +2208,14 @@ export interface PointInTime<N = string> {
   offset?: N;
   time?: N;
   by: number;
+  before?: N;
 }
 
 export interface PointInTimeOut {
   offset?: Int64;
   time?: Int64;
   by?: number;
+  before?: Int64;
 }
 
 export interface Proposal<N = string> {
@@ -2918,6 +3020,38 @@ export interface StatementEntryOut {
   balance?: string;
 }
 
+export interface StatementRow<N = string> {
+  id: string;
+  transaction: string;
+  kind: string;
+  labels: Label[];
+  entry: StatementEntry | null;
+  other_accounts: string[];
+  force: boolean;
+  offset: N;
+  timestamp: N;
+  effective_time: N;
+  code: number;
+  user_data: N;
+  metadata: Buffer;
+}
+
+export interface StatementRowOut {
+  id?: string;
+  transaction?: string;
+  kind?: string;
+  labels?: LabelOut[];
+  entry?: StatementEntryOut | null;
+  other_accounts?: string[];
+  force?: boolean;
+  offset?: Int64;
+  timestamp?: Int64;
+  effective_time?: Int64;
+  code?: number;
+  user_data?: Int64;
+  metadata?: Buffer;
+}
+
 export interface SubmitBatchRequest<N = string> {
   sequence: N;
   rows: Buffer;
@@ -3357,7 +3491,9 @@ export interface AccountingDefinition extends ServiceDefinition {
   ExportJournal: MethodDefinition<ExportJournalRequestOut, JournalChunk>;
   GetBalanceProof: MethodDefinition<GetBalanceProofRequestOut, GetBalanceProofResponse>;
   GetChart: MethodDefinition<GetChartRequestOut, ChartResponse>;
+  GetDailyBalances: MethodDefinition<GetDailyBalancesRequestOut, GetDailyBalancesResponse>;
   GetReport: MethodDefinition<GetReportRequestOut, GetReportResponse>;
+  GetStatement: MethodDefinition<GetStatementRequestOut, GetStatementResponse>;
   GetTotals: MethodDefinition<GetTotalsRequestOut, GetTotalsResponse>;
   ListClosedPeriods: MethodDefinition<ListClosedPeriodsRequestOut, ListClosedPeriodsResponse>;
   ListLedgers: MethodDefinition<ListLedgersRequestOut, ListLedgersResponse>;
@@ -3438,6 +3574,7 @@ export interface Messages {
   'ledger.v1.CreateTransfersRequest': MessageTypeDefinition<CreateTransfersRequestOut, CreateTransfersRequest>;
   'ledger.v1.CreateTransfersResponse': MessageTypeDefinition<CreateTransfersResponseOut, CreateTransfersResponse>;
   'ledger.v1.CreateWebhook': MessageTypeDefinition<CreateWebhookOut, CreateWebhook>;
+  'ledger.v1.DailyBalance': MessageTypeDefinition<DailyBalanceOut, DailyBalance>;
   'ledger.v1.DecideCrossing': MessageTypeDefinition<DecideCrossingOut, DecideCrossing>;
   'ledger.v1.DeleteConsumer': MessageTypeDefinition<DeleteConsumerOut, DeleteConsumer>;
   'ledger.v1.DeleteStream': MessageTypeDefinition<DeleteStreamOut, DeleteStream>;
@@ -3473,11 +3610,15 @@ export interface Messages {
   'ledger.v1.GetCheckpointResponse': MessageTypeDefinition<GetCheckpointResponseOut, GetCheckpointResponse>;
   'ledger.v1.GetConsistencyProofRequest': MessageTypeDefinition<GetConsistencyProofRequestOut, GetConsistencyProofRequest>;
   'ledger.v1.GetConsistencyProofResponse': MessageTypeDefinition<GetConsistencyProofResponseOut, GetConsistencyProofResponse>;
+  'ledger.v1.GetDailyBalancesRequest': MessageTypeDefinition<GetDailyBalancesRequestOut, GetDailyBalancesRequest>;
+  'ledger.v1.GetDailyBalancesResponse': MessageTypeDefinition<GetDailyBalancesResponseOut, GetDailyBalancesResponse>;
   'ledger.v1.GetHeadRequest': MessageTypeDefinition<GetHeadRequestOut, GetHeadRequest>;
   'ledger.v1.GetProofRequest': MessageTypeDefinition<GetProofRequestOut, GetProofRequest>;
   'ledger.v1.GetProofResponse': MessageTypeDefinition<GetProofResponseOut, GetProofResponse>;
   'ledger.v1.GetReportRequest': MessageTypeDefinition<GetReportRequestOut, GetReportRequest>;
   'ledger.v1.GetReportResponse': MessageTypeDefinition<GetReportResponseOut, GetReportResponse>;
+  'ledger.v1.GetStatementRequest': MessageTypeDefinition<GetStatementRequestOut, GetStatementRequest>;
+  'ledger.v1.GetStatementResponse': MessageTypeDefinition<GetStatementResponseOut, GetStatementResponse>;
   'ledger.v1.GetTotalsRequest': MessageTypeDefinition<GetTotalsRequestOut, GetTotalsRequest>;
   'ledger.v1.GetTotalsResponse': MessageTypeDefinition<GetTotalsResponseOut, GetTotalsResponse>;
   'ledger.v1.GetTransactionRequest': MessageTypeDefinition<GetTransactionRequestOut, GetTransactionRequest>;
@@ -3568,6 +3709,7 @@ export interface Messages {
   'ledger.v1.SplitTarget': MessageTypeDefinition<SplitTargetOut, SplitTarget>;
   'ledger.v1.StartCrossing': MessageTypeDefinition<StartCrossingOut, StartCrossing>;
   'ledger.v1.StatementEntry': MessageTypeDefinition<StatementEntryOut, StatementEntry>;
+  'ledger.v1.StatementRow': MessageTypeDefinition<StatementRowOut, StatementRow>;
   'ledger.v1.SubmitBatchRequest': MessageTypeDefinition<SubmitBatchRequestOut, SubmitBatchRequest>;
   'ledger.v1.SubmitBatchResponse': MessageTypeDefinition<SubmitBatchResponseOut, SubmitBatchResponse>;
   'ledger.v1.TransactionLeg': MessageTypeDefinition<TransactionLegOut, TransactionLeg>;

@@ -23,7 +23,9 @@ export interface UnaryMethods {
   ClosePeriod: { request: ledger.ClosePeriodRequest; complete: ledger.ClosePeriodResponse<log.Int64>; partial: ledger.ClosePeriodResponseOut };
   GetBalanceProof: { request: ledger.GetBalanceProofRequest; complete: ledger.GetBalanceProofResponse<log.Int64>; partial: ledger.GetBalanceProofResponseOut };
   GetChart: { request: ledger.GetChartRequest; complete: ledger.ChartResponse<log.Int64>; partial: ledger.ChartResponseOut };
+  GetDailyBalances: { request: ledger.GetDailyBalancesRequest; complete: ledger.GetDailyBalancesResponse<log.Int64>; partial: ledger.GetDailyBalancesResponseOut };
   GetReport: { request: ledger.GetReportRequest; complete: ledger.GetReportResponse<log.Int64>; partial: ledger.GetReportResponseOut };
+  GetStatement: { request: ledger.GetStatementRequest; complete: ledger.GetStatementResponse<log.Int64>; partial: ledger.GetStatementResponseOut };
   GetTotals: { request: ledger.GetTotalsRequest; complete: ledger.GetTotalsResponse<log.Int64>; partial: ledger.GetTotalsResponseOut };
   ListClosedPeriods: { request: ledger.ListClosedPeriodsRequest; complete: ledger.ListClosedPeriodsResponse<log.Int64>; partial: ledger.ListClosedPeriodsResponseOut };
   ListLedgers: { request: ledger.ListLedgersRequest; complete: ledger.ListLedgersResponse<log.Int64>; partial: ledger.ListLedgersResponseOut };

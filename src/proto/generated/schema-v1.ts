@@ -795,11 +795,15 @@ export const SCHEMA: object = {
                 _time: {
                   oneof: ["time"],
                 },
+                _before: {
+                  oneof: ["before"],
+                },
               },
               fields: {
                 offset: {"type":"int64","id":1,"options":{"proto3_optional":true}},
                 time: {"type":"uint64","id":2,"options":{"proto3_optional":true}},
                 by: {"type":"TimeBasis","id":3},
+                before: {"type":"uint64","id":4,"options":{"proto3_optional":true}},
               },
             },
             GetBalanceRequest: {
@@ -2092,6 +2096,8 @@ export const SCHEMA: object = {
                 GetBalanceProof: {"requestType":"GetBalanceProofRequest","responseType":"GetBalanceProofResponse"},
                 Reconcile: {"requestType":"ReconcileRequest","responseType":"ReconcileResponse","responseStream":true},
                 ExportJournal: {"requestType":"ExportJournalRequest","responseType":"JournalChunk","responseStream":true},
+                GetStatement: {"requestType":"GetStatementRequest","responseType":"GetStatementResponse"},
+                GetDailyBalances: {"requestType":"GetDailyBalancesRequest","responseType":"GetDailyBalancesResponse"},
               },
             },
             ListLedgersRequest: {
@@ -2188,6 +2194,92 @@ export const SCHEMA: object = {
                 credits_posted: {"type":"string","id":3},
                 posted: {"type":"string","id":4},
                 position: {"type":"ReadPosition","id":5},
+              },
+            },
+            GetStatementRequest: {
+              oneofs: {
+                _from_offset: {
+                  oneof: ["from_offset"],
+                },
+                _to_offset: {
+                  oneof: ["to_offset"],
+                },
+                _from_time: {
+                  oneof: ["from_time"],
+                },
+                _to_time: {
+                  oneof: ["to_time"],
+                },
+              },
+              fields: {
+                account: {"type":"string","id":1},
+                group: {"type":"string","id":2},
+                by: {"type":"TimeBasis","id":3},
+                from_offset: {"type":"int64","id":4,"options":{"proto3_optional":true}},
+                to_offset: {"type":"int64","id":5,"options":{"proto3_optional":true}},
+                from_time: {"type":"uint64","id":6,"options":{"proto3_optional":true}},
+                to_time: {"type":"uint64","id":7,"options":{"proto3_optional":true}},
+                newest_first: {"type":"bool","id":8},
+                labels: {"rule":"repeated","type":"Label","id":9},
+                page_size: {"type":"uint32","id":10},
+                page_token: {"type":"string","id":11},
+                consistency: {"type":"Consistency","id":12},
+              },
+            },
+            StatementRow: {
+              fields: {
+                id: {"type":"string","id":1},
+                transaction: {"type":"string","id":2},
+                kind: {"type":"string","id":3},
+                labels: {"rule":"repeated","type":"Label","id":4},
+                entry: {"type":"StatementEntry","id":5},
+                other_accounts: {"rule":"repeated","type":"string","id":6},
+                force: {"type":"bool","id":7},
+                offset: {"type":"int64","id":8},
+                timestamp: {"type":"uint64","id":9},
+                effective_time: {"type":"uint64","id":10},
+                code: {"type":"uint32","id":11},
+                user_data: {"type":"uint64","id":12},
+                metadata: {"type":"bytes","id":13},
+              },
+            },
+            GetStatementResponse: {
+              fields: {
+                rows: {"rule":"repeated","type":"StatementRow","id":1},
+                next_page_token: {"type":"string","id":2},
+                position: {"type":"ReadPosition","id":3},
+                opening: {"type":"Balance","id":4},
+                closing: {"type":"Balance","id":5},
+              },
+            },
+            GetDailyBalancesRequest: {
+              fields: {
+                account: {"type":"string","id":1},
+                ledger: {"type":"string","id":2},
+                pattern: {"type":"string","id":3},
+                from_day: {"type":"string","id":4},
+                to_day: {"type":"string","id":5},
+                time_zone: {"type":"string","id":6},
+                by: {"type":"TimeBasis","id":7},
+                page_size: {"type":"uint32","id":8},
+                page_token: {"type":"string","id":9},
+                consistency: {"type":"Consistency","id":10},
+              },
+            },
+            DailyBalance: {
+              fields: {
+                day: {"type":"string","id":1},
+                posted: {"type":"string","id":2},
+                debits_posted: {"type":"string","id":3},
+                credits_posted: {"type":"string","id":4},
+              },
+            },
+            GetDailyBalancesResponse: {
+              fields: {
+                ledger: {"type":"string","id":1},
+                days: {"rule":"repeated","type":"DailyBalance","id":2},
+                next_page_token: {"type":"string","id":3},
+                position: {"type":"ReadPosition","id":4},
               },
             },
             ReportKind: {

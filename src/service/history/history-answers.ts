@@ -13,6 +13,7 @@ import { readableAccount } from '../ledger/readable';
 import { type AccountState, type ReadPosition } from '../ledger/reads';
 import { type CheckedTransferQuery } from './history-queries';
 import { readHistory } from './history-reads';
+import { withReadableAccounts } from './statement-rows';
 
 export interface PastBalanceRequest {
   readonly name: string;
@@ -62,5 +63,7 @@ export async function readTransferPage(
     return resolvedQuery.query;
   });
   const { asOf, next } = answer;
-  return { account, answer, nextPageToken: query.nextToken(asOf, next), position: positionAt(asOf.index, asOf.offset) };
+  const transfers = await withReadableAccounts(ledger, answer.transfers, context);
+  const position = positionAt(asOf.index, asOf.offset);
+  return { account, answer: { ...answer, transfers }, nextPageToken: query.nextToken(asOf, next), position };
 }

@@ -32,7 +32,7 @@ const REFUSAL_RESULT_NAMES = Object.values(ResultCode).flatMap((code) =>
 const SIDES: readonly string[] = ['debit', 'credit'];
 
 /** The criteria of a transfer list. Absent criteria are empty or undefined. */
-export interface TransferListRequest extends Pick<PastTransfersQuery, 'reconciled' | 'labelsAt'> {
+export interface TransferListRequest extends Pick<PastTransfersQuery, 'reconciled' | 'labelsAt' | 'grouped'> {
   readonly account: string;
   readonly side: string;
   readonly ids: readonly string[];
@@ -74,6 +74,7 @@ export function checkTransferQuery(request: TransferListRequest, limits: Limits)
     ...definedFields({ reconciled: request.reconciled, labelsAt: request.labelsAt }),
     // The field is omitted if false, so that page tokens from earlier versions stay valid.
     ...(request.newestFirst && { newestFirst: true }),
+    ...(request.grouped && { grouped: true }),
   };
   const queryKey = JSON.stringify({ ...filters, account: request.account });
   const previousPageToken = request.pageToken === '' ? undefined : decodeHistoryPageToken(request.pageToken, queryKey);
@@ -175,6 +176,11 @@ export function pointOf(offset: number | undefined, time: number | undefined, by
     throw invalid('at', 'MOMENT_INVALID', 'Offsets follow posting order: specify a time instead.');
   }
   return offset === undefined ? { time: time ?? 0, by } : { offset };
+}
+
+/** Returns the last point before `point`. Offsets and times are whole numbers. */
+export function pointBefore(point: HistoryPoint): HistoryPoint {
+  return 'offset' in point ? { offset: point.offset - 1 } : { time: point.time - 1, by: point.by };
 }
 
 function filterError(field: string, message: string): ApiError {

@@ -13,7 +13,7 @@ export interface StatementLine {
   readonly id: string;
   readonly kind: string;
   readonly side: string;
-  readonly otherAccount: string;
+  readonly otherAccounts: readonly string[];
   readonly change: string;
   readonly pendingChange: string;
   /** The running balance; undefined if it is not known for the requested order. */
@@ -46,7 +46,7 @@ export function csvHeader(withDetails: boolean): string {
 }
 
 export function csvEntry({ details, ...line }: StatementLine): string {
-  const { offset, timestamp, effectiveTime, id, kind, side, otherAccount, change, pendingChange, balance } = line;
+  const { offset, timestamp, effectiveTime, id, kind, side, otherAccounts, change, pendingChange, balance } = line;
   return csvLine([
     String(offset),
     utcText(timestamp),
@@ -54,7 +54,7 @@ export function csvEntry({ details, ...line }: StatementLine): string {
     escapeFormula(id),
     kind,
     side,
-    escapeFormula(otherAccount),
+    escapeFormula(otherAccounts.join('; ')),
     change,
     pendingChange,
     balance ?? '',

@@ -95,6 +95,8 @@ test.each<Partial<PastTransfersQuery>>([
     rowsPerSecond: 0,
   } as const;
   service.onStatus(status);
+  // The first page also has to read the names of its accounts.
+  await service.execute(query, expected.asOf, MINUTES);
   const roundTrips = jest.spyOn(PostgresDatabase.prototype, 'together').mockClear();
   expect(await service.execute(query, expected.asOf, MINUTES)).toEqual(expected);
   expect(roundTrips).toHaveBeenCalledTimes(1);

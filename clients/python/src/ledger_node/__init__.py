@@ -5,7 +5,7 @@ same id, and resume streams on another node. A call raises `Refused` if the ledg
 if there was no decision.
 """
 
-from ._accounting import Report, ReportRow, Totals
+from ._accounting import DailyBalance, Report, ReportRow, StatementRow, Totals
 from ._async_client import AsyncClient
 from ._client import Client
 from ._consistency import at_least, stale
@@ -43,6 +43,7 @@ __all__ = [
     "Client",
     "Condition",
     "Consistency",
+    "DailyBalance",
     "Destination",
     "Event",
     "EventPage",
@@ -69,6 +70,7 @@ __all__ = [
     "SpendingLimit",
     "SpendingStatus",
     "SqlRows",
+    "StatementRow",
     "Time",
     "Tls",
     "Totals",

@@ -1,9 +1,10 @@
 """Totals, reports, journals and reconciliation. They need a projection, and accounting.proto documents their fields."""
 
 import codecs
-from collections.abc import AsyncGenerator
+from collections.abc import AsyncGenerator, Mapping
 from contextlib import aclosing
 from dataclasses import dataclass, field
+from datetime import date, datetime
 from decimal import Decimal
 from typing import Literal
 
@@ -11,7 +12,7 @@ from ._arguments import names_wrong_arguments
 from ._caller import Caller
 from ._errors import too_old
 from ._inputs import point_in_time
-from ._values import Time, microseconds
+from ._values import Time, label_dict, label_list, microseconds, optional_decimal, time_of
 from .proto import accounting_pb2 as pb
 from .proto.ledger_pb2 import BY_EFFECT, BY_POSTING, Consistency
 from .proto.record_pb2 import AccountType
@@ -24,6 +25,51 @@ class Totals:
     accounts: int
     posted: Decimal
     """Credits minus debits."""
+    debits_posted: Decimal
+    credits_posted: Decimal
+
+
+@dataclass(slots=True)
+class StatementRow:
+    """The net effect of a transfer or a transaction on an account."""
+
+    id: str
+    """The id of the transfer, or of the transaction if the row stands for one. It is empty for an expiry."""
+    transaction: str | None
+    kind: str
+    labels: dict[str, str]
+    time: datetime
+    effective_time: datetime
+    change: Decimal
+    pending_change: Decimal
+    balance: Decimal | None
+    other_accounts: list[str]
+    """A grouped statement has only the accounts that the caller may read."""
+    message: pb.StatementRow = field(repr=False)
+    """The generated message, which has the remaining fields."""
+
+
+def _statement_row_of(m: pb.StatementRow) -> StatementRow:
+    return StatementRow(
+        id=m.id,
+        transaction=m.transaction or None,
+        kind=m.kind,
+        labels=label_dict(m.labels),
+        time=time_of(m.timestamp),
+        effective_time=time_of(m.effective_time),
+        change=Decimal(m.entry.change),
+        pending_change=Decimal(m.entry.pending_change),
+        balance=optional_decimal(m.entry.balance),
+        other_accounts=list(m.other_accounts),
+        message=m,
+    )
+
+
+@dataclass(slots=True)
+class DailyBalance:
+    day: date
+    posted: Decimal
+    """Credits minus debits at the end of the day."""
     debits_posted: Decimal
     credits_posted: Decimal
 
@@ -68,15 +114,90 @@ class AccountingCalls:
         pattern: str,
         *,
         at: Time | None = None,
+        before: Time | None = None,
         by_effective_time: bool = False,
         consistency: Consistency | None = None,
         timeout: float | None = None,
     ) -> Totals:
         """Sums the balances of the accounts that match a pattern, such as "wallets:*"."""
-        point = point_in_time(at, by_effective_time)
+        point = point_in_time(at, before, by_effective_time)
         request = pb.GetTotalsRequest(ledger=ledger, pattern=pattern, at=point, consistency=consistency)
         m = await self._caller.call(_ACCOUNTING + "GetTotals", request, pb.GetTotalsResponse, "read", timeout)
         return Totals(m.accounts, Decimal(m.posted), Decimal(m.debits_posted), Decimal(m.credits_posted))
+
+    async def statement(
+        self,
+        account: str,
+        *,
+        group: Literal["transfer", "transaction"] = "transfer",
+        labels: Mapping[str, str] | None = None,
+        since: Time | None = None,
+        before: Time | None = None,
+        by_effective_time: bool = False,
+        newest_first: bool = False,
+        page_size: int = 1000,
+        consistency: Consistency | None = None,
+        timeout: float | None = None,
+    ) -> AsyncGenerator[StatementRow, None]:
+        """Yields the statement of an account, with a row for each transfer or for each transaction."""
+        request = pb.GetStatementRequest(
+            account=account,
+            group=group,
+            labels=label_list(labels),
+            from_time=microseconds(since),
+            to_time=microseconds(before),
+            by=BY_EFFECT if by_effective_time else BY_POSTING,
+            newest_first=newest_first,
+            page_size=page_size,
+            consistency=consistency,
+        )
+        method = _ACCOUNTING + "GetStatement"
+        while True:
+            page = await self._caller.call(method, request, pb.GetStatementResponse, "read", timeout)
+            for row in page.rows:
+                yield _statement_row_of(row)
+            if not page.next_page_token:
+                return
+            request.page_token = page.next_page_token
+
+    async def daily_balances(
+        self,
+        account: str = "",
+        *,
+        ledger: str = "",
+        pattern: str = "",
+        since: date | str,
+        before: date | str | None = None,
+        time_zone: str = "",
+        by_effective_time: bool = False,
+        page_size: int = 1000,
+        consistency: Consistency | None = None,
+        timeout: float | None = None,
+    ) -> AsyncGenerator[DailyBalance, None]:
+        """Yields the closing balance of each day, for an account or for a ledger and a pattern.
+
+        `before` is the day after the last one. By default, the last day is today.
+        """
+        request = pb.GetDailyBalancesRequest(
+            account=account,
+            ledger=ledger,
+            pattern=pattern,
+            from_day=str(since),
+            to_day="" if before is None else str(before),
+            time_zone=time_zone,
+            by=BY_EFFECT if by_effective_time else BY_POSTING,
+            page_size=page_size,
+            consistency=consistency,
+        )
+        method = _ACCOUNTING + "GetDailyBalances"
+        while True:
+            page = await self._caller.call(method, request, pb.GetDailyBalancesResponse, "read", timeout)
+            for m in page.days:
+                totals = map(Decimal, (m.posted, m.debits_posted, m.credits_posted))
+                yield DailyBalance(date.fromisoformat(m.day), *totals)
+            if not page.next_page_token:
+                return
+            request.page_token = page.next_page_token
 
     async def report(
         self,

@@ -160,13 +160,17 @@ class AccountCalls:
         account: str,
         *,
         at: Time | None = None,
+        before: Time | None = None,
         by_effective_time: bool = False,
         consistency: pb.Consistency | None = None,
         timeout: float | None = None,
     ) -> Balance:
-        """Returns the current balance, or with `at`, a past one from a node that has a projection."""
+        """Returns the current balance, or a past one from a node that has a projection.
+
+        `at` includes what happened at exactly that time, and `before` does not.
+        """
         request = pb.GetBalanceRequest(
-            account=account, at=point_in_time(at, by_effective_time), consistency=consistency
+            account=account, at=point_in_time(at, before, by_effective_time), consistency=consistency
         )
         response = await self._caller.call(LEDGER + "GetBalance", request, pb.GetBalanceResponse, "read", timeout)
         return balance_of(response.balance)

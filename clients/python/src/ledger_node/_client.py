@@ -131,6 +131,8 @@ class Client:
     produce = _blocking(AsyncClient.produce)
     list_events = _blocking(AsyncClient.list_events)
     totals = _blocking(AsyncClient.totals)
+    statement = _iterating(AsyncClient.statement)
+    daily_balances = _iterating(AsyncClient.daily_balances)
     report = _blocking(AsyncClient.report)
     reconcile = _blocking(AsyncClient.reconcile)
     sql = _blocking(AsyncClient.sql)

@@ -233,12 +233,18 @@ export const PARTS_PAGE_SIZE = Integer.max(1000)
   .optional()
   .describe('Maximum number of ids in `reversed_by` or `hold.changed_by`. The first page has the newest ids.');
 
+const RequestedAmountSchema = Text.regex(/^(\d+(\.\d+)?)?$/).meta({
+  description:
+    "Decimal text at the ledger's scale. Empty if a refused request named no amount, or its scale is unknown.",
+  examples: ['9.50'],
+});
+
 /** A transfer as a lookup or a list returns it. */
 export const STORED_TRANSFER_VIEW = view<PagedTransfer>()({
   id: [Text, (transfer) => transfer.id],
   request_id: [Text, (transfer) => transfer.id],
   from: [Text, (transfer) => transfer.debitAccount],
-  amount: [Decimal, (transfer) => transfer.amount],
+  amount: [RequestedAmountSchema, (transfer) => transfer.amount],
   to: [Text, (transfer) => transfer.creditAccount],
   ledger: [TextOrNull, (transfer) => transfer.ledger?.code ?? null],
   kind: [KindSchema, (transfer) => transfer.kind],

@@ -7,6 +7,7 @@ import { type Limits } from '../../../group/limits';
 import { type Ledger } from '../../../partitions/ledger';
 import { READ_ACCOUNTS, READ_LIST } from '../../../security/permissions/call-permissions';
 import { checkTransferQuery } from '../../../service/history/history-queries';
+import { otherAccountsOf, requestIdOf } from '../../../service/history/statement-rows';
 import { transferViewOf } from '../../../service/history/history-views';
 import { type AccountState, type ReadPosition } from '../../../service/ledger/reads';
 import { consistencyOf, enumParameter } from '../query';
@@ -35,6 +36,7 @@ import {
 } from '../schemas';
 import { STORED_TRANSFER_VIEW } from '../json/transfer-json';
 import { LabelsJson } from '../json/label-json';
+import { DAILY_BALANCES_ROUTE } from './daily-balances';
 
 /** Row limit of a CSV response, which is built in memory on the main thread. */
 const MAX_CSV_ROWS = 10_000;
@@ -53,7 +55,7 @@ export const PAST_BALANCE_VIEW = view<PastBalance>()({
 /** The effect of a transfer on one of its accounts. Every transfer in the list of an account has an entry. */
 const ENTRY_VIEW = view<PastTransfer>()({
   side: [z.enum(['debit', 'credit']), ({ entry }) => entry!.side],
-  other_account: [Text, counterpartyOf],
+  other_account: [Text, soleOtherAccountOf],
   change: [Decimal.describe('Change of the posted balance.'), ({ entry }) => entry!.change],
   pending_change: [Decimal.describe('Change of the pending amount on that side.'), ({ entry }) => entry!.pendingChange],
   balance: [
@@ -66,13 +68,22 @@ const STATEMENT_LINE_VIEW = view<PastTransfer>()({
   offset: [Integer, (past) => past.offset],
   timestamp: [Microseconds, (past) => past.timestamp],
   effective_time: [Microseconds, (past) => past.effectiveTime ?? past.timestamp],
-  request_id: [Text.nullable().describe('Null for the expiry of a hold.'), ({ id }) => (id === '' ? null : id)],
+  request_id: [Text.nullable().describe('Null for the expiry of a hold.'), (past) => requestIdOf(past) || null],
   transaction: [Text.nullable().describe('The transaction that it belongs to.'), (past) => past.group ?? null],
   kind: [Text, (past) => past.kind],
   force: [z.boolean().optional().describe('Present if the transfer was forced.'), (past) => past.forced || undefined],
   code: [Integer, (past) => past.code],
   user_data: [UserData, (past) => past.userData],
   labels: [LabelsJson, (past) => past.labels ?? {}],
+  other_accounts: [
+    z
+      .array(Text)
+      .optional()
+      .describe(
+        'With `group=transaction`: the other accounts that the caller may read. `other_account` is empty unless there is exactly one.',
+      ),
+    (past) => past.otherAccounts,
+  ],
 });
 
 const RangeBalanceSchema = namedSchema('PastBalance', z.object(PAST_BALANCE_VIEW.shape)).optional();
@@ -128,10 +139,15 @@ export const HISTORY_ROUTES = [
         .default('json')
         .describe('With csv, `Ledger-Next-Page-Token`, `Ledger-Offset` and `Ledger-Token` are headers.'),
       details: z.boolean().default(false).describe('Adds the columns `description` and `labels` to CSV.'),
+      group: z
+        .enum(['transfer', 'transaction'])
+        .default('transfer')
+        .describe("With transaction, each entry is a transaction's net change, and `request_id` is its id."),
     },
     responses: { 200: ['One page.', StatementSchema, 'text/csv'], ...ERROR_RESPONSES },
     handle: getStatement,
   }),
+  DAILY_BALANCES_ROUTE,
 ];
 
 type AccountRequest = HttpRequest<unknown, { name: string }>;
@@ -212,7 +228,8 @@ function csvReply({ answer, nextPageToken, position }: TransferPage, query: URLS
       pendingChange,
       balance,
       effectiveTime,
-      otherAccount: counterpartyOf(past),
+      id: requestIdOf(past),
+      otherAccounts: otherAccountsOf(past),
       ...(details && { details: { metadata: Buffer.from(past.metadata, 'hex'), labels: past.labels } }),
     });
   });
@@ -235,6 +252,7 @@ function pageJson({ answer, nextPageToken, position }: TransferPage): Json<z.Zod
   return { ...balances, next_page_token: nextPageToken, ...position };
 }
 
-function counterpartyOf({ creditAccount, debitAccount, entry }: PastTransfer): string {
-  return entry?.side === 'debit' ? creditAccount : debitAccount;
+function soleOtherAccountOf(past: PastTransfer): string {
+  const names = otherAccountsOf(past);
+  return names.length === 1 ? (names[0] as string) : '';
 }

@@ -1,40 +1,40 @@
 /** The `statement` and `transfers` commands, which query the transfer history. */
 import { type Command } from 'commander';
-import {
-  type Labels,
-  type LedgerClient,
-  type ListedTransfer,
-  type ListTransfersOptions,
-  type TransferPage,
-} from '../../../client';
-import { type TimeBasis } from '../../../client/types';
+import { type LedgerClient, type ListedTransfer, type ListTransfersOptions, type TransferPage } from '../../../client';
 import { definedFields } from '../../../platform/values';
 import { csvBalance, csvEntry, csvHeader } from '../../../service/history/statement-csv';
-import { type Point } from '../../../text/time-text';
-import { rangeEndParser, rejectTimesParsedAsOffsets, wholeNumberParser } from '../arguments';
-import { addConsistencyOptions, type ConsistencyOptions, consistencyOf } from '../consistency';
-import { DETAILS_OPTION, kindOf, transferExportRow, transferListRow } from '../export-rows';
+import { rejectTimesParsedAsOffsets, wholeNumberParser } from '../arguments';
+import { consistencyOf } from '../consistency';
+import { kindOf, transferExportRow, transferListRow } from '../export-rows';
 import { ExportUsage } from '../export-usage';
+import {
+  addRangeOptions,
+  OtherBasisNote,
+  type RangeFlags,
+  rangeOf,
+  type RangeOptions,
+  withPoints,
+  type WithPoints,
+} from '../history-range';
 import { type Cell, timeText } from '../output';
 import { oneOf, type Session } from '../session';
 import { throwIfInterrupted } from '../terminal';
-import { TIME_BASES } from './transfers';
-import { addLabel } from '../label-options';
+import { addDailyBalancesCommand } from './daily-balances';
+import { printGroupedStatement } from './grouped-statement';
 import { exportColumns, TRANSFER_EXPORT_COLUMNS, TRANSFER_LIST_COLUMNS } from '../../../readers/sources/export-columns';
 
 const MAX_PAGE_SIZE = 1_000;
 const SIDES = ['debit', 'credit'] as const;
 
-interface RangeOptions extends ConsistencyOptions {
-  readonly from?: Point;
-  readonly to?: Point;
-  readonly by: TimeBasis;
-  readonly newestFirst: boolean;
-  readonly details: boolean;
-  readonly label?: Labels;
+const GROUPS = ['transfer', 'transaction'] as const;
+
+interface StatementFlags extends RangeFlags {
+  readonly group: (typeof GROUPS)[number];
 }
 
-interface ListOptions extends RangeOptions {
+type ListOptions = WithPoints<ListFlags>;
+
+interface ListFlags extends RangeFlags {
   readonly account?: string;
   readonly side?: (typeof SIDES)[number];
   readonly ledger?: string;
@@ -54,7 +54,10 @@ export function addHistoryCommands(program: Command, session: () => Session): vo
       .command('statement')
       .description('list the transfers of an account with its opening, running and closing balances')
       .argument('<name>'),
-  ).action((name: string, options: RangeOptions) => runStatement(session(), name, options));
+  )
+    .option('--group <transfer|transaction>', 'what each row stands for', oneOf('--group', GROUPS), 'transfer')
+    .action((name: string, flags: StatementFlags) => runStatement(session(), name, withPoints(flags)));
+  addDailyBalancesCommand(program, session);
   addRangeOptions(program.command('transfers').description('list transfers that match the filters, one page at a time'))
     .option('--account <name>', 'only transfers from or to this account')
     .option(
@@ -75,32 +78,7 @@ export function addHistoryCommands(program: Command, session: () => Session): vo
       wholeNumberParser('--limit', 1, MAX_PAGE_SIZE),
     )
     .option('--page-token <token>', 'continue after the page that printed this token')
-    .action((options: ListOptions) => transfers(session(), options));
-}
-
-function addRangeOptions(command: Command): Command {
-  return addConsistencyOptions(command)
-    .option('--from <time|offset>', 'start of the range', rangeEndParser('from'))
-    .option('--to <time|offset>', 'end of the range (exclusive)', rangeEndParser('to'))
-    .option(
-      '--by <basis>',
-      `which time to filter and sort by: ${TIME_BASES.join(', ')}`,
-      oneOf('--by', TIME_BASES),
-      'posting',
-    )
-    .option('--label <key=value>', 'only transfers with this label; may be repeated', addLabel)
-    .option(...DETAILS_OPTION)
-    .option('--newest-first', 'reverse the order', false);
-}
-
-function rangeOf({ from, to, by, newestFirst, label }: RangeOptions): ListTransfersOptions {
-  return {
-    ...(label && { labels: label }),
-    by,
-    newestFirst,
-    ...(from && ('offset' in from ? { fromOffset: from.offset } : { fromTime: from.time })),
-    ...(to && ('offset' in to ? { toOffset: to.offset } : { toTime: to.time })),
-  };
+    .action((flags: ListFlags) => transfers(session(), withPoints(flags)));
 }
 
 /** Yields all pages of a query. Every page reflects the same ledger state as the first one. */
@@ -109,6 +87,7 @@ async function* pagesOf(
   client: LedgerClient,
   options: ListTransfersOptions,
   range: RangeOptions,
+  note: OtherBasisNote,
 ): AsyncGenerator<TransferPage> {
   let pageToken = options.pageToken ?? '';
   let transfers = 0;
@@ -117,6 +96,7 @@ async function* pagesOf(
     // Only the first page can take long, so only it gets a waiting indicator.
     const page = await (transfers === 0 ? session.waiting('waiting for the first page', fetchPage) : fetchPage());
     rejectTimesParsedAsOffsets(range, page.position.offset);
+    note.add(page.transfers);
     transfers += page.transfers.length;
     if (session.output.format === 'csv') session.reportPrinted(transfers, 'transfers');
     else session.progress.showText(`${transfers} transfers`);
@@ -127,13 +107,20 @@ async function* pagesOf(
   session.progress.clear();
 }
 
-async function runStatement(session: Session, name: string, options: RangeOptions): Promise<void> {
+async function runStatement(session: Session, name: string, options: WithPoints<StatementFlags>): Promise<void> {
   const query = { account: name, consistency: consistencyOf(options), ...rangeOf(options) };
+  const note = new OtherBasisNote(options);
   await session.connected(async (client) => {
-    if (session.output.format === 'csv') return printCsv(session, pagesOf(session, client, query, options), options);
-    const pages: TransferPage[] = [];
-    for await (const page of pagesOf(session, client, query, options)) pages.push(page);
-    printStatement(session, name, pages, options);
+    if (options.group === 'transaction') {
+      await printGroupedStatement(session, client, name, options, note);
+    } else if (session.output.format === 'csv') {
+      await printCsv(session, pagesOf(session, client, query, options, note), options);
+    } else {
+      const pages: TransferPage[] = [];
+      for await (const page of pagesOf(session, client, query, options, note)) pages.push(page);
+      printStatement(session, name, pages, options);
+    }
+    await note.print(session, client, query);
   });
 }
 
@@ -166,7 +153,7 @@ function csvLineOf(transfer: ListedTransfer, withDetails: boolean): string {
     id,
     kind: kindOf(transfer),
     side,
-    otherAccount: counterpartyOf(transfer),
+    otherAccounts: [counterpartyOf(transfer)],
     change,
     pendingChange,
     balance,
@@ -268,13 +255,18 @@ async function transfers(session: Session, options: ListOptions): Promise<void> 
   const query = buildTransferQuery(options);
   const isCsv = output.format === 'csv';
   const columns = exportColumns(TRANSFER_EXPORT_COLUMNS, options.details);
+  const note = new OtherBasisNote(options);
   if (isCsv && options.limit === undefined) {
-    return session.connected((client) =>
-      output.longCsv(columns, exportRows(client, pagesOf(session, client, query, options), options.details)),
-    );
+    return session.connected(async (client) => {
+      const pages = pagesOf(session, client, query, options, note);
+      await output.longCsv(columns, exportRows(client, pages, options.details));
+      await note.print(session, client, query);
+    });
   }
   const [page, usages] = await session.withClient(async (client) => {
     const listed = await client.listTransfers({ ...query, pageSize: options.limit ?? 100 });
+    note.add(listed.transfers);
+    await note.print(session, client, query);
     return [listed, await new ExportUsage(client).cellsOf(isCsv ? listed.transfers : [])] as const;
   });
   const { nextPageToken, position } = page;

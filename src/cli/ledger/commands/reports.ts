@@ -1,9 +1,8 @@
 /** The `totals` and `report` commands. */
 import { type Command } from 'commander';
-import { type Accounting, type BalanceSheetOptions, type Report, type TimeBasis } from '../../../client';
+import { type Accounting, type BalanceSheetOptions, type Report } from '../../../client';
 import { definedFields } from '../../../platform/values';
-import { type Point } from '../../../text/time-text';
-import { pointParser, wholeNumberParser } from '../arguments';
+import { wholeNumberParser } from '../arguments';
 import { addConsistencyOptions, consistencyOf, type ConsistencyOptions } from '../consistency';
 import { DETAILS_OPTION } from '../export-rows';
 import { chosenLedger, LEDGER_OPTION } from '../ledger-choice';
@@ -11,15 +10,20 @@ import { type Cell, type Output } from '../output';
 import { readReportDetails, type ReportDetails } from '../report-details';
 import { oneOf, type Session } from '../session';
 import { UsageError } from '../terminal';
-import { TIME_ZONE_OPTION, zonedRange, type ZonedRangeFlags } from '../zoned-times';
+import {
+  BEFORE_OPTION,
+  type PastPointFlags,
+  pastPointOf,
+  TIME_ZONE_OPTION,
+  zonedRange,
+  type ZonedRangeFlags,
+} from '../zoned-times';
 
 const BY_OPTION = '--by <posting|effective>';
 const parseTimeBasis = oneOf('--by', ['posting', 'effective']);
 
-interface TotalsFlags extends ConsistencyOptions {
+interface TotalsFlags extends ConsistencyOptions, PastPointFlags {
   readonly ledger?: string;
-  readonly at?: Point;
-  readonly by?: TimeBasis;
 }
 
 type ReportFlags = ConsistencyOptions &
@@ -52,8 +56,10 @@ export function addReportCommands(program: Command, session: () => Session): voi
       .description('sum the balances of the accounts whose names match a pattern')
       .argument('<pattern>', "account name in which * stands for one segment, such as 'sellers:*:payable'")
       .option(...LEDGER_OPTION)
-      .option('--at <time|offset>', 'point in the past (default: now)', pointParser('--at'))
-      .option(BY_OPTION, 'which time of a transfer --at refers to (default: posting)', parseTimeBasis),
+      .option('--at <time|offset>', 'point in the past (default: now)')
+      .option(...BEFORE_OPTION)
+      .option(...TIME_ZONE_OPTION)
+      .option(BY_OPTION, 'which time of a transfer --at or --before refers to (default: posting)', parseTimeBasis),
   ).action((pattern: string, flags: TotalsFlags) => printTotals(session(), pattern, flags));
   const reportCommand = program.command('report').description('print financial reports');
   for (const [name, definition] of Object.entries(REPORTS)) {
@@ -81,9 +87,10 @@ export function addReportCommands(program: Command, session: () => Session): voi
 }
 
 async function printTotals(session: Session, pattern: string, flags: TotalsFlags): Promise<void> {
-  const { at, by } = flags;
-  if (by !== undefined && !(at && 'time' in at)) throw new UsageError('totals: --by needs a time in --at');
-  const options = { consistency: consistencyOf(flags), ...(at && { at: by ? { ...at, by } : at }) };
+  const { point, options: past } = pastPointOf(flags);
+  if (flags.by !== undefined && !(point && 'time' in point))
+    throw new UsageError('totals: --by needs a time in --at or --before');
+  const options = { consistency: consistencyOf(flags), ...past };
   const [ledger, sums] = await session.withClient(async (client) => {
     const code = flags.ledger ?? (await chosenLedger(client, undefined)).code;
     return [code, await client.accounting.totals(code, pattern, options)] as const;

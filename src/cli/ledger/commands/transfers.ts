@@ -11,19 +11,13 @@ import {
 import { type TimeBasis } from '../../../client/types';
 import { definedFields } from '../../../platform/values';
 import { type Point } from '../../../text/time-text';
-import {
-  addUserDataOptions,
-  pointParser,
-  timeParser,
-  userDataInput,
-  type UserDataOptions,
-  wholeNumberParser,
-} from '../arguments';
+import { addUserDataOptions, timeParser, userDataInput, type UserDataOptions, wholeNumberParser } from '../arguments';
 import { addConsistencyOptions, type ConsistencyOptions, consistencyOf } from '../consistency';
 import { runDryRun } from '../dry-run';
 import { type Cell, timeText } from '../output';
 import { oneOf, type Session, type WriteRequest } from '../session';
 import { CommandRefusedError, UsageError } from '../terminal';
+import { BEFORE_OPTION, type PastPointFlags, pastPointOf, TIME_ZONE_OPTION } from '../zoned-times';
 import { balanceJson, balanceRows, printResultingBalances } from './accounts';
 import {
   TRANSFER_ATTRIBUTES,
@@ -49,8 +43,7 @@ export interface TransferOptions extends CommonOptions {
   readonly balancing: boolean;
 }
 
-interface BalanceOptions extends ConsistencyOptions {
-  readonly at?: Point;
+interface BalanceOptions extends ConsistencyOptions, PastPointFlags {
   readonly by: TimeBasis;
 }
 
@@ -58,14 +51,12 @@ export function addBalanceCommand(program: Command, session: () => Session): voi
   addConsistencyOptions(
     program.command('balance').description('show the balance of an account, now or in the past').argument('<name>'),
   )
-    .option(
-      '--at <time|offset>',
-      'show the balance at this time, or just after the record at this offset',
-      pointParser('--at'),
-    )
+    .option('--at <time|offset>', 'show the balance at this time, or just after the record at this offset')
+    .option(...BEFORE_OPTION)
+    .option(...TIME_ZONE_OPTION)
     .option(
       '--by <basis>',
-      `which transfer time --at <time> refers to: ${TIME_BASES.join(', ')}`,
+      `which transfer time --at or --before refers to: ${TIME_BASES.join(', ')}`,
       oneOf('--by', TIME_BASES),
       'posting',
     )
@@ -187,10 +178,9 @@ function expiryRow({ kind, timeoutMs = 0 }: TransferInput, { result, timestamp }
 }
 
 async function printBalance(session: Session, name: string, options: BalanceOptions): Promise<void> {
-  requireTimeForEffectiveBasis(options);
+  const { point: at, options: pointInTime } = pastPointOf(options);
+  requireTimeForEffectiveBasis(at, options.by);
   const consistency = consistencyOf(options);
-  const { at } = options;
-  const pointInTime = at === undefined ? {} : { at: 'offset' in at ? at : { ...at, by: options.by } };
   const { position, ...view } = await session.withClient((client) =>
     client.balance(name, { consistency, ...pointInTime }),
   );
@@ -207,7 +197,7 @@ async function printBalance(session: Session, name: string, options: BalanceOpti
  * Rejects `--by effective` without `--at <time>`. The current balance includes all transfers, even those with an
  * effective time in the future, so the option would have no effect.
  */
-function requireTimeForEffectiveBasis({ at, by }: BalanceOptions): void {
+function requireTimeForEffectiveBasis(at: Point | undefined, by: TimeBasis): void {
   if (by === 'posting' || (at !== undefined && 'time' in at)) return;
   const hint = at === undefined ? '' : '; an offset has no effective time';
   throw new UsageError(`balance: --by effective needs the --at <time> option, such as 2024-05-31${hint}`);

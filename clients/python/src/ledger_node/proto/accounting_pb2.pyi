@@ -124,6 +124,126 @@ class GetTotalsResponse(_message.Message):
     position: _ledger_pb2.ReadPosition
     def __init__(self, accounts: _Optional[int] = ..., debits_posted: _Optional[str] = ..., credits_posted: _Optional[str] = ..., posted: _Optional[str] = ..., position: _Optional[_Union[_ledger_pb2.ReadPosition, _Mapping]] = ...) -> None: ...
 
+class GetStatementRequest(_message.Message):
+    __slots__ = ("account", "group", "by", "from_offset", "to_offset", "from_time", "to_time", "newest_first", "labels", "page_size", "page_token", "consistency")
+    ACCOUNT_FIELD_NUMBER: _ClassVar[int]
+    GROUP_FIELD_NUMBER: _ClassVar[int]
+    BY_FIELD_NUMBER: _ClassVar[int]
+    FROM_OFFSET_FIELD_NUMBER: _ClassVar[int]
+    TO_OFFSET_FIELD_NUMBER: _ClassVar[int]
+    FROM_TIME_FIELD_NUMBER: _ClassVar[int]
+    TO_TIME_FIELD_NUMBER: _ClassVar[int]
+    NEWEST_FIRST_FIELD_NUMBER: _ClassVar[int]
+    LABELS_FIELD_NUMBER: _ClassVar[int]
+    PAGE_SIZE_FIELD_NUMBER: _ClassVar[int]
+    PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    CONSISTENCY_FIELD_NUMBER: _ClassVar[int]
+    account: str
+    group: str
+    by: _ledger_pb2.TimeBasis
+    from_offset: int
+    to_offset: int
+    from_time: int
+    to_time: int
+    newest_first: bool
+    labels: _containers.RepeatedCompositeFieldContainer[_record_pb2.Label]
+    page_size: int
+    page_token: str
+    consistency: _ledger_pb2.Consistency
+    def __init__(self, account: _Optional[str] = ..., group: _Optional[str] = ..., by: _Optional[_Union[_ledger_pb2.TimeBasis, str]] = ..., from_offset: _Optional[int] = ..., to_offset: _Optional[int] = ..., from_time: _Optional[int] = ..., to_time: _Optional[int] = ..., newest_first: bool = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., consistency: _Optional[_Union[_ledger_pb2.Consistency, _Mapping]] = ...) -> None: ...
+
+class StatementRow(_message.Message):
+    __slots__ = ("id", "transaction", "kind", "labels", "entry", "other_accounts", "force", "offset", "timestamp", "effective_time", "code", "user_data", "metadata")
+    ID_FIELD_NUMBER: _ClassVar[int]
+    TRANSACTION_FIELD_NUMBER: _ClassVar[int]
+    KIND_FIELD_NUMBER: _ClassVar[int]
+    LABELS_FIELD_NUMBER: _ClassVar[int]
+    ENTRY_FIELD_NUMBER: _ClassVar[int]
+    OTHER_ACCOUNTS_FIELD_NUMBER: _ClassVar[int]
+    FORCE_FIELD_NUMBER: _ClassVar[int]
+    OFFSET_FIELD_NUMBER: _ClassVar[int]
+    TIMESTAMP_FIELD_NUMBER: _ClassVar[int]
+    EFFECTIVE_TIME_FIELD_NUMBER: _ClassVar[int]
+    CODE_FIELD_NUMBER: _ClassVar[int]
+    USER_DATA_FIELD_NUMBER: _ClassVar[int]
+    METADATA_FIELD_NUMBER: _ClassVar[int]
+    id: str
+    transaction: str
+    kind: str
+    labels: _containers.RepeatedCompositeFieldContainer[_record_pb2.Label]
+    entry: _ledger_pb2.StatementEntry
+    other_accounts: _containers.RepeatedScalarFieldContainer[str]
+    force: bool
+    offset: int
+    timestamp: int
+    effective_time: int
+    code: int
+    user_data: int
+    metadata: bytes
+    def __init__(self, id: _Optional[str] = ..., transaction: _Optional[str] = ..., kind: _Optional[str] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., entry: _Optional[_Union[_ledger_pb2.StatementEntry, _Mapping]] = ..., other_accounts: _Optional[_Iterable[str]] = ..., force: bool = ..., offset: _Optional[int] = ..., timestamp: _Optional[int] = ..., effective_time: _Optional[int] = ..., code: _Optional[int] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ...) -> None: ...
+
+class GetStatementResponse(_message.Message):
+    __slots__ = ("rows", "next_page_token", "position", "opening", "closing")
+    ROWS_FIELD_NUMBER: _ClassVar[int]
+    NEXT_PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    POSITION_FIELD_NUMBER: _ClassVar[int]
+    OPENING_FIELD_NUMBER: _ClassVar[int]
+    CLOSING_FIELD_NUMBER: _ClassVar[int]
+    rows: _containers.RepeatedCompositeFieldContainer[StatementRow]
+    next_page_token: str
+    position: _ledger_pb2.ReadPosition
+    opening: _ledger_pb2.Balance
+    closing: _ledger_pb2.Balance
+    def __init__(self, rows: _Optional[_Iterable[_Union[StatementRow, _Mapping]]] = ..., next_page_token: _Optional[str] = ..., position: _Optional[_Union[_ledger_pb2.ReadPosition, _Mapping]] = ..., opening: _Optional[_Union[_ledger_pb2.Balance, _Mapping]] = ..., closing: _Optional[_Union[_ledger_pb2.Balance, _Mapping]] = ...) -> None: ...
+
+class GetDailyBalancesRequest(_message.Message):
+    __slots__ = ("account", "ledger", "pattern", "from_day", "to_day", "time_zone", "by", "page_size", "page_token", "consistency")
+    ACCOUNT_FIELD_NUMBER: _ClassVar[int]
+    LEDGER_FIELD_NUMBER: _ClassVar[int]
+    PATTERN_FIELD_NUMBER: _ClassVar[int]
+    FROM_DAY_FIELD_NUMBER: _ClassVar[int]
+    TO_DAY_FIELD_NUMBER: _ClassVar[int]
+    TIME_ZONE_FIELD_NUMBER: _ClassVar[int]
+    BY_FIELD_NUMBER: _ClassVar[int]
+    PAGE_SIZE_FIELD_NUMBER: _ClassVar[int]
+    PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    CONSISTENCY_FIELD_NUMBER: _ClassVar[int]
+    account: str
+    ledger: str
+    pattern: str
+    from_day: str
+    to_day: str
+    time_zone: str
+    by: _ledger_pb2.TimeBasis
+    page_size: int
+    page_token: str
+    consistency: _ledger_pb2.Consistency
+    def __init__(self, account: _Optional[str] = ..., ledger: _Optional[str] = ..., pattern: _Optional[str] = ..., from_day: _Optional[str] = ..., to_day: _Optional[str] = ..., time_zone: _Optional[str] = ..., by: _Optional[_Union[_ledger_pb2.TimeBasis, str]] = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., consistency: _Optional[_Union[_ledger_pb2.Consistency, _Mapping]] = ...) -> None: ...
+
+class DailyBalance(_message.Message):
+    __slots__ = ("day", "posted", "debits_posted", "credits_posted")
+    DAY_FIELD_NUMBER: _ClassVar[int]
+    POSTED_FIELD_NUMBER: _ClassVar[int]
+    DEBITS_POSTED_FIELD_NUMBER: _ClassVar[int]
+    CREDITS_POSTED_FIELD_NUMBER: _ClassVar[int]
+    day: str
+    posted: str
+    debits_posted: str
+    credits_posted: str
+    def __init__(self, day: _Optional[str] = ..., posted: _Optional[str] = ..., debits_posted: _Optional[str] = ..., credits_posted: _Optional[str] = ...) -> None: ...
+
+class GetDailyBalancesResponse(_message.Message):
+    __slots__ = ("ledger", "days", "next_page_token", "position")
+    LEDGER_FIELD_NUMBER: _ClassVar[int]
+    DAYS_FIELD_NUMBER: _ClassVar[int]
+    NEXT_PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    POSITION_FIELD_NUMBER: _ClassVar[int]
+    ledger: str
+    days: _containers.RepeatedCompositeFieldContainer[DailyBalance]
+    next_page_token: str
+    position: _ledger_pb2.ReadPosition
+    def __init__(self, ledger: _Optional[str] = ..., days: _Optional[_Iterable[_Union[DailyBalance, _Mapping]]] = ..., next_page_token: _Optional[str] = ..., position: _Optional[_Union[_ledger_pb2.ReadPosition, _Mapping]] = ...) -> None: ...
+
 class GetReportRequest(_message.Message):
     __slots__ = ("ledger", "kind", "to", "by", "depth", "prefix", "consistency", "fiscal_year_start", "time_zone")
     LEDGER_FIELD_NUMBER: _ClassVar[int]

@@ -454,14 +454,16 @@ class GetAccountResponse(_message.Message):
     def __init__(self, account: _Optional[_Union[Account, _Mapping]] = ..., balance: _Optional[_Union[Balance, _Mapping]] = ..., position: _Optional[_Union[ReadPosition, _Mapping]] = ...) -> None: ...
 
 class PointInTime(_message.Message):
-    __slots__ = ("offset", "time", "by")
+    __slots__ = ("offset", "time", "by", "before")
     OFFSET_FIELD_NUMBER: _ClassVar[int]
     TIME_FIELD_NUMBER: _ClassVar[int]
     BY_FIELD_NUMBER: _ClassVar[int]
+    BEFORE_FIELD_NUMBER: _ClassVar[int]
     offset: int
     time: int
     by: TimeBasis
-    def __init__(self, offset: _Optional[int] = ..., time: _Optional[int] = ..., by: _Optional[_Union[TimeBasis, str]] = ...) -> None: ...
+    before: int
+    def __init__(self, offset: _Optional[int] = ..., time: _Optional[int] = ..., by: _Optional[_Union[TimeBasis, str]] = ..., before: _Optional[int] = ...) -> None: ...
 
 class GetBalanceRequest(_message.Message):
     __slots__ = ("account", "consistency", "at")

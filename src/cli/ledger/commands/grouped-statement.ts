@@ -1,0 +1,85 @@
+/** `ledger statement --group transaction`. */
+import { type LedgerClient, type StatementPage, type StatementRow } from '../../../client';
+import { csvBalance, csvEntry, csvHeader } from '../../../service/history/statement-csv';
+import { rejectTimesParsedAsOffsets } from '../arguments';
+import { consistencyOf } from '../consistency';
+import { type OtherBasisNote, rangeOf, type RangeOptions } from '../history-range';
+import { type Cell, timeText } from '../output';
+import { type Session } from '../session';
+import { throwIfInterrupted } from '../terminal';
+
+const PAGE_SIZE = 1_000;
+
+export async function printGroupedStatement(
+  session: Session,
+  client: LedgerClient,
+  name: string,
+  options: RangeOptions,
+  note: OtherBasisNote,
+): Promise<void> {
+  const { output, terminal } = session;
+  const { details, newestFirst } = options;
+  const query = { ...rangeOf(options), consistency: consistencyOf(options), pageSize: PAGE_SIZE };
+  const read = (pageToken: string): Promise<StatementPage> =>
+    client.accounting.statement(name, { ...query, group: 'transaction', pageToken });
+  const first = await session.waiting('waiting for the first page', () => read(''));
+  rejectTimesParsedAsOffsets(options, first.position.offset);
+  const isCsv = output.format === 'csv';
+  const [top, bottom] = newestFirst ? (['closing', 'opening'] as const) : (['opening', 'closing'] as const);
+  const balanceLine = (end: typeof top): string => (first[end] ? csvBalance(end, first[end].posted, details) : '');
+  if (isCsv) terminal.stdout.write(csvHeader(details) + balanceLine(top));
+  const rows: StatementRow[] = [];
+  for (let page = first; ; page = await read(page.nextPageToken)) {
+    note.add(page.rows);
+    if (isCsv) terminal.stdout.write(page.rows.map((row) => csvLineOf(row, details)).join(''));
+    else rows.push(...page.rows);
+    if (page.nextPageToken === '') break;
+    throwIfInterrupted(terminal);
+  }
+  if (isCsv) return void terminal.stdout.write(balanceLine(bottom));
+  const { opening, closing, position } = first;
+  const entries = rows.map((row) => ({ ...row, metadata: row.metadata.toString('base64') }));
+  const balanceRow = (end: typeof top): Cell[] => ['', '', end, '', '', '', '', first[end]?.posted];
+  output.list(
+    {
+      account: name,
+      ledger: opening?.ledger,
+      opening: opening?.posted,
+      closing: closing?.posted,
+      entries,
+      ...position,
+    },
+    [
+      options.by === 'effective' ? 'effective at' : 'time',
+      'id',
+      'kind',
+      'labels',
+      'other accounts',
+      'on hold',
+      'change',
+      'balance',
+    ],
+    [balanceRow(top), ...rows.map((row) => cellsOf(row, options)), balanceRow(bottom)],
+  );
+  if (!output.json) output.note(`as of offset ${position.offset}`);
+}
+
+function csvLineOf(row: StatementRow, withDetails: boolean): string {
+  const { metadata, labels, userData } = row;
+  return csvEntry({ ...row, userData: String(userData), ...(withDetails && { details: { metadata, labels } }) });
+}
+
+function cellsOf(row: StatementRow, { by }: RangeOptions): Cell[] {
+  return [
+    timeText(by === 'effective' ? row.effectiveTime : row.timestamp),
+    row.id || row.transaction,
+    row.kind,
+    Object.entries(row.labels)
+      .map(([key, value]) => `${key}=${value}`)
+      .join(', '),
+    row.otherAccounts.join(', '),
+    /[1-9]/.test(row.pendingChange) ? row.pendingChange : '',
+    row.change,
+    row.balance,
+  ];
+}

@@ -1,0 +1,119 @@
+/**
+ * Looks up what the rows of a page do not store. Postgres prepares a lookup for every part of the table, even if no row
+ * needs it, so each lookup is a statement of its own. They share a round trip, and most pages need none of them.
+ */
+import { type PastHold } from '../../ledger/history';
+import { REQUESTED_AMOUNT_SQL } from '../schema/migrations/statements';
+import { type AccountNames } from './account-names';
+import { type HistoryDatabase, type HistoryStatement } from './history-database';
+import { parseSafeInteger } from './number-parsing';
+import { microsSql } from './sql-fragments';
+import { COLUMN, optionalInteger, type RowDetails, type StoredHold, type StoredRow } from './transfer-row';
+
+/**
+ * Reads the hold of each row, and one other transfer: for an expiry the pending one, and otherwise the one that ended the
+ * hold. Anything after offset $2 is treated as if it had not happened.
+ */
+const HOLDS_QUERY: HistoryStatement = {
+  name: 'history holds',
+  sql: `
+SELECT t.log_offset::text, h.number::text, h.amount::text, ${microsSql('h.expires_at')} AS expires_at,
+       CASE WHEN h.late_post_offset > $2::text::bigint AND h.ended_offset <= $2::text::bigint THEN 'expired'
+            WHEN h.ended_offset <= $2::text::bigint THEN h.status ELSE 'pending' END AS status,
+       CASE WHEN t.is_expiry THEN o.id END AS pending_id, CASE WHEN NOT t.is_expiry THEN o.id END AS resolved_by,
+       CASE WHEN t.is_expiry THEN o.unknown_debit END AS debit_name, CASE WHEN t.is_expiry THEN o.unknown_credit END AS credit_name,
+       CASE WHEN t.is_expiry THEN o.group_id END AS pending_group, CASE WHEN t.is_expiry THEN o.labels::text END AS pending_labels
+  FROM unnest($3::text::bigint[], $4::text::bigint[], $5::text::boolean[]) t (log_offset, hold, is_expiry)
+ CROSS JOIN LATERAL (SELECT * FROM ledger.holds h WHERE h.partition = $1::text::integer AND h.number = t.hold OFFSET 0) h
+  LEFT JOIN LATERAL (
+    SELECT o.id, o.unknown_debit, o.unknown_credit, o.group_id, o.labels FROM ledger.transfers o
+     WHERE o.partition = h.partition AND o.log_offset =
+       CASE WHEN t.is_expiry THEN h.log_offset
+            WHEN coalesce(h.late_post_offset, h.ended_offset) <= $2::text::bigint THEN coalesce(h.late_post_offset, h.ended_offset) END
+    OFFSET 0) o ON true`,
+};
+
+const AMOUNTS_QUERY: HistoryStatement = {
+  name: 'history requested amounts',
+  sql: `
+SELECT t.log_offset::text, (${REQUESTED_AMOUNT_SQL})::text AS amount
+  FROM unnest($2::text::bigint[]) wanted,
+       LATERAL (SELECT * FROM ledger.transfers WHERE partition = $1::text::integer AND log_offset = wanted OFFSET 0) t`,
+};
+
+export interface PageRows {
+  readonly group: number;
+  /** The last offset that is visible to the query. */
+  readonly visible: number;
+  /** The account of the list, if it has one. */
+  readonly account: number | undefined;
+  readonly rows: readonly StoredRow[];
+}
+
+/** @returns the details, and the scale of the list's account */
+export async function readRowDetails(
+  database: HistoryDatabase,
+  names: AccountNames,
+  page: PageRows,
+): Promise<RowDetails & { readonly scale: number }> {
+  const handles = new Set(page.account === undefined ? [] : [String(page.account)]);
+  for (const row of page.rows) {
+    const [debit, credit] = [row[COLUMN.debitHandle], row[COLUMN.creditHandle]];
+    if (debit) handles.add(debit);
+    if (credit) handles.add(credit);
+  }
+  const [accounts, holds, amounts] = await Promise.all([
+    names.read(database, handles),
+    readHolds(database, page),
+    readAmounts(database, page),
+  ]);
+  return {
+    scale: accounts.get(String(page.account))?.scale ?? 0,
+    nameOf: (handle) => accounts.get(handle ?? '')?.name ?? '',
+    holdOf: (row) => holds?.get(row[COLUMN.offset]),
+    amountOf: (row) => amounts?.get(row[COLUMN.offset]) ?? '',
+  };
+}
+
+type ByOffset<T> = ReadonlyMap<string | null | undefined, T>;
+
+async function readHolds(database: HistoryDatabase, page: PageRows): Promise<ByOffset<StoredHold> | undefined> {
+  const rows = page.rows.filter((row) => row[COLUMN.hold] !== null);
+  if (rows.length === 0) return undefined;
+  const holds = await database.rows(HOLDS_QUERY, [
+    String(page.group),
+    String(page.visible),
+    arrayText(rows, (row) => row[COLUMN.offset]),
+    arrayText(rows, (row) => row[COLUMN.hold]),
+    arrayText(rows, (row) => row[COLUMN.kind] === 'expiry'),
+  ]);
+  return new Map(
+    holds.map((hold) => [
+      hold['log_offset'],
+      {
+        number: parseSafeInteger(hold['number']),
+        amount: hold['amount'] ?? '',
+        status: hold['status'] as PastHold['status'],
+        expiresAt: optionalInteger(hold['expires_at']),
+        resolvedBy: hold['resolved_by'] ?? undefined,
+        pendingId: hold['pending_id'] ?? undefined,
+        pendingGroup: hold['pending_group'] ?? undefined,
+        pendingLabels: hold['pending_labels'] ?? undefined,
+        debitName: hold['debit_name'] ?? undefined,
+        creditName: hold['credit_name'] ?? undefined,
+      },
+    ]),
+  );
+}
+
+async function readAmounts(database: HistoryDatabase, page: PageRows): Promise<ByOffset<string> | undefined> {
+  const rows = page.rows.filter((row) => row[COLUMN.ledger] === null && row[COLUMN.amount] !== null);
+  if (rows.length === 0) return undefined;
+  const offsets = arrayText(rows, (row) => row[COLUMN.offset]);
+  const amounts = await database.rows(AMOUNTS_QUERY, [String(page.group), offsets]);
+  return new Map(amounts.map((row) => [row['log_offset'], row['amount'] ?? '']));
+}
+
+function arrayText(rows: readonly StoredRow[], valueOf: (row: StoredRow) => unknown): string {
+  return `{${rows.map(valueOf).join()}}`;
+}

@@ -1,0 +1,140 @@
+/**
+ * Builds a page of a statement with one row for each transaction. A transaction's transfers are applied together, so they
+ * follow each other in the list of an account. Only effective times that differ can separate them, and each of these
+ * times then gets a row, because the balance changes at each.
+ */
+import { formatMinor } from '../../ledger/commands/amounts';
+import {
+  type PastTransfer,
+  type PastTransfersQuery,
+  type PastTransfersResult,
+  type StatementEntry,
+  timeOf,
+} from '../../ledger/history';
+import { parseMinorUnits } from './number-parsing';
+
+/** The first read allows for orders with a seller, a fee and a tax. */
+const EXPECTED_LEGS = 3;
+const MAX_ROWS_PER_READ = 1_000;
+/** A page ends with the transaction that reaches this number of transfers. */
+const MAX_ROWS_PER_PAGE = 10_000;
+/** A transaction has the first of these kinds that one of its transfers has, like its event. */
+const KINDS: readonly PastTransfer['kind'][] = ['plain', 'post', 'reversal', 'pending', 'adjust', 'void', 'expiry'];
+
+/** Reads a page of transfers. Returns undefined if nothing has been projected. */
+type ReadTransfers = (query: PastTransfersQuery) => Promise<PastTransfersResult | undefined>;
+/** The transfers of one row, in list order. */
+type Legs = [PastTransfer, ...PastTransfer[]];
+
+export async function queryTransactions(
+  read: ReadTransfers,
+  query: PastTransfersQuery,
+  isLate: () => boolean,
+): Promise<PastTransfersResult | undefined> {
+  const found = await readTransactions(read, query, isLate);
+  const transactions =
+    found && (query.labels ? await withAllLegs(read, query, found.transactions) : found.transactions);
+  return transactions && { ...found.page, transfers: transactions.map((legs) => summaryOf(legs, query)) };
+}
+
+async function readTransactions(
+  read: ReadTransfers,
+  query: PastTransfersQuery,
+  isLate: () => boolean,
+): Promise<{ readonly page: Omit<PastTransfersResult, 'transfers'>; readonly transactions: Legs[] } | undefined> {
+  const transactions: Legs[] = [];
+  let [after, rowCount] = [query.after, 0];
+  for (;;) {
+    const legsEach = Math.max(EXPECTED_LEGS, Math.ceil(rowCount / (transactions.length || 1)));
+    const limit = Math.min(MAX_ROWS_PER_READ, legsEach * (query.limit - Math.max(0, transactions.length - 1)) + 1);
+    const result = await read({ ...query, limit, ...(after && { after }) });
+    if (!result) return undefined;
+    const { transfers, next, ...page } = result;
+    for (const transfer of transfers) {
+      const legs = transactions.at(-1);
+      if (legs && transfer.group !== undefined && keyOf(transfer, query) === keyOf(legs[0], query)) legs.push(transfer);
+      else transactions.push([transfer]);
+    }
+    rowCount += transfers.length;
+    if (!next && transactions.length <= query.limit) return { page, transactions };
+    // The last transaction may continue in the rows that have not been read.
+    const whole = transactions.slice(0, Math.min(query.limit, transactions.length - 1));
+    const last = whole.at(-1)?.at(-1);
+    if (last && (whole.length === query.limit || rowCount >= MAX_ROWS_PER_PAGE || isLate()))
+      return { page: { ...page, next: { time: timeOf(last, query), offset: last.offset } }, transactions: whole };
+    if (next && transactions.length === 0 && isLate()) return { page: { ...page, next }, transactions };
+    after = next && { asOf: page.asOf, place: next };
+  }
+}
+
+/** The holds of a transaction expire one by one, and their expiries form a row of their own. */
+function keyOf(transfer: PastTransfer, query: PastTransfersQuery): string {
+  const { group, kind, offset } = transfer;
+  if (group === undefined) return String(offset);
+  return `${kind === 'expiry' ? kind : query.by === 'effective' ? timeOf(transfer, query) : ''} ${group}`;
+}
+
+/** A label can be on only some transfers of a transaction, but the row has to add up all of them. */
+async function withAllLegs(
+  read: ReadTransfers,
+  query: PastTransfersQuery,
+  matches: readonly Legs[],
+): Promise<readonly Legs[] | undefined> {
+  const transactions = matches.flatMap(([{ group }]) => group ?? []);
+  if (transactions.length === 0) return matches;
+  const { labels: _labels, after: _after, ...range } = query;
+  const legsByKey = new Map<string, Legs>();
+  let remaining: PastTransfersQuery | undefined = { ...range, transactions, limit: MAX_ROWS_PER_READ };
+  while (remaining) {
+    const page: PastTransfersResult | undefined = await read(remaining);
+    if (!page) return undefined;
+    for (const transfer of page.transfers) {
+      const key = keyOf(transfer, query);
+      if (!legsByKey.get(key)?.push(transfer)) legsByKey.set(key, [transfer]);
+    }
+    remaining = page.next && { ...remaining, after: { asOf: page.asOf, place: page.next } };
+  }
+  return matches.map((legs) => legsByKey.get(keyOf(legs[0], query)) ?? legs);
+}
+
+/** Returns the transaction's first transfer, with the kind, labels and entry of all its transfers. */
+function summaryOf(listed: Legs, { newestFirst }: PastTransfersQuery): PastTransfer {
+  const legs = newestFirst ? listed.toReversed() : listed;
+  const first = legs[0] as PastTransfer;
+  const others = legs.map(({ entry, debitAccount, creditAccount }) =>
+    entry?.side === 'debit' ? creditAccount : debitAccount,
+  );
+  const otherAccounts = [...new Set(others)];
+  if (legs.length === 1) return Object.assign(first, { otherAccounts });
+  return Object.assign(first, {
+    otherAccounts,
+    kind: KINDS.find((kind) => legs.some((leg) => leg.kind === kind)) ?? first.kind,
+    labels: legs.reduce((labels, leg) => ({ ...leg.labels, ...labels }), first.labels),
+    forced: legs.some(({ forced }) => forced) || undefined,
+    entry: netEntryOf(legs.flatMap(({ entry }) => entry ?? [])),
+  });
+}
+
+/** If the account both pays and receives, the side is that of the larger amount, and the other side is subtracted. */
+function netEntryOf(entries: readonly StatementEntry[]): StatementEntry {
+  const scale = entries[0]?.change.split('.')[1]?.length ?? 0;
+  const pending = { debit: 0n, credit: 0n };
+  let change = 0n;
+  for (const entry of entries) {
+    change += parseMinorUnits(entry.change, scale);
+    pending[entry.side] += parseMinorUnits(entry.pendingChange, scale);
+  }
+  const inflow = change || magnitudeOf(pending.credit) - magnitudeOf(pending.debit);
+  const side = inflow === 0n ? (entries[0]?.side ?? 'debit') : inflow < 0n ? 'debit' : 'credit';
+  const balance = entries.at(-1)?.balance;
+  return {
+    side,
+    change: formatMinor(change, scale),
+    pendingChange: formatMinor(pending[side] - pending[side === 'debit' ? 'credit' : 'debit'], scale),
+    ...(balance !== undefined && { balance }),
+  };
+}
+
+function magnitudeOf(minor: bigint): bigint {
+  return minor < 0n ? -minor : minor;
+}
