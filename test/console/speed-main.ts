@@ -36,7 +36,7 @@ function pagesOf({ order, to }: LargeHistory) {
     ['transactions with a rare label', `transactions?label=order%3D${order}`, rows],
     ['transactions with a common label', 'transactions?label=channel%3Dweb', rows],
     ['transactions of an earlier month', `transactions?from=${day(60)}&to=${day(30)}`, rows],
-    ['transactions above an amount', 'transactions?min=400', rows],
+    ['transactions above an amount', 'transactions?min=400&amounts=transfers', rows],
     ['transfer', `transfers/${order}`, 'main dl'],
     ['proof', `transfers/${order}/proof`, 'main dl'],
     ['trial balance', 'books/trial-balance', rows],

@@ -2,21 +2,24 @@ import { AccountActions } from '../actions/account-actions';
 import { NewPayment } from '../actions/new-payment';
 import { apiPath, downloadPages, type Parameters } from '../api/http';
 import { type Account, type Entry, type Statement } from '../api/types';
-import { useLoaded } from '../api/use-loaded';
+import { useAsync, useLoaded } from '../api/use-loaded';
 import { type Pages, usePages } from '../api/use-pages';
+import { loadDebitNormal, onNormalSide } from '../books/account-signs';
 import { isZero } from '../format/money';
 import { decodeBase64 } from '../format/text';
 import { dayAfter } from '../format/time';
 import { link, type Route, useRoute } from '../shell/router';
+import { Parties } from '../transactions/transaction-table';
 import { kindName } from '../transactions/transfer-groups';
-import { Filter } from '../ui/fields';
+import { Filter, SelectFilter } from '../ui/fields';
 import { Card, type Fact, Facts, Page } from '../ui/layout';
 import { Empty, Loading, LoadMore, TaskButton } from '../ui/states';
 import { type Column, Table } from '../ui/table';
-import { AccountLink, Amount, CopyButton, Id, Labels, Time } from '../ui/values';
+import { Amount, CopyButton, Id, Labels, Time } from '../ui/values';
 import { AccountBadges } from './account-badges';
 import { BalanceChart } from './balance-chart';
 import { OpenHolds } from './open-holds';
+import { OtherBasisNotice, type TimeBasis, timeBy } from './other-basis-notice';
 import { SpendingLimits } from './spending-limits';
 
 const PAGE_SIZE = 100;
@@ -27,16 +30,17 @@ function entryLink({ request_id: id, transaction }: Entry) {
   return id !== null && <Id id={id} href={link(['transfers', id])} />;
 }
 
-function statementColumns(ledger: string): Column<Entry>[] {
+function statementColumns(ledger: string, by: TimeBasis, isDebitNormal: boolean): Column<Entry>[] {
   const renderChange = (entry: Entry) =>
     isZero(entry.change) ? (
       <span class="muted">
         <Amount value={entry.pending_change} ledger={ledger} /> on hold
       </span>
     ) : (
-      <Amount value={entry.change} ledger={ledger} isChange />
+      <Amount value={onNormalSide(entry.change, isDebitNormal)} ledger={ledger} isChange />
     );
-  const balance = (entry: Entry) => entry.balance !== null && <Amount value={entry.balance} ledger={ledger} />;
+  const balance = (entry: Entry) =>
+    entry.balance !== null && <Amount value={onNormalSide(entry.balance, isDebitNormal)} ledger={ledger} />;
   return [
     {
       title: 'Transaction',
@@ -45,18 +49,22 @@ function statementColumns(ledger: string): Column<Entry>[] {
           {entryLink(entry)}
           <small>{kindName(entry)}</small>
           <small class="phone-only">
-            <Time micros={entry.effective_time} />
+            <Time micros={timeBy(by, entry)} />
           </small>
         </>
       ),
     },
-    { title: 'Other account', isOptional: true, cell: (entry) => <AccountLink name={entry.other_account} /> },
+    {
+      title: 'Other account',
+      isOptional: true,
+      cell: ({ other_account: name, other_accounts: names = [name] }) => names.length > 0 && <Parties names={names} />,
+    },
     {
       title: 'Date',
       isOptional: true,
       cell: (entry) => (
         <span class="muted">
-          <Time micros={entry.effective_time} />
+          <Time micros={timeBy(by, entry)} />
         </span>
       ),
     },
@@ -74,12 +82,17 @@ function statementColumns(ledger: string): Column<Entry>[] {
   ];
 }
 
-function factsOf({ ledger, balance, labels, min_balance: min, max_balance: max, ...account }: Account): Fact[] {
+function factsOf(
+  { ledger, balance, labels, min_balance: min, max_balance: max, ...account }: Account,
+  isDebitNormal: boolean,
+): Fact[] {
+  // Limits are set as credits minus debits, whatever the type.
+  const unit = isDebitNormal ? ' of credits − debits' : '';
   const renderLimit = (value: string | null) =>
     value === null ? 'No limit' : <Amount value={value} ledger={ledger} />;
   return [
-    ['Minimum', renderLimit(min)],
-    ['Maximum', renderLimit(max)],
+    [`Minimum${unit}`, renderLimit(min)],
+    [`Maximum${unit}`, renderLimit(max)],
     ['Total credits', <Amount value={balance.credits_posted} ledger={ledger} />],
     ['Total debits', <Amount value={balance.debits_posted} ledger={ledger} />],
     ['Opened', <Time micros={account.imported_time ?? account.opened_at} />],
@@ -89,19 +102,29 @@ function factsOf({ ledger, balance, labels, min_balance: min, max_balance: max, 
   ];
 }
 
-function statementPath(name: string, { from, to = '' }: Route['query'], parameters: Parameters): string {
-  return apiPath(['accounts', name, 'statement'], { by: 'effective', from, to: dayAfter(to), ...parameters });
+function basisOf({ by }: Route['query']): TimeBasis {
+  return by === 'posting' ? by : 'effective';
 }
 
-function AccountDetails({ account, pages }: { account: Account; pages: Pages<Statement, Entry> }) {
-  const { name, ledger, balance } = account;
+function statementPath(name: string, query: Route['query'], parameters: Parameters): string {
+  const { from, to = '', rows } = query;
+  const group = rows === 'transfers' ? undefined : 'transaction';
+  return apiPath(['accounts', name, 'statement'], { by: basisOf(query), group, from, to: dayAfter(to), ...parameters });
+}
+
+interface AccountProps {
+  readonly account: Account;
+  readonly pages: Pages<Statement, Entry>;
+  readonly isDebitNormal: boolean;
+}
+
+function AccountDetails({ account, pages, isDebitNormal }: AccountProps) {
+  const { ledger, balance } = account;
   const { query } = useRoute();
-  const { from = '' } = query;
-  const csvPath = statementPath(name, query, { format: 'csv', details: 'true', page_size: 1_000 });
-  const { opening, closing } = pages.value?.last ?? {};
+  const chart = { from: query['from'] ?? '', by: basisOf(query), isDebitNormal };
   const renderAmount = (value: string) => <Amount value={value} ledger={ledger} />;
   const stats: Fact[] = [
-    ['Balance', renderAmount(balance.posted)],
+    ['Balance', renderAmount(onNormalSide(balance.posted, isDebitNormal))],
     ['Available', balance.available === null ? 'No limit' : renderAmount(balance.available)],
     ['Outgoing holds', renderAmount(balance.debits_pending)],
     ['Incoming holds', renderAmount(balance.credits_pending)],
@@ -111,47 +134,77 @@ function AccountDetails({ account, pages }: { account: Account; pages: Pages<Sta
       <Facts look="stats" facts={stats} />
       <div class="columns even-height">
         <Card title="Balance over time">
-          <Loading of={pages}>{({ items, last }) => <BalanceChart page={last} entries={items} from={from} />}</Loading>
+          <Loading of={pages}>{({ items, last }) => <BalanceChart page={last} entries={items} {...chart} />}</Loading>
         </Card>
         <Card title="Details">
-          <Facts facts={factsOf(account)} />
+          <Facts facts={factsOf(account, isDebitNormal)} />
         </Card>
       </div>
       <SpendingLimits account={account} />
       {!(isZero(balance.debits_pending) && isZero(balance.credits_pending)) && <OpenHolds account={account} />}
-      <Card
-        title="Statement"
-        aside={
-          <>
-            <a href={link(['events'], { account: name })}>View events</a>
-            <a href={link(['books', 'reconcile'], { account: name })}>Reconcile</a>
-            <TaskButton run={() => downloadPages(csvPath, `${name}.csv`)}>Export CSV</TaskButton>
-          </>
-        }
-      >
-        <div class="filters compact inset">
-          <Filter label="From date (UTC)" name="from" type="date" />
-          <Filter label="To date (UTC)" name="to" type="date" />
-          {opening && closing && (
-            <p class="muted range">
-              Opening {renderAmount(opening.posted)} · Closing {renderAmount(closing.posted)}
-            </p>
-          )}
-        </div>
-        <Loading of={pages}>
-          {({ items }) => (
-            <Table
-              label="Statement"
-              columns={statementColumns(ledger)}
-              rows={items}
-              hasRowLinks
-              emptyState={<Empty title="No entries in this period" />}
-            />
-          )}
-        </Loading>
-        <LoadMore loadMore={pages.loadMore} />
-      </Card>
+      <StatementCard account={account} pages={pages} isDebitNormal={isDebitNormal} />
     </>
+  );
+}
+
+function StatementCard({ account: { name, ledger }, pages, isDebitNormal }: AccountProps) {
+  const { query } = useRoute();
+  const by = basisOf(query);
+  const csvPath = statementPath(name, query, { format: 'csv', details: 'true', page_size: 1_000 });
+  const pathBy = (basis: TimeBasis): string => statementPath(name, query, { by: basis, page_size: PAGE_SIZE });
+  const shown = pages.value && { ...pages.value.last, entries: pages.value.items };
+  const { opening, closing } = shown ?? {};
+  const renderAmount = (value: string) => <Amount value={onNormalSide(value, isDebitNormal)} ledger={ledger} />;
+  return (
+    <Card
+      title="Statement"
+      aside={
+        <>
+          <a href={link(['events'], { account: name })}>View events</a>
+          <a href={link(['books', 'reconcile'], { account: name })}>Reconcile</a>
+          <TaskButton run={() => downloadPages(csvPath, `${name}.csv`)}>Export CSV</TaskButton>
+        </>
+      }
+    >
+      <div class="filters compact inset">
+        <Filter label="From date (UTC)" name="from" type="date" />
+        <Filter label="To date (UTC)" name="to" type="date" />
+        <SelectFilter
+          label="Dates"
+          name="by"
+          options={[
+            ['', 'Effective'],
+            ['posting', 'Posting'],
+          ]}
+        />
+        <SelectFilter
+          label="Rows"
+          name="rows"
+          options={[
+            ['', 'Transactions'],
+            ['transfers', 'Single transfers'],
+          ]}
+        />
+        {opening && closing && (
+          <p class="muted range">
+            Opening {renderAmount(opening.posted)} · Closing {renderAmount(closing.posted)}
+          </p>
+        )}
+      </div>
+      {shown && <OtherBasisNotice by={by} shown={shown} pathBy={pathBy} />}
+      <Loading of={pages}>
+        {({ items }) => (
+          <Table
+            label="Statement"
+            columns={statementColumns(ledger, by, isDebitNormal)}
+            rows={items}
+            hasRowLinks
+            emptyState={<Empty title="No entries in this period" />}
+          />
+        )}
+      </Loading>
+      <LoadMore loadMore={pages.loadMore} />
+    </Card>
   );
 }
 
@@ -160,6 +213,10 @@ export function AccountPage({ name }: { name: string }) {
   const path = statementPath(name, useRoute().query, { newest_first: true, page_size: PAGE_SIZE });
   const pages = usePages(path, (page: Statement) => page.entries);
   const account = accountLoad.value;
+  const sign = useAsync(
+    `${account?.ledger} ${account?.name}`,
+    async () => account && { isDebitNormal: (await loadDebitNormal(account.ledger, account.name))(account.name) },
+  );
   return (
     <Page
       title={name}
@@ -186,7 +243,15 @@ export function AccountPage({ name }: { name: string }) {
         )
       }
     >
-      <Loading of={accountLoad}>{(found) => <AccountDetails account={found} pages={pages} />}</Loading>
+      <Loading of={accountLoad}>
+        {(found) => (
+          <Loading of={sign}>
+            {(loaded) => (
+              <AccountDetails account={found} pages={pages} isDebitNormal={loaded?.isDebitNormal === true} />
+            )}
+          </Loading>
+        )}
+      </Loading>
     </Page>
   );
 }

@@ -3,6 +3,7 @@ import { apiPath, isForbidden } from '../api/http';
 import { type Account, type Accounts } from '../api/types';
 import { useAsync } from '../api/use-loaded';
 import { usePages } from '../api/use-pages';
+import { type IsDebitNormal, loadDebitNormal, onNormalSide } from '../books/account-signs';
 import { loadLevel, type Tree, TreeRows, TreeTable } from '../books/name-tree';
 import { sentenceCase } from '../format/text';
 import { LedgerPage } from '../shell/ledger-choice';
@@ -33,16 +34,20 @@ const LIST_COLUMNS: readonly Column<Account>[] = [
     cell: ({ balance: { available }, ledger }) =>
       available === null ? <span class="muted">No limit</span> : <Amount value={available} ledger={ledger} />,
   },
-  {
-    title: 'Balance',
-    isNumber: true,
-    cell: ({ balance, ledger }) => <Amount value={balance.posted} ledger={ledger} />,
-  },
 ];
 
-function columnsFor(accounts: readonly Account[]): readonly Column<Account>[] {
+function columnsFor(accounts: readonly Account[], isDebitNormal: IsDebitNormal): readonly Column<Account>[] {
   const hasLabels = accounts.some(({ labels }) => Object.keys(labels).length > 0);
-  return LIST_COLUMNS.filter(({ title }) => hasLabels || title !== 'Labels');
+  return [
+    ...LIST_COLUMNS.filter(({ title }) => hasLabels || title !== 'Labels'),
+    {
+      title: 'Balance',
+      isNumber: true,
+      cell: ({ name, balance, ledger }) => (
+        <Amount value={onNormalSide(balance.posted, isDebitNormal(name))} ledger={ledger} />
+      ),
+    },
+  ];
 }
 
 export function AccountList({
@@ -60,17 +65,22 @@ export function AccountList({
     apiPath(['accounts'], { ledger, prefix, overdrawn, page_size: pageSize, ...labelParameters(label) }),
     (page: Accounts) => page.accounts,
   );
+  const signs = useAsync(ledger, () => loadDebitNormal(ledger));
   return (
     <Card title={title}>
       <Loading of={pages}>
         {({ items }) => (
-          <Table
-            label="Accounts"
-            columns={columnsFor(items)}
-            rows={items}
-            hasRowLinks
-            emptyState={<Empty title={overdrawn ? 'No overdrawn accounts found' : 'No accounts found'} />}
-          />
+          <Loading of={signs}>
+            {(isDebitNormal) => (
+              <Table
+                label="Accounts"
+                columns={columnsFor(items, isDebitNormal)}
+                rows={items}
+                hasRowLinks
+                emptyState={<Empty title={overdrawn ? 'No overdrawn accounts found' : 'No accounts found'} />}
+              />
+            )}
+          </Loading>
         )}
       </Loading>
       <LoadMore loadMore={pages.loadMore} />
@@ -81,7 +91,7 @@ export function AccountList({
 function AccountTree({ ledger }: { ledger: string }) {
   const columns: Tree['columns'] = [
     { title: 'Type', isOptional: true, cell: ({ type }) => <span class="muted">{sentenceCase(type ?? '')}</span> },
-    { title: 'Balance', isNumber: true, cell: ({ closing }) => <Amount value={closing} ledger={ledger} /> },
+    { title: 'Balance', isNumber: true, cell: ({ amount }) => <Amount value={amount} ledger={ledger} /> },
   ];
   const tree: Tree = {
     ledger,

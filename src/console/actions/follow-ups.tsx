@@ -21,11 +21,12 @@ function requestOf(
   values: FormValues,
   id: string,
 ): MoneyRequest {
-  const { amount = '', share = '', order, keep, force } = values;
+  const { amount = '', share = '', reason = '', order, keep, force } = values;
   const body = {
     request_id: id,
     ...(amount !== '' && { amount }),
     ...(share !== '' && { share }),
+    ...(reason.trim() !== '' && { labels: { reason: reason.trim() } }),
     ...(order !== undefined && { divide: 'in_order' }),
     ...(keep !== undefined && { keep_rest: true }),
     ...(force !== undefined && { force: true }),
@@ -176,6 +177,7 @@ export function FollowUps({ payment }: { payment: Payment }) {
               <AmountField total={totals?.refundable} ledger={totals?.ledger} />
               {refundableTransfers.length > 1 && <p class="muted">Each payee gives back its share of the amount.</p>}
               <OrderField payment={payment} label="Pay back the last payer first" />
+              <Field label="Reason" name="reason" hint="It becomes the label “reason” of the refund." />
               <ForceField />
             </MoneyDialog>
           )}

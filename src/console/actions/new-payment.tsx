@@ -25,6 +25,7 @@ function requestOf(values: FormValues, id: string, payees: number): MoneyRequest
     id,
     labels: parseLabels(fieldValue('labels')),
     send: { amount: fieldValue('amount'), from: [{ account: fieldValue('from') }], to },
+    ...(fieldValue('date') !== '' && { effective_time: fieldValue('date') }),
     ...(values['hold'] !== undefined && { kind: 'pending' }),
     ...(values['force'] !== undefined && { force: true }),
   };
@@ -63,6 +64,12 @@ function PaymentDialog({ from, close }: { from: string; close: () => void }) {
           </button>
         )}
       </div>
+      <Field
+        label="Date (UTC)"
+        name="date"
+        type="date"
+        hint="The day on which it takes effect. Leave it empty for now."
+      />
       <Field label="Labels" name="labels" placeholder="order=1234, reason=goodwill" />
       <label class="check">
         <input type="checkbox" name="hold" /> Put the amount on hold, to capture it later

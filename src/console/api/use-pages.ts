@@ -21,7 +21,7 @@ export interface Pages<P, Item> extends Loaded<Items<P, Item>> {
  * Maximum number of consecutive empty pages to skip. The server scans a limited number of rows per page, so a page can
  * be empty although later pages have matches.
  */
-const MAX_EMPTY_PAGES = 50;
+export const MAX_EMPTY_PAGES = 50;
 
 /**
  * Loads one page of a list.

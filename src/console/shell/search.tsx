@@ -4,6 +4,8 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { apiPath, CallError, get, getIfExists } from '../api/http';
 import { type Account, type SearchResults, type Transfer } from '../api/types';
 import { useAsync, useDebounced } from '../api/use-loaded';
+import { normalBalanceOf } from '../books/account-signs';
+import { AMOUNT_PATTERN } from '../transactions/amount-search';
 import { groupTransfers, kindName, statusOf } from '../transactions/transfer-groups';
 import { Icon, type IconName } from '../ui/icon';
 import { Amount, Badge, shortId } from '../ui/values';
@@ -52,12 +54,13 @@ async function findMatches(text: string): Promise<Match[]> {
     if (error instanceof CallError && error.code === 'no_projection') return lookUp(text);
     throw error;
   });
+  const balances = await Promise.all(accounts.map(normalBalanceOf));
   const matches: Match[] = [
-    ...accounts.map(({ name, ledger, balance }) => ({
+    ...accounts.map(({ name, ledger }, i) => ({
       href: link(['accounts', name]),
       icon: 'accounts' as const,
       title: name,
-      detail: <Amount value={balance.posted} ledger={ledger} />,
+      detail: <Amount value={balances[i]!} ledger={ledger} />,
     })),
     ...groupTransfers(transfers).map(({ id, href, transfers: legs }) => ({
       href,
@@ -81,7 +84,11 @@ async function findMatches(text: string): Promise<Match[]> {
   // The shortest title that contains the text is the closest match.
   const rankOf = ({ title }: Match): number =>
     title.toLowerCase().includes(text.toLowerCase()) ? title.length : Number.MAX_SAFE_INTEGER;
-  return matches.sort((a, b) => rankOf(a) - rankOf(b));
+  matches.sort((a, b) => rankOf(a) - rankOf(b));
+  // A whole number is more likely a part of an id, so this comes last.
+  const href = link(['transactions'], { min: text, max: text });
+  if (AMOUNT_PATTERN.test(text)) matches.push({ href, icon: 'search', title: text, detail: 'All of this amount' });
+  return matches;
 }
 
 function useShortcut(focus: () => void): void {

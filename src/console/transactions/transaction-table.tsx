@@ -31,7 +31,7 @@ export function Totals({ transfers }: { transfers: readonly Transfer[] }) {
   );
 }
 
-function Parties({ names }: { names: readonly string[] }) {
+export function Parties({ names }: { names: readonly string[] }) {
   const [first = '', ...others] = distinct(names);
   return (
     <span>

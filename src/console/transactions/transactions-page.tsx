@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks';
 import { NewPayment } from '../actions/new-payment';
 import { apiPath } from '../api/http';
 import { type Transfer, type TransferPage } from '../api/types';
-import { usePages } from '../api/use-pages';
+import { getPage, MAX_EMPTY_PAGES, usePageSource } from '../api/use-pages';
 import { sentenceCase } from '../format/text';
 import { dayAfter } from '../format/time';
 import { type Route, useRoute } from '../shell/router';
@@ -10,6 +10,7 @@ import { Filter, labelParameters, SelectFilter } from '../ui/fields';
 import { focusAfterRender } from '../ui/focus';
 import { Card, Page } from '../ui/layout';
 import { Empty, Loading, LoadMore, TaskButton } from '../ui/states';
+import { getPageByTotal } from './amount-search';
 import { EXPLANATIONS } from './refusal';
 import { TransactionTable } from './transaction-table';
 import { exportTransfers } from './transfer-export';
@@ -37,6 +38,17 @@ export function transfersPath(filters: Route['query'], pageSize: number): string
     max_amount: max,
     ...labelParameters(label),
   });
+}
+
+function searchesTotals({ min, max, amounts }: Route['query']): boolean {
+  return amounts !== 'transfers' && (min ?? max) !== undefined;
+}
+
+function pageLoader(filters: Route['query'], pageSize: number): (token: string) => Promise<TransferPage> {
+  const { min = '', max = '', ...others } = filters;
+  return searchesTotals(filters)
+    ? (token) => getPageByTotal(transfersPath(others, EXPORT_PAGE_SIZE), token, min, max)
+    : (token) => getPage(transfersPath(filters, pageSize), token);
 }
 
 function matchesOf({ kind }: Route['query'], { transfers }: TransferPage): readonly Transfer[] {
@@ -75,6 +87,16 @@ function Filters() {
         <Filter label="Label" name="label" placeholder="key=value" />
         <Filter label="Min. amount" name="min" />
         <Filter label="Max. amount" name="max" />
+        {(others['min'] ?? others['max']) !== undefined && (
+          <SelectFilter
+            label="Compare with"
+            name="amounts"
+            options={[
+              ['', 'Whole transactions'],
+              ['transfers', 'Single transfers (faster)'],
+            ]}
+          />
+        )}
         {ledger !== undefined && <Filter label="Ledger" name="ledger" />}
       </div>
       {isCollapsed && (
@@ -89,7 +111,8 @@ function Filters() {
 export function TransactionsPage() {
   const { query } = useRoute();
   const itemsOf = (page: TransferPage): readonly Transfer[] => matchesOf(query, page);
-  const pages = usePages(transfersPath(query, PAGE_SIZE), itemsOf, query['kind']);
+  const pages = usePageSource(JSON.stringify(query), pageLoader(query, PAGE_SIZE), itemsOf, MAX_EMPTY_PAGES);
+  const isByTotal = searchesTotals(query);
   const isFiltered = Object.keys(query).length > 0;
   const emptyState = isFiltered ? (
     <Empty title="No transactions match these filters">
@@ -101,14 +124,14 @@ export function TransactionsPage() {
   const actions = (
     <>
       {isFiltered && <a href="#/transactions">Clear filters</a>}
-      <TaskButton run={() => exportTransfers(transfersPath(query, EXPORT_PAGE_SIZE), itemsOf)}>Export CSV</TaskButton>
+      <TaskButton run={() => exportTransfers(pageLoader(query, EXPORT_PAGE_SIZE), itemsOf)}>Export CSV</TaskButton>
       <NewPayment />
     </>
   );
   return (
     <Page title="Transactions" actions={actions}>
       <Filters />
-      {['account', 'min', 'max'].some((name) => name in query) && (
+      {(isByTotal ? ['account'] : ['account', 'min', 'max']).some((name) => name in query) && (
         <p class="muted">
           Filters apply to single transfers, so each row sums only the matching transfers of its transaction.
         </p>
@@ -119,7 +142,7 @@ export function TransactionsPage() {
             <TransactionTable
               label="Transactions"
               transfers={items}
-              hasMore={pages.loadMore !== undefined}
+              hasMore={!isByTotal && pages.loadMore !== undefined}
               emptyState={emptyState}
             />
           )}

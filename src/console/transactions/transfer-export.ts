@@ -1,6 +1,5 @@
 import { MAX_PAGES, saveAsDownload } from '../api/http';
 import { type Transfer, type TransferPage } from '../api/types';
-import { getPage } from '../api/use-pages';
 import { csvLine } from '../format/csv';
 import { decodeBase64 } from '../format/text';
 import { amountOf, timeOf } from './transfer-groups';
@@ -30,7 +29,7 @@ const COLUMNS: Readonly<Record<string, (transfer: Transfer) => string | number |
 
 /** Saves all pages of a list as one file, with a line for each transfer. */
 export async function exportTransfers(
-  path: string,
+  loadPage: (token: string) => Promise<TransferPage>,
   itemsOf: (page: TransferPage) => readonly Transfer[],
 ): Promise<void> {
   const parts = [csvLine(Object.keys(COLUMNS))];
@@ -38,7 +37,7 @@ export async function exportTransfers(
   do {
     if (parts.length > MAX_PAGES)
       throw new Error('The export is too large for a browser. Choose a shorter date range.');
-    const page = await getPage<TransferPage>(path, token);
+    const page = await loadPage(token);
     parts.push(
       itemsOf(page)
         .map((transfer) => csvLine(Object.values(COLUMNS).map((valueOf) => valueOf(transfer))))

@@ -55,9 +55,24 @@ export function groupTransfers(transfers: readonly Transfer[]): TransferGroup[] 
     return {
       id,
       href: link(linkTargetTransfer ? ['transfers', idOf(linkTargetTransfer)] : ['transactions', id]),
-      transfers: members,
+      transfers: withLedgers(members),
     };
   });
+}
+
+/** A transfer that failed only because of its transaction names no ledger, but shares one with its accounts. */
+function withLedgers(transfers: readonly Transfer[]): Transfer[] {
+  const ledgers = new Map<string, string>();
+  const ledgerOf = ({ ledger, from, to }: Transfer): string | null =>
+    ledger ?? ledgers.get(from) ?? ledgers.get(to) ?? null;
+  for (let known = -1; known < ledgers.size;) {
+    known = ledgers.size;
+    for (const transfer of transfers) {
+      const ledger = ledgerOf(transfer);
+      if (ledger !== null) for (const name of [transfer.from, transfer.to]) if (name !== '') ledgers.set(name, ledger);
+    }
+  }
+  return transfers.map((transfer) => ({ ...transfer, ledger: ledgerOf(transfer) }));
 }
 
 /** Returns the amount that a transfer moved or held, or the requested amount if it did neither. */
