@@ -2,6 +2,7 @@ import { NodeError } from '../../../src/errors/node-error';
 import { type Consistency } from '../../../src/group/node-port';
 import { HttpTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
+import { fetch } from './documented-fetch';
 
 let port: SingleNodePort;
 let server: HttpTestServer;

@@ -1,5 +1,6 @@
 import { HttpTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
+import { fetch } from './documented-fetch';
 
 let port: SingleNodePort;
 let server: HttpTestServer;

@@ -1,5 +1,6 @@
 import { HttpTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
+import { fetch } from './documented-fetch';
 
 const A = 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11';
 const B = 'b0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11';

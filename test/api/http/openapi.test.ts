@@ -1,39 +1,6 @@
 import { HttpTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
-
-interface Schema {
-  readonly $ref?: string;
-  readonly type?: string | readonly string[];
-  readonly properties?: Readonly<Record<string, Schema>>;
-  readonly required?: readonly string[];
-  readonly items?: Schema;
-  readonly additionalProperties?: Schema | false;
-  readonly enum?: readonly string[];
-  readonly anyOf?: readonly Schema[];
-}
-
-interface Media {
-  readonly schema: Schema;
-  readonly example?: unknown;
-}
-
-interface Operation {
-  readonly tags: readonly string[];
-  readonly security?: readonly object[];
-  readonly requestBody?: { readonly content: Readonly<Record<string, Media>> };
-  readonly responses: Readonly<
-    Record<string, { readonly $ref?: string; readonly content?: Readonly<Record<string, Media>> }>
-  >;
-}
-
-interface Document {
-  readonly tags: readonly { readonly name: string }[];
-  readonly paths: Readonly<Record<string, Readonly<Record<string, Operation>>>>;
-  readonly components: {
-    readonly schemas: Readonly<Record<string, Schema>>;
-    readonly responses: Operation['responses'];
-  };
-}
+import { type Document, type Schema, violations } from './documented-fetch';
 
 let port: SingleNodePort;
 let api: HttpTestServer;
@@ -48,37 +15,8 @@ beforeAll(async () => {
 
 afterAll(() => api.close());
 
-/**
- * Returns the ways in which a value violates a schema. A field that the schema does not describe is a violation too.
- */
-function problems(value: unknown, schema: Schema, where: string): string[] {
-  const name = schema.$ref?.replace('#/components/schemas/', '');
-  if (name !== undefined) {
-    const named = document.components.schemas[name];
-    return named === undefined ? [`${where}: there is no schema ${name}`] : problems(value, named, where);
-  }
-  if (schema.anyOf !== undefined) {
-    const tried = schema.anyOf.map((one) => problems(value, one, where));
-    return tried.find((found) => found.length === 0) ?? tried.flat();
-  }
-  const kind =
-    value === null ? 'null' : Array.isArray(value) ? 'array' : Number.isInteger(value) ? 'integer' : typeof value;
-  if (schema.type !== undefined && ![schema.type].flat().includes(kind))
-    return [`${where}: ${kind} is not ${String(schema.type)}`];
-  if (kind === 'array')
-    return (value as unknown[]).flatMap((item, i) => problems(item, schema.items ?? {}, `${where}[${i}]`));
-  if (kind !== 'object') return [];
-  const object = value as Record<string, unknown>;
-  const missing = (schema.required ?? [])
-    .filter((field) => !(field in object))
-    .map((field) => `${where}: ${field} is missing`);
-  return Object.entries(object).reduce((found, [field, part]) => {
-    const known = schema.properties?.[field] ?? (schema.additionalProperties || undefined);
-    return known === undefined
-      ? [...found, `${where}: ${field} is not described`]
-      : [...found, ...problems(part, known, `${where}.${field}`)];
-  }, missing);
-}
+const problems = (value: unknown, schema: Schema, where: string): string[] =>
+  violations(document, value, schema, where);
 
 test('every example fits its schema', () => {
   const found: string[] = [];

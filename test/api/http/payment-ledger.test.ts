@@ -3,6 +3,7 @@ import { type LedgerClient } from '../../../src/client';
 import { guardedCluster, type GuardedCluster } from '../../client/guarded-cluster';
 import { HttpTestServer } from '../../support/api-servers';
 import { SingleNodePort, backendOf } from '../../support/single-node-port';
+import { fetch } from './documented-fetch';
 
 /** A shop that may pay from its own accounts to those of its customers. */
 const POLICY = ['p, nobody, debit/BTC/shop:*, transfer', 'p, nobody, credit/BTC/customer:*, transfer'];

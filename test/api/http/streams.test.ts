@@ -1,6 +1,7 @@
 import { partitionOfKey } from '../../../src/placement/key-partition';
 import { HttpTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
+import { fetch } from './documented-fetch';
 
 let port: SingleNodePort;
 let server: HttpTestServer;

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { LedgerClient, partitionOfKey } from '../../../src/client';
 import { ledger } from '../../cli/ledger/run-command';
 import { ClusterProcess, STEADY } from '../../support/cluster-process';
+import { fetch } from './documented-fetch';
 
 const PARTITIONS = 4;
 const POLICY = [

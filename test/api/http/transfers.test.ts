@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { NodeError } from '../../../src/errors/node-error';
 import { HttpTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
+import { fetch } from './documented-fetch';
 
 const UUID = 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11';
 const REQUEST = { from: 'Alice', to: 'Bob', amount: '0.5', request_id: UUID };
