@@ -1,8 +1,8 @@
 /** `./scripts/bench app`: the reads, orders and events of an application, beside a small service over PostgreSQL. */
-import { mkdtempSync, readFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { type Command } from 'commander';
 import { Client } from 'pg';
 import { runClosedLoop } from '../../src/bench/load/closed-loop';
@@ -17,27 +17,44 @@ import { startPostgres } from '../peers/postgres';
 import { onStep, sayResult } from '../progress';
 import { machine, machineText } from '../report';
 import { allEvents, walletEvents, webhookRate, whileWatching } from './event-loads';
-import { type Application, type Sizes, ledgerApplication, loadOf, peerApplication } from './requests';
+import {
+  type Application,
+  type LedgerApplication,
+  type Sizes,
+  ledgerApplication,
+  loadOf,
+  peerApplication,
+} from './requests';
 
 const TRANSFERS_PER_ORDER = 3;
 const CLIENT_IN_FLIGHT = 256;
 const MAX_WARM_UP_SECONDS = 3;
 const GROWTH_FACTOR = 10;
-const PARTS = ['growth', 'requests', 'events'];
+const PARTS = ['growth', 'requests', 'statements', 'events'];
+/** `--baseline` always runs this part. Naming it alone in `--parts` leaves out the others. */
+const BASELINE_PART = 'baseline';
 const COMPARISONS = [
   ['newest 20 transfers', 'newest', 16],
   ['search by label', 'search', 16],
   ['orders', 'order', 64],
   ['ten reads per order', 'mix', 64],
 ] as const;
+const GROWING_READS = [
+  ["a wallet's newest 20 transfers", 'newest'],
+  ["a wallet's newest 20 transactions", 'grouped'],
+  ["a month of a wallet's daily balances", 'daily'],
+] as const;
 
 type AppFlags = Record<
   'nodes' | 'partitions' | 'transfers' | 'buyers' | 'watchers' | 'parts' | 'rounds' | 'seconds',
   string
->;
+> & { readonly baseline?: string };
 type AppOptions = Rounds &
   Sizes &
-  Record<'nodes' | 'partitions' | 'watchers', number> & { readonly parts: readonly string[] };
+  Record<'nodes' | 'partitions' | 'watchers', number> & {
+    readonly parts: readonly string[];
+    readonly baselineProgram: string | undefined;
+  };
 
 export function addAppOptions(command: Command): Command {
   return command
@@ -48,6 +65,7 @@ export function addAppOptions(command: Command): Command {
     .option('--buyers <n>', 'buyers, with two accounts each', '5000')
     .option('--watchers <n>', 'event streams, each for one wallet', '1000')
     .option('--parts <list>', 'the groups of loads to run', PARTS.join())
+    .option('--baseline <folder>', 'a built checkout of another version, whose newest 20 transfers are compared too')
     .option('--rounds <n>', 'rounds, after the warm-up', '3')
     .option('--seconds <n>', 'seconds per load and round', '10');
 }
@@ -55,8 +73,12 @@ export function addAppOptions(command: Command): Command {
 export async function measureApp(flags: AppFlags, signal: AbortSignal): Promise<string> {
   const buyers = parseInteger('--buyers', flags.buyers, 10, 1_000_000);
   const transfers = parseInteger('--transfers', flags.transfers, TRANSFERS_PER_ORDER * buyers, 100_000_000);
+  const baselineProgram = flags.baseline === undefined ? undefined : resolve(flags.baseline, 'dist/cli/ledger-node.js');
+  if (baselineProgram !== undefined && !existsSync(baselineProgram))
+    throw new Error(`--baseline: ${baselineProgram} does not exist. Run npm run build in that checkout.`);
   const options = {
-    parts: parseNames('--parts', flags.parts, PARTS),
+    baselineProgram,
+    parts: parseNames('--parts', flags.parts, baselineProgram === undefined ? PARTS : [...PARTS, BASELINE_PART]),
     buyers,
     orders: Math.ceil(transfers / TRANSFERS_PER_ORDER),
     nodes: parseInteger('--nodes', flags.nodes, 1, 9),
@@ -83,6 +105,8 @@ class AppRun {
     try {
       const { shop, firstCursor } = await this.startShop(options);
       const ledger = ledgerApplication(shop, options);
+      if (options.baselineProgram !== undefined) await this.measureBaseline(ledger, options.baselineProgram);
+      if (options.parts.includes('statements')) await this.measureStatements(ledger);
       if (options.parts.includes('growth')) await this.measureGrowth(shop);
       if (options.parts.includes('requests')) await this.measureRequests(ledger);
       if (options.parts.includes('events')) await this.measureEvents(shop, ledger, firstCursor);
@@ -92,6 +116,19 @@ class AppRun {
     }
   }
 
+  private async measureBaseline(ledger: Application, program: string): Promise<void> {
+    const earlierCleanUps = this.cleanUps.length;
+    const baseline = ledgerApplication((await this.startShop(this.options, program)).shop, this.options);
+    const loads = [ledger, baseline].map((application) => loadOf(application, 'newest', 16, this.options.signal));
+    await this.compare('newest 20 transfers, 16 connections', 'the baseline', loads);
+    for (const cleanUp of this.cleanUps.splice(earlierCleanUps).reverse()) await cleanUp();
+  }
+
+  private async measureStatements(ledger: LedgerApplication): Promise<void> {
+    const loads = (['grouped', 'newest'] as const).map((kind) => loadOf(ledger, kind, 16, this.options.signal));
+    await this.compare('newest 20 transactions, 16 connections', 'newest 20 transfers', loads);
+  }
+
   /** The smaller ledger has a tenth of the buyers and orders, so a wallet has as many orders in both. */
   private async measureGrowth(shop: Shop): Promise<void> {
     const { buyers, orders, signal } = this.options;
@@ -99,8 +136,13 @@ class AppRun {
     const earlierCleanUps = this.cleanUps.length;
     const shops = [shop, (await this.startShop(sizes)).shop];
     const base = 'a tenth of the unrelated history';
-    const transfers = shops.map((one) => loadOf(ledgerApplication(one, sizes), 'newest', 16, signal));
-    await this.compare("a wallet's newest 20 transfers", base, transfers);
+    for (const [title, kind] of GROWING_READS) {
+      await this.compare(
+        title,
+        base,
+        shops.map((one) => loadOf(ledgerApplication(one, sizes), kind, 16, signal)),
+      );
+    }
     const events = shops.map((one) => walletEvents(one, sizes, signal));
     await this.compare('all events of a wallet', base, events);
     for (const cleanUp of this.cleanUps.splice(earlierCleanUps).reverse()) await cleanUp();
@@ -193,7 +235,7 @@ class AppRun {
     return peerApplication(service.address, this.options);
   }
 
-  private async startShop({ buyers, orders }: Sizes): Promise<{ shop: Shop; firstCursor: string }> {
+  private async startShop({ buyers, orders }: Sizes, program?: string): Promise<{ shop: Shop; firstCursor: string }> {
     const { signal } = this.options;
     onStep(`writing ${figure(orders)} orders to a ledger`);
     const database = await this.startDatabase([]);
@@ -201,6 +243,7 @@ class AppRun {
       ...this.options,
       buyers,
       database,
+      ...(program !== undefined && { program }),
       isSecure: false,
       flags: ['--webhook-allow', '127.0.0.1'],
     });

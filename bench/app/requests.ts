@@ -5,6 +5,7 @@ import { type Call, type Load } from '../load/load';
 import { BUYER_STRIDE, SELLERS, type Shop, orderOf } from '../orders/shop';
 
 const READS_PER_ORDER = 10;
+const DAY_MS = 86_400_000;
 
 export interface Sizes {
   readonly buyers: number;
@@ -18,11 +19,22 @@ export interface Application extends Record<'newest' | 'search' | 'order', Call>
   readonly settle?: () => Promise<void>;
 }
 
-export function ledgerApplication(shop: Shop, sizes: Sizes): Application {
+/** The reads that the peer lacks. */
+export interface LedgerApplication extends Application, Record<'grouped' | 'daily', Call> {}
+
+export function ledgerApplication(shop: Shop, sizes: Sizes): LedgerApplication {
+  const monthAgo = new Date(Date.now() - 30 * DAY_MS).toISOString().slice(0, 10);
   const http = new HttpClient(shop.cluster.node(0).addresses.http);
   return {
     http,
     newest: (n) => list(http, `/api/v1/transfers?account=${walletOf(n, sizes)}&newest_first=true&page_size=20`),
+    grouped: (n) =>
+      list(
+        http,
+        `/api/v1/accounts/${walletOf(n, sizes)}/statement?group=transaction&newest_first=true&page_size=20`,
+        'entries',
+      ),
+    daily: (n) => list(http, `/api/v1/daily-balances?account=${walletOf(n, sizes)}&from=${monthAgo}`, 'days'),
     search: (n) => list(http, `/api/v1/transfers?label=order=${oldOrder(n, sizes)}`),
     async order() {
       const { id, labels, ...send } = orderOf(shop.orders++, sizes.buyers);
@@ -50,9 +62,14 @@ export function peerApplication(address: string, sizes: Sizes): Application {
   };
 }
 
-export type RequestKind = 'newest' | 'search' | 'order' | 'mix';
+export type RequestKind = 'newest' | 'search' | 'order' | 'mix' | 'grouped' | 'daily';
 
-export function loadOf(application: Application, kind: RequestKind, inFlight: number, signal: AbortSignal): Load {
+export function loadOf<Kind extends RequestKind>(
+  application: Application & Record<Exclude<Kind, 'mix'>, Call>,
+  kind: Kind,
+  inFlight: number,
+  signal: AbortSignal,
+): Load {
   const { newest, search, order } = application;
   const mix: Call = (n) => (n % (READS_PER_ORDER + 1) === 0 ? order : n % 2 === 0 ? newest : search)(n);
   return async (seconds) => {
@@ -61,7 +78,7 @@ export function loadOf(application: Application, kind: RequestKind, inFlight: nu
       inFlight,
       seconds,
       signal,
-      call: kind === 'mix' ? mix : application[kind],
+      call: kind === 'mix' ? mix : application[kind as Exclude<Kind, 'mix'>],
     });
     if (!signal.aborted && (kind === 'order' || kind === 'mix')) await application.settle?.();
     // A server may close an idle connection just as the next round uses it.
@@ -79,8 +96,8 @@ function oldOrder(n: number, { orders }: Sizes): number {
   return 1 + ((n * BUYER_STRIDE) % (orders - 1));
 }
 
-async function list(http: HttpClient, path: string): Promise<number> {
-  const { transfers } = (await http.send('GET', path)) as { transfers: unknown[] };
-  if (transfers.length === 0) throw new Error(`${path} should have found transfers.`);
+async function list(http: HttpClient, path: string, field = 'transfers'): Promise<number> {
+  const page = (await http.send('GET', path)) as Record<string, unknown[] | undefined>;
+  if (!page[field]?.length) throw new Error(`${path} should have found ${field}.`);
   return 1;
 }
