@@ -144,6 +144,13 @@ groups:
           summary: '{{ $labels.instance }} reports {{ $labels.cause }}, so history is unavailable. "ledger health" says what to do.'
           runbook: 'docs/operations.md#check-health'
 
+      - alert: LedgerAuditHasFailed
+        expr: ledger_health_problems{check="audit"} > 0
+        labels: { severity: critical }
+        annotations:
+          summary: 'The audit of {{ $labels.instance }} reports {{ $labels.cause }}. "ledger audit" shows the details.'
+          runbook: 'docs/recovery.md#the-audit-fails'
+
       - alert: LedgerCrossPartitionIsStuck
         expr: ledger_health_problems{cause="cross_partition_stuck"} > 0
         for: 30s

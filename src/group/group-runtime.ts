@@ -87,6 +87,8 @@ export interface GroupOptions extends Omit<GroupStorageOptions, 'space'> {
   readonly memoryShortage?: FindShortage | undefined;
   /** Wraps the leader's write function. A ledger partition uses this to complete its cross-partition transfers. */
   readonly wrapWrite?: ((write: LeaderWrite) => LeaderWrite) | undefined;
+  /** While this returns false, the leader releases no expired holds. `wrapWrite` holds back the other writes. */
+  readonly allowsWrites?: (() => boolean) | undefined;
   /**
    * Opens the group's part of the archive. `localStart` returns the start of the local log. This option is undefined if
    * no archive is configured.
@@ -204,7 +206,7 @@ export class GroupRuntime {
     this.fitness = this.makeFitness();
     this.handover = this.makeHandover();
     this.stateMonitor = this.makeStateMonitor();
-    this.holdExpiry = new HoldExpiry({ replica, reader: () => machine.reader, events, environment });
+    this.holdExpiry = new HoldExpiry({ ...options, replica, reader: () => machine.reader, environment });
     this.peerRecords = new PeerRecords({ peers: livePeers, call, events, now });
     const fromPeers = (fromIndex: number, maxBytes: number) => this.batchesFromElsewhere(fromIndex, maxBytes);
     const outcomeManager = new OutcomeManager({ log, outcomes, fromPeers, events });

@@ -13,6 +13,8 @@ interface HoldExpiryOptions {
   readonly replica: Pick<Replica, 'isLeader' | 'submit' | 'logMicros'>;
   /** Returns the current state. This is a function because a snapshot may replace the state. */
   readonly reader: () => HoldReader;
+  /** While this returns false, the holds stay as they are. */
+  readonly allowsWrites?: (() => boolean) | undefined;
   readonly events: EventLog;
   readonly environment?: GroupEnvironment;
 }
@@ -92,7 +94,7 @@ export class HoldExpiry {
    */
   async step(): Promise<void> {
     const { replica, reader, events } = this.options;
-    if (!replica.isLeader) return;
+    if (!replica.isLeader || this.options.allowsWrites?.() === false) return;
     const expiryBatch = expiryRecords(reader(), replica.logMicros());
     if (!expiryBatch) return;
     const { chunk, count } = expiryBatch;

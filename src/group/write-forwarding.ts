@@ -182,8 +182,8 @@ function forwardingFailedError(failure: CallError, leader: string): NodeError {
   if (failure.remote && failure.reason === 'DISK_FULL') return leaderDiskFullError(failure.message);
   const refusal = failure.remote ? producerRefusal(failure.reason, failure.message) : undefined;
   if (refusal) return new NodeError(refusal.reason, failure.message, { code: refusal.code });
-  if (failure.remote && failure.reason === 'CLOCK_AHEAD') {
-    return new NodeError('CLOCK_AHEAD', failure.message);
+  if (failure.remote && (failure.reason === 'CLOCK_AHEAD' || failure.reason === 'ENTRIES_LOST')) {
+    return new NodeError(failure.reason, failure.message);
   }
   if (failure.remote && failure.reason === MALFORMED_WRITE_REASON) {
     return new NodeError(MALFORMED_WRITE_REASON, `The leader "${leader}" refused the write: ${failure.message}`);

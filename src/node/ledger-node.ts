@@ -19,6 +19,7 @@ import { NodeCertificates } from './certificates';
 import { keepLogForConsumers } from './consumer-retention';
 import { openConsumerCoordinator } from './consumers';
 import { createArchiver } from './archiving';
+import { NodeAudit } from './auditing';
 import { ApiServers } from './api-servers';
 import { gossipTags, loadKeyring } from './membership/gossip-setup';
 import type { DryRunOptions } from '../group/dry-run/dry-run-manager';
@@ -122,6 +123,7 @@ export class LedgerNode {
   private projection: NodeProjection | undefined;
   private archiver: NodeArchiver | undefined;
   private stuckPartitions = (): readonly number[] => [];
+  private audit: NodeAudit | undefined;
   private health: ClusterHealth | undefined;
   /** The damage that keeps a group from opening. */
   private readonly startupDamage = new Map<number, DamagedFile>();
@@ -169,6 +171,7 @@ export class LedgerNode {
       archive: () => this.archiver?.status(),
       gossip: () => this.gossip,
       certificateExpiries: () => this.certificates?.ends() ?? [],
+      auditPassedAt: () => this.audit?.auditor.passedAt,
       problems: () => this.health?.ownProblems() ?? [],
       memory: () => this.memory.uses,
       droppedLogLines: () => parts.droppedLogLines?.() ?? 0,
@@ -199,6 +202,7 @@ export class LedgerNode {
       metricsText: () => this.metrics.text(),
       projection: () => this.projection,
       health: () => this.health,
+      auditor: () => this.audit?.auditor,
       archiveStatus: () => this.archiver?.status(),
       projectionStatus: () =>
         this.projection?.view() ?? { state: config.database.kind === 'off' ? 'off' : 'starting', lagRecords: 0 },
@@ -260,12 +264,14 @@ export class LedgerNode {
     this.archiver = archive && createArchiver({ archive, config, data, transport: rpc.transport, groups, events });
     const addresses = new PeerAddresses(data.nodeId, rpc.transport);
     this.serveHealth(data, rpc);
+    this.audit = new NodeAudit(this.backend, data.partitions, config, events);
     const group = await this.unlessStopping(this.openGroup(data, rpc, gossip, addresses));
     this.openHealth(data, group, rpc, certificates);
     this.watchMemory(rpc);
     await this.unlessStopping(this.makeFirstLedger(data, group, gossip, addresses));
     this.backend.state.startServing();
     this.backend.state.catchUpPartitions().catch(this.fatal);
+    this.lifecycle.started('audit', this.audit.start());
     grpc.setServing(true);
     this.servers = { grpc, http };
     group.quarantine.onEnter(() => grpc.setServing(false));
@@ -508,7 +514,7 @@ export class LedgerNode {
     const scheduler = new IntervalTimers();
     const optionsOf = (number: number): GroupOptions => ({
       group: number,
-      ...ledgerGroups?.optionsOf(number),
+      ...this.audit?.guarded(number, ledgerGroups?.optionsOf(number)),
       scheduler,
       config: this.config,
       data,

@@ -18,6 +18,7 @@ type PassThroughMetric =
   | 'calls'
   | 'webhookPosts'
   | 'problems'
+  | 'auditPassedAt'
   | 'memory';
 
 interface MetricsInputs extends Pick<MetricsSource, PassThroughMetric> {

@@ -39,6 +39,8 @@ export interface MetricsSource {
   roundTrips?(): ReadonlyMap<string, number>;
   droppedLogLines?(): number;
   memory?(): readonly RatedUse[];
+  /** When the last audit that passed began, in microseconds since the Unix epoch. */
+  auditPassedAt?(): number | undefined;
   /** The problems that this node's health checks find. */
   problems?(): readonly HealthProblem[];
   /** Number of dropped datagrams and messages, keyed by reason. */
@@ -171,6 +173,14 @@ export class NodeMetrics {
     );
     this.add('ledger_health_problems', 'Problems that this node reports to "ledger health".', ['check', 'cause'], () =>
       (source.problems?.() ?? []).map(({ check, cause }) => [{ check, cause }, 1]),
+    );
+    this.addValue(
+      'ledger_audit_passed_timestamp_seconds',
+      'When the last audit that passed on this node began.',
+      () => {
+        const passedAt = source.auditPassedAt?.();
+        return passedAt && passedAt / 1_000_000;
+      },
     );
     this.addValue('ledger_accounts', 'Accounts in the ledger.', () => source.accounts());
     this.addValue('ledger_projection_lag_records', 'Records applied by this node and not yet in its database.', () =>

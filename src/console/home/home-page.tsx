@@ -16,7 +16,7 @@ import { TransactionTable } from '../transactions/transaction-table';
 import { OPEN_HOLDS_FILTER, transfersPath } from '../transactions/transactions-page';
 import { Chart } from '../ui/chart';
 import { Card, type Fact, Facts } from '../ui/layout';
-import { Empty, Loading } from '../ui/states';
+import { Empty, Loading, Notice } from '../ui/states';
 import { Amount } from '../ui/values';
 
 const ACTIVITY_DAYS = 30;
@@ -28,7 +28,15 @@ const LIST_REFRESH_MS = 5_000;
 
 function Health() {
   const state = useStore(clusterState);
-  const { tone, text } = useHealth(state);
+  const { tone, text, problems } = useHealth(state);
+  const failure = problems.find(({ check }) => check === 'audit');
+  if (failure) {
+    return (
+      <Notice tone="bad">
+        <strong>The audit of the books has failed.</strong> <a href="#/cluster">{text}</a> {failure.advice}
+      </Notice>
+    );
+  }
   return (
     <p class="health">
       <span class={`dot ${tone}`} />

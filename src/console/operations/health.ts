@@ -51,11 +51,11 @@ export function useHealth({ cluster, error }: ClusterState): Status & Pick<Healt
   if (error || health.error) return { tone: 'bad', text: 'The state of the cluster is unknown', problems: [] };
   if (!cluster || !health.value) return { tone: 'neutral', text: 'Checking the cluster…', problems: [] };
   const { problems } = health.value;
-  const [first, ...others] = problems;
+  const first = problems.find(({ check }) => check === 'audit') ?? problems[0];
   if (first) {
-    const more = others.length > 0 ? ` (and ${countWithNoun(others.length, 'other problem')})` : '';
+    const more = problems.length > 1 ? ` (and ${countWithNoun(problems.length - 1, 'other problem')})` : '';
     const text = `${first.node && `${first.node}: `}${first.message}${more}`;
-    return { tone: first.check === 'quorum' ? 'bad' : 'warning', text, problems };
+    return { tone: first.check === 'quorum' || first.check === 'audit' ? 'bad' : 'warning', text, problems };
   }
   if (cluster.leader === null) return { tone: 'bad', text: 'The cluster has no leader', problems };
   const nodes = countWithNoun(cluster.members.filter(({ suffrage }) => suffrage !== 'none').length, 'node');

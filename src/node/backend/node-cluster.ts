@@ -29,6 +29,7 @@ export interface NodeClusterOptions {
   readonly projectionStatus: () => { readonly state: string; readonly lagRecords: number };
   /** Returns undefined until the node has opened its groups. */
   readonly health?: () => ClusterHealth | undefined;
+  readonly auditor?: () => Cluster['auditor'];
   readonly sealOutlines?: () => Cluster['sealOutlines'];
   readonly archiveStatus?: () => NodeStatus['archive'];
 }
@@ -60,6 +61,10 @@ export class NodeCluster implements Cluster {
 
   get sealOutlines(): Cluster['sealOutlines'] {
     return this.options.sealOutlines?.();
+  }
+
+  get auditor(): Cluster['auditor'] {
+    return this.options.auditor?.();
   }
 
   servers(): readonly ServerView[] {

@@ -122,6 +122,7 @@ export const OPTIONS: readonly OptionSpec[] = [
     'URL',
     'OpenTelemetry collector for traces (default: OTEL_EXPORTER_OTLP_ENDPOINT, or none)',
   ),
+  valueOption('audit-interval', 'DURATION|off', 'shortest pause between two audits of the books', { default: '15s' }),
   valueOption('slow-request', 'DURATION|off', 'log requests that take at least this long', { default: '1s' }),
   valueOption('log-level', 'LEVEL', 'fatal, error, warn, info, debug, trace', { default: 'info' }),
   valueOption('log-format', 'json|pretty', 'format of the log lines (default: pretty on a terminal, else json)'),

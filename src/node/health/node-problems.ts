@@ -8,6 +8,7 @@ import type { NodeConfig } from '../config/node-config';
 import { STUCK_AFTER_MS } from '../groups/stuck-partitions';
 import type { RatedUse } from '../memory/memory-monitor';
 import type { LagTrend } from '../../webhooks/lag-trend';
+import { checkAudit } from './audit-checks';
 import { checkFiles } from './damage-checks';
 import { checkConsumers } from './consumer-checks';
 import { type Finding, groupsText } from './finding';
@@ -67,6 +68,7 @@ export function nodeProblems(node: CheckedNode): HealthProblem[] {
     archive: checkArchive(status.archive, config.archiveInterval),
     consumers: checkConsumers(groups, node.webhookLags?.()),
     certificates: checkCertificates(node.certificateExpiries(), Date.now()),
+    audit: checkAudit(cluster.auditor?.differences ?? []),
   };
   const counts = new Map<string, number>();
   const isWithinLimit = ({ cause }: Finding): boolean => {

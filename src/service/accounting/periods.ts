@@ -13,6 +13,7 @@ import { accountSalt, totalsHash, totalsSalt } from '../../proof/period-seal';
 import { ledgerObject } from '../../security/permissions/objects';
 import { type Backend } from '../backend';
 import { type CallContext } from '../call-context';
+import { requirePassedAudit } from '../cluster/audit';
 import { withTimeout } from '../deadline';
 import { ApiError } from '../errors';
 import { readableAccount } from '../ledger/readable';
@@ -60,6 +61,9 @@ export async function closePeriod(
   checkLedgerCode(code);
   await access.confirm(budget.workMs);
   access.authorize('open', ledgerObject(code));
+  // The repetition of a finished close changes nothing, so it still gets its answer.
+  const isSealed = node.ledger.reader.books(code).periods.some((period) => period.before === before && period.seal);
+  if (!isSealed) await requirePassedAudit(node.cluster, budget);
   const closeCommand = { kind: 'close_period', ledger: code, before, salt: randomBytes(SALT_BYTES) } as const;
   const { replayed } = await writeAccounting(node, closeCommand, context);
   const view = existingLedger(node.ledger.reader, code);

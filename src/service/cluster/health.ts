@@ -11,20 +11,26 @@ export const HEALTH_CHECKS = [
   'archive',
   'consumers',
   'certificates',
+  'audit',
 ] as const;
 export type HealthCheck = (typeof HEALTH_CHECKS)[number];
 
-/** Checks all members. Only admins see the problems of consumers and webhooks in detail, because tenants name those. */
+/** What others than admins see of the checks whose details name the accounts, consumers or webhooks of tenants. */
+const SUMMARIES: Readonly<Record<string, Pick<HealthProblem, 'message' | 'advice'>>> = {
+  consumers: { message: 'A consumer or a webhook needs attention.', advice: 'Ask an admin to run "ledger health".' },
+  audit: { message: 'The audit has found a difference in the books.', advice: 'Ask an admin to run "ledger audit".' },
+};
+
+/** Checks all members. */
 export async function clusterProblems(
   cluster: Cluster,
   { access, budget }: Pick<CallContext, 'access' | 'budget'>,
 ): Promise<HealthProblem[]> {
   const problems = await cluster.health(budget.workMs);
   if (access.grants.allowsAll('admin')) return [...problems];
-  const hidden = problems.find(({ check }) => check === 'consumers');
-  const summary = {
-    message: 'A consumer or a webhook needs attention.',
-    advice: 'Ask an admin to run "ledger health".',
-  };
-  return [...problems.filter(({ check }) => check !== 'consumers'), ...(hidden ? [{ ...hidden, ...summary }] : [])];
+  const summaries = Object.entries(SUMMARIES).flatMap(([name, summary]) => {
+    const hidden = problems.find(({ check }) => check === name);
+    return hidden ? [{ ...hidden, ...summary }] : [];
+  });
+  return [...problems.filter(({ check }) => !Object.hasOwn(SUMMARIES, check)), ...summaries];
 }

@@ -21,6 +21,7 @@ describe('the configuration of a node', () => {
     expect(configOf({ 'node-name': 'n1' })).toEqual({
       archiveInterval: 30_000,
       replaceFailedAfter: 1_800_000,
+      auditInterval: 15_000,
       slowRequest: 1_000,
       bootstrap: false,
       bootstrapExpect: undefined,

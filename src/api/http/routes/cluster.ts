@@ -4,6 +4,7 @@ import { type GroupStatusView, type MemberView, type PartitionView } from '../..
 import { REPLICAS } from '../../../ledger/metadata/replication';
 import { DIAGNOSTIC, NEEDS_CREDENTIALS, needsOnAllObjects } from '../../../security/permissions/call-permissions';
 import { accountObject, ACTIONS } from '../../../security/permissions/objects';
+import { followAudit } from '../../../service/cluster/audit';
 import { changeLeader, snapshotNow } from '../../../service/cluster/cluster-changes';
 import { clusterProblems, HEALTH_CHECKS } from '../../../service/cluster/health';
 import * as field from '../fields';
@@ -86,8 +87,34 @@ const ProblemSchema = z.object({
 });
 export const HealthSchema = namedSchema(
   'ClusterHealth',
-  z.object({ healthy: z.boolean(), problems: z.array(ProblemSchema) }),
+  z.object({
+    healthy: z.boolean(),
+    problems: z.array(ProblemSchema),
+    audit_passed_at: Microseconds.optional().describe('When the last audit that passed on this node began.'),
+  }),
 );
+
+const AuditDifferenceSchema = z.object({
+  cause: Text.describe('A stable name for programs, such as `ledger_unbalanced`.'),
+  ledger: Text.describe('Empty if the difference concerns no single ledger.'),
+  partitions: z.array(Integer),
+  amount: Text.describe('A decimal; empty if the difference has no amount.'),
+  requests: z.array(Text).describe('The ids of up to ten requests that are involved, as far as they are known.'),
+  message: Text,
+  advice: Text,
+});
+const AuditSchema = namedSchema(
+  'Audit',
+  z.object({
+    run: Integer.describe('Repeat the call with this number until `done` is true.'),
+    done: z.boolean(),
+    step: Text.describe('What is being checked.'),
+    percent: Integer.describe('How much of the step is done.'),
+    differences: z.array(AuditDifferenceSchema),
+    unchecked: z.array(Text).describe('What could not be checked, and why.'),
+  }),
+);
+const auditRunField = field.wholeNumber.default(0).describe('The `run` of the previous response; omit it to begin.');
 
 export const AccessSchema = namedSchema(
   'Access',
@@ -141,8 +168,16 @@ export const CLUSTER_ROUTES = [
     responses: { 200: ['The result of the checks, also if there are problems.', HealthSchema] },
     async handle(context, { node }) {
       const problems = await clusterProblems(node.cluster, context);
-      return ok({ healthy: problems.length === 0, problems });
+      return ok({ healthy: problems.length === 0, problems, audit_passed_at: node.cluster.auditor?.passedAt });
     },
+  }),
+  route('POST /api/v1/cluster/audits', {
+    id: 'audit',
+    summary: 'Begin or follow a full audit of the books on this node',
+    permission: needsOnAllObjects('admin'),
+    body: requestBody('AuditRequest', { run: auditRunField }, { example: {} }),
+    responses: { 200: ['The state of the audit. It has passed if it is done and both lists are empty.', AuditSchema] },
+    handle: async ({ body, budget }, { node }) => ok(await followAudit(node.cluster, body.run, budget)),
   }),
   route('POST /api/v1/cluster/leader', {
     id: 'transferLeadership',
