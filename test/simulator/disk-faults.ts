@@ -1,5 +1,5 @@
 import type { Place } from '../support/faulty-files';
-import { basename, dirname } from 'node:path';
+import { basename, dirname, extname } from 'node:path';
 import { BLOCK_BYTES, BLOCK_ROWS, blockPosition, parseRunFileName } from '../../src/ids/run-format';
 import { BATCH_HEADER_BYTES, BATCH_MAGIC, BatchFormatError, type BatchHeader, readHeader } from '../../src/log/batch';
 import { FLUSH_MARK_MAGIC } from '../../src/log/flush-mark';
@@ -10,6 +10,9 @@ import type { SimNode } from './sim-node';
 import { MILLISECOND } from './virtual-time';
 
 const SEGMENT = /\.log$/;
+/** The files that are written once. Outcomes are left out, because those of retries cannot prove where they belong. */
+const WRITTEN_ONCE = /\.(rows|index|crc|snap|summary)$/;
+const MAX_MISPLACED_SECTORS = 40;
 /** Roughly the size of one flush. */
 const END_BYTES = 400;
 /** A repair may wait for a peer for seconds, and snapshots are expensive. */
@@ -120,15 +123,64 @@ export class DiskFaults extends FaultInjector {
     });
   }
 
-  /** Misdirects the next segment write to another position, in the same file or a different one. */
-  misdirect(): void {
+  /**
+   * Puts sectors of another file of the same kind at the same position of a file, where their checksums may be valid.
+   * A log only loses applied entries in this way.
+   */
+  misplaceBlocks(): void {
+    const node = this.mayBeHurt();
+    const target = node && this.durableRange(node, WRITTEN_ONCE);
+    if (!node || !target) return;
+    const { path, position, bytes } = target;
+    const sources = this.targets.nodes.flatMap(({ disk }) =>
+      disk
+        .paths()
+        .filter((other) => extname(other) === extname(path) && other !== path)
+        .map((other) => disk.inode(other)),
+    );
+    const source = this.any(sources.filter(({ size }) => size > position));
+    if (source) this.overwrite(node, target, source.bytes.subarray(position, position + bytes), 'blocks misplaced');
+  }
+
+  /** Undoes a write to a file, whose sectors then have zeros again, as if the disk had dropped it. */
+  loseEarlierWrite(): void {
+    const node = this.mayBeHurt();
+    const target = node && this.durableRange(node, new RegExp(`${WRITTEN_ONCE.source}|\\.outcomes$`));
+    if (node && target) this.overwrite(node, target, Buffer.alloc(target.bytes), 'earlier write lost');
+  }
+
+  private durableRange(node: SimNode, kinds: RegExp): Block | undefined {
+    const { group } = this.anyGroup();
+    if (node.members[group]!.running && this.random.chance(0.25))
+      return this.any([...committedEntries(node, group).values()]);
+    const path = this.any(node.disk.paths().filter((name) => kinds.test(name)));
+    const size = path === undefined ? 0 : node.disk.inode(path).size;
+    if (path === undefined || size === 0) return undefined;
+    const position = this.random.chance(0.4) ? 0 : this.random.below(Math.ceil(size / SECTOR_BYTES)) * SECTOR_BYTES;
+    const bytes = (1 + this.random.below(MAX_MISPLACED_SECTORS)) * SECTOR_BYTES;
+    return { path, position, bytes: Math.min(bytes, size - position) };
+  }
+
+  private overwrite(node: SimNode, { path, position }: Place, bytes: Buffer, fault: string): void {
+    const inode = node.disk.inode(path);
+    const changed = bytes.findLastIndex((byte, at) => inode.byteAt(position + at) !== byte);
+    if (changed < 0) return;
+    this.targets.damage.hurts(node, [{ path, position: position + changed, value: bytes[changed]! }]);
+    inode.strike(position, Buffer.from(bytes));
+    this.targets.trace.add(node.name, `${bytes.length} bytes of ${path} from ${position} on are others now`);
+    this.report(node.name, fault);
+  }
+
+  /** Misdirects the next segment write to another position, in the same file or a different one, or drops it. */
+  misdirect(isDropped = false): void {
     const node = this.mayBeHurt();
     // Only one lost write is tracked. A write to another group's log must not count as revealing it.
     if (!node?.life || node.lastWriteLost) return;
     node.disk.astray = (meant, bytes) => {
       if (!SEGMENT.test(meant.path)) return undefined;
       node.disk.astray = undefined;
-      const place = this.elsewhere(node, meant, bytes);
+      const beyondTheEnd = { path: meant.path, position: node.disk.inode(meant.path).size };
+      const place = isDropped ? beyondTheEnd : this.elsewhere(node, meant, bytes);
       if (!place || !this.targets.damage.mayHurt(node)) return undefined;
       this.goAstray(node, meant, bytes, place);
       return place;
@@ -141,13 +193,15 @@ export class DiskFaults extends FaultInjector {
     const struck = node.disk.inode(place.path);
     const changed = bytes.findIndex((byte, at) => struck.byteAt(place.position + at) !== byte);
     const wrong = [{ path: meant.path, position: meant.position, value: missing }];
-    if (changed >= 0) wrong.push({ path: place.path, position: place.position + changed, value: bytes[changed]! });
+    const isDropped = place.position >= struck.size;
+    if (changed >= 0 && !isDropped)
+      wrong.push({ path: place.path, position: place.position + changed, value: bytes[changed]! });
     damage.hurts(node, wrong);
     trace.add(
       node.name,
       `${bytes.length} bytes for ${meant.path} ${meant.position} go to ${place.path} ${place.position}`,
     );
-    this.report(node.name, 'write misdirected');
+    this.report(node.name, isDropped ? 'write lost' : 'write misdirected');
     node.lastWriteLost = true;
     // The next write to the same group's log reveals that this one is missing, but only once it is durable. The log
     // syncs a flush before it begins another.

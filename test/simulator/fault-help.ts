@@ -33,6 +33,8 @@ const DESCRIPTIONS: Record<FaultKind, string> = {
   'rot-during-snapshot': 'Bits flip in the log and the rows of a replica, which takes snapshots during the repair.',
   'rot-at-the-end': 'Bits flip in the last write to the log.',
   'misdirected-write': 'A write goes to the wrong position or file.',
+  'misplaced-blocks': 'Intact blocks of one file appear at the same position of another.',
+  'lost-write': 'A write to the log or to another file is acknowledged, but is not on the disk.',
   ambush: 'A process crashes just before a chosen file operation.',
   away: 'A node stays down until it needs a snapshot.',
   seesaw: "Two alternating leaders replace each other's entries while a follower is still writing them.",

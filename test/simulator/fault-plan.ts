@@ -61,6 +61,8 @@ const RANDOM_KINDS = [
   'hung-disk',
   'distance',
   'rot-during-snapshot',
+  'misplaced-blocks',
+  'lost-write',
 ] as const;
 type RandomKind = (typeof RANDOM_KINDS)[number];
 
@@ -193,6 +195,8 @@ export class FaultPlan extends FaultInjector {
       'rot-everywhere': [8, () => disks.rotEverywhere()],
       'rot-during-snapshot': [3, () => disks.rotDuringSnapshot()],
       'misdirected-write': [2, () => disks.misdirect()],
+      'misplaced-blocks': [3, () => disks.misplaceBlocks()],
+      'lost-write': [3, () => (this.random.chance(0.3) ? disks.misdirect(true) : disks.loseEarlierWrite())],
       ambush: [10, () => ambushes.lay()],
       away: [1, () => ambushes.stayAway()],
       seesaw: [3, () => seesaw.start()],
