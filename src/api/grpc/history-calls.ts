@@ -62,7 +62,7 @@ export async function listTransfers(
   context: CallContext,
 ): Promise<ListTransfersResponse<Int64>> {
   const { node } = api;
-  const checkedQuery = checkTransferQuery(parseListRequest(request), api.limits);
+  const checkedQuery = checkTransferQuery(node.ledger, parseListRequest(request), api.limits);
   const consistency = (): Consistency => decodeConsistency(request.consistency);
   const { account, answer, nextPageToken, position } = await readTransferPage(
     node.ledger,
@@ -112,7 +112,7 @@ export async function getStatement(
     throw invalid('group', 'FILTER_INVALID', 'group must be transfer or transaction.');
   const list = { ...parseListRequest({ ...request, ...NO_FILTERS }), grouped: request.group === 'transaction' };
   const consistency = (): Consistency => decodeConsistency(request.consistency);
-  const page = await readTransferPage(node.ledger, checkTransferQuery(list, limits), consistency, context);
+  const page = await readTransferPage(node.ledger, checkTransferQuery(node.ledger, list, limits), consistency, context);
   const { account, answer } = page;
   return {
     rows: answer.transfers.map(statementRowToWire),

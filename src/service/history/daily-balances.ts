@@ -12,7 +12,7 @@ import { type CallContext } from '../call-context';
 import { invalid } from '../errors';
 import { readableAccount } from '../ledger/readable';
 import { type Read } from '../ledger/reads';
-import { checkedPageSize, decodePageToken, encodePageToken } from '../page-token';
+import { checkedPageSize, decodePageToken, encodePageToken, withClusterTag, withoutClusterTag } from '../page-token';
 import { readHistory } from './history-reads';
 
 const ANY_STATE: Consistency = { level: 'STALE', maxStalenessMs: 0 };
@@ -60,7 +60,7 @@ export async function readDailyBalances(
   if (to !== '' && end < first) throw invalid('to', 'MOMENT_INVALID', 'The range ends before it begins.');
   const key = JSON.stringify([account, request.ledger, pattern, from, to, timeZone, by]);
   const [skipped = 0, index, nextOffset = 0] = pageToken
-    ? decodePageToken(pageToken, 3, key, Number.isSafeInteger)
+    ? decodePageToken(withoutClusterTag(ledger, pageToken), 3, key, Number.isSafeInteger)
     : [];
   const remaining = Math.max(0, (end - first) / DAY_MICROS - skipped);
   const length = Math.min(remaining, checkedPageSize(request.pageSize, limits));
@@ -74,7 +74,7 @@ export async function readDailyBalances(
   const { balances, asOf = { index: 0, offset: -1 } } = value;
   const days = balances.map((balance, i) => ({ day: dateText(midnights[i] as number), ...balance }));
   const place = [skipped + days.length, asOf.index, asOf.offset + 1];
-  const nextPageToken = days.length < remaining ? encodePageToken(place, key) : '';
+  const nextPageToken = days.length < remaining ? withClusterTag(ledger, encodePageToken(place, key)) : '';
   return { value: { ledger: value.ledger, days, nextPageToken }, position };
 }
 

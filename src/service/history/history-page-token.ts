@@ -4,8 +4,9 @@
  * an offset + 1. If the list also has refusals from other partitions, the time, partition and offset of the last one
  * follow.
  */
-import { decodePageToken, encodePageToken, hasNumbers } from '../page-token';
+import { decodePageToken, encodePageToken, hasNumbers, withClusterTag, withoutClusterTag } from '../page-token';
 import { type AsOf, type ListCursor } from '../../ledger/history';
+import { type Ledger } from '../../partitions/ledger';
 
 const NUMBERS = 4;
 const NUMBERS_WITH_REFUSAL = 7;
@@ -15,14 +16,16 @@ export interface HistoryPageToken {
   readonly place: ListCursor;
 }
 
-export function encodeHistoryPageToken({ asOf, place }: HistoryPageToken, queryKey: string): string {
+export function encodeHistoryPageToken(ledger: Ledger, { asOf, place }: HistoryPageToken, queryKey: string): string {
   const { refusal } = place;
   const refusalNumbers = refusal ? [refusal.time, refusal.partition, refusal.offset] : [];
-  return encodePageToken([asOf.index, asOf.offset + 1, place.time, place.offset + 1, ...refusalNumbers], queryKey);
+  const position = [asOf.index, asOf.offset + 1, place.time, place.offset + 1, ...refusalNumbers];
+  return withClusterTag(ledger, encodePageToken(position, queryKey));
 }
 
-/** Decodes a page token. Throws INVALID_ARGUMENT if the token is invalid or belongs to another query. */
-export function decodeHistoryPageToken(token: string, queryKey: string): HistoryPageToken {
+/** Decodes a page token. Throws INVALID_ARGUMENT if the token is invalid or belongs to another query or cluster. */
+export function decodeHistoryPageToken(ledger: Ledger, taggedToken: string, queryKey: string): HistoryPageToken {
+  const token = withoutClusterTag(ledger, taggedToken);
   const count = hasNumbers(token, NUMBERS_WITH_REFUSAL) ? NUMBERS_WITH_REFUSAL : NUMBERS;
   const numbers = decodePageToken(token, count, queryKey, (value) => value <= 2 ** 53);
   const [index = -1, asOf = -1, time = -1, offset = -1, refusalTime, partition = 0, refusalOffset = 0] = numbers;

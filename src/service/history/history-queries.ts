@@ -14,6 +14,7 @@ import { ResultCode, resultCodeByName, resultName } from '../../ledger/commands/
 import { type Access } from '../../security/access';
 import { type ApiError, errorForResult, invalid, refusalInfo } from '../errors';
 import { type Limits } from '../../group/limits';
+import { type Ledger } from '../../partitions/ledger';
 import { checkedPageSize } from '../page-token';
 import { encodeHistoryPageToken, decodeHistoryPageToken } from './history-page-token';
 import { checkedId, readableAccount } from '../ledger/readable';
@@ -65,7 +66,7 @@ export interface CheckedTransferQuery {
   nextToken(asOf: AsOf, next: ListCursor | undefined): string;
 }
 
-export function checkTransferQuery(request: TransferListRequest, limits: Limits): CheckedTransferQuery {
+export function checkTransferQuery(ledger: Ledger, request: TransferListRequest, limits: Limits): CheckedTransferQuery {
   const limit = checkedPageSize(request.pageSize, limits);
   const filters = {
     ...filtersOf(request, limits),
@@ -77,7 +78,8 @@ export function checkTransferQuery(request: TransferListRequest, limits: Limits)
     ...(request.grouped && { grouped: true }),
   };
   const queryKey = JSON.stringify({ ...filters, account: request.account });
-  const previousPageToken = request.pageToken === '' ? undefined : decodeHistoryPageToken(request.pageToken, queryKey);
+  const previousPageToken =
+    request.pageToken === '' ? undefined : decodeHistoryPageToken(ledger, request.pageToken, queryKey);
   return {
     isFirstPage: previousPageToken === undefined,
     resolve: (reader, access) => {
@@ -94,7 +96,8 @@ export function checkTransferQuery(request: TransferListRequest, limits: Limits)
         },
       };
     },
-    nextToken: (asOf, next) => (next === undefined ? '' : encodeHistoryPageToken({ asOf, place: next }, queryKey)),
+    nextToken: (asOf, next) =>
+      next === undefined ? '' : encodeHistoryPageToken(ledger, { asOf, place: next }, queryKey),
   };
 }
 

@@ -62,7 +62,7 @@ export async function* transferPages(
 ): AsyncGenerator<readonly PastTransfer[]> {
   let pageToken = '';
   do {
-    const query = checkTransferQuery({ ...NO_FILTER, ...filter, by: 'effective', pageToken }, DEFAULT_LIMITS);
+    const query = checkTransferQuery(ledger, { ...NO_FILTER, ...filter, by: 'effective', pageToken }, DEFAULT_LIMITS);
     const page = await withRetries(context, () => readTransferPage(ledger, query, () => consistency, context));
     yield page.answer.transfers;
     pageToken = page.nextPageToken;

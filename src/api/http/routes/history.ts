@@ -165,7 +165,7 @@ export async function getPastBalance(
 
 async function readPage(node: Backend, limits: Limits, request: HttpRequest, name?: string): Promise<TransferPage> {
   const { query } = request;
-  const checkedQuery = checkTransferQuery(parseListRequest(query, name), limits);
+  const checkedQuery = checkTransferQuery(node.ledger, parseListRequest(query, name), limits);
   const page = await readTransferPage(node.ledger, checkedQuery, () => consistencyOf(query), request);
   refuseTimesAsOffsets(query, page.answer.asOf.offset);
   return page;

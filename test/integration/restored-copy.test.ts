@@ -1,0 +1,115 @@
+import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { type AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { Client } from 'pg';
+import { type LedgerClient } from '../../src/client';
+import { withNode } from '../archive/restored-node';
+import { ledger } from '../cli/ledger/run-command';
+import { runCommand } from '../cli/node-command';
+import { until } from '../projection/until';
+import { start, type TestPostgres } from '../support/postgres';
+
+const folder = mkdtempSync(join(tmpdir(), 'ledger-copy-'));
+const archive = join(folder, 'archive');
+const posts: { path: string | undefined; body: string }[] = [];
+const receiver = createServer((request, response) => {
+  void text(request).then((body) => (posts.push({ path: request.url, body }), response.end()));
+}).listen(0, '127.0.0.1');
+const urlOf = (path: string) => `http://127.0.0.1:${(receiver.address() as AddressInfo).port}${path}`;
+const pathsOf = (id: string) => posts.filter(({ body }) => body.includes(id)).map(({ path }) => path);
+const pay = (client: LedgerClient, id: string) =>
+  client.transfer({ id, debitAccount: 'bank', creditAccount: 'shop', amount: '999' });
+const restore = (name: string, ...flags: string[]) =>
+  runCommand(['restore', '--from', archive, '--data-dir', join(folder, name), '--node-name', name, ...flags]);
+
+let postgres: TestPostgres;
+let flags: string[];
+let pageTokens: { accounts: string; transfers: string };
+
+async function originalsData(): Promise<unknown> {
+  const database = new Client(postgres.url);
+  await database.connect();
+  const { rows } = await database
+    .query('SELECT * FROM ledger.checkpoint ORDER BY partition')
+    .finally(() => database.end());
+  return { rows, objects: readdirSync(archive, { recursive: true }).sort() };
+}
+
+beforeAll(async () => {
+  postgres = await start();
+  mkdirSync(archive);
+  flags = [
+    '--webhook-allow',
+    '127.0.0.1',
+    '--database-url',
+    postgres.url,
+    '--archive-url',
+    archive,
+    '--archive-interval',
+    '1s',
+  ];
+  await withNode(folder, 'live', ['--bootstrap', '--partitions', '2', ...flags], async (client) => {
+    await client.openAccounts(['bank', 'shop'].map((name) => ({ name, ledger: 'USD', minBalance: null })));
+    await client.createWebhook('shop', urlOf('/live?token=abc'), {
+      format: 'events',
+      filter: { accounts: ['shop'], ledgers: ['USD'] },
+    });
+    await Promise.all([pay(client, 'real-1'), pay(client, 'real-2')]);
+    await until('the delivery', () => pathsOf('real-').length >= 2);
+    await until('the projection', async () => (await client.status())[0]?.status?.projection === 'running');
+    pageTokens = {
+      accounts: (await client.listAccounts({ pageSize: 1 })).nextPageToken,
+      transfers: (await client.listTransfers({ pageSize: 1 })).nextPageToken,
+    };
+    await until('the archive', async () => (await runCommand(['verify', '--from', archive])).code === 0);
+  });
+});
+
+afterAll(async () => {
+  receiver.close().closeAllConnections();
+  await postgres?.stop();
+  rmSync(folder, { recursive: true, force: true });
+});
+
+test('a restore lists what the new cluster will contact, without credentials', async () => {
+  const { stdout } = await restore('real');
+  expect(stdout).toContain(`webhook "shop" will post to ${urlOf('/live?token=***')}`);
+  expect(stdout).toContain('--copy');
+});
+
+test("a copy with the original's flags leaves its receiver, its database and its archive alone", async () => {
+  expect((await restore('copy', '--copy')).stdout).toMatch(/webhook "shop" .* is paused/);
+  const before = await originalsData();
+  await withNode(folder, 'copy', flags, async (client, node) => {
+    const run = (...words: string[]) => ledger(['--addr', node.addresses.rpc, '--timeout', '60s', 'webhook', ...words]);
+    await pay(client, 'only-a-test');
+    await until('both refusals', async () => {
+      const { projection = '', archive = '' } = (await client.status())[0]?.status ?? {};
+      return projection.includes('--copy') && archive.includes('--copy');
+    });
+    const refused = { reason: 'PAGE_TOKEN_INVALID', message: expect.stringContaining('restore') };
+    await expect(client.listAccounts({ pageToken: pageTokens.accounts })).rejects.toMatchObject(refused);
+    await expect(client.listTransfers({ pageToken: pageTokens.transfers })).rejects.toMatchObject(refused);
+
+    const updated = await run('update', 'shop', '--url', urlOf('/test'), '--account', 'bank');
+    expect(updated.stderr).toContain('still paused');
+    expect(await client.webhooks()).toMatchObject([
+      { format: 'events', filter: { accounts: ['bank'], ledgers: ['USD'] } },
+    ]);
+    const patch = { method: 'PATCH', body: JSON.stringify({ batch_size: 10 }) };
+    const answer = await fetch(`http://${node.addresses.http}/api/v1/webhooks/shop`, patch);
+    expect(await answer.json()).toEqual({ updated: 'shop' });
+    expect(await client.webhooks()).toMatchObject([{ url: urlOf('/test'), batchSize: 10, state: 'paused' }]);
+    await run('resume', 'shop');
+    await until('the delivery', async () => (await client.webhooks())[0]!.lag === 0);
+    expect(pathsOf('only-a-test')).toEqual(['/test']);
+
+    await run('pause', 'shop');
+    await Promise.all([pay(client, 'dropped-1'), pay(client, 'dropped-2')]);
+    expect((await run('delete', 'shop')).stderr).toMatch(/dropped (2 undelivered items|at least)/);
+  });
+  expect(await originalsData()).toEqual(before);
+});
