@@ -568,6 +568,7 @@ export class GroupRuntime {
       replica: this.replica,
       rules: this.machine.rules,
       activeVersion: () => this.machine.rulesVersion,
+      isPartitioned: () => this.options.data.partitions > 1,
       call: (to, method, body) => this.queryMember(to, method, body),
       events: this.options.events,
     });

@@ -11,6 +11,8 @@ interface RulesUpgradeOptions {
   readonly rules: Rules;
   /** Returns the rules version that is active on this node. */
   readonly activeVersion: () => number;
+  /** Whether the ledger has several partitions. */
+  readonly isPartitioned?: () => boolean;
   readonly call: QueryMember;
   readonly events: EventLog;
 }
@@ -75,7 +77,12 @@ export class RulesUpgrade {
     this.proposedVersion = version;
     this.proposalPendingUntilIndex = Number.MAX_SAFE_INTEGER;
     try {
-      const { index } = await replica.submit(EntryKind.version, encodeRulesVersion(version), 0, DEADLINE_MS);
+      const { index } = await replica.submit(
+        EntryKind.version,
+        encodeRulesVersion(version, this.options.isPartitioned?.()),
+        0,
+        DEADLINE_MS,
+      );
       this.proposalPendingUntilIndex = index;
       events.info({ version, index }, 'new rules of money are in force');
     } catch (error) {

@@ -1,3 +1,4 @@
+import { RESERVED_NAMES_VERSION } from './commands/versions';
 import { invariant } from './invariant';
 import type { LedgerBatch, LedgerState } from './state';
 
@@ -95,12 +96,22 @@ export class Rules {
 }
 
 const VERSION_BYTES = 4;
+const PARTITIONED_FLAG = 1;
 
-/** Encodes the payload of a version entry: the version as a u32. Newer programs may append more fields. */
-export function encodeRulesVersion(version: number): Buffer {
-  const payload = Buffer.alloc(VERSION_BYTES);
+/**
+ * Encodes the payload of a version entry: the version as a u32. From RESERVED_NAMES_VERSION on, a ledger with several
+ * partitions appends a byte of flags, because nothing else in a partition's log says that there are others. Newer
+ * programs may append more fields.
+ */
+export function encodeRulesVersion(version: number, isPartitioned = false): Buffer {
+  const hasFlags = isPartitioned && version >= RESERVED_NAMES_VERSION;
+  const payload = Buffer.alloc(VERSION_BYTES + Number(hasFlags), PARTITIONED_FLAG);
   payload.writeUInt32LE(version);
   return payload;
+}
+
+export function isPartitionedVersion(payload: Buffer): boolean {
+  return ((payload[VERSION_BYTES] ?? 0) & PARTITIONED_FLAG) !== 0;
 }
 
 /**

@@ -97,8 +97,8 @@ export class LedgerState {
   }
 
   /** Switches to newer rules from the next batch on; see Tables.switchRules. */
-  switchRules(version: number): void {
-    this.tables.switchRules(version);
+  switchRules(version: number, isPartitioned = false): void {
+    this.tables.switchRules(version, isPartitioned);
   }
 
   /**

@@ -43,6 +43,10 @@ export class InMemoryPartitions {
   ) {
     const groups = Array.from({ length: partitionCount }, (_, partition) => newGroup(partition));
     this.groups = groups;
+    for (const group of groups) {
+      group.isPartitioned = partitionCount > 1;
+      group.switchRules(group.reader.rulesVersion());
+    }
     this.drivers = groups.map((_, partition) => this.newDriver(partition));
     const ports = groups.map((group, partition): GroupPort => {
       const write = completingWrite((...write) => group.submit(...write), this.drivers[partition]!, time);

@@ -112,6 +112,8 @@ export class SingleNodePort implements GroupPort, Streams, Cluster {
     hasEnded: () => false,
     sessionTimeoutMs: 6_000,
   });
+  /** Whether the group is one of several partitions of a ledger. */
+  isPartitioned = false;
   private index = 1;
   private time = FIRST_TIME;
 
@@ -120,7 +122,7 @@ export class SingleNodePort implements GroupPort, Streams, Cluster {
   }
 
   switchRules(version: number): void {
-    this.state.switchRules(version);
+    this.state.switchRules(version, this.isPartitioned);
   }
 
   group(number: number): SingleNodePort {

@@ -10,7 +10,7 @@ import { type Delivery, type Effect } from '../commands/round-commands';
 import { invariant } from '../invariant';
 import { kindOf, movesMoney } from '../tables/cross-transfer-table';
 import { type LedgerTable } from '../tables/ledger-table';
-import { inTransitAccountName } from './in-transit-accounts';
+import { inTransitAccountName, usualInTransitName } from './in-transit-accounts';
 
 /** What a delivery adds to the totals of an account. */
 export interface BalanceChange {
@@ -22,12 +22,17 @@ export interface BalanceChange {
 }
 
 export interface DeliveredChanges extends Pick<Delivery, 'number' | 'mayOpenAccounts'> {
-  /** The changes by account name. */
+  /** The changes by account name, or by `inTransitKey`. */
   readonly balances: Map<string, BalanceChange>;
   /** The accounts that a command opens, updates or may overdraw. */
   readonly updatedAccounts: Set<string>;
   /** The canonical ids of the transfers and transactions that the delivery stores or changes. */
   readonly ids: Set<string>;
+}
+
+/** No account name has U+0000, so this key differs from the name of a user's account that has taken a reserved name. */
+export function inTransitKey(name: string): string {
+  return `\0${usualInTransitName(name)}`;
 }
 
 const cache = new WeakMap<Delivery, DeliveredChanges>();
@@ -58,7 +63,7 @@ export function changesOf(delivery: Delivery, ledgers: LedgerTable): DeliveredCh
     const nameOf = (account: AccountRef | undefined, other: number | false): string =>
       other === false
         ? formatAccountRef(account as AccountRef)
-        : inTransitAccountName(partition, other, ledgers.byNumber(effect.ledger)?.code ?? '');
+        : inTransitKey(inTransitAccountName(partition, other, ledgers.byNumber(effect.ledger)?.code ?? ''));
     if (command.force && command.debit) changes.updatedAccounts.add(formatAccountRef(command.debit));
     const posted = movesMoney(kindOf(command)) ? effect.moved : 0n;
     const payer = countChange(changes, nameOf(command.debit, 'oldest' in record && record.from));

@@ -24,15 +24,33 @@ import { NoteKind, noteKey } from '../tables/note-table';
 import { type Tables } from '../tables/tables';
 import { LATE_POST_DETAIL, UNHELD_POST_DETAIL } from '../tables/transfer-extras';
 import { encodeMember } from '../transaction-views';
+import { WHOLE_DELIVERIES_VERSION } from '../commands/versions';
+import { DeliveryUndo } from './delivery-undo';
 import { type SideRules } from './side-rules';
 import { TRANSACTION_NOTE_CODEC } from './transaction-note';
 
-/** Applies the records of a delivery. They were decided under locks, so no rule is checked again. */
+/** What a round can deliver besides transfers. A chart or a close cannot be undone, so it has a delivery of its own. */
+const DELIVERED_COMMANDS: ReadonlySet<Command['kind']> = new Set<Command['kind']>([
+  'split',
+  'open_account',
+  'update_account',
+  'label_transfer',
+  'set_chart',
+  'close_period',
+]);
+
+/**
+ * Applies the records of a delivery. They were decided under locks, so no rule is checked again. A record that does not
+ * fit the state means lost data or a bug. The whole delivery is then undone, and the partition keeps its locks.
+ */
 export class DeliveryRules {
   private effects: readonly Effect[] = [];
   private next = 0;
   private time = 0;
-  private isRepeated = false;
+  private number = 0;
+  /** Whether the remaining records change nothing, because the delivery is repeated or has been undone. */
+  private isSkipped = false;
+  private undo: DeliveryUndo | undefined;
   /** The id of the transaction that the previous transfer belongs to. */
   private transaction = '';
 
@@ -49,7 +67,15 @@ export class DeliveryRules {
   }
 
   /** Call this after each batch, because a delivery never continues in the next one. */
-  end(): void {
+  end(context: ApplyContext): void {
+    this.interrupt(context);
+    this.next = this.effects.length;
+  }
+
+  /** Call this before anything that cannot be a record of a delivery. A delivery that lacks records is undone. */
+  interrupt(context: ApplyContext): void {
+    if (this.undo === undefined) return;
+    this.refuse(this.undo, this.next + 1, context);
     this.next = this.effects.length;
   }
 
@@ -59,10 +85,13 @@ export class DeliveryRules {
     this.next = 0;
     this.transaction = '';
     this.time = time || context.time;
-    this.isRepeated = number !== 0 && number <= rounds.applied;
-    context.writeResult(ResultCode.OK, this.isRepeated ? OutcomeFlag.REPLAYED : 0);
-    if (this.isRepeated) return;
-    if (number !== 0) rounds.applied = number;
+    this.number = number;
+    this.isSkipped = number !== 0 && number <= rounds.applied;
+    context.writeResult(ResultCode.OK, this.isSkipped ? OutcomeFlag.REPLAYED : 0);
+    if (this.isSkipped) return;
+    const isWhole = number !== 0 && effects.length > 0 && this.tables.rulesVersion >= WHOLE_DELIVERIES_VERSION;
+    if (isWhole) this.undo = new DeliveryUndo(this.tables);
+    if (number !== 0) Object.assign(rounds, { applied: number, refusedDelivery: 0 });
     for (const { id, isTransaction, to: owner } of movedIds)
       storeClaim(
         transfers,
@@ -73,14 +102,46 @@ export class DeliveryRules {
       );
   }
 
-  /** Applies the next record. Returns false if it is malformed or does not fit the state. */
+  /** Applies the next record. Under older rules, returns false if the record is malformed or does not fit the state. */
   apply(range: CommandRange, bytes: Buffer, context: ApplyContext): boolean {
     const effect = this.effects[this.next++] as Effect;
-    const { field, start, end } = range;
-    if (this.isRepeated) {
-      context.writeResult(ResultCode.RECORD_UNUSED, OutcomeFlag.REPLAYED);
-      return true;
+    if (!this.isSkipped) {
+      const { undo } = this;
+      const isApplied = this.applyRecord(effect, range, bytes, context);
+      if (undo === undefined) return isApplied;
+      if (isApplied && context.result !== ResultCode.MALFORMED_RECORD) {
+        if (!this.isActive) this.finish(undo);
+        return true;
+      }
+      context.nextRecord();
+      this.refuse(undo, this.next + 1, context);
+      context.rewind(1);
     }
+    context.writeResult(ResultCode.RECORD_UNUSED, OutcomeFlag.REPLAYED);
+    return true;
+  }
+
+  private finish(undo: DeliveryUndo): void {
+    undo.keep();
+    this.undo = undefined;
+  }
+
+  /** Undoes the delivery, and marks its last `records` outcomes like a repeated delivery, so that readers skip them. */
+  private refuse(undo: DeliveryUndo, records: number, context: ApplyContext): void {
+    undo.undo();
+    this.undo = undefined;
+    this.isSkipped = true;
+    this.tables.rounds.refusedDelivery = this.number;
+    context.setTime(context.batchTime);
+    context.rewind(records);
+    for (let i = 0; i < records; i++) {
+      context.writeResult(i === 0 ? ResultCode.PARTITION_UNAVAILABLE : ResultCode.RECORD_UNUSED, OutcomeFlag.REPLAYED);
+      context.nextRecord();
+    }
+  }
+
+  private applyRecord(effect: Effect, range: CommandRange, bytes: Buffer, context: ApplyContext): boolean {
+    const { field, start, end } = range;
     context.setTime(this.time);
     if (field === LogRecordField.TRANSFER)
       return this.side.decode(bytes, start, end) && this.applyPayer(effect, undefined, context);
@@ -91,6 +152,7 @@ export class DeliveryRules {
     if (step) return this.applyArrival(effect, step, context);
     const command = range.decode(bytes);
     if (command?.kind === 'resolve_crossing') return this.applyHoldChange(effect, command, context);
+    if (this.undo && command && !DELIVERED_COMMANDS.has(command.kind)) return false;
     if (command?.kind !== 'split') return command !== undefined && this.applyCommand(command);
     if (command.request === undefined) return false;
     writeOutcomeWithoutLegs(this.tables, command.request, effect.result, context);

@@ -1,3 +1,4 @@
+import { RESERVED_NAMES_VERSION } from '../commands/versions';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type Tables } from '../tables/tables';
 import { type ApplyContext } from '../rules/apply-context';
@@ -15,7 +16,7 @@ export class InTransitAccounts {
 
   /**
    * Returns the handle of the in-transit account between this partition and another partition. The account is opened on
-   * first use, without limits. Returns 0 if a user has already opened an account with the same name.
+   * first use, without limits. If a user's account has its name, it gets a substitute name. Older rules return 0 then.
    */
   findOrOpen(localPartition: number, remotePartition: number, ledger: LedgerEntry, context: ApplyContext): number {
     let handles = this.handles.get(ledger);
@@ -23,20 +24,29 @@ export class InTransitAccounts {
     const partitionPairKey = localPartition * 0x1_0000 + remotePartition;
     const cachedHandle = handles.get(partitionPairKey);
     if (cachedHandle !== undefined) return cachedHandle;
-    const name = Buffer.from(inTransitAccountName(localPartition, remotePartition, ledger.code), 'utf8');
-    const handle = this.findOrOpenByName(name, ledger, context);
-    // A rollback may still remove the account, and its handle would then be given to another account.
-    if (handle !== 0 && !this.tables.journal.isRecording) handles.set(partitionPairKey, handle);
+    const name = this.nameOf(localPartition, remotePartition, ledger);
+    const handle = this.findOrOpenByName(Buffer.from(name, 'utf8'), ledger, context);
+    // A rollback may still remove a new account, and its handle would then be given to another account.
+    const { accounts, isDryRun, journal, nextOffset } = this.tables;
+    if (handle !== 0 && (!journal.isRecording || (!isDryRun && accounts.offset(handle) < nextOffset)))
+      handles.set(partitionPairKey, handle);
     return handle;
+  }
+
+  private nameOf(localPartition: number, remotePartition: number, ledger: LedgerEntry): string {
+    const { accounts, rulesVersion } = this.tables;
+    const isTaken = (name: string): boolean => {
+      const handle = accounts.findText(name);
+      return handle !== 0 && !accounts.isInTransit(handle);
+    };
+    const name = inTransitAccountName(localPartition, remotePartition, ledger.code);
+    return rulesVersion < RESERVED_NAMES_VERSION ? name : freeInTransitName(name, isTaken);
   }
 
   /** Whether the account is known to exist. */
   isOpen(localPartition: number, remotePartition: number, ledger: LedgerEntry): boolean {
     const isCached = this.handles.get(ledger)?.has(localPartition * 0x1_0000 + remotePartition) === true;
-    return (
-      isCached ||
-      this.tables.accounts.findText(inTransitAccountName(localPartition, remotePartition, ledger.code)) !== 0
-    );
+    return isCached || this.tables.accounts.findText(this.nameOf(localPartition, remotePartition, ledger)) !== 0;
   }
 
   private findOrOpenByName(name: Buffer, ledger: LedgerEntry, context: ApplyContext): number {
@@ -65,4 +75,19 @@ export class InTransitAccounts {
  */
 export function inTransitAccountName(localPartition: number, remotePartition: number, ledger: string): string {
   return `in-transit:${localPartition}:${remotePartition}:${ledger}`;
+}
+
+/**
+ * Under rules version 6, a forced post could give a user's account the name of an in-transit account. That account keeps
+ * its name and its money, and the in-transit account takes the first free name with the suffix `:2`, `:3` and so on.
+ */
+export function freeInTransitName(usualName: string, isTaken: (name: string) => boolean): string {
+  let name = usualName;
+  for (let suffix = 2; isTaken(name); suffix++) name = `${usualName}:${suffix}`;
+  return name;
+}
+
+/** The inverse of `freeInTransitName`. A ledger's code has no colon. */
+export function usualInTransitName(name: string): string {
+  return name.split(':', 4).join(':');
 }

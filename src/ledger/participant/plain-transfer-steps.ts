@@ -9,6 +9,7 @@ import { commandOfFields } from '../codecs/transfer-command-codec';
 import { AmountForm, type TransferFields, TransferFlag } from '../codecs/transfer-fields';
 import { fromBigInt128, toBigInt128, word } from '../codecs/words';
 import { type Gate } from '../locks/gate';
+import { mayOpenName } from '../rules/account-rules';
 import { type ApplyContext } from '../rules/apply-context';
 import { type Posting } from '../rules/posting';
 import { type OpenCrossTransfer } from '../tables/cross-transfer-table';
@@ -55,7 +56,7 @@ export class PlainTransferSteps {
     const { from, to, transfer } = command;
     if (from === to || Math.max(from, to) >= PARTITION_LIMIT || !side.decode(transfer) || !isPlainTransfer(fields))
       return false;
-    const isAdmitted = gate.admitsTransfer(fields);
+    const isAdmitted = gate.admitsTransfer(fields) && this.tables.rounds.refusedDelivery === 0;
     const idResult = side.checkId(fields, context.time);
     if (idResult === ResultCode.OK) side.repeatRules.replayOutcome(side.originalRow, context);
     else if (isAdmitted && idResult === undefined && this.acceptsPayer(command, context)) this.begin(command, context);
@@ -168,7 +169,12 @@ export class PlainTransferSteps {
     const { side, tables } = this;
     const { fields } = side;
     const ledger = tables.ledgers.find(code);
-    const isAdmitted = this.gate.admitsCredit(fields, amount);
+    const { nameStart, nameLength } = fields.credit;
+    // The coordinator refuses a reserved name.
+    const isAdmitted =
+      this.gate.admitsCredit(fields, amount) &&
+      tables.rounds.refusedDelivery === 0 &&
+      mayOpenName(tables, fields.source, nameStart, nameLength);
     side.plan.begin(0, side.handleOf(fields.credit), ledger);
     // The coordinator gives a new time to a transfer whose period has been closed since its start.
     const isReady = isAdmitted && ledger !== undefined && context.time >= tables.accounting.closedBefore(ledger);

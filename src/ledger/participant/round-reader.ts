@@ -31,6 +31,8 @@ export interface RoundStatus
   readonly setup: string;
   readonly hasTransfersInFlight: boolean;
   readonly hasLegacyInFlight: boolean;
+  /** See RoundTable. Releases before rules version 7 omit it. */
+  readonly refusedDelivery?: number;
 }
 
 /** What a partition knows about an id. */
@@ -72,6 +74,7 @@ export class RoundReader {
       setup: this.setupText(),
       hasTransfersInFlight,
       hasLegacyInFlight: hasLegacyInFlight(tables),
+      refusedDelivery: tables.rounds.refusedDelivery,
     };
   }
 

@@ -1,3 +1,5 @@
+import { IN_TRANSIT_PREFIX } from '../../placement/account-placement';
+import { sameBytes } from '../containers/byte-arena';
 import { isUtf8Range } from '../codecs/message-fields';
 import { MAX_MINOR, MAX_SCALE, minorFromLimit, normaliseLimit } from '../commands/amounts';
 import {
@@ -22,6 +24,7 @@ import { areLimitsLocked, isFreezeLocked, isLockedByChart, setLocks } from '../t
 import { CLEANUP_VERSION, CONTROLS_VERSION } from '../commands/versions';
 
 export const METADATA_MAX_BYTES = 1024;
+const RESERVED_PREFIX = Buffer.from(IN_TRANSIT_PREFIX);
 
 /** An account's balance limits in minor units; undefined means no limit. */
 interface Limits {
@@ -67,7 +70,7 @@ export class AccountRules {
   openAccount(command: OpenAccountCommand, context: ApplyContext): void {
     const { accounts, ledgers } = this.tables;
     const name = Buffer.from(command.name, 'utf8');
-    if (!isValidOpening(command, name)) {
+    if (!isValidOpening(command, name) || !mayOpenName(this.tables, name, 0, name.length)) {
       context.write(ResultCode.MALFORMED_RECORD, 0, 0, 0, undefined);
       return;
     }
@@ -143,6 +146,9 @@ export class AccountRules {
     }
     const scaleResult = checkSpendingScale(command.spendingLimits, ledger.scale);
     if (scaleResult !== ResultCode.OK) return context.write(scaleResult, 0, 0, handle, ledger);
+    // The update may be part of a delivery that has to be undone.
+    this.tables.journal.saveRow(accounts.hot, handle);
+    this.tables.journal.saveRow(limits.rows, currentLimits);
     const labelsBefore = labelsOfAccount(this.tables, handle);
     const labelsAfter = changedLabels(labelsBefore, command.labels ?? {});
     if (labelsAfter === undefined) return context.write(ResultCode.LABELS_TOO_LARGE, 0, 0, handle, ledger);
@@ -372,6 +378,12 @@ export function isAccountName(bytes: Uint8Array, start: number, length: number):
   if (length === 0 || length > NAME_MAX_BYTES) return false;
   for (let at = start; at < start + length; at++) if (bytes[at] === 0) return false;
   return isUtf8Range(bytes, start, start + length);
+}
+
+/** Whether a request may open an account with this name. Every rule that opens an account asks this first. */
+export function mayOpenName({ rounds }: Tables, bytes: Uint8Array, start: number, length: number): boolean {
+  const { length: prefixLength } = RESERVED_PREFIX;
+  return !rounds.reservesNames || length < prefixLength || !sameBytes(bytes, start, RESERVED_PREFIX, 0, prefixLength);
 }
 
 export function isValidOpening({ ledger, metadata, min, max }: OpenAccountCommand, name: Buffer): boolean {

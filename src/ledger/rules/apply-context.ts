@@ -6,6 +6,8 @@ import { type LedgerEntry } from '../tables/ledger-table';
 
 /** The batch being applied, the current record in it, and the outcome rows written so far. */
 export class ApplyContext {
+  batchTime = 0;
+  /** The time of the current record. A record that completes an earlier request has the time of that request. */
   time = 0;
   timeLow = 0;
   timeHigh = 0;
@@ -20,6 +22,7 @@ export class ApplyContext {
   private offsetStep = 0;
 
   begin(time: number, firstOffset: number, takesOffsets: boolean, records: number): void {
+    this.batchTime = time;
     this.setTime(time);
     this.offset = takesOffsets ? firstOffset : -1;
     this.offsetStep = takesOffsets ? 1 : 0;

@@ -16,7 +16,7 @@ import { compare128, fromBigInt128, isZero128 } from '../codecs/words';
 import { sameBytes } from '../containers/byte-arena';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type Tables } from '../tables/tables';
-import { isAccountName, METADATA_MAX_BYTES } from './account-rules';
+import { isAccountName, mayOpenName, METADATA_MAX_BYTES } from './account-rules';
 import { MONEY_FLOWS_VERSION } from '../commands/versions';
 
 const MAX_AMOUNT = new Uint32Array(4);
@@ -141,8 +141,12 @@ export class TransferValidator {
       : accounts.findHandle(account.handleLow, account.handleHigh);
   }
 
-  private isNameValid(fields: TransferFields, account: AccountFields): boolean {
-    return !account.hasName || isAccountName(fields.source, account.nameStart, account.nameLength);
+  /** Checks the name of an account that does not exist, and that the transfer may therefore open. */
+  private isNameValid({ source }: TransferFields, { hasName, nameStart, nameLength }: AccountFields): boolean {
+    return (
+      !hasName ||
+      (isAccountName(source, nameStart, nameLength) && mayOpenName(this.tables, source, nameStart, nameLength))
+    );
   }
 }
 

@@ -144,11 +144,14 @@ export interface IncomingCrossTransfer {
   readonly transfer: Buffer;
 }
 
+type HoldChange = readonly [number: number, before: CrossTransferHold | undefined];
+
 /**
  * The cross-partition transfers that are in progress. Entries are immutable and are replaced on update. The table stays
  * small because the leaders limit how many transfers they have in flight.
  */
 export class CrossTransferTable {
+  private holdChanges: HoldChange[] | undefined;
   private readonly openByStart = new IntegerMap<OpenCrossTransfer>();
   /** The undecided transfers, by the hash of their id. Two ids can have the same hash. */
   private readonly undecided = new IntegerMap<readonly OpenCrossTransfer[]>();
@@ -329,6 +332,7 @@ export class CrossTransferTable {
   }
 
   putHold(hold: CrossTransferHold): void {
+    this.holdChanges?.push([hold.hold, this.holds.get(hold.hold)]);
     this.holds.set(hold.hold, hold);
     if (!hold.isPayerSide) this.incomingHolds.set(`${hold.partition} ${hold.start}`, hold.hold);
     else this.payerHolds.set(hold.start, hold.hold);
@@ -337,9 +341,31 @@ export class CrossTransferTable {
   /** Removes a hold after it has been posted or released. */
   endHold(number: number): void {
     const hold = this.holds.get(number);
+    this.holdChanges?.push([number, hold]);
     this.holds.delete(number);
     if (hold?.isPayerSide === false) this.incomingHolds.delete(`${hold.partition} ${hold.start}`);
     else if (hold) this.payerHolds.delete(hold.start);
+  }
+
+  /** Returns a function that undoes the later calls of `putHold` and `endHold`. Unlike `checkpoint`, this copies nothing. */
+  recordHolds(): () => void {
+    const changes: HoldChange[] = (this.holdChanges = []);
+    return () => {
+      this.stopRecordingHolds();
+      for (const [number, before] of changes.reverse()) {
+        this.endHold(number);
+        if (before) this.putHold(before);
+      }
+      // Snapshots list the holds in the order of the map.
+      refill(
+        this.holds,
+        [...this.holds].sort(([a], [b]) => a - b),
+      );
+    };
+  }
+
+  stopRecordingHolds(): void {
+    this.holdChanges = undefined;
   }
 
   /** Removes a transfer that has been decided. */

@@ -14,6 +14,10 @@ export class RoundTable {
   applied = 0;
   /** How many numbers from FIRST_DECIDED_START on this partition's payers have used. */
   usedStarts = 0;
+  /** The number of the delivery that this partition could not apply, or 0. Until it can, its locks stay as they are. */
+  refusedDelivery = 0;
+  /** Whether no request may open an account with a reserved name. With one partition, any name is allowed. */
+  reservesNames = false;
   /** In partition 0: the epoch of the only coordinator that may commit rounds. */
   epoch = 0;
   /** In partition 0: the last delivery to each partition. All earlier ones have been applied. */

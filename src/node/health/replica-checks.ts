@@ -20,6 +20,17 @@ export function* checkReplicas(groups: readonly GroupRuntime[], ledgerPartitions
       advice: 'Restart the node. If its state still differs, replace its data directory with an empty one.',
     };
   }
+  const stopped = groups.filter(
+    ({ id, machine }) => id < ledgerPartitions && machine.reader.rounds.status().refusedDelivery,
+  );
+  if (stopped.length > 0) {
+    yield {
+      cause: 'delivery_refused',
+      node: '',
+      message: `A committed cross-partition request does not fit the state of ${text(stopped)}, which therefore takes no further cross-partition requests. Nothing of it was applied there.`,
+      advice: 'The partition has probably lost entries. Run "ledger audit", and follow docs/recovery.md.',
+    };
+  }
   const statuses = groups.map(({ id, replica }) => ({ ...replica.status(), id }));
   const cluster = statuses[0]!.configuration;
   const self = groups[0]!.replica.status().id;

@@ -85,7 +85,7 @@ export class NewLedger {
   followRules(version: number): void {
     if (version <= this.at(0).reader.rulesVersion()) return;
     this.flush();
-    for (const partition of this.partitions) partition.switchRules(version);
+    for (const partition of this.partitions) partition.switchRules(version, this.partitions.length > 1);
   }
 
   flush(): void {

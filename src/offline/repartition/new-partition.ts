@@ -46,8 +46,9 @@ export class NewPartition {
   }
 
   /** Does nothing unless the version is newer. No records may be buffered. */
-  switchRules(version: number): void {
-    if (version > this.reader.rulesVersion()) this.append(BatchKind.Version, 0, 1, [encodeRulesVersion(version)]);
+  switchRules(version: number, isPartitioned = false): void {
+    if (version > this.reader.rulesVersion())
+      this.append(BatchKind.Version, 0, 1, [encodeRulesVersion(version, isPartitioned)]);
   }
 
   get reader(): LedgerMachine['reader'] {
@@ -110,7 +111,7 @@ export class NewPartition {
 
   /** Returns the whole log as a backup source, from which the new data directory is created. */
   toBackupSource(oldHeader: BackupHeader, partitions: number): Promise<BackupSource> {
-    this.switchRules(this.machine.rules.newest);
+    this.switchRules(this.machine.rules.newest, partitions > 1);
     this.machine.assertInvariants();
     const { index: lastIndex, nextOffset } = this.end;
     const groupFields = { group: this.number, partitions, before: INITIAL_BOUNDARY, snapshot: undefined };

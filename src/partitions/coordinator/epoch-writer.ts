@@ -27,6 +27,8 @@ export const STEP_TIMEOUT_MS = 5_000;
 /** Ends the work of a coordinator that has stopped, has lost the leadership, or has met a newer epoch. */
 export class EpochEnded extends Error {}
 
+export type WrittenStep = Committed & { readonly isAccepted: boolean };
+
 type EpochState =
   /** The record that begins the epoch is not accepted yet. Another node may own its number, so nothing else is written. */
   | 'beginning'
@@ -75,7 +77,7 @@ export class EpochWriter {
     command: RoundCommand,
     before: Buffer = Buffer.alloc(0),
     trace?: WriteTrace,
-  ): Promise<Committed & { readonly isAccepted: boolean }> {
+  ): Promise<WrittenStep> {
     const begins = command.kind === 'commit_round' && command.deliveries.length === 0;
     invariant(begins || this.state !== 'beginning', 'An epoch must be accepted before it locks or commits.');
     const seen = Array.from(this.seen, ([other, nextOffset]) => ({ partition: other, nextOffset }));

@@ -3,12 +3,16 @@ import { decodeOutcomeRow } from '../../ledger/records/outcome-row';
 import { type Delivery } from '../../ledger/commands/round-commands';
 import { invariant } from '../../ledger/invariant';
 import { type RoundStatus } from '../../ledger/participant/round-reader';
-import { EpochEnded, type EpochWriter, STEP_TIMEOUT_MS } from './epoch-writer';
+import { pause, stepBackoff } from '../cross/cross-transfer-clock';
+import { EpochEnded, type EpochWriter, STEP_TIMEOUT_MS, type WrittenStep } from './epoch-writer';
 import { type Keys, includesKeys } from './lock-set';
 import { hasMisfit } from './round';
 
 /** Rounds go on without a partition that has not answered for this long, or for twice as long as its last answer took. */
 const MIN_STALL_MS = 300;
+
+/** The shortest and longest pause before a refused delivery is sent again. Each attempt makes the log longer. */
+const REFUSED_RETRY_MS = [1_000, 600_000] as const;
 
 const NO_KEYS: Keys = new Map();
 
@@ -107,16 +111,22 @@ export class ParticipantLink {
       keys: [...keys.keys()],
       uses: Buffer.from([...keys.values()]),
     } as const;
-    const { outcomes, index, isAccepted } = await writer.write(
-      partition,
-      locks,
-      hasArrived ? undefined : pending?.delivery.chunks,
-      pending?.trace,
+    const write = (): Promise<WrittenStep> =>
+      writer.write(partition, locks, hasArrived ? undefined : pending?.delivery.chunks, pending?.trace);
+    const hasRefusedDelivery = async ({ index, isAccepted }: WrittenStep): Promise<boolean> => {
+      if (isAccepted) return false;
+      await writer.retry(() => partitions.reach([{ group: partition, index }], STEP_TIMEOUT_MS));
+      return Boolean((await writer.retry(status)).refusedDelivery);
+    };
+    // The link counts as stalled meanwhile, so the rounds go on without the partition, and nothing is decided again.
+    let written = await write();
+    for (const backoff = stepBackoff(...REFUSED_RETRY_MS); await hasRefusedDelivery(written); written = await write())
+      await pause(partitions.time, backoff.next());
+    const { outcomes, index, isAccepted } = written;
+    invariant(
+      !hasMisfit(outcomes),
+      `Partition ${partition} could not apply a record at index ${index}. Run "ledger audit", and upgrade all nodes.`,
     );
-    if (hasMisfit(outcomes))
-      throw new Error(
-        `Partition ${partition} could not apply a record at index ${index}. It has lost records; run "ledger-node verify".`,
-      );
     this.index = index;
     pending?.done?.(decodeOutcomeRow(outcomes).replayed ? undefined : outcomes);
     await writer.retry(() => partitions.reach([{ group: partition, index }], STEP_TIMEOUT_MS));

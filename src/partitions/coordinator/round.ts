@@ -138,7 +138,7 @@ function translateRow(
   return true;
 }
 
-/** Whether a partition could not apply a record of its delivery. */
+/** Whether a partition under rules older than WHOLE_DELIVERIES_VERSION has skipped a record of its delivery. */
 export function hasMisfit(outcomes: Buffer): boolean {
   for (let at = 0; at < outcomes.length; at += OUTCOME_ROW_BYTES)
     if (outcomes[at] === (ResultCode.MALFORMED_RECORD as number)) return true;

@@ -8,7 +8,7 @@ import { type AccountFilter, type SearchStep } from '../../ledger/account-search
 import { type TransferId, formatId } from '../../ledger/commands/identifiers';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { type HeldAmount } from '../../ledger/in-flight-reader';
-import { type DeliveredChanges } from '../../ledger/participant/delivered-changes';
+import { type DeliveredChanges, inTransitKey } from '../../ledger/participant/delivered-changes';
 import { type RoundStatus } from '../../ledger/participant/round-reader';
 import { type AccountView, type BalanceView, type TransferView, type TransactionView } from '../../ledger/reader';
 import {
@@ -17,7 +17,7 @@ import {
   type OpenCrossTransfer,
   usesExistingHold,
 } from '../../ledger/tables/cross-transfer-table';
-import { globalHandle, localHandle, partitionOfHandle } from '../../placement/account-placement';
+import { globalHandle, isReservedName, localHandle, partitionOfHandle } from '../../placement/account-placement';
 import { PartitionedReader } from '../ledger-reader';
 import { decodeTransferCommand } from '../../ledger/codecs/command-codec';
 import { type OldestPosts, type PartsPage } from '../../ledger/transfer-parts';
@@ -131,7 +131,7 @@ export class CommittedView extends PartitionedReader {
   private isChanging(name: string, isMissing: boolean): boolean {
     const partition = this.partitionOf(name);
     const concernsRead = ({ updatedAccounts, balances }: DeliveredChanges): boolean =>
-      updatedAccounts.has(name) || (isMissing && balances.has(name));
+      updatedAccounts.has(name) || (isMissing && balances.has(isReservedName(name) ? inTransitKey(name) : name));
     return this.isLocked(partition, name) && this.undelivered(partition, concernsRead) !== undefined;
   }
 
@@ -144,8 +144,10 @@ export class CommittedView extends PartitionedReader {
     const partition = partitionOfHandle(handle);
     if (!this.statusOf(partition).hasLocks) return balance;
     const name = this.names.get(handle) ?? super.accountByHandle(handle)?.name ?? '';
+    // In-transit accounts are closed, unlike a user's account with a reserved name.
+    const key = isReservedName(name) && super.accountByHandle(handle)?.closed === true ? inTransitKey(name) : name;
     const change = this.isLocked(partition, name)
-      ? this.undelivered(partition, () => true)?.balances.get(name)
+      ? this.undelivered(partition, () => true)?.balances.get(key)
       : undefined;
     if (change === undefined) return balance;
     const hasHolds =

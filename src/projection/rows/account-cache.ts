@@ -11,6 +11,7 @@ export const ACCOUNT_BYTES = 320;
  * stay cached.
  */
 const MAX_BYTES = 64 * 1024 * 1024;
+const IN_TRANSIT_NAME = /^in-transit:[0-9]{1,2}:[0-9]{1,2}:/;
 
 /**
  * A cache of recently used accounts. When the cache is full, it evicts the accounts that have not been used since the
@@ -18,6 +19,9 @@ const MAX_BYTES = 64 * 1024 * 1024;
  */
 export class AccountCache {
   private slots = new AccountSlots();
+  /** The names of all accounts that look like in-transit accounts. They are complete once `load` has missed an account. */
+  readonly inTransitNames = new Set<string>();
+  private hasLoadedNames = false;
 
   constructor(private readonly maxBytes = MAX_BYTES) {}
 
@@ -77,6 +81,17 @@ export class AccountCache {
       [`{${missingHandles.join(',')}}`],
     );
     for (const row of rows) this.add(accountOf(row, ledgers));
+    if (!this.hasLoadedNames && rows.length < missingHandles.length) await this.loadInTransitNames(database);
+  }
+
+  noteName(name: string): void {
+    if (IN_TRANSIT_NAME.test(name)) this.inTransitNames.add(name);
+  }
+
+  private async loadInTransitNames(database: Queries): Promise<void> {
+    const { rows } = await database.query('SELECT name FROM ledger.accounts WHERE name ~ $1', [IN_TRANSIT_NAME.source]);
+    for (const row of rows) this.inTransitNames.add(row['name'] ?? '');
+    this.hasLoadedNames = true;
   }
 }
 

@@ -184,6 +184,7 @@ export class AccountRows {
     const account = new CachedAccount(handle, ledger, settings, nameGroup);
     this.groups.addOpened(account, context);
     this.accounts.add(account);
+    this.accounts.noteName(name);
     this.changed.open(account);
     const { accounts } = this.rows;
     accounts.row();

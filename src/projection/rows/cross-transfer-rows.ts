@@ -3,7 +3,7 @@ import { type AccountRef, type CrossTransferCommand, type CrossTransferRequest }
 import { formatAccountRef, formatId } from '../../ledger/commands/identifiers';
 import { type OutcomeRow } from '../../ledger/records/outcome-row';
 import { ResultCode, resultName } from '../../ledger/commands/result-codes';
-import { inTransitAccountName } from '../../ledger/participant/in-transit-accounts';
+import { freeInTransitName, inTransitAccountName } from '../../ledger/participant/in-transit-accounts';
 import { temporaryHoldVersionSteps } from '../../ledger/rules/posting';
 import { type AccountRows } from './account-rows';
 import { type ChangedCrossTransfers } from './changed-cross-transfers';
@@ -279,7 +279,9 @@ export class CrossTransferRows {
     if (handle === 0 || accounts.find(handle) !== undefined) return;
     const ledger = ledgers.get(ledgerNumber);
     accountRows.addInTransitAccount(
-      inTransitAccountName(localPartition, remotePartition, ledger.code),
+      freeInTransitName(inTransitAccountName(localPartition, remotePartition, ledger.code), (name) =>
+        accounts.inTransitNames.has(name),
+      ),
       handle,
       ledger,
       context,

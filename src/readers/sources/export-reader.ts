@@ -22,7 +22,7 @@ const CONTROL_FIELDS = ['closed', 'frozen', 'spending_limits', 'locked'];
 const TRANSFER_FIELDS = TRANSFER_EXPORT_COLUMNS.filter(
   (name) => !['offset', 'time', 'result', 'balancing_limit', 'after_expiry', 'spending_used'].includes(name),
 );
-const IN_TRANSIT_PATTERN = /^in-transit:\d+:\d+:[\w.-]+$/;
+const IN_TRANSIT_PATTERN = /^in-transit:\d+:\d+:[\w.-]+(:\d+)?$/;
 const MAX_DEADLINES = 5_000_000;
 
 /** When a hold expires in the source. The lines are those of the converted file. */

@@ -6,9 +6,8 @@ import { RULES_VERSIONS } from '../../../src/ledger/rules-versions';
 import { extractRelease } from '../../support/released-build';
 import { historiesOf } from './histories';
 import { codesOf, missingResults } from './missing-results';
-import { type RecordedHistory, recordingPath, RELEASES, writeRecording } from './recording';
+import { EVENTS_VERSION, type RecordedHistory, recordingPath, RELEASES, writeRecording } from './recording';
 import { applyEntry, type Build, CURRENT_BUILD, eventsOf } from './replay';
-import { EVENTS_VERSION } from '../../../src/ledger/commands/versions';
 
 const USAGE = `Usage: ./scripts/record-rules VERSION...
 

@@ -7,8 +7,7 @@ import { decidedRecord } from '../../../src/ledger/splits/leg-records';
 import { LedgerState } from '../../../src/ledger/state';
 import { iterateChunks } from '../../../src/log/chunk';
 import { EventLedger } from '../../events/event-ledger';
-import { type EntryResult, type History, type LogEntry } from './recording';
-import { EVENTS_VERSION } from '../../../src/ledger/commands/versions';
+import { EVENTS_VERSION, type EntryResult, type History, type LogEntry } from './recording';
 
 export const CURRENT_BUILD = { LedgerState, EventLedger, ResultCode, decidedRecord, recordValue };
 export type Build = typeof CURRENT_BUILD;
