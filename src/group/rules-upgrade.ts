@@ -1,4 +1,5 @@
 import { encodeRulesVersion, type Rules } from '../ledger/rules-versions';
+import { type SwitchFacts } from '../ledger/tables/tables';
 import { EntryKind, type Server } from '../raft/core';
 import type { EventLog } from '../platform/environment';
 import { ReplicaError } from '../raft/replica/errors';
@@ -11,8 +12,8 @@ interface RulesUpgradeOptions {
   readonly rules: Rules;
   /** Returns the rules version that is active on this node. */
   readonly activeVersion: () => number;
-  /** Whether the ledger has several partitions. */
-  readonly isPartitioned?: () => boolean;
+  /** Resolves to what the version entry has to say besides the version, or to undefined if that is not known yet. */
+  readonly facts?: () => Promise<SwitchFacts | undefined>;
   readonly call: QueryMember;
   readonly events: EventLog;
 }
@@ -70,6 +71,8 @@ export class RulesUpgrade {
     if (replica.appliedIndex < this.proposalPendingUntilIndex) return;
     const { configuration, configurationIndex } = replica.status();
     const version = agreedVersion ?? (await this.versionSupportedByAll(configuration.servers));
+    const facts = version > activeVersion() && this.options.facts ? await this.options.facts() : {};
+    if (facts === undefined) return;
     const currentStatus = replica.status();
     // Give up if the configuration has changed, because a newly added member has not been queried.
     if (!replica.isLeader || currentStatus.configurationIndex !== configurationIndex || version <= activeVersion())
@@ -77,12 +80,7 @@ export class RulesUpgrade {
     this.proposedVersion = version;
     this.proposalPendingUntilIndex = Number.MAX_SAFE_INTEGER;
     try {
-      const { index } = await replica.submit(
-        EntryKind.version,
-        encodeRulesVersion(version, this.options.isPartitioned?.()),
-        0,
-        DEADLINE_MS,
-      );
+      const { index } = await replica.submit(EntryKind.version, encodeRulesVersion(version, facts), 0, DEADLINE_MS);
       this.proposalPendingUntilIndex = index;
       events.info({ version, index }, 'new rules of money are in force');
     } catch (error) {

@@ -1,6 +1,7 @@
-import { RESERVED_NAMES_VERSION } from './commands/versions';
+import { KEPT_REFUSALS_VERSION } from './commands/versions';
 import { invariant } from './invariant';
 import type { LedgerBatch, LedgerState } from './state';
+import type { SwitchFacts } from './tables/tables';
 
 /** One version of the ledger's rules. Once a version is released, its decisions must never change. */
 export interface RulesVersion {
@@ -95,28 +96,28 @@ export class Rules {
   }
 }
 
-const VERSION_BYTES = 4;
+const At = { VERSION: 0, FLAGS: 4, UNHELD_POSTS_FROM: 5, END: 11 } as const;
 const PARTITIONED_FLAG = 1;
+const OFFSET_BYTES = 6;
 
-/**
- * Encodes the payload of a version entry: the version as a u32. From RESERVED_NAMES_VERSION on, a ledger with several
- * partitions appends a byte of flags, because nothing else in a partition's log says that there are others. Newer
- * programs may append more fields.
- */
-export function encodeRulesVersion(version: number, isPartitioned = false): Buffer {
-  const hasFlags = isPartitioned && version >= RESERVED_NAMES_VERSION;
-  const payload = Buffer.alloc(VERSION_BYTES + Number(hasFlags), PARTITIONED_FLAG);
-  payload.writeUInt32LE(version);
-  return payload;
+/** Encodes the version as a u32, and the facts as a byte of flags and a u48. Newer programs may append more fields. */
+export function encodeRulesVersion(version: number, { isPartitioned, unheldPostsFrom = 0 }: SwitchFacts = {}): Buffer {
+  const payload = Buffer.alloc(At.END);
+  payload.writeUInt32LE(version, At.VERSION);
+  payload.writeUInt8(isPartitioned ? PARTITIONED_FLAG : 0, At.FLAGS);
+  payload.writeUIntLE(unheldPostsFrom, At.UNHELD_POSTS_FROM, OFFSET_BYTES);
+  return version >= KEPT_REFUSALS_VERSION ? payload : payload.subarray(0, At.FLAGS);
 }
 
-export function isPartitionedVersion(payload: Buffer): boolean {
-  return ((payload[VERSION_BYTES] ?? 0) & PARTITIONED_FLAG) !== 0;
-}
-
-/**
- * Decodes the payload of a version entry. Returns 0 if the payload is too short; switching to version 0 has no effect.
- */
+/** Returns 0 if the payload is too short; switching to version 0 has no effect. */
 export function decodeRulesVersion(payload: Buffer): number {
-  return payload.length >= VERSION_BYTES ? payload.readUInt32LE(0) : 0;
+  return payload.length >= At.FLAGS ? payload.readUInt32LE(At.VERSION) : 0;
+}
+
+export function decodeSwitchFacts(payload: Buffer): SwitchFacts {
+  if (payload.length < At.END) return {};
+  return {
+    isPartitioned: (payload.readUInt8(At.FLAGS) & PARTITIONED_FLAG) !== 0,
+    unheldPostsFrom: payload.readUIntLE(At.UNHELD_POSTS_FROM, OFFSET_BYTES),
+  };
 }

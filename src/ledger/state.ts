@@ -13,7 +13,7 @@ import { StateHasher, StateSlices } from './snapshot/state-hash';
 import { assertInvariants } from './snapshot/state-invariants';
 import { type SpillStore } from './tables/spill-store';
 import { sizesOf, type TableSizes } from './tables/table-sizes';
-import { Tables } from './tables/tables';
+import { type SwitchFacts, Tables } from './tables/tables';
 import { type TransferTable } from './tables/transfer-table';
 import { ACCESS_CONTROL_VERSION } from './commands/versions';
 
@@ -97,8 +97,8 @@ export class LedgerState {
   }
 
   /** Switches to newer rules from the next batch on; see Tables.switchRules. */
-  switchRules(version: number, isPartitioned = false): void {
-    this.tables.switchRules(version, isPartitioned);
+  switchRules(version: number, facts?: SwitchFacts): void {
+    this.tables.switchRules(version, facts);
   }
 
   /**

@@ -2,7 +2,7 @@ import { type GroupPort, type SubmitRequest } from '../../src/group/node-port';
 import { Coordinator } from '../../src/partitions/coordinator/coordinator';
 import { PartitionSet } from '../../src/partitions/partition-set';
 import { firstRulesOf } from '../../src/group/ledger-machine';
-import { decodeRulesVersion, isPartitionedVersion } from '../../src/ledger/rules-versions';
+import { decodeRulesVersion, decodeSwitchFacts } from '../../src/ledger/rules-versions';
 import { LedgerState } from '../../src/ledger/state';
 import { BatchKind, payloadOf, readHeader } from '../../src/log/batch';
 import { consistentCut, dependentEntry, type PartitionLog } from '../../src/partitions/consistent-cut';
@@ -96,8 +96,7 @@ class RestoredPartition implements CrossTransferPartition {
       const { kind, time, baseOffset, count } = readHeader(batch);
       const payload = payloadOf(batch);
       this.time = time;
-      if (kind === BatchKind.Version)
-        this.state.switchRules(decodeRulesVersion(payload), isPartitionedVersion(payload));
+      if (kind === BatchKind.Version) this.state.switchRules(decodeRulesVersion(payload), decodeSwitchFacts(payload));
       if (kind === BatchKind.System) NEW_RULES.apply(this.state, { time, baseOffset, kind: 'system' }, payload);
       if (kind === BatchKind.Records)
         NEW_RULES.apply(this.state, { time, baseOffset, kind: 'records', count }, payload);

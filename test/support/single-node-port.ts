@@ -122,7 +122,7 @@ export class SingleNodePort implements GroupPort, Streams, Cluster {
   }
 
   switchRules(version: number): void {
-    this.state.switchRules(version, this.isPartitioned);
+    this.state.switchRules(version, { isPartitioned: this.isPartitioned });
   }
 
   group(number: number): SingleNodePort {

@@ -9,6 +9,7 @@ import { type AccountRef } from '../../ledger/commands/commands';
 import { normaliseId, type TransferId } from '../../ledger/commands/identifiers';
 import { type InFlightCopy } from '../../ledger/in-flight-copy';
 import { type AccountView, type BalanceView, type LedgerReader, type OpenHoldsQuery } from '../../ledger/reader';
+import { type ChartLimits } from '../../ledger/tables/locked-settings';
 import { type OldestPosts, type PartsPage } from '../../ledger/transfer-parts';
 
 const QUERIES = {
@@ -40,6 +41,7 @@ const QUERIES = {
   hasIncomingHolds: (reader) => reader.rounds.hasIncomingHolds(),
   incomingHolds: (reader, handle: number) => reader.rounds.incomingHolds(handle),
   areHoldsOpen: (reader, starts: readonly number[]) => reader.rounds.areHoldsOpen(starts),
+  changesLockedLimits: (reader, ledger: string, chart: ChartLimits) => reader.rounds.changesLockedLimits(ledger, chart),
   copyAccount: (reader, account: AccountRef) => reader.rounds.account(account),
   copyTransfer: (reader, id: string) => reader.rounds.transfer(idOf(id)),
   copyIncoming: (reader, id: string, from: number, start: number) => reader.rounds.incoming(idOf(id), from, start),

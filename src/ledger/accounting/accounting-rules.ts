@@ -1,8 +1,10 @@
 import { OutcomeFlag } from '../records/outcome-row';
 import { ResultCode } from '../commands/result-codes';
+import { LOCKED_CHART_LIMITS_VERSION } from '../commands/versions';
 import { type ApplyContext } from '../rules/apply-context';
 import { checkSpendingScale } from '../spending/spending-limits';
 import { type LedgerEntry } from '../tables/ledger-table';
+import { chartLimitsOf, changesLockedLimits } from '../tables/locked-settings';
 import { type Tables } from '../tables/tables';
 import { SET_CHART_CODEC } from './accounting-codec';
 import {
@@ -49,9 +51,7 @@ export class AccountingRules {
     const { chart } = accounting.of(ledger.code);
     const isCopy = command.revision !== 0;
     if (chart && (isCopy ? command.revision <= chart.revision : isSameChart(command, chart))) return 'replayed';
-    // Any change counts, because a new entry could take accounts away from a locked one.
-    if (command.guard?.obeysLocks && [...command.entries, ...(chart?.entries ?? [])].some(({ locked }) => locked))
-      return ResultCode.SETTING_LOCKED;
+    if (command.guard?.obeysLocks && this.breaksLock(command, chart)) return ResultCode.SETTING_LOCKED;
     // Rows of the limit table are never freed, so reuse them where possible. A new entry reuses a row with equal limits
     // from the ledger's defaults or from the previous chart.
     const rows = new Set([ledger.defaultLimits, ...(chart?.limitRows ?? [])]);
@@ -64,6 +64,16 @@ export class AccountingRules {
     const revision = isCopy ? command.revision : Math.max(time, (chart?.revision ?? 0) + 1);
     accounting.update(ledger.code, { chart: new StoredChart(command, revision, limitRows) });
     return ResultCode.OK;
+  }
+
+  /** The coordinator has checked the accounts of the other partitions. */
+  private breaksLock({ ledger, entries }: SetChartCommand, chart: StoredChart | undefined): boolean {
+    const { tables } = this;
+    // Any change counts, because a new entry could take accounts away from a locked one.
+    if ([...entries, ...(chart?.entries ?? [])].some(({ locked }) => locked)) return true;
+    return (
+      tables.rulesVersion >= LOCKED_CHART_LIMITS_VERSION && changesLockedLimits(tables, ledger, chartLimitsOf(entries))
+    );
   }
 
   private close({ ledger, before, salt }: ClosePeriodCommand, { offset, time }: ApplyContext): Decision {

@@ -70,3 +70,11 @@ export const WEBHOOK_UPDATES_VERSION = 7;
 export const TAGGED_CURSORS_VERSION = 7;
 /** A partition applies a delivery whole, or undoes it and stops taking part in cross-partition requests. */
 export const WHOLE_DELIVERIES_VERSION = 7;
+/** A forced post without an amount takes only what has not been captured. */
+export const UNCAPTURED_AMOUNTS_VERSION = 7;
+/** A forced post gets the answer of rules version 5 if its hold ended, or was refused, under that version or an older one. */
+export const KEPT_REFUSALS_VERSION = 7;
+/** A part of a transaction is rounded and ordered so that no account dips below its level between the legs. */
+export const STEADY_LEGS_VERSION = 7;
+/** Only an administrator's chart can change the spending limits of a locked account. */
+export const LOCKED_CHART_LIMITS_VERSION = 7;

@@ -8,6 +8,7 @@ import { hasLegacyInFlight } from '../locks/conflicts';
 import { accountLockKey } from '../locks/lock-keys';
 import { type Claim, findClaim } from '../tables/claim-rows';
 import { findIncomingTransfer } from '../tables/incoming-transfer';
+import { type ChartLimits, changesLockedLimits } from '../tables/locked-settings';
 import { NoteKind } from '../tables/note-table';
 import { type RoundTable } from '../tables/round-table';
 import { type Tables } from '../tables/tables';
@@ -113,6 +114,11 @@ export class RoundReader {
 
   incomingHolds(handle: number): ReadonlyMap<number, readonly number[]> {
     return incomingHoldsOf(this.tables, handle);
+  }
+
+  /** See `changesLockedLimits`. This query requires rules version 7. */
+  changesLockedLimits(ledger: string, chart: ChartLimits): boolean {
+    return changesLockedLimits(this.tables, ledger, chart);
   }
 
   /** Whether the payer's side of each of these cross-partition holds is open. */

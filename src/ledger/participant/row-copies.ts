@@ -10,7 +10,7 @@ import { joinWords, toBigInt64 } from '../codecs/words';
 import { decodeLabels } from '../labels/labels-codec';
 import { type Sharing, sharingOf } from '../locks/conflicts';
 import { ColdWord, HotWord } from '../tables/account-table';
-import { statusOfHold, furtherPostsOf } from '../tables/hold-status';
+import { endedUnderOldRules, furtherPostsOf, hasPostAfterEnd, statusOfHold } from '../tables/hold-status';
 import { type HoldStatus } from '../tables/hold-table';
 import { NoteKind, noteKey } from '../tables/note-table';
 import { type PagedRows } from '../containers/paged-rows';
@@ -48,6 +48,8 @@ export interface TransferCopy extends Decision {
   /** The encoded labels, if they have been changed. */
   readonly labels: Buffer | undefined;
   readonly hold: HoldCopy | undefined;
+  /** See `endedUnderOldRules`. Older releases omit it. */
+  readonly hasOldEnd?: boolean;
   /** The total of the reversals that this row records. */
   readonly reversed: bigint;
   /** Where the other side is, if the transfer has two. */
@@ -63,6 +65,9 @@ export interface HoldCopy {
   readonly isResolver: boolean;
   /** `FurtherPosts.count`, if the copied transfer has created the hold. Older releases omit it. */
   readonly furtherPosts?: number;
+  /** See `HoldTable.isUsedUp` and `hasPostAfterEnd`. Older releases omit them. */
+  readonly isUsedUp?: boolean;
+  readonly hasPostAfterEnd?: boolean;
   /** The number of the payment in SpendingTable, or 0, and its rows. */
   readonly payment: number;
   readonly spending: readonly KeyedUsage[];
@@ -138,9 +143,12 @@ export function copyTransfer(tables: Tables, row: number): TransferCopy {
             expiresAt: holds.expiresAt(number),
             isResolver: holds.resolver(number) === row,
             furtherPosts: furtherPostsOf(tables, row).count,
+            isUsedUp: holds.isUsedUp(number),
+            hasPostAfterEnd: hasPostAfterEnd(tables, number, row),
             payment,
             spending: payment === 0 ? [] : tables.spending.all(debit, payment),
           },
+    hasOldEnd: endedUnderOldRules(tables, row),
     reversed: reversals.sum(row),
     remote: extras.remoteLocation,
   };

@@ -40,11 +40,13 @@ export function checkSpendingScale(setting: SpendingSetting | undefined, scale: 
   return ResultCode.OK;
 }
 
-/** The offsets are not compared, because a retry may pass through a node with another time zone database. */
 export function isSameSpendingSetting(a: SpendingSetting, b: SpendingSetting): boolean {
-  const textOf = (setting: SpendingSetting): string =>
-    setting === 'chart'
-      ? setting
-      : JSON.stringify(setting.map(({ amount, count, per, zone }) => [amount, count, per, zone.name]));
-  return textOf(a) === textOf(b);
+  return spendingSettingText(a) === spendingSettingText(b);
+}
+
+/** Leaves out the offsets, because a retry may pass through a node with another time zone database. */
+export function spendingSettingText(setting: SpendingSetting): string {
+  return setting === 'chart'
+    ? setting
+    : JSON.stringify(setting.map(({ amount, count, per, zone }) => [amount, count, per, zone.name]));
 }

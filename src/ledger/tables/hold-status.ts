@@ -47,3 +47,28 @@ export function postCountOfHold(tables: Tables, hold: number, pending = tables.h
 export function newestPartOfHold(tables: Tables, hold: number): number {
   return Math.max(tables.holds.lastChange(hold), furtherPostsOf(tables, tables.holds.transfer(hold)).newest);
 }
+
+/** Whether a post has followed the post or void that ended the hold. */
+export function hasPostAfterEnd(tables: Tables, hold: number, pending: number): boolean {
+  const status = tables.holds.status(hold);
+  if (status !== HoldStatus.POSTED && status !== HoldStatus.VOIDED) return false;
+  return furtherPostsOf(tables, pending).newest > tables.holds.resolver(hold);
+}
+
+/** Whether a post has settled the hold for good, so that nothing is left for a forced post without an amount. */
+export function isSettled(tables: Tables, hold: number, pending: number): boolean {
+  const isPosted = statusOfHold(tables, hold) === HoldStatus.POSTED;
+  return (isPosted && !tables.holds.isUsedUp(hold)) || hasPostAfterEnd(tables, hold, pending);
+}
+
+/**
+ * Whether the transfer in `row` was refused, or its hold ended, under rules that refused a forced post of it. That
+ * refusal left the post's id unused, and the caller may have paid in another way. A repeated post must not pay again.
+ */
+export function endedUnderOldRules({ holds, notes, rounds, transfers }: Tables, row: number): boolean {
+  if (notes.find(NoteKind.OLD_END, noteKey(row)) !== undefined) return true;
+  if (rounds.unheldPostsFrom === 0) return false;
+  if (transfers.result(row) !== 0) return transfers.offset(row) < rounds.unheldPostsFrom;
+  const hold = transfers.hold(row);
+  return hold !== 0 && holds.endedBefore(hold, rounds.unheldPostsFrom);
+}

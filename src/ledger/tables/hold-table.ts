@@ -43,6 +43,8 @@ const Word = {
 
 export const HoldStatus = { PENDING: 0, POSTED: 1, VOIDED: 2, EXPIRED: 3 } as const;
 export type HoldStatus = (typeof HoldStatus)[keyof typeof HoldStatus];
+/** A flag beside the status POSTED; see `isUsedUp`. */
+const USED_UP = 0x100;
 
 /**
  * The holds of pending transfers, numbered 1, 2, 3 … in the order of creation. A row no longer changes once its hold
@@ -152,7 +154,24 @@ export class HoldTable {
   }
 
   status(hold: number): HoldStatus {
-    return this.wordOf(hold, Word.STATUS) as HoldStatus;
+    return (this.wordOf(hold, Word.STATUS) & ~USED_UP) as HoldStatus;
+  }
+
+  /** Whether a post with `keep_rest` has ended the hold, under rules version 7 or later. */
+  isUsedUp(hold: number): boolean {
+    return (this.wordOf(hold, Word.STATUS) & USED_UP) !== 0;
+  }
+
+  /** Call this after `resolve`. */
+  setUsedUp(hold: number): void {
+    const page = this.writablePageOf(hold);
+    page[this.start + Word.STATUS] = HoldStatus.POSTED | USED_UP;
+  }
+
+  /** Whether a record with an offset below this one has ended the hold. */
+  endedBefore(hold: number, offset: number): boolean {
+    if (this.isPending(hold)) return false;
+    return joinWords(this.wordOf(hold, Word.RESOLVED_AT), this.wordOf(hold, Word.RESOLVED_AT + 1)) < offset;
   }
 
   /** Microseconds since the Unix epoch; 0 if the hold never expires. */

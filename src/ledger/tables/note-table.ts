@@ -26,6 +26,8 @@ export const NoteKind = {
   FURTHER_POSTS: 9,
   /** From rules version 6 on: the time of the last change of a transfer's labels, as digits. The key is its row. */
   LABELS_CHANGED_AT: 10,
+  /** Only in the coordinator's copy of a transfer: present if `endedUnderOldRules` holds for it. The key is its row. */
+  OLD_END: 11,
   /** How the ledger's partitions are replicated, see metadata/replication.ts. The key is 0. */
   REPLICATION: 20,
   /** See `hasOnlyClaimedIds` in metadata/replication.ts. The key is 0, and the value is a cluster id or empty. */
@@ -58,6 +60,7 @@ const OWNERS: Readonly<Record<NoteKind, NoteOwner | undefined>> = {
   [NoteKind.FIRST_ACCOUNT_LABELS]: undefined,
   [NoteKind.ACCOUNT_LABELS]: undefined,
   [NoteKind.SPENDING_LIMITS]: undefined,
+  [NoteKind.OLD_END]: undefined,
   [NoteKind.REPLICATION]: undefined,
   [NoteKind.ONLY_CLAIMED_IDS]: undefined,
   [NoteKind.PLACEMENT_KEYS]: undefined,

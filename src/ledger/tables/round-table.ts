@@ -10,6 +10,8 @@ import { EVERYTHING_KEY, holdLockKey } from '../locks/lock-keys';
 export class RoundTable {
   /** The offset at which rules version 5 took effect. Transfers that started earlier follow the older protocols. */
   firstOffset = 0;
+  /** From rules version 7 on: the offset at which a forced post first needed no open hold; see `endedUnderOldRules`. */
+  unheldPostsFrom = 0;
   /** The number of the last delivery that this partition has applied. */
   applied = 0;
   /** How many numbers from FIRST_DECIDED_START on this partition's payers have used. */

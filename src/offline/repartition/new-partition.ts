@@ -11,7 +11,7 @@ import type { BackupHeader, BackupSource } from '../../raft/backup';
 import { EMPTY_CONFIGURATION } from '../../raft/core';
 import { scratchMachine } from '../scratch-machine';
 import { SpooledLog } from './spooled-log';
-import { COORDINATOR_VERSION, HELD_CREDITS_VERSION } from '../../ledger/commands/versions';
+import { COORDINATOR_VERSION, HELD_CREDITS_VERSION, UNHELD_POSTS_VERSION } from '../../ledger/commands/versions';
 
 interface NewRecord {
   readonly type: number;
@@ -27,6 +27,7 @@ const TERM = 1;
 export class NewPartition {
   private end: LogBoundary = INITIAL_BOUNDARY;
   private records: NewRecord[] = [];
+  private unheldPostsFrom = 0;
   /** Total size of the records that have not been written to the log yet. */
   bufferedBytes = 0;
 
@@ -47,8 +48,11 @@ export class NewPartition {
 
   /** Does nothing unless the version is newer. No records may be buffered. */
   switchRules(version: number, isPartitioned = false): void {
-    if (version > this.reader.rulesVersion())
-      this.append(BatchKind.Version, 0, 1, [encodeRulesVersion(version, isPartitioned)]);
+    if (version <= this.reader.rulesVersion()) return;
+    if (version === UNHELD_POSTS_VERSION) this.unheldPostsFrom = this.end.nextOffset;
+    this.append(BatchKind.Version, 0, 1, [
+      encodeRulesVersion(version, { isPartitioned, unheldPostsFrom: this.unheldPostsFrom }),
+    ]);
   }
 
   get reader(): LedgerMachine['reader'] {

@@ -1,7 +1,7 @@
 /** The model of charts of accounts and closed periods. It is based on docs/accounting.md and record.proto. */
 import { type AccountingCommand, type SetChartCommand } from '../../../src/ledger/accounting/accounting-commands';
 import { type ChartEntry } from '../../../src/ledger/accounting/chart';
-import { type Facts, type ModelLedger, textOf } from './facts';
+import { type Facts, type ModelAccount, type ModelLedger, textOf } from './facts';
 import { type Guarded } from '../../../src/ledger/commands/commands';
 
 /** The totals of a seal are those of the five account types and of the accounts without a type. */
@@ -22,7 +22,7 @@ export function openingOf(ledger: ModelLedger, name: string): Opening | undefine
   return ledger.chart?.strict ? undefined : { autoOpen: ledger.autoOpen, min: ledger.min, max: ledger.max };
 }
 
-export function entryOf({ chart }: ModelLedger, name: string): ChartEntry | undefined {
+export function entryOf({ chart }: Pick<ModelLedger, 'chart'>, name: string): ChartEntry | undefined {
   return chart?.entries.find(({ pattern }) => matches(pattern, name));
 }
 
@@ -59,7 +59,7 @@ export function balancesBefore(postings: readonly Posting[], before: number): [s
 export function applyToBooks(facts: Facts, command: AccountingCommand, time: number): string {
   const ledger = facts.ledgers.get(command.ledger);
   if (ledger === undefined) return 'ledger_not_found';
-  if (command.kind === 'set_chart') return setChart(ledger, command);
+  if (command.kind === 'set_chart') return setChart(facts, ledger, command);
   const { before } = command;
   const known = ledger.closes.find((close) => close.before === before);
   if (command.kind === 'seal_period') {
@@ -78,11 +78,23 @@ export function applyToBooks(facts: Facts, command: AccountingCommand, time: num
 }
 
 /** The chart must be valid. */
-function setChart(ledger: ModelLedger, { strict, entries, revision, guard }: SetChartCommand & Guarded): string {
+function setChart(
+  facts: Facts,
+  ledger: ModelLedger,
+  { strict, entries, revision, guard }: SetChartCommand & Guarded,
+): string {
   if (revision !== 0) throw new Error('The model has only one partition, so it gets no copies of charts.');
   if (textOf(ledger.chart) === textOf({ strict, entries })) return 'replayed';
   if (guard?.obeysLocks && [...entries, ...(ledger.chart?.entries ?? [])].some(({ locked }) => locked))
     return 'setting_locked';
+  const limitsIn = (chart: ModelLedger['chart'], name: string): string =>
+    textOf(entryOf({ chart }, name)?.spendingLimits ?? []);
+  const isChanged = (account: ModelAccount): boolean =>
+    account.ledger === ledger &&
+    account.limitsLocked === true &&
+    account.spendingLimits === undefined &&
+    limitsIn(ledger.chart, account.name) !== limitsIn({ strict, entries }, account.name);
+  if (guard?.obeysLocks && ledger.hasRules7 && facts.accounts.some(isChanged)) return 'setting_locked';
   ledger.chart = { strict, entries };
   return 'ok';
 }

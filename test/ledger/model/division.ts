@@ -32,6 +32,7 @@ export function netDivision(
   asked: bigint,
   mayExceed: boolean,
   isExcess: boolean,
+  isSteady = false,
 ): bigint[] | string {
   const [left, wholes] = [legs.map((leg) => leg.left), legs.map((leg) => leg.whole)];
   if (share === undefined && asked === sum(left) && !mayExceed) return left;
@@ -39,14 +40,14 @@ export function netDivision(
   const net = outflow(payers, legs, left);
   const [above = 1n, below = 1n] = share?.split('/').map(BigInt) ?? [];
   if (net <= 0n) {
-    const parts = share === undefined ? [] : rounded(legs, payers, above, below);
+    const parts = share === undefined ? [] : rounded(legs, payers, above, below, isSteady);
     return sum(parts) === 0n ? 'amount_not_divisible' : parts;
   }
   const amount = share === undefined ? asked : (net * above) / below;
   if (amount === 0n) return 'amount_not_divisible';
   if (amount > net && !mayExceed) return `${action === 'reverse' ? 'reversed' : 'pending'}_transfer_amount_exceeded`;
   if (legs.some(({ to }) => legs.some(({ from }) => from === to)))
-    return inOrder && payers.length > 1 ? 'amount_not_divisible' : rounded(legs, payers, amount, net);
+    return inOrder && payers.length > 1 ? 'amount_not_divisible' : rounded(legs, payers, amount, net, isSteady);
   if (!inOrder) return divided(amount, left);
   const queue = payers.filter((payer) => outflow([payer], legs, left) > 0n).slice(isExcess ? -1 : 0);
   const parts = left.map(() => 0n);
@@ -59,7 +60,13 @@ export function netDivision(
 }
 
 /** Returns the first rounding in which no leg, no account and not the payers' total is a whole unit off. */
-function rounded(legs: readonly ModelLeg[], payers: readonly string[], above: bigint, below: bigint): bigint[] {
+function rounded(
+  legs: readonly ModelLeg[],
+  payers: readonly string[],
+  above: bigint,
+  below: bigint,
+  isSteady: boolean,
+): bigint[] {
   const left = legs.map((leg) => leg.left);
   const isNear = (part: bigint, whole: bigint): boolean => (part * below - whole * above) ** 2n < below ** 2n;
   const groups = [payers, ...legs.flatMap(({ from, to }) => [[from], [to]])];
@@ -69,7 +76,25 @@ function rounded(legs: readonly ModelLeg[], payers: readonly string[], above: bi
     const choices = [nearest, nearest - 1n, nearest + 1n].filter((part) => isNear(part, whole));
     candidates = candidates.flatMap((parts) => choices.map((part) => [...parts, part]));
   }
-  return candidates.find((parts) =>
-    groups.every((group) => isNear(outflow(group, legs, parts), outflow(group, legs, left))),
+  // Counted from its lowest trough, none of an account's troughs is a whole unit off.
+  const staysLevel = (account: string, parts: readonly bigint[]): boolean => {
+    const ends = troughsOf(account, legs);
+    const balances = (amounts: readonly bigint[]): bigint[] =>
+      ends.map((end) => -outflow([account], legs.slice(0, end), amounts));
+    const [before, after] = [balances(left), balances(parts)];
+    const lowest = before.indexOf(before.reduce(least));
+    return before.every((balance, i) => isNear(after[i]! - after[lowest]!, balance - before[lowest]!));
+  };
+  return candidates.find(
+    (parts) =>
+      groups.every((group) => isNear(outflow(group, legs, parts), outflow(group, legs, left))) &&
+      (!isSteady || legs.every(({ from }) => staysLevel(from, parts))),
   )!;
+}
+
+/** Returns the numbers of legs after which an account's balance can be at its lowest. */
+function troughsOf(account: string, legs: readonly ModelLeg[]): number[] {
+  const own = legs.flatMap(({ from, to, left }, i) => (left > 0n && [from, to].includes(account) ? i : []));
+  const turns = own.filter((at, i) => legs[at]!.to === account && legs[own[i - 1] ?? at]!.from === account);
+  return [0, ...turns, legs.length];
 }

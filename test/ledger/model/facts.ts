@@ -40,6 +40,7 @@ export interface ModelLedger {
   closes: ModelClose[];
   /** Whether rules version 6 is active. */
   hasRules6: boolean;
+  hasRules7: boolean;
 }
 
 export interface ModelClose {
@@ -138,6 +139,8 @@ export interface ModelHold {
   /** Infinity: never. */
   expiresAt: number;
   status: 'pending' | 'posted' | 'voided' | 'expired';
+  /** Whether a post without `keep_rest` has ended the hold, or any post has followed its end. */
+  isSettled: boolean;
 }
 
 export interface ModelTransaction {

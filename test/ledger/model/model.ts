@@ -54,7 +54,8 @@ export class Model {
   /** Applies a batch and returns the outcome of each command. The transfers of a transaction must be consecutive. */
   applyAll(commands: readonly Command[], base: number, time: number): ModelOutcome[] {
     const outcomes: ModelOutcome[] = [];
-    for (const ledger of this.facts.ledgers.values()) ledger.hasRules6 = this.rulesVersion >= 6;
+    for (const ledger of this.facts.ledgers.values())
+      Object.assign(ledger, { hasRules6: this.rulesVersion >= 6, hasRules7: this.rulesVersion >= 7 });
     while (outcomes.length < commands.length) {
       const command = commands[outcomes.length] as Command;
       this.offset = base + outcomes.length;
@@ -135,6 +136,7 @@ export class Model {
         chart: undefined,
         closes: [],
         hasRules6: this.rulesVersion >= 6,
+        hasRules7: this.rulesVersion >= 7,
       });
       return this.answer('ok');
     }
@@ -380,6 +382,8 @@ export class Model {
     const { amount, hold, reversed } = decision;
     const outcome = this.answer('ok', amount);
     let moved = amount;
+    const posted = content.kind === 'post' ? this.facts.holdOf.get(content.to) : undefined;
+    if (posted) posted.isSettled = posted.status !== 'pending' || !content.keepRest;
     const payment = paymentOf(debit, content.id, content.transaction);
     if (hold?.status !== 'pending') spend(debit, payment, 0n, amount, this.time);
     if (content.kind === 'pending') {
@@ -394,6 +398,7 @@ export class Model {
         credit,
         expiresAt,
         status: 'pending',
+        isSettled: false,
       };
       this.facts.holds.push(made);
       this.facts.holdOf.set(content.id, made);

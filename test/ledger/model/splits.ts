@@ -143,17 +143,23 @@ function legsOfFollowUp(facts: Facts, request: SplitRequest, order: FollowUp, ti
   if (stored.some((one) => one?.outcome.result !== 'ok'))
     return `${action === 'reverse' ? 'reversed' : 'pending'}_transfer_not_found`;
   const isForcedPost = request.force === true && action === 'post';
-  const { hasRules6 } = stored[0]!.ledger!;
+  const { hasRules6, hasRules7 } = stored[0]!.ledger!;
   const isLate = targets.map((target) => leftOf(facts, action, target, time)[1] === 'pending_transfer_expired');
   const states = targets.map((target) =>
     leftOf(facts, action, target, isForcedPost && (hasRules6 || !keepRest) ? 0 : time),
   );
   let left = states.map(([amount]) => amount);
   const hasEnded = hasRules6 && isForcedPost && left.every((amount, i) => amount === 0n || isLate[i]);
-  const isExcess = hasEnded && states.some(([, why]) => why.endsWith('already_posted'));
+  const holds = targets.map(({ id }) => facts.holdOf.get(keyOf(id)));
+  const takesUncaptured = hasEnded && hasRules7 && request.amount === undefined;
+  const isExcess = takesUncaptured
+    ? holds.some((hold) => hold?.isSettled)
+    : hasEnded && states.some(([, why]) => why.endsWith('already_posted'));
   if (isExcess && request.amount === undefined) return 'pending_transfer_already_posted';
   if (isExcess || (hasEnded && sum(left) === 0n)) {
-    left = stored.map((one) => (one!.content.kind === 'pending' ? one!.outcome.amount : 0n));
+    left = takesUncaptured
+      ? holds.map((hold) => (hold?.status === 'voided' ? hold.amount : 0n))
+      : stored.map((one) => (one!.content.kind === 'pending' ? one!.outcome.amount : 0n));
     isLate.fill(true);
   }
   if (action === 'post' && states.some(([, why]) => why === 'pending_transfer_expired'))
@@ -173,7 +179,14 @@ function legsOfFollowUp(facts: Facts, request: SplitRequest, order: FollowUp, ti
     const [from, to] = hasRules6 ? [debit!.name, credit!.name] : ['payers', 'payees'];
     return { from, to, left: sum(left.filter(own)), whole: sum(wholes.filter(own)) };
   });
-  const shares = netDivision(originals, order, amount, isForcedPost && request.amount !== undefined, isExcess);
+  const shares = netDivision(
+    originals,
+    order,
+    amount,
+    isForcedPost && request.amount !== undefined,
+    isExcess,
+    hasRules7,
+  );
   if (typeof shares === 'string') return shares;
   const legs = targets.flatMap(({ id: to, leg, debit, credit }, i): Leg[] => {
     const rest = shares[numbers.indexOf(leg)]!;
@@ -186,5 +199,7 @@ function legsOfFollowUp(facts: Facts, request: SplitRequest, order: FollowUp, ti
     return minor > 0n ? [{ ...refer, action, amount: { minor }, keepRest: keepRest || action === 'void' }] : [];
   });
   const passesThrough = targets.some(({ credit }) => targets.some(({ debit }) => debit === credit));
-  return action === 'reverse' && passesThrough ? legs.reverse() : legs;
+  if (action !== 'reverse' || !passesThrough) return legs;
+  const numberOf = (one: Leg): number => targets.find(({ id }) => 'to' in one && id === one.to)!.leg;
+  return hasRules7 ? legs.sort((a, b) => numberOf(a) - numberOf(b)).reverse() : legs.reverse();
 }

@@ -163,6 +163,8 @@ function holdError(facts: Facts, content: Content, time: number, decision: Decis
   if (decision.amount > hold.amount && content.kind !== 'adjust' && !isForcedPost)
     return 'pending_transfer_amount_exceeded';
   const { hasRules6 } = hold.debit.ledger;
+  if (isForcedPost && !content.amount && hold.isSettled && hold.debit.ledger.hasRules7)
+    return 'pending_transfer_already_posted';
   if (hold.status === 'posted' || hold.status === 'voided')
     return isForcedPost && hasRules6 && (content.amount || hold.status === 'voided')
       ? asPayment()
