@@ -50,6 +50,7 @@ import { ReadBarrier } from './read-barrier';
 import { RecordReader } from './storage/record-reader';
 import { replicaSettingsOf } from './replica-settings';
 import { RulesUpgrade } from './rules-upgrade';
+import { SwitchFactsFinder } from './switch-facts';
 import { serveSnapshots, snapshotTransfer } from './peers/snapshot-calls';
 import { StateMonitor } from './integrity/state-monitor';
 import { GroupScrub } from './storage/group-scrub';
@@ -564,11 +565,18 @@ export class GroupRuntime {
   }
 
   private makeRulesUpgrade(): RulesUpgrade {
+    const facts = new SwitchFactsFinder({
+      log: this.log,
+      activeVersion: () => this.machine.rulesVersion,
+      appliedIndex: () => this.replica.appliedIndex,
+      isPartitioned: () => this.options.data.partitions > 1,
+      events: this.options.events,
+    });
     return new RulesUpgrade({
       replica: this.replica,
       rules: this.machine.rules,
       activeVersion: () => this.machine.rulesVersion,
-      isPartitioned: () => this.options.data.partitions > 1,
+      facts: () => facts.find(),
       call: (to, method, body) => this.queryMember(to, method, body),
       events: this.options.events,
     });

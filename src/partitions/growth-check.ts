@@ -25,30 +25,37 @@ export function checkLedgerCount(commands: readonly Command[], reader: LedgerRea
     throw new NodeError('TOO_MANY_LEDGERS', `A cluster can have at most ${MAX_LEDGERS} ledgers. None was created.`);
 }
 
+export interface GrowthRefusals {
+  readonly shortage: MemoryShortage;
+  /** For each command, its refusal if it has one. */
+  readonly byCommand: readonly (ResultInfo | undefined)[];
+}
+
 /**
- * Resolves to the refusal of each command whose request would add something that stays in memory. A retry adds nothing.
- * Transfers are refused separately, because clients combine unrelated ones in a call. For other commands, this rejects
- * with MEMORY_FULL.
+ * Refuses each command whose request would add something that stays in memory, and resolves to undefined if there is
+ * none. A retry adds nothing. Transfers are refused separately, because clients combine unrelated ones in a call. For
+ * other commands, this rejects with MEMORY_FULL.
  */
 export async function refusalsOfGrowth(
   commands: readonly Command[],
   partitions: PartitionSet,
   shortage: MemoryShortage,
   deadlineMs: number,
-): Promise<(ResultInfo | undefined)[]> {
+): Promise<GrowthRefusals | undefined> {
   const growth = new Growth(partitions, shortage.isExhausted);
   const find = (): Promise<(string | false)[]> =>
     partitions.lookUp(deadlineMs, () => commands.map((command) => growth.of(command)));
-  if (!(await find()).some(Boolean)) return [];
+  if (!(await find()).some(Boolean)) return undefined;
   // This node may not have applied the first attempt of a retry yet.
   await partitions.catchUp(deadlineMs);
   const additions = await find();
-  return unitsOf(commands).flatMap(({ first, commands: members }) => {
+  const byCommand = unitsOf(commands).flatMap(({ first, commands: members }) => {
     const what = additions.slice(first, first + members.length).find(Boolean);
     if (what && accessOf(members).ids.length === 0) throw memoryFullError(shortage, what);
     const refusal = what ? { ...MEMORY_FULL_RESULT, message: memoryFullText(shortage, what) } : undefined;
     return members.map(() => refusal);
   });
+  return byCommand.some(Boolean) ? { shortage, byCommand } : undefined;
 }
 
 class Growth {

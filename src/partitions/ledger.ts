@@ -21,6 +21,7 @@ import { type OutcomeRow } from '../ledger/records/outcome-row';
 import { type ResultInfo } from '../ledger/commands/result-codes';
 import { type LedgerReader } from '../ledger/reader';
 import { type AsOf, type HistoryQuery, type HistoryResultOf } from '../ledger/history';
+import { type GrowthRefusals } from './growth-check';
 import { type TransferId } from '../ledger/commands/identifiers';
 
 /**
@@ -89,7 +90,6 @@ export interface Ledger extends ReadPort, Pick<GroupPort, 'reader' | 'barrier' |
   readonly writeTimes: WriteTimes;
   /** These stay zero with one partition, which needs no routing. */
   readonly pathCounts: Readonly<PathCounts>;
-  /** During a shortage, `submit` and `submitRows` refuse what would add to memory. `submitRecords` does not check. */
   readonly memoryShortage: FindShortage;
 
   /**
@@ -131,6 +131,11 @@ export interface Ledger extends ReadPort, Pick<GroupPort, 'reader' | 'barrier' |
    */
   prefetch(touch: (reader: LedgerReader) => void): void;
 
+  /** Throws TOO_MANY_LEDGERS if the commands would create too many. */
+  checkLedgerCount(commands: readonly Command[]): void;
+  /** See `refusalsOfGrowth`. Returns undefined, without asking for the commands, unless memory is short. */
+  checkGrowth(commands: () => readonly Command[], deadlineMs: number): Promise<GrowthRefusals | undefined> | undefined;
+
   /** Commits each command in its partition. Commands whose payers are in the same partition are applied in order. */
   submit(commands: readonly Command[], options: WriteOptions): Promise<CommandResults>;
   /**
@@ -143,7 +148,7 @@ export interface Ledger extends ReadPort, Pick<GroupPort, 'reader' | 'barrier' |
   localPartitionOf(commands: readonly Command[]): number | undefined;
   /**
    * Commits calls with the same `localPartitionOf` as one chunk. A call that the partition postpones gets a promise, so
-   * that it does not delay the others. This does not check for a shortage of memory.
+   * that it does not delay the others.
    */
   submitLocal(
     partition: number,

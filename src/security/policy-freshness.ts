@@ -27,8 +27,6 @@ export class PolicyFreshness {
   private pendingCatchUp: Promise<void> | undefined;
   private confirmedTerm = 0;
   private confirmedAt = -Infinity;
-  /** The confirmation that the newest write is waiting for. */
-  private lastConfirmation: Promise<void> | undefined;
 
   /** @param now a monotonic clock, in milliseconds */
   constructor(
@@ -50,24 +48,12 @@ export class PolicyFreshness {
     return this.pendingCatchUp;
   }
 
-  /**
-   * See PolicySource.confirm. Confirmations resolve in the order of the calls, so that a stream's batches keep their
-   * order.
-   */
+  /** See PolicySource.confirm. */
   confirm(timeoutMs: number): Promise<void> | undefined {
-    const { lastConfirmation } = this;
-    const ownCatchUp = this.isCurrent() ? undefined : this.catchUp(timeoutMs);
-    if (!ownCatchUp && !lastConfirmation) return undefined;
-    // The failure of an earlier confirmation is reported to the write that was waiting for it, and is ignored here.
-    const confirmed = Promise.allSettled([lastConfirmation, ownCatchUp]).then(() => {
-      if (this.lastConfirmation === confirmed) this.lastConfirmation = undefined;
-      return ownCatchUp;
-    });
-    this.lastConfirmation = confirmed;
-    return confirmed;
+    return this.isCurrent() ? undefined : this.catchUp(timeoutMs);
   }
 
-  /** Catches up before a refusal. Unlike `confirm`, this relies on no earlier answer of the leader, and delays no write. */
+  /** Catches up before a refusal. Unlike `confirm`, this relies on no earlier answer of the leader. */
   refresh(timeoutMs: number): Promise<void> | undefined {
     return this.state.leaderTerm() !== 0 && this.isCurrent() ? undefined : this.catchUp(timeoutMs);
   }

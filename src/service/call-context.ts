@@ -2,6 +2,7 @@ import { type Access } from '../security/access';
 import { type Caller } from '../security/caller';
 import { type CallTrace } from './call-trace';
 import { type Budget } from './deadline';
+import { type Turn } from './write-queue';
 
 /** Per-call information that a handler receives along with the request. */
 export interface CallContext {
@@ -21,6 +22,8 @@ export interface CallContext {
   readonly receivedAt: number;
   /** The call's trace. Present only if the caller marked the call as sampled. */
   readonly trace?: CallTrace | undefined;
+  /** The call's place among the writes of its stream. Undefined for a call that arrived alone. */
+  readonly turn?: Turn | undefined;
 }
 
 /** Calls `Access.confirm`, and records the wait. */

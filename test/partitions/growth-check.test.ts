@@ -1,8 +1,18 @@
+import { DEFAULT_LIMITS } from '../../src/group/limits';
 import { type MemoryShortage } from '../../src/group/memory-shortage';
 import { type Command } from '../../src/ledger/commands/commands';
 import { normaliseId } from '../../src/ledger/commands/identifiers';
 import { UTC } from '../../src/ledger/spending/calendar';
 import { MAX_LEDGERS } from '../../src/partitions/growth-check';
+import { type Outcome } from '../../src/partitions/ledger';
+import { fullAccess } from '../../src/security/access';
+import { ANONYMOUS } from '../../src/security/caller';
+import { writeAccounting } from '../../src/service/accounting/accounting-writes';
+import { type Backend } from '../../src/service/backend';
+import { budgetOf } from '../../src/service/deadline';
+import { ItemError } from '../../src/service/ledger/item-error';
+import { RefusalQuota } from '../../src/service/ledger/refusal-quota';
+import { TransferWrites } from '../../src/service/ledger/transfer-writes';
 import {
   createLedger,
   linked,
@@ -40,13 +50,39 @@ function send(id: string, to: string, isPending: boolean): Command[] {
   });
 }
 
+/** Writes through the service's checks. */
+class CheckedPartitions extends InMemoryPartitions {
+  private readonly context = {
+    caller: ANONYMOUS,
+    access: fullAccess(),
+    quotaOwner: '',
+    budget: budgetOf(60_000, 0),
+    receivedAt: 0,
+  };
+  private readonly writes = new TransferWrites(this.ledger, DEFAULT_LIMITS, new RefusalQuota());
+
+  override async submit(...commands: Command[]): Promise<readonly Outcome[]> {
+    const [first] = commands;
+    if (first?.kind === 'set_chart' || first?.kind === 'close_period')
+      return [await writeAccounting({ ledger: this.ledger } as Backend, first, this.context)];
+    const { outcomes } = await this.writes.submit(commands, 'items', this.context);
+    return outcomes.map((outcome) => (outcome instanceof ItemError ? outcome.info : outcome));
+  }
+
+  submitRows(rows: Buffer): Promise<unknown> {
+    return this.writes.submitRows(rows, this.context);
+  }
+}
+
 describe.each([1, 4])('with %i partitions and full memory', (count) => {
-  let partitions: InMemoryPartitions;
+  let partitions: CheckedPartitions;
   let shortage: MemoryShortage | undefined;
 
   beforeEach(async () => {
     shortage = undefined;
-    partitions = new InMemoryPartitions(count);
+    partitions = new CheckedPartitions(count);
+    // The tokens of these groups name no partition, and the groups never lag.
+    partitions.ledger['partitions']['positionsIn'] = () => [];
     Object.assign(partitions.ledger, { memoryShortage: () => shortage });
     await partitions.submit(createLedger('USD'), createLedger('EUR', { autoOpen: true, min: undefined }));
     await partitions.submit({ kind: 'set_chart', ledger: 'USD', strict: false, entries: [ENTRY], revision: 0 });
@@ -106,8 +142,7 @@ describe.each([1, 4])('with %i partitions and full memory', (count) => {
 
   test('new payments are refused as a last resort', async () => {
     const [from, to] = ['a', 'c'].map((name) => partitions.ledger.reader.account(name)!.handle);
-    const submitRow = (id: number) =>
-      partitions.ledger.submitRows(encodePackedRows([packed(id, from!, to!, 1n)]), { subject: '', deadlineMs: 60_000 });
+    const submitRow = (id: number) => partitions.submitRows(encodePackedRows([packed(id, from!, to!, 1n)]));
     await submitRow(1);
     shortage = { ...FULL, isExhausted: true };
     await submitRow(1);
@@ -117,7 +152,7 @@ describe.each([1, 4])('with %i partitions and full memory', (count) => {
 });
 
 test('the number of ledgers is limited, but existing ones can be created again', async () => {
-  const partitions = new InMemoryPartitions(1);
+  const partitions = new CheckedPartitions(1);
   partitions.stop();
   await partitions.submit(createLedger('USD'));
   const { ledgers } = partitions.groups[0]!['state']['tables'];

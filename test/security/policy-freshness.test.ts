@@ -55,20 +55,3 @@ test('a follower of a cluster without access control confirms once a second', as
   for (state.now of [0, 999, 1_000, 1_001]) answers.push(await asks(freshness.confirm(1)));
   expect(answers).toEqual([true, false, true, false]);
 });
-
-test('writes proceed in order of arrival, each with the outcome of its own confirmation', async () => {
-  const { asked, freshness } = node({ term: 2 });
-  const order: string[] = [];
-  const write = (name: string) =>
-    freshness.confirm(1)!.then(
-      () => order.push(name),
-      () => order.push(`${name} failed`),
-    );
-  const writes = [write('first'), write('second')];
-  asked[1]!.resolve();
-  await new Promise(setImmediate);
-  writes.push(write('third'));
-  asked[0]!.reject(new Error('no leader'));
-  await Promise.all(writes);
-  expect([order, asked.length]).toEqual([['first failed', 'second', 'third'], 2]);
-});

@@ -1,7 +1,7 @@
 /**
  * `ledger.v1.Ledger.BatchCalls`: many unary calls on one stream, without the cost of an HTTP/2 stream for each. Each
  * call runs its method's handler and has its own permissions, quotas, deadline and result. Results are sent as soon as
- * they are ready, so a slow call does not delay the others. Consecutive similar calls may be handled together as a
+ * they are ready, so a slow call does not delay the others. Only writes wait for earlier ones, to reach the log in order. Consecutive similar calls may be handled together as a
  * group; see groups/call-group.ts.
  */
 import { type ServerDuplexStream } from '@grpc/grpc-js';
@@ -11,6 +11,7 @@ import {
   type BatchedCall,
   type BatchedResult,
 } from '../../proto/generated/ledger-v1';
+import { type ProduceRequest } from '../../proto/generated/log-v1';
 import { serverDefinition } from '../../proto/load';
 import { MalformedRequest } from '../../proto/malformed';
 import { type Access } from '../../security/access';
@@ -20,6 +21,8 @@ import { ApiError } from '../../service/errors';
 import { CallMemory } from '../../service/limits/call-memory';
 import { type Lease, SMALL_MESSAGE_BYTES } from '../../service/limits/lease';
 import { truncateEcho } from '../../service/text/echoed-text';
+import { type Turn, WriteQueue } from '../../service/write-queue';
+import { ledgerLanes } from './write-lanes';
 import { FailedCall, type GroupHandler, MAX_GROUP_CALLS, MAX_GROUPED_REQUEST_BYTES } from './groups/call-group';
 import { DuplexSession } from './calls/duplex-session';
 import { heapBytesOf } from './calls/request-reader';
@@ -89,6 +92,7 @@ export function batchCalls(api: GrpcApi): (call: Call) => void {
 class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut> {
   /** The stream's lease. Results count against this lease until they have been sent. */
   private readonly lease: Lease | undefined;
+  private readonly queue = new WriteQueue();
   private runningCallCount = 0;
   private hasStartedCalls = false;
   private results: BatchedResult[] = [];
@@ -200,20 +204,29 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
     const { traceparent, timeout_ms: timeoutMs } = first.call;
     const timeline = this.api.observer?.begin(first.method.name, traceparent === '' ? undefined : [traceparent]);
     const budget = this.api.budgetFor(timeoutMs === 0 ? Infinity : timeoutMs);
+    const turn = this.turnOf(first);
     this.runningCallCount += calls.length;
     try {
       const isAlone = calls.length === 1 && !first.isDecodedByGroupHandler;
       // The responses of grouped calls are small, so only a single call is charged for its response.
       if (isAlone && first.lease) memory = new CallMemory(first.lease, first.method.isUnaryRead);
-      const context = this.contextOf(first.method, callBudget(budget, timeline, memory), sharedContext);
+      const context = this.contextOf(first.method, callBudget(budget, timeline, memory), sharedContext, turn);
       ({ access } = context);
       responses = isAlone ? [await this.handleAlone(first, context)] : await this.handleGroup(calls, context);
     } catch (error) {
       responses = calls.map(() => new FailedCall(error));
     }
+    turn?.end();
     const failure = await this.answer(calls, responses, access, budget);
     timeline?.end(failure?.error);
     memory?.close();
+  }
+
+  /** Returns the turn of a write. The calls of a group have the same lanes. */
+  private turnOf({ method, request }: ActiveCall): Turn | undefined {
+    if (method.isUnaryRead || request instanceof MalformedRequest) return undefined;
+    if (method.shortName === 'Produce') return this.queue.take(() => new Set([(request as ProduceRequest).stream]));
+    return this.queue.take(() => ledgerLanes(this.api.node.ledger, request));
   }
 
   /** Queues each result as soon as it is ready. Resolves to the first failure when all are queued. Never rejects. */
@@ -282,6 +295,7 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
     method: BatchedMethod,
     budget: Budget,
     { access, caller, quotaOwner, receivedAt }: CallContext,
+    turn: Turn | undefined,
   ): CallContext {
     return {
       caller,
@@ -290,6 +304,7 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
       budget,
       receivedAt,
       trace: budget.timeline?.trace,
+      turn,
     };
   }
 

@@ -6,7 +6,7 @@ import { type Backend } from '../backend';
 import { type CallContext } from '../call-context';
 import { withTimeout } from '../deadline';
 import { errorForResult } from '../errors';
-import { requireRulesOf } from '../ledger/require-rules';
+import { checkCommands } from '../ledger/write-sequence';
 
 /**
  * Commits a change to a chart or a period. Resolves when every partition has the change, and this node has applied it.
@@ -17,7 +17,7 @@ export async function writeAccounting(
   command: AccountingCommand,
   { budget, caller }: Pick<CallContext, 'budget' | 'caller'>,
 ): Promise<OutcomeRow> {
-  await requireRulesOf(node.ledger, [command], budget);
+  await checkCommands(node.ledger, { commands: () => [command] }, budget);
   const submitted = node.ledger.submit([command], { subject: caller.subject, deadlineMs: budget.workMs });
   const { outcomes, token } = await withTimeout(submitted, budget.timeoutMs, 'write');
   const [outcome] = outcomes;

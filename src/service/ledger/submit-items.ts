@@ -3,11 +3,12 @@ import { catchUp, type ReadPosition, readAt } from './reads';
 import { type Command } from '../../ledger/codecs/command-codec';
 import { accessOf } from '../../ledger/commands/definitions';
 import { type OutcomeRow } from '../../ledger/records/outcome-row';
-import { type CallContext, confirmAccess } from '../call-context';
-import { type Budget, withinBudget } from '../deadline';
+import { type CallContext } from '../call-context';
+import { type Budget, withTimeout } from '../deadline';
 import { errorForResult, invalid } from '../errors';
-import { ItemError } from './item-error';
-import { requireRulesOf } from './require-rules';
+import { ItemError, infoOf } from './item-error';
+import { type GrowthRefusals } from '../../partitions/growth-check';
+import { type CountCall, type WritePath, runWrite, writeOptions } from './write-sequence';
 import { type Limits } from '../../group/limits';
 import { type Committed } from '../../group/node-port';
 import {
@@ -16,7 +17,7 @@ import {
   type LedgerState,
   type Writes,
 } from '../../security/permissions/write-authorization';
-import { type CommandResults, type Outcome, type WriteOptions, type Ledger } from '../../partitions/ledger';
+import { type CommandResults, type Outcome, type Ledger } from '../../partitions/ledger';
 import { withFailedCondition } from './condition-items';
 
 /** The items of one call, after validation. */
@@ -34,9 +35,8 @@ export interface SubmittedItems {
 }
 
 /**
- * Authorizes and submits the valid items of a batch.
+ * Authorizes and submits the valid items of a batch that has no transfers.
  * @param field name of the repeated field, for errors that concern the whole batch
- * @param writer receives the commands once they are authorized
  */
 export async function submitItems(
   ledger: Ledger,
@@ -44,51 +44,104 @@ export async function submitItems(
   items: Items,
   field: string,
   context: CallContext,
-  writer: Pick<Ledger, 'submit'> = ledger,
 ): Promise<SubmittedItems> {
-  checkCount(items.length, limits, field);
-  const writes = writesOfItems(items);
-  context.budget.timeline?.noteCommands(() => writes.commands);
-  const confirmation = writes.commands.length > 0 ? confirmAccess(context) : undefined;
-  if (confirmation) await confirmation;
-  const state = knownState(ledger, context.budget, () => accountNamesOf(items));
-  const commands = await authorizeWrites(context.access, writes, state);
-  if (commands.length === 0) return withoutWrite(ledger, items, context.budget);
-  const upgrade = requireRulesOf(ledger, commands, context.budget);
-  if (upgrade) await upgrade;
-  const checkSize = (bytes: number): void => checkBytes(bytes, limits, field);
-  const submitted = writer.submit(commands, writeOptions(context, checkSize));
-  return submittedItems(items, field, await withinBudget(submitted, context.budget, 'write'), context.budget);
+  const path = new ItemsPath({ ledger, limits, writer: ledger }, [items], field, context);
+  return onlyResult(await runWrite(ledger, path, context));
 }
 
-/**
- * Like `submitItems`, for several calls of one caller. They share the waits and the timer, but each succeeds or fails
- * on its own. The number of items in each call must have been checked, and rules version 5 or later must be active.
- */
-export async function submitCalls(
-  ledger: Ledger,
-  limits: Limits,
-  calls: readonly Items[],
-  field: string,
-  context: CallContext,
-  writer: Pick<Ledger, 'submit'>,
-): Promise<CallResult<SubmittedItems>[]> {
-  const { access, budget } = context;
-  budget.timeline?.noteCommands(() => writesOfItems(calls.flat()).commands);
-  const confirmation = confirmAccess(context);
-  if (confirmation) await confirmation;
-  const state = knownState(ledger, budget, () => accountNamesOf(calls.flat()));
-  const authorized = await authorizeCalls(access, calls.map(writesOfItems), state);
-  const options = writeOptions(context, (bytes) => checkBytes(bytes, limits, field));
-  const submitted = authorized.map((commands, i) => {
-    const items = calls[i] as Items;
-    if (commands instanceof Error) return Promise.reject(commands);
-    if (commands.length === 0) return Promise.resolve(withoutWrite(ledger, items, budget));
-    return writer.submit(commands, options).then((results) => submittedItems(items, field, results, budget));
-  });
-  const all = withinBudget(Promise.allSettled(submitted), budget, 'write');
-  if (ledger.partitionCount === 1) return all;
-  // The calls of one commit settle together. A call that its partition has left to the coordinator must not delay them.
+export function onlyResult([result]: readonly CallResult<SubmittedItems>[]): SubmittedItems | Promise<SubmittedItems> {
+  if (result instanceof Promise) return result.then((late) => onlyResult([late]));
+  if (result?.status !== 'fulfilled') throw result?.reason;
+  return result.value;
+}
+
+export interface WriteTarget {
+  readonly ledger: Ledger;
+  readonly limits: Limits;
+  /** Receives the writes once they have passed all checks. */
+  readonly writer: Pick<Ledger, 'submit' | 'submitRecords'>;
+}
+
+type Results = CallResult<SubmittedItems>[];
+
+/** The commands of one or more calls of a caller. The calls share the waits, but each succeeds or fails on its own. */
+export class ItemsPath implements WritePath<Results, Results> {
+  readonly isEmpty: boolean;
+  private readonly writes: readonly Writes[];
+  private authorized: readonly (readonly Command[] | Error)[] = [];
+
+  constructor(
+    protected readonly target: WriteTarget,
+    protected readonly calls: readonly Items[],
+    private readonly field: string,
+    protected readonly context: CallContext,
+  ) {
+    for (const items of calls) checkCount(items.length, target.limits, field);
+    this.writes = calls.map(writesOfItems);
+    this.isEmpty = this.writes.every(({ commands }) => commands.length === 0);
+  }
+
+  describe(): readonly Command[] {
+    return this.writes.flatMap(({ commands }) => commands);
+  }
+
+  async authorize(): Promise<void> {
+    const { calls, target, writes } = this;
+    const { access, budget } = this.context;
+    const state = knownState(target.ledger, budget, () => accountNamesOf(calls.flat()));
+    this.authorized =
+      writes.length === 1
+        ? [await authorizeWrites(access, writes[0] as Writes, state)]
+        : await authorizeCalls(access, writes, state);
+  }
+
+  commands(): readonly Command[] {
+    const lists = this.authorized.filter((commands): commands is readonly Command[] => !(commands instanceof Error));
+    return lists.length === 1 ? (lists[0] as readonly Command[]) : ([] as Command[]).concat(...lists);
+  }
+
+  submit(growth: GrowthRefusals | undefined): Promise<Results> {
+    const { context, field } = this;
+    const { ledger, limits, writer } = this.target;
+    const options = writeOptions(context, (bytes) => checkBytes(bytes, limits, field));
+    let end = 0;
+    const submitted = this.authorized.map((commands, i): Promise<SubmittedItems> => {
+      if (commands instanceof Error) return Promise.reject(commands);
+      const refusals = growth?.byCommand.slice(end, (end += commands.length));
+      const admitted = refusals ? commands.filter((_, at) => !refusals[at]) : commands;
+      const itemsOf = (results?: CommandResults): SubmittedItems =>
+        this.itemsOf(this.calls[i] as Items, refusals, results);
+      return admitted.length === 0 ? Promise.resolve(itemsOf()) : writer.submit(admitted, options).then(itemsOf);
+    });
+    return ledger.partitionCount === 1 || submitted.length === 1
+      ? Promise.allSettled(submitted)
+      : settleFirst(submitted, context.budget);
+  }
+
+  respond(results: Results, _count: CountCall): Results {
+    return results;
+  }
+
+  /** @param results undefined if nothing was written */
+  private itemsOf(
+    items: Items,
+    refusals: GrowthRefusals['byCommand'] | undefined,
+    results?: CommandResults,
+  ): SubmittedItems {
+    const written = results?.outcomes ?? [];
+    let next = 0;
+    const all = refusals?.map((refusal) => refusal ?? (written[next++] as Outcome)) ?? written;
+    const outcomes = mergeOutcomes(items, all, this.field);
+    this.context.budget.timeline?.noteOutcomes(all.length > 0 ? all : outcomes.map(infoOf));
+    if (results === undefined) return { outcomes, committed: undefined, position: this.target.ledger.position() };
+    const { token, offset, baseOffset, time } = results;
+    return { outcomes, committed: { baseOffset, time }, position: { token, offset } };
+  }
+}
+
+/** The calls of one commit settle together. A call that its partition has left to the coordinator must not delay them. */
+async function settleFirst(submitted: readonly Promise<SubmittedItems>[], { timeoutMs }: Budget): Promise<Results> {
+  const all = withTimeout(Promise.allSettled(submitted), timeoutMs, 'write');
   const settled: PromiseSettledResult<SubmittedItems>[] = [];
   await Promise.race([all, ...submitted.map(async (one, i) => (settled[i] = await settle(one)))]);
   return submitted.map((one, i) => settled[i] ?? settle(Promise.race([one, all.then(() => one)])));
@@ -99,29 +152,6 @@ export function settle<T>(work: Promise<T>): Promise<PromiseSettledResult<T>> {
     (value) => ({ status: 'fulfilled', value }),
     (reason: unknown) => ({ status: 'rejected', reason }),
   );
-}
-
-/** The result of a call whose items are all invalid. */
-function withoutWrite(ledger: Ledger, items: Items, budget: Budget): SubmittedItems {
-  budget.timeline?.noteOutcomes((items as readonly ItemError[]).map(({ info }) => info));
-  return { outcomes: items as readonly ItemError[], committed: undefined, position: ledger.position() };
-}
-
-function submittedItems(items: Items, field: string, results: CommandResults, budget: Budget): SubmittedItems {
-  budget.timeline?.noteOutcomes(results.outcomes);
-  const { outcomes, token, offset, baseOffset, time } = results;
-  return {
-    outcomes: mergeOutcomes(items, outcomes, field),
-    committed: { baseOffset, time },
-    position: { token, offset },
-  };
-}
-
-export function writeOptions(
-  { caller, budget, trace }: CallContext,
-  checkSize?: WriteOptions['checkSize'],
-): WriteOptions {
-  return { subject: caller.subject, deadlineMs: budget.workMs, trace, waits: budget.timeline, checkSize };
 }
 
 /** Returns the outcome of every item, given the outcomes of the items that passed validation. */

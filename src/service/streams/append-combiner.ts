@@ -41,6 +41,13 @@ export class AppendCombiner {
   ): Promise<readonly AppendedRecord[]> {
     const confirmation = confirmAppend(this.node, records, context);
     if (confirmation) await confirmation;
+    const predecessors = context.turn?.wait(context.budget);
+    if (predecessors) {
+      await predecessors;
+      context.access.revalidate();
+    }
+    // The successors continue only after this function has added the records to a chunk.
+    context.turn?.end();
     const firstRecord = records[0]!;
     const bytes = records.reduce((sum, { value, key }) => sum + value.length + key.length, 0);
     let chunk = this.chunks.get(to.group);

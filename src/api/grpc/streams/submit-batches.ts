@@ -22,6 +22,8 @@ import { type ApiError, errorForResult, invalid, refusalInfo } from '../../../se
 import { PlainTransferReader, PlainTransfers } from '../../../service/ledger/plain-transfers';
 import { checkBytes } from '../../../service/ledger/submit-items';
 import { transferBatch } from '../../../service/ledger/transfer-batch';
+import { WriteQueue } from '../../../service/write-queue';
+import { ledgerLanes } from '../write-lanes';
 import { type GrpcApi } from '../grpc-api';
 import { DuplexSession } from '../calls/duplex-session';
 import { transferResult } from '../ledger-codec';
@@ -58,6 +60,7 @@ export function submitBatches(api: GrpcApi): (call: Call) => void {
 class BatchSession extends DuplexSession<Request, Response> {
   /** Responses to the batches in flight, in request order. These promises never reject. */
   private readonly responses: Promise<Response>[] = [];
+  private readonly queue = new WriteQueue();
 
   protected enqueue(request: Request): void {
     if (request instanceof PlainTransfers) this.enqueuePlain(request);
@@ -73,7 +76,9 @@ class BatchSession extends DuplexSession<Request, Response> {
       this.enqueueDecoded(decodeBatch(request) as SubmitBatchRequest);
       return;
     }
-    const submission = this.observe(undefined, (context) => api.batches.submitPlain([plainTransfers], context));
+    const submission = this.observe(plainTransfers, undefined, (context) =>
+      api.batches.submitPlain([plainTransfers], context),
+    );
     this.responses.push(
       submission.then(
         ({ outcomes, token, baseOffset, time }) => {
@@ -91,7 +96,9 @@ class BatchSession extends DuplexSession<Request, Response> {
   }
 
   private enqueueDecoded(request: SubmitBatchRequest): void {
-    const submission = this.observe(request.traceparents, (context) => submitBatch(this.api, request, context));
+    const submission = this.observe(request, request.traceparents, (context) =>
+      submitBatch(this.api, request, context),
+    );
     this.responses.push(
       submission.catch((error: unknown) => errorResponse(request, this.api.apiError(error, 'SubmitBatches'))),
     );
@@ -108,13 +115,19 @@ class BatchSession extends DuplexSession<Request, Response> {
   }
 
   /**
-   * Submits a batch with a timeline of its own.
+   * Submits a batch in its turn, with a timeline of its own.
    * @param parents a batch may combine transfers from several callers, so it can belong to several traces
    */
-  private observe<T>(parents: readonly string[] | undefined, submit: (context: CallContext) => Promise<T>): Promise<T> {
+  private observe<T>(
+    request: Request,
+    parents: readonly string[] | undefined,
+    submit: (context: CallContext) => Promise<T>,
+  ): Promise<T> {
     const { api, call } = this;
     const timeline = api.observer?.begin(call.getPath().slice(1), parents);
-    const submission = submit(api.contextOf(call, callBudget(api.stepBudget(call), timeline)));
+    const context = api.contextOf(call, callBudget(api.stepBudget(call), timeline));
+    const turn = this.queue.take(() => ledgerLanes(api.node.ledger, request));
+    const submission = submit({ ...context, turn }).finally(() => turn.end());
     timeline?.endWith(submission);
     return submission;
   }
@@ -165,9 +178,7 @@ async function submitRows(api: GrpcApi, request: SubmitBatchRequest, context: Ca
   const count = rows.length / PACKED_ROW_BYTES;
   if (count > api.limits.batchItems)
     throw invalid('rows', 'BATCH_TOO_LARGE', tooManyItemsMessage(count, api.limits.batchItems));
-  // A batch of transfer messages awaits a lookup before it is submitted. A batch of packed rows must await a lookup
-  // too, or it could overtake an earlier batch of messages.
-  const dedupAgeMs = await api.node.ledger.lookUp(context.budget.workMs, (reader) => reader.dedupAgeMs());
+  const dedupAgeMs = api.node.ledger.reader.dedupAgeMs();
   const failure = validateRows(rows) ?? (dedupAgeMs > 0 ? findRowWithoutTimestamp(rows) : undefined);
   if (failure !== undefined) {
     const info = refusalInfo(failure.error);

@@ -1,0 +1,87 @@
+/**
+ * The steps of every write to the ledger. A write has one of three forms: commands, transcoded records or packed rows.
+ * Each form is a `WritePath`, which supplies only what differs, so no form can lack a check.
+ */
+import { type Command } from '../../ledger/commands/commands';
+import { type GrowthRefusals } from '../../partitions/growth-check';
+import { type Ledger, type WriteOptions } from '../../partitions/ledger';
+import { type CallContext, confirmAccess } from '../call-context';
+import { type Budget, withinBudget } from '../deadline';
+import { type RefusalQuota } from './refusal-quota';
+import { requireRulesOf } from './require-rules';
+
+/** Counts one call that has been written, with the number of ids that its refusals have used up. */
+export type CountCall = (usedIds: number) => void;
+
+export interface WritePath<Written, Result> {
+  /** Set if every item is invalid, so that nothing reaches a log. */
+  readonly isEmpty?: boolean;
+  /** Set for the encoded forms, which are expensive to decode and need no new rules. */
+  readonly isEncoded?: boolean;
+  /** Returns enough of the request to name it in the log of slow calls. */
+  describe(): readonly Command[];
+  /** Throws or rejects unless the current policy permits the write. It is repeated if the policy changes. */
+  authorize(): Promise<void> | void;
+  /** Returns the commands that `authorize` has permitted. */
+  commands(): readonly Command[];
+  /** Hands the write to the ledger before it returns. */
+  submit(refusals: GrowthRefusals | undefined): Promise<Written>;
+  /** Counts the calls, and conceals what the caller may not see. */
+  respond(written: Written, count: CountCall): Result | Promise<Result>;
+}
+
+/** @param quota given for transfers, which also count towards the latency of writes */
+export async function runWrite<Written, Result>(
+  ledger: Ledger,
+  path: WritePath<Written, Result>,
+  context: CallContext,
+  quota?: RefusalQuota,
+): Promise<Result> {
+  const { access, budget, quotaOwner, turn } = context;
+  budget.timeline?.noteCommands(() => path.describe());
+  quota?.admit(quotaOwner);
+  const confirmation = path.isEmpty ? undefined : confirmAccess(context);
+  if (confirmation) await confirmation;
+  let refusals: GrowthRefusals | undefined;
+  for (let isPermitted = false; !isPermitted;) {
+    const { grants } = access;
+    await path.authorize();
+    const checks = checkCommands(ledger, path, budget);
+    refusals = checks && (await checks);
+    const predecessors = turn?.wait(budget);
+    if (predecessors) await predecessors;
+    const hasWaited = checks !== undefined || predecessors !== undefined;
+    if (hasWaited) access.revalidate();
+    isPermitted = !hasWaited || access.grants === grants;
+  }
+  const writing = path.submit(refusals);
+  turn?.end();
+  return path.respond(await withinBudget(writing, budget, 'write'), (usedIds) => {
+    if (quota === undefined) return;
+    ledger.writeTimes.add((performance.now() - context.receivedAt) / 1_000);
+    quota.charge(quotaOwner, usedIds);
+  });
+}
+
+/**
+ * The checks that do not depend on the caller: the rules version, the number of ledgers and the memory. Returns
+ * undefined if all commands pass without a wait.
+ */
+export function checkCommands(
+  ledger: Ledger,
+  path: Pick<WritePath<unknown, unknown>, 'commands' | 'isEncoded'>,
+  budget: Budget,
+): Promise<GrowthRefusals | undefined> | undefined {
+  const checkGrowth = (): Promise<GrowthRefusals | undefined> | undefined =>
+    ledger.checkGrowth(() => path.commands(), budget.workMs);
+  if (path.isEncoded) return checkGrowth();
+  ledger.checkLedgerCount(path.commands());
+  return requireRulesOf(ledger, path.commands(), budget)?.then(checkGrowth) ?? checkGrowth();
+}
+
+export function writeOptions(
+  { caller, budget, trace }: CallContext,
+  checkSize?: WriteOptions['checkSize'],
+): WriteOptions {
+  return { subject: caller.subject, deadlineMs: budget.workMs, trace, waits: budget.timeline, checkSize };
+}
