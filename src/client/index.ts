@@ -32,6 +32,7 @@ export { uuidV7 } from './ids/uuid-v7';
 export { decodeLedgerRecord, type LedgerRecord } from './streams/ledger-record';
 export { type ErrorReason, resultName, type ResultName } from './names';
 export { whyUnsendable } from './arguments';
+export type { AuditDifference, AuditOptions, AuditProgress, AuditResult } from './audit-calls';
 export type { DryRunStream } from './dry-run';
 export type {
   AccessKeyView,

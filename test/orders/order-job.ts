@@ -5,6 +5,7 @@ import { valueOf } from '../../src/bench/metrics-text';
 import { type NodeProcess, PROGRAM_PATH } from '../../src/bench/node-process';
 import { LedgerClient } from '../../src/client';
 import { RULES_VERSIONS } from '../../src/ledger/rules-versions';
+import { ledger } from '../cli/ledger/run-command';
 import { ClusterProcess } from '../support/cluster-process';
 import { SeededRandom } from '../support/seeded-random';
 import { CARDS, drawOrder, type Order, OTHER_ACCOUNTS, totalsAfter } from './order-model';
@@ -20,6 +21,9 @@ export interface JobOptions {
   /** Large metadata makes rows leave memory after fewer orders. */
   readonly metadataBytes: number;
   readonly database: string;
+  /** 1 by default. With several, the coverage stays empty, because an order's offset does not name its partition. */
+  readonly partitions?: number;
+  readonly auditInterval?: string | undefined;
   /** The program of an earlier release, with which the nodes begin. Each kill upgrades one of them. */
   readonly program?: string | undefined;
   readonly onProgress: (text: string) => void;
@@ -37,11 +41,15 @@ const CALLS_IN_FLIGHT = 512;
 const MIN_ROUNDS = 30;
 const MAX_ROUND_ORDERS = 5_000;
 const TIMEOUT_MS = 180_000;
+const MAX_LOG_BYTES = 16 << 20;
 
 /** Rejects at the first wrong answer, and if a node ends by itself or misses a prefetch. */
 export async function runOrders(options: JobOptions): Promise<Coverage> {
-  const cluster = await ClusterProcess.start({ nodes: 3, database: options.database, program: options.program });
+  const { database, program, partitions = 1, auditInterval } = options;
+  const flags = ['--partitions', `${partitions}`, ...(auditInterval ? ['--audit-interval', auditInterval] : [])];
+  const cluster = await ClusterProcess.start({ nodes: 3, database, program, flags });
   try {
+    await cluster.untilSettled();
     // On a busy machine, short attempts would send every order several times.
     const timeouts = { timeoutMs: TIMEOUT_MS, attemptTimeoutMs: TIMEOUT_MS / 3 };
     const client = await LedgerClient.connect({ addresses: cluster.addresses, ...timeouts });
@@ -97,6 +105,7 @@ class OrderJob {
     }
     await this.checkBalances();
     await this.checkNodes();
+    await this.checkAudit();
     const { rulesVersion } = (await this.client.status())[0]!.status!.groups[0]!;
     if (rulesVersion !== RULES_VERSIONS.length)
       throw new Error(`The cluster is still at rules version ${rulesVersion}.`);
@@ -121,7 +130,7 @@ class OrderJob {
       return runAll(tasks);
     }
     await leader.untilReady(TIMEOUT_MS);
-    if (visits.length === 0) return runAll(tasks);
+    if (visits.length === 0 || (this.options.partitions ?? 1) > 1) return runAll(tasks);
     const placeBefore = await placesOn(leader);
     await runAll(tasks);
     const placeAfter = await placesOn(leader);
@@ -172,12 +181,26 @@ class OrderJob {
   private async checkNodes(): Promise<void> {
     for (const node of this.cluster.nodes) await node.untilReady(TIMEOUT_MS);
     await this.cluster.node(0).until('the same state on all nodes', TIMEOUT_MS, async () => {
-      const hashes = (await this.client.status({ stateHash: true })).map(({ status }) => status?.groups[0]?.stateHash);
+      const hashes = (await this.client.status({ stateHash: true })).map(({ status }) =>
+        status?.groups.map(({ stateHash }) => stateHash).join(),
+      );
       return hashes.length === 3 && hashes.every((hash) => hash && hash === hashes[0]);
     });
     for (const node of this.cluster.nodes.filter(({ program }) => program === PROGRAM_PATH)) {
       const misses = valueOf(await node.metrics(), 'ledger_prefetch_misses_total');
       if (misses !== 0) throw new Error(`${node.name} has missed ${misses} prefetches.`);
+    }
+  }
+
+  /** The background audit must not have raised an alarm at any time either. */
+  private async checkAudit(): Promise<void> {
+    const words = ['--addr', this.cluster.addresses.join(), '--timeout', `${TIMEOUT_MS}ms`, 'audit'];
+    const { exitCode, stdout, stderr } = await ledger(words);
+    if (exitCode !== 0) throw new Error(`"ledger audit" has ended with status ${exitCode}:\n${stdout}${stderr}`);
+    this.options.onProgress(stdout.trim());
+    for (const node of this.cluster.nodes) {
+      const alarm = /.*the audit (has failed|ended early).*/.exec(node.log(MAX_LOG_BYTES));
+      if (alarm) throw new Error(`${node.name} has logged: ${alarm[0]}`);
     }
   }
 

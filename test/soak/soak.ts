@@ -11,6 +11,7 @@ import { SoakFaults } from './soak-faults';
 
 const CALLERS = 12;
 const SAMPLE_INTERVAL_MS = 250;
+const MAX_LOG_BYTES = 16 << 20;
 const CALM_MS = 180_000;
 /** A node that needs more memory than this for such a small ledger has a leak. */
 const MAX_MEMORY_MIB = 1_024;
@@ -73,9 +74,12 @@ async function run(cluster: SoakCluster, findings: Findings, options: SoakOption
   await follower.stop();
   acknowledged.compare();
   await expectAgreement(operator, cluster.nodes.length, findings);
+  for (const { message } of (await operator.audit()).differences) findings.add('audit', message);
   await operator.close();
   for (const node of cluster.nodes) {
     node.sample();
+    const alarm = /.*the audit (has failed|ended early).*/.exec(node.process.log(MAX_LOG_BYTES));
+    if (alarm) findings.add('audit', `${node.name} has logged: ${alarm[0]}`);
     if (node.peakMemory > MAX_MEMORY_MIB) findings.add('memory', `${node.name} held ${node.peakMemory} MiB`);
   }
   return {

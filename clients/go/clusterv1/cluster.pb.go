@@ -417,7 +417,7 @@ func (*CheckHealthRequest) Descriptor() ([]byte, []int) {
 
 type HealthProblem struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// One of `quorum`, `replicas`, `disks`, `memory`, `projection`, `archive`, `consumers` or `certificates`.
+	// One of `quorum`, `replicas`, `disks`, `memory`, `projection`, `archive`, `consumers`, `certificates` or `audit`.
 	Check string `protobuf:"bytes,1,opt,name=check,proto3" json:"check,omitempty"`
 	// A stable name for programs, such as `disk_full`.
 	Cause string `protobuf:"bytes,2,opt,name=cause,proto3" json:"cause,omitempty"`
@@ -498,7 +498,10 @@ func (x *HealthProblem) GetAdvice() string {
 type CheckHealthResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Empty if the cluster is healthy. Each node reports at most 20 problems with the same cause.
-	Problems      []*HealthProblem `protobuf:"bytes,1,rep,name=problems,proto3" json:"problems,omitempty"`
+	Problems []*HealthProblem `protobuf:"bytes,1,rep,name=problems,proto3" json:"problems,omitempty"`
+	// When the last audit that passed on the answering node began, in microseconds since the Unix epoch. 0 if none has
+	// passed since that node started.
+	AuditPassedAt uint64 `protobuf:"varint,2,opt,name=audit_passed_at,json=auditPassedAt,proto3" json:"audit_passed_at,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -540,6 +543,252 @@ func (x *CheckHealthResponse) GetProblems() []*HealthProblem {
 	return nil
 }
 
+func (x *CheckHealthResponse) GetAuditPassedAt() uint64 {
+	if x != nil {
+		return x.AuditPassedAt
+	}
+	return 0
+}
+
+type AuditRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The `run` of the previous response, or 0 to begin an audit.
+	Run uint64 `protobuf:"varint,1,opt,name=run,proto3" json:"run,omitempty"`
+	// The member that must answer. If empty, the node that receives the call answers.
+	NodeName      string `protobuf:"bytes,2,opt,name=node_name,json=nodeName,proto3" json:"node_name,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AuditRequest) Reset() {
+	*x = AuditRequest{}
+	mi := &file_cluster_v1_cluster_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AuditRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AuditRequest) ProtoMessage() {}
+
+func (x *AuditRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_cluster_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AuditRequest.ProtoReflect.Descriptor instead.
+func (*AuditRequest) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *AuditRequest) GetRun() uint64 {
+	if x != nil {
+		return x.Run
+	}
+	return 0
+}
+
+func (x *AuditRequest) GetNodeName() string {
+	if x != nil {
+		return x.NodeName
+	}
+	return ""
+}
+
+type AuditDifference struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A stable name for programs, such as `ledger_unbalanced`.
+	Cause string `protobuf:"bytes,1,opt,name=cause,proto3" json:"cause,omitempty"`
+	// Code of the ledger, or empty if the difference concerns no single ledger.
+	Ledger     string   `protobuf:"bytes,2,opt,name=ledger,proto3" json:"ledger,omitempty"`
+	Partitions []uint32 `protobuf:"varint,3,rep,packed,name=partitions,proto3" json:"partitions,omitempty"`
+	// A decimal, or empty if the difference has no amount.
+	Amount string `protobuf:"bytes,4,opt,name=amount,proto3" json:"amount,omitempty"`
+	// The ids of up to ten requests that are involved, as far as they are known.
+	Requests []string `protobuf:"bytes,5,rep,name=requests,proto3" json:"requests,omitempty"`
+	Message  string   `protobuf:"bytes,6,opt,name=message,proto3" json:"message,omitempty"`
+	// What the operator should do.
+	Advice        string `protobuf:"bytes,7,opt,name=advice,proto3" json:"advice,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AuditDifference) Reset() {
+	*x = AuditDifference{}
+	mi := &file_cluster_v1_cluster_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AuditDifference) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AuditDifference) ProtoMessage() {}
+
+func (x *AuditDifference) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_cluster_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AuditDifference.ProtoReflect.Descriptor instead.
+func (*AuditDifference) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *AuditDifference) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
+func (x *AuditDifference) GetLedger() string {
+	if x != nil {
+		return x.Ledger
+	}
+	return ""
+}
+
+func (x *AuditDifference) GetPartitions() []uint32 {
+	if x != nil {
+		return x.Partitions
+	}
+	return nil
+}
+
+func (x *AuditDifference) GetAmount() string {
+	if x != nil {
+		return x.Amount
+	}
+	return ""
+}
+
+func (x *AuditDifference) GetRequests() []string {
+	if x != nil {
+		return x.Requests
+	}
+	return nil
+}
+
+func (x *AuditDifference) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
+func (x *AuditDifference) GetAdvice() string {
+	if x != nil {
+		return x.Advice
+	}
+	return ""
+}
+
+type AuditResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Identifies the audit. It differs from the requested one if the node has restarted and begun again.
+	Run  uint64 `protobuf:"varint,1,opt,name=run,proto3" json:"run,omitempty"`
+	Done bool   `protobuf:"varint,2,opt,name=done,proto3" json:"done,omitempty"`
+	// What is being checked, and how much of that is done.
+	Step    string `protobuf:"bytes,3,opt,name=step,proto3" json:"step,omitempty"`
+	Percent uint32 `protobuf:"varint,4,opt,name=percent,proto3" json:"percent,omitempty"`
+	// At most 100, and empty until the audit is done. The audit has passed if this list and the next are empty.
+	Differences []*AuditDifference `protobuf:"bytes,5,rep,name=differences,proto3" json:"differences,omitempty"`
+	// What could not be checked, and why.
+	Unchecked     []string `protobuf:"bytes,6,rep,name=unchecked,proto3" json:"unchecked,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AuditResponse) Reset() {
+	*x = AuditResponse{}
+	mi := &file_cluster_v1_cluster_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AuditResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AuditResponse) ProtoMessage() {}
+
+func (x *AuditResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_cluster_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AuditResponse.ProtoReflect.Descriptor instead.
+func (*AuditResponse) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *AuditResponse) GetRun() uint64 {
+	if x != nil {
+		return x.Run
+	}
+	return 0
+}
+
+func (x *AuditResponse) GetDone() bool {
+	if x != nil {
+		return x.Done
+	}
+	return false
+}
+
+func (x *AuditResponse) GetStep() string {
+	if x != nil {
+		return x.Step
+	}
+	return ""
+}
+
+func (x *AuditResponse) GetPercent() uint32 {
+	if x != nil {
+		return x.Percent
+	}
+	return 0
+}
+
+func (x *AuditResponse) GetDifferences() []*AuditDifference {
+	if x != nil {
+		return x.Differences
+	}
+	return nil
+}
+
+func (x *AuditResponse) GetUnchecked() []string {
+	if x != nil {
+		return x.Unchecked
+	}
+	return nil
+}
+
 type MembersRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -548,7 +797,7 @@ type MembersRequest struct {
 
 func (x *MembersRequest) Reset() {
 	*x = MembersRequest{}
-	mi := &file_cluster_v1_cluster_proto_msgTypes[6]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -560,7 +809,7 @@ func (x *MembersRequest) String() string {
 func (*MembersRequest) ProtoMessage() {}
 
 func (x *MembersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_cluster_proto_msgTypes[6]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -573,7 +822,7 @@ func (x *MembersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MembersRequest.ProtoReflect.Descriptor instead.
 func (*MembersRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{6}
+	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{9}
 }
 
 type Member struct {
@@ -595,7 +844,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_cluster_v1_cluster_proto_msgTypes[7]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -607,7 +856,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_cluster_proto_msgTypes[7]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -620,7 +869,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{7}
+	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Member) GetName() string {
@@ -688,7 +937,7 @@ type MembersResponse struct {
 
 func (x *MembersResponse) Reset() {
 	*x = MembersResponse{}
-	mi := &file_cluster_v1_cluster_proto_msgTypes[8]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -700,7 +949,7 @@ func (x *MembersResponse) String() string {
 func (*MembersResponse) ProtoMessage() {}
 
 func (x *MembersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_cluster_proto_msgTypes[8]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -713,7 +962,7 @@ func (x *MembersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MembersResponse.ProtoReflect.Descriptor instead.
 func (*MembersResponse) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{8}
+	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *MembersResponse) GetMembers() []*Member {
@@ -733,7 +982,7 @@ type TransferLeadershipRequest struct {
 
 func (x *TransferLeadershipRequest) Reset() {
 	*x = TransferLeadershipRequest{}
-	mi := &file_cluster_v1_cluster_proto_msgTypes[9]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -745,7 +994,7 @@ func (x *TransferLeadershipRequest) String() string {
 func (*TransferLeadershipRequest) ProtoMessage() {}
 
 func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_cluster_proto_msgTypes[9]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -758,7 +1007,7 @@ func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipRequest.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{9}
+	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *TransferLeadershipRequest) GetNodeName() string {
@@ -777,7 +1026,7 @@ type TransferLeadershipResponse struct {
 
 func (x *TransferLeadershipResponse) Reset() {
 	*x = TransferLeadershipResponse{}
-	mi := &file_cluster_v1_cluster_proto_msgTypes[10]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -789,7 +1038,7 @@ func (x *TransferLeadershipResponse) String() string {
 func (*TransferLeadershipResponse) ProtoMessage() {}
 
 func (x *TransferLeadershipResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_cluster_proto_msgTypes[10]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -802,7 +1051,7 @@ func (x *TransferLeadershipResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipResponse.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipResponse) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{10}
+	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *TransferLeadershipResponse) GetLeader() string {
@@ -821,7 +1070,7 @@ type AddMemberRequest struct {
 
 func (x *AddMemberRequest) Reset() {
 	*x = AddMemberRequest{}
-	mi := &file_cluster_v1_cluster_proto_msgTypes[11]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -833,7 +1082,7 @@ func (x *AddMemberRequest) String() string {
 func (*AddMemberRequest) ProtoMessage() {}
 
 func (x *AddMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_cluster_proto_msgTypes[11]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -846,7 +1095,7 @@ func (x *AddMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddMemberRequest.ProtoReflect.Descriptor instead.
 func (*AddMemberRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{11}
+	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *AddMemberRequest) GetNodeName() string {
@@ -864,7 +1113,7 @@ type AddMemberResponse struct {
 
 func (x *AddMemberResponse) Reset() {
 	*x = AddMemberResponse{}
-	mi := &file_cluster_v1_cluster_proto_msgTypes[12]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -876,7 +1125,7 @@ func (x *AddMemberResponse) String() string {
 func (*AddMemberResponse) ProtoMessage() {}
 
 func (x *AddMemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_cluster_proto_msgTypes[12]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -889,7 +1138,7 @@ func (x *AddMemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddMemberResponse.ProtoReflect.Descriptor instead.
 func (*AddMemberResponse) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{12}
+	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{15}
 }
 
 type RemoveMemberRequest struct {
@@ -901,7 +1150,7 @@ type RemoveMemberRequest struct {
 
 func (x *RemoveMemberRequest) Reset() {
 	*x = RemoveMemberRequest{}
-	mi := &file_cluster_v1_cluster_proto_msgTypes[13]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -913,7 +1162,7 @@ func (x *RemoveMemberRequest) String() string {
 func (*RemoveMemberRequest) ProtoMessage() {}
 
 func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_cluster_proto_msgTypes[13]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -926,7 +1175,7 @@ func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMemberRequest.ProtoReflect.Descriptor instead.
 func (*RemoveMemberRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{13}
+	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *RemoveMemberRequest) GetNodeName() string {
@@ -944,7 +1193,7 @@ type RemoveMemberResponse struct {
 
 func (x *RemoveMemberResponse) Reset() {
 	*x = RemoveMemberResponse{}
-	mi := &file_cluster_v1_cluster_proto_msgTypes[14]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -956,7 +1205,7 @@ func (x *RemoveMemberResponse) String() string {
 func (*RemoveMemberResponse) ProtoMessage() {}
 
 func (x *RemoveMemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_cluster_proto_msgTypes[14]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -969,7 +1218,7 @@ func (x *RemoveMemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMemberResponse.ProtoReflect.Descriptor instead.
 func (*RemoveMemberResponse) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{14}
+	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{17}
 }
 
 type ListPartitionsRequest struct {
@@ -980,7 +1229,7 @@ type ListPartitionsRequest struct {
 
 func (x *ListPartitionsRequest) Reset() {
 	*x = ListPartitionsRequest{}
-	mi := &file_cluster_v1_cluster_proto_msgTypes[15]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -992,7 +1241,7 @@ func (x *ListPartitionsRequest) String() string {
 func (*ListPartitionsRequest) ProtoMessage() {}
 
 func (x *ListPartitionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_cluster_proto_msgTypes[15]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1005,7 +1254,7 @@ func (x *ListPartitionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPartitionsRequest.ProtoReflect.Descriptor instead.
 func (*ListPartitionsRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{15}
+	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{18}
 }
 
 type LedgerPartition struct {
@@ -1023,7 +1272,7 @@ type LedgerPartition struct {
 
 func (x *LedgerPartition) Reset() {
 	*x = LedgerPartition{}
-	mi := &file_cluster_v1_cluster_proto_msgTypes[16]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1035,7 +1284,7 @@ func (x *LedgerPartition) String() string {
 func (*LedgerPartition) ProtoMessage() {}
 
 func (x *LedgerPartition) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_cluster_proto_msgTypes[16]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1048,7 +1297,7 @@ func (x *LedgerPartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LedgerPartition.ProtoReflect.Descriptor instead.
 func (*LedgerPartition) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{16}
+	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *LedgerPartition) GetPartition() uint32 {
@@ -1090,7 +1339,7 @@ type ListPartitionsResponse struct {
 
 func (x *ListPartitionsResponse) Reset() {
 	*x = ListPartitionsResponse{}
-	mi := &file_cluster_v1_cluster_proto_msgTypes[17]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1102,7 +1351,7 @@ func (x *ListPartitionsResponse) String() string {
 func (*ListPartitionsResponse) ProtoMessage() {}
 
 func (x *ListPartitionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_cluster_proto_msgTypes[17]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1115,7 +1364,7 @@ func (x *ListPartitionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPartitionsResponse.ProtoReflect.Descriptor instead.
 func (*ListPartitionsResponse) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{17}
+	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ListPartitionsResponse) GetPartitions() []*LedgerPartition {
@@ -1142,7 +1391,7 @@ type SetPartitionReplicasRequest struct {
 
 func (x *SetPartitionReplicasRequest) Reset() {
 	*x = SetPartitionReplicasRequest{}
-	mi := &file_cluster_v1_cluster_proto_msgTypes[18]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1154,7 +1403,7 @@ func (x *SetPartitionReplicasRequest) String() string {
 func (*SetPartitionReplicasRequest) ProtoMessage() {}
 
 func (x *SetPartitionReplicasRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_cluster_proto_msgTypes[18]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1167,7 +1416,7 @@ func (x *SetPartitionReplicasRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPartitionReplicasRequest.ProtoReflect.Descriptor instead.
 func (*SetPartitionReplicasRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{18}
+	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SetPartitionReplicasRequest) GetReplicas() uint32 {
@@ -1185,7 +1434,7 @@ type SetPartitionReplicasResponse struct {
 
 func (x *SetPartitionReplicasResponse) Reset() {
 	*x = SetPartitionReplicasResponse{}
-	mi := &file_cluster_v1_cluster_proto_msgTypes[19]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1197,7 +1446,7 @@ func (x *SetPartitionReplicasResponse) String() string {
 func (*SetPartitionReplicasResponse) ProtoMessage() {}
 
 func (x *SetPartitionReplicasResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_cluster_proto_msgTypes[19]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1210,7 +1459,7 @@ func (x *SetPartitionReplicasResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPartitionReplicasResponse.ProtoReflect.Descriptor instead.
 func (*SetPartitionReplicasResponse) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{19}
+	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{22}
 }
 
 type TakeSnapshotRequest struct {
@@ -1223,7 +1472,7 @@ type TakeSnapshotRequest struct {
 
 func (x *TakeSnapshotRequest) Reset() {
 	*x = TakeSnapshotRequest{}
-	mi := &file_cluster_v1_cluster_proto_msgTypes[20]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1235,7 +1484,7 @@ func (x *TakeSnapshotRequest) String() string {
 func (*TakeSnapshotRequest) ProtoMessage() {}
 
 func (x *TakeSnapshotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_cluster_proto_msgTypes[20]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1248,7 +1497,7 @@ func (x *TakeSnapshotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeSnapshotRequest.ProtoReflect.Descriptor instead.
 func (*TakeSnapshotRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{20}
+	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *TakeSnapshotRequest) GetNodeName() string {
@@ -1268,7 +1517,7 @@ type TakeSnapshotResponse struct {
 
 func (x *TakeSnapshotResponse) Reset() {
 	*x = TakeSnapshotResponse{}
-	mi := &file_cluster_v1_cluster_proto_msgTypes[21]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1280,7 +1529,7 @@ func (x *TakeSnapshotResponse) String() string {
 func (*TakeSnapshotResponse) ProtoMessage() {}
 
 func (x *TakeSnapshotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_cluster_proto_msgTypes[21]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1293,7 +1542,7 @@ func (x *TakeSnapshotResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeSnapshotResponse.ProtoReflect.Descriptor instead.
 func (*TakeSnapshotResponse) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{21}
+	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *TakeSnapshotResponse) GetIndex() uint64 {
@@ -1321,7 +1570,7 @@ type SqlRequest struct {
 
 func (x *SqlRequest) Reset() {
 	*x = SqlRequest{}
-	mi := &file_cluster_v1_cluster_proto_msgTypes[22]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1333,7 +1582,7 @@ func (x *SqlRequest) String() string {
 func (*SqlRequest) ProtoMessage() {}
 
 func (x *SqlRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_cluster_proto_msgTypes[22]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1346,7 +1595,7 @@ func (x *SqlRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SqlRequest.ProtoReflect.Descriptor instead.
 func (*SqlRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{22}
+	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *SqlRequest) GetStatement() string {
@@ -1395,7 +1644,7 @@ type SqlValue struct {
 
 func (x *SqlValue) Reset() {
 	*x = SqlValue{}
-	mi := &file_cluster_v1_cluster_proto_msgTypes[23]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1407,7 +1656,7 @@ func (x *SqlValue) String() string {
 func (*SqlValue) ProtoMessage() {}
 
 func (x *SqlValue) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_cluster_proto_msgTypes[23]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1420,7 +1669,7 @@ func (x *SqlValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SqlValue.ProtoReflect.Descriptor instead.
 func (*SqlValue) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{23}
+	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *SqlValue) GetIsNull() bool {
@@ -1446,7 +1695,7 @@ type SqlRow struct {
 
 func (x *SqlRow) Reset() {
 	*x = SqlRow{}
-	mi := &file_cluster_v1_cluster_proto_msgTypes[24]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1458,7 +1707,7 @@ func (x *SqlRow) String() string {
 func (*SqlRow) ProtoMessage() {}
 
 func (x *SqlRow) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_cluster_proto_msgTypes[24]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1471,7 +1720,7 @@ func (x *SqlRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SqlRow.ProtoReflect.Descriptor instead.
 func (*SqlRow) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{24}
+	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *SqlRow) GetValues() []*SqlValue {
@@ -1499,7 +1748,7 @@ type SqlResponse struct {
 
 func (x *SqlResponse) Reset() {
 	*x = SqlResponse{}
-	mi := &file_cluster_v1_cluster_proto_msgTypes[25]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1511,7 +1760,7 @@ func (x *SqlResponse) String() string {
 func (*SqlResponse) ProtoMessage() {}
 
 func (x *SqlResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_cluster_proto_msgTypes[25]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1524,7 +1773,7 @@ func (x *SqlResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SqlResponse.ProtoReflect.Descriptor instead.
 func (*SqlResponse) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{25}
+	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *SqlResponse) GetColumns() []string {
@@ -1570,7 +1819,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_cluster_v1_cluster_proto_msgTypes[26]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1582,7 +1831,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_cluster_proto_msgTypes[26]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1595,7 +1844,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{26}
+	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{29}
 }
 
 type BackupChunk struct {
@@ -1609,7 +1858,7 @@ type BackupChunk struct {
 
 func (x *BackupChunk) Reset() {
 	*x = BackupChunk{}
-	mi := &file_cluster_v1_cluster_proto_msgTypes[27]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1621,7 +1870,7 @@ func (x *BackupChunk) String() string {
 func (*BackupChunk) ProtoMessage() {}
 
 func (x *BackupChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_cluster_proto_msgTypes[27]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1634,7 +1883,7 @@ func (x *BackupChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupChunk.ProtoReflect.Descriptor instead.
 func (*BackupChunk) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{27}
+	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *BackupChunk) GetData() []byte {
@@ -1661,7 +1910,7 @@ type CreateAccessKeyRequest struct {
 
 func (x *CreateAccessKeyRequest) Reset() {
 	*x = CreateAccessKeyRequest{}
-	mi := &file_cluster_v1_cluster_proto_msgTypes[28]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1673,7 +1922,7 @@ func (x *CreateAccessKeyRequest) String() string {
 func (*CreateAccessKeyRequest) ProtoMessage() {}
 
 func (x *CreateAccessKeyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_cluster_proto_msgTypes[28]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1686,7 +1935,7 @@ func (x *CreateAccessKeyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateAccessKeyRequest.ProtoReflect.Descriptor instead.
 func (*CreateAccessKeyRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{28}
+	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *CreateAccessKeyRequest) GetName() string {
@@ -1706,7 +1955,7 @@ type CreateAccessKeyResponse struct {
 
 func (x *CreateAccessKeyResponse) Reset() {
 	*x = CreateAccessKeyResponse{}
-	mi := &file_cluster_v1_cluster_proto_msgTypes[29]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1718,7 +1967,7 @@ func (x *CreateAccessKeyResponse) String() string {
 func (*CreateAccessKeyResponse) ProtoMessage() {}
 
 func (x *CreateAccessKeyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_cluster_proto_msgTypes[29]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1731,7 +1980,7 @@ func (x *CreateAccessKeyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateAccessKeyResponse.ProtoReflect.Descriptor instead.
 func (*CreateAccessKeyResponse) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{29}
+	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *CreateAccessKeyResponse) GetKey() string {
@@ -1749,7 +1998,7 @@ type ListAccessKeysRequest struct {
 
 func (x *ListAccessKeysRequest) Reset() {
 	*x = ListAccessKeysRequest{}
-	mi := &file_cluster_v1_cluster_proto_msgTypes[30]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1761,7 +2010,7 @@ func (x *ListAccessKeysRequest) String() string {
 func (*ListAccessKeysRequest) ProtoMessage() {}
 
 func (x *ListAccessKeysRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_cluster_proto_msgTypes[30]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1774,7 +2023,7 @@ func (x *ListAccessKeysRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAccessKeysRequest.ProtoReflect.Descriptor instead.
 func (*ListAccessKeysRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{30}
+	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{33}
 }
 
 type AccessKey struct {
@@ -1790,7 +2039,7 @@ type AccessKey struct {
 
 func (x *AccessKey) Reset() {
 	*x = AccessKey{}
-	mi := &file_cluster_v1_cluster_proto_msgTypes[31]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1802,7 +2051,7 @@ func (x *AccessKey) String() string {
 func (*AccessKey) ProtoMessage() {}
 
 func (x *AccessKey) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_cluster_proto_msgTypes[31]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1815,7 +2064,7 @@ func (x *AccessKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccessKey.ProtoReflect.Descriptor instead.
 func (*AccessKey) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{31}
+	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *AccessKey) GetName() string {
@@ -1849,7 +2098,7 @@ type ListAccessKeysResponse struct {
 
 func (x *ListAccessKeysResponse) Reset() {
 	*x = ListAccessKeysResponse{}
-	mi := &file_cluster_v1_cluster_proto_msgTypes[32]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1861,7 +2110,7 @@ func (x *ListAccessKeysResponse) String() string {
 func (*ListAccessKeysResponse) ProtoMessage() {}
 
 func (x *ListAccessKeysResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_cluster_proto_msgTypes[32]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1874,7 +2123,7 @@ func (x *ListAccessKeysResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAccessKeysResponse.ProtoReflect.Descriptor instead.
 func (*ListAccessKeysResponse) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{32}
+	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ListAccessKeysResponse) GetKeys() []*AccessKey {
@@ -1893,7 +2142,7 @@ type RevokeAccessKeyRequest struct {
 
 func (x *RevokeAccessKeyRequest) Reset() {
 	*x = RevokeAccessKeyRequest{}
-	mi := &file_cluster_v1_cluster_proto_msgTypes[33]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1905,7 +2154,7 @@ func (x *RevokeAccessKeyRequest) String() string {
 func (*RevokeAccessKeyRequest) ProtoMessage() {}
 
 func (x *RevokeAccessKeyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_cluster_proto_msgTypes[33]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1918,7 +2167,7 @@ func (x *RevokeAccessKeyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeAccessKeyRequest.ProtoReflect.Descriptor instead.
 func (*RevokeAccessKeyRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{33}
+	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *RevokeAccessKeyRequest) GetName() string {
@@ -1936,7 +2185,7 @@ type RevokeAccessKeyResponse struct {
 
 func (x *RevokeAccessKeyResponse) Reset() {
 	*x = RevokeAccessKeyResponse{}
-	mi := &file_cluster_v1_cluster_proto_msgTypes[34]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1948,7 +2197,7 @@ func (x *RevokeAccessKeyResponse) String() string {
 func (*RevokeAccessKeyResponse) ProtoMessage() {}
 
 func (x *RevokeAccessKeyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_cluster_proto_msgTypes[34]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1961,7 +2210,7 @@ func (x *RevokeAccessKeyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeAccessKeyResponse.ProtoReflect.Descriptor instead.
 func (*RevokeAccessKeyResponse) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{34}
+	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{37}
 }
 
 type GetPolicyRequest struct {
@@ -1972,7 +2221,7 @@ type GetPolicyRequest struct {
 
 func (x *GetPolicyRequest) Reset() {
 	*x = GetPolicyRequest{}
-	mi := &file_cluster_v1_cluster_proto_msgTypes[35]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1984,7 +2233,7 @@ func (x *GetPolicyRequest) String() string {
 func (*GetPolicyRequest) ProtoMessage() {}
 
 func (x *GetPolicyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_cluster_proto_msgTypes[35]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1997,7 +2246,7 @@ func (x *GetPolicyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPolicyRequest.ProtoReflect.Descriptor instead.
 func (*GetPolicyRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{35}
+	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{38}
 }
 
 type GetPolicyResponse struct {
@@ -2011,7 +2260,7 @@ type GetPolicyResponse struct {
 
 func (x *GetPolicyResponse) Reset() {
 	*x = GetPolicyResponse{}
-	mi := &file_cluster_v1_cluster_proto_msgTypes[36]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2023,7 +2272,7 @@ func (x *GetPolicyResponse) String() string {
 func (*GetPolicyResponse) ProtoMessage() {}
 
 func (x *GetPolicyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_cluster_proto_msgTypes[36]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2036,7 +2285,7 @@ func (x *GetPolicyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPolicyResponse.ProtoReflect.Descriptor instead.
 func (*GetPolicyResponse) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{36}
+	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *GetPolicyResponse) GetPolicy() string {
@@ -2056,7 +2305,7 @@ type SetPolicyRequest struct {
 
 func (x *SetPolicyRequest) Reset() {
 	*x = SetPolicyRequest{}
-	mi := &file_cluster_v1_cluster_proto_msgTypes[37]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2068,7 +2317,7 @@ func (x *SetPolicyRequest) String() string {
 func (*SetPolicyRequest) ProtoMessage() {}
 
 func (x *SetPolicyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_cluster_proto_msgTypes[37]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2081,7 +2330,7 @@ func (x *SetPolicyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPolicyRequest.ProtoReflect.Descriptor instead.
 func (*SetPolicyRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{37}
+	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *SetPolicyRequest) GetPolicy() string {
@@ -2099,7 +2348,7 @@ type SetPolicyResponse struct {
 
 func (x *SetPolicyResponse) Reset() {
 	*x = SetPolicyResponse{}
-	mi := &file_cluster_v1_cluster_proto_msgTypes[38]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2111,7 +2360,7 @@ func (x *SetPolicyResponse) String() string {
 func (*SetPolicyResponse) ProtoMessage() {}
 
 func (x *SetPolicyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_cluster_proto_msgTypes[38]
+	mi := &file_cluster_v1_cluster_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2124,7 +2373,7 @@ func (x *SetPolicyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPolicyResponse.ProtoReflect.Descriptor instead.
 func (*SetPolicyResponse) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{38}
+	return file_cluster_v1_cluster_proto_rawDescGZIP(), []int{41}
 }
 
 var File_cluster_v1_cluster_proto protoreflect.FileDescriptor
@@ -2183,9 +2432,30 @@ const file_cluster_v1_cluster_proto_rawDesc = "" +
 	"\x05cause\x18\x02 \x01(\tR\x05cause\x12\x12\n" +
 	"\x04node\x18\x03 \x01(\tR\x04node\x12\x18\n" +
 	"\amessage\x18\x04 \x01(\tR\amessage\x12\x16\n" +
-	"\x06advice\x18\x05 \x01(\tR\x06advice\"L\n" +
+	"\x06advice\x18\x05 \x01(\tR\x06advice\"t\n" +
 	"\x13CheckHealthResponse\x125\n" +
-	"\bproblems\x18\x01 \x03(\v2\x19.cluster.v1.HealthProblemR\bproblems\"\x10\n" +
+	"\bproblems\x18\x01 \x03(\v2\x19.cluster.v1.HealthProblemR\bproblems\x12&\n" +
+	"\x0faudit_passed_at\x18\x02 \x01(\x04R\rauditPassedAt\"=\n" +
+	"\fAuditRequest\x12\x10\n" +
+	"\x03run\x18\x01 \x01(\x04R\x03run\x12\x1b\n" +
+	"\tnode_name\x18\x02 \x01(\tR\bnodeName\"\xc5\x01\n" +
+	"\x0fAuditDifference\x12\x14\n" +
+	"\x05cause\x18\x01 \x01(\tR\x05cause\x12\x16\n" +
+	"\x06ledger\x18\x02 \x01(\tR\x06ledger\x12\x1e\n" +
+	"\n" +
+	"partitions\x18\x03 \x03(\rR\n" +
+	"partitions\x12\x16\n" +
+	"\x06amount\x18\x04 \x01(\tR\x06amount\x12\x1a\n" +
+	"\brequests\x18\x05 \x03(\tR\brequests\x12\x18\n" +
+	"\amessage\x18\x06 \x01(\tR\amessage\x12\x16\n" +
+	"\x06advice\x18\a \x01(\tR\x06advice\"\xc0\x01\n" +
+	"\rAuditResponse\x12\x10\n" +
+	"\x03run\x18\x01 \x01(\x04R\x03run\x12\x12\n" +
+	"\x04done\x18\x02 \x01(\bR\x04done\x12\x12\n" +
+	"\x04step\x18\x03 \x01(\tR\x04step\x12\x18\n" +
+	"\apercent\x18\x04 \x01(\rR\apercent\x12=\n" +
+	"\vdifferences\x18\x05 \x03(\v2\x1b.cluster.v1.AuditDifferenceR\vdifferences\x12\x1c\n" +
+	"\tunchecked\x18\x06 \x03(\tR\tunchecked\"\x10\n" +
 	"\x0eMembersRequest\"\xda\x01\n" +
 	"\x06Member\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x17\n" +
@@ -2272,11 +2542,12 @@ const file_cluster_v1_cluster_proto_rawDesc = "" +
 	"\x06policy\x18\x01 \x01(\tR\x06policy\"*\n" +
 	"\x10SetPolicyRequest\x12\x16\n" +
 	"\x06policy\x18\x01 \x01(\tR\x06policy\"\x13\n" +
-	"\x11SetPolicyResponse2\x94\n" +
+	"\x11SetPolicyResponse2\xd2\n" +
 	"\n" +
 	"\aCluster\x12?\n" +
 	"\x06Status\x12\x19.cluster.v1.StatusRequest\x1a\x1a.cluster.v1.StatusResponse\x12N\n" +
-	"\vCheckHealth\x12\x1e.cluster.v1.CheckHealthRequest\x1a\x1f.cluster.v1.CheckHealthResponse\x12B\n" +
+	"\vCheckHealth\x12\x1e.cluster.v1.CheckHealthRequest\x1a\x1f.cluster.v1.CheckHealthResponse\x12<\n" +
+	"\x05Audit\x12\x18.cluster.v1.AuditRequest\x1a\x19.cluster.v1.AuditResponse\x12B\n" +
 	"\aMembers\x12\x1a.cluster.v1.MembersRequest\x1a\x1b.cluster.v1.MembersResponse\x12c\n" +
 	"\x12TransferLeadership\x12%.cluster.v1.TransferLeadershipRequest\x1a&.cluster.v1.TransferLeadershipResponse\x12H\n" +
 	"\tAddMember\x12\x1c.cluster.v1.AddMemberRequest\x1a\x1d.cluster.v1.AddMemberResponse\x12Q\n" +
@@ -2305,7 +2576,7 @@ func file_cluster_v1_cluster_proto_rawDescGZIP() []byte {
 	return file_cluster_v1_cluster_proto_rawDescData
 }
 
-var file_cluster_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
+var file_cluster_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
 var file_cluster_v1_cluster_proto_goTypes = []any{
 	(*StatusRequest)(nil),                // 0: cluster.v1.StatusRequest
 	(*GroupStatus)(nil),                  // 1: cluster.v1.GroupStatus
@@ -2313,86 +2584,92 @@ var file_cluster_v1_cluster_proto_goTypes = []any{
 	(*CheckHealthRequest)(nil),           // 3: cluster.v1.CheckHealthRequest
 	(*HealthProblem)(nil),                // 4: cluster.v1.HealthProblem
 	(*CheckHealthResponse)(nil),          // 5: cluster.v1.CheckHealthResponse
-	(*MembersRequest)(nil),               // 6: cluster.v1.MembersRequest
-	(*Member)(nil),                       // 7: cluster.v1.Member
-	(*MembersResponse)(nil),              // 8: cluster.v1.MembersResponse
-	(*TransferLeadershipRequest)(nil),    // 9: cluster.v1.TransferLeadershipRequest
-	(*TransferLeadershipResponse)(nil),   // 10: cluster.v1.TransferLeadershipResponse
-	(*AddMemberRequest)(nil),             // 11: cluster.v1.AddMemberRequest
-	(*AddMemberResponse)(nil),            // 12: cluster.v1.AddMemberResponse
-	(*RemoveMemberRequest)(nil),          // 13: cluster.v1.RemoveMemberRequest
-	(*RemoveMemberResponse)(nil),         // 14: cluster.v1.RemoveMemberResponse
-	(*ListPartitionsRequest)(nil),        // 15: cluster.v1.ListPartitionsRequest
-	(*LedgerPartition)(nil),              // 16: cluster.v1.LedgerPartition
-	(*ListPartitionsResponse)(nil),       // 17: cluster.v1.ListPartitionsResponse
-	(*SetPartitionReplicasRequest)(nil),  // 18: cluster.v1.SetPartitionReplicasRequest
-	(*SetPartitionReplicasResponse)(nil), // 19: cluster.v1.SetPartitionReplicasResponse
-	(*TakeSnapshotRequest)(nil),          // 20: cluster.v1.TakeSnapshotRequest
-	(*TakeSnapshotResponse)(nil),         // 21: cluster.v1.TakeSnapshotResponse
-	(*SqlRequest)(nil),                   // 22: cluster.v1.SqlRequest
-	(*SqlValue)(nil),                     // 23: cluster.v1.SqlValue
-	(*SqlRow)(nil),                       // 24: cluster.v1.SqlRow
-	(*SqlResponse)(nil),                  // 25: cluster.v1.SqlResponse
-	(*BackupRequest)(nil),                // 26: cluster.v1.BackupRequest
-	(*BackupChunk)(nil),                  // 27: cluster.v1.BackupChunk
-	(*CreateAccessKeyRequest)(nil),       // 28: cluster.v1.CreateAccessKeyRequest
-	(*CreateAccessKeyResponse)(nil),      // 29: cluster.v1.CreateAccessKeyResponse
-	(*ListAccessKeysRequest)(nil),        // 30: cluster.v1.ListAccessKeysRequest
-	(*AccessKey)(nil),                    // 31: cluster.v1.AccessKey
-	(*ListAccessKeysResponse)(nil),       // 32: cluster.v1.ListAccessKeysResponse
-	(*RevokeAccessKeyRequest)(nil),       // 33: cluster.v1.RevokeAccessKeyRequest
-	(*RevokeAccessKeyResponse)(nil),      // 34: cluster.v1.RevokeAccessKeyResponse
-	(*GetPolicyRequest)(nil),             // 35: cluster.v1.GetPolicyRequest
-	(*GetPolicyResponse)(nil),            // 36: cluster.v1.GetPolicyResponse
-	(*SetPolicyRequest)(nil),             // 37: cluster.v1.SetPolicyRequest
-	(*SetPolicyResponse)(nil),            // 38: cluster.v1.SetPolicyResponse
+	(*AuditRequest)(nil),                 // 6: cluster.v1.AuditRequest
+	(*AuditDifference)(nil),              // 7: cluster.v1.AuditDifference
+	(*AuditResponse)(nil),                // 8: cluster.v1.AuditResponse
+	(*MembersRequest)(nil),               // 9: cluster.v1.MembersRequest
+	(*Member)(nil),                       // 10: cluster.v1.Member
+	(*MembersResponse)(nil),              // 11: cluster.v1.MembersResponse
+	(*TransferLeadershipRequest)(nil),    // 12: cluster.v1.TransferLeadershipRequest
+	(*TransferLeadershipResponse)(nil),   // 13: cluster.v1.TransferLeadershipResponse
+	(*AddMemberRequest)(nil),             // 14: cluster.v1.AddMemberRequest
+	(*AddMemberResponse)(nil),            // 15: cluster.v1.AddMemberResponse
+	(*RemoveMemberRequest)(nil),          // 16: cluster.v1.RemoveMemberRequest
+	(*RemoveMemberResponse)(nil),         // 17: cluster.v1.RemoveMemberResponse
+	(*ListPartitionsRequest)(nil),        // 18: cluster.v1.ListPartitionsRequest
+	(*LedgerPartition)(nil),              // 19: cluster.v1.LedgerPartition
+	(*ListPartitionsResponse)(nil),       // 20: cluster.v1.ListPartitionsResponse
+	(*SetPartitionReplicasRequest)(nil),  // 21: cluster.v1.SetPartitionReplicasRequest
+	(*SetPartitionReplicasResponse)(nil), // 22: cluster.v1.SetPartitionReplicasResponse
+	(*TakeSnapshotRequest)(nil),          // 23: cluster.v1.TakeSnapshotRequest
+	(*TakeSnapshotResponse)(nil),         // 24: cluster.v1.TakeSnapshotResponse
+	(*SqlRequest)(nil),                   // 25: cluster.v1.SqlRequest
+	(*SqlValue)(nil),                     // 26: cluster.v1.SqlValue
+	(*SqlRow)(nil),                       // 27: cluster.v1.SqlRow
+	(*SqlResponse)(nil),                  // 28: cluster.v1.SqlResponse
+	(*BackupRequest)(nil),                // 29: cluster.v1.BackupRequest
+	(*BackupChunk)(nil),                  // 30: cluster.v1.BackupChunk
+	(*CreateAccessKeyRequest)(nil),       // 31: cluster.v1.CreateAccessKeyRequest
+	(*CreateAccessKeyResponse)(nil),      // 32: cluster.v1.CreateAccessKeyResponse
+	(*ListAccessKeysRequest)(nil),        // 33: cluster.v1.ListAccessKeysRequest
+	(*AccessKey)(nil),                    // 34: cluster.v1.AccessKey
+	(*ListAccessKeysResponse)(nil),       // 35: cluster.v1.ListAccessKeysResponse
+	(*RevokeAccessKeyRequest)(nil),       // 36: cluster.v1.RevokeAccessKeyRequest
+	(*RevokeAccessKeyResponse)(nil),      // 37: cluster.v1.RevokeAccessKeyResponse
+	(*GetPolicyRequest)(nil),             // 38: cluster.v1.GetPolicyRequest
+	(*GetPolicyResponse)(nil),            // 39: cluster.v1.GetPolicyResponse
+	(*SetPolicyRequest)(nil),             // 40: cluster.v1.SetPolicyRequest
+	(*SetPolicyResponse)(nil),            // 41: cluster.v1.SetPolicyResponse
 }
 var file_cluster_v1_cluster_proto_depIdxs = []int32{
 	1,  // 0: cluster.v1.StatusResponse.groups:type_name -> cluster.v1.GroupStatus
 	4,  // 1: cluster.v1.CheckHealthResponse.problems:type_name -> cluster.v1.HealthProblem
-	7,  // 2: cluster.v1.MembersResponse.members:type_name -> cluster.v1.Member
-	16, // 3: cluster.v1.ListPartitionsResponse.partitions:type_name -> cluster.v1.LedgerPartition
-	23, // 4: cluster.v1.SqlRequest.parameters:type_name -> cluster.v1.SqlValue
-	23, // 5: cluster.v1.SqlRow.values:type_name -> cluster.v1.SqlValue
-	24, // 6: cluster.v1.SqlResponse.rows:type_name -> cluster.v1.SqlRow
-	31, // 7: cluster.v1.ListAccessKeysResponse.keys:type_name -> cluster.v1.AccessKey
-	0,  // 8: cluster.v1.Cluster.Status:input_type -> cluster.v1.StatusRequest
-	3,  // 9: cluster.v1.Cluster.CheckHealth:input_type -> cluster.v1.CheckHealthRequest
-	6,  // 10: cluster.v1.Cluster.Members:input_type -> cluster.v1.MembersRequest
-	9,  // 11: cluster.v1.Cluster.TransferLeadership:input_type -> cluster.v1.TransferLeadershipRequest
-	11, // 12: cluster.v1.Cluster.AddMember:input_type -> cluster.v1.AddMemberRequest
-	13, // 13: cluster.v1.Cluster.RemoveMember:input_type -> cluster.v1.RemoveMemberRequest
-	15, // 14: cluster.v1.Cluster.ListPartitions:input_type -> cluster.v1.ListPartitionsRequest
-	18, // 15: cluster.v1.Cluster.SetPartitionReplicas:input_type -> cluster.v1.SetPartitionReplicasRequest
-	20, // 16: cluster.v1.Cluster.TakeSnapshot:input_type -> cluster.v1.TakeSnapshotRequest
-	26, // 17: cluster.v1.Cluster.Backup:input_type -> cluster.v1.BackupRequest
-	22, // 18: cluster.v1.Cluster.Sql:input_type -> cluster.v1.SqlRequest
-	28, // 19: cluster.v1.Cluster.CreateAccessKey:input_type -> cluster.v1.CreateAccessKeyRequest
-	30, // 20: cluster.v1.Cluster.ListAccessKeys:input_type -> cluster.v1.ListAccessKeysRequest
-	33, // 21: cluster.v1.Cluster.RevokeAccessKey:input_type -> cluster.v1.RevokeAccessKeyRequest
-	35, // 22: cluster.v1.Cluster.GetPolicy:input_type -> cluster.v1.GetPolicyRequest
-	37, // 23: cluster.v1.Cluster.SetPolicy:input_type -> cluster.v1.SetPolicyRequest
-	2,  // 24: cluster.v1.Cluster.Status:output_type -> cluster.v1.StatusResponse
-	5,  // 25: cluster.v1.Cluster.CheckHealth:output_type -> cluster.v1.CheckHealthResponse
-	8,  // 26: cluster.v1.Cluster.Members:output_type -> cluster.v1.MembersResponse
-	10, // 27: cluster.v1.Cluster.TransferLeadership:output_type -> cluster.v1.TransferLeadershipResponse
-	12, // 28: cluster.v1.Cluster.AddMember:output_type -> cluster.v1.AddMemberResponse
-	14, // 29: cluster.v1.Cluster.RemoveMember:output_type -> cluster.v1.RemoveMemberResponse
-	17, // 30: cluster.v1.Cluster.ListPartitions:output_type -> cluster.v1.ListPartitionsResponse
-	19, // 31: cluster.v1.Cluster.SetPartitionReplicas:output_type -> cluster.v1.SetPartitionReplicasResponse
-	21, // 32: cluster.v1.Cluster.TakeSnapshot:output_type -> cluster.v1.TakeSnapshotResponse
-	27, // 33: cluster.v1.Cluster.Backup:output_type -> cluster.v1.BackupChunk
-	25, // 34: cluster.v1.Cluster.Sql:output_type -> cluster.v1.SqlResponse
-	29, // 35: cluster.v1.Cluster.CreateAccessKey:output_type -> cluster.v1.CreateAccessKeyResponse
-	32, // 36: cluster.v1.Cluster.ListAccessKeys:output_type -> cluster.v1.ListAccessKeysResponse
-	34, // 37: cluster.v1.Cluster.RevokeAccessKey:output_type -> cluster.v1.RevokeAccessKeyResponse
-	36, // 38: cluster.v1.Cluster.GetPolicy:output_type -> cluster.v1.GetPolicyResponse
-	38, // 39: cluster.v1.Cluster.SetPolicy:output_type -> cluster.v1.SetPolicyResponse
-	24, // [24:40] is the sub-list for method output_type
-	8,  // [8:24] is the sub-list for method input_type
-	8,  // [8:8] is the sub-list for extension type_name
-	8,  // [8:8] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	7,  // 2: cluster.v1.AuditResponse.differences:type_name -> cluster.v1.AuditDifference
+	10, // 3: cluster.v1.MembersResponse.members:type_name -> cluster.v1.Member
+	19, // 4: cluster.v1.ListPartitionsResponse.partitions:type_name -> cluster.v1.LedgerPartition
+	26, // 5: cluster.v1.SqlRequest.parameters:type_name -> cluster.v1.SqlValue
+	26, // 6: cluster.v1.SqlRow.values:type_name -> cluster.v1.SqlValue
+	27, // 7: cluster.v1.SqlResponse.rows:type_name -> cluster.v1.SqlRow
+	34, // 8: cluster.v1.ListAccessKeysResponse.keys:type_name -> cluster.v1.AccessKey
+	0,  // 9: cluster.v1.Cluster.Status:input_type -> cluster.v1.StatusRequest
+	3,  // 10: cluster.v1.Cluster.CheckHealth:input_type -> cluster.v1.CheckHealthRequest
+	6,  // 11: cluster.v1.Cluster.Audit:input_type -> cluster.v1.AuditRequest
+	9,  // 12: cluster.v1.Cluster.Members:input_type -> cluster.v1.MembersRequest
+	12, // 13: cluster.v1.Cluster.TransferLeadership:input_type -> cluster.v1.TransferLeadershipRequest
+	14, // 14: cluster.v1.Cluster.AddMember:input_type -> cluster.v1.AddMemberRequest
+	16, // 15: cluster.v1.Cluster.RemoveMember:input_type -> cluster.v1.RemoveMemberRequest
+	18, // 16: cluster.v1.Cluster.ListPartitions:input_type -> cluster.v1.ListPartitionsRequest
+	21, // 17: cluster.v1.Cluster.SetPartitionReplicas:input_type -> cluster.v1.SetPartitionReplicasRequest
+	23, // 18: cluster.v1.Cluster.TakeSnapshot:input_type -> cluster.v1.TakeSnapshotRequest
+	29, // 19: cluster.v1.Cluster.Backup:input_type -> cluster.v1.BackupRequest
+	25, // 20: cluster.v1.Cluster.Sql:input_type -> cluster.v1.SqlRequest
+	31, // 21: cluster.v1.Cluster.CreateAccessKey:input_type -> cluster.v1.CreateAccessKeyRequest
+	33, // 22: cluster.v1.Cluster.ListAccessKeys:input_type -> cluster.v1.ListAccessKeysRequest
+	36, // 23: cluster.v1.Cluster.RevokeAccessKey:input_type -> cluster.v1.RevokeAccessKeyRequest
+	38, // 24: cluster.v1.Cluster.GetPolicy:input_type -> cluster.v1.GetPolicyRequest
+	40, // 25: cluster.v1.Cluster.SetPolicy:input_type -> cluster.v1.SetPolicyRequest
+	2,  // 26: cluster.v1.Cluster.Status:output_type -> cluster.v1.StatusResponse
+	5,  // 27: cluster.v1.Cluster.CheckHealth:output_type -> cluster.v1.CheckHealthResponse
+	8,  // 28: cluster.v1.Cluster.Audit:output_type -> cluster.v1.AuditResponse
+	11, // 29: cluster.v1.Cluster.Members:output_type -> cluster.v1.MembersResponse
+	13, // 30: cluster.v1.Cluster.TransferLeadership:output_type -> cluster.v1.TransferLeadershipResponse
+	15, // 31: cluster.v1.Cluster.AddMember:output_type -> cluster.v1.AddMemberResponse
+	17, // 32: cluster.v1.Cluster.RemoveMember:output_type -> cluster.v1.RemoveMemberResponse
+	20, // 33: cluster.v1.Cluster.ListPartitions:output_type -> cluster.v1.ListPartitionsResponse
+	22, // 34: cluster.v1.Cluster.SetPartitionReplicas:output_type -> cluster.v1.SetPartitionReplicasResponse
+	24, // 35: cluster.v1.Cluster.TakeSnapshot:output_type -> cluster.v1.TakeSnapshotResponse
+	30, // 36: cluster.v1.Cluster.Backup:output_type -> cluster.v1.BackupChunk
+	28, // 37: cluster.v1.Cluster.Sql:output_type -> cluster.v1.SqlResponse
+	32, // 38: cluster.v1.Cluster.CreateAccessKey:output_type -> cluster.v1.CreateAccessKeyResponse
+	35, // 39: cluster.v1.Cluster.ListAccessKeys:output_type -> cluster.v1.ListAccessKeysResponse
+	37, // 40: cluster.v1.Cluster.RevokeAccessKey:output_type -> cluster.v1.RevokeAccessKeyResponse
+	39, // 41: cluster.v1.Cluster.GetPolicy:output_type -> cluster.v1.GetPolicyResponse
+	41, // 42: cluster.v1.Cluster.SetPolicy:output_type -> cluster.v1.SetPolicyResponse
+	26, // [26:43] is the sub-list for method output_type
+	9,  // [9:26] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_cluster_v1_cluster_proto_init() }
@@ -2406,7 +2683,7 @@ func file_cluster_v1_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_v1_cluster_proto_rawDesc), len(file_cluster_v1_cluster_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   39,
+			NumMessages:   42,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -50,7 +50,7 @@ function accountingCalls(api: GrpcApi): UnaryHandlers<'partial'> {
       const dryRunBefore = parseTimestamp(request.dry_run_before, 'dry_run_before');
       if (dryRunBefore) {
         if (before) throw invalid('before', 'MOMENT_INVALID', 'Give before or dry_run_before, but not both.');
-        const { value, position } = await previewClose(node.ledger, request.ledger, dryRunBefore, context);
+        const { value, position } = await previewClose(node, request.ledger, dryRunBefore, context);
         return { preview: { ...value, totals: totalsToWire(value.totals) }, position };
       }
       if (!before) throw invalid('before', 'MOMENT_INVALID', 'The time before which the ledger is closed is missing.');

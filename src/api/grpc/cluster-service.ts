@@ -39,7 +39,11 @@ function clusterCalls(api: GrpcApi): UnaryHandlers {
       if (request.state_hash) access.authorize('admin');
       return onNamedNode(node, 'Status', request, budget);
     },
-    CheckHealth: async (_request, context) => ({ problems: await clusterProblems(cluster, context) }),
+    CheckHealth: async (_request, context) => ({
+      problems: await clusterProblems(cluster, context),
+      audit_passed_at: cluster.auditor?.passedAt ?? 0,
+    }),
+    Audit: (request, { budget }) => onNamedNode(node, 'Audit', request, budget),
     Members: () => ({ members: cluster.members().map(memberToWire) }),
     TransferLeadership: async ({ node_name }, { budget }) => ({
       leader: await changeLeader(cluster, node_name, budget),

@@ -12,6 +12,7 @@ import { type SignedHead as HeadMessage } from '../../proto/generated/ledger-v1'
 import { type Int64 } from '../../proto/generated/log-v1';
 import { type UnaryMethods } from '../../proto/generated/methods-v1';
 import { type Backend } from '../../service/backend';
+import { followAudit } from '../../service/cluster/audit';
 import { snapshotNow } from '../../service/cluster/cluster-changes';
 import { type Budget, withTimeout } from '../../service/deadline';
 import { invalid } from '../../service/errors';
@@ -25,7 +26,7 @@ const CALL_STATEMENT_PATTERN = /^\s*call\b/i;
 const CALL_REFUSED_MESSAGE =
   'CALL statements are not allowed. To wait for a write, pass its consistency token with the query (ledger sql --token).';
 
-export type NodeMethod = 'Status' | 'TakeSnapshot' | 'Sql' | 'GetHead' | 'GetCheckpoint';
+export type NodeMethod = 'Status' | 'Audit' | 'TakeSnapshot' | 'Sql' | 'GetHead' | 'GetCheckpoint';
 
 type NodeCalls = {
   readonly [Method in NodeMethod]: (
@@ -39,6 +40,7 @@ type NodeCalls = {
 export const NODE_CALLS: NodeCalls = {
   Status: status,
   TakeSnapshot: async ({ cluster }, _request, budget) => ({ index: await snapshotNow(cluster, budget) }),
+  Audit: ({ cluster }, { run }, budget) => followAudit(cluster, Number(run), budget),
   Sql: sql,
   GetHead: async ({ ledger }, { partition }) => headToWire(await headOf(ledger, partition)),
   GetCheckpoint: async ({ ledger }, { partition }) => ({ checkpoint: await checkpointOf(ledger, partition) }),

@@ -13,6 +13,7 @@ import { addContextCommands } from './commands/contexts';
 import { addErrorsCommand } from './commands/errors';
 import { addImportCommand } from './commands/import';
 import { addTransferCommands } from './commands/kinds-of-transfers';
+import { addAuditCommand } from './commands/audit';
 import { addHealthCommand } from './commands/health';
 import { addHistoryCommands } from './commands/history';
 import { addPolicyCommands } from './commands/policy';
@@ -84,6 +85,7 @@ function buildProgram(terminal: Terminal): Command {
   addSagaCommands(program, session);
   addClusterCommands(program, session);
   addHealthCommand(program, session);
+  addAuditCommand(program, session);
   addTokenCommands(program, session);
   addPolicyCommands(program, session);
   addBenchCommand(program, session);

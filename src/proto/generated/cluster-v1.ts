@@ -33,6 +33,54 @@ export type AddMemberResponse = object;
 
 export type AddMemberResponseOut = object;
 
+export interface AuditDifference {
+  cause: string;
+  ledger: string;
+  partitions: number[];
+  amount: string;
+  requests: string[];
+  message: string;
+  advice: string;
+}
+
+export interface AuditDifferenceOut {
+  cause?: string;
+  ledger?: string;
+  partitions?: number[];
+  amount?: string;
+  requests?: string[];
+  message?: string;
+  advice?: string;
+}
+
+export interface AuditRequest<N = string> {
+  run: N;
+  node_name: string;
+}
+
+export interface AuditRequestOut {
+  run?: Int64;
+  node_name?: string;
+}
+
+export interface AuditResponse<N = string> {
+  run: N;
+  done: boolean;
+  step: string;
+  percent: number;
+  differences: AuditDifference[];
+  unchecked: string[];
+}
+
+export interface AuditResponseOut {
+  run?: Int64;
+  done?: boolean;
+  step?: string;
+  percent?: number;
+  differences?: AuditDifferenceOut[];
+  unchecked?: string[];
+}
+
 export interface BackupChunk<N = string> {
   data: Buffer;
   expected_bytes: N;
@@ -51,12 +99,14 @@ export type CheckHealthRequest = object;
 
 export type CheckHealthRequestOut = object;
 
-export interface CheckHealthResponse {
+export interface CheckHealthResponse<N = string> {
   problems: HealthProblem[];
+  audit_passed_at: N;
 }
 
 export interface CheckHealthResponseOut {
   problems?: HealthProblemOut[];
+  audit_passed_at?: Int64;
 }
 
 export interface CreateAccessKeyRequest {
@@ -385,6 +435,7 @@ export interface TransferLeadershipResponseOut {
 
 export interface ClusterDefinition extends ServiceDefinition {
   AddMember: MethodDefinition<AddMemberRequestOut, AddMemberResponse>;
+  Audit: MethodDefinition<AuditRequestOut, AuditResponse>;
   Backup: MethodDefinition<BackupRequestOut, BackupChunk>;
   CheckHealth: MethodDefinition<CheckHealthRequestOut, CheckHealthResponse>;
   CreateAccessKey: MethodDefinition<CreateAccessKeyRequestOut, CreateAccessKeyResponse>;
@@ -406,6 +457,9 @@ export interface Messages {
   'cluster.v1.AccessKey': MessageTypeDefinition<AccessKeyOut, AccessKey>;
   'cluster.v1.AddMemberRequest': MessageTypeDefinition<AddMemberRequestOut, AddMemberRequest>;
   'cluster.v1.AddMemberResponse': MessageTypeDefinition<AddMemberResponseOut, AddMemberResponse>;
+  'cluster.v1.AuditDifference': MessageTypeDefinition<AuditDifferenceOut, AuditDifference>;
+  'cluster.v1.AuditRequest': MessageTypeDefinition<AuditRequestOut, AuditRequest>;
+  'cluster.v1.AuditResponse': MessageTypeDefinition<AuditResponseOut, AuditResponse>;
   'cluster.v1.BackupChunk': MessageTypeDefinition<BackupChunkOut, BackupChunk>;
   'cluster.v1.BackupRequest': MessageTypeDefinition<BackupRequestOut, BackupRequest>;
   'cluster.v1.CheckHealthRequest': MessageTypeDefinition<CheckHealthRequestOut, CheckHealthRequest>;

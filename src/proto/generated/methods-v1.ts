@@ -6,7 +6,8 @@ import type * as log from './log-v1';
 /** The unary methods of all services as a server sees them, with the response in its complete and its partial form. */
 export interface UnaryMethods {
   AddMember: { request: cluster.AddMemberRequest; complete: cluster.AddMemberResponse; partial: cluster.AddMemberResponseOut };
-  CheckHealth: { request: cluster.CheckHealthRequest; complete: cluster.CheckHealthResponse; partial: cluster.CheckHealthResponseOut };
+  Audit: { request: cluster.AuditRequest; complete: cluster.AuditResponse<log.Int64>; partial: cluster.AuditResponseOut };
+  CheckHealth: { request: cluster.CheckHealthRequest; complete: cluster.CheckHealthResponse<log.Int64>; partial: cluster.CheckHealthResponseOut };
   CreateAccessKey: { request: cluster.CreateAccessKeyRequest; complete: cluster.CreateAccessKeyResponse; partial: cluster.CreateAccessKeyResponseOut };
   GetPolicy: { request: cluster.GetPolicyRequest; complete: cluster.GetPolicyResponse; partial: cluster.GetPolicyResponseOut };
   ListAccessKeys: { request: cluster.ListAccessKeysRequest; complete: cluster.ListAccessKeysResponse<log.Int64>; partial: cluster.ListAccessKeysResponseOut };

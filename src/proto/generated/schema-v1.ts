@@ -2795,6 +2795,7 @@ export const SCHEMA: object = {
               methods: {
                 Status: {"requestType":"StatusRequest","responseType":"StatusResponse"},
                 CheckHealth: {"requestType":"CheckHealthRequest","responseType":"CheckHealthResponse"},
+                Audit: {"requestType":"AuditRequest","responseType":"AuditResponse"},
                 Members: {"requestType":"MembersRequest","responseType":"MembersResponse"},
                 TransferLeadership: {"requestType":"TransferLeadershipRequest","responseType":"TransferLeadershipResponse"},
                 AddMember: {"requestType":"AddMemberRequest","responseType":"AddMemberResponse"},
@@ -2868,6 +2869,34 @@ export const SCHEMA: object = {
             CheckHealthResponse: {
               fields: {
                 problems: {"rule":"repeated","type":"HealthProblem","id":1},
+                audit_passed_at: {"type":"uint64","id":2},
+              },
+            },
+            AuditRequest: {
+              fields: {
+                run: {"type":"uint64","id":1},
+                node_name: {"type":"string","id":2},
+              },
+            },
+            AuditDifference: {
+              fields: {
+                cause: {"type":"string","id":1},
+                ledger: {"type":"string","id":2},
+                partitions: {"rule":"repeated","type":"uint32","id":3},
+                amount: {"type":"string","id":4},
+                requests: {"rule":"repeated","type":"string","id":5},
+                message: {"type":"string","id":6},
+                advice: {"type":"string","id":7},
+              },
+            },
+            AuditResponse: {
+              fields: {
+                run: {"type":"uint64","id":1},
+                done: {"type":"bool","id":2},
+                step: {"type":"string","id":3},
+                percent: {"type":"uint32","id":4},
+                differences: {"rule":"repeated","type":"AuditDifference","id":5},
+                unchecked: {"rule":"repeated","type":"string","id":6},
               },
             },
             MembersRequest: {

@@ -128,6 +128,7 @@ export const CALL_PERMISSIONS: Readonly<Record<string, CallPermission>> = {
 
   'cluster.v1.Cluster/Status': DIAGNOSTIC,
   'cluster.v1.Cluster/CheckHealth': DIAGNOSTIC,
+  'cluster.v1.Cluster/Audit': needsOnAllObjects('admin'),
   'cluster.v1.Cluster/Members': DIAGNOSTIC,
   'cluster.v1.Cluster/TransferLeadership': needsOnAllObjects('admin'),
   'cluster.v1.Cluster/AddMember': needsOnAllObjects('admin'),

@@ -2,10 +2,11 @@ import { decideClose } from '../../ledger/accounting/accounting-rules';
 import { ACCOUNT_TYPES } from '../../ledger/accounting/chart';
 import { formatMinor } from '../../ledger/commands/amounts';
 import { ResultCode } from '../../ledger/commands/result-codes';
-import { type Ledger } from '../../partitions/ledger';
 import { systemClock } from '../../platform/environment';
 import { ledgerObject } from '../../security/permissions/objects';
+import { type Backend } from '../backend';
 import { type CallContext } from '../call-context';
+import { requirePassedAudit } from '../cluster/audit';
 import { type Read, readAt } from '../ledger/reads';
 import { ACCOUNTING, checkRules } from '../ledger/require-rules';
 import { accountingRefusal } from './accounting-writes';
@@ -29,7 +30,7 @@ export interface ClosePreview {
  * to close and to read the whole ledger.
  */
 export async function previewClose(
-  ledger: Ledger,
+  { ledger, cluster }: Backend,
   code: string,
   before: number,
   context: CallContext,
@@ -44,6 +45,8 @@ export async function previewClose(
   });
   checkRules(ledger, ACCOUNTING);
   const { scale, books } = value;
+  if (!books.periods.some((period) => period.before === before && period.seal))
+    await requirePassedAudit(cluster, budget);
   const decision = decideClose(books.periods, before, systemClock.wallMicros());
   if (decision !== ResultCode.OK && decision !== 'replayed') throw accountingRefusal(decision);
   const { chart } = chartOfRange(books, before);

@@ -109,7 +109,7 @@ export const PERIOD_ROUTES = [
       if (!before) throw invalid('before', 'MOMENT_INVALID', 'before is missing: give a time such as 2026-12-01.');
       const { code } = request.params;
       if (request.body.dry_run) {
-        const { value, position } = await previewClose(node.ledger, code, before, request);
+        const { value, position } = await previewClose(node, code, before, request);
         return ok({ ledger: code, before, ...value, ...position });
       }
       const { value, position, replayed } = await closePeriod(node, code, before, request);

@@ -14,6 +14,11 @@ export function addHealthCommand(program: Command, session: () => Session): void
     .action(() => printHealth(session()));
 }
 
+function auditText(passedAt: number | undefined): string {
+  if (passedAt === undefined) return 'none has passed since the answering node started';
+  return `ok, last passed at ${new Date(passedAt / 1_000).toISOString()}`;
+}
+
 async function printHealth(session: Session): Promise<void> {
   const { output } = session;
   const health = await session.whileWaiting('checking all nodes', (client) => client.health());
@@ -22,7 +27,7 @@ async function printHealth(session: Session): Promise<void> {
   if (output.format === 'table') {
     for (const check of new Set([...HEALTH_CHECKS, ...problems.map((problem) => problem.check)])) {
       const found = problems.filter((problem) => problem.check === check);
-      if (found.length === 0) line(check, 'ok');
+      if (found.length === 0) line(check, check === 'audit' ? auditText(health.auditPassedAt) : 'ok');
       for (const { cause, node, message, advice } of found) {
         line(check, `${cause}${node === '' ? '' : ` on ${node}`}: ${message}`);
         line('', advice);

@@ -95,10 +95,54 @@ class HealthProblem(_message.Message):
     def __init__(self, check: _Optional[str] = ..., cause: _Optional[str] = ..., node: _Optional[str] = ..., message: _Optional[str] = ..., advice: _Optional[str] = ...) -> None: ...
 
 class CheckHealthResponse(_message.Message):
-    __slots__ = ("problems",)
+    __slots__ = ("problems", "audit_passed_at")
     PROBLEMS_FIELD_NUMBER: _ClassVar[int]
+    AUDIT_PASSED_AT_FIELD_NUMBER: _ClassVar[int]
     problems: _containers.RepeatedCompositeFieldContainer[HealthProblem]
-    def __init__(self, problems: _Optional[_Iterable[_Union[HealthProblem, _Mapping]]] = ...) -> None: ...
+    audit_passed_at: int
+    def __init__(self, problems: _Optional[_Iterable[_Union[HealthProblem, _Mapping]]] = ..., audit_passed_at: _Optional[int] = ...) -> None: ...
+
+class AuditRequest(_message.Message):
+    __slots__ = ("run", "node_name")
+    RUN_FIELD_NUMBER: _ClassVar[int]
+    NODE_NAME_FIELD_NUMBER: _ClassVar[int]
+    run: int
+    node_name: str
+    def __init__(self, run: _Optional[int] = ..., node_name: _Optional[str] = ...) -> None: ...
+
+class AuditDifference(_message.Message):
+    __slots__ = ("cause", "ledger", "partitions", "amount", "requests", "message", "advice")
+    CAUSE_FIELD_NUMBER: _ClassVar[int]
+    LEDGER_FIELD_NUMBER: _ClassVar[int]
+    PARTITIONS_FIELD_NUMBER: _ClassVar[int]
+    AMOUNT_FIELD_NUMBER: _ClassVar[int]
+    REQUESTS_FIELD_NUMBER: _ClassVar[int]
+    MESSAGE_FIELD_NUMBER: _ClassVar[int]
+    ADVICE_FIELD_NUMBER: _ClassVar[int]
+    cause: str
+    ledger: str
+    partitions: _containers.RepeatedScalarFieldContainer[int]
+    amount: str
+    requests: _containers.RepeatedScalarFieldContainer[str]
+    message: str
+    advice: str
+    def __init__(self, cause: _Optional[str] = ..., ledger: _Optional[str] = ..., partitions: _Optional[_Iterable[int]] = ..., amount: _Optional[str] = ..., requests: _Optional[_Iterable[str]] = ..., message: _Optional[str] = ..., advice: _Optional[str] = ...) -> None: ...
+
+class AuditResponse(_message.Message):
+    __slots__ = ("run", "done", "step", "percent", "differences", "unchecked")
+    RUN_FIELD_NUMBER: _ClassVar[int]
+    DONE_FIELD_NUMBER: _ClassVar[int]
+    STEP_FIELD_NUMBER: _ClassVar[int]
+    PERCENT_FIELD_NUMBER: _ClassVar[int]
+    DIFFERENCES_FIELD_NUMBER: _ClassVar[int]
+    UNCHECKED_FIELD_NUMBER: _ClassVar[int]
+    run: int
+    done: bool
+    step: str
+    percent: int
+    differences: _containers.RepeatedCompositeFieldContainer[AuditDifference]
+    unchecked: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, run: _Optional[int] = ..., done: bool = ..., step: _Optional[str] = ..., percent: _Optional[int] = ..., differences: _Optional[_Iterable[_Union[AuditDifference, _Mapping]]] = ..., unchecked: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class MembersRequest(_message.Message):
     __slots__ = ()
