@@ -163,8 +163,12 @@ export abstract class Scenario {
     // Check only group 0, because the other groups may still be transferring leadership to their preferred members.
     const { raft } = this.sim.groups[0]!;
     const before = raft.elections;
+    // A leader gives way while a file of its own is not repaired, which may be long after the last fault.
+    const isDamageLeft = (): boolean => this.serving.some(({ running }) => running?.first.repairs.list().length);
+    const wasDamageLeft = isDamageLeft();
     await this.pass(PEACE_SECONDS);
-    if (raft.elections !== before) violated('stability', 'a leader was elected although nothing was broken');
+    if (raft.elections !== before && !wasDamageLeft && !isDamageLeft())
+      violated('stability', 'a leader was elected although nothing was broken');
   }
 
   protected get serving(): readonly SimNode[] {
