@@ -28,6 +28,7 @@ module.exports = [
   'partitions/rounds',
   'partitions/races/command',
   'partitions/races/serial-order',
+  'partitions/races/whole-transactions',
 
   // Tenants
   'api/account-permissions',

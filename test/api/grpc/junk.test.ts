@@ -228,10 +228,10 @@ describe('connections that do not speak HTTP/2', () => {
     }
   }
 
-  /** Resolves when the server has closed the connection. */
+  /** Resolves when the server has closed the connection. This side never closes it first. */
   function sendRaw(bytes: Buffer): Promise<void> {
     return new Promise((resolve) => {
-      const socket: Socket = connect(strict.port, '127.0.0.1', () => socket.end(bytes));
+      const socket: Socket = connect(strict.port, '127.0.0.1', () => socket.write(bytes));
       socket.on('error', () => undefined);
       socket.on('close', () => resolve());
       socket.resume();
@@ -251,7 +251,7 @@ describe('connections that do not speak HTTP/2', () => {
     );
   });
 
-  test('are cut off at any byte', async () => {
+  test('are closed if they fall silent at any byte', async () => {
     const preface = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0', 'latin1');
     await Promise.all(Array.from({ length: preface.length }, (_, i) => sendRaw(preface.subarray(0, i))));
   });
