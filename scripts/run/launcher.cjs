@@ -25,6 +25,7 @@ const PROGRAMS = {
   'cross-transfer-simulation': { entry: 'test/partitions/cross-transfer-main.ts' },
   damage: { entry: 'test/damage/main.ts' },
   'ledger-history': { entry: 'test/ledger/long-history/main.ts', needsBuild: true },
+  mutate: { entry: 'test/mutate/main.ts' },
   orders: { entry: 'test/orders/main.ts', needsBuild: true, usesBuiltModules: true },
   races: { entry: 'scripts/run/bundled-races.cjs' },
   'record-rules': { entry: 'test/ledger/recordings/main.ts' },

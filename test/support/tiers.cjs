@@ -85,4 +85,4 @@ function shardFiles(paths, number, count) {
   });
 }
 
-module.exports = { CORE, END_TO_END, nameOf, quickFiles, secondsOf, shardFiles };
+module.exports = { CORE, END_TO_END, isUnitTest, nameOf, quickFiles, secondsOf, shardFiles };

@@ -3,6 +3,7 @@
 const { readFileSync } = require('node:fs');
 const { hash } = require('node:crypto');
 const { createTransformer } = require('@swc/jest');
+const { mutatedSource } = require('../mutate/mutated-source.cjs');
 
 const swc = createTransformer({
   jsc: { target: 'es2022', parser: { syntax: 'typescript' }, keepClassNames: true },
@@ -21,9 +22,9 @@ const NEEDS_GETTERS = /^export (let |\*|\{)/m;
 
 /** Jest's transformer for TypeScript. */
 module.exports = {
-  getCacheKey: (...args) => swc.getCacheKey(...args) + VERSION,
-  process(source, ...args) {
-    const { code, map } = swc.process(source, ...args);
+  getCacheKey: (source, path, ...args) => swc.getCacheKey(mutatedSource(source, path), path, ...args) + VERSION,
+  process(source, path, ...args) {
+    const { code, map } = swc.process(mutatedSource(source, path), path, ...args);
     return { code: NEEDS_GETTERS.test(source) ? code : code + PLAIN_EXPORTS, map };
   },
 };

@@ -1,0 +1,135 @@
+/**
+ * Mutation testing on a sample. Stryker tests every mutant of a file and begins with all tests that import it, which for
+ * most files here are hours of tests. This program draws a few mutants, and bounds the tests by tier.
+ */
+import { randomInt } from 'node:crypto';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { SeededRandom } from '../support/seeded-random';
+import { secondsOf } from '../support/tiers.cjs';
+import { type NumberedMutant, runBaseline, runMutant } from './mutant-runs';
+import { mutantsOf } from './mutants';
+import { relatedTests, testsIn } from './related-tests';
+import { changedLines, filesIn, isMutable, ROOT, type Selection, wholeFiles } from './source-lines';
+
+const USAGE = `usage: ./scripts/mutate [BASE] [OPTIONS]
+
+Mutates the source lines that differ from the commit BASE (default HEAD), runs the related tests, and lists the mutants
+that survive. The exit status is 1 if there are any. The working tree is not changed.
+  --folder PATH     sample all lines of a folder or file instead; may be repeated
+  --mutants COUNT   the size of the sample (default 15)
+  --seed N          selects the sample (default: random)
+  --only N,M        run only these mutants of the sample, for example after you have added a test
+  --tests PATH      run the tests below this path instead of the related ones; may be repeated
+  --list            print the sample and the tests, and run nothing
+`;
+
+const OPTIONS = {
+  folder: { type: 'string', multiple: true },
+  mutants: { type: 'string', default: '15' },
+  seed: { type: 'string' },
+  only: { type: 'string' },
+  tests: { type: 'string', multiple: true },
+  list: { type: 'boolean' },
+  help: { type: 'boolean', short: 'h' },
+} as const;
+const MAX_SHOWN_LENGTH = 160;
+
+type Print = (text: string) => void;
+
+class UsageError extends Error {}
+
+function wholeNumber(option: string, text: string, lowest: number): number {
+  if (/^\d{1,10}$/.test(text) && Number(text) >= lowest) return Number(text);
+  throw new UsageError(`${option}: "${text}" is not a whole number of at least ${lowest}.`);
+}
+
+function draw(selection: Selection, count: number, seed: number): { total: number; sample: NumberedMutant[] } {
+  const left = [...selection]
+    .filter(([file]) => isMutable(file))
+    .flatMap(([file, isWanted]) => mutantsOf(file, readFileSync(join(ROOT, file), 'utf8'), isWanted));
+  const [total, random] = [left.length, new SeededRandom(seed)];
+  const sample = Array.from({ length: Math.min(count, total) }, (_, i) => ({
+    ...left.splice(random.below(left.length), 1)[0]!,
+    number: i + 1,
+  }));
+  return { total, sample };
+}
+
+function describe({ number, file, line, original, replacement }: NumberedMutant): string {
+  const short = (code: string): string => code.replace(/\s+/g, ' ').slice(0, MAX_SHOWN_LENGTH);
+  return `${number}. ${file}:${line}\n     - ${short(original)}\n     + ${short(replacement)}\n`;
+}
+
+function filesOfOption(option: string, paths: readonly string[], list: (path: string) => string[]): string[] {
+  const empty = paths.find((path) => list(path).length === 0);
+  if (empty !== undefined) throw new UsageError(`${option}: there is no suitable file in ${empty}.`);
+  return [...new Set(paths.flatMap(list))];
+}
+
+function prepare(argv: string[], print: Print): { mutants: NumberedMutant[]; tests: string[] } | undefined {
+  const { values, positionals } = parseArgs({ args: argv, options: OPTIONS, allowPositionals: true });
+  if (values.help) return void print(USAGE);
+  if (positionals.length > (values.folder ? 0 : 1)) throw new UsageError('Give either one commit or --folder.');
+  const [base = 'HEAD'] = positionals;
+  const seed = values.seed === undefined ? randomInt(2 ** 31) : wholeNumber('--seed', values.seed, 0);
+  const selection = values.folder
+    ? wholeFiles(filesOfOption('--folder', values.folder, (path) => filesIn(path).filter(isMutable)))
+    : changedLines(base, 'src');
+  const { total, sample } = draw(selection, wholeNumber('--mutants', values.mutants, 1), seed);
+  if (total === 0)
+    throw new UsageError('The selected lines have nothing to mutate. Name an earlier commit or a folder.');
+  const mutants = (values.only?.split(',') ?? sample.map(({ number }) => String(number))).map((text) => {
+    const mutant = sample[wholeNumber('--only', text, 1) - 1];
+    if (!mutant) throw new UsageError(`--only: the sample has only ${sample.length} mutants.`);
+    return mutant;
+  });
+  const sources = [...new Set(mutants.map(({ file }) => file))];
+  const tests = values.tests
+    ? filesOfOption('--tests', values.tests, testsIn)
+    : relatedTests(sources, [...changedLines(base, 'test').keys()]);
+  const seconds = Math.ceil(tests.reduce((sum, test) => sum + secondsOf(join(ROOT, test)), 0));
+  print(`to repeat: ./scripts/mutate ${[...argv, ...(values.seed ? [] : ['--seed', seed])].join(' ')}\n`);
+  print(`${mutants.length} of ${total} mutants; ${tests.length} test files, with ${seconds} s of recorded durations\n`);
+  if (values.list) return void print(`${mutants.map(describe).join('')}${tests.join('\n')}\n`);
+  if (tests.length === 0) throw new UsageError(`No related test loads ${sources.join(', ')}. Name some with --tests.`);
+  return { mutants, tests };
+}
+
+async function run(folder: string, mutants: NumberedMutant[], tests: string[], print: Print): Promise<number> {
+  const baseline = await runBaseline(folder, mutants, tests);
+  for (const test of baseline.failed) print(`${test} fails without a mutant, and is left out\n`);
+  const survivors: string[] = [];
+  for (const mutant of mutants) {
+    const killer = await runMutant(folder, mutant, baseline);
+    const { length } = baseline.testsOf(mutant);
+    const survival =
+      length === 0 ? 'survived: no test reaches it' : `survived the test files that reach it (${length})`;
+    const report = `${describe(mutant)}     ${killer === undefined ? survival : `killed by ${killer}`}\n`;
+    print(report);
+    if (killer === undefined) survivors.push(report);
+  }
+  if (survivors.length > 0) print(`\nSurvivors:\n${survivors.join('')}`);
+  print(`\n${mutants.length - survivors.length} killed, ${survivors.length} survived\n`);
+  return survivors.length + baseline.failed.length === 0 ? 0 : 1;
+}
+
+export async function main(argv: string[], print: Print): Promise<number> {
+  let work: ReturnType<typeof prepare>;
+  try {
+    work = prepare(argv, print);
+  } catch (error) {
+    const { code = '', stderr, message } = error as { code?: string; stderr?: string; message: string };
+    if (!(error instanceof UsageError) && !code.startsWith('ERR_PARSE_ARGS') && stderr === undefined) throw error;
+    process.stderr.write(`${stderr?.trim() ?? message}\n\n${USAGE}`);
+    return 2;
+  }
+  if (!work) return 0;
+  const folder = mkdtempSync(join(tmpdir(), 'ledger-mutate-'));
+  process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
+  // Jest has its own process group, which only the handlers of `exit` end.
+  for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => process.exit(130));
+  return run(folder, work.mutants, work.tests, print);
+}
