@@ -74,7 +74,11 @@ export interface Example {
 
 /** Returns the blocks of a page that are marked with `info`, in order. */
 export function examples(path: string, info = 'sh run', outputInfo = 'output'): Example[] {
-  const all = fences(read(path));
+  return examplesIn(read(path), info, outputInfo);
+}
+
+export function examplesIn(markdown: string, info: string, outputInfo = 'output'): Example[] {
+  const all = fences(markdown);
   return all.flatMap((block, at) => {
     const next = all[at + 1];
     return block.info === info ? [{ block, output: next?.info === outputInfo ? next.text : undefined }] : [];

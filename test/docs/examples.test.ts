@@ -1,49 +1,8 @@
-import { spawn } from 'node:child_process';
 import { DevNode } from './dev-node';
 import { ROOT, examples, type Example } from './documents';
+import { checkShell, EXAMPLE_TIMEOUT_MS } from './example-runners';
 
 const START_DEADLINE = 120_000;
-const RUN_DEADLINE = 240_000;
-
-/**
- * Builds a pattern from expected output. `…` on its own line matches any lines, and within a line it matches any
- * characters.
- */
-function pattern(output: string): RegExp {
-  const lines = output.split('\n').map((line) => {
-    if (line === '…') return '(?:.*\n)*?';
-    return `${line.replace(/[.*+?^${}()|[\]\\]/g, '\\$&').replaceAll('…', '.*')}\n`;
-  });
-  return new RegExp(`^${lines.join('')}$`);
-}
-
-/**
- * Shell setup that gives the test what a reader has: the commands by name, pointed at the test's own node. On a machine
- * without curl, a Node script replaces it.
- */
-function preparation(rpc: string): string {
-  return [
-    'set -euo pipefail',
-    `npx() { [ "$1" = ledger ] || return 2; shift; node dist/cli/ledger.js --addr ${rpc} --timeout 2m "$@"; }`,
-    'command -v curl > /dev/null || curl() { node test/docs/curl.mjs "$@"; }',
-  ].join('\n');
-}
-
-function run(script: string): Promise<{ status: number | null; stdout: string; stderr: string }> {
-  return new Promise((resolve, reject) => {
-    const child = spawn('bash', ['-c', script], {
-      cwd: ROOT,
-      stdio: ['ignore', 'pipe', 'pipe'],
-      timeout: RUN_DEADLINE,
-    });
-    const output = { stdout: '', stderr: '' };
-    for (const name of ['stdout', 'stderr'] as const) {
-      child[name].setEncoding('utf8').on('data', (text: string) => (output[name] += text));
-    }
-    child.once('error', reject);
-    child.once('close', (status) => resolve({ status, ...output }));
-  });
-}
 
 let node: DevNode;
 
@@ -73,13 +32,7 @@ const PAGES: readonly (readonly [string, Example[]])[] = [
 describe.each(PAGES)('the examples of %s', (_title, blocks) => {
   test.each(blocks.map((example) => [example.block.line, example] as const))(
     'line %d runs as written',
-    async (_line, { block, output }) => {
-      const { rpc, http } = node;
-      const script = block.text.replaceAll('localhost:8300', rpc).replaceAll('localhost:8000', http);
-      const { status, stdout, stderr } = await run(`${preparation(rpc)}\n${script}`);
-      expect({ status, stderr: status === 0 ? '' : stderr }).toEqual({ status: 0, stderr: '' });
-      if (output !== undefined) expect(`${stdout.replaceAll('\r', '').trimEnd()}\n`).toMatch(pattern(output));
-    },
-    RUN_DEADLINE,
+    (_line, example) => checkShell(example, { node, cwd: ROOT }),
+    EXAMPLE_TIMEOUT_MS,
   );
 });
