@@ -10,8 +10,8 @@ import { type NodeProcess } from '../../src/bench/node-process';
 import { type LedgerClient } from '../../src/client';
 import { ledger } from '../cli/ledger/run-command';
 import { runCommand } from '../cli/node-command';
-import { eventually } from '../node/groups/streams';
 import { archiveSnapshot, restoreInto, withNode } from './restored-node';
+import { eventually } from '../support/until';
 
 const ACCOUNTS = ['a', 'b', 'c', 'd', 'e'];
 const open = (path: string) => new Archive(new FolderStore(path), `${path}/`, undefined);

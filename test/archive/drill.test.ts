@@ -10,7 +10,6 @@ import { LedgerClient, type TransferInput, verifyProof } from '../../src/client'
 import { PostgresDatabase } from '../../src/projection/postgres/postgres-database';
 import { schemaOf } from '../../src/projection/schema/union-schema';
 import { runCommand } from '../cli/node-command';
-import { eventually } from '../node/groups/streams';
 import { ClusterProcess, STEADY } from '../support/cluster-process';
 import { describeUnless } from '../support/optional-tests';
 import { start as startPostgres, type TestPostgres } from '../support/postgres';
@@ -18,6 +17,7 @@ import { dumpRows } from '../support/projected-rows';
 import { S3_ENVIRONMENT, S3_MISSING, S3Server } from '../support/s3-server';
 import { testSize } from '../support/test-size';
 import { fillLog, firstIndexes, restoreInto, SHORT_RETENTION, TIMEOUT_MS, withNode } from './restored-node';
+import { eventually } from '../support/until';
 
 const ACCOUNTS = Array.from({ length: 6 }, (_, i) => `account-${i}`);
 const PARTITIONS = [1, 4];

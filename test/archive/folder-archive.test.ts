@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { type LedgerClient } from '../../src/client';
 import { RowMaker } from '../../src/bench/load/row-maker';
 import { runCommand } from '../cli/node-command';
-import { eventually } from '../node/groups/streams';
 import { fillLog, firstIndexes, restoreInto, SHORT_RETENTION, TIMEOUT_MS, withNode } from './restored-node';
+import { eventually } from '../support/until';
 
 const folder = mkdtempSync(join(tmpdir(), 'ledger-archive-'));
 const archive = join(folder, 'archive');

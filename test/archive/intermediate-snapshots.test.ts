@@ -3,8 +3,8 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { pathToFileURL } from 'node:url';
 import { Rules } from '../../src/ledger/rules-versions';
-import { eventually } from '../node/groups/streams';
 import { NodesInProcess } from '../node/node-in-process';
+import { eventually } from '../support/until';
 
 const folder = mkdtempSync(join(tmpdir(), 'ledger-archive-'));
 const nodes = new NodesInProcess({ 'archive-url': pathToFileURL(folder).href, 'archive-interval': '1s' });

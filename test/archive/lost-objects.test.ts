@@ -7,9 +7,9 @@ import { ArchivedLog } from '../../src/archive/archived-log';
 import { verifyArchive } from '../../src/archive/verify-archive';
 import { type LedgerClient } from '../../src/client';
 import { Rules } from '../../src/ledger/rules-versions';
-import { eventually } from '../node/groups/streams';
 import { NodesInProcess } from '../node/node-in-process';
 import { fillLog, firstIndexes, TIMEOUT_MS } from './restored-node';
+import { eventually } from '../support/until';
 
 jest.setTimeout(TIMEOUT_MS);
 

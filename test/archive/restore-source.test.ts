@@ -27,8 +27,8 @@ import { type LedgerClient, partitionOfKey, uuidForPartition } from '../../src/c
 import { Rules } from '../../src/ledger/rules-versions';
 import { restore } from '../../src/offline/restore';
 import { NodeFiles } from '../../src/platform/node-files';
-import { eventually } from '../node/groups/streams';
 import { NodesInProcess } from '../node/node-in-process';
+import { eventually } from '../support/until';
 
 const NAMES = Array.from({ length: 20 }, (_, i) => `account-${i}`);
 const [PAYER = '', PAYEE = ''] = [0, 1].map((partition) => NAMES.find((name) => partitionOfKey(name, 2) === partition));

@@ -6,7 +6,7 @@ import { freePorts } from '../../src/bench/free-ports';
 import { NodeProcess } from '../../src/bench/node-process';
 import { type CredentialOptions, LedgerClient } from '../../src/client';
 import { runCommand } from '../cli/node-command';
-import { eventually } from '../node/groups/streams';
+import { eventually } from '../support/until';
 
 export const TIMEOUT_MS = 180_000;
 /** With these flags, a node drops its log after a few MiB. */

@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { type NodeProcess } from '../../src/bench/node-process';
 import { LedgerClient, verifyProof } from '../../src/client';
-import { eventually } from '../node/groups/streams';
 import { TENANT_POLICY } from '../security/tenants/tenant-cluster';
 import { restoreInto, TIMEOUT_MS, withNode } from './restored-node';
+import { eventually } from '../support/until';
 
 const folder = mkdtempSync(join(tmpdir(), 'ledger-archive-'));
 const archive = join(folder, 'archive');

@@ -10,8 +10,8 @@ import { restoreFromArchive } from '../../src/cli/offline/archive-restore';
 import { Printer } from '../../src/cli/offline/printer';
 import { type LedgerClient, partitionOfKey } from '../../src/client';
 import { Rules, RULES_VERSIONS } from '../../src/ledger/rules-versions';
-import { eventually } from '../node/groups/streams';
 import { NodesInProcess } from '../node/node-in-process';
+import { eventually } from '../support/until';
 
 const ACCOUNTS = ['a', 'b', 'c', 'd'];
 const TIMEOUT_MS = 300_000;

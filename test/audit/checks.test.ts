@@ -10,8 +10,8 @@ import { systemCrossTransferClock } from '../../src/partitions/cross/cross-trans
 import { createLedger, linked, openAccount, pending } from '../ledger/ledger-under-test';
 import { FundedPartitions, pay } from '../partitions/funded-partitions';
 import { InMemoryPartitions } from '../partitions/in-memory-partitions';
-import { until } from '../projection/until';
 import { auditLedger } from '../support/audit-ledger';
+import { until } from '../support/until';
 
 const PASSED = { differences: [], unchecked: [] };
 const QUIET = { debug: () => undefined, info: () => undefined, warn: () => undefined, error: () => undefined };

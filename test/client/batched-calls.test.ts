@@ -2,7 +2,8 @@
 import { type LedgerClient, type LedgerError } from '../../src/client';
 import { Connection } from '../../src/client/transport/connection';
 import { clientDefinition } from '../../src/proto/load';
-import { eventually, InMemoryCluster } from './in-memory-cluster';
+import { InMemoryCluster } from './in-memory-cluster';
+import { eventually } from '../support/until';
 
 const pay = { debitAccount: 'A', creditAccount: 'B', amount: '1', ledger: 'USD' };
 

@@ -2,7 +2,8 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { relay } from '../../src/cli/ledger/relay/relay';
 import { type LedgerClient, type LogStream } from '../../src/client';
 import { MAX_RECORDS_AHEAD } from '../../src/streams/delivery-window';
-import { InMemoryCluster, eventually } from './in-memory-cluster';
+import { InMemoryCluster } from './in-memory-cluster';
+import { eventually } from '../support/until';
 
 let cluster: InMemoryCluster;
 let client: LedgerClient;

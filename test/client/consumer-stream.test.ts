@@ -1,5 +1,6 @@
 import { type AssignedPartition, type ConsumedRecord, type LedgerClient, type LogStream } from '../../src/client';
-import { InMemoryCluster, eventually } from './in-memory-cluster';
+import { InMemoryCluster } from './in-memory-cluster';
+import { eventually } from '../support/until';
 
 /**
  * The session timeout of consumers. After it has passed, a consumer without members is assigned its partitions

@@ -1,6 +1,7 @@
 import { type LedgerClient, type LedgerError } from '../../src/client';
 import { NodeError } from '../../src/errors/node-error';
-import { InMemoryCluster, eventually, noLeader } from './in-memory-cluster';
+import { InMemoryCluster, noLeader } from './in-memory-cluster';
+import { eventually } from '../support/until';
 
 const TRANSFER = { debitAccount: 'A', creditAccount: 'B', amount: '1', ledger: 'USD' };
 

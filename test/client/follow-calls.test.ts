@@ -1,5 +1,6 @@
 import { type BalanceChanges, type LedgerClient, type RecordView } from '../../src/client';
-import { InMemoryCluster, eventually } from './in-memory-cluster';
+import { InMemoryCluster } from './in-memory-cluster';
+import { eventually } from '../support/until';
 
 let cluster: InMemoryCluster;
 let client: LedgerClient;

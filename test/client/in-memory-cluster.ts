@@ -175,11 +175,4 @@ export function noLeader(): NodeError {
   return new NodeError('NO_LEADER', 'No leader is known.', { retryAfterMs: 1_000 });
 }
 
-/** Polls until `condition` is true, and fails after the timeout. */
-export async function eventually(what: string, condition: () => boolean, timeoutMs = 100_000): Promise<void> {
-  const deadline = performance.now() + timeoutMs;
-  while (!condition()) {
-    if (performance.now() > deadline) throw new Error(`Waited ${timeoutMs} ms in vain for ${what}.`);
-    await new Promise((resolve) => setTimeout(resolve, 5));
-  }
-}
+export { eventually } from '../support/until';

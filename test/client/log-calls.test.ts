@@ -1,7 +1,8 @@
 import { decodeLedgerRecord, type LedgerClient, type RecordView } from '../../src/client';
 import { NodeError } from '../../src/errors/node-error';
 import { testSize } from '../support/test-size';
-import { InMemoryCluster, eventually, noLeader } from './in-memory-cluster';
+import { InMemoryCluster, noLeader } from './in-memory-cluster';
+import { eventually } from '../support/until';
 
 let cluster: InMemoryCluster;
 let client: LedgerClient;

@@ -1,6 +1,7 @@
 /** Tests addresses at which a node of a different cluster responds. */
 import { LedgerClient } from '../../src/client';
-import { InMemoryCluster, eventually } from './in-memory-cluster';
+import { InMemoryCluster } from './in-memory-cluster';
+import { eventually } from '../support/until';
 
 const pay = { debitAccount: 'A', creditAccount: 'B', amount: '1', ledger: 'USD' };
 

@@ -1,7 +1,8 @@
 import { freePorts } from '../../src/bench/free-ports';
 import { type LedgerClient } from '../../src/client';
 import { NodeError } from '../../src/errors/node-error';
-import { InMemoryCluster, eventually, noLeader } from './in-memory-cluster';
+import { InMemoryCluster, noLeader } from './in-memory-cluster';
+import { eventually } from '../support/until';
 
 let cluster: InMemoryCluster;
 let client: LedgerClient;

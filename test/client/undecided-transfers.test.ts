@@ -4,7 +4,7 @@ import { ResultCode } from '../../src/ledger/commands/result-codes';
 import { createLedger, openAccount } from '../ledger/ledger-under-test';
 import { InMemoryPartitions } from '../partitions/in-memory-partitions';
 import { GrpcTestServer } from '../support/api-servers';
-import { eventually } from './in-memory-cluster';
+import { eventually } from '../support/until';
 
 let partitions: InMemoryPartitions;
 let server: GrpcTestServer;

@@ -3,7 +3,8 @@
  */
 import { packTransfers } from '../../src/client';
 import { NodeError } from '../../src/errors/node-error';
-import { InMemoryCluster, eventually } from './in-memory-cluster';
+import { InMemoryCluster } from './in-memory-cluster';
+import { eventually } from '../support/until';
 
 const pay = { debitAccount: 'A', creditAccount: 'B', amount: '1', ledger: 'USD' };
 

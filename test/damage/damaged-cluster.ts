@@ -8,6 +8,7 @@ import { mergeSources } from '../../src/node/config/sources';
 import { LedgerNode, type ProgramParts } from '../../src/node/ledger-node';
 import { clientDefinition } from '../../src/proto/load';
 import { recordedEvents, type RecordedEvents } from '../node/recorded-events';
+import { eventually } from '../support/until';
 
 export const NODES = 3;
 const PORTS_PER_NODE = 2;
@@ -158,18 +159,7 @@ async function readRecords(client: Client, from: number, to: number): Promise<Bu
   }
 }
 
-/** Polls until the condition holds, ignoring errors that it throws. On timeout, rejects with the last error. */
+/** An error of the condition counts as "not yet", because damaged nodes refuse calls. */
 export async function until(what: string, timeoutMs: number, condition: () => Promise<boolean>): Promise<void> {
-  const deadline = performance.now() + timeoutMs;
-  let reason: unknown;
-  for (;;) {
-    try {
-      if (await condition()) return;
-      reason = undefined;
-    } catch (error) {
-      reason = error;
-    }
-    if (performance.now() > deadline) throw new Error(`Waited ${timeoutMs} ms in vain for ${what}.`, { cause: reason });
-    await new Promise((resolve) => setTimeout(resolve, 50));
-  }
+  await eventually(what, async () => Boolean(await condition()), timeoutMs);
 }

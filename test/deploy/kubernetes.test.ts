@@ -4,7 +4,6 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { get } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as pause } from 'node:timers/promises';
 import { parse, parseAllDocuments } from 'yaml';
 import { LedgerClient } from '../../src/client';
 import { nodeConfig } from '../../src/node/config/node-config';
@@ -13,6 +12,7 @@ import { mergeSources } from '../../src/node/config/sources';
 import { read, ROOT } from '../docs/documents';
 import { copierCommand, Pods } from './pods';
 import { describeWith, succeed } from './program';
+import { until } from '../support/until';
 
 const CHART = join(ROOT, 'deploy', 'helm');
 
@@ -206,12 +206,12 @@ describeWith('helm', 'the Helm chart with cert-manager', () => {
     const files = tlsFiles(containers[0]).map((path) => path.replace('$(NODE_NAME)', NODE).split('/').at(-1)!);
     const contents = (): string[] => files.map((file) => readFileSync(join(own, file), 'utf8'));
     try {
-      await until(() => readdirSync(own).includes(`${NODE}.gossip.key`));
+      await until('the files of the secret', () => readdirSync(own).includes(`${NODE}.gossip.key`));
       const parts = (use: string): string[] => ['tls.crt', 'tls.key', 'ca.crt'].map((key) => `${NODE}-${use}/${key}`);
       expect(contents()).toEqual([...parts('server'), ...parts('peer'), 'g/gossip.key']);
       expect(readdirSync(own)).toHaveLength(files.length);
       writeFileSync(join(all, files[0]!), 'renewed');
-      await until(() => contents()[0] === 'renewed');
+      await until('the renewed file', () => contents()[0] === 'renewed');
     } finally {
       copier.kill('SIGTERM');
     }
@@ -230,9 +230,3 @@ describeWith('helm', 'the Helm chart with cert-manager', () => {
     expect(sources).toEqual(['s', 's', 's', 'p', 'p', 'p', 'g']);
   });
 });
-
-async function until(condition: () => boolean): Promise<void> {
-  const deadline = performance.now() + 60_000;
-  while (!condition() && performance.now() < deadline) await pause(20);
-  expect(condition()).toBe(true);
-}

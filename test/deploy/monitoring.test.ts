@@ -3,12 +3,12 @@ import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as pause } from 'node:timers/promises';
 import { parse } from 'yaml';
 import { freePorts } from '../../src/bench/free-ports';
 import { DevNode } from '../docs/dev-node';
 import { anchors, read, ROOT } from '../docs/documents';
 import { describeWith } from './program';
+import { until as untilTrue } from '../support/until';
 
 const RULES = 'deploy/monitoring/alerts.yaml';
 const TIMEOUT_MS = 120_000;
@@ -63,14 +63,13 @@ describeWith('prometheus', 'a Prometheus with the alerts and the dashboard', () 
   const ask = async (path) => (await (await fetch(`http://${address}/api/v1/${path}`)).json()).data;
 
   async function until(what, condition) {
-    const end = performance.now() + TIMEOUT_MS;
-    for (;;) {
-      const found = await condition().catch(() => false);
-      if (found) return found;
+    let found;
+    const look = async () => {
       if (prometheus.exitCode !== null) throw new Error(`Prometheus ended with status ${prometheus.exitCode}.`);
-      if (performance.now() > end) throw new Error(`Waited ${TIMEOUT_MS} ms for ${what}.`);
-      await pause(100);
-    }
+      return (found = await condition().catch(() => false));
+    };
+    await untilTrue(what, look, undefined, TIMEOUT_MS);
+    return found;
   }
 
   test('evaluates every alert, and a healthy node raises none', async () => {

@@ -5,7 +5,8 @@ import { Keyring } from '../../src/discovery/keyring';
 import { allSee, clock, CLUSTER, eventually, member, startCluster, startNode, stopAll } from './nodes';
 import { Network } from './network';
 import { RawSender } from './raw-sender';
-import { seededRandom, type SeededRandom } from './seeded-random';
+import { seededRandom } from './seeded-random';
+import { type SeededRandom } from '../support/seeded-random';
 
 const DATAGRAMS = 2_000;
 const random = seededRandom('test/discovery/junk.test.ts');

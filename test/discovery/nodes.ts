@@ -3,6 +3,7 @@ import { type Clock, type EventLog, type Random } from '../../src/platform/envir
 import { Gossip } from '../../src/discovery/gossip';
 import { type GossipMember, type MemberState, type Tags } from '../../src/discovery/member';
 import { type GossipIntervals, type GossipOptions } from '../../src/discovery/options';
+import { until } from '../support/until';
 
 /**
  * Each test file uses its own cluster id, because nodes from another file may still be probing a failed member at a
@@ -117,16 +118,11 @@ function overview(nodes: readonly Gossip[]): string {
   return JSON.stringify(nodes.map((node) => node.members().map(({ tags, state }) => `${tags.name} ${state}`)));
 }
 
-/** Waits until the condition holds. Rejects after a timeout that is far longer than the expected wait. */
-export async function eventually(
+export function eventually(
   condition: () => boolean,
   what: string,
-  explain: () => string = () => '',
+  explain?: () => string,
   deadlineMs = 60_000,
 ): Promise<void> {
-  const deadline = performance.now() + deadlineMs;
-  while (!condition()) {
-    if (performance.now() > deadline) throw new Error(`Not within ${deadlineMs} ms: ${what}. ${explain()}`);
-    await new Promise((resolve) => setTimeout(resolve, 5));
-  }
+  return until(what, condition, explain, deadlineMs);
 }

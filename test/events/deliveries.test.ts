@@ -18,10 +18,10 @@ import { pay } from '../partitions/funded-partitions';
 import { type TestDatabase, makeTestDatabase } from '../projection/databases';
 import { logOf } from '../projection/partition-log';
 import { CLUSTER, RunningProjector } from '../projection/running-projector';
-import { until } from '../projection/until';
 import { SeededRandom } from '../support/seeded-random';
 import { EventLedger, filterOf, readerOf } from './event-ledger';
 import { SEED, scenes } from './random-calls';
+import { until } from '../support/until';
 
 jest.setTimeout(300_000);
 

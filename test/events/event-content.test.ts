@@ -5,12 +5,12 @@ import { TransferKind } from '../../src/proto/generated/ledger-v1';
 import { EventCursors, positionOf } from '../../src/service/events/event-cursor';
 import { listEvents } from '../../src/service/events/list-events';
 import { eventJson } from '../../src/proto/event-json';
-import { until } from '../projection/until';
 import { createLedger, linked, openAccount } from '../ledger/ledger-under-test';
 import { pay } from '../partitions/funded-partitions';
 import { transfers } from '../partitions/races/scene';
 import { type Call } from '../support/service-calls';
 import { EventLedger, byId, filterOf, readerOf, rebuiltBalances } from './event-ledger';
+import { until } from '../support/until';
 
 const ACCOUNTS = [...'abcd'];
 const labels = [{ key: 'order', value: '7' }];

@@ -9,8 +9,8 @@ import { PartitionScan } from '../../src/service/events/partition-scan';
 import { watchEvents } from '../../src/service/events/watch-events';
 import { createLedger, openAccount } from '../ledger/ledger-under-test';
 import { pay } from '../partitions/funded-partitions';
-import { until } from '../projection/until';
 import { EventLedger, filterOf, readerOf } from './event-ledger';
+import { until } from '../support/until';
 
 const QUERY = { after: 'latest', filter: filterOf({}), pageSize: 10 };
 const { budget } = readerOf();

@@ -7,6 +7,7 @@ import type { LedgerClient } from '../../src/client';
 import { rulesUpTo } from '../support/test-rules';
 import { NodesInProcess } from '../node/node-in-process';
 import type { RecordedEvents } from '../node/recorded-events';
+import { until } from '../support/until';
 
 const TIMEOUT_MS = 900_000;
 const NAMES = ['a', 'b', 'c'];
@@ -52,14 +53,6 @@ async function untilNextCheck(): Promise<void> {
   }
 }
 
-async function eventually(what: string, condition: () => boolean | Promise<boolean>): Promise<void> {
-  const deadline = performance.now() + 120_000;
-  while (!(await condition())) {
-    if (performance.now() > deadline) throw new Error(`Waited in vain for ${what}.`);
-    await new Promise((resolve) => setTimeout(resolve, 25));
-  }
-}
-
 function flipABit(name: string): void {
   const { accounts } = insides(name).group.machine.state.tables;
   const bob = 2;
@@ -75,7 +68,7 @@ test.each<readonly [string, boolean]>([
   '%s whose state has diverged quarantines itself, and the others continue',
   async (_who, leads) => {
     await untilNextCheck();
-    await eventually('all to have compared', async () => {
+    await until('all to have compared', async () => {
       const texts = await Promise.all(NAMES.map((name) => insides(name).backend.cluster.metricsText()));
       return texts.every(
         (text) => Number(/ledger_state_compared_index\{group="0"\} (\d+)/.exec(text)?.[1]) >= CHECK_INTERVAL_ENTRIES,
@@ -83,12 +76,12 @@ test.each<readonly [string, boolean]>([
     });
     for (const name of NAMES) expect(insides(name).backend.cluster.readiness().ready).toBe(true);
 
-    await eventually('a leader', () => leader() !== '');
+    await until('a leader', () => leader() !== '');
     const broken = NAMES.find((name) => (name === leader()) === leads)!;
     flipABit(broken);
     await untilNextCheck();
     const { backend, group } = insides(broken);
-    await eventually('it to be noticed', () => !backend.cluster.readiness().ready);
+    await until('it to be noticed', () => !backend.cluster.readiness().ready);
     expect(backend.cluster.readiness().reason).toMatch(
       /At entry \d+, the state of this node differs from that of the majority/,
     );
@@ -121,13 +114,13 @@ test.each<readonly [string, boolean]>([
     await expect(backend.cluster.takeSnapshot()).rejects.toMatchObject(refused);
     await expect(group.takeSnapshot()).rejects.toThrow('Snapshots are disabled');
 
-    await eventually('another leader', () => leader() !== '' && leader() !== broken);
+    await until('another leader', () => leader() !== '' && leader() !== broken);
     await untilNextCheck();
     for (const name of NAMES.filter((other) => other !== broken)) {
       expect(insides(name).backend.cluster.readiness().ready).toBe(true);
       expect(await insides(name).backend.cluster.metricsText()).toContain('ledger_state_diverged{group="0"} 0');
     }
-    await eventually('health to name it', async () =>
+    await until('health to name it', async () =>
       (await client.health()).problems.some(({ cause, node }) => cause === 'state_diverged' && node === broken),
     );
     const expected = (CHECK_INTERVAL_ENTRIES * 3) / 100;
@@ -137,7 +130,7 @@ test.each<readonly [string, boolean]>([
     await nodes.stop(broken);
     await nodes.start(broken, rulesUpTo(1));
     await untilNextCheck();
-    await eventually('it to be compared again', async () => {
+    await until('it to be compared again', async () => {
       const text = await insides(broken).backend.cluster.metricsText();
       return Number(/ledger_state_compared_index\{group="0"\} (\d+)/.exec(text)?.[1]) >= 4 * CHECK_INTERVAL_ENTRIES;
     });

@@ -11,8 +11,8 @@ import {
 } from '../../src/ids/run-format';
 import { runsOnDisk } from '../../src/ids/run-copies';
 import { SnapshotError } from '../../src/raft/snapshot';
-import { until } from '../projection/until';
 import { WrittenRuns } from './id-kit';
+import { until } from '../support/until';
 
 /** Flips one bit of a file to simulate bit rot. */
 function flip(written: WrittenRuns, name: string, position: number): void {

@@ -2,8 +2,8 @@ import { checksumsDirectory } from '../../src/ids/block-checksums';
 import { INDEX_BLOCK_BYTES } from '../../src/ids/index-format';
 import { runsOnDisk } from '../../src/ids/run-copies';
 import { BLOCK_BYTES, blockPosition } from '../../src/ids/run-format';
-import { until } from '../projection/until';
 import { DIRECTORY, WrittenRuns } from './id-kit';
+import { until } from '../support/until';
 
 /** Tests blocks with valid checksums that a disk has written into the wrong file. */
 

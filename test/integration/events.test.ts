@@ -7,7 +7,7 @@ import { ledger } from '../cli/ledger/run-command';
 import { byId, polledEvents, rebuiltBalances } from '../events/event-ledger';
 import { ClusterProcess, STEADY } from '../support/cluster-process';
 import { pinnedClient } from '../support/pinned-client';
-import { until } from '../projection/until';
+import { until } from '../support/until';
 
 const NAMES = ['bank', 'a', 'b', 'c'];
 const TYPES = [

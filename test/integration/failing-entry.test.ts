@@ -3,8 +3,8 @@ import { spawnSync } from 'node:child_process';
 import { renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { LedgerClient, partitionOfKey } from '../../src/client';
-import { eventually } from '../node/groups/streams';
 import { ClusterProcess } from '../support/cluster-process';
+import { eventually } from '../support/until';
 
 const program = join(__dirname, '../support/failing-entry.cjs');
 const ACCOUNTS = ['a', 'b', 'c', 'd'];

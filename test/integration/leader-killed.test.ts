@@ -4,6 +4,7 @@ import { ClusterProcess, STEADY } from '../support/cluster-process';
 import { start as startPostgres, type TestPostgres } from '../support/postgres';
 import { testSize } from '../support/test-size';
 import { LedgerClient, decodeLedgerRecord, type RecordView } from '../../src/client';
+import { until } from '../support/until';
 
 const TRANSFERS = testSize(3_000, 10_000);
 const KILLS = 3;
@@ -76,7 +77,7 @@ describe(`${TRANSFERS} transfers while the leader is killed three times`, () => 
   /** Kills and restarts the current leader after each quarter of the transfers. */
   async function killLeaders(): Promise<void> {
     for (let kill = 1; kill <= KILLS; kill += 1) {
-      await waitUntil(`${(kill * TRANSFERS) / (KILLS + 1)} acknowledged transfers`, () =>
+      await until(`${(kill * TRANSFERS) / (KILLS + 1)} acknowledged transfers`, () =>
         Promise.resolve(acknowledged.size >= (kill * TRANSFERS) / (KILLS + 1)),
       );
       const leader = await cluster.leader();
@@ -106,7 +107,7 @@ describe(`${TRANSFERS} transfers while the leader is killed three times`, () => 
     for (const url of urls) {
       const database = new Postgres({ connectionString: url });
       await database.connect();
-      await waitUntil(`the rows of ${new URL(url).pathname}`, async () => {
+      await until(`the rows of ${new URL(url).pathname}`, async () => {
         const { rows } = await database.query<{ count: string }>('SELECT count(*) FROM ledger.transfers');
         return Number(rows[0]?.count) >= TRANSFERS;
       });
@@ -150,12 +151,4 @@ async function recordsOf(address: string): Promise<SeenRecord[]> {
 
 function cents(text: string): number {
   return Number(text.replace('.', ''));
-}
-
-async function waitUntil(what: string, condition: () => Promise<boolean>, deadlineMs = 90_000): Promise<void> {
-  const end = Date.now() + deadlineMs;
-  while (!(await condition())) {
-    if (Date.now() > end) throw new Error(`Waited ${deadlineMs} ms in vain for ${what}.`);
-    await new Promise((resolve) => setTimeout(resolve, 50));
-  }
 }

@@ -7,9 +7,10 @@ import { Rules } from '../../src/ledger/rules-versions';
 import { restore } from '../../src/offline/restore';
 import { NodeFiles } from '../../src/platform/node-files';
 import { BackupReader } from '../../src/raft/backup';
-import { eventually, portOf } from '../node/groups/streams';
+import { portOf } from '../node/groups/streams';
 import { NodesInProcess } from '../node/node-in-process';
 import { testSize } from '../support/test-size';
+import { eventually } from '../support/until';
 
 const RUNS = Number(process.env['LEDGER_RUNS'] ?? testSize(300, 15_000));
 const RUNS_PER_BATCH = 100;

@@ -4,8 +4,8 @@ import { Rules, RULES_VERSIONS } from '../../src/ledger/rules-versions';
 import { verifyDirectory } from '../../src/offline/verify';
 import { NodeFiles } from '../../src/platform/node-files';
 import { expectEventsToGiveBalances } from '../events/event-ledger';
-import { eventually } from '../node/groups/streams';
 import { NodesInProcess } from '../node/node-in-process';
+import { eventually } from '../support/until';
 
 const PARTS = { alone: true, ids: { runRows: 64, keptRows: 0 } };
 const ACCOUNTS = ['a', 'b', 'c', 'd'];

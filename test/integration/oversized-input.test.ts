@@ -12,11 +12,11 @@ import { type BatchCallsResponse, TransferKind } from '../../src/proto/generated
 import { decodeRpcStatus } from '../../src/proto/rpc-status';
 import { ACTIONS } from '../../src/security/permissions/objects';
 import { framed, prefix, RawCall, type RawStatus } from '../api/grpc/raw-call';
-import { eventually } from '../api/grpc/streams';
 import { ClusterProcess, STEADY } from '../support/cluster-process';
 import { delimited, type GrpcRow, grpcRowsOf, type Method, METHODS, VALID_ITEMS } from './oversized-input/grpc-table';
 import { type HttpRow, httpRowsOf, type OpenApi } from './oversized-input/http-table';
 import { accountNames, grpcPairs, httpPairs, labelList, payments, times } from './oversized-input/pair-table';
+import { eventually } from '../support/until';
 
 /** An error response must not echo the input. */
 const MAX_RESPONSE_BYTES = 4096;

@@ -3,7 +3,7 @@ import { start as startPostgres, type TestPostgres } from '../support/postgres';
 import { LedgerClient } from '../../src/client';
 import { NodeFiles } from '../../src/platform/node-files';
 import { checkProjection } from '../../src/offline/projection';
-import { until } from '../projection/until';
+import { until } from '../support/until';
 
 /** Duration of the Postgres outage in seconds. `./scripts/projection-faults` sets it to a minute. */
 const OUTAGE = Number(process.env['LEDGER_TEST_OUTAGE'] ?? 4);

@@ -12,6 +12,7 @@ import { BROKER_USER, type BrokerProcess, kafkaServer, natsServer, whyNoKafka, w
 import { ClusterProcess } from '../support/cluster-process';
 import { describeUnless } from '../support/optional-tests';
 import { relayedMessages } from '../support/relayed-messages';
+import { until } from '../support/until';
 
 const PROGRAM = join(__dirname, '../../dist/cli/ledger.js');
 const RECORDS = 2_000;
@@ -273,12 +274,4 @@ async function readTopic(kafka: Kafka, topic: string): Promise<readonly Arrived[
   await until('the whole topic', () => left.size === 0);
   await consumer.disconnect();
   return arrived;
-}
-
-async function until(what: string, condition: () => Promise<boolean> | boolean): Promise<void> {
-  const end = performance.now() + 120_000;
-  while (!(await condition())) {
-    if (performance.now() > end) throw new Error(`Waited two minutes in vain for ${what}.`);
-    await pause(50);
-  }
 }

@@ -9,8 +9,8 @@ import { type LedgerClient } from '../../src/client';
 import { withNode } from '../archive/restored-node';
 import { ledger } from '../cli/ledger/run-command';
 import { runCommand } from '../cli/node-command';
-import { until } from '../projection/until';
 import { start, type TestPostgres } from '../support/postgres';
+import { until } from '../support/until';
 
 const folder = mkdtempSync(join(tmpdir(), 'ledger-copy-'));
 const archive = join(folder, 'archive');

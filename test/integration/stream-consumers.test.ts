@@ -1,6 +1,6 @@
-import { setTimeout as pause } from 'node:timers/promises';
 import { type ConsumedRecord, LedgerClient, type LogStream, type RecordPlace } from '../../src/client';
 import { ClusterProcess } from '../support/cluster-process';
+import { until } from '../support/until';
 
 const PARTITIONS = 3;
 const RECORDS = 600;
@@ -89,11 +89,3 @@ describe('consumers and producers while nodes are killed', () => {
     await one.close();
   }
 });
-
-async function until(what: string, condition: () => Promise<boolean> | boolean): Promise<void> {
-  const end = performance.now() + 120_000;
-  while (!(await condition())) {
-    if (performance.now() > end) throw new Error(`Waited two minutes in vain for ${what}.`);
-    await pause(20);
-  }
-}

@@ -4,7 +4,7 @@ import type { GroupRuntime } from '../../src/group/group-runtime';
 import { Rules } from '../../src/ledger/rules-versions';
 import { systemClock } from '../../src/platform/environment';
 import { NodesInProcess } from '../node/node-in-process';
-import { eventually } from '../node/groups/streams';
+import { eventually } from '../support/until';
 
 const NAMES = ['a', 'b', 'c'];
 const TIMEOUT_MS = 300_000;

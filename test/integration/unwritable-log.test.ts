@@ -4,7 +4,7 @@ import { closeSync, mkdtempSync, openSync, rmSync, writeFileSync } from 'node:fs
 import { tmpdir } from 'node:os';
 import { basename, join, resolve } from 'node:path';
 import { freePorts } from '../../src/bench/free-ports';
-import { eventually } from '../node/groups/streams';
+import { eventually } from '../support/until';
 
 const PROGRAM = resolve(__dirname, '../../dist/cli/ledger-node.js');
 

@@ -4,8 +4,8 @@ import { json } from 'node:stream/consumers';
 import { LedgerClient } from '../../src/client';
 import { ledger } from '../cli/ledger/run-command';
 import { polledEvents, transfersOf } from '../events/event-ledger';
-import { until } from '../projection/until';
 import { ClusterProcess, STEADY } from '../support/cluster-process';
+import { until } from '../support/until';
 
 const [WALLETS, PAYMENTS] = [60, 600];
 

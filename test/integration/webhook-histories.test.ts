@@ -9,11 +9,11 @@ import { LedgerClient } from '../../src/client';
 import { restoreInto, withNode } from '../archive/restored-node';
 import { runCommand } from '../cli/node-command';
 import { polledEvents } from '../events/event-ledger';
-import { until } from '../projection/until';
 import { ClusterProcess } from '../support/cluster-process';
 import { SeededRandom } from '../support/seeded-random';
 import { testSeed } from '../support/test-seed';
 import { testSize } from '../support/test-size';
+import { until } from '../support/until';
 
 const SEED = testSeed('LEDGER_SEED');
 const FORMATS = ['events', 'records'] as const;

@@ -1,11 +1,11 @@
 import { createServer } from 'node:http';
 import { type AddressInfo } from 'node:net';
-import { setTimeout as pause } from 'node:timers/promises';
 import { LedgerClient } from '../../src/client';
 import { ledger } from '../cli/ledger/run-command';
 import { CHROMIUM, openBrowser } from '../console/browser';
 import { ClusterProcess, STEADY } from '../support/cluster-process';
 import { sayNotRun } from '../support/small-disk';
+import { until as untilTrue } from '../support/until';
 
 const RECORDS = 400;
 
@@ -79,11 +79,6 @@ else {
   });
 }
 
-async function until(what: string, condition: () => Promise<boolean> | boolean): Promise<void> {
-  const end = performance.now() + 120_000;
-  while (!(await condition())) {
-    if (performance.now() > end)
-      throw new Error(`Waited two minutes in vain for ${what}; ${arrived.size} have arrived.`);
-    await pause(50);
-  }
+function until(what: string, condition: () => unknown): Promise<void> {
+  return untilTrue(what, condition, () => `${arrived.size} have arrived.`);
 }

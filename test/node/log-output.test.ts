@@ -3,7 +3,7 @@ import { closeSync, constants, mkdtempSync, openSync, readFileSync, readSync, rm
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { LogOutput } from '../../src/node/log-output';
-import { eventually } from './groups/streams';
+import { eventually } from '../support/until';
 
 const folder = mkdtempSync(join(tmpdir(), 'ledger-log-output-'));
 afterAll(() => rmSync(folder, { recursive: true }));

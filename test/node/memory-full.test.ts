@@ -1,8 +1,9 @@
 /** The memory of a follower is full, and the calls go to the leader. */
 import { type LedgerClient } from '../../src/client';
 import { Rules } from '../../src/ledger/rules-versions';
-import { eventually, portOf } from './groups/streams';
+import { portOf } from './groups/streams';
 import { NodesInProcess } from './node-in-process';
+import { eventually } from '../support/until';
 
 const nodes = new NodesInProcess();
 let client: LedgerClient;

@@ -7,6 +7,7 @@ import { LedgerState } from '../../src/ledger/state';
 import { nameOf } from './membership/members';
 import { OneNode } from './one-node';
 import { type Backend } from '../../src/service/backend';
+import { until } from '../support/until';
 
 /** A generous timeout for results that are immediate unless the machine is busy. */
 const TIMEOUT_MS = 60_000;
@@ -25,14 +26,6 @@ const produce = (port: Backend, ...values: string[]): Promise<Committed> =>
     },
     TIMEOUT_MS,
   );
-
-const until = async (what: string, look: () => boolean): Promise<void> => {
-  const deadline = Date.now() + TIMEOUT_MS;
-  while (!look()) {
-    if (Date.now() > deadline) throw new Error(`Waited in vain for ${what}.`);
-    await new Promise((resolve) => setTimeout(resolve, 5));
-  }
-};
 
 describe('a node without a cluster', () => {
   const service = new NodeBackend({

@@ -4,9 +4,9 @@ import { NodeFiles } from '../../src/platform/node-files';
 import { EmbeddedFolder } from '../../src/projection/embedded/embedded-folder';
 import { PostgresDatabase } from '../../src/projection/postgres/postgres-database';
 import { checkProjection, rebuildProjection } from '../../src/offline/projection';
-import { until } from '../projection/until';
 import { start, type TestPostgres } from '../support/postgres';
 import { filesBelow, flipBit, WrittenDirectory } from './written-directory';
+import { until } from '../support/until';
 
 const MINUTES = 180_000;
 

@@ -4,8 +4,9 @@ import { Rules, RULES_VERSIONS } from '../../src/ledger/rules-versions';
 import { DirectorySource } from '../../src/offline/directory-source';
 import { repartition } from '../../src/offline/repartition/repartition';
 import { NodeFiles } from '../../src/platform/node-files';
-import { eventually, portOf } from '../node/groups/streams';
+import { portOf } from '../node/groups/streams';
 import { NodesInProcess } from '../node/node-in-process';
+import { eventually } from '../support/until';
 
 const PARTITIONS = 4;
 const NAMES = Array.from({ length: 12 }, (_, i) => `account-${i}`);

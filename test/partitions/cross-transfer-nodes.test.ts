@@ -7,9 +7,10 @@ import { CrossTransferDriver } from '../../src/partitions/cross/cross-transfer-d
 import { partitionOf } from '../../src/partitions/cross/cross-transfer-ports';
 import { systemCrossTransferClock } from '../../src/partitions/cross/cross-transfer-clock';
 import { createLedger, decodeRows, openAccount, transfer } from '../ledger/ledger-under-test';
-import { changeCatalog, eventually, portOf } from '../node/groups/streams';
+import { changeCatalog, portOf } from '../node/groups/streams';
 import { NodesInProcess } from '../node/node-in-process';
 import { recordedEvents } from '../node/recorded-events';
+import { eventually } from '../support/until';
 
 const NAMES = ['a', 'b', 'c'];
 const PARTITIONS = [0, 1];

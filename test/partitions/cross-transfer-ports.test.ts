@@ -8,8 +8,8 @@ import { completingWrite, partitionOf } from '../../src/partitions/cross/cross-t
 import { systemCrossTransferClock } from '../../src/partitions/cross/cross-transfer-clock';
 import { transactionDigest } from '../../src/ledger/commands/transaction-digest';
 import { decodeRows, linked, openAccount, transfer, type TransferOptions } from '../ledger/ledger-under-test';
-import { eventually } from '../node/groups/streams';
 import { SingleNodePort } from '../support/single-node-port';
+import { eventually } from '../support/until';
 
 const QUIET = { debug: () => undefined, info: () => undefined, warn: () => undefined, error: () => undefined };
 

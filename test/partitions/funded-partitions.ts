@@ -2,8 +2,8 @@ import { expiryRecords } from '../../src/group/hold-expiry';
 import { type Command } from '../../src/ledger/commands/commands';
 import { LedgerState } from '../../src/ledger/state';
 import { createLedger, openAccount, transfer } from '../ledger/ledger-under-test';
-import { until } from '../projection/until';
 import { InMemoryPartitions } from './in-memory-partitions';
+import { until } from '../support/until';
 
 export function pay(id: string, from: string, to: string, amount = '1', ledger = ''): Command {
   return transfer({ id, from, to, amount, ledger });

@@ -5,10 +5,10 @@ import { encodeRulesVersion } from '../../src/ledger/rules-versions';
 import { BatchKind } from '../../src/log/batch';
 import { adjust, createLedger, linked, pending, post, reversal, transfer, update } from '../ledger/ledger-under-test';
 import { recordsOf, sendOf } from '../ledger/money-flows/flow-drawer';
-import { until } from '../projection/until';
 import { SeededRandom } from '../support/seeded-random';
 import { type SingleNodePort } from '../support/single-node-port';
 import { InMemoryPartitions } from './in-memory-partitions';
+import { until } from '../support/until';
 
 const ROUNDS = 12;
 

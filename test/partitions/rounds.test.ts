@@ -16,10 +16,10 @@ import {
   update,
   voids,
 } from '../ledger/ledger-under-test';
-import { until } from '../projection/until';
 import { encodePackedRows } from '../support/record-bytes';
 import { FundedPartitions, pay } from './funded-partitions';
 import { letRequestsAdvance, nameOf } from './in-memory-partitions';
+import { until } from '../support/until';
 
 const HOUR_MS = 3_600_000;
 const UNTOUCHED = '10000/0/0';

@@ -7,9 +7,9 @@ import { RULES_VERSIONS } from '../../src/ledger/rules-versions';
 import { Epoch } from '../../src/partitions/coordinator/epoch';
 import { chunkOf } from '../../src/partitions/requests';
 import { createLedger, decodeRows, linked, reversal, transfer } from '../ledger/ledger-under-test';
-import { until } from '../projection/until';
 import { FundedPartitions, pay } from './funded-partitions';
 import { letRequestsAdvance, nameOf } from './in-memory-partitions';
+import { until } from '../support/until';
 
 let partitions: FundedPartitions;
 

@@ -8,7 +8,6 @@ import { RecordType, countRecords, encodeValues, iterateChunks } from '../../src
 import { NO_EFFECT } from '../../src/partitions/coordinator/deliveries';
 import { chunkOf } from '../../src/partitions/requests';
 import { createLedger, decodeRows, linked, openAccount, update } from '../ledger/ledger-under-test';
-import { until } from '../projection/until';
 import { SeededRandom } from '../support/seeded-random';
 import { type Call, serviceOf } from '../support/service-calls';
 import { testSeed } from '../support/test-seed';
@@ -17,6 +16,7 @@ import { FundedPartitions, pay } from './funded-partitions';
 import { nameOf } from './in-memory-partitions';
 import { KINDS } from './races/kinds';
 import { Scene } from './races/scene';
+import { until } from '../support/until';
 
 const SEED = testSeed('LEDGER_SEED');
 const SCENES = testSize(4, 60);

@@ -7,7 +7,7 @@ import { makeTestDatabase, type TestDatabase } from './databases';
 import { History } from './history';
 import { ledger, RandomHistory } from './random-history';
 import { CLUSTER, RunningProjector } from './running-projector';
-import { until } from './until';
+import { until } from '../support/until';
 
 const RESTORED = 'a'.repeat(32);
 const RESTORED_AGAIN = 'b'.repeat(32);

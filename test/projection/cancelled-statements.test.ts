@@ -5,7 +5,7 @@ import { compiled } from './compiled';
 import { KINDS, makeTestDatabase, type TestDatabase } from './databases';
 import { RandomHistory } from './random-history';
 import { CLUSTER } from './running-projector';
-import { until } from './until';
+import { until } from '../support/until';
 
 const MINUTES = 600_000;
 const ENDLESS = 'WITH RECURSIVE t(n) AS (SELECT 1 UNION ALL SELECT n FROM t) SELECT count(*) FROM t';
@@ -40,12 +40,9 @@ describe.each(KINDS)('a statement that does not end, in %s', (kind) => {
     return rows.length > 0;
   }
 
-  async function eventually(isExpected: boolean): Promise<void> {
-    const deadline = Date.now() + 45_000;
-    while ((await isExecuting()) !== isExpected) {
-      if (Date.now() > deadline) throw new Error(`The statement is ${isExpected ? 'not' : 'still'} executing.`);
-      await new Promise((resolve) => setTimeout(resolve, 50));
-    }
+  function eventually(isExpected: boolean): Promise<void> {
+    const what = `the statement to ${isExpected ? 'begin' : 'end'}`;
+    return until(what, async () => (await isExecuting()) === isExpected, undefined, 45_000);
   }
 
   /**

@@ -5,8 +5,8 @@ import { PostgresDatabase } from '../../src/projection/postgres/postgres-databas
 import { NoFreeConnectionError, PostgresPool } from '../../src/projection/postgres/postgres-pool';
 import { start, type TestPostgres } from '../support/postgres';
 import { POOLERS, startPooler } from './poolers';
-import { until } from './until';
 import { Messages, typeOf } from './wire';
+import { until } from '../support/until';
 
 jest.setTimeout(300_000);
 

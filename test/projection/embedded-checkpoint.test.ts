@@ -15,7 +15,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { EmbeddedDatabase } from '../../src/projection/embedded/embedded-database';
 import { rollBack, UndoFile } from '../../src/projection/embedded/undo-file';
-import { until } from './until';
+import { until } from '../support/until';
 
 const MINUTES = 600_000;
 const root = mkdtempSync(join(tmpdir(), 'ledger-checkpoint-'));

@@ -12,7 +12,7 @@ import { PartFeed } from './part-feed';
 import { RandomHistory } from './random-history';
 import { CLUSTER, RunningProjector } from './running-projector';
 import { inGerman } from './translated-server';
-import { until } from './until';
+import { until } from '../support/until';
 
 const MINUTES = 600_000;
 

@@ -6,8 +6,8 @@ import { expectRowsToEqualState } from './expected-rows';
 import { PartFeed } from './part-feed';
 import { RandomHistory } from './random-history';
 import { CLUSTER } from './running-projector';
-import { until } from './until';
 import { testSeed } from '../support/test-seed';
+import { until } from '../support/until';
 
 const MINUTES = 600_000;
 const SEED = testSeed('LEDGER_TEST_SEED');

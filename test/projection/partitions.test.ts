@@ -10,7 +10,7 @@ import { start, type TestPostgres } from '../support/postgres';
 import { compiled } from './compiled';
 import { CLUSTER } from './running-projector';
 import { lastOutcome, NOTHING, transfer, TwoLogs } from './two-logs';
-import { until } from './until';
+import { until } from '../support/until';
 
 const MINUTES = 600_000;
 

@@ -5,8 +5,8 @@ import { connect, createServer, type AddressInfo, type Server, type Socket } fro
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { freePorts } from '../../src/bench/free-ports';
-import { until } from './until';
 import { errorMessage, int32, message, Messages, typeOf } from './wire';
+import { until } from '../support/until';
 
 /** A connection pooler in transaction mode, in front of a test's own server. */
 export interface Pooler {

@@ -5,8 +5,8 @@ import { KINDS, makeTestDatabase, type TestDatabase } from './databases';
 import { expectRowsToEqualState } from './expected-rows';
 import { RandomHistory, randomFrom } from './random-history';
 import { CLUSTER } from './running-projector';
-import { until } from './until';
 import { testSeed } from '../support/test-seed';
+import { until } from '../support/until';
 
 const SEED = testSeed('LEDGER_TEST_SEED');
 const REPEAT = `LEDGER_TEST_SEED=${SEED} npm test -- test/projection/process-kill.test.ts`;

@@ -13,7 +13,7 @@ import { makeTestDatabase, type TestDatabase } from './databases';
 import { expectRowsToEqualState } from './expected-rows';
 import { RandomHistory } from './random-history';
 import { CLUSTER } from './running-projector';
-import { until } from './until';
+import { until } from '../support/until';
 
 const MINUTES = 600_000;
 const IDENTITY = { clusterId: CLUSTER, group: 0, projector: 'one' };

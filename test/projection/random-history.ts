@@ -6,6 +6,7 @@ import { type PackedTransfer } from '../../src/ledger/codecs/packed-rows';
 import { Operations } from '../ledger/long-history/operations';
 import { History } from './history';
 import { encodePackedRows } from '../support/record-bytes';
+import { SeededRandom } from '../support/seeded-random';
 
 const NO_METADATA = Buffer.alloc(0);
 const NAMES = ['alice', 'bob', 'Zoë "the {quick}"', 'users:carol:wallet', "o'brien", 'back\\slash', '日本', 'a,b'];
@@ -13,15 +14,10 @@ const NAMES = ['alice', 'bob', 'Zoë "the {quick}"', 'users:carol:wallet', "o'br
 /** Maximum number of operations per batch. It is small, since most checks replay the whole log. */
 const MAX_OPERATIONS = 25;
 
-/** A small seeded random number generator (mulberry32), so that a run can be reproduced. */
+/** Returns a function that draws numbers in [0, 1). */
 export function randomFrom(seed: number): () => number {
-  let state = seed >>> 0;
-  return () => {
-    state = (state + 0x6d2b79f5) >>> 0;
-    let mixed = Math.imul(state ^ (state >>> 15), 1 | state);
-    mixed = (mixed + Math.imul(mixed ^ (mixed >>> 7), 61 | mixed)) ^ mixed;
-    return ((mixed ^ (mixed >>> 14)) >>> 0) / 2 ** 32;
-  };
+  const random = new SeededRandom(seed);
+  return () => random.next();
 }
 
 /** Returns a deterministic UUID: the same `n` always gives the same id. */

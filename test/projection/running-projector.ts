@@ -3,7 +3,7 @@ import { systemRandom } from '../../src/platform/environment';
 import { Projector } from '../../src/projection/projector';
 import { type ProjectionSource, type ProjectionStatus } from '../../src/projection/source';
 import { type TestDatabase } from './databases';
-import { until } from './until';
+import { until } from '../support/until';
 
 export const CLUSTER = '0123456789abcdef0123456789abcdef';
 

@@ -11,7 +11,7 @@ import { createUnionViews, schemaOf } from '../../src/projection/schema/union-sc
 import { KINDS, makeTestDatabase, type TestDatabase } from './databases';
 import { CLUSTER } from './running-projector';
 import { lastOutcome, NOTHING, TwoLogs } from './two-logs';
-import { until } from './until';
+import { until } from '../support/until';
 
 const MINUTES = 600_000;
 const IN_TRANSACTION = { settles: false, countsOnce: true };

@@ -1,4 +1,4 @@
-/** The Mulberry32 generator, which is small, good enough for tests and identical on every machine. */
+/** Tommy Ettinger's Mulberry32 generator, which is small, good enough for tests and identical on every machine. */
 export class SeededRandom {
   private state: number;
 

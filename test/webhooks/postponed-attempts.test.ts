@@ -7,7 +7,7 @@ import { type FilterRequest, RecordFilter } from '../../src/service/follow/recor
 import { eventOf } from '../../src/webhooks/webhook-event';
 import { createLedger, linked, transfer } from '../ledger/ledger-under-test';
 import { InMemoryPartitions } from '../partitions/in-memory-partitions';
-import { until } from '../projection/until';
+import { until } from '../support/until';
 
 const partitions = new InMemoryPartitions(4);
 const pay = (id: string, from: string, to: string, amount = 100n) => transfer({ id, from, to, amount, ledger: 'USD' });

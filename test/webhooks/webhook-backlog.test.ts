@@ -5,7 +5,7 @@ import { countBacklog, type WebhookBacklog } from '../../src/service/streams/web
 import { encodeWebhookSettings } from '../../src/service/streams/webhook-settings';
 import { createLedger, transfer } from '../ledger/ledger-under-test';
 import { InMemoryPartitions } from '../partitions/in-memory-partitions';
-import { until } from '../projection/until';
+import { until } from '../support/until';
 
 const NO_FILTER = { types: [], commands: [], ledgers: [], accounts: [], handles: [], results: [] };
 

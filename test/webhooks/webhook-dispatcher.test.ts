@@ -16,6 +16,7 @@ import { encodeValues } from '../../src/log/chunk';
 import { type TargetRules } from '../../src/security/allowed-targets';
 import { WebhookDispatcher } from '../../src/webhooks/webhook-dispatcher';
 import { SingleNodePort } from '../support/single-node-port';
+import { until as untilTrue } from '../support/until';
 
 const LOOPBACK: TargetRules = { names: [], networks: [{ address: '127.0.0.1', prefix: 32 }], isPublicAllowed: false };
 /** These calls are assumed to be authorized already. */
@@ -100,12 +101,8 @@ const valuesOf = (all: readonly Arrived[]): unknown[] =>
   all.map(({ body }) => (JSON.parse(body) as { value: unknown }).value);
 const state = async (): Promise<object | undefined> => (await listWebhooks(port.backend, CONTEXT))[0];
 
-async function until(what: string, condition: () => Promise<boolean> | boolean): Promise<void> {
-  const end = performance.now() + 120_000;
-  while (!(await condition())) {
-    if (performance.now() > end) throw new Error(`Waited in vain for ${what}; there are ${valuesOf(arrived).join()}.`);
-    await pause(10);
-  }
+function until(what: string, condition: () => unknown): Promise<void> {
+  return untilTrue(what, condition, () => `There are ${valuesOf(arrived).join()}.`);
 }
 
 test('a webhook whose next record was deleted pauses, also after a resume, until it is reset', async () => {

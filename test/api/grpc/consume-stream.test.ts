@@ -5,7 +5,8 @@ import { clientDefinition } from '../../../src/proto/load';
 import { type ConsumeResponse } from '../../../src/proto/generated/log-v1';
 import { GrpcTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
-import { eventually, follow } from './streams';
+import { follow } from './streams';
+import { eventually } from '../../support/until';
 
 const { ConsumeStream } = clientDefinition('log.v1.Log');
 

@@ -12,7 +12,8 @@ import {
 import { clientDefinition } from '../../../src/proto/load';
 import { call, GrpcTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
-import { eventually, openStream, type StreamUnderTest } from './streams';
+import { openStream, type StreamUnderTest } from './streams';
+import { eventually } from '../../support/until';
 
 const { OpenAccounts, CreateTransfers, DryRunStream, GetBalances } = clientDefinition('ledger.v1.Ledger');
 const LIMITS = { batchItems: 10, batchBytes: 8192, pageItems: 2 };

@@ -12,7 +12,8 @@ import { openAccount, packed } from '../../ledger/ledger-under-test';
 import { call, failureOf, GrpcTestServer } from '../../support/api-servers';
 import { encodePackedRows } from '../../support/record-bytes';
 import { SingleNodePort } from '../../support/single-node-port';
-import { eventually, follow, type StreamUnderTest } from './streams';
+import { follow, type StreamUnderTest } from './streams';
+import { eventually } from '../../support/until';
 
 const LEDGER = clientDefinition('ledger.v1.Ledger');
 const LOG = clientDefinition('log.v1.Log');

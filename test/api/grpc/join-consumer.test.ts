@@ -2,7 +2,8 @@ import { status, type Client } from '@grpc/grpc-js';
 import { clientDefinition } from '../../../src/proto/load';
 import { call, GrpcTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
-import { eventually, openStream } from './streams';
+import { openStream } from './streams';
+import { eventually } from '../../support/until';
 
 const LOG = clientDefinition('log.v1.Log');
 

@@ -3,8 +3,9 @@ import { NodeError } from '../../../src/errors/node-error';
 import { clientDefinition } from '../../../src/proto/load';
 import { GrpcTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
-import { eventually, openStream, type StreamUnderTest } from './streams';
+import { openStream, type StreamUnderTest } from './streams';
 import { type ProduceRequestOut, type ProduceResponse } from '../../../src/proto/generated/log-v1';
+import { eventually } from '../../support/until';
 
 const { ProduceStream } = clientDefinition('log.v1.Log');
 const value = (text: string): ProduceRequestOut => ({ record: { value: Buffer.from(text) } });

@@ -6,7 +6,8 @@ import { type ProduceRequestOut } from '../../../src/proto/generated/log-v1';
 import { Access } from '../../../src/security/access';
 import { call, failureOf, GrpcTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
-import { eventually, follow, openStream } from './streams';
+import { follow, openStream } from './streams';
+import { eventually } from '../../support/until';
 
 const LOG = clientDefinition('log.v1.Log');
 

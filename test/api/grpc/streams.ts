@@ -87,11 +87,4 @@ export function follow<Request, Response>(
   return stream;
 }
 
-/** Resolves once `condition` is true. Rejects after a hundred seconds with an error that names `what`. */
-export async function eventually(what: string, condition: () => boolean): Promise<void> {
-  const deadline = Date.now() + 100_000;
-  while (!condition()) {
-    if (Date.now() > deadline) throw new Error(`Waited a hundred seconds in vain for: ${what}.`);
-    await new Promise((resolve) => setTimeout(resolve, 5));
-  }
-}
+export { eventually } from '../../support/until';

@@ -7,8 +7,9 @@ import { clientDefinition } from '../../../src/proto/load';
 import { type SubmitBatchRequestOut, type SubmitBatchResponse } from '../../../src/proto/generated/ledger-v1';
 import { call, GrpcTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
-import { eventually, openStream, type StreamUnderTest } from './streams';
+import { openStream, type StreamUnderTest } from './streams';
 import { encodePackedRows } from '../../support/record-bytes';
+import { eventually } from '../../support/until';
 
 const { OpenAccounts, SubmitBatches } = clientDefinition('ledger.v1.Ledger');
 

@@ -15,7 +15,8 @@ import { GrpcTestServer } from '../../support/api-servers';
 import { encodePackedRows } from '../../support/record-bytes';
 import { serviceOf } from '../../support/service-calls';
 import { SingleNodePort } from '../../support/single-node-port';
-import { eventually, openStream } from './streams';
+import { openStream } from './streams';
+import { eventually } from '../../support/until';
 
 const [LEDGER, LOG] = [clientDefinition('ledger.v1.Ledger'), clientDefinition('log.v1.Log')];
 const POLICY = 'p, tenant, debit/USD/t:*, transfer\np, tenant, credit/USD/t:*, transfer\np, tenant, *, produce\n';

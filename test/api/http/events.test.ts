@@ -3,8 +3,8 @@ import { encodeValues, RecordType } from '../../../src/log/chunk';
 import { Limiter } from '../../../src/service/limits/limiter';
 import { HttpTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
-import { eventually } from '../grpc/streams';
 import { rawRequest } from './raw-http';
+import { eventually } from '../../support/until';
 
 let port: SingleNodePort;
 let server: HttpTestServer;

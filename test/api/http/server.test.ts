@@ -1,9 +1,9 @@
 import { connect } from 'node:net';
-import { until } from '../../projection/until';
 import { HttpTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 import { junkOf } from '../junk-bytes';
 import { exchange, parseAnswer, rawRequest } from './raw-http';
+import { until } from '../../support/until';
 
 const MIB = 1024 * 1024;
 const PAYMENT = JSON.stringify({ from: 'A', to: 'B', amount: '1', request_id: 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11' });

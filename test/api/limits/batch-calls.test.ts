@@ -5,8 +5,8 @@ import { clientDefinition } from '../../../src/proto/load';
 import { decodeRpcStatus } from '../../../src/proto/rpc-status';
 import { type LimiterOptions } from '../../../src/service/limits/limiter';
 import { framed, type RawCall } from '../grpc/raw-call';
-import { eventually } from '../grpc/streams';
 import { LimitedNode } from './limited-node';
+import { eventually } from '../../support/until';
 
 const { BatchCalls, GetBalances } = clientDefinition('ledger.v1.Ledger');
 const { Produce, GetServers } = clientDefinition('log.v1.Log');

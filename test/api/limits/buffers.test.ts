@@ -4,8 +4,8 @@ import { status } from '@grpc/grpc-js';
 import { type BufferTimeouts } from '../../../src/service/limits/buffer-queue';
 import { clientDefinition } from '../../../src/proto/load';
 import { framed, prefix } from '../grpc/raw-call';
-import { eventually } from '../grpc/streams';
 import { head, LimitedNode } from './limited-node';
+import { eventually } from '../../support/until';
 
 const { Consume, ConsumeStream, Produce, ProduceStream } = clientDefinition('log.v1.Log');
 const { SubmitBatches } = clientDefinition('ledger.v1.Ledger');

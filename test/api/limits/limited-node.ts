@@ -16,7 +16,7 @@ import { Permissions } from '../../../src/security/permissions/permissions';
 import { GrpcTestServer, HttpTestServer, withoutAccessControl } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 import { framed, RawCall, type RawStatus } from '../grpc/raw-call';
-import { eventually } from '../grpc/streams';
+import { eventually } from '../../support/until';
 
 type Method<Request> = Pick<MethodDefinition<Request, unknown>, 'path' | 'requestSerialize'>;
 

@@ -4,8 +4,8 @@ import { SPARE_CONNECTIONS } from '../../../src/service/limits/connections';
 import { type LimiterOptions } from '../../../src/service/limits/limiter';
 import { clientDefinition } from '../../../src/proto/load';
 import { framed, prefix, type RawCall } from '../grpc/raw-call';
-import { eventually } from '../grpc/streams';
 import { head, LimitedNode } from './limited-node';
+import { eventually } from '../../support/until';
 
 const { WatchBalances, SubmitBatches } = clientDefinition('ledger.v1.Ledger');
 const { GetServers, Produce, ProduceStream } = clientDefinition('log.v1.Log');

@@ -1,7 +1,8 @@
 import { encodeCommand } from '../../../src/ledger/codecs/command-codec';
 import { encodeValues, RecordType } from '../../../src/log/chunk';
-import { InMemoryCluster, eventually, noLeader } from '../../client/in-memory-cluster';
+import { InMemoryCluster, noLeader } from '../../client/in-memory-cluster';
 import { anyNumber, anyText, type CommandOptions, type CommandResult, ledger, matching } from './run-command';
+import { eventually } from '../../support/until';
 
 let cluster: InMemoryCluster;
 

@@ -2,7 +2,8 @@
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { InMemoryCluster, eventually } from '../../client/in-memory-cluster';
+import { InMemoryCluster } from '../../client/in-memory-cluster';
+import { eventually } from '../../support/until';
 
 const PROGRAM = resolve(__dirname, '../../../dist/cli/ledger.js');
 

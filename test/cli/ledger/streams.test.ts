@@ -1,7 +1,8 @@
 import { LedgerClient } from '../../../src/client';
-import { InMemoryCluster, eventually } from '../../client/in-memory-cluster';
+import { InMemoryCluster } from '../../client/in-memory-cluster';
 import { partitionOfKey } from '../../../src/placement/key-partition';
 import { anyNumber, type CommandOptions, type CommandResult, ledger, matching } from './run-command';
+import { eventually } from '../../support/until';
 
 let cluster: InMemoryCluster;
 

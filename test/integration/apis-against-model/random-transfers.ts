@@ -3,6 +3,7 @@
  * input.
  */
 import { isUuid, type TransferRequest, type Unit } from './transfer-request';
+import { SeededRandom } from '../../support/seeded-random';
 
 export const LEDGERS = { USD: 2, JPY: 0, WEI: 18, DEV: 2 } as const;
 export type LedgerCode = keyof typeof LEDGERS;
@@ -29,10 +30,10 @@ export class Draw {
   private readonly made: string[] = [];
   private readonly held: string[] = [];
   private next = 0;
-  private state: number;
+  private readonly random: SeededRandom;
 
   constructor(private readonly seed: number) {
-    this.state = seed >>> 0;
+    this.random = new SeededRandom(seed);
   }
 
   unit(): Unit {
@@ -138,12 +139,9 @@ export class Draw {
     return items[this.below(items.length)];
   }
 
-  /** Returns an integer below `end`. Mulberry32, by Tommy Ettinger. */
+  /** Returns an integer below `end`. */
   below(end: number): number {
-    this.state = (this.state + 0x6d2b79f5) >>> 0;
-    let mixed = Math.imul(this.state ^ (this.state >>> 15), this.state | 1);
-    mixed ^= mixed + Math.imul(mixed ^ (mixed >>> 7), mixed | 61);
-    return ((mixed ^ (mixed >>> 14)) >>> 0) % end;
+    return (this.random.next() * 2 ** 32) % end;
   }
 
   /** Returns the same id in another spelling, if it has one. */

@@ -2,12 +2,12 @@
  * Injects failures into real processes. After each one, either the cluster heals, or `ledger health` names the cause
  * and a shipped alert fires. The rows of a table share one cluster, which is healthy before and after each row.
  */
-import { setTimeout as pause } from 'node:timers/promises';
 import { type HealthProblem } from '../../../src/client';
 import { ledger } from '../../cli/ledger/run-command';
 import { type ClusterProcess } from '../../support/cluster-process';
 import { describeUnless, missingProgram } from '../../support/optional-tests';
 import { type ScrapedNode, ShippedAlerts } from './shipped-alerts';
+import { eventually as eventuallyFound } from '../../support/until';
 
 const WAIT_MS = 120_000;
 
@@ -114,13 +114,8 @@ export function untilHealthy(cluster: WatchedCluster): Promise<void> {
   return eventually(async () => expect(await health(cluster)).toEqual({ exitCode: 0, stderr: '', problems: [] }));
 }
 
-/** Repeats an assertion until it holds. Rejects with its last error when the time is up. */
+/** Repeats an assertion until it holds, and resolves to its result. */
 export async function eventually<T>(assertion: () => Promise<T>): Promise<T> {
-  for (const deadline = performance.now() + WAIT_MS; ; await pause(250)) {
-    try {
-      return await assertion();
-    } catch (error) {
-      if (performance.now() > deadline) throw error;
-    }
-  }
+  const { result } = await eventuallyFound('an assertion', async () => ({ result: await assertion() }), WAIT_MS);
+  return result;
 }

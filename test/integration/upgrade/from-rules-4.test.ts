@@ -7,12 +7,12 @@ import { LedgerClient } from '../../../src/client';
 import { RULES_VERSIONS } from '../../../src/ledger/rules-versions';
 import { type GroupStatus } from '../../../src/proto/generated/cluster-v1';
 import { expectEventsToGiveBalances } from '../../events/event-ledger';
-import { until } from '../../projection/until';
 import { ClusterProcess, STEADY } from '../../support/cluster-process';
 import { testUnless } from '../../support/optional-tests';
 import { buildRelease, missingCommit } from '../../support/released-build';
 import { Caller } from './caller';
 import { GrpcNodes } from './grpc-nodes';
+import { until } from '../../support/until';
 
 const RELEASE = '7baa989';
 const NODES = [0, 1, 2];

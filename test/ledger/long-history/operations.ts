@@ -13,6 +13,7 @@ import {
   uuid,
   voids,
 } from '../ledger-under-test';
+import { SeededRandom } from '../../support/seeded-random';
 
 const ACCOUNTS = 24;
 const LEDGERS = ['USD', 'JPY', 'WEI', 'DEV'];
@@ -25,10 +26,10 @@ export class Operations {
   private readonly recentTransferIds: string[] = [];
   private readonly held: string[] = [];
   private next = 0;
-  private state: number;
+  private readonly random: SeededRandom;
 
   constructor(seed: number) {
-    this.state = seed >>> 0;
+    this.random = new SeededRandom(seed);
   }
 
   start(): Command[] {
@@ -145,12 +146,9 @@ export class Operations {
   }
 
   /**
-   * Returns a random integer below `end`. Uses Mulberry32 by Tommy Ettinger, whose 32 bits of state are enough here.
+   * Returns a random integer below `end`.
    */
   private below(end: number): number {
-    this.state = (this.state + 0x6d2b79f5) >>> 0;
-    let mixed = Math.imul(this.state ^ (this.state >>> 15), this.state | 1);
-    mixed ^= mixed + Math.imul(mixed ^ (mixed >>> 7), mixed | 61);
-    return ((mixed ^ (mixed >>> 14)) >>> 0) % end;
+    return (this.random.next() * 2 ** 32) % end;
   }
 }

@@ -8,7 +8,8 @@ import { verifyDirectory } from '../../../src/offline/verify';
 import { NodeFiles } from '../../../src/platform/node-files';
 import { BackupReader, writeBackup, type BackupSource } from '../../../src/raft/backup';
 import { NodesInProcess } from '../node-in-process';
-import { changeCatalog, eventually, portOf, produce, valuesIn } from './streams';
+import { changeCatalog, portOf, produce, valuesIn } from './streams';
+import { eventually } from '../../support/until';
 
 const RECORDS = 50;
 

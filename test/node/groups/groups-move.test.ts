@@ -3,7 +3,8 @@ import { join } from 'node:path';
 import { Rules } from '../../../src/ledger/rules-versions';
 import { BackupReader } from '../../../src/raft/backup';
 import { NodesInProcess } from '../node-in-process';
-import { changeCatalog, eventually, portOf, produceOnce, valuesIn } from './streams';
+import { changeCatalog, portOf, produceOnce, valuesIn } from './streams';
+import { eventually } from '../../support/until';
 
 const PARTITIONS = 6;
 /** Groups move one at a time, each in several one-second steps, which take longer on a busy machine. */

@@ -3,7 +3,8 @@ import { join } from 'node:path';
 import { Rules } from '../../../src/ledger/rules-versions';
 import { FIRST_STREAM_GROUP } from '../../../src/ledger/metadata/catalog-table';
 import { NodesInProcess } from '../node-in-process';
-import { changeCatalog, eventually, portOf, produce, produceOnce, valuesIn } from './streams';
+import { changeCatalog, portOf, produce, produceOnce, valuesIn } from './streams';
+import { eventually } from '../../support/until';
 
 const NAMES = ['a', 'b', 'c'];
 const PARTITIONS = 4;

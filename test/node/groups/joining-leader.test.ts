@@ -1,7 +1,7 @@
 import { partitionOfKey } from '../../../src/client';
 import { Rules } from '../../../src/ledger/rules-versions';
 import { NodesInProcess } from '../node-in-process';
-import { eventually } from './streams';
+import { eventually } from '../../support/until';
 
 const PARTITIONS = 8;
 const RETRY = 'retrying a step of a cross-partition transfer';

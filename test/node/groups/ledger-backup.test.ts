@@ -6,7 +6,8 @@ import { restore } from '../../../src/offline/restore';
 import { NodeFiles } from '../../../src/platform/node-files';
 import { BackupReader, type BackupSource, writeBackup } from '../../../src/raft/backup';
 import { NodesInProcess } from '../node-in-process';
-import { eventually, portOf } from './streams';
+import { portOf } from './streams';
+import { eventually } from '../../support/until';
 
 const PARTITIONS = 3;
 const WORKERS = 12;

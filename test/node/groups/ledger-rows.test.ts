@@ -3,7 +3,8 @@ import { PACKED_ROW_BYTES, writePackedRow } from '../../../src/ledger/codecs/pac
 import { ResultCode } from '../../../src/ledger/commands/result-codes';
 import { Rules } from '../../../src/ledger/rules-versions';
 import { NodesInProcess } from '../node-in-process';
-import { eventually, portOf } from './streams';
+import { portOf } from './streams';
+import { eventually } from '../../support/until';
 
 const NAMES = ['payer', 'payee'].flatMap((kind) =>
   [0, 1].map((partition) => {

@@ -1,6 +1,7 @@
 import { Rules } from '../../../src/ledger/rules-versions';
 import { NodesInProcess } from '../node-in-process';
-import { changeCatalog, eventually, portOf, produceOnce, valuesIn } from './streams';
+import { changeCatalog, portOf, produceOnce, valuesIn } from './streams';
+import { eventually } from '../../support/until';
 
 const NAMES = ['a', 'b', 'c'];
 const TIMEOUT_MS = 100_000;

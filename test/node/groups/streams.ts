@@ -6,11 +6,9 @@ import { decodeOutcomeRow } from '../../../src/ledger/records/outcome-row';
 import { ResultCode } from '../../../src/ledger/commands/result-codes';
 import { encodeValues, RecordType } from '../../../src/log/chunk';
 import { type Backend } from '../../../src/service/backend';
-import { pollIntervalMs } from '../../../src/bench/poll-interval';
 
 /** Generous, because a busy machine can be many times slower than an idle one. */
 const TIMEOUT_MS = 100_000;
-const POLL = 10;
 
 /** Returns the service that the node's API servers call. */
 export function portOf(node: LedgerNode): Backend {
@@ -60,23 +58,4 @@ export async function valuesIn(group: GroupPort): Promise<string[]> {
   return values;
 }
 
-/** Polls until the result is neither undefined nor false, and resolves to it. Errors are treated as "not yet". */
-export async function eventually<T>(
-  what: string,
-  look: () => Promise<T> | T,
-  timeoutMs = TIMEOUT_MS,
-): Promise<NonNullable<T>> {
-  const startedAt = performance.now();
-  for (let last: unknown; ;) {
-    const checkedAt = performance.now();
-    try {
-      const found = await look();
-      if (found !== undefined && found !== null && found !== false) return found;
-    } catch (error) {
-      last = error;
-    }
-    const waitedMs = performance.now() - startedAt;
-    if (waitedMs > timeoutMs) throw new Error(`Waited in vain for ${what}.`, { cause: last });
-    await new Promise((resolve) => setTimeout(resolve, pollIntervalMs(POLL, waitedMs, performance.now() - checkedAt)));
-  }
-}
+export { eventually } from '../../support/until';

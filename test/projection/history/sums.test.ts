@@ -13,6 +13,7 @@ import { testSeed } from '../../support/test-seed';
 import { makeWarmTestDatabase, type TestDatabase } from '../databases';
 import { account, ledger, RandomHistory, uuid } from '../random-history';
 import { RunningProjector } from '../running-projector';
+import { SeededRandom } from '../../support/seeded-random';
 
 const MINUTES = 600_000;
 const SEED = testSeed('LEDGER_TEST_SEED');
@@ -41,11 +42,8 @@ interface Posting {
   readonly credit: bigint;
 }
 
-let state = SEED;
-function below(limit: number): number {
-  state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0;
-  return Math.floor((state / 2 ** 32) * limit);
-}
+const draws = new SeededRandom(~SEED);
+const below = (limit: number): number => draws.below(limit);
 
 /** A history over several spans in which accounts keep being opened, with a list of all its postings. */
 class Books {

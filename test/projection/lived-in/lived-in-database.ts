@@ -3,7 +3,7 @@ import { Client } from 'pg';
 import { type TextRow } from '../../../src/projection/database';
 import { schemaOf } from '../../../src/projection/schema/union-schema';
 import { start, type TestPostgres } from '../../support/postgres';
-import { until } from '../until';
+import { until } from '../../support/until';
 
 const SETTINGS = {
   wal_level: 'logical',

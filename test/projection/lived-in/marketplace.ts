@@ -4,7 +4,7 @@ import { TransferKind } from '../../../src/proto/generated/ledger-v1';
 import { InMemoryPartitions } from '../../partitions/in-memory-partitions';
 import { type Call, serviceOf } from '../../support/service-calls';
 import { History } from '../history';
-import { until } from '../until';
+import { until } from '../../support/until';
 
 /** Every release that the tests upgrade from knows these rules. */
 const RULES = 4;

@@ -2,7 +2,7 @@ import { ProjectionProcess } from '../../../src/projection/process';
 import { compiled } from '../compiled';
 import { type History } from '../history';
 import { CLUSTER } from '../running-projector';
-import { until } from '../until';
+import { until } from '../../support/until';
 
 /** The projection processes of one node, connected as the node connects them. */
 export class ProjectingNode {

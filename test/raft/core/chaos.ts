@@ -1,7 +1,7 @@
 import type { ConfigurationChange } from '../../../src/raft/core';
 import { Cluster, type ClusterSettings } from './cluster';
 import { id, server } from './memory-log';
-import { SeededRandom } from './seeded-random';
+import { SeededRandom } from '../../support/seeded-random';
 
 /** A requested read. Its answer must cover everything that was committed when it was requested. */
 interface AskedRead {

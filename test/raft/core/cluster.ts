@@ -11,7 +11,7 @@ import type {
 import { EMPTY_CONFIGURATION, EntryKind } from '../../../src/raft/core';
 import { Invariants } from './invariants';
 import { configuration as configurationOf, id } from './memory-log';
-import { SeededRandom } from './seeded-random';
+import { SeededRandom } from '../../support/seeded-random';
 import { freshDisk, isProposal, SimNode, type Disk, type World } from './sim-node';
 
 export interface ClusterSettings {

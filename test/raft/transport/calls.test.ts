@@ -1,6 +1,7 @@
 import { connect, type Socket } from 'node:net';
 import { CallError, systemTimers, type Timers } from '../../../src/raft/transport';
-import { nodeId, LONG_TIMEOUT_MS, RawServer, TestNode, until } from './peer-fixtures';
+import { nodeId, LONG_TIMEOUT_MS, RawServer, TestNode } from './peer-fixtures';
+import { until } from '../../support/until';
 
 const ECHO = 1;
 const NEVER = 2;

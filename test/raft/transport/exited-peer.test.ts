@@ -1,4 +1,5 @@
-import { lastingAddress, TestNode, until, RawServer, nodeId } from './peer-fixtures';
+import { lastingAddress, TestNode, RawServer, nodeId } from './peer-fixtures';
+import { until } from '../../support/until';
 
 /**
  * A peer that has exited differs from one that is merely silent: its port refuses connections, and it has no open

@@ -4,7 +4,8 @@ import { encodeFrame, FrameType } from '../../../src/raft/transport/frame';
 import { FrameReader } from '../../../src/raft/transport/frame-reader';
 import { encodeMessage } from '../../../src/raft/transport/message-encoder';
 import { decodeHello, decodeRefusal, encodeHello, type Hello } from '../../../src/raft/transport/hello';
-import { CLUSTER, heartbeat, nodeId, LONG_TIMEOUT_MS, TestNode, until } from './peer-fixtures';
+import { CLUSTER, heartbeat, nodeId, LONG_TIMEOUT_MS, TestNode } from './peer-fixtures';
+import { until } from '../../support/until';
 
 const open: TestNode[] = [];
 const sockets: Socket[] = [];

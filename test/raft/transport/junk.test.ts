@@ -3,22 +3,18 @@ import { encodeFrame, FrameType } from '../../../src/raft/transport/frame';
 import { encodeHello } from '../../../src/raft/transport/hello';
 import { encodeMessage } from '../../../src/raft/transport/message-encoder';
 import { everyMessage } from './generated-messages';
-import { CLUSTER, heartbeat, nodeId, LONG_TIMEOUT_MS, TestNode, until } from './peer-fixtures';
+import { CLUSTER, heartbeat, nodeId, LONG_TIMEOUT_MS, TestNode } from './peer-fixtures';
 import { testSeed } from '../../support/test-seed';
+import { SeededRandom } from '../../support/seeded-random';
+import { until } from '../../support/until';
 
 /** To reproduce a failure, use the seed that it prints: JUNK_SEED=… npx jest test/raft/transport/junk */
 const SEED = testSeed('JUNK_SEED');
 const CONVERSATIONS = 300;
 
-/** mulberry32: small, and the same on every machine. */
 function randomFrom(seed: number): (below: number) => number {
-  let state = seed;
-  return (below) => {
-    state = (state + 0x6d2b79f5) | 0;
-    let t = Math.imul(state ^ (state >>> 15), 1 | state);
-    t = (t + Math.imul(t ^ (t >>> 7), 61 | t)) ^ t;
-    return Math.floor((((t ^ (t >>> 14)) >>> 0) / 2 ** 32) * below);
-  };
+  const random = new SeededRandom(seed);
+  return (below) => random.below(below);
 }
 
 function junk(random: (below: number) => number, length: number): Buffer {

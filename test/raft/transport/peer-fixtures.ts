@@ -34,14 +34,7 @@ export function recordingLog(lines: LogLine[]): EventLog {
   return { debug: at('debug'), info: at('info'), warn: at('warn'), error: at('error') };
 }
 
-/** Waits for a condition, and throws if it does not become true in time. */
-export async function until(what: string, condition: () => boolean, withinMs = LONG_TIMEOUT_MS): Promise<void> {
-  const deadline = performance.now() + withinMs;
-  while (!condition()) {
-    if (performance.now() > deadline) throw new Error(`After ${withinMs} ms still not so: ${what}.`);
-    await new Promise((resolve) => setTimeout(resolve, 2));
-  }
-}
+export { until } from '../../support/until';
 
 export interface NodeOptions {
   readonly id?: number;

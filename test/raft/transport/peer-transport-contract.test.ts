@@ -1,5 +1,6 @@
-import { TestNode, until } from './peer-fixtures';
+import { TestNode } from './peer-fixtures';
 import { describeTransport, type TransportEnd } from './transport-contract';
+import { until } from '../../support/until';
 
 function endOf(node: TestNode): TransportEnd {
   return {

@@ -2,7 +2,8 @@ import { connect, type Socket } from 'node:net';
 import { Client, credentials, Server, ServerCredentials, status, type ServiceError } from '@grpc/grpc-js';
 import { systemClock } from '../../../src/platform/environment';
 import { PortMultiplexer, systemTimers, type PortMultiplexerOptions } from '../../../src/raft/transport';
-import { LONG_TIMEOUT_MS, recordingLog, until, type LogLine } from './peer-fixtures';
+import { LONG_TIMEOUT_MS, recordingLog, type LogLine } from './peer-fixtures';
+import { until } from '../../support/until';
 
 interface Seen {
   readonly port: PortMultiplexer;

@@ -4,7 +4,8 @@ import { EntryKind } from '../../../src/raft/core/types';
 import type { Message } from '../../../src/raft/core/messages';
 import { systemTimers, type Timers } from '../../../src/raft/transport';
 import { entry } from './generated-messages';
-import { heartbeat, lastingAddress, nodeId, LONG_TIMEOUT_MS, RawServer, TestNode, until } from './peer-fixtures';
+import { heartbeat, lastingAddress, nodeId, LONG_TIMEOUT_MS, RawServer, TestNode } from './peer-fixtures';
+import { until } from '../../support/until';
 
 const open: { close(): Promise<void> }[] = [];
 afterEach(async () => {

@@ -1,7 +1,8 @@
 import type { Duplex } from 'node:stream';
 import { connect, TLSSocket } from 'node:tls';
 import type { Role } from '../../../src/raft/transport';
-import { heartbeat, LONG_TIMEOUT_MS, TestNode, until } from './peer-fixtures';
+import { heartbeat, LONG_TIMEOUT_MS, TestNode } from './peer-fixtures';
+import { until } from '../../support/until';
 
 const KEY = Buffer.alloc(32, 0x5a);
 const CIPHERS = 'PSK-AES256-GCM-SHA384';
