@@ -6,6 +6,10 @@ import (
 	"net"
 	"testing"
 	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"ledger-node/clients/go/ledgerv1"
 )
 
 func TestTokenKeepsTheNewestPositionOfEachPartition(t *testing.T) {
@@ -48,6 +52,30 @@ func TestErrorsMatchOnlyTheirOwnNames(t *testing.T) {
 	for _, err := range []error{&Refusal{Result: ResultAccountNotFound}, &Error{Reason: "ACCOUNT_NOT_FOUND"}} {
 		if !errors.Is(err, ResultAccountNotFound) || errors.Is(err, ResultOverflow) || errors.Is(err, ReasonNoLeader) {
 			t.Error(err)
+		}
+	}
+}
+
+func TestChangesThatWaitForAPartitionAreRepeated(t *testing.T) {
+	for results, want := range map[[2]string]Reason{
+		{"ok", "setting_locked"}:                    "",
+		{"setting_locked", "partition_unavailable"}: ReasonNoAnswer,
+		{"ok", "partition_unavailable"}:             ReasonOutcomeUnknown,
+		{"ok", "transfer_under_way"}:                ReasonOutcomeUnknown,
+	} {
+		items := []*ledgerv1.ItemResult{{Result: results[0]}, {Result: results[1]}}
+		for _, response := range []proto.Message{
+			&ledgerv1.CreateLedgersResponse{Results: items},
+			&ledgerv1.UpdateAccountsResponse{Results: items},
+			&ledgerv1.OpenAccountsResponse{Results: []*ledgerv1.OpenAccountResult{{Result: items[0]}, {Result: items[1]}}},
+		} {
+			var got Reason
+			if err := undecided(plan{}, response); err != nil && err.isTemporary() {
+				got = err.Reason
+			}
+			if got != want {
+				t.Errorf("%T with %v: got %q, want %q", response, results, got, want)
+			}
 		}
 	}
 }

@@ -86,7 +86,7 @@ func (e *Error) mayHaveBeenApplied() bool {
 	case codes.Canceled, codes.Unknown, codes.DeadlineExceeded, codes.Aborted, codes.Internal, codes.DataLoss:
 		return true
 	}
-	return e.Reason == ReasonOutcomeUnknown || e.Reason == ReasonConnectionLost
+	return e.Reason == ReasonOutcomeUnknown || e.Reason == ReasonConnectionLost || e.Reason == "TRANSFER_UNDER_WAY"
 }
 
 // blamesNode reports whether other nodes should be preferred after this error.

@@ -234,19 +234,44 @@ func attempt(ctx context.Context, l *link, p plan, end time.Time, encoded []byte
 	return fromGRPC(err)
 }
 
-// undecided turns the temporary result of a payment that is waiting for another partition into a temporary error.
+// undecided turns the temporary result of a write that is waiting for another partition into a temporary error.
 func undecided(p plan, response proto.Message) *Error {
+	items := itemResults(p, response)
+	has := func(result Result) func(*ledgerv1.ItemResult) bool {
+		return func(item *ledgerv1.ItemResult) bool { return Result(item.GetResult()) == result }
+	}
+	if slices.ContainsFunc(items, has("")) {
+		return malformedAnswer("The server's answer has no result.")
+	}
+	if i := slices.IndexFunc(items, has(ResultTransferUnderWay)); i >= 0 {
+		return newError(codes.Unavailable, ReasonOutcomeUnknown, "%s", items[i].Message)
+	}
+	i := slices.IndexFunc(items, has(ResultPartitionUnavailable))
+	if i < 0 {
+		return nil
+	}
+	if slices.ContainsFunc(items, has("ok")) {
+		return newError(codes.Unavailable, ReasonOutcomeUnknown, "%s", items[i].Message)
+	}
+	return newError(codes.Unavailable, ReasonNoAnswer, "%s", items[i].Message)
+}
+
+// itemResults returns the results that decide whether a write is repeated.
+func itemResults(p plan, response proto.Message) []*ledgerv1.ItemResult {
+	switch r := response.(type) {
+	case *ledgerv1.CreateLedgersResponse:
+		return r.Results
+	case *ledgerv1.UpdateAccountsResponse:
+		return r.Results
+	case *ledgerv1.OpenAccountsResponse:
+		items := make([]*ledgerv1.ItemResult, len(r.Results))
+		for i, opened := range r.Results {
+			items[i] = opened.GetResult()
+		}
+		return items
+	}
 	if p.id == "" {
 		return nil
 	}
-	item := paymentResult(response)
-	switch Result(item.GetResult()) {
-	case "":
-		return malformedAnswer("The server's answer has no result.")
-	case ResultTransferUnderWay:
-		return newError(codes.Unavailable, ReasonOutcomeUnknown, "%s", item.Message)
-	case ResultPartitionUnavailable:
-		return newError(codes.Unavailable, ReasonNoAnswer, "%s", item.Message)
-	}
-	return nil
+	return []*ledgerv1.ItemResult{paymentResult(response)}
 }

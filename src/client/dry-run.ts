@@ -74,10 +74,9 @@ export class DryRunStream {
    */
   async send(items: DryRunInput): Promise<Pick<DryRunOutcome, 'accounts' | 'transfers'>> {
     const preparedDryRun = dryRunRequest(checked(dryRunInput, items, 'items'));
-    const pendingOutcomes = this.previousPart.then(async () => {
-      if (this.caller.mustConfirm(items)) await this.caller.confirmControls(this.options, items);
-      return this.sendNow(preparedDryRun);
-    });
+    const pendingOutcomes = this.previousPart.then(() =>
+      this.caller.ifSupported(this.options, items, () => this.sendNow(preparedDryRun)),
+    );
     this.previousPart = pendingOutcomes.catch(() => undefined);
     return pendingOutcomes;
   }

@@ -183,7 +183,9 @@ const AMBIGUOUS_CODES: ReadonlySet<ErrorCode> = new Set([
 
 /** Returns true if a write may have been applied despite this error. */
 export function mayHaveBeenApplied(error: LedgerError): boolean {
-  return error.outcomeUnknown || error.reason === ClientReason.CONNECTION_LOST || AMBIGUOUS_CODES.has(error.code);
+  const { outcomeUnknown, reason, code } = error;
+  if (outcomeUnknown || AMBIGUOUS_CODES.has(code)) return true;
+  return reason === ClientReason.CONNECTION_LOST || reason === 'TRANSFER_UNDER_WAY';
 }
 
 /**

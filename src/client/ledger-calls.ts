@@ -79,26 +79,18 @@ export class LedgerCalls {
     private readonly seen: SeenPosition,
   ) {}
 
-  async createLedgers(ledgers: readonly LedgerInput[], options: Timed<CallOptions>): Promise<ItemOutcome[]> {
-    const response = await this.write(options, LEDGER_SERVICE.CreateLedgers, { ledgers: ledgers.map(ledgerToWire) });
-    this.recordPosition(response.position);
-    return response.results.map(itemOutcome);
+  createLedgers(ledgers: readonly LedgerInput[], options: Timed<CallOptions>): Promise<ItemOutcome[]> {
+    return this.writeItems(options, LEDGER_SERVICE.CreateLedgers, { ledgers: ledgers.map(ledgerToWire) }, itemOutcome);
   }
 
-  async openAccounts(accounts: readonly AccountInput[], options: Timed<CallOptions>): Promise<OpenAccountOutcome[]> {
-    const response = await this.write(options, LEDGER_SERVICE.OpenAccounts, {
-      accounts: accounts.map(accountSpecToWire),
-    });
-    this.recordPosition(response.position);
-    return response.results.map(openAccountOutcome);
+  openAccounts(accounts: readonly AccountInput[], options: Timed<CallOptions>): Promise<OpenAccountOutcome[]> {
+    const request = { accounts: accounts.map(accountSpecToWire) };
+    return this.writeItems(options, LEDGER_SERVICE.OpenAccounts, request, openAccountOutcome);
   }
 
-  async updateAccounts(changes: readonly AccountChange[], options: Timed<CallOptions>): Promise<ItemOutcome[]> {
-    const response = await this.write(options, LEDGER_SERVICE.UpdateAccounts, {
-      accounts: changes.map(accountUpdateToWire),
-    });
-    this.recordPosition(response.position);
-    return response.results.map(itemOutcome);
+  updateAccounts(changes: readonly AccountChange[], options: Timed<CallOptions>): Promise<ItemOutcome[]> {
+    const request = { accounts: changes.map(accountUpdateToWire) };
+    return this.writeItems(options, LEDGER_SERVICE.UpdateAccounts, request, itemOutcome);
   }
 
   /**
@@ -281,7 +273,6 @@ export class LedgerCalls {
   }
 
   async listAccounts(options: Timed<ListOptions>): Promise<AccountPage> {
-    if (this.caller.mustConfirm(options)) await this.caller.confirmControls(options, options);
     const { ledger = '', pageSize = 0, pageToken = '', prefix = '' } = options;
     const consistency = this.consistency(options);
     const request = {
@@ -293,7 +284,9 @@ export class LedgerCalls {
       labels: labelsToWire(options.labels),
       consistency,
     };
-    const response = await this.read(options, LEDGER_SERVICE.ListAccounts, request);
+    const response = await this.caller.ifSupported(options, options, () =>
+      this.read(options, LEDGER_SERVICE.ListAccounts, request),
+    );
     return {
       accounts: response.accounts.map(({ account, balance }) => ({
         account: accountView(account),
@@ -362,6 +355,20 @@ export class LedgerCalls {
   ): Promise<Response> {
     const { signal, timeoutMs } = options;
     return this.caller.unary({ target: 'leader', partition, kind: 'idempotent', timeoutMs, signal }, method, request);
+  }
+
+  /** Like `write`, for a request whose items each have a result, which may be a temporary one. */
+  private writeItems<Request, Item, Outcome extends { readonly result: string }>(
+    options: CallLimits,
+    method: UnaryMethod<Request, { readonly results: readonly Item[]; readonly position: WirePosition | null }>,
+    request: Request,
+    outcomeOf: (item: Item) => Outcome,
+  ): Promise<Outcome[]> {
+    return this.caller.untilAllDecided(options, async (plan) => {
+      const { results, position } = await this.caller.unary(plan, method, request);
+      this.recordPosition(position);
+      return results.map(outcomeOf);
+    });
   }
 
   private batchedRead<Request, Response>(

@@ -13,6 +13,14 @@ export function isUndecided(result: string): boolean {
   return result === IN_PROGRESS_RESULT || result === UNAVAILABLE_RESULT;
 }
 
+/** A success stays as it was first reported, and an attempt that has done nothing says nothing about an earlier one. */
+export function outcomeAfterRetry<Outcome extends { readonly result: string }>(
+  earlier: Outcome,
+  next: Outcome,
+): Outcome {
+  return earlier.result === 'ok' || next.result === UNAVAILABLE_RESULT ? earlier : next;
+}
+
 /**
  * Whether a batch can get another response before its deadline. If it cannot, the temporary result is more useful to
  * the caller than a timeout.

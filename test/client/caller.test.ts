@@ -99,6 +99,21 @@ describe('a write that waits for a partition', () => {
     expect(await writeWith(100_000, ['partition_unavailable'])).toEqual({ result: 'partition_unavailable' });
   });
 
+  test('with several items is repeated with one key, and keeps what earlier attempts have decided', async () => {
+    const responses = [
+      [{ result: 'ok' }, { result: 'transfer_under_way' }, { result: 'partition_unavailable' }],
+      [{ result: 'partition_unavailable' }, { result: 'partition_unavailable' }, { result: 'setting_locked' }],
+      [{ result: 'ok', replayed: true }, { result: 'ok', replayed: true }, { result: 'partition_unavailable' }],
+    ];
+    const keys = new Set();
+    const outcomes = await caller.untilAllDecided({ timeoutMs: 600_000 }, async ({ key }) => {
+      keys.add(key);
+      return responses.shift()!;
+    });
+    expect(outcomes).toEqual([{ result: 'ok' }, { result: 'ok', replayed: true }, { result: 'setting_locked' }]);
+    expect([...keys]).toEqual([expect.any(String)]);
+  });
+
   test('never reports that nothing was done once it has started', async () => {
     const responses = ['transfer_under_way', 'partition_unavailable'];
     expect(await writeWith(150_000, responses)).toEqual({ result: 'transfer_under_way' });

@@ -18,6 +18,7 @@ import { RefusalQuota } from '../../src/service/ledger/refusal-quota';
 export interface Call {
   readonly method: string;
   readonly request: any;
+  readonly idempotencyKey?: string;
   /** Set if the request combines fields that the API may refuse together. */
   readonly mayBeInvalid?: boolean;
 }
@@ -52,10 +53,10 @@ export function sendTogether(ledger: Ledger, requests: readonly object[]): Promi
 export function serviceOf(ledger: Ledger, defer: (task: () => void) => void): Service {
   const api = apiOf(ledger, defer);
   const { node } = api;
-  return async ({ method, request }, workMs, access = fullAccess()) => {
+  return async ({ method, request, idempotencyKey }, workMs, access = fullAccess()) => {
     // The call has no time left on the real clock, so the service never waits on that clock. The caller retries instead.
     const [budget, receivedAt] = [{ workMs, timeoutMs: Infinity }, performance.now() - workMs];
-    const context = { caller: ANONYMOUS, access, quotaOwner: '', budget, receivedAt };
+    const context = { caller: ANONYMOUS, access, quotaOwner: '', budget, receivedAt, idempotencyKey };
     try {
       if (method === 'SetChart') return (await setChart(node, request.ledger, request, context)).value;
       if (method === 'ClosePeriod') {

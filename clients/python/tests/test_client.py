@@ -11,8 +11,10 @@ from decimal import Decimal
 from typing import cast
 
 from ledger_node import AsyncClient, CallFailed, Client, Condition, Destination, Source, SpendingLimit, Transfer
+from ledger_node._caller import _undecided
 from ledger_node._consistency import SeenPositions
 from ledger_node._values import amount_text, milliseconds
+from ledger_node.proto import ledger_pb2 as pb
 
 FLOAT = cast(Decimal, 0.5)
 
@@ -22,6 +24,20 @@ class ClientTest(unittest.TestCase):
         silent = self.enterContext(socket.create_server(("127.0.0.1", 0)))
         self.client = Client(f"127.0.0.1:{silent.getsockname()[1]}", timeout=0.05)
         self.addCleanup(self.client.close)
+
+    def test_changes_that_wait_for_a_partition_are_repeated(self) -> None:
+        reasons = {
+            ("ok", "setting_locked"): None,
+            ("setting_locked", "partition_unavailable"): "PARTITION_UNAVAILABLE",
+            ("ok", "partition_unavailable"): "OUTCOME_UNKNOWN",
+            ("ok", "transfer_under_way"): "OUTCOME_UNKNOWN",
+        }
+        for results, reason in reasons.items():
+            items = [pb.ItemResult(result=result) for result in results]
+            opened = pb.OpenAccountsResponse(results=[pb.OpenAccountResult(result=item) for item in items])
+            for response in (pb.CreateLedgersResponse(results=items), pb.UpdateAccountsResponse(results=items), opened):
+                error = _undecided(response, is_payment=False)
+                self.assertEqual(error.reason if error else None, reason)
 
     def test_floats_are_refused_wherever_an_amount_is_expected(self) -> None:
         c = self.client

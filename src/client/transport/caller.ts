@@ -17,7 +17,7 @@ import {
   retryStrategyOf,
   unknownOutcome,
 } from '../errors';
-import { IN_PROGRESS_RESULT, isUndecided, UNAVAILABLE_RESULT } from '../undecided';
+import { isUndecided, outcomeAfterRetry, UNAVAILABLE_RESULT } from '../undecided';
 import { exponentialDelay } from '../../platform/exponential-delay';
 import { likelyPartition, type PartitionHints } from '../../ledger/commands/id-placement';
 
@@ -66,6 +66,8 @@ export interface CallPlan extends CallLimits {
    * may have been applied.
    */
   readonly kind: 'read' | 'idempotent' | 'once';
+  /** The idempotency key of a unary call, if it continues an earlier call. */
+  readonly key?: string | undefined;
 }
 
 interface CallerOptions {
@@ -125,14 +127,17 @@ export class Caller {
     return likelyPartition(hints, this.options.directory.placement);
   }
 
-  /** Whether `input` has fields that some servers may ignore. If so, it may be sent only after `confirmControls`. */
-  mustConfirm(input: unknown): boolean {
+  /**
+   * Calls `send`, unless `input` has fields that some servers would ignore. Then it rejects with RULES_TOO_OLD. `send` is
+   * called at once if the rules version is known to be high enough, so that calls keep their order.
+   */
+  ifSupported<T>(limits: CallLimits, input: unknown, send: () => Promise<T>): Promise<T> {
     const { rulesVersion } = this.options.directory;
-    return rulesVersion < NEWEST_REQUIRED_RULES && rulesVersion < requiredRulesOf(input);
+    if (rulesVersion >= NEWEST_REQUIRED_RULES || rulesVersion >= requiredRulesOf(input)) return send();
+    return this.confirmRules(limits, input).then(send);
   }
 
-  /** Rejects with RULES_TOO_OLD unless all nodes know the fields of `input`. */
-  async confirmControls({ signal, timeoutMs }: CallLimits, input: unknown): Promise<void> {
+  private async confirmRules({ signal, timeoutMs }: CallLimits, input: unknown): Promise<void> {
     const plan = { target: 'leader', kind: 'read', signal, timeoutMs } as const;
     const { rules_version: version } = await this.unary(plan, GET_SERVERS_METHOD, { confirm_rules: true });
     if (version < requiredRulesOf(input)) {
@@ -149,7 +154,7 @@ export class Caller {
     request: Request,
   ): Promise<Response> {
     // All attempts share a key, so that a delayed one cannot undo a later change.
-    const key = plan.kind === 'idempotent' ? randomUUID() : undefined;
+    const key = plan.kind === 'idempotent' ? (plan.key ?? randomUUID()) : undefined;
     return this.call(plan, (server, timeoutMs) => server.unary(method, request, timeoutMs, undefined, key));
   }
 
@@ -189,31 +194,47 @@ export class Caller {
     write: (limits: CallLimits) => Promise<Outcome>,
   ): Promise<Outcome> {
     const deadline = this.options.now() + limits.timeoutMs;
-    return write(limits).then((outcome) =>
-      isUndecided(outcome.result) ? this.repeatUndecided(deadline, limits, write, outcome) : outcome,
-    );
+    return write(limits).then((outcome) => {
+      if (!isUndecided(outcome.result)) return outcome;
+      const repeated = this.repeatUndecided(deadline, limits, async (next) => [await write(next)], [outcome]);
+      return repeated.then(([last = outcome]) => last);
+    });
+  }
+
+  /** Like `untilDecided`, for a write with several items. Every attempt sends all of them, with one idempotency key. */
+  async untilAllDecided<Outcome extends WriteOutcome>(
+    { timeoutMs, signal }: CallLimits,
+    write: (plan: CallPlan) => Promise<Outcome[]>,
+  ): Promise<Outcome[]> {
+    const [deadline, key] = [this.options.now() + timeoutMs, randomUUID()];
+    const attempt = (limits: CallLimits): Promise<Outcome[]> =>
+      write({ ...limits, target: 'leader', kind: 'idempotent', key });
+    return this.repeatUndecided(deadline, { timeoutMs, signal }, attempt, await attempt({ timeoutMs, signal }));
   }
 
   private async repeatUndecided<Outcome extends WriteOutcome>(
     deadline: number,
     { signal }: CallLimits,
-    write: (limits: CallLimits) => Promise<Outcome>,
-    first: Outcome,
-  ): Promise<Outcome> {
+    write: (limits: CallLimits) => Promise<Outcome[]>,
+    first: Outcome[],
+  ): Promise<Outcome[]> {
     const { attemptTimeoutMs, now, timers } = this.options;
-    let outcome = first;
-    while (isUndecided(outcome.result) && deadline - now() >= MIN_BACKOFF_MS + attemptTimeoutMs) {
-      // Once the write has started, a later attempt must not report that nothing was done.
-      const hasStarted = outcome.result === IN_PROGRESS_RESULT;
+    let outcomes = first;
+    while (
+      outcomes.some(({ result }) => isUndecided(result)) &&
+      deadline - now() >= MIN_BACKOFF_MS + attemptTimeoutMs
+    ) {
       try {
         await unlessAborted(sleep(timers, MIN_BACKOFF_MS), signal);
         const next = await write({ timeoutMs: deadline - now(), signal, attemptTimeoutMs: 2 * attemptTimeoutMs });
-        if (!hasStarted || next.result !== UNAVAILABLE_RESULT) outcome = next;
+        outcomes = outcomes.map((earlier, i) => outcomeAfterRetry(earlier, next[i] ?? earlier));
       } catch (error) {
+        // Once the write has started, a later attempt must not report that nothing was done.
+        const hasStarted = outcomes.some(({ result }) => result !== UNAVAILABLE_RESULT);
         throw hasStarted && error instanceof LedgerError ? unknownOutcome(error) : error;
       }
     }
-    return outcome;
+    return outcomes;
   }
 
   private async waitThenCallBatched<Response>(

@@ -78,3 +78,5 @@ export const KEPT_REFUSALS_VERSION = 7;
 export const STEADY_LEGS_VERSION = 7;
 /** Only an administrator's chart can change the spending limits of a locked account. */
 export const LOCKED_CHART_LIMITS_VERSION = 7;
+/** The idempotency key of a label change counts for the transfer or for its transaction, not for both. */
+export const LABEL_KEY_SCOPES_VERSION = 7;

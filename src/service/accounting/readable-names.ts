@@ -10,6 +10,10 @@ export function authorizeNames(access: Access, ledger: string, prefix: string): 
   checkLedgerCode(ledger);
   const objectPrefix = accountObject('read', ledger, prefix);
   access.require(`read ${objectPrefix}*`, () => {
-    if (!access.grants.allowsPrefix('read', objectPrefix)) throw access.refusal('read', `${objectPrefix}*`);
+    if (!mayReadNames(access, ledger, prefix)) throw access.refusal('read', `${objectPrefix}*`);
   });
+}
+
+export function mayReadNames(access: Access, ledger: string, prefix: string): boolean {
+  return access.grants.allowsPrefix('read', accountObject('read', ledger, prefix));
 }

@@ -66,9 +66,9 @@ function testLateCopies(): void {
   ])('a late copy of %s does not undo a newer change', async (call, older, newer) => {
     await must(call, older, 'older');
     await must(call, newer, 'newer');
-    await must(call, older, 'older');
+    const repeated = await must(call, older, 'older');
     const stored = await must(call.replace(/^\w+/, 'GET').replace('/retention', ''));
-    expect(stored.stream ?? stored).toMatchObject(newer);
+    for (const response of [repeated, stored]) expect(response.stream ?? response).toMatchObject(newer);
     expect((await http(call, newer, 'older')).code).toMatch(/exists_with_different_change|idempotency_key_reused/);
   });
 

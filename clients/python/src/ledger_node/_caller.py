@@ -2,7 +2,7 @@
 
 import asyncio
 import math
-from collections.abc import AsyncGenerator, Callable
+from collections.abc import AsyncGenerator, Callable, Sequence
 from contextlib import aclosing
 from time import monotonic
 from typing import Literal, TypeVar
@@ -19,7 +19,15 @@ from ._ids import new_id
 from ._link import Link
 from ._session import Session
 from ._values import seconds
-from .proto.ledger_pb2 import CreateTransfersResponse, ItemResult, ReadPosition, TransactionResponse
+from .proto.ledger_pb2 import (
+    CreateLedgersResponse,
+    CreateTransfersResponse,
+    ItemResult,
+    OpenAccountsResponse,
+    ReadPosition,
+    TransactionResponse,
+    UpdateAccountsResponse,
+)
 from .proto.log_pb2 import GetServersRequest, GetServersResponse
 
 T = TypeVar("T")
@@ -59,15 +67,24 @@ def payment_result(response: CreateTransfersResponse | TransactionResponse) -> I
     return (response.groups or response.results)[0].result
 
 
-def _undecided(response: Message) -> CallFailed | None:
-    """Turns the temporary result of a payment that is waiting for another partition into a temporary error."""
-    assert isinstance(response, (CreateTransfersResponse, TransactionResponse))
-    item = payment_result(response)
-    if item.result == "ok":
+def _item_results(response: Message, is_payment: bool) -> Sequence[ItemResult]:
+    """Returns the results that decide whether a write is repeated."""
+    if isinstance(response, (CreateTransfersResponse, TransactionResponse)):
+        return [payment_result(response)] if is_payment else []
+    if isinstance(response, OpenAccountsResponse):
+        return [opened.result for opened in response.results]
+    return response.results if isinstance(response, (CreateLedgersResponse, UpdateAccountsResponse)) else []
+
+
+def _undecided(response: Message, is_payment: bool) -> CallFailed | None:
+    """Turns the temporary result of a write that is waiting for another partition into a temporary error."""
+    messages = {item.result: item.message for item in _item_results(response, is_payment)}
+    if "transfer_under_way" in messages:
+        return errors.unavailable("OUTCOME_UNKNOWN", messages["transfer_under_way"])
+    if "partition_unavailable" not in messages:
         return None
-    if item.result == "transfer_under_way":
-        return errors.unavailable("OUTCOME_UNKNOWN", item.message)
-    return errors.unavailable("PARTITION_UNAVAILABLE", item.message) if item.result == "partition_unavailable" else None
+    reason = "OUTCOME_UNKNOWN" if "ok" in messages else "PARTITION_UNAVAILABLE"
+    return errors.unavailable(reason, messages["partition_unavailable"])
 
 
 def _raise_if_unknown(error: Exception, may_have_been_applied: bool, id: str | None) -> None:
@@ -132,7 +149,7 @@ class Caller:
                     answer = await self._unary(link, method, encoded, end, key)
                 if isinstance(answer, bytes):
                     response = decode(answer)
-                    if id is None or (error := _undecided(response)) is None:
+                    if not is_write or (error := _undecided(response, id is not None)) is None:
                         return self._observed(response)
                 elif errors.blames_node(error := answer):
                     self._blame(directory, link, now, end)

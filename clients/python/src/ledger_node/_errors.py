@@ -58,7 +58,8 @@ class OutcomeUnknown(CallFailed):
 
 
 def may_have_been_applied(error: CallFailed) -> bool:
-    return error.reason in ("OUTCOME_UNKNOWN", "CONNECTION_LOST") or error.code.name in _AMBIGUOUS_CODES
+    reasons = "OUTCOME_UNKNOWN", "CONNECTION_LOST", "TRANSFER_UNDER_WAY"
+    return error.reason in reasons or error.code.name in _AMBIGUOUS_CODES
 
 
 def is_temporary(error: CallFailed) -> bool:
