@@ -90,6 +90,8 @@ export interface PastTransfersQuery extends CallerQuery {
   readonly transactions?: readonly string[];
   /** Lists an account's transactions instead of its transfers; see projection/history/transaction-page.ts. */
   readonly grouped?: boolean;
+  /** Asks for the result's `json` instead of its `transfers`. */
+  readonly asJson?: boolean;
   readonly ledger?: string;
   readonly kinds?: readonly string[];
   /** If set, only transfers with these results are listed. */
@@ -309,6 +311,8 @@ export interface PastTransfer extends Omit<TransferView, StoredOnlyFields> {
 export interface PastTransfersResult {
   readonly asOf: AsOf;
   readonly transfers: readonly PastTransfer[];
+  /** The transfers as the HTTP API returns them. If this is set, `transfers` is empty. */
+  readonly json?: string;
   /** Where the next page begins; undefined for the last page. Any page can be shorter than `limit`, or even empty. */
   readonly next?: ListCursor;
   /** For a merged list: the rank of each transfer, followed by that of `next` if it has a `scannedTime`. */

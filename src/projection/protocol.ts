@@ -68,7 +68,13 @@ export type FromChild =
   /** Sent on every status change, and every few seconds as a heartbeat. */
   | { readonly type: 'status'; readonly group: number; readonly status: ProjectionStatus }
   /** The result of a history query as JSON, which is cheaper for the node to decode than a structured clone. */
-  | { readonly type: 'answered'; readonly request: number; readonly answer: string }
+  | {
+      readonly type: 'answered';
+      readonly request: number;
+      readonly answer: string;
+      /** The result's field of this name, which is kept apart so that it needs no escaping. */
+      readonly json?: string | undefined;
+    }
   | {
       readonly type: 'notAnswered';
       readonly request: number;

@@ -231,24 +231,24 @@ export async function queryBalances(
   return { asOf, balances };
 }
 
-/**
- * Selects the closing balance of the account $9 as of the offset $6, for a statement that has already read the account's
- * newest rows up to that offset as `w`. This saves a statement for the page that applications read most.
- */
-export const CLOSING_BALANCE_SQL = `
-  SELECT b.*, a.min_balance::text AS current_min_balance,
-         (coalesce((SELECT ARRAY[h.min_balance_before] FROM ledger.account_changes h
-                     WHERE h.account = a.handle AND h.result = 'ok' AND h.log_offset > $6::text::bigint
-                     ORDER BY h.log_offset LIMIT 1), ARRAY[a.min_balance]))[1]::text AS min_balance
-    FROM ledger.accounts a
-    LEFT JOIN (SELECT ${['debits', 'credits', 'debits_pending', 'credits_pending'].map(ownTotalSql).join(', ')}
-                 FROM (SELECT * FROM w ORDER BY log_offset DESC LIMIT 1) t
-              ) b (debits_posted, credits_posted, debits_pending, credits_pending) ON true
-   WHERE a.handle = $9::text::bigint`;
+const OWN_TOTALS_SQL = ['debits', 'credits', 'debits_pending', 'credits_pending'].map(
+  (total) => `CASE WHEN t.debit_account = $9::text::bigint THEN t.payer_${total} ELSE t.payee_${total} END`,
+);
 
-function ownTotalSql(total: string): string {
-  return `(CASE WHEN t.debit_account = $9::text::bigint THEN t.payer_${total} ELSE t.payee_${total} END)::text`;
-}
+/**
+ * The parts of a statement that give the closing balance of the account $9 as of the offset $6, if that statement reads
+ * the account's newest rows `t` anyway. This saves a statement for the page that applications read most.
+ */
+export const CLOSING_BALANCE_SQL = {
+  /** Belongs to the subquery `e`. */
+  aggregate: `max(ARRAY[t.log_offset, ${OWN_TOTALS_SQL.join(', ')}]) AS newest`,
+  join: 'LEFT JOIN ledger.accounts a ON a.handle = $9::text::bigint',
+  columns: `e.newest[2]::text AS debits_posted, e.newest[3]::text AS credits_posted, e.newest[4]::text AS debits_pending,
+    e.newest[5]::text AS credits_pending, a.min_balance::text AS current_min_balance,
+    (coalesce((SELECT ARRAY[h.min_balance_before] FROM ledger.account_changes h
+                WHERE h.account = a.handle AND h.result = 'ok' AND h.log_offset > $6::text::bigint
+                ORDER BY h.log_offset LIMIT 1), ARRAY[a.min_balance]))[1]::text AS min_balance`,
+};
 
 /** Converts the columns of {@link CLOSING_BALANCE_SQL}, or of a statement for a balance. */
 export function balancesIn(

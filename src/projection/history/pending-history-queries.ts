@@ -66,8 +66,9 @@ export class PendingHistoryQueries {
       const onResponse = (message: ResponseMessage): void => {
         clearTimeout(timer);
         this.pending.delete(request);
-        if (message.type === 'answered') resolve(JSON.parse(message.answer) as HistoryResultOf<Q>);
-        else reject(new HistoryRefusal(message.reason, message.message));
+        if (message.type === 'notAnswered') return reject(new HistoryRefusal(message.reason, message.message));
+        const result = JSON.parse(message.answer) as HistoryResultOf<Q>;
+        resolve(message.json === undefined ? result : Object.assign(result, { json: message.json }));
       };
       this.pending.set(request, { queryMessage, onResponse });
       send(queryMessage);

@@ -22,7 +22,7 @@ import { readRowDetails } from './row-details';
 import { countDated, MAX_SCOPE_WINDOW_ROWS, sparseCost, type SparseIndex } from './sparse-scans';
 import { INFINITE_TIME } from './sql-fragments';
 import { COLUMN, effectOn, entryOf, type RowDetails, transferOf } from './transfer-row';
-import { compareInList, type IndexScan, type ListedRow, readWindow } from './transfer-windows';
+import { canReadInOnePass, compareInList, type IndexScan, type ListedRow, readWindow } from './transfer-windows';
 
 /**
  * Number of rows that a scan reads per statement. The number starts small, and grows if the filters reject most rows.
@@ -94,16 +94,23 @@ class ScanCursor {
     return this.scanPosition;
   }
 
+  /** Whether the scan has hardly looked beyond the page, so that a few hidden rows can look like a further page. */
+  get hasReadOnlyThePage(): boolean {
+    return this.scan.isOnePass === true && this.windowCount === 1;
+  }
+
   /** Reads the next rows, if there are any. */
   async fetchMore(): Promise<void> {
     if (!this.scanPosition) return;
     const sparse = !this.scan.sparse && sparseIndexFor(this.scan, this.query);
     if (sparse) await this.considerSparseIndex(sparse);
     if (this.scan.sparse === 'scope') this.scanLimit = Math.min(MAX_SCOPE_WINDOW_ROWS, this.scanLimit);
-    this.rowsRead += this.scanLimit;
-    const windowLimits = { scanLimit: this.scanLimit, resultLimit: this.query.limit + 1 };
-    const bounds = { ...this.bounds, after: this.scanPosition };
-    const scan = this.windowCount === 0 ? this.scan : { ...this.scan, countsLabels: false, readsClosing: false };
+    const scan =
+      this.windowCount === 0 ? this.scan : { ...this.scan, countsLabels: false, readsClosing: false, isOnePass: false };
+    const resultLimit = this.query.limit + 1;
+    const windowLimits = { scanLimit: scan.isOnePass ? resultLimit : this.scanLimit, resultLimit };
+    this.rowsRead += windowLimits.scanLimit;
+    const bounds = { until: this.bounds.until, visible: this.bounds.visible, after: this.scanPosition };
     const window = await readWindow(this.database, this.group, scan, this.query, bounds, windowLimits);
     this.summary ??= window.summary;
     this.hasCommonLabels = window.hasCommonLabels === true;
@@ -166,7 +173,14 @@ export async function readTransfersIn(
   const readsClosing = startsWithClosingBalance(query);
   const startScans = async (usesLabelIndex: boolean): Promise<ScanCursor[]> => {
     const scans = planScans(query, range, usesLabelIndex, readsClosing).map(
-      (scan) => new ScanCursor(database, group, scan, query, range),
+      (scan) =>
+        new ScanCursor(
+          database,
+          group,
+          Object.assign(scan, { isOnePass: canReadInOnePass(scan, query) }),
+          query,
+          range,
+        ),
     );
     await Promise.all(scans.map((scan) => scan.fetchMore()));
     return scans.some(({ hasCommonLabels }) => hasCommonLabels) ? startScans(false) : scans;
@@ -212,7 +226,7 @@ async function mergeScans(
       rows.push(next.head);
       bytes += ESTIMATED_ROW_BYTES + (next.head.row[COLUMN.metadata]?.length ?? 0);
       next.take();
-    } else if ((isFull() && !looksAhead) || windowsLeft === 0 || isLate()) {
+    } else if ((isFull() && !looksAhead && !laggingScan.hasReadOnlyThePage) || windowsLeft === 0 || isLate()) {
       break;
     } else {
       windowsLeft--;

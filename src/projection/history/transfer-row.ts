@@ -120,11 +120,19 @@ export function transferOf(
   const labels = row[COLUMN.labels] ?? (isGrouped ? hold?.pendingLabels : undefined);
   const refersTo = hold?.pendingId ?? row[COLUMN.refersTo];
   if (group) transfer.group = group;
-  if (labels) transfer.labels = JSON.parse(labels) as Labels;
+  if (labels) transfer.labels = parseLabels(labels);
   if (row[COLUMN.force] === 'true') transfer.forced = true;
   if (refersTo) transfer.refersTo = refersTo;
   if (hold && transfer.kind !== 'expiry') Object.assign(transfer, holdFields(row, hold));
   return withAttributes(transfer, ({ name }) => optionalInteger(row[COLUMN[name]]));
+}
+
+let lastLabels = { text: '{}', labels: {} as Labels };
+
+/** Consecutive rows usually belong to one transaction, and have the same labels. */
+function parseLabels(text: string): Labels {
+  if (text !== lastLabels.text) lastLabels = { text, labels: JSON.parse(text) as Labels };
+  return lastLabels.labels;
 }
 
 function holdFields(

@@ -38,6 +38,8 @@ export interface IndexScan {
   readonly countsLabels?: boolean;
   /** Makes a window that begins with the account's newest row return the closing balance too. */
   readonly readsClosing?: boolean;
+  /** See {@link canReadInOnePass}. */
+  readonly isOnePass?: boolean;
   /** Takes the place of the index `all`. */
   readonly sparse?: SparseIndex;
   readonly hasEffectiveTime: boolean;
@@ -114,10 +116,19 @@ function hasRareFilters({ index }: IndexScan, query: PastTransfersQuery): boolea
   return filter !== undefined || (ids !== undefined && index !== 'ids');
 }
 
-/** The reversals of the transfers `f.ids` up to the offset $6, as pairs of ids in log order. */
+/**
+ * Whether one aggregate can count a window and return its rows, which halves the work of Postgres. The window then
+ * returns every row that passes the filters, so it should not be larger than the page.
+ */
+export function canReadInOnePass(scan: IndexScan, query: PastTransfersQuery): boolean {
+  return query.by === 'posting' && !scan.sortsShifted && !query.scope && !hasRareFilters(scan, query);
+}
+
+const IDS_SQL = `array_agg(t.id) FILTER (WHERE t.result = 'ok') AS ids`;
+/** The reversals of the transfers `ids` up to the offset $6, as pairs of ids in log order. */
 const REVERSALS_SQL = `(
   SELECT json_agg(ARRAY[t.refers_to, t.id] ORDER BY t.log_offset)::text
-    FROM (SELECT refers_to, id, log_offset, kind, result FROM ledger.transfers WHERE refers_to = ANY (f.ids) AND refers_to IS NOT NULL OFFSET 0) t
+    FROM (SELECT refers_to, id, log_offset, kind, result FROM ledger.transfers WHERE refers_to = ANY (ids) AND refers_to IS NOT NULL OFFSET 0) t
    WHERE ${KIND_SQL} = 'reversal' AND t.result = 'ok' AND t.log_offset <= $6::text::bigint)`;
 
 /** Returns the condition for rows from the position ($3, $4) to the time $5, in the order of a column of times. */
@@ -221,10 +232,10 @@ function restrictionOf({ index }: IndexScan, { account, scope }: PastTransfersQu
  * matches for every window.
  */
 const MIN_ROWS_OF_COMMON_LABEL = 2_000;
-const LABEL_MATCHES_SQL = `m AS MATERIALIZED (SELECT * FROM ledger.transfers_with_labels($2::text::jsonb, ${MIN_ROWS_OF_COMMON_LABEL})),`;
+const LABEL_MATCHES_SQL = `m AS MATERIALIZED (SELECT * FROM ledger.transfers_with_labels($2::text::jsonb, ${MIN_ROWS_OF_COMMON_LABEL}))`;
 
 function statementOf(name: string, scan: IndexScan, restriction: Restriction, isFiltered: boolean): HistoryStatement {
-  const { index, sparse, hasEffectiveTime, sortsShifted, newestFirst, countsLabels, readsClosing } = scan;
+  const { index, sparse, hasEffectiveTime, sortsShifted, newestFirst, countsLabels } = scan;
   const range = rangeSql(scan);
   const columns = hasEffectiveTime ? ['effective_time', 'log_offset'] : ['log_offset'];
   const orderSql = (alias: string, backwards: boolean): string =>
@@ -264,24 +275,45 @@ function statementOf(name: string, scan: IndexScan, restriction: Restriction, is
     index === 'bothSides'
       ? `(${sideSql('debit')} UNION ALL ${sideSql('credit')}) t ORDER BY ${orderSql('t', newestFirst)} LIMIT $7::text::bigint`
       : `${tableSql} t WHERE ${partitionSql} AND ${condition}`;
-  return {
-    name,
-    readsCheckpoint: true,
-    sql: `
-WITH ${countsLabels ? LABEL_MATCHES_SQL : ''} w AS MATERIALIZED (
-  SELECT t.* FROM ${index === 'blocks' ? blockWindowSql(scan) : sourceSql})
-SELECT ${STATE_COLUMNS_SQL}, e.seen::text, ${microsSql('z.time')} AS seen_time, z.log_offset::text AS seen_offset,
-       f.rows::text, ${REVERSALS_SQL} AS reversals
-       ${countsLabels ? ', (SELECT count(*) FROM m)::text AS label_matches' : ''} ${readsClosing ? ', b.*' : ''}
-  FROM (SELECT count(*) AS seen FROM w) e
-  LEFT JOIN ledger.checkpoint c ON c.partition = $1::text::integer
-  LEFT JOIN LATERAL (SELECT w.log_offset, ${endTimeSql} AS time
-                       FROM (SELECT partition, log_offset, time, effective_time FROM w ORDER BY ${orderSql('w', !newestFirst)} LIMIT 1) w OFFSET 0) z ON true
-  LEFT JOIN LATERAL (
-    SELECT json_agg(${rowSql}) AS rows, array_agg(t.id) FILTER (WHERE t.result = 'ok') AS ids
-      FROM (SELECT t.* FROM ${rowsSql} t WHERE ${filtersSql} ORDER BY ${listOrderSql} LIMIT $8::text::bigint) t) f ON true
-  ${readsClosing ? `LEFT JOIN (${CLOSING_BALANCE_SQL} OFFSET 0) b ON true` : ''}`,
-  };
+  const scannedSql = `SELECT t.* FROM ${index === 'blocks' ? blockWindowSql(scan) : sourceSql}`;
+  const matchesSql = `SELECT t.* FROM ${rowsSql} t WHERE ${filtersSql} ORDER BY ${listOrderSql} LIMIT $8::text::bigint`;
+  const endSql = `SELECT w.log_offset, ${endTimeSql} AS time
+    FROM (SELECT partition, log_offset, time, effective_time FROM w ORDER BY ${orderSql('w', !newestFirst)} LIMIT 1) w OFFSET 0`;
+  const sql = summarySql(scan, { scannedSql, filtersSql, rowSql, matchesSql, endSql });
+  return { name, readsCheckpoint: true, sql };
+}
+
+/** Returns the statement whose only row summarizes the window `scannedSql`. The last two parts read that window as `w`. */
+function summarySql(
+  { countsLabels, readsClosing, isOnePass, newestFirst }: IndexScan,
+  {
+    scannedSql,
+    filtersSql,
+    rowSql,
+    matchesSql,
+    endSql,
+  }: Record<`${'scanned' | 'filters' | 'row' | 'matches' | 'end'}Sql`, string>,
+): string {
+  const closing = readsClosing ? CLOSING_BALANCE_SQL : undefined;
+  const tables = [
+    ...(countsLabels ? [LABEL_MATCHES_SQL] : []),
+    ...(isOnePass ? [] : [`w AS MATERIALIZED (${scannedSql})`]),
+  ];
+  const countSql = `count(*) AS seen${closing ? `, ${closing.aggregate}` : ''}`;
+  const windowSql = isOnePass
+    ? `(SELECT ${countSql}, ${newestFirst ? 'min' : 'max'}(t.log_offset) AS seen_offset, ${IDS_SQL},
+               json_agg(${rowSql}) FILTER (WHERE $8::text IS NOT NULL AND ${filtersSql}) AS rows
+          FROM (${scannedSql}) t) e`
+    : `(SELECT ${countSql} FROM w t) e
+       LEFT JOIN LATERAL (${endSql}) z ON true
+       LEFT JOIN LATERAL (SELECT json_agg(${rowSql}) AS rows, ${IDS_SQL} FROM (${matchesSql}) t) f ON true`;
+  return `
+${tables.length === 0 ? '' : `WITH ${tables.join(', ')}`}
+SELECT ${STATE_COLUMNS_SQL}, e.seen::text, rows::text, ${REVERSALS_SQL} AS reversals,
+       ${isOnePass ? 'e.seen_offset::text' : `${microsSql('z.time')} AS seen_time, z.log_offset::text AS seen_offset`}
+       ${countsLabels ? ', (SELECT count(*) FROM m)::text AS label_matches' : ''} ${closing ? `, ${closing.columns}` : ''}
+  FROM ${windowSql}
+  LEFT JOIN ledger.checkpoint c ON c.partition = $1::text::integer ${closing?.join ?? ''}`;
 }
 
 const STATEMENTS = new Map<string, HistoryStatement>();
@@ -292,7 +324,7 @@ function cachedStatementOf(scan: IndexScan, query: PastTransfersQuery): HistoryS
   const name =
     `history ${scan.sparse ?? scan.index}${scan.countsLabels ? ' counted' : ''}${restriction === 'none' ? '' : ` of ${restriction}`}` +
     `${scan.hasEffectiveTime ? ' dated' : ''}${scan.sortsShifted ? ' sorted' : ''}${scan.newestFirst ? ' desc' : ''}` +
-    `${isFiltered ? ' filtered' : ''}${scan.readsClosing ? ' closing' : ''}`;
+    `${isFiltered ? ' filtered' : scan.isOnePass ? ' at once' : ''}${scan.readsClosing ? ' closing' : ''}`;
   const statement = STATEMENTS.get(name) ?? statementOf(name, scan, restriction, isFiltered);
   STATEMENTS.set(name, statement);
   return statement;

@@ -54,14 +54,21 @@ export async function readTransferPage(
   query: CheckedTransferQuery,
   firstPageConsistency: () => Consistency,
   context: CallContext,
+  prefersJson = false,
 ): Promise<TransferPage> {
   const consistency = query.isFirstPage ? firstPageConsistency() : ({ level: 'STALE', maxStalenessMs: 0 } as const);
   let account: AccountState | undefined;
-  const { answer, positionAt } = await readHistory(ledger, consistency, context, (reader) => {
-    const resolvedQuery = query.resolve(reader, context.access);
-    account = resolvedQuery.account;
-    return resolvedQuery.query;
-  });
+  const { answer, positionAt } = await readHistory(
+    ledger,
+    consistency,
+    context,
+    (reader) => {
+      const resolvedQuery = query.resolve(reader, context.access);
+      account = resolvedQuery.account;
+      return resolvedQuery.query;
+    },
+    prefersJson,
+  );
   const { asOf, next } = answer;
   const transfers = await withReadableAccounts(ledger, answer.transfers, context);
   const position = positionAt(asOf.index, asOf.offset);

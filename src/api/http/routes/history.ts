@@ -8,7 +8,7 @@ import { type Ledger } from '../../../partitions/ledger';
 import { READ_ACCOUNTS, READ_LIST } from '../../../security/permissions/call-permissions';
 import { checkTransferQuery } from '../../../service/history/history-queries';
 import { otherAccountsOf, requestIdOf } from '../../../service/history/statement-rows';
-import { transferViewOf } from '../../../service/history/history-views';
+import { transfersJson } from '../../../projection/history/transfer-json';
 import { type AccountState, type ReadPosition } from '../../../service/ledger/reads';
 import { consistencyOf, enumParameter } from '../query';
 import { ok, type Reply, text } from '../reply';
@@ -120,12 +120,8 @@ export const HISTORY_ROUTES = [
     },
     async handle(request, { node, limits }) {
       const page = await readPage(node, limits, request);
-      const transfers = page.answer.transfers.map((past) =>
-        Object.assign(STORED_TRANSFER_VIEW.json(transferViewOf(past, node.ledger.reader)), {
-          entry: past.entry && ENTRY_VIEW.json(past),
-        }),
-      );
-      return ok({ transfers, ...pageJson(page) });
+      const transfers = page.answer.json ?? transfersJson(page.answer.transfers);
+      return text(`{"transfers":${transfers},${JSON.stringify(pageJson(page)).slice(1)}`, 'application/json');
     },
   }),
   route('GET /api/v1/accounts/{name}/statement', {
@@ -166,7 +162,13 @@ export async function getPastBalance(
 async function readPage(node: Backend, limits: Limits, request: HttpRequest, name?: string): Promise<TransferPage> {
   const { query } = request;
   const checkedQuery = checkTransferQuery(node.ledger, parseListRequest(query, name), limits);
-  const page = await readTransferPage(node.ledger, checkedQuery, () => consistencyOf(query), request);
+  const page = await readTransferPage(
+    node.ledger,
+    checkedQuery,
+    () => consistencyOf(query),
+    request,
+    name === undefined,
+  );
   refuseTimesAsOffsets(query, page.answer.asOf.offset);
   return page;
 }
