@@ -145,10 +145,10 @@ groups:
           runbook: 'docs/operations.md#check-health'
 
       - alert: LedgerAuditHasFailed
-        expr: ledger_health_problems{check="audit"} > 0
+        expr: ledger_health_problems{check="audit"} > 0 or ledger_health_problems{cause=~"delivery_refused|assertion_failed"} > 0
         labels: { severity: critical }
         annotations:
-          summary: 'The audit of {{ $labels.instance }} reports {{ $labels.cause }}. "ledger audit" shows the details.'
+          summary: '{{ $labels.instance }} reports {{ $labels.cause }}, so the books may not balance. Run "ledger audit".'
           runbook: 'docs/recovery.md#the-audit-fails'
 
       - alert: LedgerCrossPartitionIsStuck

@@ -32,6 +32,7 @@ import { memberDetails } from './membership/introduction';
 import { JoinService } from './membership/join-service';
 import { LedgerGroups } from './groups/ledger-groups';
 import { NodeGroups } from './groups/node-groups';
+import { BrokenInvariants } from './health/broken-invariants';
 import { ClusterHealth, serveHealth } from './health/cluster-health';
 import { DISK_SAMPLE_INTERVAL_MS, DiskTrend } from './health/disk-trend';
 import { startupProblems } from './health/node-problems';
@@ -123,6 +124,8 @@ export class LedgerNode {
   private projection: NodeProjection | undefined;
   private archiver: NodeArchiver | undefined;
   private stuckPartitions = (): readonly number[] => [];
+  private readonly brokenInvariants = new BrokenInvariants();
+  private readonly events: EventLog;
   private audit: NodeAudit | undefined;
   private health: ClusterHealth | undefined;
   /** The damage that keeps a group from opening. */
@@ -147,10 +150,12 @@ export class LedgerNode {
 
   constructor(
     private readonly config: NodeConfig,
-    private readonly events: EventLog,
+    log: EventLog,
     private readonly fatal: (error: unknown) => void,
     private readonly parts: ProgramParts = {},
   ) {
+    const events = this.brokenInvariants.watch(log);
+    this.events = events;
     this.rules = parts.rules ?? new Rules();
     this.lifecycle = new Lifecycle(events);
     this.processMemory = new ProcessMemory(config.maxMemory);
@@ -731,6 +736,7 @@ export class LedgerNode {
       ],
       diskBytesPerDay: () => diskTrend.bytesPerDay,
       stuckPartitions: () => this.stuckPartitions(),
+      brokenInvariants: this.brokenInvariants,
       memory: () => this.memory.uses,
       webhookLags: () => this.webhooks?.lagTrends,
       projectionStalledMs: () => this.projection?.stalledMs ?? 0,

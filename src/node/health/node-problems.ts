@@ -9,6 +9,7 @@ import { STUCK_AFTER_MS } from '../groups/stuck-partitions';
 import type { RatedUse } from '../memory/memory-monitor';
 import type { LagTrend } from '../../webhooks/lag-trend';
 import { checkAudit } from './audit-checks';
+import type { BrokenInvariants } from './broken-invariants';
 import { checkFiles } from './damage-checks';
 import { checkConsumers } from './consumer-checks';
 import { type Finding, groupsText } from './finding';
@@ -33,6 +34,7 @@ export interface CheckedNode {
   readonly damagedFiles: () => readonly DamagedFile[];
   readonly diskBytesPerDay: () => number | undefined;
   readonly stuckPartitions: () => readonly number[];
+  readonly brokenInvariants: BrokenInvariants;
   readonly memory: () => readonly RatedUse[];
   readonly webhookLags?: () => ReadonlyMap<string, LagTrend> | undefined;
   readonly projectionStalledMs: () => number;
@@ -55,6 +57,7 @@ export function nodeProblems(node: CheckedNode): HealthProblem[] {
     replicas: [
       ...checkReadiness(cluster),
       ...checkReplicas(groups, ledgerPartitions),
+      ...node.brokenInvariants.findings(),
       ...checkFitness(groups, ledgerPartitions),
       ...checkLinks(groups[0]!.peerMonitor, members, config.electionTimeout[0], isSpread),
       ...checkZones(groups, members, ledgerPartitions),

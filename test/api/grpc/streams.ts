@@ -64,12 +64,13 @@ export class StreamUnderTest<Request, Response> {
 export function openStream<Request, Response>(
   client: Client,
   method: MethodDefinition<Request, Response>,
+  metadata = new Metadata(),
 ): StreamUnderTest<Request, Response> {
   const call = client.makeBidiStreamRequest(
     method.path,
     method.requestSerialize,
     method.responseDeserialize,
-    new Metadata(),
+    metadata,
     { deadline: Date.now() + 100_000 },
   );
   return new StreamUnderTest(call);
