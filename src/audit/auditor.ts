@@ -36,6 +36,7 @@ export interface AuditStatus {
 const SLICE_PAUSE_MS = 4;
 /** The background audit rests this many times as long as it has taken to check the books, including its pauses. */
 const REST_FACTOR = 10;
+const MIN_REST_MS = 500;
 const MAX_REST_MS = 600_000;
 /** A node that has just started audits soon, because it has forgotten what it had found. */
 const FIRST_RUN_MS = 5_000;
@@ -149,7 +150,8 @@ export class Auditor {
     const [startedAt, startedAtMicros] = [time.now(), wallMicros()];
     const run = this.newRun(status, isFull);
     const scans = await this.audit.checkBooks(run);
-    const restMs = Math.min(MAX_REST_MS, REST_FACTOR * (time.now() - startedAt));
+    const checkedAt = time.now();
+    const restMs = Math.min(MAX_REST_MS, REST_FACTOR * (checkedAt - startedAt));
     this.hasCheckedBooks = true;
     this.finished.notify();
     await this.audit.checkProgress(run, scans);
@@ -160,7 +162,8 @@ export class Auditor {
       this.passedAt = startedAtMicros;
     // A run that has waited for leaders or for confirmations has not worked all that time.
     const isMeasured = isComplete && this.differences.length === 0;
-    this.dueAt = time.now() + Math.max(intervalMs, isMeasured ? restMs : 0);
+    // Watching a suspect counts as rest, so that one stuck request does not delay the other checks.
+    this.dueAt = Math.max(checkedAt + Math.max(intervalMs, isMeasured ? restMs : 0), time.now() + MIN_REST_MS);
   }
 
   private newRun(status: AuditStatus, isFull: boolean): AuditRun {

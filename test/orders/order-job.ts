@@ -1,11 +1,12 @@
 /** Runs the ledger's main job on three real nodes whose runs, caches and snapshots have their default sizes. */
+import { spawnSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { valueOf } from '../../src/bench/metrics-text';
 import { type NodeProcess, PROGRAM_PATH } from '../../src/bench/node-process';
 import { LedgerClient } from '../../src/client';
 import { RULES_VERSIONS } from '../../src/ledger/rules-versions';
-import { ledger } from '../cli/ledger/run-command';
 import { ClusterProcess } from '../support/cluster-process';
 import { SeededRandom } from '../support/seeded-random';
 import { CARDS, drawOrder, type Order, OTHER_ACCOUNTS, totalsAfter } from './order-model';
@@ -105,7 +106,7 @@ class OrderJob {
     }
     await this.checkBalances();
     await this.checkNodes();
-    await this.checkAudit();
+    this.checkAudit();
     const { rulesVersion } = (await this.client.status())[0]!.status!.groups[0]!;
     if (rulesVersion !== RULES_VERSIONS.length)
       throw new Error(`The cluster is still at rules version ${rulesVersion}.`);
@@ -193,10 +194,11 @@ class OrderJob {
   }
 
   /** The background audit must not have raised an alarm at any time either. */
-  private async checkAudit(): Promise<void> {
+  private checkAudit(): void {
     const words = ['--addr', this.cluster.addresses.join(), '--timeout', `${TIMEOUT_MS}ms`, 'audit'];
-    const { exitCode, stdout, stderr } = await ledger(words);
-    if (exitCode !== 0) throw new Error(`"ledger audit" has ended with status ${exitCode}:\n${stdout}${stderr}`);
+    const command = join(dirname(PROGRAM_PATH), 'ledger.js');
+    const { status, stdout, stderr } = spawnSync(process.execPath, [command, ...words], { encoding: 'utf8' });
+    if (status !== 0) throw new Error(`"ledger audit" has ended with status ${status}:\n${stdout}${stderr}`);
     this.options.onProgress(stdout.trim());
     for (const node of this.cluster.nodes) {
       const alarm = /.*the audit (has failed|ended early).*/.exec(node.log(MAX_LOG_BYTES));

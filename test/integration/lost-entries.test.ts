@@ -1,0 +1,69 @@
+/** One partition goes back in time, as after a restore from disk snapshots. Then the steps of docs/recovery.md follow. */
+import { spawnSync } from 'node:child_process';
+import { cpSync, renameSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { PROGRAM_PATH } from '../../src/bench/node-process';
+import { LedgerClient } from '../../src/client';
+import { eventually } from '../node/groups/streams';
+import { ClusterProcess } from '../support/cluster-process';
+
+const TIMEOUT_MS = 120_000;
+/** Of two partitions, a is in 0 and b is in 1. */
+const pay = (id: string) => ({ id, debitAccount: 'b', creditAccount: 'a', amount: '5' });
+let cluster: ClusterProcess;
+
+afterAll(() => cluster?.close());
+
+async function withClient(work: (client: LedgerClient) => Promise<unknown>): Promise<void> {
+  const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS });
+  await work(client).finally(() => client.close());
+}
+
+async function whileStopped(step: (dataDir: string) => void): Promise<void> {
+  await Promise.all(cluster.nodes.map((node) => node.kill9()));
+  for (const { dataDir } of cluster.nodes) step(dataDir);
+  await Promise.all(cluster.nodes.map((_, i) => cluster.restart(i)));
+}
+
+async function losePayment(): Promise<void> {
+  await withClient(async (client) => {
+    await client.openAccounts(['a', 'b'].map((name) => ({ name, ledger: 'USD', minBalance: null })));
+    await client.transfer(pay('early'));
+  });
+  await whileStopped((dataDir) => cpSync(join(dataDir, 'groups/1'), `${dataDir}.image`, { recursive: true }));
+  await withClient((client) => client.transfer(pay('late')));
+  await whileStopped((dataDir) => {
+    rmSync(join(dataDir, 'groups/1'), { recursive: true });
+    renameSync(`${dataDir}.image`, join(dataDir, 'groups/1'));
+  });
+}
+
+test('the cluster reports lost entries and refuses writes, until it is recovered', async () => {
+  cluster = await ClusterProcess.start({ nodes: 3, flags: ['--partitions', '2'] });
+  await cluster.untilSettled();
+  await losePayment();
+  await withClient(async (client) => {
+    const isReported = async () => (await client.health()).problems.some(({ cause }) => cause === 'entries_lost');
+    await eventually('health to report the loss', isReported, TIMEOUT_MS);
+    await expect(client.transfer(pay('new'))).rejects.toMatchObject({ reason: 'ENTRIES_LOST' });
+    expect((await client.audit()).differences).toMatchObject([
+      { cause: 'entries_lost', partitions: [1, 0], nodes: cluster.nodes.map(({ name }) => name) },
+      { cause: 'in_transit_unbalanced', ledger: 'USD', amount: '5.00' },
+    ]);
+  });
+
+  await Promise.all(cluster.nodes.map((node) => node.stop()));
+  const [first, ...others] = cluster.nodes.map(({ dataDir }) => dataDir);
+  const flags = ['--force-new-cluster', '--yes', '--data-dir', first!, '--partitions-from', ...others];
+  const recovery = spawnSync(process.execPath, [PROGRAM_PATH, 'recover', ...flags], { encoding: 'utf8' });
+  expect(recovery).toMatchObject({ status: 0, stdout: expect.stringContaining('are left out') });
+  for (const directory of others) renameSync(directory, `${directory}.old`);
+  await cluster.restart(0);
+  await Promise.all([1, 2].map((i) => cluster.restart(i)));
+  await withClient(async (client) => {
+    const outcomes = await client.transfers([pay('early'), pay('late')]);
+    expect(outcomes).toMatchObject([{ replayed: true }, { result: 'ok', replayed: false }]);
+    expect((await client.balances(['a', 'b'])).balances).toMatchObject([{ posted: '10.00' }, { posted: '-10.00' }]);
+    await eventually('a passed audit', async () => (await client.audit()).passed, TIMEOUT_MS);
+  });
+}, 480_000);
