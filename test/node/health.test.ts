@@ -14,11 +14,12 @@ const memory = (use: object) => checkMemory([{ kind: 'container', level: 'enough
 const certificate = (expiresAt: number) => checkCertificates([{ file: 'node.crt', expiresAt }], DAY);
 
 /** Checks a leader of two partitions, whose second one has these changes of its status and of one peer. */
-function replicas(status: object, peer: object = {}) {
+function replicas(status: object, peer: object = {}, rounds: object = {}) {
   const healthy = leaderStatus(configurationOf([1, 2, 3]), [2, 3]);
   const changed = { ...healthy, peers: [{ ...healthy.peers[0], ...peer }], ...status };
+  const machine = { reader: { rounds: { status: () => rounds } } };
   return checkReplicas(
-    [healthy, changed].map((one, id): any => ({ id, quarantine: {}, replica: { status: () => one } })),
+    [healthy, changed].map((one, id): any => ({ id, quarantine: {}, machine, replica: { status: () => one } })),
     2,
   );
 }
@@ -38,6 +39,7 @@ test.each([
   ['a follower that is far behind', 'replica_behind', replicas({}, { lag: 10_001 })],
   ['a silent follower of an idle group', '', replicas({}, { lag: 0, recentActive: false })],
   ['a silent follower that lacks an entry', 'replica_behind', replicas({}, { lag: 1, recentActive: false })],
+  ['a partition that has refused a delivery', 'delivery_refused', replicas({}, {}, { refusedDelivery: 3 })],
   ['a node that applies slowly', 'replica_behind', replicas({ commit: 20_000, applied: 1 })],
   ['a voter that has left the cluster', 'too_few_replicas', replicas({ configuration: configurationOf([1, 2, 4]) })],
   ['a consumer at the limit of its lag', '', consumerAt(10)],

@@ -170,7 +170,7 @@ function legsOfFollowUp(facts: Facts, request: SplitRequest, order: FollowUp, ti
   const amount = request.amount === undefined ? sum(left) : minorIn(stored[0]!.ledger!, request.amount);
   const numbers = [...new Set(targets.map(({ leg }) => leg))].sort((a, b) => a - b);
   const wholes = stored.map((one) =>
-    action === 'reverse' ? one!.moved : one!.content.kind === 'pending' ? one!.outcome.amount : 0n,
+    action === 'reverse' ? one!.moved : one!.outcome.effect === 'held' ? one!.outcome.amount : 0n,
   );
   const originals = numbers.map((number) => {
     const own = (_: unknown, i: number): boolean => targets[i]!.leg === number;
