@@ -1,5 +1,5 @@
 /**
- * Keeps the writes of one stream in the order of their arrival. A write takes its turn when it arrives, and is prepared
+ * Keeps the writes of one connection in the order of their arrival. A write takes its turn when it arrives, and is prepared
  * at the same time as the others. It is handed to its log only after its predecessors were handed over or have failed.
  */
 import { type Budget, withTimeout } from './deadline';
@@ -13,12 +13,26 @@ export class WriteQueue {
   /** The newest turn that has not ended. Each such turn is linked to its neighbours. */
   last: Turn | undefined;
 
+  constructor(readonly onEmpty?: () => void) {}
+
   /**
    * The caller must end the turn, whatever becomes of the write.
    * @param findLanes is called at most once, and only if the write overlaps with another
    */
   take(findLanes: () => Lanes): Turn {
     return (this.last = new Turn(this, findLanes));
+  }
+}
+
+/** The queues of the callers that have a write in preparation. */
+export class WriteQueues {
+  private readonly queues = new Map<string, WriteQueue>();
+
+  /** See `WriteQueue.take`. */
+  take(owner: string, findLanes: () => Lanes): Turn {
+    let queue = this.queues.get(owner);
+    if (!queue) this.queues.set(owner, (queue = new WriteQueue(() => this.queues.delete(owner))));
+    return queue.take(findLanes);
   }
 }
 
@@ -54,6 +68,7 @@ export class Turn {
     if (previous) previous.next = next;
     if (next) next.previous = previous;
     else this.queue.last = previous;
+    if (this.queue.last === undefined) this.queue.onEmpty?.();
     this.previous = this.next = this.findLanes = undefined;
     for (const wake of this.waiters.splice(0)) wake();
   }

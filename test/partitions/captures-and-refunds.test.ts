@@ -214,6 +214,24 @@ describe.each([1, 4])('with %i partitions', (count) => {
     },
   );
 
+  test.each([
+    [[{ amount: '35' }, {}], '15/0/0'],
+    [[{ amount: '35' }, { amount: '15' }], '15/0/0'],
+    [[{ amount: '30' }, { share: '100%' }], '20/0/0'],
+    [[{ amount: '50' }], '50/0/0'],
+  ])('after the voids %j, a forced post takes only what the last one has released', async (voids, balance) => {
+    shop = await Shop.open(count);
+    await shop.openAccounts(['gift card', 'card', 'shop'], { no_min_balance: true });
+    const hold = (payer: string, amount: number) => transferOf([payer, 'shop', amount], { kind: TransferKind.PENDING });
+    await shop.pay([hold('gift card', 20), hold('card', 30)], 'order');
+    for (const part of voids) {
+      const fields = Object.keys(part).length === 0 ? part : { ...part, divide: 'in_order' };
+      expect(await shop.follow('Void', 'order', fields)).toBe('ok');
+    }
+    expect(await shop.follow('Post', 'order', { force: true })).toBe('ok');
+    expect(await shop.balances('shop')).toEqual([balance]);
+  });
+
   test.each<[Step, Step, string]>([
     [VOID, { ...FORCE, amount: '50' }, VOIDED],
     [VOID, FORCE, VOIDED],

@@ -16,6 +16,7 @@ import { SimClient } from './sim-client';
 import { SimMember } from './sim-member';
 import type { SimNode } from './sim-node';
 import { SimProducer } from './sim-producer';
+import { TenantClient } from './tenant-client';
 import { STREAMS_VERSION } from '../../src/ledger/commands/versions';
 
 const CLIENTS = 4;
@@ -38,6 +39,7 @@ export class OnePartitionScenario extends Scenario {
   /** Some runs also have a client that makes holds, transactions and reversals. */
   private kinds: KindsClient | undefined;
   private readonly books = BooksClient.of(this.sim);
+  private readonly tenant = TenantClient.of(this.sim);
 
   protected override work(stopped: () => boolean): readonly Promise<void>[] {
     const clients = Array.from({ length: CLIENTS }, (_, at) => this.client(`c${at + 1}`).run(stopped));
@@ -45,7 +47,7 @@ export class OnePartitionScenario extends Scenario {
     const consumer = this.consumeRecords('consumer', stopped);
     // These two clients draw the same ids, so a run has only one of them.
     const special = this.kinds ?? new ControlsClient(this.sim, this.client('controls'));
-    const optional = [special, this.books].flatMap((client) => (client ? [client.run(stopped)] : []));
+    const optional = [special, this.books, this.tenant].flatMap((client) => (client ? [client.run(stopped)] : []));
     return [...clients, ...library, consumer, ...optional, ...this.useStreams(stopped)];
   }
 
@@ -130,6 +132,7 @@ export class OnePartitionScenario extends Scenario {
       this.kinds = kinds;
     }
     if (this.books) await this.finish('account', SETUP_SECONDS, this.books.prepare());
+    if (this.tenant) await this.finish('account', SETUP_SECONDS, this.tenant.prepare(first));
   }
 
   private async createLedger(): Promise<boolean> {

@@ -33,10 +33,22 @@ const LEDGER = serverDefinition('ledger.v1.Ledger');
 export class SimServer {
   private readonly methods = new Map<string, { readonly definition: Method; readonly handler: unknown }>();
 
-  constructor(node: Backend, time: FeedClock, onUnexpected: (error: unknown) => void) {
-    const api = new VirtualTimeServer(node, time, onUnexpected);
+  private restricted: SimServer | undefined;
+
+  constructor(
+    private readonly node: Backend,
+    private readonly time: FeedClock,
+    private readonly onUnexpected: (error: unknown) => void,
+    newAccess: () => Access = fullAccess,
+  ) {
+    const api = new VirtualTimeServer(node, time, onUnexpected, newAccess);
     this.add(LOG, logService(api));
     this.add(LEDGER, ledgerService(api));
+  }
+
+  /** Returns the same services for the one caller of a simulation that does not have all permissions. */
+  withAccess(newAccess: () => Access): SimServer {
+    return (this.restricted ??= new SimServer(this.node, this.time, this.onUnexpected, newAccess));
   }
 
   unary(path: string, request: Buffer, timeoutMs: number, back: (answer: Answer) => void): void {
@@ -145,15 +157,15 @@ class VirtualTimeServer extends GrpcApi {
     node: Backend,
     override readonly time: FeedClock,
     onUnexpected: (error: unknown) => void,
+    private readonly newAccess: () => Access,
   ) {
     super(node, DEFAULT_LIMITS, onUnexpected, withoutAccessControl());
   }
 
-  /** Simulations have no access control. */
   override accessOf(): Access {
     // A killed process never ends its streams, so a real timer that watches them would keep its cluster in memory.
     const watch: Access['watch'] = () => ({ lost: new AbortController().signal, release: () => undefined });
-    return Object.assign(fullAccess(), { watch });
+    return Object.assign(this.newAccess(), { watch });
   }
 
   protected override defer(task: () => void): void {

@@ -1,8 +1,8 @@
 /**
  * `ledger.v1.Ledger.BatchCalls`: many unary calls on one stream, without the cost of an HTTP/2 stream for each. Each
  * call runs its method's handler and has its own permissions, quotas, deadline and result. Results are sent as soon as
- * they are ready, so a slow call does not delay the others. Only writes wait for earlier ones, to reach the log in order. Consecutive similar calls may be handled together as a
- * group; see groups/call-group.ts.
+ * they are ready, so a slow call does not delay the others. Only writes wait for earlier ones, to reach the log in
+ * order. Consecutive similar calls may be handled together as a group; see groups/call-group.ts.
  */
 import { type ServerDuplexStream } from '@grpc/grpc-js';
 import {
@@ -21,7 +21,7 @@ import { ApiError } from '../../service/errors';
 import { CallMemory } from '../../service/limits/call-memory';
 import { type Lease, SMALL_MESSAGE_BYTES } from '../../service/limits/lease';
 import { truncateEcho } from '../../service/text/echoed-text';
-import { type Turn, WriteQueue } from '../../service/write-queue';
+import { type Turn } from '../../service/write-queue';
 import { ledgerLanes } from './write-lanes';
 import { FailedCall, type GroupHandler, MAX_GROUP_CALLS, MAX_GROUPED_REQUEST_BYTES } from './groups/call-group';
 import { DuplexSession } from './calls/duplex-session';
@@ -92,7 +92,6 @@ export function batchCalls(api: GrpcApi): (call: Call) => void {
 class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut> {
   /** The stream's lease. Results count against this lease until they have been sent. */
   private readonly lease: Lease | undefined;
-  private readonly queue = new WriteQueue();
   private runningCallCount = 0;
   private hasStartedCalls = false;
   private results: BatchedResult[] = [];
@@ -225,8 +224,8 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
   /** Returns the turn of a write. The calls of a group have the same lanes. */
   private turnOf({ method, request }: ActiveCall): Turn | undefined {
     if (method.isUnaryRead || request instanceof MalformedRequest) return undefined;
-    if (method.shortName === 'Produce') return this.queue.take(() => new Set([(request as ProduceRequest).stream]));
-    return this.queue.take(() => ledgerLanes(this.api.node.ledger, request));
+    if (method.shortName === 'Produce') return this.takeTurn(() => new Set([(request as ProduceRequest).stream]));
+    return this.takeTurn(() => ledgerLanes(this.api.node.ledger, request));
   }
 
   /** Queues each result as soon as it is ready. Resolves to the first failure when all are queued. Never rejects. */

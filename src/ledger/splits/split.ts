@@ -36,8 +36,8 @@ export function sendLegSelector(source: number, destination: number): number {
 
 /**
  * Encodes the index of a target and a flag in one number.
- * @param voids true if the target's hold is voided instead of posted. This happens if the hold's share of the posted
- * amount is zero.
+ * @param voids true if the target's whole hold is voided, although the request has an amount or a share. This happens if
+ * the hold's share of a post is zero, and from rules version 7 on if a void takes everything that is left.
  */
 export function targetLegSelector(target: number, voids = false): number {
   return target * 2 + (voids ? 1 : 0);
@@ -166,6 +166,6 @@ interface TargetChange {
 /** @param requested the amount of the whole request */
 export function targetChangeOf(order: FollowUp, requested: string | undefined, selector: number): TargetChange {
   const action = selector % 2 === 1 ? 'void' : order.action;
-  const voidsAll = action === 'void' && (order.action === 'post' || (requested ?? order.share) === undefined);
+  const voidsAll = selector % 2 === 1 || (action === 'void' && (requested ?? order.share) === undefined);
   return { action, hasAmount: !voidsAll, keepRest: !voidsAll && (action === 'void' || order.keepRest) };
 }

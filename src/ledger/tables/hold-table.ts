@@ -43,7 +43,7 @@ const Word = {
 
 export const HoldStatus = { PENDING: 0, POSTED: 1, VOIDED: 2, EXPIRED: 3 } as const;
 export type HoldStatus = (typeof HoldStatus)[keyof typeof HoldStatus];
-/** A flag beside the status POSTED; see `isUsedUp`. */
+/** A flag beside the status POSTED or VOIDED; see `isUsedUp`. */
 const USED_UP = 0x100;
 
 /**
@@ -157,7 +157,7 @@ export class HoldTable {
     return (this.wordOf(hold, Word.STATUS) & ~USED_UP) as HoldStatus;
   }
 
-  /** Whether a post with `keep_rest` has ended the hold, under rules version 7 or later. */
+  /** Whether a post or void with `keep_rest` has ended the hold, under rules version 7 or later. */
   isUsedUp(hold: number): boolean {
     return (this.wordOf(hold, Word.STATUS) & USED_UP) !== 0;
   }
@@ -165,7 +165,7 @@ export class HoldTable {
   /** Call this after `resolve`. */
   setUsedUp(hold: number): void {
     const page = this.writablePageOf(hold);
-    page[this.start + Word.STATUS] = HoldStatus.POSTED | USED_UP;
+    page[this.start + Word.STATUS] = (page[this.start + Word.STATUS] as number) | USED_UP;
   }
 
   /** Whether a record with an offset below this one has ended the hold. */

@@ -59,7 +59,7 @@ export interface WriteTarget {
   readonly ledger: Ledger;
   readonly limits: Limits;
   /** Receives the writes once they have passed all checks. */
-  readonly writer: Pick<Ledger, 'submit' | 'submitRecords'>;
+  readonly writer: Pick<Ledger, 'submit' | 'submitRecords' | 'submitRows'>;
 }
 
 type Results = CallResult<SubmittedItems>[];

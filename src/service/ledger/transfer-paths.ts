@@ -122,7 +122,7 @@ export class RowsPath implements WritePath<PackedResult, PackedResult> {
   readonly isEncoded = true;
 
   constructor(
-    private readonly ledger: Ledger,
+    private readonly target: WriteTarget,
     private readonly rows: Buffer,
     private readonly context: CallContext,
   ) {}
@@ -132,7 +132,7 @@ export class RowsPath implements WritePath<PackedResult, PackedResult> {
   }
 
   authorize(): Promise<void> {
-    return authorizeRows(this.context.access, this.rows, knownState(this.ledger, this.context.budget));
+    return authorizeRows(this.context.access, this.rows, knownState(this.target.ledger, this.context.budget));
   }
 
   commands(): readonly Command[] {
@@ -141,12 +141,12 @@ export class RowsPath implements WritePath<PackedResult, PackedResult> {
 
   submit(growth: GrowthRefusals | undefined): Promise<PackedResult> {
     refuseWhole(growth);
-    return this.ledger.submitRows(this.rows, writeOptions(this.context));
+    return this.target.writer.submitRows(this.rows, writeOptions(this.context));
   }
 
   respond(answer: PackedResult, count: CountCall): PackedResult | Promise<PackedResult> {
     count(countIdConsumingRows(answer.outcomes));
-    const concealment = concealRows(this.ledger, this.rows, answer.outcomes, answer.token, this.context);
+    const concealment = concealRows(this.target.ledger, this.rows, answer.outcomes, answer.token, this.context);
     return concealment?.then((outcomes) => ({ ...answer, outcomes })) ?? answer;
   }
 }

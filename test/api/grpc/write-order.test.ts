@@ -97,6 +97,13 @@ const FORMS: Record<string, (extra: object[]) => Promise<unknown>> = {
   commands: (extra) => sendBatches(extra, { transfers: [{ ...SPENDING, balancing: true }] }),
   'packed rows': (extra) => sendBatches(extra, { rows: encodePackedRows([ROW]) }),
   'a batched call': (extra) => sendCalls(extra, LEDGER.CreateTransfers, { transfers: [SPENDING] }),
+  'a batch after a call on another stream': async (extra) => {
+    const [calls, batches] = [open(LEDGER.BatchCalls), open(LEDGER.SubmitBatches)];
+    calls.call.write({ calls: [callOf(1, LEDGER.CreateTransfers, { transfers: [TOP_UP, ...extra] })] });
+    await eventually('the first write', () => begun === 1);
+    batches.call.write({ transfers: [SPENDING] });
+    await Promise.all([calls.first(1), batches.first(1)]);
+  },
   'a batched send': (extra) =>
     sendCalls(extra, LEDGER.Send, {
       id: 'order',

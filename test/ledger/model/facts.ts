@@ -141,6 +141,8 @@ export interface ModelHold {
   status: 'pending' | 'posted' | 'voided' | 'expired';
   /** Whether a post without `keep_rest` has ended the hold, or any post has followed its end. */
   isSettled: boolean;
+  /** Whether a post or void with `keep_rest` has ended the hold. */
+  isUsedUp?: boolean;
 }
 
 export interface ModelTransaction {

@@ -320,7 +320,11 @@ export class Model {
     hold.debit.debitsHeld += rest - before;
     hold.credit.creditsHeld += rest - before;
     if (rest > 0n) hold.amount = rest;
-    else hold.status = kind === 'post' ? 'posted' : 'voided';
+    else
+      Object.assign(hold, {
+        status: kind === 'post' ? 'posted' : 'voided',
+        isUsedUp: keepRest && this.rulesVersion >= 7,
+      });
     if (timeoutMs !== 0) hold.expiresAt = this.time + timeoutMs * 1000;
     outcome.hold = hold.number;
     if (kind === 'post') outcome.effect = rest === 0n && amount !== before ? 'posted_part' : 'posted';

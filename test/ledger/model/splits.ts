@@ -158,7 +158,7 @@ function legsOfFollowUp(facts: Facts, request: SplitRequest, order: FollowUp, ti
   if (isExcess && request.amount === undefined) return 'pending_transfer_already_posted';
   if (isExcess || (hasEnded && sum(left) === 0n)) {
     left = takesUncaptured
-      ? holds.map((hold) => (hold?.status === 'voided' ? hold.amount : 0n))
+      ? holds.map((hold) => (hold?.status === 'voided' && !hold.isUsedUp ? hold.amount : 0n))
       : stored.map((one) => (one!.content.kind === 'pending' ? one!.outcome.amount : 0n));
     isLate.fill(true);
   }
@@ -188,13 +188,13 @@ function legsOfFollowUp(facts: Facts, request: SplitRequest, order: FollowUp, ti
     hasRules7,
   );
   if (typeof shares === 'string') return shares;
+  const takesAll = (request.amount ?? share) === undefined || (hasRules7 && sum(shares) === sum(left));
   const legs = targets.flatMap(({ id: to, leg, debit, credit }, i): Leg[] => {
     const rest = shares[numbers.indexOf(leg)]!;
     const minor = isForcedPost ? rest : least(left[i]!, rest);
     shares[numbers.indexOf(leg)]! -= minor;
     const refer = { kind: 'refer', to, debit: { name: debit }, credit: { name: credit } } as const;
-    const releasesAll =
-      action === 'post' ? minor === 0n && !keepRest : action === 'void' && (request.amount ?? share) === undefined;
+    const releasesAll = action === 'post' ? minor === 0n && !keepRest : action === 'void' && takesAll;
     if (releasesAll && left[i]! > 0n && !isLate[i]) return [{ ...refer, action: 'void', amount: undefined }];
     return minor > 0n ? [{ ...refer, action, amount: { minor }, keepRest: keepRest || action === 'void' }] : [];
   });

@@ -10,7 +10,18 @@ import { PHASE, planRace, RACES_PER_BLOCK } from '../../partitions/races/race-pl
 import { World } from '../../partitions/races/world';
 import { SeededRandom } from '../../support/seeded-random';
 import { STEP_MS } from '../controls/control-drawer';
-import { LedgerUnderTest, linked, packed, pending, post, reversal, transfer, voids } from '../ledger-under-test';
+import {
+  EXPIRE,
+  LedgerUnderTest,
+  linked,
+  openAccount,
+  packed,
+  pending,
+  post,
+  reversal,
+  transfer,
+  voids,
+} from '../ledger-under-test';
 import { histories } from '../random-histories';
 import { type History, type LogEntry } from './recording';
 import { FLAWS, RequestDrawer, START_TIME } from './request-drawer';
@@ -59,6 +70,8 @@ function requests(title: string, seed: number, [first, last]: readonly [number, 
     const hasSubject = ledger.state.rulesVersion >= ACCESS_CONTROL_VERSION && random.chance(0.2);
     ledger.apply(hasSubject ? withSubject(chunk, 'zoë') : chunk);
   }
+  // The event of an expiry waits for the other holds of its transaction that are due.
+  ledger.do(EXPIRE);
   const log = ledger.batches.map((batch, i) => entryOf(batch, batch.payload, i < BATCHES / 2 ? first : last));
   return { title, logs: [log], hasEvents: damage === 0 };
 }
@@ -114,6 +127,46 @@ function limits(version: number): History {
   if (version >= definitionOf('close_period').since)
     ledger.do(...Array.from({ length: MAX_CLOSED_PERIODS + 1 }, (_, i) => close(i + 1)));
   return historyOf('the age of ids and the number of periods', ledger);
+}
+
+function strictChart(version: number): History {
+  const ledger = new LedgerUnderTest(undefined, version);
+  ledger.time = START_TIME;
+  ledger.do(...new RequestDrawer(new SeededRandom(1), ledger.state).setup());
+  const entry = { pattern: 'listed:*', type: 'asset', autoOpen: true } as const;
+  const entries = [{ ...entry, defaultMinBalance: 0n, defaultMaxBalance: undefined }];
+  ledger.do({ kind: 'set_chart', ledger: 'USD', strict: true, revision: 0, entries });
+  ledger.do(
+    ...['listed:1', 'unlisted'].map((to) => transfer({ id: to, from: 'bank', to, amount: '1', ledger: 'USD' })),
+  );
+  ledger.do(openAccount('unlisted'));
+  return historyOf('a strict chart', ledger);
+}
+
+/** Forced posts of holds that ended before and after an upgrade from version 5, and of reserved names. */
+function forcedPosts(version: number): History {
+  const [ledger, facts] = [new LedgerUnderTest(undefined, CONTROLS_VERSION), { isPartitioned: true }];
+  const hold = (id: string): Command[] => [
+    pending({ id, from: 'bank', to: 'shop', amount: '50' }),
+    { ...post({ id: `${id} capture`, to: id, amount: '20' }), keepRest: true } as Command,
+    voids({ id: `${id} void`, to: id }),
+  ];
+  const force = (id: string, to: string, fields: object = {}) =>
+    ({ ...post({ id, to }), force: true, ...fields }) as Command;
+  ledger.time = START_TIME;
+  ledger.do(...new RequestDrawer(new SeededRandom(1), ledger.state).setup());
+  ledger.do(...hold('old'));
+  const oldBatches = ledger.batches.length;
+  ledger.state.switchRules(version, facts);
+  ledger.do(...hold('new'), force('kept', 'old'), force('rest', 'new'), force('again', 'new'));
+  const reserved = { debit: { name: 'bank' }, credit: { name: 'in-transit:1:2:USD' }, amount: { text: '1' } };
+  ledger.do(force('reserved', 'unknown', { ...reserved, ledger: 'USD' }), openAccount('in-transit:2:1:USD'));
+  const log = ledger.batches.map((batch, i) =>
+    i < oldBatches
+      ? entryOf(batch, batch.payload, CONTROLS_VERSION)
+      : { ...entryOf(batch, batch.payload, version), facts },
+  );
+  return { title: 'forced posts', logs: [log], hasEvents: false };
 }
 
 function silentPayee(version: number): History {
@@ -174,7 +227,9 @@ export async function historiesOf(version: number): Promise<History[]> {
     requests('many damaged records', seed + 4, [version, version], 0.3),
     ...[1, 2].map((number) => extremeValues(version, seed + number)),
     limits(version),
-    ...(version >= WEBHOOK_UPDATES_VERSION ? [webhooks(version, seed)] : []),
+    ...(version >= WEBHOOK_UPDATES_VERSION
+      ? [webhooks(version, seed), strictChart(version), forcedPosts(version)]
+      : []),
     ...(hasPartitions ? [silentPayee(version), await races(version, seed), await races(version, seed + 1)] : []),
   ];
 }

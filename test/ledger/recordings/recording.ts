@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
 import { type LedgerBatch } from '../../../src/ledger/state';
+import { type SwitchFacts } from '../../../src/ledger/tables/tables';
 
 /** The commit that first released each rules version. */
 export const RELEASES: Readonly<Record<number, string>> = {
@@ -19,6 +20,8 @@ export const EVENTS_VERSION = 5;
 
 /** Bytes are hexadecimal. */
 export interface LogEntry {
+  /** What the version entry says, if this is the first entry under its rules. */
+  readonly facts?: SwitchFacts;
   readonly rules: number;
   readonly time: number;
   readonly kind: LedgerBatch['kind'];

@@ -19,7 +19,7 @@ const HASH_DIGITS = 8;
 export function applyEntry(build: Build, state: LedgerState, entry: LogEntry): EntryResult {
   const { rules, time, kind } = entry;
   const payload = Buffer.from(entry.payload, 'hex');
-  if (rules > state.rulesVersion) state.switchRules(rules);
+  if (rules > state.rulesVersion) state.switchRules(rules, entry.facts);
   const outcomes = state.apply({ time, kind, baseOffset: state.nextOffset }, payload);
   const { reader } = state;
   const values = createHash('sha256');

@@ -18,6 +18,18 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
     ],
   },
   {
+    name: 'write-does-not-wait-its-turn',
+    source: 'docs/client.md',
+    breaks: "A tenant's later batch overtakes one that waits for its permissions.",
+    edits: [
+      {
+        file: 'src/service/write-queue.ts',
+        original: `if (this.predecessor() === undefined) return undefined;`,
+        replacement: `if (timeoutMs > 0) return undefined;`,
+      },
+    ],
+  },
+  {
     name: 'refused-id-not-remembered',
     source: 'docs/rules-of-money.md',
     breaks: 'A refused transfer is applied when it is retried.',

@@ -5,6 +5,7 @@
 import { type ServerDuplexStream } from '@grpc/grpc-js';
 import { OversizedRequest } from '../../../proto/oversized';
 import { shuttingDownError } from '../../../service/errors';
+import { type Lanes, type Turn } from '../../../service/write-queue';
 import { requireDecoded, type GrpcApi, failStream } from '../grpc-api';
 import { waitForDrain, lifetimeOf, StreamEnded } from './stream-writer';
 import { undecodedRequestError } from './undecoded-request';
@@ -16,6 +17,7 @@ export abstract class DuplexSession<Request, Response> {
   /** Whether a request, the end or a disconnect has arrived since the queue was last checked. */
   private isNotified = false;
   private readonly lifetime: ReturnType<typeof lifetimeOf>;
+  private queueOwner: string | undefined;
 
   /**
    * Creates the session of one call.
@@ -58,6 +60,13 @@ export abstract class DuplexSession<Request, Response> {
   /** Returns the error to send to the caller when the stream fails. */
   protected failure(error: unknown): Error {
     return this.api.apiError(error, this.name);
+  }
+
+  /** Takes a turn among the caller's writes on this connection. A client sends transfers and other calls on two streams. */
+  protected takeTurn(findLanes: () => Lanes): Turn {
+    const { api, call } = this;
+    this.queueOwner ??= `${call.getPeer()} ${api.accessOf(call).caller.subject}`;
+    return api.writeQueues.take(this.queueOwner, findLanes);
   }
 
   /** Serves the call until it ends. */

@@ -22,7 +22,6 @@ import { type ApiError, errorForResult, invalid, refusalInfo } from '../../../se
 import { PlainTransferReader, PlainTransfers } from '../../../service/ledger/plain-transfers';
 import { checkBytes } from '../../../service/ledger/submit-items';
 import { transferBatch } from '../../../service/ledger/transfer-batch';
-import { WriteQueue } from '../../../service/write-queue';
 import { ledgerLanes } from '../write-lanes';
 import { type GrpcApi } from '../grpc-api';
 import { DuplexSession } from '../calls/duplex-session';
@@ -60,7 +59,6 @@ export function submitBatches(api: GrpcApi): (call: Call) => void {
 class BatchSession extends DuplexSession<Request, Response> {
   /** Responses to the batches in flight, in request order. These promises never reject. */
   private readonly responses: Promise<Response>[] = [];
-  private readonly queue = new WriteQueue();
 
   protected enqueue(request: Request): void {
     if (request instanceof PlainTransfers) this.enqueuePlain(request);
@@ -126,7 +124,7 @@ class BatchSession extends DuplexSession<Request, Response> {
     const { api, call } = this;
     const timeline = api.observer?.begin(call.getPath().slice(1), parents);
     const context = api.contextOf(call, callBudget(api.stepBudget(call), timeline));
-    const turn = this.queue.take(() => ledgerLanes(api.node.ledger, request));
+    const turn = this.takeTurn(() => ledgerLanes(api.node.ledger, request));
     const submission = submit({ ...context, turn }).finally(() => turn.end());
     timeline?.endWith(submission);
     return submission;
