@@ -17,6 +17,18 @@ const DIRECTION_NAME_PATTERN = new RegExp(
     'deb[ie]t.*[ck]redit|[ck]redit.*deb[ie]t|soll.*haben|dare.*avere|cargo.*abono|indicator|^debit|^withdrawal',
 );
 const TYPE_NAME_PATTERN = /\btype\b|typ$|\btipo\b|art$|soort$|^(?:transaction|kind|nature|operation)$/;
+/** Further names under which letters such as C and D are directions. `Room type` or `Code` could mean anything. */
+const MARK_NAME_PATTERN = new RegExp(
+  '^\\P{L}*$|\\b(?:[dc][rb]?\\W*[dc][rb]?|[sd]\\W*h|h\\W*[sd])\\b|direction|richtung|vorzeichen|deb.*[ck]red|[ck]red.*deb|debe.*haber|haben.*soll|' +
+    '^(?:(?:trans\\w*|tra?n|txn?|trx|entry|posting|booking|payment|amount|movement|operation|record|buchungs?|umsatz|betrags?)\\W*)?' +
+    '(?:type?|art|soort|kind|nature|natureza|side|sign|flag|ind|kennzeichen|kz)\\W*$|' +
+    '^(?:transaction|operation|movement|(?:tipo|type)\\W+(?:d[eio]?\\W+)?(?:mov|opera|trans|lanc)\\w*|tipo)$',
+  'u',
+);
+/** Under these names, `Credit` and `Debit` may be kinds of cards or accounts. */
+const INSTRUMENT_NAME_PATTERN = /^(?:card|account|karten?|konto)\W*(?:type?|kind|art)?$|method|funding|tender/;
+/** Short words that are directions under any name, but only beside their usual counterparts. */
+const USUAL_PAIR_PATTERN = /^(?:cr d[rb]|in out|af bij)$/;
 const FEE_NAME_PATTERN =
   /\b(?:fees?|charges?|commissions?|commission[ei]|comision(?:es)?|frais|kosten|spesen|withholding)\b|gebuhr|entgelt/;
 /** Names of other money that may come on top of the amount, whatever else the name says. */
@@ -83,6 +95,8 @@ export interface SurveyResult {
    */
   readonly inferredColumns: ReadonlyMap<string, number>;
   readonly ambiguities: readonly Ambiguity[];
+  /** Set if the inferred column of directions may mean something else. Only the balances or the user can then decide. */
+  readonly directionDoubt?: Ambiguity | undefined;
   /** The 1-based numbers of the columns that were examined, except those with neither a name nor a value. */
   readonly surveyedColumns: readonly number[];
 }
@@ -172,10 +186,13 @@ export class ColumnSurvey {
     const inferredColumns = new Map<string, number>();
     const ambiguities: Ambiguity[] = [];
     if (!header) return { inferredColumns, ambiguities, surveyedColumns: [] };
+    let directionDoubt: Ambiguity | undefined;
     if (header.has('amount') && !header.isDecided('direction') && !header.has('debit')) {
       const column = this.directionColumn();
-      if (column) inferredColumns.set('direction', header.numberOf(column.index));
-      else
+      if (column) {
+        inferredColumns.set('direction', header.numberOf(column.index));
+        directionDoubt = this.directionDoubt(column);
+      } else
         ambiguities.push(
           ...this.columns.flatMap(
             (candidate) =>
@@ -202,7 +219,7 @@ export class ColumnSurvey {
     const surveyedColumns = this.columns
       .filter(({ index, title, words }) => title !== String(header.numberOf(index)) || [...words.keys()].some(Boolean))
       .map(({ index }) => header.numberOf(index));
-    return { inferredColumns, ambiguities, surveyedColumns };
+    return { inferredColumns, ambiguities, directionDoubt, surveyedColumns };
   }
 
   private contradicts(field: 'balance' | 'status', text: string, texts: FieldTexts): boolean {
@@ -233,6 +250,24 @@ export class ColumnSurvey {
     if (outgoingColumns.length > 0) return outgoingColumns.length === 1 ? outgoingColumns[0] : undefined;
     const isAmbiguous = this.columns.some((column) => !found.includes(column) && this.directionAmbiguity(column));
     return isAmbiguous ? undefined : found[0];
+  }
+
+  /** Reports a column whose values may only happen to be words for directions, as the flats C and D do. */
+  private directionDoubt({ name, title, words }: Column): Ambiguity | undefined {
+    const entries = [...words].filter(([, { signs }]) => signs.size > 0);
+    const texts = entries.map(([text]) => text);
+    const lines = entries.flatMap(([text, word]) => (this.isOutgoing(text) ? word.lines : []));
+    const isNamed = DIRECTION_NAME_PATTERN.test(name) || MARK_NAME_PATTERN.test(name);
+    if (isNamed || lines.length === 0 || texts.some((text) => this.directions.isUserDefined(text))) return undefined;
+    const values = [...new Set(texts.map((text) => foldText(text).replace('.', '')))].sort();
+    const isDoubtful = (value: string): boolean =>
+      (/^[a-z]{1,2}$/.test(value) && !USUAL_PAIR_PATTERN.test(values.join(' '))) ||
+      (/^[+-]$/.test(value) && DESCRIPTIVE_NAME_PATTERN.test(wordsOfTitle(title))) ||
+      (/^(?:credit|debit)$/.test(value) && INSTRUMENT_NAME_PATTERN.test(name));
+    if (!values.some(isDoubtful)) return undefined;
+    const advice = `add --map 'direction=${title}' if it does, or --set direction=in if all money came in`;
+    const message = `column ${title} has ${texts.join(' and ')}, so it may say whether money came in or went out: ${advice}`;
+    return { lines, message, isByShape: true };
   }
 
   private isOutgoing(text: string): boolean {

@@ -12,16 +12,27 @@ interface BalanceAnchor {
   readonly balance: Decimal;
   /** The amounts by which the row may have changed the balance. */
   readonly effects: readonly Decimal[];
+  readonly time: number | undefined;
   sumSinceAnchor: Decimal;
+}
+
+/** How many pairs of consecutive running balances fit each order of the rows. */
+interface Fits {
+  oldestFirst: number;
+  newestFirst: number;
 }
 
 /** Infers the row order from the running balances. If there are no running balances, uses the dates. */
 export class RowOrder implements StatementObserver {
   readonly isObserveOnly = true;
   private readonly anchors = new Map<string, BalanceAnchor>();
-  /** Number of consecutive row pairs that suggest oldest-first order, minus the number that suggest newest-first. */
-  private balanceVotes = 0;
+  private readonly fits: Fits = { oldestFirst: 0, newestFirst: 0 };
+  /** The same counts if the balances had the opposite sign, as those of a debt do. */
+  private readonly invertedFits: Fits = { oldestFirst: 0, newestFirst: 0 };
+  /** Number of consecutive row pairs whose dates suggest oldest-first order, minus those that suggest newest-first. */
   private dateVotes = 0;
+  /** The same for the pairs of an account's running balances. */
+  private balanceDateVotes = 0;
   /** Number of consecutive row pairs whose dates differ. */
   private dateSteps = 0;
   private rows = 0;
@@ -47,9 +58,26 @@ export class RowOrder implements StatementObserver {
     return this.anchors.size > 0 && this.rows > 1 && this.balanceVotes === 0 && !areDatesSorted;
   }
 
+  /**
+   * Whether the dates contradict the order that the balances suggest, and the balances fit the dates at least as well with
+   * the opposite sign. Equal repayments of a loan look like deposits that are listed backwards.
+   */
+  get isContradicted(): boolean {
+    const { fits, invertedFits, balanceVotes, balanceDateVotes } = this;
+    if (balanceVotes * balanceDateVotes >= 0) return false;
+    return balanceVotes < 0
+      ? invertedFits.oldestFirst >= fits.newestFirst
+      : invertedFits.newestFirst >= fits.oldestFirst;
+  }
+
+  private get balanceVotes(): number {
+    return this.fits.oldestFirst - this.fits.newestFirst;
+  }
+
   entry({ account, net, balance, isCounted, texts }: StatementEntry): void {
     this.rows++;
     this.voteByDate(texts.get('effective_time'));
+    const time = this.lastDate?.time;
     const anchor = this.anchors.get(account);
     if (balance === undefined) {
       if (anchor && isCounted) anchor.sumSinceAnchor = anchor.sumSinceAnchor.plus(net);
@@ -62,10 +90,15 @@ export class RowOrder implements StatementObserver {
       const change = balance.minus(anchor.balance);
       const explains = (difference: Decimal) => (effect: Decimal) =>
         difference.equals(anchor.sumSinceAnchor.plus(effect));
-      if (effects.some(explains(change))) this.balanceVotes++;
-      if (anchor.effects.some(explains(change.negated()))) this.balanceVotes--;
+      const count = (fits: Fits, difference: Decimal): void => {
+        if (effects.some(explains(difference))) fits.oldestFirst++;
+        if (anchor.effects.some(explains(difference.negated()))) fits.newestFirst++;
+      };
+      count(this.fits, change);
+      count(this.invertedFits, change.negated());
+      if (time !== undefined && anchor.time !== undefined) this.balanceDateVotes += Math.sign(time - anchor.time);
     }
-    this.anchors.set(account, { balance, effects, sumSinceAnchor: ZERO });
+    this.anchors.set(account, { balance, effects, time, sumSinceAnchor: ZERO });
   }
 
   summary({ kind }: SummaryRow): void {

@@ -124,17 +124,20 @@ export class StatementAudit implements StatementObserver {
     return this.isConsistent;
   }
 
-  /** Throws a UsageError for an ambiguity that the balances don't resolve. */
-  requireResolved(ambiguities: readonly Ambiguity[]): void {
+  /** Whether each account's rows were compared with an opening or closing balance. */
+  get hasStatedBalances(): boolean {
+    return this.figures.every(({ checks }) => checks.includes('opening and closing balance'));
+  }
+
+  /** Returns the first ambiguity that the balances don't resolve. */
+  findUnresolved(ambiguities: readonly Ambiguity[]): Ambiguity | undefined {
     const accountAudits = [...this.accountAudits.values()];
     const isCovered = (line: number, trustsZero: boolean): boolean =>
       accountAudits.every(({ balances, first }) => first === undefined || balances.covers(line, trustsZero));
-    const unresolvedAmbiguity = ambiguities.find(
+    return ambiguities.find(
       ({ lines, escapesBalances = false, isByShape = false }) =>
         escapesBalances || !this.isConsistent || !lines.some((line) => isCovered(line, isByShape)),
     );
-    if (unresolvedAmbiguity)
-      throw new UsageError(`import: line ${unresolvedAmbiguity.lines[0]}: ${unresolvedAmbiguity.message}`);
   }
 
   get figures(): AccountFigures[] {

@@ -51,3 +51,30 @@ test('an abbreviation with several meanings causes a warning', async () => {
     stderr: expect.stringContaining('IST is read as Asia/Kolkata'),
   });
 });
+
+const LOAN = ['2026-03-01,Loan,100.00,900.00', '2026-04-01,Loan,100.00,800.00', '2026-05-01,Loan,100.00,700.00'];
+
+test.each([
+  ['equal repayments', LOAN, '-700.00'],
+  ['equal repayments, newest first', LOAN.toReversed(), '-700.00'],
+  ['two repayments', LOAN.slice(0, 2), '-800.00'],
+  ['a larger last repayment', [...LOAN, '2026-06-01,Loan,110.00,590.00'], '-590.00'],
+  ['a closing balance', [...LOAN, ',Closing balance,,700.00'], '-700.00'],
+  ['equal purchases', ['2026-03-01,Gym,-30.00,30.00', '2026-04-01,Gym,-30.00,60.00'], '-60.00'],
+])('a debt with %s is not read against its dates', async (_, rows, balance) => {
+  const [own, offset] = [node.newName(), node.offset];
+  expect((await node.bank(own, file(...rows), ...OPENING)).stderr).toContain('--map owed=');
+  expect(node.offset).toBe(offset);
+  expect(await node.bank(own, file(...rows), ...OPENING, '--map', 'owed=Balance')).toMatchObject({ exitCode: 0 });
+  expect(node.posted(own)).toBe(balance);
+});
+
+test.each([
+  ['--order', LOAN, ['--order', 'newest-first']],
+  ['a stated balance', [',Closing balance,,900.00', ...LOAN], []],
+  ['different amounts', ['2026-03-01,Cheque,100.00,900.00', '2026-03-02,Cash,50.00,800.00'], []],
+])('with %s, the dates may be out of order', async (_, rows, options) => {
+  const own = node.newName();
+  expect(await node.bank(own, file(...rows), ...OPENING, ...options)).toMatchObject({ exitCode: 0 });
+  expect(node.posted(own)).toBe('900.00');
+});

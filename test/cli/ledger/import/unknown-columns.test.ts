@@ -236,3 +236,58 @@ test.each([
   const { stdout } = await node.run('consume', '--output', 'json');
   expect(stdout.includes(name)).toBe(!printed.includes('not used'));
 });
+
+const rents = (title: string, first: string, second: string): string =>
+  `Date,Description,Amount,${title}\n2025-05-05,Rent,400.00,${first}\n2025-05-06,Rent,410.00,${second}`;
+
+test.each([
+  ['Flat', 'C', 'D'],
+  ['Team', 'H', 'S'],
+  ['Category', 'c', 'd'],
+  ['Room Type', 'C', 'S'],
+  ['Part', 'C', 'D'],
+  ['Initials', 'CR', 'AF'],
+  ['Label', '+', '-'],
+  ['Card Type', 'Credit', 'Debit'],
+])('the column %s with %s and %s is a direction only on request', async (title, first, second) => {
+  const [file, offset] = [rents(title, first, second), node.offset];
+  const stopped = { exitCode: 2, stderr: expect.stringContaining(`--map 'direction=${title}'`) };
+  for (const options of [[], ['--strict']])
+    expect(await node.bank(node.newName(), file, ...options)).toMatchObject(stopped);
+  expect(node.offset).toBe(offset);
+  for (const [option, value, balance] of [
+    ['--set', 'direction=in', '810.00'],
+    ['--unused', title, '810.00'],
+    ['--map', `direction=${title}`, '-10.00'],
+  ] as const) {
+    const own = node.newName();
+    await node.bank(own, file, option, value);
+    expect([option, node.posted(own)]).toEqual([option, balance]);
+  }
+});
+
+test.each([
+  ...['Type', 'Transaction Type', 'D/C', 'Dr/Cr Flag', 'Tipo', ''].map((title) => [title, 'C', 'D']),
+  ...['S/H-Kennzeichen', 'Buchungsart'].map((title) => [title, 'H', 'S']),
+  ['Code', 'CR', 'DR'],
+  ['Zorp', '+', '-'],
+  ['Zorp', 'In', 'Out'],
+  ['Category', 'Income', 'Expense'],
+])('the column "%s" with %s and %s has directions', async (title, first, second) => {
+  const own = node.newName();
+  expect(await node.bank(own, rents(title, first, second))).toMatchObject({ exitCode: 0 });
+  expect(node.posted(own)).toBe('-10.00');
+});
+
+test.each([
+  ['-10.00', 'Flat (direction)'],
+  ['810.00', 'Flat (not used)'],
+])('a running balance of %s decides whether C and D are directions', async (balance, printed) => {
+  const [header, ...rows] = rents('Flat,Balance', 'C,400.00', `D,${balance}`).split('\n');
+  for (const ordered of [rows, rows.toReversed()]) {
+    const own = node.newName();
+    const result = await node.bank(own, [header, ...ordered].join('\n'));
+    expect(result).toMatchObject({ exitCode: 0, stderr: expect.stringContaining(printed) });
+    expect(node.posted(own)).toBe(balance);
+  }
+});
