@@ -6,19 +6,33 @@ const MONTH = '(?:0?[1-9]|1[0-2])';
 const YEAR = String.raw`(?:19|20)\d\d`;
 const TIME = String.raw`(?:[01]?\d|2[0-3]):[0-5]\d(?::[0-5]\d)?`;
 const NUMERIC_FORMS = [
+  String.raw`${DAY}\.${MONTH}[-/]${DAY}\.${MONTH}`,
   `${YEAR}[-/.]${MONTH}(?:[-/.]${DAY}(?:t${TIME}z?)?)?`,
   String.raw`(?:${DAY}[-/.]${MONTH}|${MONTH}[-/.]${DAY})(?:[-/.](?:${YEAR}|\d\d))?`,
   String.raw`${MONTH}[-/.](?:${YEAR}|\d\d)`,
   TIME,
-  String.raw`\d{1,9}\.\d\d`,
+  String.raw`\d{1,9}[.,]\d\d`,
 ].join('|');
-/** Digits that continue, as in `7/14/05/113`, make the whole a reference. */
-const NUMERIC_PATTERN = new RegExp(
-  String.raw`(?<![\p{L}\p{N}]|\d[-/.])(?:${NUMERIC_FORMS})(?![\p{L}\p{N}]|[-/.]\d)`,
-  'gu',
-);
 /** The number after such a word is a reference, even if the name of a month follows. */
 const NUMBER_WORD = String.raw`(?:#|\b(?:no|nr|inv|invoice|order|ref|rechnung|facture|factura|fattura|factuur)[.:]?) ?`;
+/** Dates and times with spaces around their separators, such as `16. 05.`, or with typographic dashes. */
+const SPACED_FORMS = [
+  ...[String.raw`\.`, '/', String.raw`\p{Pd}`].flatMap((separator) => {
+    const gap = String.raw`\s{0,2}${separator}\s{0,2}`;
+    return [
+      `${YEAR}${gap}${MONTH}${gap}${DAY}`,
+      String.raw`(?:${DAY}${gap}${MONTH}|${MONTH}${gap}${DAY})(?:${gap}(?:${YEAR}|\d\d))?`,
+      `${MONTH}${gap}${YEAR}`,
+    ];
+  }),
+  String.raw`(?:[01]?\d|2[0-3])\s?:\s?[0-5]\d`,
+].join('|');
+/** Banks also print references in groups, so spaces alone divide a date only if no other group adjoins it. */
+const BARE_FORM = String.raw`(?<!${NUMBER_WORD}|\d )(?:${YEAR} ${MONTH} ${DAY}|(?:${DAY} ${MONTH}|${MONTH} ${DAY})(?: (?:${YEAR}|\d\d))?)(?! \d+(?![\d:.]))`;
+/** Digits that continue, as in `7/14/05/113`, make the whole a reference. */
+const NUMERIC_PATTERNS = [NUMERIC_FORMS, SPACED_FORMS, BARE_FORM].map(
+  (forms) => new RegExp(String.raw`(?<![\p{L}\p{N}]|\d[-/.])(?:${forms})(?![\p{L}\p{N}]|[-/.]\d)`, 'gu'),
+);
 const NAMED_MONTH_PATTERN = new RegExp(
   String.raw`(?<![\p{L}\p{N}])(?:(?<!${NUMBER_WORD}|[-/.])${DAY}\.?[ -])?(\p{L}{3,12})\.?(?:[ -]${DAY}(?:,? ${YEAR})?|[ -]${YEAR})?(?![\p{L}\p{N}])`,
   'gu',
@@ -41,8 +55,9 @@ export function datesIn(text: string): Span[] {
   const named = [...text.matchAll(NAMED_MONTH_PATTERN)].filter(
     ([found, word]) => found.length > word!.length + 1 && monthNumberOf(word!) !== undefined,
   );
+  const numeric = NUMERIC_PATTERNS.flatMap((pattern) => [...text.matchAll(pattern)]);
   return [
-    ...[...text.matchAll(NUMERIC_PATTERN)].map((match) => spanOf(match, match[0].replace(/\D/g, '-'))),
+    ...numeric.map((match) => spanOf(match, match[0].replace(/\D+/g, '-'))),
     ...named.map((match) => spanOf(match)),
   ];
 }
