@@ -4,6 +4,7 @@ import type { LogBoundary } from '../log/log-store';
 import { firstInvalidOutcome, firstMissingOutcome } from '../group/storage/outcome-manager';
 import type { FileSystem } from '../platform/files';
 import { OUTCOME_ROW_BYTES } from '../ledger/records/outcome-row';
+import type { Checkpoint } from '../projection/checkpoint';
 import type { FetchResult, FetchedBatch, ProjectionSource } from '../projection/source';
 import { StartupError } from '../platform/startup-error';
 import { groupFolder } from '../raft/stable/group-folders';
@@ -24,10 +25,10 @@ export class ProjectionLog implements ProjectionSource {
   private readonly firstLocalIndex: number;
 
   private constructor(
-    files: FileSystem,
-    group: number,
-    segments: readonly SegmentFileInfo[],
-    private readonly committed: number,
+    private readonly files: FileSystem,
+    private readonly group: number,
+    private readonly segments: readonly SegmentFileInfo[],
+    private committed: number,
     private readonly outcomes: OutcomeFileReader,
     private readonly onProgress: OnProgress,
     /** The source of the entries before `firstLocalIndex`. */
@@ -63,6 +64,19 @@ export class ProjectionLog implements ProjectionSource {
     }
     const committed = await findCommitIndex({ files, group, segments });
     return new ProjectionLog(files, group, segments, committed, new OutcomeFileReader(files), onProgress, history);
+  }
+
+  /**
+   * Counts the entries up to a projection's checkpoint as committed, if this log has the same entry there. The log
+   * records a commit only in a later entry, so it never proves that its last entry is committed. A projection is only
+   * given committed entries, and the hash covers all earlier ones.
+   */
+  async extendTo({ index, hash }: Checkpoint): Promise<void> {
+    if (index <= this.committed) return;
+    const segments = this.segments.filter(({ firstIndex }) => firstIndex <= index).slice(-1);
+    for await (const item of auditLog({ files: this.files, group: this.group, segments })) {
+      if (item.kind === 'batch' && item.header.index === index && hash.equals(item.header.hash)) this.committed = index;
+    }
   }
 
   /** Returns the next batches. Entries must be fetched in order, and each only once. */

@@ -72,6 +72,7 @@ export async function rebuildProjection(options: ProjectionOptions, archive?: Ar
       partitions,
       target: await releasedTarget(options),
       source,
+      onCheckpoint: (group, checkpoint) => logs[group]!.extendTo(checkpoint),
       onProgress: () => undefined,
     });
   } catch (error) {

@@ -3,16 +3,17 @@
  * end. On a server, the tables themselves stay, because other people's objects depend on them.
  */
 import { mkdir, rename, rm } from 'node:fs/promises';
-import { type ProjectorIdentity, tryLock } from './checkpoint';
+import { type Checkpoint, type ProjectorIdentity, readCheckpoint, tryLock } from './checkpoint';
 import { type Database, FULL_SCAN_TIMEOUT_MS, type ProjectionTarget, type Queries } from './database';
 import { EmbeddedDatabase } from './embedded/embedded-database';
 import { PostgresDatabase } from './postgres/postgres-database';
 import { createMissingObjects } from './replacement/missing-objects';
 import { replaceRows } from './replacement/replace-rows';
-import { dropShadow, ShadowInUseError, shadowOf, ShadowSchema } from './replacement/shadow-schema';
+import { createShadow, dropShadow, ShadowInUseError, shadowOf, ShadowSchema } from './replacement/shadow-schema';
 import { ProjectionSession } from './session';
 import { appliedVersion, migrate } from './schema/migrate';
-import { NamedSchema } from './schema/named-schema';
+import { keepingAccessRules } from './schema/access-rules';
+import { NamedSchema, transactionIn } from './schema/named-schema';
 import { setReplicaIdentities } from './schema/replication';
 import { SCHEMA_VERSION } from './schema/schema';
 import { ReferencedRowsError } from './schema/users-references';
@@ -27,6 +28,8 @@ interface RebuildOptions {
   readonly target: ProjectionTarget;
   /** The logs to project. A partition is complete when its log returns no more batches. */
   readonly source: PartitionLogs;
+  /** Called with the position of a partition's existing rows on a server, before that partition's log is read. */
+  readonly onCheckpoint?: (partition: number, checkpoint: Checkpoint) => Promise<void>;
   /** Called after each transaction with the number of records written so far for the current partition. */
   readonly onProgress: (records: number) => void;
   /** Number of offsets per part of `ledger.transfers`. The default suits large databases. */
@@ -38,6 +41,8 @@ export interface RebuildResult {
   /** The index of the last projected batch and the offset of the last projected record, in partition 0. */
   readonly index: number;
   readonly offset: number;
+  /** Says that rows were removed because they were newer than the log. */
+  readonly warning?: string;
 }
 
 /** Thrown if the rebuild stops for a reason that the operator can fix. Unless the message says so, no row was changed. */
@@ -50,6 +55,9 @@ const APPLICATION_NAME = 'ledger-node rebuild';
 const POOLER_MESSAGE =
   'There is a connection pooler in front of this Postgres that shares sessions or allows only one connection, so it ' +
   'cannot hold a lock for the duration of a rebuild: give --database-url the address of the server itself.';
+const NEWER_ROWS_MESSAGE =
+  "The projection had newer records than this node's log is known to have committed. " +
+  'If another node has a newer log, rebuild from the data directory of that node.';
 const FETCH_BYTES = 1024 * 1024;
 
 /**
@@ -71,6 +79,7 @@ async function rebuildServer(options: RebuildOptions, url: string): Promise<Rebu
   const connect = (): Promise<Database> => PostgresDatabase.connect(url, { name: APPLICATION_NAME });
   const schemas = schemasOf(options);
   const database = await connect();
+  let hasNewerRows = false;
   try {
     await assertReplaceable(database, options);
     for (const schema of schemas) await dropShadow(database, schema);
@@ -80,15 +89,26 @@ async function rebuildServer(options: RebuildOptions, url: string): Promise<Rebu
     for (const [group, schema] of schemas.entries()) {
       // Without old rows to keep, the live schema is filled directly.
       const isReplaced = (await appliedVersion(database, schema)) > 0;
+      const checkpoint = await readCheckpoint(new NamedSchema(database, schema), group);
+      if (checkpoint) await options.onCheckpoint?.(group, checkpoint);
+      if (isReplaced) await createShadow(database, schema);
       const inSchema = (inner: Database): Database =>
         isReplaced ? new ShadowSchema(inner, schema) : new NamedSchema(inner, schema);
       const connectToSchema = async (): Promise<Database> => inSchema(await connect());
-      results.push(await projectLogInto(inSchema(database), group, options, connectToSchema));
+      const result = await projectLogInto(inSchema(database), group, options, connectToSchema);
+      results.push(result);
+      hasNewerRows ||= checkpoint !== undefined && checkpoint.offset > result.offset;
       if (isReplaced) replacedSchemas.push(schema);
     }
     await replaceAll(database, replacedSchemas, schemas.length);
-    return totalOf(results);
+    if (!hasNewerRows) return totalOf(results);
+    return {
+      ...totalOf(results),
+      warning: `${NEWER_ROWS_MESSAGE} The rows of those records were removed, and a running node that has the records writes them again.`,
+    };
   } catch (error) {
+    if (error instanceof ReferencedRowsError && hasNewerRows)
+      throw new RebuildRefusedError(`${NEWER_ROWS_MESSAGE} If none has: ${error.message}`, { cause: error });
     const isRefusal = error instanceof ReferencedRowsError || error instanceof ShadowInUseError;
     throw isRefusal ? new RebuildRefusedError(error.message, { cause: error }) : error;
   } finally {
@@ -121,7 +141,9 @@ async function replaceAll(database: Database, schemas: readonly string[], partit
   for (const schema of schemas) {
     const live = new NamedSchema(database, schema);
     await migrate(live);
-    await database.transaction((transaction) => createMissingObjects(transaction, schema));
+    await database.transaction((transaction) =>
+      keepingAccessRules(transactionIn(transaction, schema), () => createMissingObjects(transaction, schema)),
+    );
     await setReplicaIdentities(live);
   }
   if (partitions > 1) await createUnionViews(database, partitions);

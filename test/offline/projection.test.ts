@@ -1,5 +1,7 @@
 import { existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { type BatchHeader, readHeader } from '../../src/log/batch';
+import { auditLog, listSegments } from '../../src/offline/log-audit';
 import { NodeFiles } from '../../src/platform/node-files';
 import { EmbeddedFolder } from '../../src/projection/embedded/embedded-folder';
 import { PostgresDatabase } from '../../src/projection/postgres/postgres-database';
@@ -55,6 +57,39 @@ describe('the rows of a stopped node', () => {
       await database.script(`UPDATE ledger.checkpoint SET cluster_id = 'other'`);
       const foreign = await checkProjection(options(written.dataDir, server.url));
       expect(foreign?.differences[0]).toContain('The rows belong to cluster other');
+      await database.script('DROP SCHEMA ledger CASCADE');
+      await database.close();
+    },
+    MINUTES,
+  );
+
+  test(
+    'keep the last entry in a rebuild, but only if the rows prove that it is committed',
+    async () => {
+      const rebuildRows = () => rebuildProjection(options(written.dataDir, server.url));
+      const headers: BatchHeader[] = [];
+      const files = new NodeFiles();
+      const { segments } = await listSegments(files, join(written.dataDir, 'groups/0/log'));
+      for await (const item of auditLog({ files, group: 0, segments }))
+        if (item.kind === 'batch') headers.push(readHeader(Buffer.from(item.bytes)));
+      const last = headers.at(-1)!;
+      const database = await PostgresDatabase.connect(server.url);
+      const moveCheckpoint = (index: number, hash: Buffer) =>
+        database.script(`UPDATE ledger.checkpoint SET raft_index = ${index}, batch_hash = '\\x${hash.toString('hex')}',
+                                log_offset = ${last.baseOffset + last.count - 1}`);
+      expect((await rebuildRows()).index).toBe(last.commitIndex);
+
+      await moveCheckpoint(last.index, last.hash);
+      expect(await rebuildRows()).not.toHaveProperty('warning');
+      const balanceSql = `SELECT posted FROM ledger.account_balances WHERE account = 'Alice'`;
+      expect((await database.query(balanceSql)).rows).toEqual([{ posted: '60.00' }]);
+      expect(await checkProjection(options(written.dataDir, server.url))).toMatchObject({
+        index: last.index,
+        found: 0,
+      });
+
+      await moveCheckpoint(last.index, last.previousHash);
+      expect((await rebuildRows()).index).toBe(last.commitIndex);
       await database.script('DROP SCHEMA ledger CASCADE');
       await database.close();
     },

@@ -125,6 +125,14 @@ test('a trigger sees the rows that a rebuild adds, and every table has a replica
     await database.script(`DELETE FROM ledger.${String(table)} WHERE false`);
 });
 
+test('a rebuild from a shorter log points to the other nodes', async () => {
+  await rebuildFrom(historyOf('ann', 'bob'));
+  await referTo('bob');
+  await expect(rebuildFrom(historyOf('ann'))).rejects.toThrow(/^The projection had newer records.*another node/);
+  await database.script('DELETE FROM finance.owners');
+  expect(await rebuildFrom(historyOf('ann'))).toHaveProperty('warning', expect.stringContaining('were removed'));
+});
+
 test('a migration keeps the options of the views that it replaces', async () => {
   await migrate(database, schemaSteps('LOGGED').slice(0, 16));
   await database.script('ALTER VIEW ledger.account_balances SET (security_barrier)');

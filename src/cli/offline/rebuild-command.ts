@@ -48,7 +48,9 @@ async function run({ dataDir, databaseUrl, ...output }: RebuildOptions, archive?
     ),
   );
   const seconds = (performance.now() - startedAt) / 1000;
-  const { index, offset, records } = rebuildResult;
+  const { index, offset, records, warning } = rebuildResult;
+  printer.end();
+  if (warning !== undefined) process.stderr.write(`Warning: ${warning}\n`);
   printer.print(
     { type: 'summary', index, offset, records, seconds: Number(seconds.toFixed(3)) },
     `${records} records in ${seconds.toFixed(1)} s; the rows reflect entry ${index}, offset ${offset}`,

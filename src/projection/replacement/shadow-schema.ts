@@ -1,8 +1,10 @@
 /** The scratch schema in which a rebuild computes a partition's rows while the live tables stay in use. */
 import { DatabaseError } from 'pg';
 import { type Database } from '../database';
+import { migrate } from '../schema/migrate';
 import { NamedSchema } from '../schema/named-schema';
 import { MIGRATION_TABLES, OWN_ROUTINES, OWN_TABLES, OWN_VIEWS } from '../schema/own-objects';
+import { HAS_ROW_SECURITY_SQL } from '../schema/row-copies';
 import { withUnloggedTables } from '../schema/schema';
 
 const DEPENDENT_OBJECTS_CODE = '2BP01';
@@ -26,6 +28,25 @@ export class ShadowSchema extends NamedSchema {
   protected override rewrite(sql: string): string {
     return super.rewrite(withUnloggedTables(sql));
   }
+}
+
+/**
+ * The scratch tables lack the users' policies, and default privileges may open them to readers. Members of
+ * `pg_read_all_data` need no privileges, so only row security stops them.
+ */
+const PROTECTION_SQL = `
+  SELECT format('REVOKE ALL ON SCHEMA %I FROM %s', n.nspname, CASE a.grantee WHEN 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END) AS statement
+    FROM pg_namespace n, aclexplode(n.nspacl) a WHERE n.oid = to_regnamespace($1) AND a.grantee <> n.nspowner
+  UNION
+  SELECT format(CASE relkind WHEN 'v' THEN 'ALTER VIEW %s SET (security_invoker)' ELSE 'ALTER TABLE %s ENABLE ROW LEVEL SECURITY' END, oid::regclass)
+    FROM pg_class WHERE relnamespace = to_regnamespace($1) AND ${HAS_ROW_SECURITY_SQL}
+     AND (relkind IN ('r', 'p') OR relkind = 'v' AND current_setting('server_version_num')::integer >= 150000)`;
+
+/** Creates an empty scratch schema that only its owner can read. */
+export async function createShadow(database: Database, schema: string): Promise<void> {
+  await migrate(new ShadowSchema(database, schema));
+  for (const { statement } of (await database.query(PROTECTION_SQL, [shadowOf(schema)])).rows)
+    await database.script(statement ?? '');
 }
 
 const PARTS_SQL = `

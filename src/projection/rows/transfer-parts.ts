@@ -7,6 +7,7 @@
 import { type Database, FULL_SCAN_TIMEOUT_MS, type Queries, type Transaction } from '../database';
 import { AMOUNT_SQL, approximateSql } from '../schema/migrations/amount-blocks';
 import { PART_IDENTITY_SQL } from '../schema/replication';
+import { protectCopySql } from '../schema/row-copies';
 
 /** Number of offsets per table part. Smaller parts make queries slower, and larger parts make writes slower. */
 const OFFSETS_PER_PART = 2 ** 21;
@@ -96,6 +97,7 @@ export class TransferPart {
       DO $identity$ BEGIN
         EXECUTE 'ALTER TABLE ledger.${this.name} REPLICA IDENTITY ' || ${PART_IDENTITY_SQL};
       END $identity$;
+      ${protectCopySql(`ledger.${this.name}`, ['ledger.transfers'])};
       ${SMALL_INDEXES_SQL.replaceAll('%', this.name)}`);
   }
 

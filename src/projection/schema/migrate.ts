@@ -1,6 +1,6 @@
 import { type Database, FULL_SCAN_TIMEOUT_MS, type Queries, type Transaction } from '../database';
 import { BOOTSTRAP_SQL, schemaSteps } from './schema';
-import { keepingViewOptions } from './view-options';
+import { keepingAccessRules } from './access-rules';
 
 /**
  * A lock that serializes transactions that change tables or views. The projector lock is not enough, because each Raft
@@ -58,7 +58,7 @@ export async function migrate(
     // An older projector may be writing. Its transactions begin with the checkpoint, so this order avoids a deadlock.
     if (appliedCount >= REQUIRED_SCHEMA_VERSION)
       await transaction.script('LOCK TABLE ledger.checkpoint', FULL_SCAN_TIMEOUT_MS);
-    await keepingViewOptions(transaction, () => applySteps(transaction, steps, appliedCount));
+    await keepingAccessRules(transaction, () => applySteps(transaction, steps, appliedCount));
   });
 }
 

@@ -8,7 +8,7 @@ import { eventsViewSql } from './events';
 import { appliedVersion, SCHEMA_LOCK_SQL } from './migrate';
 import { SCHEMA_VERSION } from './schema';
 import { balanceAtMomentSql, effectiveBalanceSql } from './migrations/shifted-records';
-import { keepingViewOptions } from './view-options';
+import { keepingAccessRules } from './access-rules';
 
 /**
  * Size of the handle range of each partition. The views add a multiple of this size to make handles globally unique.
@@ -80,7 +80,7 @@ async function createUnionViewsIn(transaction: Transaction, partitions: number):
   else if (unionVersion > SCHEMA_VERSION || (unionVersion === SCHEMA_VERSION && (await hasAllViews(transaction))))
     return;
   await transaction.script('CREATE SCHEMA IF NOT EXISTS ledger');
-  await keepingViewOptions(transaction, () => replaceUnion(transaction, allSchemas));
+  await keepingAccessRules(transaction, () => replaceUnion(transaction, allSchemas));
   await transaction.script(`COMMENT ON SCHEMA ledger IS '${versionComment(SCHEMA_VERSION)}'`);
 }
 
