@@ -174,5 +174,3 @@ export class InMemoryCluster {
 export function noLeader(): NodeError {
   return new NodeError('NO_LEADER', 'No leader is known.', { retryAfterMs: 1_000 });
 }
-
-export { eventually } from '../support/until';

@@ -1,10 +1,10 @@
 /** Follows docs/operations.md. The procedures of one cluster build on each other, and each ends with an audit. */
 import { cpSync, existsSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
-import { eventually } from '../node/groups/streams';
 import { testUnless } from '../support/optional-tests';
 import { mountSmallDisk } from '../support/small-disk';
 import { commandsOf, DISK_BYTES, Operator, WAIT_MS } from './operator';
+import { eventually } from '../support/until';
 
 jest.setTimeout(4 * WAIT_MS);
 const THREE = ['node-1', 'node-2', 'node-3'];

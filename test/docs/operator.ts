@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePorts } from '../../src/bench/free-ports';
 import { LedgerClient } from '../../src/client';
-import { eventually } from '../node/groups/streams';
 import { mountSmallDisk, type SmallDisk } from '../support/small-disk';
 import { fences, read, ROOT } from './documents';
+import { eventually } from '../support/until';
 
 export const WAIT_MS = 240_000;
 export const DISK_BYTES = 2 ** 30;
@@ -75,7 +75,7 @@ export class Operator {
       return '';
     }
     const { status, output } = await this.attempt(words);
-    if (status !== 0) throw new Error(`${words.join(' ')} ended with ${status}: ${output}`);
+    if (status !== 0) throw new Error(`${words.join(' ')} ended with ${String(status)}: ${output}`);
     return output;
   }
 
@@ -148,7 +148,11 @@ export class Operator {
 
   async stop(name: string, signal: NodeJS.Signals = 'SIGTERM'): Promise<number | null> {
     const { child } = this.nodes.get(name)!;
-    if (this.isRunning(name)) await Promise.all([once(child, 'exit'), child.kill(signal)]);
+    if (this.isRunning(name)) {
+      const exit = once(child, 'exit');
+      child.kill(signal);
+      await exit;
+    }
     return child.exitCode;
   }
 

@@ -13,8 +13,8 @@ import {
 } from 'node:fs';
 import { basename, join } from 'node:path';
 import { blockPosition } from '../../src/ids/run-format';
-import { eventually } from '../node/groups/streams';
 import { commandsOf, Operator, payment, WAIT_MS } from './operator';
+import { eventually } from '../support/until';
 
 jest.setTimeout(4 * WAIT_MS);
 const THREE = ['node-1', 'node-2', 'node-3'];

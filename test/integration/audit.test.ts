@@ -7,9 +7,9 @@ import { Client } from 'pg';
 import { PROGRAM_PATH } from '../../src/bench/node-process';
 import { LedgerClient } from '../../src/client';
 import { ledger } from '../cli/ledger/run-command';
-import { eventually } from '../node/groups/streams';
 import { ClusterProcess } from '../support/cluster-process';
 import { start, type TestPostgres } from '../support/postgres';
+import { eventually } from '../support/until';
 
 const TIMEOUT_MS = 240_000;
 /** Of two partitions, a, c, e and g are in 0, and b, d, f and h in 1. */

@@ -4,8 +4,8 @@ import { cpSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { PROGRAM_PATH } from '../../src/bench/node-process';
 import { LedgerClient } from '../../src/client';
-import { eventually } from '../node/groups/streams';
 import { ClusterProcess } from '../support/cluster-process';
+import { eventually } from '../support/until';
 
 const TIMEOUT_MS = 120_000;
 /** Of two partitions, a is in 0 and b is in 1. */

@@ -14,9 +14,23 @@ test.each(['json', 'pretty'])(
     const folder = mkdtempSync(join(tmpdir(), 'unwritable-log-'));
     const [rpc, http, gossip] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
     const flags = [
-      ...['--bootstrap', '--node-name', 'n1', '--cluster-name', basename(folder).toLowerCase()],
-      ...['--data-dir', join(folder, 'data'), '--database-url', 'off', '--log-format', format],
-      ...['--rpc-addr', rpc, '--http-addr', http, '--bind-addr', gossip],
+      '--bootstrap',
+      '--node-name',
+      'n1',
+      '--cluster-name',
+      basename(folder).toLowerCase(),
+      '--data-dir',
+      join(folder, 'data'),
+      '--database-url',
+      'off',
+      '--log-format',
+      format,
+      '--rpc-addr',
+      rpc,
+      '--http-addr',
+      http,
+      '--bind-addr',
+      gossip,
     ];
     // Every write to a descriptor that was opened for reading fails, as it does on a full disk.
     writeFileSync(join(folder, 'log'), '');

@@ -33,9 +33,12 @@ test.each<[string, Command['kind'], Command[], object, object]>([
   const changed = { ...step, transfer: { ...step.transfer, ...transferFields }, ...stepFields } as Command;
   const { outcomes } = await payee.submit({ ...write, chunk: chunkOf(commands.with(at, changed)) }, 60_000);
   const balance = payee.reader.balance(payee.reader.account('c')!.handle);
+  const { refusedDelivery } = payee.reader.rounds.status();
   held.release();
   await answered;
   partitions.stop();
-  expect(nameOf(decodeRows(outcomes)[at]!)).toBe('malformed_record');
+  // A delivery is refused as a whole, and readers of the log skip its records.
+  const expected = kind === 'apply_round' ? ['record_unused again', true] : ['malformed_record', false];
+  expect([nameOf(decodeRows(outcomes)[at]!), Boolean(refusedDelivery)]).toEqual(expected);
   expect(balance).toMatchObject({ posted: 10_000n, creditsPending: 500n });
 });

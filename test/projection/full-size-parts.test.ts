@@ -29,7 +29,7 @@ afterAll(async () => {
 function trade(history: History, name: string, earlier?: { name: string; offset: number }) {
   const offset = history.state.nextOffset;
   const sale = { ...transfer({ id: name, from: 'bank', to: 'shop', amount: '5' }), labels: { order: name } };
-  history.appendCommands(sale as Command);
+  history.appendCommands(sale);
   const target = earlier ?? { name, offset };
   history.appendCommands(reversal({ id: `refund ${name}`, to: target.name, amount: '1' }));
   const id = { kind: 'text', text: target.name } as const;

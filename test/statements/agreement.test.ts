@@ -140,10 +140,10 @@ describe.each([1, 4])(`with %i partitions (LEDGER_TEST_SEED=${SEED} npm test -- 
     (by, time_zone) => {
       test.each(['a:1', 'b:fees'])(
         'all figures of %s agree',
-        (account) => expectAgreement(account, by!, time_zone!),
+        (account) => expectAgreement(account, by, time_zone),
         MINUTES,
       );
-      test('all figures of a pattern agree', () => expectPatternAgreement(by!, time_zone!), MINUTES);
+      test('all figures of a pattern agree', () => expectPatternAgreement(by, time_zone), MINUTES);
     },
   );
 

@@ -28,7 +28,7 @@ const BUGS = {
   'lock-stays': ({ rounds }) => {
     const locks = (rounds.locks = { ...rounds.locks, keys: ['nothing'], uses: Buffer.of(1) });
     // A coordinator would release a lock that it does not know.
-    Object.defineProperty(rounds, 'locks', { get: () => locks, set: () => undefined, configurable: true });
+    Object.defineProperty(rounds, 'locks', { get: () => locks, set: () => {}, configurable: true });
   },
 };
 

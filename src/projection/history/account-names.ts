@@ -54,7 +54,8 @@ export class AccountNames {
 
   private keep(handle: string, account: NamedAccount | undefined): NamedAccount | undefined {
     if (!account) return undefined;
-    if (this.recent.size >= ACCOUNTS_PER_GENERATION) [this.older, this.recent] = [this.recent, new Map()];
+    if (this.recent.size >= ACCOUNTS_PER_GENERATION)
+      [this.older, this.recent] = [this.recent, new Map<string, NamedAccount>()];
     this.recent.set(handle, account);
     return account;
   }

@@ -69,7 +69,7 @@ async function tablesOf(transaction: Transaction, schema: string): Promise<Table
 /** Compares one part at a time, which limits the server's temporary files. */
 async function replaceTransfers(transaction: Transaction, schema: string, table: Table): Promise<void> {
   const live = transactionIn(transaction, schema);
-  const newParts = [];
+  const newParts: Awaited<ReturnType<typeof coverRange>>[number][] = [];
   for (const range of await partRanges(transactionIn(transaction, shadowOf(schema))))
     newParts.push(...(await coverRange(live, 'LOGGED', range)));
   for (const { first, end } of await partRanges(live)) {

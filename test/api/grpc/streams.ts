@@ -87,5 +87,3 @@ export function follow<Request, Response>(
   stream.call.end();
   return stream;
 }
-
-export { eventually } from '../../support/until';

@@ -178,7 +178,7 @@ test('a write waits for all earlier writes within its partitions, and for no oth
   await letRequestsAdvance();
   expect(passed).toEqual([]);
   turns[0]!.end();
-  await Promise.all(waits);
+  await Promise.all(waits.filter((wait) => wait !== undefined));
   expect(passed.toSorted()).toEqual([2, 3]);
   for (const turn of turns) turn.end();
   expect(queue.last).toBeUndefined();

@@ -57,5 +57,3 @@ export async function valuesIn(group: GroupPort): Promise<string[]> {
   }
   return values;
 }
-
-export { eventually } from '../../support/until';

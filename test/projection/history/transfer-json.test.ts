@@ -4,9 +4,25 @@ import { transfersJson } from '../../../src/projection/history/transfer-json';
 import { transferViewOf } from '../../../src/service/history/history-views';
 
 const PLAIN: PastTransfer = {
-  ...{ id: 'a', kind: 'plain', debitHandle: 1, creditHandle: 2, debitAccount: 'x', creditAccount: 'y', ledger: 'USD' },
-  ...{ amount: '1.50', moved: '1.50', result: 'ok', code: 0, userData: '0', metadata: '', offset: 3, timestamp: 4 },
-  ...{ balancing: false, timeoutMs: 0, subject: '', reversedBy: [] },
+  id: 'a',
+  kind: 'plain',
+  debitHandle: 1,
+  creditHandle: 2,
+  debitAccount: 'x',
+  creditAccount: 'y',
+  ledger: 'USD',
+  amount: '1.50',
+  moved: '1.50',
+  result: 'ok',
+  code: 0,
+  userData: '0',
+  metadata: '',
+  offset: 3,
+  timestamp: 4,
+  balancing: false,
+  timeoutMs: 0,
+  subject: '',
+  reversedBy: [],
 };
 
 test('a listed transfer has the same JSON as one that is looked up, whatever its texts contain', () => {
@@ -24,8 +40,14 @@ test('a listed transfer has the same JSON as one that is looked up, whatever its
     },
     ...texts.map((text) => ({
       ...PLAIN,
-      ...{ id: text, debitAccount: text, creditAccount: text, group: text, subject: text, refersTo: text },
-      ...{ labels: { [text]: text }, reversedBy: [text] },
+      id: text,
+      debitAccount: text,
+      creditAccount: text,
+      group: text,
+      subject: text,
+      refersTo: text,
+      labels: { [text]: text },
+      reversedBy: [text],
       hold: { number: 1, amount: '1.00', status: 'posted' as const, expiresAt: 8, resolvedBy: text },
     })),
     PLAIN,

@@ -34,8 +34,6 @@ export function recordingLog(lines: LogLine[]): EventLog {
   return { debug: at('debug'), info: at('info'), warn: at('warn'), error: at('error') };
 }
 
-export { until } from '../../support/until';
-
 export interface NodeOptions {
   readonly id?: number;
   readonly limits?: Partial<TransportLimits>;
