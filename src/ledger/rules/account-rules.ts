@@ -1,5 +1,3 @@
-import { IN_TRANSIT_PREFIX } from '../../placement/account-placement';
-import { sameBytes } from '../containers/byte-arena';
 import { isUtf8Range } from '../codecs/message-fields';
 import { MAX_MINOR, MAX_SCALE, minorFromLimit, normaliseLimit } from '../commands/amounts';
 import {
@@ -24,7 +22,6 @@ import { areLimitsLocked, isFreezeLocked, isLockedByChart, setLocks } from '../t
 import { CLEANUP_VERSION, CONTROLS_VERSION } from '../commands/versions';
 
 export const METADATA_MAX_BYTES = 1024;
-const RESERVED_PREFIX = Buffer.from(IN_TRANSIT_PREFIX);
 
 /** An account's balance limits in minor units; undefined means no limit. */
 interface Limits {
@@ -382,8 +379,7 @@ export function isAccountName(bytes: Uint8Array, start: number, length: number):
 
 /** Whether a request may open an account with this name. Every rule that opens an account asks this first. */
 export function mayOpenName({ rounds }: Tables, bytes: Uint8Array, start: number, length: number): boolean {
-  const { length: prefixLength } = RESERVED_PREFIX;
-  return !rounds.reservesNames || length < prefixLength || !sameBytes(bytes, start, RESERVED_PREFIX, 0, prefixLength);
+  return !rounds.reserves(bytes, start, length);
 }
 
 export function isValidOpening({ ledger, metadata, min, max }: OpenAccountCommand, name: Buffer): boolean {

@@ -1,6 +1,10 @@
+import { IN_TRANSIT_PREFIX } from '../../placement/account-placement';
+import { sameBytes } from '../containers/byte-arena';
 import { Use } from '../commands/access-set';
 import { type Delivery, type LockRowsCommand } from '../commands/round-commands';
 import { EVERYTHING_KEY, holdLockKey } from '../locks/lock-keys';
+
+const RESERVED_PREFIX = Buffer.from(IN_TRANSIT_PREFIX);
 
 /**
  * What a partition remembers of the coordinator's rounds (docs/internals/cross-partition.md). A participant is either
@@ -27,6 +31,12 @@ export class RoundTable {
   private current: LockRowsCommand = { kind: 'lock_rows', epoch: 0, sequence: 0, keys: [], uses: Buffer.alloc(0) };
   /** The index is built lazily, because most locks are replaced before anything asks for them. */
   private usesByKey: ReadonlyMap<string, number> | undefined;
+
+  /** Whether the account name in these bytes is one that only the ledger itself may use. */
+  reserves(bytes: Uint8Array, start: number, length: number): boolean {
+    const { length: prefixLength } = RESERVED_PREFIX;
+    return this.reservesNames && length >= prefixLength && sameBytes(bytes, start, RESERVED_PREFIX, 0, prefixLength);
+  }
 
   get locks(): LockRowsCommand {
     return this.current;

@@ -4,7 +4,7 @@
  * blocked, and subscribers receive just the corrections.
  */
 import { FULL_SCAN_TIMEOUT_MS, type Transaction } from '../database';
-import { coverRange, partRanges } from '../rows/transfer-parts';
+import { coverRange, partRanges, type TransferPart } from '../rows/transfer-parts';
 import { transactionIn } from '../schema/named-schema';
 import { MIGRATION_TABLES } from '../schema/own-objects';
 import { protectingReferences } from '../schema/users-references';
@@ -69,7 +69,7 @@ async function tablesOf(transaction: Transaction, schema: string): Promise<Table
 /** Compares one part at a time, which limits the server's temporary files. */
 async function replaceTransfers(transaction: Transaction, schema: string, table: Table): Promise<void> {
   const live = transactionIn(transaction, schema);
-  const newParts: Awaited<ReturnType<typeof coverRange>>[number][] = [];
+  const newParts: TransferPart[] = [];
   for (const range of await partRanges(transactionIn(transaction, shadowOf(schema))))
     newParts.push(...(await coverRange(live, 'LOGGED', range)));
   for (const { first, end } of await partRanges(live)) {
