@@ -70,7 +70,7 @@ export class DirectorySource implements BackupSource {
       for (const finding of findings) report(finding);
       throw new StartupError(`${dataDir} does not belong to a cluster, so there is nothing to back up`, 1);
     }
-    const choices = await chooseLogs(files, dataDir, otherDirs);
+    const choices = await chooseLogs(files, dataDir, otherDirs, report);
     for (const [group, end] of lastAllowed) report(await describeCut(files, choices, group, end));
     const partitions = choices.slice(0, identity.partitions).map(({ chosen }) => chosen.dataDir);
     const consistentEnds = await findConsistentEnds(files, partitions, report, lastAllowed);

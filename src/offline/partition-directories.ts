@@ -1,14 +1,12 @@
 /**
  * Finds the groups of a cluster in the directories of stopped nodes. Each directory may hold only some of the groups.
  */
-import { join } from 'node:path';
 import type { FileSystem } from '../platform/files';
 import { StartupError } from '../platform/startup-error';
 import { FIRST_GROUP } from '../node/data/data-directory';
-import { groupFolder } from '../raft/stable/group-folders';
-import type { Finding } from './finding';
-import { auditLog, listSegments } from './log-audit';
-import { auditSnapshot, listSnapshotFiles } from './snapshot-audit';
+import { isAtLeastAsUpToDate, type LogPosition } from '../raft/core';
+import type { Finding, OnFinding } from './finding';
+import { type LogEnd, readLogEnd } from './log-end';
 import { auditStable, groupsWithLog } from './stable-audit';
 
 /** The end of a group's log in one directory. */
@@ -31,20 +29,23 @@ export interface LogChoice {
  * last entry has the highest term, and then the highest index. A longer log of an older term ends with entries that
  * were never committed.
  * @throws StartupError if a directory belongs to another cluster, if no directory has some partition of the ledger, or
- *   if the newest log of a group is damaged
+ *   if the newest log of a group is damaged or has lost its end
  */
 export async function chooseLogs(
   files: FileSystem,
   dataDir: string,
   otherDirs: readonly string[],
+  report: OnFinding,
 ): Promise<readonly LogChoice[]> {
   const { identity } = await auditStable(files, dataDir, FIRST_GROUP, () => undefined);
   const directoriesByGroup = new Map([[FIRST_GROUP, [dataDir]]]);
+  const knownGroups = new Map<string, readonly number[]>();
   for (const directory of [dataDir, ...otherDirs]) {
     // Findings are ignored here, because they are reported when a group is read.
     const stable = await auditStable(files, directory, FIRST_GROUP, () => undefined);
     if (stable.identity?.clusterId !== identity?.clusterId)
       throw new StartupError(`${directory} does not belong to the same cluster as ${dataDir}`, 1);
+    knownGroups.set(directory, stable.groups);
     for (const group of await groupsWithLog(files, directory, stable.groups))
       directoriesByGroup.set(group, [...new Set([...(directoriesByGroup.get(group) ?? []), directory])]);
   }
@@ -56,29 +57,55 @@ export async function chooseLogs(
     throw new StartupError(`${description}. Add the directories of nodes that hold them, with --partitions-from`, 1);
   }
   const choices: LogChoice[] = [];
-  for (const [group, directories] of [...directoriesByGroup].sort(([a], [b]) => a - b))
-    choices.push(await chooseLog(files, group, directories));
+  for (const [group, directories] of [...directoriesByGroup].sort(([a], [b]) => a - b)) {
+    const logs: LogEnd[] = [];
+    for (const [directory, groups] of knownGroups) {
+      const hasLog = directories.includes(directory);
+      const log = hasLog || groups.includes(group) ? await readLogEnd(files, directory, group) : undefined;
+      // A log that is gone has moved to another node, unless the stable store still knows its end.
+      if (log && (hasLog || log.lost[0]?.isCertain)) logs.push(log);
+    }
+    choices.push(chooseLog(group, logs, report));
+  }
   return choices;
 }
 
-async function chooseLog(files: FileSystem, group: number, directories: readonly string[]): Promise<LogChoice> {
-  const logs: (SurvivingLog & { readonly damage: Finding | undefined })[] = [];
-  for (const dataDir of directories) {
-    const { damage, ...end } = await readLogEnd(files, dataDir, group);
-    logs.push({ dataDir, ...end, isDamaged: damage !== undefined, damage });
-  }
-  logs.sort((a, b) => b.term - a.term || b.index - a.index || Number(a.isDamaged) - Number(b.isDamaged));
-  const { damage } = logs[0]!;
-  const [chosen, ...others] = logs.map(({ damage: _damage, ...log }) => log) as [SurvivingLog, ...SurvivingLog[]];
-  const intact = others.find(({ isDamaged }) => !isDamaged);
-  if (!damage || !intact) return { group, chosen, others };
-  throw new StartupError(
-    `${chosen.dataDir} has the newest log of group ${group}, up to entry ${chosen.index} of term ${chosen.term}, but ` +
-      `${damage.file} is damaged at byte ${damage.position}: ${damage.what} The log in ${intact.dataDir} ends with entry ` +
-      `${intact.index} of term ${intact.term}, so it may lack acknowledged writes. Start the surviving nodes, so that they ` +
-      `repair the file, and try again. To accept the loss instead, leave out ${chosen.dataDir}`,
-    1,
+function chooseLog(group: number, ends: readonly LogEnd[], report: OnFinding): LogChoice {
+  const isDamaged = ({ damage, lost }: LogEnd): boolean => damage !== undefined || lost.length > 0;
+  const logs = [...ends].sort(
+    (a, b) =>
+      b.term - a.term || b.index - a.index || Number(!!a.damage) - Number(!!b.damage) || a.lost.length - b.lost.length,
   );
+  const [newest, ...older] = logs as [LogEnd, ...LogEnd[]];
+  const intact = logs.filter((log) => !isDamaged(log));
+  const refuse = ({ dataDir }: LogEnd, claim: string, { file, position, what }: Finding, fallback: LogEnd): never => {
+    throw new StartupError(
+      `${dataDir} ${claim}, but ${file} is damaged at byte ${position}: ${what} The log in ${fallback.dataDir} ends with ` +
+        `entry ${fallback.index} of term ${fallback.term}, so it may lack acknowledged writes. Start the surviving nodes, so ` +
+        `that they repair the file, and try again. To accept the loss instead, leave out ${dataDir}`,
+      1,
+    );
+  };
+  const hasNewest = ({ index, term }: LogPosition): string =>
+    `has the newest log of group ${group}, up to entry ${index} of term ${term}`;
+  if (newest.damage && intact[0]) refuse(newest, hasNewest(newest), newest.damage, intact[0]);
+  for (const log of older) {
+    const lost = log.lost.find(({ end }) => !isAtLeastAsUpToDate(newest, end));
+    if (!lost) continue;
+    if (lost.isCertain) refuse(log, hasNewest(lost.end), lost.finding, newest);
+    // Of three replicas, two intact ones have every acknowledged entry between them.
+    if (intact.length < 2) refuse(log, `may have had the newest log of group ${group}`, lost.finding, newest);
+  }
+  // No directory has more of this log, so a refusal would save nothing.
+  const finding = newest.lost[0]?.finding;
+  if (finding) report({ ...finding, kind: 'note', what: `${finding.what} Acknowledged writes may be lost.` });
+  const summaryOf = (log: LogEnd): SurvivingLog => ({
+    dataDir: log.dataDir,
+    term: log.term,
+    index: log.index,
+    isDamaged: isDamaged(log),
+  });
+  return { group, chosen: summaryOf(newest), others: older.map(summaryOf) };
 }
 
 /** Returns the partitions of the ledger that have no log in this directory. */
@@ -86,26 +113,4 @@ export async function partitionsElsewhere(files: FileSystem, dataDir: string, pa
   const allPartitions = Array.from({ length: partitions }, (_, group) => group);
   const localPartitions = await groupsWithLog(files, dataDir, allPartitions);
   return allPartitions.filter((group) => group !== FIRST_GROUP && !localPartitions.includes(group));
-}
-
-/** Returns the last entry that can be read from a group's log or from its snapshot, and the first damage in the log. */
-async function readLogEnd(
-  files: FileSystem,
-  dataDir: string,
-  group: number,
-): Promise<{ readonly term: number; readonly index: number; readonly damage: Finding | undefined }> {
-  const folder = groupFolder(dataDir, group);
-  const { segments } = await listSegments(files, join(folder, 'log'));
-  let last = { term: 0, index: 0 };
-  let damage: Finding | undefined;
-  for await (const item of auditLog({ files, group, segments })) {
-    if (item.kind === 'segment' && item.before) last = item.before;
-    if (item.kind === 'batch') last = item.header;
-    if (item.kind === 'damage') damage ??= item;
-  }
-  // A crash can come between storing a snapshot from the leader and resetting the log.
-  const newest = (await listSnapshotFiles(files, join(folder, 'snapshots'))).at(-1);
-  if (newest && newest.index > last.index)
-    last = (await auditSnapshot(files, newest, { clusterId: undefined, group }, () => undefined))?.meta ?? last;
-  return { term: last.term, index: last.index, damage };
 }

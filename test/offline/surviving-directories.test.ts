@@ -1,4 +1,14 @@
-import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
 import { interruptedCommand } from '../../src/node/data/replacement-marks';
 import { DirectorySource } from '../../src/offline/directory-source';
@@ -7,6 +17,7 @@ import { withDirectoryLock } from '../../src/offline/locked-directory';
 import { recover } from '../../src/offline/recover';
 import { restore } from '../../src/offline/restore';
 import { NodeFiles } from '../../src/platform/node-files';
+import { LevelStableStore } from '../../src/raft/stable';
 import { refusedRecords } from '../group/storage-crash-kit';
 import { scratchFolder } from '../raft/stable/scratch-folder';
 import { testUnless } from '../support/optional-tests';
@@ -52,6 +63,36 @@ describe('recover with several survivors', () => {
     damageFirstEntry(damaged);
     await expect(recoverFrom(older, damaged)).rejects.toThrow(`${damaged} has the newest log of group 0`);
     expect((await recoverFrom(damaged, older, intact))?.logs[0]?.chosen.dataDir).toBe(intact);
+  });
+
+  describe.each<[string, (segment: string) => void]>([
+    ['truncated', (segment) => truncateSync(segment, 512)],
+    ['deleted', (segment) => rmSync(segment)],
+    ['deleted with its folder', (segment) => rmSync(dirname(segment), { recursive: true })],
+    ['overwritten', (segment) => writeFileSync(segment, Buffer.alloc(4_096, 7))],
+  ])('if a log is %s', (_name, damage) => {
+    async function damagedSurvivor(): Promise<string> {
+      const dataDir = await survivor([1, 1, 1]);
+      damage(join(dataDir, 'groups/0/log/00000000000000000001.log'));
+      return dataDir;
+    }
+
+    test('takes only a log that reaches its recorded end', async () => {
+      const [older, damaged, intact] = [await survivor([1, 1]), await damagedSurvivor(), await survivor([1, 1, 1])];
+      await expect(recoverFrom(older, damaged)).rejects.toThrow(
+        `${damaged} has the newest log of group 0, up to entry 3`,
+      );
+      expect((await recoverFrom(damaged, intact))?.logs[0]?.chosen.dataDir).toBe(intact);
+    });
+
+    test('needs two intact logs if its node was killed', async () => {
+      const [first, killed, second] = [await survivor([1, 1]), await damagedSurvivor(), await survivor([1])];
+      const stable = await LevelStableStore.open({ dataDir: killed, files });
+      await stable.saveLogEnd(0, { index: 0, term: 0 });
+      await stable.close();
+      await expect(recoverFrom(killed, first)).rejects.toThrow(`${killed} may have had the newest log of group 0`);
+      expect((await recoverFrom(killed, first, second))?.logs[0]?.chosen.dataDir).toBe(first);
+    });
   });
 });
 
