@@ -95,3 +95,16 @@ test("a tenant does not learn the names of another tenant's consumers", async ()
   const problems = await clusterProblems({ health: async () => [problem, problem] } as any, context);
   expect([problems.length, JSON.stringify(problems)]).toEqual([1, expect.not.stringContaining('secret')]);
 });
+
+test.each([
+  ['', 'no_leader vote_withheld node_down'],
+  ['a', 'node_down'],
+])('with the leader "%s", a node that has lost entries is reported as "%s"', (leader, expected) => {
+  const answers = NODES.map((name): MemberAnswer => {
+    const groups = [{ group: 0, leader, voters: NODES, mayHaveLost: name === 'c' }];
+    return { nodeId: name, name, report: name === 'b' ? 'down' : { problems: [], groups } };
+  });
+  const problems = combineReports(answers, new Map([[0, NODES]]), 1);
+  expect(causes(problems)).toBe(expected);
+  if (leader === '') expect(problems[1]).toMatchObject({ node: 'c', advice: expect.stringContaining('Start b,') });
+});

@@ -71,11 +71,10 @@ export class ClusterHealth {
   }
 
   ownReport(): NodeReport {
-    const groups = this.node.groups().map(({ id, replica }) => ({
-      group: id,
-      leader: replica.leaderId,
-      voters: [...replica.status().configuration.voters],
-    }));
+    const groups = this.node.groups().map(({ id, replica }) => {
+      const { configuration, mayHaveLost } = replica.status();
+      return { group: id, leader: replica.leaderId, voters: [...configuration.voters], mayHaveLost };
+    });
     return { problems: this.ownProblems(), groups };
   }
 }

@@ -6,8 +6,10 @@ import { groupsText } from './finding';
 const TEXT = z.string();
 export const REPORT_SCHEMA = z.object({
   problems: z.array(z.object({ check: TEXT, cause: TEXT, node: TEXT, message: TEXT, advice: TEXT })),
-  /** The groups on the node. Leaders and voters are node ids. */
-  groups: z.array(z.object({ group: z.number(), leader: TEXT, voters: z.array(TEXT) })),
+  /** The groups on the node. Leaders and voters are node ids. Older versions do not send `mayHaveLost`. */
+  groups: z.array(
+    z.object({ group: z.number(), leader: TEXT, voters: z.array(TEXT), mayHaveLost: z.boolean().optional() }),
+  ),
 });
 export type NodeReport = z.infer<typeof REPORT_SCHEMA>;
 
@@ -41,7 +43,15 @@ export function combineReports(
     return [downNode(name, isFrozen, groupsText(atRisk, ledgerPartitions))];
   });
   const stopped = groupsWith((spare) => spare < 0);
-  return stopped.length === 0 ? problems : [noLeader(groupsText(stopped, ledgerPartitions), [...down]), ...problems];
+  if (stopped.length === 0) return problems;
+  const withheld = answers.flatMap(({ name, report }) => {
+    const reported = typeof report === 'string' ? [] : report.groups;
+    const groups = reported.flatMap(({ group, mayHaveLost }) =>
+      mayHaveLost && stopped.includes(group) ? [group] : [],
+    );
+    return groups.length === 0 ? [] : [voteWithheld(name, groupsText(groups, ledgerPartitions), [...down])];
+  });
+  return [noLeader(groupsText(stopped, ledgerPartitions), [...down]), ...withheld, ...problems];
 }
 
 /** Returns how many more voters each group can lose. The number is negative if the group cannot commit now. */
@@ -72,6 +82,19 @@ function noLeader(groups: string, down: readonly string[]): HealthProblem {
       : `Start ${down.join(', ')}. If a majority is lost for good, see "ledger-node recover --help".`;
   const message = `Writes to ${groups} have stopped, because there is no leader with a majority.`;
   return { check: 'quorum', cause: 'no_leader', node: '', message, advice };
+}
+
+/** With a leader, such a node gets its entries back by itself, so it is reported only while there is none. */
+function voteWithheld(node: string, groups: string, down: readonly string[]): HealthProblem {
+  const message =
+    `The node's log of ${groups} has lost entries that it may have acknowledged. Until a leader has sent them again, ` +
+    'the node cannot lead, and does not vote for a node that might lack them.';
+  const remedy =
+    down.length === 0
+      ? 'If the other nodes elect no leader within seconds,'
+      : `Start ${down.join(', ')}, so that the other nodes can elect a leader. If that is impossible,`;
+  const advice = `${remedy} follow "A node withholds its vote" in docs/recovery.md. Delete nothing, and check this node's disk.`;
+  return { check: 'quorum', cause: 'vote_withheld', node, message, advice };
 }
 
 function downNode(node: string, isFrozen: boolean, groupsAtRisk: string): HealthProblem {
