@@ -40,6 +40,8 @@ const MIN_REST_MS = 500;
 const MAX_REST_MS = 600_000;
 /** A node that has just started audits soon, because it has forgotten what it had found. */
 const FIRST_RUN_MS = 5_000;
+/** For the same reason, it does not rest for the whole interval while it waits for its projection to start. */
+const FIRST_COMPARISON_RETRY_MS = 2_000;
 const IDLE_WAIT_MS = 60_000;
 const KEPT_RUNS = 8;
 
@@ -57,6 +59,7 @@ export class Auditor {
   private lastRun: number;
   private dueAt = Infinity;
   private hasCheckedBooks = false;
+  private hasComparedRows = false;
   private isAwaited = false;
   private hasFailed = false;
   private isStopped = false;
@@ -102,6 +105,17 @@ export class Auditor {
     this.wakeUp.notify();
     await this.waitUntil(() => this.hasCheckedBooks, waitMs);
     return this.hasCheckedBooks;
+  }
+
+  /** Waits at most this long for the first comparison with Postgres, if this node audits in the background. */
+  async untilCompared(waitMs: number): Promise<void> {
+    if (this.options.intervalMs === Infinity) return;
+    // A run that is under way may have tried before the projection answered, so a second one may be needed.
+    for (let runs = 0; runs < 2 && !this.hasComparedRows; runs++) {
+      this.isAwaited = true;
+      this.wakeUp.notify();
+      await this.waitUntil(() => !this.isAwaited, waitMs / 2);
+    }
   }
 
   private async waitUntil(isDone: () => boolean, waitMs: number): Promise<void> {
@@ -155,15 +169,19 @@ export class Auditor {
     this.hasCheckedBooks = true;
     this.finished.notify();
     await this.audit.checkProgress(run, scans);
-    const isComplete = status.unchecked.length === 0;
+    const uncheckedSteps = status.unchecked.length;
+    const isComplete = uncheckedSteps === 0;
     await this.audit.checkProjection(run);
+    this.hasComparedRows ||= status.unchecked.length === uncheckedSteps;
     // In the background, the projection is compared over many runs, and health has its own check of a lag.
     if (this.differences.length === 0 && (isFull ? status.unchecked.length === 0 : isComplete))
       this.passedAt = startedAtMicros;
     // A run that has waited for leaders or for confirmations has not worked all that time.
     const isMeasured = isComplete && this.differences.length === 0;
+    const isRetried = !this.hasComparedRows && intervalMs < Infinity && run.projection()?.state !== 'paused';
+    const pauseMs = isRetried ? Math.min(intervalMs, FIRST_COMPARISON_RETRY_MS) : intervalMs;
     // Watching a suspect counts as rest, so that one stuck request does not delay the other checks.
-    this.dueAt = Math.max(checkedAt + Math.max(intervalMs, isMeasured ? restMs : 0), time.now() + MIN_REST_MS);
+    this.dueAt = Math.max(checkedAt + Math.max(pauseMs, isMeasured ? restMs : 0), time.now() + MIN_REST_MS);
   }
 
   private newRun(status: AuditStatus, isFull: boolean): AuditRun {

@@ -1,5 +1,6 @@
 /** Builds the Merkle trees of closed periods from the projection. */
 import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promises';
+import { NodeError } from '../../errors/node-error';
 import { type Seal } from '../../ledger/accounting/accounting-commands';
 import { type ClosedPeriod } from '../../ledger/accounting/accounting-table';
 import { type LedgerView } from '../../ledger/reader';
@@ -60,7 +61,7 @@ export class PeriodSealer {
     const block = blockOfAccount(outline, name);
     if (!block) return 'absent';
     const balances: ClosingBalance[] = [];
-    for await (const page of this.closingBalances(view, period, { ...block, caller })) balances.push(...page);
+    for await (const page of this.closingBalances(view, period, { ...block, caller })) balances.push(...page.balances);
     return proveInBlock(outline, period, { number: block.number, balances }, name);
   }
 
@@ -93,24 +94,30 @@ export class PeriodSealer {
   private async build(view: LedgerView, period: ClosedPeriod): Promise<SealTree> {
     await this.untilSettled(view, period);
     const tree = new SealTree(period);
+    let inTransit = 0n;
     for await (const page of this.closingBalances(view, period)) {
-      for (const [i, { name, balance }] of page.entries()) {
+      inTransit += page.inTransit;
+      for (const [i, { name, balance }] of page.balances.entries()) {
         tree.add(name, balance);
         if (i % ACCOUNTS_PER_TURN === 0) await nextTurn();
       }
     }
+    if (!period.seal) requireBalanced(tree.seal, inTransit);
     // A stored outline takes its totals from the log, so it must not hide that they differ.
     if (isSameSeal(tree.seal, period.seal ?? tree.seal))
       await this.node.cluster.sealOutlines?.write(tree.seal.root, encodeOutline(tree));
     return tree;
   }
 
-  /** Yields the balances of the whole seal or of one block, page by page, in the order of the leaves. */
+  /**
+   * Yields the balances of the whole seal or of one block, page by page, in the order of the leaves. `inTransit` is the
+   * sum of the page's in-transit accounts, which are not sealed.
+   */
   private async *closingBalances(
     { code, scale }: LedgerView,
     { before }: ClosedPeriod,
     block?: SealBlock & { readonly caller: string },
-  ): AsyncGenerator<ClosingBalance[]> {
+  ): AsyncGenerator<{ balances: ClosingBalance[]; inTransit: bigint }> {
     const compareWithEnd = (name: string): number => (block ? compareNames(name, block.lastName) : -1);
     const isSealed = ({ name, debits, credits }: AccountSums): boolean =>
       debits + credits > 0n && !isInTransit(this.ledger, name) && compareWithEnd(name) <= 0;
@@ -126,7 +133,13 @@ export class PeriodSealer {
         ...(block && { caller: block.caller }),
       } as const;
       const page = mergedPage(await partitionSums(this.ledger, query, scale, STEP_TIMEOUT_MS), limit);
-      yield page.accounts.filter(isSealed).map((sums) => ({ name: sums.name, balance: closingOf(sums) }));
+      yield {
+        balances: page.accounts.filter(isSealed).map((sums) => ({ name: sums.name, balance: closingOf(sums) })),
+        inTransit: page.accounts.reduce(
+          (sum, sums) => (isInTransit(this.ledger, sums.name) ? sum + closingOf(sums) : sum),
+          0n,
+        ),
+      };
       afterName = page.end;
       // Many accounts without a posting before the close may lie between those of a block.
       limit = Math.min(2 * limit, ACCOUNTS_PER_QUERY);
@@ -158,6 +171,20 @@ export class PeriodSealer {
     // By now the transfers have reached their payees' partitions, but this node may not have applied them yet.
     await ledger.barrier({ level: 'LINEARIZABLE' }, STEP_TIMEOUT_MS);
   }
+}
+
+/**
+ * A seal cannot be corrected, and the audit may not have reached the wrong row yet. Before rules version 5, a close could
+ * fall between the two sides of a transfer, and the in-transit accounts then hold the rest.
+ */
+function requireBalanced({ totals }: Seal, inTransit: bigint): void {
+  const sum = totals.reduce((total, part) => total + part, 0n);
+  if (sum === 0n || sum + inTransit === 0n) return;
+  throw new NodeError(
+    'AUDIT_FAILED',
+    'The period is closed, but not sealed, because its closing balances in Postgres do not sum to zero. ' +
+      'Ask an admin to run "ledger audit" and to rebuild the projection. Then repeat the call.',
+  );
 }
 
 function keyOf({ code }: LedgerView, { before }: ClosedPeriod): string {

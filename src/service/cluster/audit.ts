@@ -6,6 +6,7 @@ import { type Budget } from '../deadline';
 
 /** A call answers after this time at the latest, so that its caller can show the progress. */
 const MAX_WAIT_MS = 500;
+const MAX_COMPARISON_WAIT_MS = 2_000;
 
 export interface AuditView {
   readonly run: number;
@@ -55,5 +56,17 @@ export async function requirePassedAudit(cluster: Cluster, { workMs }: Budget): 
     return;
   const message =
     'The audit has found a difference in the books, so no period can be closed. Ask an admin to run "ledger audit".';
+  throw new NodeError('AUDIT_FAILED', message);
+}
+
+/**
+ * Rejects if this node's audit reports a difference. Call it once the projection answers, because a node that has just
+ * started cannot compare any rows before that. The wait is short, since the sealer itself checks that the rows balance.
+ */
+export async function requireComparedRows({ auditor }: Cluster, { workMs }: Budget): Promise<void> {
+  await auditor?.untilCompared(Math.min(MAX_COMPARISON_WAIT_MS, workMs / 4));
+  if (!auditor?.differences.length) return;
+  const message =
+    'The period is closed, but not sealed, because the audit has found a difference in the books. Ask an admin to run "ledger audit".';
   throw new NodeError('AUDIT_FAILED', message);
 }

@@ -1,0 +1,50 @@
+/** A period is not sealed from wrong rows, even if the audit has not reported them yet. */
+import { Client } from 'pg';
+import { LedgerClient } from '../../src/client';
+import { ClusterProcess } from '../support/cluster-process';
+import { start } from '../support/postgres';
+
+const TIMEOUT_MS = 120_000;
+
+test.each([
+  ['rows that do not balance, without a background audit', 'off', 'account = 1'],
+  ['rows that balance but differ from the ledger, right after a start', '1h', 'true'],
+])(
+  '%s',
+  async (_name, interval, accounts) => {
+    const postgres = await start();
+    const sql = new Client(postgres.url);
+    // The first account gains what the second one loses.
+    const shift = (amount: number) =>
+      sql.query(`UPDATE ledger.balances SET credits_posted = credits_posted + ${amount} * (2 - account),
+                   debits_posted = debits_posted + ${amount} * (account - 1) WHERE ${accounts}`);
+    let cluster: ClusterProcess | undefined;
+    let client: LedgerClient | undefined;
+    try {
+      await sql.connect();
+      cluster = await ClusterProcess.start({ nodes: 1, database: postgres.url, flags: ['--audit-interval', interval] });
+      client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS });
+      await client.createLedgers([{ code: 'EUR', scale: 0, autoOpen: true, defaultMinBalance: null }]);
+      const payment = { ledger: 'EUR', debitAccount: 'a', creditAccount: 'b', amount: '1' };
+      await client.transfer(payment);
+      await client.accounting.trialBalance('EUR');
+      await cluster.stop(0);
+      // A period that ends after the last transfer is sealed from the current balances.
+      const before = Date.now() * 1_000;
+      await shift(100);
+      await cluster.restart(0);
+      await expect(client.accounting.closePeriod('EUR', before)).rejects.toMatchObject({ reason: 'AUDIT_FAILED' });
+      await cluster.stop(0);
+      await shift(-100);
+      await cluster.restart(0);
+      await client.accounting.closePeriod('EUR', before);
+      expect(await client.accounting.balanceProof('a', { before })).toMatchObject({ balance: '-1' });
+    } finally {
+      await client?.close();
+      await cluster?.close();
+      await sql.end();
+      await postgres.stop();
+    }
+  },
+  TIMEOUT_MS,
+);
