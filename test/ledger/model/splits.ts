@@ -201,5 +201,20 @@ function legsOfFollowUp(facts: Facts, request: SplitRequest, order: FollowUp, ti
   const passesThrough = targets.some(({ credit }) => targets.some(({ debit }) => debit === credit));
   if (action !== 'reverse' || !passesThrough) return legs;
   const numberOf = (one: Leg): number => targets.find(({ id }) => 'to' in one && id === one.to)!.leg;
-  return hasRules7 ? legs.sort((a, b) => numberOf(a) - numberOf(b)).reverse() : legs.reverse();
+  const [reversed, grouped] = [legs.toReversed(), legs.toSorted((a, b) => numberOf(a) - numberOf(b)).reverse()];
+  const staysWithin = (name: string): boolean => {
+    const [own, bounds] = [balancesOf(name, reversed), balancesOf(name, grouped)];
+    return own.every((balance) => bounds.some((low) => low <= balance) && bounds.some((high) => high >= balance));
+  };
+  return !hasRules7 || targets.every(({ debit, credit }) => staysWithin(debit) && staysWithin(credit))
+    ? reversed
+    : grouped;
+}
+
+/** Returns how far an account's balance has changed before the reversals and after each of them. */
+function balancesOf(name: string, reversals: readonly any[]): bigint[] {
+  const changes = reversals.map(({ debit, credit, amount }) =>
+    credit.name === name ? amount.minor : debit.name === name ? -amount.minor : 0n,
+  );
+  return [0n, ...changes.map((_, i) => sum(changes.slice(0, i + 1)))];
 }

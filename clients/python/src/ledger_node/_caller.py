@@ -83,8 +83,8 @@ def _undecided(response: Message, is_payment: bool) -> CallFailed | None:
         return errors.unavailable("OUTCOME_UNKNOWN", messages["transfer_under_way"])
     if "partition_unavailable" not in messages:
         return None
-    reason = "OUTCOME_UNKNOWN" if "ok" in messages else "PARTITION_UNAVAILABLE"
-    return errors.unavailable(reason, messages["partition_unavailable"])
+    message = messages["partition_unavailable"]
+    return errors.unavailable("OUTCOME_UNKNOWN" if "ok" in messages else "PARTITION_UNAVAILABLE", message)
 
 
 def _raise_if_unknown(error: Exception, may_have_been_applied: bool, id: str | None) -> None:
