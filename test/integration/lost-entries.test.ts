@@ -33,6 +33,8 @@ async function losePayment(): Promise<void> {
   await whileStopped((dataDir) => cpSync(join(dataDir, 'groups/1'), `${dataDir}.image`, { recursive: true }));
   await withClient((client) => client.transfer(pay('late')));
   await whileStopped((dataDir) => {
+    // The node's database has a copy of the vote. If the two disagreed, the node would rejoin with a new identity.
+    cpSync(join(dataDir, 'groups/1/vote'), join(`${dataDir}.image`, 'vote'));
     rmSync(join(dataDir, 'groups/1'), { recursive: true });
     renameSync(`${dataDir}.image`, join(dataDir, 'groups/1'));
   });
