@@ -198,8 +198,12 @@ function legsOfFollowUp(facts: Facts, request: SplitRequest, order: FollowUp, ti
     if (releasesAll && left[i]! > 0n && !isLate[i]) return [{ ...refer, action: 'void', amount: undefined }];
     return minor > 0n ? [{ ...refer, action, amount: { minor }, keepRest: keepRest || action === 'void' }] : [];
   });
+  return action === 'reverse' ? inOrderOfReversal(legs, targets, hasRules7) : legs;
+}
+
+function inOrderOfReversal(legs: Leg[], targets: FollowUp['targets'], hasRules7: boolean): Leg[] {
   const passesThrough = targets.some(({ credit }) => targets.some(({ debit }) => debit === credit));
-  if (action !== 'reverse' || !passesThrough) return legs;
+  if (!passesThrough) return legs;
   const numberOf = (one: Leg): number => targets.find(({ id }) => 'to' in one && id === one.to)!.leg;
   const [reversed, grouped] = [legs.toReversed(), legs.toSorted((a, b) => numberOf(a) - numberOf(b)).reverse()];
   const staysWithin = (name: string): boolean => {
