@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { BATCH_MAGIC, readHeader } from '../../src/log/batch';
+import { SCRUB_PROGRESS_FILE } from '../../src/log/repair/scrub-progress';
 import { FLUSH_MARK_BYTES, FLUSH_MARK_MAGIC, SECTOR_BYTES } from '../../src/log/flush-mark';
 import { FRAME_HEADER_BYTES, FrameKind } from '../../src/ledger/snapshot/snapshot-format';
 import { NodeFiles } from '../../src/platform/node-files';
@@ -230,8 +231,9 @@ describe('damage', () => {
     const seed = Number(process.env['VERIFY_SEED'] ?? 7);
     const random = new SeededRandom(seed);
     const dataDir = written.copy();
+    // The scrub's progress is no data: if it is damaged, the scrub starts over.
     const files = filesBelow(join(dataDir, 'groups'))
-      .filter((name) => !name.endsWith('.spare'))
+      .filter((name) => !name.endsWith('.spare') && !name.endsWith(SCRUB_PROGRESS_FILE))
       .map((name) => join(dataDir, 'groups', name));
     for (let round = 0; round < testSize(15, 40); round += 1) {
       const path = files[random.below(files.length)]!;
