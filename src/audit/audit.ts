@@ -11,7 +11,7 @@ import { ProjectionCheck } from './projection-check';
 
 /** The steps of one run. */
 export interface AuditSteps {
-  /** Gets what the run does next, such as `the books of partition 2`. */
+  /** Receives the name of the audit's next step, such as `the books of partition 2`. */
   onStep(name: string): void;
   /** Gets a step that could not be done, and the reason. */
   onUnchecked(name: string, error: NodeError): void;

@@ -10,7 +10,7 @@ import { NodeError } from '../errors/node-error';
 import { type AuditContext, LINEARIZABLE, partitionsOf, READ_TIMEOUT_MS } from './audit-context';
 import { amountText, type Difference } from './difference';
 
-/** Returns the difference for as long as the work has made no progress. */
+/** Returns the difference if the work has still made no progress, and undefined otherwise. */
 type Suspect = (reader: LedgerReader) => Difference | undefined;
 
 const MIN_AGE_MICROS = 10_000_000;

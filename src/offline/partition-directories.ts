@@ -93,7 +93,7 @@ function chooseLog(group: number, ends: readonly LogEnd[], report: OnFinding): L
     const lost = log.lost.find(({ end }) => !isAtLeastAsUpToDate(newest, end));
     if (!lost) continue;
     if (lost.isCertain) refuse(log, hasNewest(lost.end), lost.finding, newest);
-    // Of three replicas, two intact ones have every acknowledged entry between them.
+    // Every acknowledged entry is on at least two of the three replicas, so one of any two intact logs contains it.
     if (intact.length < 2) refuse(log, `may have had the newest log of group ${group}`, lost.finding, newest);
   }
   // No directory has more of this log, so a refusal would save nothing.

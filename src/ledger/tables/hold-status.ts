@@ -55,7 +55,7 @@ export function hasPostAfterEnd(tables: Tables, hold: number, pending: number): 
   return furtherPostsOf(tables, pending).newest > tables.holds.resolver(hold);
 }
 
-/** Whether a post has settled the hold for good, so that nothing is left for a forced post without an amount. */
+/** Whether a post has finally settled the hold, so that nothing is left for a forced post without an amount. */
 export function isSettled(tables: Tables, hold: number, pending: number): boolean {
   const isPosted = statusOfHold(tables, hold) === HoldStatus.POSTED;
   return (isPosted && !tables.holds.isUsedUp(hold)) || hasPostAfterEnd(tables, hold, pending);

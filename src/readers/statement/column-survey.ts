@@ -321,7 +321,7 @@ export class ColumnSurvey {
     return { lines, message: `column ${title} marks only some rows with ${mark}: ${advice}` };
   }
 
-  /** If nothing in a file says that money went out, a column with words such as "Card purchase" may be what says it. */
+  /** If a file has no signs or directions, a column with words such as "Card purchase" may give the direction. */
   private wordAmbiguities({ index, title, words, isFreeText }: Column, header: HeaderMapping): Ambiguity[] {
     if (
       this.hasMinus ||
