@@ -8,7 +8,7 @@ import { Authentication } from '../../../src/security/authentication';
 import { Permissions } from '../../../src/security/permissions/permissions';
 import { Policy } from '../../../src/security/permissions/policy';
 import { budgetOf } from '../../../src/service/deadline';
-import { WriteQueue } from '../../../src/service/write-queue';
+import { WriteQueue, WriteQueues } from '../../../src/service/write-queue';
 import { packed } from '../../ledger/ledger-under-test';
 import { letRequestsAdvance } from '../../partitions/in-memory-partitions';
 import { GrpcTestServer } from '../../support/api-servers';
@@ -182,4 +182,14 @@ test('a write waits for all earlier writes within its partitions, and for no oth
   expect(passed.toSorted()).toEqual([2, 3]);
   for (const turn of turns) turn.end();
   expect(queue.last).toBeUndefined();
+});
+
+test('a queue is forgotten once its last write has ended, and callers do not wait for each other', () => {
+  const [queues, budget] = [new WriteQueues(), budgetOf(60_000, 0)];
+  const [first, second, other] = ['a', 'a', 'b'].map((owner) => queues.take(owner, () => new Set([0])));
+  expect(other!.wait(budget)).toBeUndefined();
+  for (const turn of [second, other]) turn!.end();
+  expect([...queues['queues'].keys()]).toEqual(['a']);
+  first!.end();
+  expect(queues['queues'].size).toBe(0);
 });

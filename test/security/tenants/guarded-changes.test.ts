@@ -72,6 +72,13 @@ function testLateCopies(): void {
     expect((await http(call, newer, 'older')).code).toMatch(/exists_with_different_change|idempotency_key_reused/);
   });
 
+  test("a tenant's late copy of a chart shows the stored entries of its own patterns only", async () => {
+    const [call, own] = ['POST /ledgers/USD/chart', { pattern: 'a:*', type: 'liability' }];
+    await must(call, { accounts: [{ ...own, type: 'asset' }] }, 'own', 'a');
+    await must(call, { accounts: [{ pattern: 'secret:*', type: 'income' }, own] });
+    expect((await must(call, { accounts: [{ ...own, type: 'asset' }] }, 'own', 'a')).accounts).toMatchObject([own]);
+  });
+
   test('a late copy does not bring back a policy or revoke a new key', async () => {
     await grpc('SetPolicy', { policy: TENANT_POLICY.join('\n') }, 'policy');
     await cluster.setPolicy(MAY_OPEN);
