@@ -8,6 +8,7 @@ import { Audit, type AuditRun } from './audit';
 import { type AuditedNode } from './audit-context';
 import { describe, type Difference } from './difference';
 import { type LossGuard } from './loss-guard';
+import { ProjectionCheck } from './projection-check';
 
 export interface AuditorOptions extends AuditedNode {
   /** The shortest pause between two runs in the background. Infinity turns them off. */
@@ -98,24 +99,36 @@ export class Auditor {
     return status;
   }
 
-  /** Resolves to false if a node that audits in the background has not checked its books once within this time. */
-  async untilChecked(waitMs: number): Promise<boolean> {
-    if (this.hasCheckedBooks || this.options.intervalMs === Infinity) return true;
-    this.isAwaited = true;
-    this.wakeUp.notify();
-    await this.waitUntil(() => this.hasCheckedBooks, waitMs);
-    return this.hasCheckedBooks;
+  /** Whether this node audits in the background, but has not checked all its books since it started. */
+  get isPending(): boolean {
+    return !this.hasCheckedBooks && this.options.intervalMs < Infinity;
   }
 
-  /** Waits at most this long for the first comparison with Postgres, if this node audits in the background. */
-  async untilCompared(waitMs: number): Promise<void> {
-    if (this.options.intervalMs === Infinity) return;
-    // A run that is under way may have tried before the projection answered, so a second one may be needed.
-    for (let runs = 0; runs < 2 && !this.hasComparedRows; runs++) {
-      this.isAwaited = true;
-      this.wakeUp.notify();
-      await this.waitUntil(() => !this.isAwaited, waitMs / 2);
-    }
+  /** Begins a pending audit now and without pauses, because a caller needs its result. */
+  expedite(): void {
+    if (!this.isPending) return;
+    this.isAwaited = true;
+    this.wakeUp.notify();
+  }
+
+  /** Resolves to false if the first audit is still pending after this time. */
+  async untilChecked(waitMs: number): Promise<boolean> {
+    this.expedite();
+    await this.waitUntil(() => !this.isPending || !this.isAwaited, waitMs);
+    return !this.isPending;
+  }
+
+  /**
+   * Compares every account of one ledger with Postgres, and resolves to whether all are equal. Rejects with a NodeError
+   * if the projection cannot be read.
+   */
+  async hasEqualRows(ledgerCode: string): Promise<boolean> {
+    const check = new ProjectionCheck(ledgerCode);
+    await check.run(this.newRun(newStatus(0), true));
+    if (check.differences.length === 0) return true;
+    // Health shows only what an audit has found, and the one in the background may be far from these accounts.
+    this.request();
+    return false;
   }
 
   private async waitUntil(isDone: () => boolean, waitMs: number): Promise<void> {
@@ -166,7 +179,7 @@ export class Auditor {
     const scans = await this.audit.checkBooks(run);
     const checkedAt = time.now();
     const restMs = Math.min(MAX_REST_MS, REST_FACTOR * (checkedAt - startedAt));
-    this.hasCheckedBooks = true;
+    this.hasCheckedBooks ||= status.unchecked.length === 0 || this.differences.length > 0;
     this.finished.notify();
     await this.audit.checkProgress(run, scans);
     const uncheckedSteps = status.unchecked.length;

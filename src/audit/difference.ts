@@ -19,6 +19,9 @@ export const ADVICE = {
     'Do not trust history, reports or SQL of this node. Stop it, and run "ledger-node rebuild-projection"; see docs/recovery.md.',
 } as const;
 
+/** The cause that health reports for a node that has not audited its books yet. It is not a difference. */
+export const AUDIT_PENDING = 'audit_pending';
+
 export interface Difference {
   readonly cause: keyof typeof ADVICE;
   /** The code of the ledger. Absent if the difference concerns no single ledger. */

@@ -51,6 +51,9 @@ export class ProjectionCheck {
   private readonly waiting = new Map<string, CopiedPage>();
   private readonly differing = new Map<string, { readonly place: PagePlace; readonly difference: Difference }>();
 
+  /** @param ledgerCode restricts the check to the accounts of one ledger */
+  constructor(private readonly ledgerCode?: string) {}
+
   /** At most one for each page. It stays until that page is compared again. */
   get differences(): Difference[] {
     return Array.from(this.differing.values(), ({ difference }) => difference);
@@ -84,12 +87,12 @@ export class ProjectionCheck {
   private async compare(context: AuditContext, place: PagePlace): Promise<void> {
     const key = keyOf(place);
     await context.pause();
-    for (let page = this.waiting.get(key) ?? (await copyPage(context, place)); ;) {
+    for (let page = this.waiting.get(key) ?? (await copyPage(context, place, this.ledgerCode)); ;) {
       this.waiting.set(key, page);
       const found = await differencesOf(context, place, page);
       const [first] = found.values();
       if (first && !page.confirms) {
-        page = await copyPage(context, place, new Set(found.keys()));
+        page = await copyPage(context, place, this.ledgerCode, new Set(found.keys()));
         continue;
       }
       this.waiting.delete(key);
@@ -104,10 +107,12 @@ export class ProjectionCheck {
 async function copyPage(
   { ledger }: AuditContext,
   { partition, first }: PagePlace,
+  ledgerCode: string | undefined,
   only?: ReadonlySet<number>,
 ): Promise<CopiedPage> {
   const copy = (reader: LedgerReader, { handle, name, ledger, isProvisional }: AccountView): CopiedAccount[] => {
     if (isProvisional || handle >= first + PAGE_ACCOUNTS || only?.has(handle) === false) return [];
+    if (ledgerCode !== undefined && ledger.code !== ledgerCode) return [];
     const balance = reader.balance(handle);
     if (balance === undefined) return [];
     const { inFlight } = reader;

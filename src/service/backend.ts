@@ -76,8 +76,7 @@ export interface Cluster {
   /** Checks all members, and resolves to the problems. A member that does not answer in time is one of them. */
   health(deadlineMs: number): Promise<readonly HealthProblem[]>;
   /** This node's audit of the books. Undefined until the node has a cluster. */
-  readonly auditor?:
-    Pick<Auditor, 'differences' | 'passedAt' | 'follow' | 'untilChecked' | 'untilCompared'> | undefined;
+  readonly auditor?: Omit<Auditor, 'start' | 'stop'> | undefined;
   /** Returns the metrics in the Prometheus text exposition format 0.0.4. */
   metricsText(): Promise<string>;
   /** Signs the seal of a closed period with this node's key. */

@@ -3,21 +3,23 @@ import { Client } from 'pg';
 import { LedgerClient } from '../../src/client';
 import { ClusterProcess } from '../support/cluster-process';
 import { start } from '../support/postgres';
+import { eventually } from '../support/until';
 
 const TIMEOUT_MS = 120_000;
 
 test.each([
-  ['rows that do not balance, without a background audit', 'off', 'account = 1'],
-  ['rows that balance but differ from the ledger, right after a start', '1h', 'true'],
+  ['rows that do not balance, without a background audit', 'off', 0, 1],
+  ['rows that balance, beyond the accounts that the first audit compares', '1h', 5_000, 2],
 ])(
   '%s',
-  async (_name, interval, accounts) => {
+  async (_name, interval, earlierAccounts, wrongRows) => {
     const postgres = await start();
     const sql = new Client(postgres.url);
     // The first account gains what the second one loses.
     const shift = (amount: number) =>
-      sql.query(`UPDATE ledger.balances SET credits_posted = credits_posted + ${amount} * (2 - account),
-                   debits_posted = debits_posted + ${amount} * (account - 1) WHERE ${accounts}`);
+      sql.query(`UPDATE ledger.balances SET credits_posted = credits_posted + ${amount} * (2 - n),
+                   debits_posted = debits_posted + ${amount} * (n - 1)
+                   FROM generate_series(1, ${wrongRows}) n WHERE account = ${earlierAccounts} + n`);
     let cluster: ClusterProcess | undefined;
     let client: LedgerClient | undefined;
     try {
@@ -25,6 +27,8 @@ test.each([
       cluster = await ClusterProcess.start({ nodes: 1, database: postgres.url, flags: ['--audit-interval', interval] });
       client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS });
       await client.createLedgers([{ code: 'EUR', scale: 0, autoOpen: true, defaultMinBalance: null }]);
+      const unused = Array.from({ length: earlierAccounts }, (_, i) => ({ name: `unused:${i}`, ledger: 'EUR' }));
+      await client.openAccounts([...unused, { name: 'a', ledger: 'EUR' }]);
       const payment = { ledger: 'EUR', debitAccount: 'a', creditAccount: 'b', amount: '1' };
       await client.transfer(payment);
       await client.accounting.trialBalance('EUR');
@@ -34,9 +38,12 @@ test.each([
       await shift(100);
       await cluster.restart(0);
       await expect(client.accounting.closePeriod('EUR', before)).rejects.toMatchObject({ reason: 'AUDIT_FAILED' });
-      await cluster.stop(0);
+      const isReported = async () =>
+        (await client!.health()).problems.some(({ cause }) => cause === 'projection_differs');
+      await eventually('health to report the rows', isReported, TIMEOUT_MS / 2);
+      // The node keeps running, so it must not have kept a tree of the wrong rows.
       await shift(-100);
-      await cluster.restart(0);
+      expect(await client.audit()).toMatchObject({ passed: true });
       await client.accounting.closePeriod('EUR', before);
       expect(await client.accounting.balanceProof('a', { before })).toMatchObject({ balance: '-1' });
     } finally {

@@ -140,6 +140,25 @@ test(
 );
 
 test(
+  'health is never green after a restart with wrong books',
+  async () => {
+    const wrong = await ClusterProcess.start({ nodes: 1, database: 'off', program: cluster.node(0).program });
+    const own = await LedgerClient.connect({ addresses: wrong.addresses, timeoutMs: 60_000 });
+    try {
+      await own.openAccounts(ACCOUNTS.map((name) => ({ name, ledger: 'USD', minBalance: null })));
+      await own.transfer(pay('plant:extra-credit', 'a', 'e'));
+      await wrong.stop(0);
+      await wrong.restart(0);
+      expect(await own.health()).toMatchObject({ healthy: false, problems: [{ check: 'audit' }] });
+    } finally {
+      await own.close();
+      await wrong.close();
+    }
+  },
+  TIMEOUT_MS,
+);
+
+test(
   'a restore to the last audit that passed balances the books',
   async () => {
     const { dataDir, name } = cluster.node(0);

@@ -1,3 +1,5 @@
+import { setTimeout as pause } from 'node:timers/promises';
+import { AUDIT_PENDING } from '../../audit/difference';
 import { decodeBody, encodeJson, PEER_CALLS } from '../../group/peers/peer-calls';
 import { CallError } from '../../raft/transport/call-error';
 import { unknownMethodError } from '../../raft/transport/call-server';
@@ -10,6 +12,8 @@ import { type CheckedNode, nodeProblems } from './node-problems';
 
 /** A member that takes longer to answer counts as down. */
 const ANSWER_TIMEOUT_MS = 3_000;
+const MAX_AUDIT_WAIT_MS = 5_000;
+const AUDIT_POLL_MS = 50;
 
 /**
  * Gives this node's report to the other members.
@@ -41,7 +45,18 @@ export class ClusterHealth {
     return nodeProblems(this.node);
   }
 
+  /** Waits briefly for the first audit of nodes that have just started, so that an empty list means audited books. */
   async check(deadlineMs: number): Promise<HealthProblem[]> {
+    // The last collection can take two thirds of the time.
+    const waitsUntil = performance.now() + Math.min(MAX_AUDIT_WAIT_MS, deadlineMs / 4);
+    for (;;) {
+      const problems = await this.collect(deadlineMs);
+      if (problems[0]?.cause !== AUDIT_PENDING || performance.now() >= waitsUntil) return problems;
+      await pause(AUDIT_POLL_MS);
+    }
+  }
+
+  private async collect(deadlineMs: number): Promise<HealthProblem[]> {
     const { cluster, groups, ledgerPartitions } = this.node;
     const members = cluster.members().filter(({ suffrage }) => suffrage !== 'none');
     const timeoutMs = Math.min(ANSWER_TIMEOUT_MS, deadlineMs / 2);
@@ -75,6 +90,9 @@ export class ClusterHealth {
       const { configuration, mayHaveLost } = replica.status();
       return { group: id, leader: replica.leaderId, voters: [...configuration.voters], mayHaveLost };
     });
-    return { problems: this.ownProblems(), groups };
+    const { auditor } = this.node.cluster;
+    const problems = this.ownProblems();
+    if (problems.length === 0) auditor?.expedite();
+    return { problems, groups, isAuditPending: auditor?.isPending };
   }
 }

@@ -1,5 +1,6 @@
 /** Derives the problems of the cluster from the reports of its members. */
 import { z } from 'zod';
+import { AUDIT_PENDING } from '../../audit/difference';
 import type { HealthProblem } from '../../service/backend';
 import { groupsText } from './finding';
 
@@ -10,6 +11,8 @@ export const REPORT_SCHEMA = z.object({
   groups: z.array(
     z.object({ group: z.number(), leader: TEXT, voters: z.array(TEXT), mayHaveLost: z.boolean().optional() }),
   ),
+  /** This is not among the problems, because an older node would report it without waiting for the audit. */
+  isAuditPending: z.boolean().optional(),
 });
 export type NodeReport = z.infer<typeof REPORT_SCHEMA>;
 
@@ -43,7 +46,8 @@ export function combineReports(
     return [downNode(name, isFrozen, groupsText(atRisk, ledgerPartitions))];
   });
   const stopped = groupsWith((spare) => spare < 0);
-  if (stopped.length === 0) return problems;
+  // Another problem can keep the audit from running, so a pending audit is reported only if there is none.
+  if (stopped.length === 0) return problems.length > 0 ? problems : answers.flatMap(pendingAudit);
   const withheld = answers.flatMap(({ name, report }) => {
     const reported = typeof report === 'string' ? [] : report.groups;
     const groups = reported.flatMap(({ group, mayHaveLost }) =>
@@ -118,4 +122,11 @@ function uncheckedNode(node: string): HealthProblem {
   const message = 'The node cannot be checked, because it is starting or runs an older version.';
   const advice = 'Wait until it has started, or finish the upgrade. "ledger status" shows its state.';
   return { check: 'replicas', cause: 'node_unchecked', node, message, advice };
+}
+
+function pendingAudit({ name, report }: MemberAnswer): HealthProblem[] {
+  if (typeof report === 'string' || report.isAuditPending !== true) return [];
+  const message = 'The node has not finished its first audit of the books since it started.';
+  const advice = 'Ask again in a few seconds. If this lasts, "ledger audit" says what cannot be checked.';
+  return [{ check: 'audit', cause: AUDIT_PENDING, node: name, message, advice }];
 }

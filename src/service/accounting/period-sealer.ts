@@ -93,6 +93,9 @@ export class PeriodSealer {
 
   private async build(view: LedgerView, period: ClosedPeriod): Promise<SealTree> {
     await this.untilSettled(view, period);
+    // A seal cannot be corrected, and the audit in the background may not have reached a wrong row yet.
+    if (!period.seal && (await this.node.cluster.auditor?.hasEqualRows(view.code)) === false)
+      throw wrongRowsError("a balance in Postgres differs from the ledger's");
     const tree = new SealTree(period);
     let inTransit = 0n;
     for await (const page of this.closingBalances(view, period)) {
@@ -174,15 +177,19 @@ export class PeriodSealer {
 }
 
 /**
- * A seal cannot be corrected, and the audit may not have reached the wrong row yet. Before rules version 5, a close could
+ * Past balances come from the rows of transfers, which the audit does not compare. Before rules version 5, a close could
  * fall between the two sides of a transfer, and the in-transit accounts then hold the rest.
  */
 function requireBalanced({ totals }: Seal, inTransit: bigint): void {
   const sum = totals.reduce((total, part) => total + part, 0n);
   if (sum === 0n || sum + inTransit === 0n) return;
-  throw new NodeError(
+  throw wrongRowsError('its closing balances in Postgres do not sum to zero');
+}
+
+function wrongRowsError(reason: string): NodeError {
+  return new NodeError(
     'AUDIT_FAILED',
-    'The period is closed, but not sealed, because its closing balances in Postgres do not sum to zero. ' +
+    `The period is closed, but not sealed, because ${reason}. ` +
       'Ask an admin to run "ledger audit" and to rebuild the projection. Then repeat the call.',
   );
 }

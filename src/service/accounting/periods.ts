@@ -13,7 +13,7 @@ import { accountSalt, totalsHash, totalsSalt } from '../../proof/period-seal';
 import { ledgerObject } from '../../security/permissions/objects';
 import { type Backend } from '../backend';
 import { type CallContext } from '../call-context';
-import { requireComparedRows, requirePassedAudit } from '../cluster/audit';
+import { requirePassedAudit } from '../cluster/audit';
 import { withTimeout } from '../deadline';
 import { ApiError } from '../errors';
 import { readableAccount } from '../ledger/readable';
@@ -69,10 +69,7 @@ export async function closePeriod(
   const view = existingLedger(node.ledger.reader, code);
   const period = closedPeriod(node, code, before);
   const seal = period.seal ? undefined : await computedSeal(node, view, period, context);
-  if (seal) {
-    await requireComparedRows(node.cluster, budget);
-    await writeAccounting(node, { kind: 'seal_period', ledger: code, before, ...seal }, context);
-  }
+  if (seal) await writeAccounting(node, { kind: 'seal_period', ledger: code, before, ...seal }, context);
   const value = periodView(node, view, closedPeriod(node, code, before));
   const mayReadTotals = access.grants.allowsPrefix('read', `account/${code}/`);
   const { token, offset } = node.ledger.position();

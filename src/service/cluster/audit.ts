@@ -1,12 +1,11 @@
 /** The audit of the books, as both APIs offer it. `src/audit` does the work. */
-import { ADVICE } from '../../audit/difference';
+import { ADVICE, AUDIT_PENDING } from '../../audit/difference';
 import { NodeError } from '../../errors/node-error';
-import { type Cluster } from '../backend';
+import { type Cluster, type HealthProblem } from '../backend';
 import { type Budget } from '../deadline';
 
 /** A call answers after this time at the latest, so that its caller can show the progress. */
 const MAX_WAIT_MS = 500;
-const MAX_COMPARISON_WAIT_MS = 2_000;
 
 export interface AuditView {
   readonly run: number;
@@ -52,21 +51,9 @@ export async function requirePassedAudit(cluster: Cluster, { workMs }: Budget): 
     const message = 'This node has just started and is still auditing the books; try again.';
     throw new NodeError('NOT_READY', message, { retryAfterMs: 1_000 });
   }
-  if (auditor.differences.length === 0 && !(await cluster.health(workMs / 2)).some(({ check }) => check === 'audit'))
-    return;
+  const isDifference = ({ check, cause }: HealthProblem): boolean => check === 'audit' && cause !== AUDIT_PENDING;
+  if (auditor.differences.length === 0 && !(await cluster.health(workMs / 2)).some(isDifference)) return;
   const message =
     'The audit has found a difference in the books, so no period can be closed. Ask an admin to run "ledger audit".';
-  throw new NodeError('AUDIT_FAILED', message);
-}
-
-/**
- * Rejects if this node's audit reports a difference. Call it once the projection answers, because a node that has just
- * started cannot compare any rows before that. The wait is short, since the sealer itself checks that the rows balance.
- */
-export async function requireComparedRows({ auditor }: Cluster, { workMs }: Budget): Promise<void> {
-  await auditor?.untilCompared(Math.min(MAX_COMPARISON_WAIT_MS, workMs / 4));
-  if (!auditor?.differences.length) return;
-  const message =
-    'The period is closed, but not sealed, because the audit has found a difference in the books. Ask an admin to run "ledger audit".';
   throw new NodeError('AUDIT_FAILED', message);
 }
