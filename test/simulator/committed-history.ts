@@ -165,7 +165,8 @@ export class CommittedHistory {
       };
       const rows = await read().catch(async (error: unknown) => {
         if (!(error instanceof OutcomeDamageError) || !damage.wasHurt(node)) throw error;
-        if (await kept.repair(error)) return read();
+        // The first call may join a repair whose request to a peer was lost before the faults ended.
+        if ((await kept.repair(error)) || (await kept.repair(error))) return read();
         // Until its next start, the node cannot tell which batch is affected.
         if (await isDamagedAt(storage.log, index)) return undefined;
         const isHeld = peers.some(({ running }) => running !== undefined && running.storage.log.firstIndex <= index);
