@@ -11,6 +11,7 @@ import { STEP_NAMES } from '../src/bench/load/suite';
 import { EXIT_USAGE, parseInteger, parseNames, parseSeconds, usage, usageError } from './arguments';
 import { measureAccounting } from './accounting';
 import { measureArchive } from './archive/measure';
+import { addAuditOptions, measureAudit } from './audit';
 import { measureDisk } from './ceilings/disk';
 import { measureGrpc } from './ceilings/grpc';
 import { CLIENT_LINES, measureClients } from './clients';
@@ -79,6 +80,7 @@ function parse(argv: readonly string[]): (signal: AbortSignal) => Promise<string
     .action(actionFor(suite));
   addAppOptions(program.command('app')).action(actionFor(measureApp));
   addOrdersOptions(program.command('orders')).action(actionFor(measureOrders));
+  addAuditOptions(program.command('audit')).action(actionFor(measureAudit));
   addCommands(program, actionFor);
   addArchiveCommand(program, actionFor);
   addAccountingCommand(program, actionFor);
