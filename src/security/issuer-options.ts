@@ -13,6 +13,11 @@ export interface IssuerOptions {
    * Prepended to the `sub` claim, so that the subject cannot collide with the name of an access key or a certificate.
    */
   readonly subjectPrefix?: string | undefined;
+  /**
+   * Whether a certificate-bound token needs its certificate on the connection to this node. It is off by default, because
+   * a proxy that ends TLS presents no certificate or its own, and the node cannot tell such a proxy from a client.
+   */
+  readonly checksCertificateBinding?: boolean;
 }
 
 export function isUrl(text: string): boolean {

@@ -45,6 +45,8 @@ const MAX_ROLES = 1_000;
 const OTHER_TOKEN_TYPES = /^(application\/)?(logout|secevent|dpop)\+jwt$/i;
 const LOGOUT_EVENT = 'http://schemas.openid.net/event/backchannel-logout';
 const CERTIFICATE_BINDING = 'x5t#S256';
+/** The members of the claim `cnf` that name a key (RFC 9449 for DPoP, and RFC 7800). */
+const KEY_BINDINGS = ['jkt', 'jwk', 'jwe', 'jku', 'kid'];
 
 export class IssuerTokens {
   private readonly known = new Map<string, CachedToken>();
@@ -98,7 +100,7 @@ export class IssuerTokens {
     )
       throw invalidTokenError('it is a logout token or another message, and not an access token');
     const expiresAt = ((payload.exp ?? 0) + CLOCK_TOLERANCE_SECONDS) * 1000;
-    const holder = { caller: this.callerOf(payload), expiresAt, ...bindingOf(payload) };
+    const holder = { caller: this.callerOf(payload), expiresAt, ...bindingOf(payload, this.options) };
     if (this.known.size >= MAX_CACHED_TOKENS) this.known.clear();
     this.known.set(digestOf(token), {
       holder,
@@ -154,11 +156,14 @@ export class IssuerTokens {
  * A token with the claim `cnf` is valid only with proof that the caller has a key (RFC 7800). The only proof that a node
  * can check is the TLS handshake with a client certificate (RFC 8705).
  */
-function bindingOf({ cnf }: JWTPayload): Pick<TokenHolder, 'thumbprint'> {
-  if (cnf === undefined || cnf === null) return {};
-  const thumbprint = claimByPath(cnf, CERTIFICATE_BINDING);
-  if (typeof thumbprint === 'string' && Object.keys(cnf).length === 1) return { thumbprint };
-  throw invalidTokenError('it is bound to a key, as with DPoP, and this node needs a bearer token');
+function bindingOf({ cnf }: JWTPayload, options: IssuerOptions): Pick<TokenHolder, 'thumbprint'> {
+  const member = (name: string): unknown => claimByPath(cnf, name) ?? undefined;
+  if (KEY_BINDINGS.some((name) => member(name) !== undefined))
+    throw invalidTokenError('it is bound to a key, as with DPoP, and this node needs a bearer token');
+  const thumbprint = member(CERTIFICATE_BINDING);
+  if (!options.checksCertificateBinding || thumbprint === undefined) return {};
+  if (typeof thumbprint !== 'string') throw invalidTokenError('its claim "cnf" is not what this node expects');
+  return { thumbprint };
 }
 
 function rolesFromClaim(payload: JWTPayload, claim: string): readonly string[] {

@@ -84,6 +84,7 @@ describe('ledger-node with invalid usage', () => {
     ['', { LEDGER_NODE_ACL_MODEL_FILE: 'm' }, '--acl-policy-file is missing'],
     ['--dev --acl-policy-file missing.csv', {}, '--acl-policy-file missing.csv: ENOENT'],
     ['--dev --oidc-issuer https://id.example.com', {}, '--oidc-audience is missing'],
+    ['--dev --oidc-check-certificate-binding', {}, '--oidc-issuer is missing'],
     ['--dev --oidc-issuer i --oidc-audience a --oidc-keys missing.json', {}, '--oidc-keys missing.json: ENOENT'],
     ['', { LEDGER_NODE_CONFIG_FILE: 'unknown.yaml' }, 'unknown.yaml: nodename: unknown option'],
     ['--config-file unknown.yaml', {}, 'unknown.yaml: nodename: unknown option'],

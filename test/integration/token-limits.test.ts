@@ -4,15 +4,21 @@ import { get } from 'node:https';
 import { join } from 'node:path';
 import { ClusterProcess } from '../../src/bench/cluster-process';
 import { LedgerClient } from '../../src/client';
+import { Operator } from '../docs/operator';
 import { AUDIENCE, ISSUER, TokenIssuer } from '../security/support/token-issuer';
 
 let issuer: TokenIssuer;
 let cluster: ClusterProcess;
 
+const issuerFlags = () => ['--oidc-issuer', ISSUER, '--oidc-audience', AUDIENCE, '--oidc-keys', issuer.keys];
+
+function startNode(...flags: string[]): Promise<ClusterProcess> {
+  return ClusterProcess.start({ nodes: 1, tls: true, flags: [...issuerFlags(), ...flags] });
+}
+
 beforeAll(async () => {
   issuer = await TokenIssuer.create();
-  const flags = ['--oidc-issuer', ISSUER, '--oidc-audience', AUDIENCE, '--oidc-keys', issuer.keys];
-  cluster = await ClusterProcess.start({ nodes: 1, tls: true, flags: [...flags, '--oidc-roles-claim', 'groups'] });
+  cluster = await startNode('--oidc-roles-claim', 'groups');
 }, 180_000);
 
 afterAll(async () => {
@@ -55,12 +61,30 @@ test.each([
   expect(await answersTo(token)).toEqual([200, 'ok']);
 });
 
-test('a token that is bound to a certificate works only with that certificate', async () => {
+const boundTo = (certificate: Buffer) =>
+  issuer.token('alice', 600, { cnf: { 'x5t#S256': createHash('sha256').update(certificate).digest('base64url') } });
+
+test('a certificate-bound token works on the connections that a proxy makes after it has ended TLS', async () => {
+  const token = await boundTo(Buffer.from('a certificate that only the proxy sees'));
+  for (const hasOwnCertificate of [false, true]) expect(await answersTo(token, hasOwnCertificate)).toEqual([200, 'ok']);
+  const plain = await Operator.create();
+  try {
+    await plain.start('node-1', '--bootstrap', ...issuerFlags());
+    const url = `http://${plain.address(0, 'http')}/api/v1/ledgers`;
+    expect((await fetch(url)).status).toBe(401);
+    expect((await fetch(url, { headers: { authorization: `Bearer ${token}` } })).status).toBe(200);
+  } finally {
+    await plain.close();
+  }
+});
+
+test('with --oidc-check-certificate-binding, a certificate-bound token needs its certificate', async () => {
+  await cluster.close();
+  cluster = await startNode('--oidc-check-certificate-binding');
   const { raw } = new X509Certificate(readFileSync(cluster.credentials.certFile));
-  const boundTo = (bytes: Buffer) =>
-    issuer.token('alice', 600, { cnf: { 'x5t#S256': createHash('sha256').update(bytes).digest('base64url') } });
   const token = await boundTo(raw);
   expect(await answersTo(token, true)).toEqual([200, 'ok']);
   expect(await answersTo(token)).toEqual([401, 'CREDENTIALS_INVALID']);
   expect(await answersTo(await boundTo(raw.subarray(1)), true)).toEqual([401, 'CREDENTIALS_INVALID']);
+  expect(await answersTo(await issuer.token('alice'))).toEqual([200, 'ok']);
 });

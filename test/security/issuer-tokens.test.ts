@@ -31,6 +31,23 @@ test.each(['JWT', 'at+jwt'])('accepts a token of the type %s, even with a claim 
   expect((await tokens.verify(token)).caller.subject).toBe('alice');
 });
 
+test.each([{ 'x5t#S256': 'a' }, { 'x5t#S256': 'a', jkt: null, other: 1 }, {}])(
+  'the binding %j is checked only on request',
+  async (cnf) => {
+    const checking = new IssuerTokens({
+      issuer: ISSUER,
+      audience: AUDIENCE,
+      keys: issuer.keys,
+      checksCertificateBinding: true,
+    });
+    const token = await issuer.token('alice', 60, { cnf });
+    expect((await tokens.verify(token)).thumbprint).toBeUndefined();
+    expect((await checking.verify(token)).thumbprint).toBe(Object.values(cnf)[0]);
+    const malformed = await issuer.token('alice', 60, { cnf: { ...cnf, 'x5t#S256': 7 } });
+    await expect(checking.verify(malformed)).rejects.toThrow('its claim "cnf"');
+  },
+);
+
 test.each([
   ['that has expired', () => issuer.token('alice', -60), 'it has expired'],
   ['of another issuer', () => issuer.token('alice', 60, { iss: 'https://elsewhere.example.com' }), 'its claim "iss"'],

@@ -20,9 +20,9 @@ export function policyFilesOf(flags: AccessFlags): PolicyFileNames | undefined {
  * Returns the settings of the identity provider whose access tokens are accepted, or undefined if no provider is
  * configured.
  */
-export function issuerOf(flags: AccessFlags): IssuerOptions | undefined {
+export function issuerOf(flags: AccessFlags, checksCertificateBinding: boolean): IssuerOptions | undefined {
   const [issuer, audience, keys] = [flags['oidc-issuer'], flags['oidc-audience'], flags['oidc-keys']];
-  if (OIDC_FLAGS.every((name) => flags[name] === undefined)) return undefined;
+  if (!checksCertificateBinding && OIDC_FLAGS.every((name) => flags[name] === undefined)) return undefined;
   if (issuer === undefined || audience === undefined) {
     const missingOption = issuer === undefined ? 'issuer' : 'audience';
     throw new OptionError(`--oidc-${missingOption} is missing: tokens need an issuer and an audience`);
@@ -33,5 +33,12 @@ export function issuerOf(flags: AccessFlags): IssuerOptions | undefined {
   if (keys !== undefined && isUrl(keys) && !URL.canParse(keys)) {
     throw new OptionError(`--oidc-keys: "${keys}" is not a URL`);
   }
-  return { issuer, audience, keys, rolesClaim: flags['oidc-roles-claim'], subjectPrefix: flags['oidc-subject-prefix'] };
+  return {
+    issuer,
+    audience,
+    keys,
+    rolesClaim: flags['oidc-roles-claim'],
+    subjectPrefix: flags['oidc-subject-prefix'],
+    checksCertificateBinding,
+  };
 }

@@ -116,6 +116,7 @@ export const OPTIONS: readonly OptionSpec[] = [
     'TEXT',
     'prefix for the claim "sub", to distinguish it from key and certificate names',
   ),
+  switchOption('oidc-check-certificate-binding', 'accept a certificate-bound token only with its client certificate'),
   valueOption('webhook-allow', 'HOST|NETWORK|public,...', 'destinations that webhooks may use (default: none)'),
   valueOption(
     'otlp-endpoint',
