@@ -3,39 +3,13 @@ import { cpSync, existsSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import { testUnless } from '../support/optional-tests';
 import { mountSmallDisk } from '../support/small-disk';
-import { commandsOf, DISK_BYTES, Operator, WAIT_MS } from './operator';
+import { commandsOf, DISK_BYTES, Operator, THREE, WAIT_MS } from './operator';
 import { eventually } from '../support/until';
 
 jest.setTimeout(4 * WAIT_MS);
-const THREE = ['node-1', 'node-2', 'node-3'];
 let operator: Operator;
 
-async function follow(heading: string): Promise<void> {
-  const commands = commandsOf('operations.md', heading);
-  expect(commands).not.toEqual([]);
-  for (const words of commands) await operator.run(words);
-}
-
-async function rollingRestart(...flags: string[]): Promise<void> {
-  const members = await operator.withClient((client) => client.members());
-  for (const { name } of members.toSorted((a, b) => Number(a.isLeader) - Number(b.isLeader))) {
-    expect(await operator.stop(name)).toBe(0);
-    await operator.start(name, ...flags);
-  }
-}
-
-async function untilFailed(name: string): Promise<void> {
-  const failed = new RegExp(`${name}\\b.*\\bfailed\\b`);
-  await eventually(`${name} to fail`, async () => failed.test(await operator.run(['ledger', 'members'])), WAIT_MS);
-}
-
-async function addWithEmptyDisks(...names: string[]): Promise<void> {
-  for (const name of names) {
-    operator.empty(name);
-    await operator.join(name);
-  }
-  await operator.untilVoters(...THREE);
-}
+const follow = (heading: string) => operator.follow('operations.md', heading);
 
 const probe = mountSmallDisk(1 << 20);
 if (typeof probe !== 'string') probe.unmount();
@@ -53,12 +27,12 @@ test('Three nodes by hand', async () => {
   await operator.pay(20);
 });
 
-test('Name a cluster; Stop, restart, upgrade; Memory full; Bound the log', async () => {
+test('Name a cluster; Stop, restart, upgrade', async () => {
   operator.settings['CLUSTER_NAME'] = '';
-  await rollingRestart('--max-memory', '2GiB');
+  await operator.rollingRestart();
   await operator.pay();
   operator.settings['CLUSTER_NAME'] = `renamed-${process.pid}`;
-  await rollingRestart('--retention-bytes', '512MiB');
+  await operator.rollingRestart();
   await operator.run(['ledger', 'leader', 'transfer']);
 });
 
@@ -77,11 +51,11 @@ test('Add a node; Remove a node', async () => {
   await operator.untilVoters(...THREE);
 });
 
-test('Replace a disk or a machine; A node whose state is wrong', async () => {
+test('Replace a disk or a machine', async () => {
   await operator.stop('node-2', 'SIGKILL');
-  await untilFailed('node-2');
+  await operator.untilFailed('node-2');
   await operator.pay();
-  await addWithEmptyDisks('node-2');
+  await operator.addWithEmptyDisks('node-2');
 });
 
 test('When something fails: a node starts from an old image of its disk', async () => {
@@ -123,7 +97,7 @@ test('Recover from a lost majority', async () => {
   await follow('Recover from a lost majority');
   const kept = operator.disks.has('node-3') ? 'data/node-3/before-recovery' : 'data/node-3.before-recovery';
   expect(existsSync(join(operator.folder, kept, 'stable'))).toBe(true);
-  await addWithEmptyDisks('node-1', 'node-2');
+  await operator.addWithEmptyDisks('node-1', 'node-2');
 });
 
 test('Backup; Test a backup', async () => {
@@ -137,7 +111,7 @@ test('Restore', async () => {
   await operator.killAll();
   operator.disk('restored');
   await follow('Restore');
-  await addWithEmptyDisks('node-2', 'node-3');
+  await operator.addWithEmptyDisks('node-2', 'node-3');
 });
 
 test('Start all nodes with the same flags', async () => {

@@ -1,6 +1,6 @@
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePorts } from '../../src/bench/free-ports';
@@ -11,6 +11,9 @@ import { eventually } from '../support/until';
 
 export const WAIT_MS = 240_000;
 export const DISK_BYTES = 2 ** 30;
+export const THREE = ['node-1', 'node-2', 'node-3'];
+/** The `ledger-node` program for which `Operator.inject` works. */
+export const FAULTY_PROGRAM = join(__dirname, 'procedure-faults.cjs');
 const NODES = 4;
 
 interface RunningNode {
@@ -123,8 +126,91 @@ export class Operator {
   }
 
   /** Starts a node with the gossip address of a running one. */
-  join(name: string): Promise<void> {
-    return this.start(name, '--start-join-addrs', this.address(this.running()[0]!.slot, 'gossip'));
+  join(name: string, ...flags: string[]): Promise<void> {
+    return this.start(name, '--start-join-addrs', this.address(this.running()[0]!.slot, 'gossip'), ...flags);
+  }
+
+  /** Runs the commands of a section of the manual. `values` replaces the words that are only examples. */
+  async follow(page: string, heading: string, values: Record<string, string> = {}): Promise<void> {
+    const commands = commandsOf(page, heading);
+    expect(commands).not.toEqual([]);
+    for (const words of commands) await this.run(words.map((word) => values[word] ?? word));
+  }
+
+  async startThree(): Promise<void> {
+    await this.follow('operations.md', 'Three nodes by hand');
+    await this.untilVoters(...THREE);
+    await this.pay(10);
+  }
+
+  async restart(name: string, ...flags: string[]): Promise<void> {
+    expect(await this.stop(name)).toBe(0);
+    await this.start(name, ...flags);
+  }
+
+  async rollingRestart(...flags: string[]): Promise<void> {
+    const members = await this.withClient((client) => client.members());
+    for (const { name } of members.toSorted((a, b) => Number(a.isLeader) - Number(b.isLeader)))
+      await this.restart(name, ...flags);
+  }
+
+  async addWithEmptyDisks(...names: string[]): Promise<void> {
+    for (const name of names) {
+      this.empty(name);
+      await this.join(name);
+    }
+    await this.untilVoters(...THREE);
+  }
+
+  /** Makes a node the leader. On a busy machine, a transfer can time out. */
+  async lead(name: string): Promise<void> {
+    const leads = async () => {
+      await this.attempt(['ledger', 'leader', 'transfer', name]);
+      return (await this.metric(name, 'ledger_raft_is_leader')) === 1;
+    };
+    await eventually(`${name} to lead`, leads, WAIT_MS);
+  }
+
+  /** Starts one of the faults in procedure-faults.cjs, and returns a function that ends it. */
+  inject(name: string, fault: string, value: string | number = ''): () => void {
+    const path = join(this.folder, 'data', `${name}.${fault}`);
+    writeFileSync(`${path}.new`, String(value));
+    renameSync(`${path}.new`, path);
+    return () => rmSync(path);
+  }
+
+  /** Returns the first value of a node's metric, or NaN. */
+  async metric(name: string, metric: string): Promise<number> {
+    const response = await fetch(`http://${this.address(this.nodes.get(name)!.slot, 'http')}/metrics`);
+    return Number(new RegExp(`^${metric}(?:\\{.*\\})? (.*)`, 'm').exec(await response.text())?.[1]);
+  }
+
+  async untilMetric(name: string, metric: string, value: number): Promise<void> {
+    await eventually(
+      `${metric} of ${name} to be ${value}`,
+      async () => (await this.metric(name, metric)) === value,
+      WAIT_MS,
+    );
+  }
+
+  /** Waits until health reports a problem, such as `disk_full on node-1`, or no longer does. */
+  async untilHealth(state: 'reports' | 'lacks', problem: string): Promise<void> {
+    const check = async (client: LedgerClient) => {
+      const problems = (await client.health()).problems.map(({ cause, node }) => `${cause} on ${node}`).join(', ');
+      if (problems.includes(problem) !== (state === 'reports')) throw new Error(`Health reports: ${problems}`);
+      return true;
+    };
+    await this.withClient((client) => eventually(`health ${state} ${problem}`, () => check(client), WAIT_MS));
+  }
+
+  async untilFailed(name: string): Promise<void> {
+    const failed = new RegExp(`${name}\\b.*\\bfailed\\b`);
+    await eventually(`${name} to fail`, async () => failed.test(await this.run(['ledger', 'members'])), WAIT_MS);
+  }
+
+  async untilExit(name: string): Promise<number | null> {
+    await eventually(`${name} to exit`, () => !this.isRunning(name), WAIT_MS);
+    return this.stop(name);
   }
 
   async untilReady(name: string): Promise<void> {
@@ -197,7 +283,13 @@ export class Operator {
 
   async close(): Promise<void> {
     await this.killAll();
-    for (const disk of this.disks.values()) disk.unmount();
+    for (const disk of this.disks.values()) {
+      // The projection of a killed node keeps its files open until it has exited too.
+      await eventually(`${disk.path} to be unmounted`, () => {
+        disk.unmount();
+        return true;
+      });
+    }
     rmSync(this.folder, { recursive: true, force: true });
   }
 

@@ -13,11 +13,10 @@ import {
 } from 'node:fs';
 import { basename, join } from 'node:path';
 import { blockPosition } from '../../src/ids/run-format';
-import { commandsOf, Operator, payment, WAIT_MS } from './operator';
+import { commandsOf, Operator, payment, THREE, WAIT_MS } from './operator';
 import { eventually } from '../support/until';
 
 jest.setTimeout(4 * WAIT_MS);
-const THREE = ['node-1', 'node-2', 'node-3'];
 /** With this much metadata, so many payments fill a run. */
 const [PAYMENTS, METADATA_BYTES] = [16_500, 1_024];
 let operator: Operator;
