@@ -1,5 +1,5 @@
 /** Follows the procedures that restore, trim or upgrade stored data. Each has its own cluster, and ends with an audit. */
-import { cpSync, existsSync, rmSync, statfsSync } from 'node:fs';
+import { cpSync, existsSync, renameSync, rmSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import { Client } from 'pg';
 import { testUnless } from '../support/optional-tests';
@@ -101,6 +101,50 @@ test('Backup: of a stopped node', async () => {
   await offline('backup --data-dir data/node-1 --to ledger.backup');
   operator.disk('restored');
   await operator.follow('operations.md', 'Restore');
+});
+
+test('Backup: of several stopped nodes', async () => {
+  operator.settings['PARTITIONS'] = '2';
+  await operator.startThree();
+  await operator.stop('node-1');
+  await operator.pay();
+  await operator.killAll();
+  await offline('backup --data-dir data/node-1 --to ledger.backup --partitions-from data/node-2 data/node-3');
+  operator.disk('restored');
+  await operator.follow('operations.md', 'Restore');
+});
+
+test('Readers after a restore: an old id is refused, and a time before the restore point works', async () => {
+  const url = `http://${operator.address(0, 'http')}/api/v1/records/events`;
+  const startedAt = new Date().toISOString();
+  const readUntil = async (id: string) => {
+    let text = '';
+    for await (const part of (await fetch(`${url}?from_time=${startedAt}`)).body!)
+      if ((text += Buffer.from(part).toString()).includes(id)) break;
+    return text;
+  };
+  await startOne();
+  await offline('backup --addr 127.0.0.1:8300 --to ledger.backup');
+  await operator.withClient((client) => client.transfer({ ...payment(0), id: 'lost', creditAccount: 'other' }));
+  const lastId = [...(await readUntil('"lost"')).matchAll(/^id: (.*)$/gm)].at(-1)![1]!;
+  await operator.killAll();
+  operator.disk('restored');
+  await operator.follow('operations.md', 'Restore');
+  await operator.pay(2);
+  const resumed = await fetch(url, { headers: { 'last-event-id': lastId } });
+  expect(await resumed.json()).toMatchObject({ code: 'event_id_invalid' });
+  expect(await readUntil('pay-11')).toContain('pay-10');
+});
+
+test('When something fails: the data directory is moved, and put back', async () => {
+  // A mount point cannot be renamed, so the directory is a folder on the disk.
+  const directory = join(operator.disk('node-1'), 'ledger');
+  await operator.start('node-1', '--bootstrap', '--data-dir', directory);
+  await operator.pay(10);
+  renameSync(directory, `${directory}.moved`);
+  expect(await operator.untilExit('node-1')).toBe(1);
+  renameSync(`${directory}.moved`, directory);
+  await operator.start('node-1', '--data-dir', directory);
 });
 
 test('Test a backup: the copy becomes a real cluster', async () => {
