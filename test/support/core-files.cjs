@@ -19,6 +19,11 @@ module.exports = [
   'workloads/completeness',
   'workloads/row-ages',
   'workloads/time-ages',
+  'workloads/wrapping',
+  'workloads/awkward-values',
+  'workloads/id-homes',
+  'workloads/timers',
+  'workloads/feeds',
   'events/event-content',
   'events/random-requests',
 

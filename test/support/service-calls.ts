@@ -30,8 +30,9 @@ export type Service = (call: Call, workMs: number, access?: Access) => Promise<A
 
 const [CLIENT, SERVER] = [clientDefinition('ledger.v1.Ledger'), serverDefinition('ledger.v1.Ledger')];
 
-function apiOf(ledger: Ledger, defer: (task: () => void) => void): GrpcApi {
-  const node = { ledger, streams: { group: (number: number) => ledger.partition(number) } } as Backend;
+export function apiOf(ledger: Ledger, defer: (task: () => void) => void): GrpcApi {
+  const cluster = { status: () => ({ projection: 'off' }) } as Backend['cluster'];
+  const node = { ledger, cluster, streams: { group: (number: number) => ledger.partition(number) } } as Backend;
   const rethrow = (error: unknown): never => {
     throw error;
   };
@@ -49,14 +50,18 @@ export function sendTogether(ledger: Ledger, requests: readonly object[]): Promi
   return group.handle(sends, { caller: ANONYMOUS, access, quotaOwner: '', budget, receivedAt: performance.now() });
 }
 
+/** The call has no time left on the real clock, so the service never waits on that clock. The caller retries instead. */
+export function contextOf(workMs: number, access: Access, idempotencyKey?: string) {
+  const [budget, receivedAt] = [{ workMs, timeoutMs: Infinity }, performance.now() - workMs];
+  return { caller: ANONYMOUS, access, quotaOwner: '', budget, receivedAt, idempotencyKey };
+}
+
 /** @param defer runs a task in the next turn of the simulated event loop */
 export function serviceOf(ledger: Ledger, defer: (task: () => void) => void): Service {
   const api = apiOf(ledger, defer);
   const { node } = api;
   return async ({ method, request, idempotencyKey }, workMs, access = fullAccess()) => {
-    // The call has no time left on the real clock, so the service never waits on that clock. The caller retries instead.
-    const [budget, receivedAt] = [{ workMs, timeoutMs: Infinity }, performance.now() - workMs];
-    const context = { caller: ANONYMOUS, access, quotaOwner: '', budget, receivedAt, idempotencyKey };
+    const context = contextOf(workMs, access, idempotencyKey);
     try {
       if (method === 'SetChart') return (await setChart(node, request.ledger, request, context)).value;
       if (method === 'ClosePeriod') {

@@ -12,10 +12,17 @@ const ROOM = 100;
 export type Role = 'payer' | 'payee' | 'bank' | 'unopened';
 type Target = 'payment' | 'hold' | 'order' | 'held order';
 
+/** Returns a name or a text id that belongs to this partition, modulo four. */
+export function nameIn(partition: number, prefix: string): string {
+  for (let i = 0; ; i++)
+    if (partitionOfAccount(`${prefix}-${i}`, { partitions: 4, hasKeys: false }) === partition % 4)
+      return `${prefix}-${i}`;
+}
+
 /** New accounts, and the earlier requests from the payer to the payee that a request refers to. */
 export class Fixture {
   readonly payer: string;
-  /** Of four partitions, this account is in another one than the payer. */
+  /** Of four partitions, this account is in another one than the payer, unless the fixture is local. */
   readonly payee: string;
   /** An account without limits in the payer's partition. */
   readonly bank: string;
@@ -27,16 +34,14 @@ export class Fixture {
 
   /** @param number makes names and ids unique among the fixtures that share a state */
   constructor(
-    private readonly number: number,
+    readonly number: number,
     readonly limit: Limit,
     readonly ledger = `L${number}`,
+    isLocal = false,
   ) {
-    const nameIn = (role: Role, distance: number): string =>
-      Array.from({ length: 16 }, (_, i) => `${role}:${number}-${i}`).find(
-        (name) => partitionOfAccount(name, { partitions: 4, hasKeys: false }) === (number + distance) % 4,
-      )!;
-    [this.payer, this.payee] = [nameIn('payer', 0), nameIn('payee', 1 + (number % 3))];
-    [this.bank, this.unopened] = [nameIn('bank', 0), nameIn('unopened', 2)];
+    const nameOf = (role: Role, distance: number) => nameIn(number + (isLocal ? 0 : distance), `${role}:${number}`);
+    [this.payer, this.payee] = [nameOf('payer', 0), nameOf('payee', 1 + (number % 3))];
+    [this.bank, this.unopened] = [nameOf('bank', 0), nameOf('unopened', 2)];
   }
 
   get accounts(): readonly string[] {

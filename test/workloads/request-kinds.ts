@@ -77,3 +77,8 @@ export const REQUEST_KINDS: Readonly<Record<string, RequestKind>> = {
   })),
   close: kind('ClosePeriod', ['open ledger'], ({ ledger }) => ({ ledger, before: LONG_AGO + 1 })),
 };
+
+/** Each of the other kinds differs from one of these only in its accounts. */
+export const DISTINCT_KINDS = Object.keys(REQUEST_KINDS).filter(
+  (kind) => !/^(payment back|withdrawal|deposit|payee's maximum)$/.test(kind),
+);

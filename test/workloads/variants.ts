@@ -51,7 +51,7 @@ const EXAMPLES: Readonly<Record<string, (fixture: Fixture) => object>> = {
 };
 
 /** Returns the fields of a request. If it is only a list, returns the name of that list and the fields of an item. */
-function shapeOf(method: string): { list?: string; fields: readonly Field[] } {
+export function shapeOf(method: string): { list?: string; fields: readonly Field[] } {
   const fields: Field[] = (clientDefinition('ledger.v1.Ledger') as any)[method]?.requestType.type.field ?? [];
   if (fields.length !== 1) return { fields };
   const item: any = publishedPackage()[`ledger.v1.${fields[0]!.typeName.split('.').at(-1)}`];
@@ -73,11 +73,27 @@ export function variantsOf(kind: string): Variant[] {
   return [{ kind, options: [] }, ...optionsOf(kind).map((option) => ({ kind, options: [option] }))];
 }
 
+export function exampleOf(option: string, fixture: Fixture): object {
+  return EXAMPLES[option]?.(fixture) ?? { [option]: true };
+}
+
 export function callOf({ kind, options }: Variant, fixture: Fixture): Call {
   const { method, fields } = REQUEST_KINDS[kind]!;
-  const item = Object.assign(fields(fixture), ...options.map((name) => EXAMPLES[name]?.(fixture) ?? { [name]: true }));
+  const item = Object.assign(fields(fixture), ...options.map((name) => exampleOf(name, fixture)));
   const { list } = shapeOf(method);
   return { method, request: list ? { [list]: [item] } : item, mayBeInvalid: options.length > 0 };
+}
+
+/** Returns the request, or its first item if the method takes a list. */
+export function itemOf({ method, request }: Call): any {
+  const { list } = shapeOf(method);
+  return list ? request[list][0] : request;
+}
+
+/** Makes the only transfer of a call the first leg of a transaction. */
+export function addLeg({ request }: Call, fixture: Fixture): void {
+  const group = (request.transfers[0].group ??= fixture.transactionId());
+  request.transfers.push({ ...fixture.payment('bank', 'payer'), amount: '1', group });
 }
 
 export function titleOf({ kind, options }: Variant): string {

@@ -141,7 +141,8 @@ export async function* runRaces(first: number, count: number, options: RaceOptio
   }
 }
 
-async function checkBooks(world: World): Promise<void> {
+/** Ends a test with the invariants of each partition and the audit. */
+export async function checkBooks(world: World): Promise<void> {
   for (const { leader } of world.partitions) leader.state.assertInvariants();
   await expectAuditPasses(world.ledger, { pause: async () => undefined });
 }

@@ -212,7 +212,7 @@ export class World {
     return true;
   }
 
-  private timers(isAlive = () => true): Timers {
+  timers(isAlive = () => true): Timers {
     const after: Timers['after'] = (ms, task) => this.time.after(ms * MILLISECOND, () => isAlive() && task());
     const every: Timers['every'] = (ms, task) => {
       const tick = (): void => {
@@ -249,7 +249,7 @@ export class World {
     this.startDriver([...this.leaders.keys()].filter((other) => this.leaders[other] === node));
   }
 
-  private wallClock(number: number): number {
+  wallClock(number: number): number {
     const step = this.isRacing ? this.timing.clockStep : 1;
     return Math.ceil((this.epoch + this.time.now + (this.skews[number] ?? 0)) / step) * step;
   }
@@ -329,7 +329,7 @@ export class World {
     await leader.until(() => leader.state.reader.rounds.decisions().epoch > command.epoch);
   }
 
-  private ports(isAlive = () => true, readsLeaders = false): GroupPort[] {
+  ports(isAlive = () => true, readsLeaders = false): GroupPort[] {
     return this.partitions.map((partition, group): GroupPort => {
       const replica = () => (!readsLeaders && this.faults.includes('lag') ? partition.follower : partition.leader);
       const tokenFor = (index: number): string => encodeToken(CLUSTER_ID, { group, index });
