@@ -25,7 +25,7 @@ beforeEach(async () => {
 afterEach(async () => {
   await client.close();
   await server.close();
-  partitions.stop();
+  await partitions.finish();
   expect(partitions.errors).toEqual([]);
 });
 

@@ -42,7 +42,7 @@ beforeAll(async () => {
 afterEach(async () => {
   for (const cleanUp of cleanUps.splice(0)) await cleanUp();
   jest.restoreAllMocks();
-  ledger.finish();
+  await ledger.finish();
   const database = await place.open();
   await database.script('DROP SCHEMA IF EXISTS ledger, ledger_0, ledger_1, ledger_2, ledger_3 CASCADE');
   await database.close();

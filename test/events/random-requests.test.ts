@@ -9,7 +9,7 @@ import { EventLedger, byId, rebuiltBalances, transfersOf } from './event-ledger'
 import { SEED, accounts, calls, scenes } from './random-calls';
 
 const started: EventLedger[] = [];
-afterEach(() => started.splice(0).forEach((ledger) => ledger.finish()));
+afterEach(() => Promise.all(started.splice(0).map((ledger) => ledger.finish())));
 
 function start(partitions: number, rules?: number): EventLedger {
   return started[started.push(new EventLedger(partitions, rules)) - 1]!;

@@ -22,9 +22,9 @@ beforeEach(async () => {
   await ledger.submit(...[...'abcdefgh'].map((name) => openAccount(name, { min: 'none' })));
   await ledger.untilIdle();
 });
-afterEach(() => {
+afterEach(async () => {
   jest.restoreAllMocks();
-  ledger.finish();
+  await ledger.finish();
 });
 
 const nextOffsets = (): number[] => ledger.groups.map(({ reader }) => reader.nextOffset);

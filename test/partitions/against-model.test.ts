@@ -102,6 +102,6 @@ test.each(Array.from({ length: HISTORIES }, (_, i) => SEED + i))('the history of
   try {
     await runHistory(seed, partitions);
   } finally {
-    partitions.stop();
+    await partitions.finish();
   }
 });

@@ -19,7 +19,7 @@ beforeEach(async () => {
   await partitions.submit(...[...'abcdefgh'].map((to) => pay('bank', to, '100', `fund ${to}`)));
 });
 
-afterEach(() => partitions.stop());
+afterEach(() => partitions.finish());
 
 function pay(from: string, to: string, amount = '1', id = uuidForPartition(partitionOfAccount(from, PLACEMENT))) {
   return transfer({ id, from, to, amount, ledger: '' });

@@ -51,7 +51,7 @@ class Served extends FundedPartitions {
 
 const started: Served[] = [];
 
-afterEach(() => started.splice(0).forEach((served) => served.finish()));
+afterEach(() => Promise.all(started.splice(0).map((served) => served.finish())));
 
 const random = new SeededRandom(SEED);
 /** Scenes share no accounts or ids. Their last call reads all balances. */

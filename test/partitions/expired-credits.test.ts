@@ -22,5 +22,5 @@ test.each([
   expiry.release();
   expect(await results).toEqual(commands.map(() => 'ok'));
   await partitions.untilIdle();
-  partitions.finish();
+  await partitions.finish();
 });

@@ -6,6 +6,6 @@ test('a write in a new cluster first copies the first ledger, which only partiti
   partitions.groups[0]!.createUsd();
   // Of four partitions, d is in 1, c in 2 and b in 3.
   const results = await partitions.results(...[...'dcb'].map((name) => openAccount(name)));
-  partitions.stop();
+  await partitions.finish();
   expect(results).toEqual(['ok', 'ok', 'ok']);
 });

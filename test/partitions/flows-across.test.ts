@@ -81,9 +81,9 @@ class Flows extends InMemoryPartitions {
 
 const opened: Flows[] = [];
 
-afterEach(() => {
+afterEach(async () => {
   for (const flows of opened.splice(0)) {
-    flows.stop();
+    await flows.finish();
     expect(flows.errors).toEqual([]);
     for (const group of flows.groups) group['state'].assertInvariants();
   }

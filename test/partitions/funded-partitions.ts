@@ -47,9 +47,9 @@ export class FundedPartitions extends InMemoryPartitions {
     );
   }
 
-  /** Stops the partitions, and checks their states. */
-  finish(): void {
-    this.stop();
+  /** Also checks the states of the partitions, and their snapshots. */
+  override async finish(): Promise<void> {
+    await super.finish();
     expect(this.errors).toEqual([]);
     for (const group of this.groups) {
       group['state'].assertInvariants();

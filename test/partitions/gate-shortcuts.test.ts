@@ -63,7 +63,7 @@ test.each<[string, string, Command, Command[]]>([
   const decision = decisions.at(-1);
   reservation.release();
   await Promise.all([first, second]);
-  partitions.finish();
+  await partitions.finish();
   expect(decision).toBe(expected);
   expect(decisions).not.toContain('wrongly admitted');
 });
@@ -81,6 +81,6 @@ test('a covered debit is postponed while a transfer of rules version 4 is in fli
   await letRequestsAdvance();
   reservation.release();
   expect(await Promise.all([first, second])).toEqual([['ok'], ['ok']]);
-  partitions.finish();
+  await partitions.finish();
   expect(decisions[0]).toBe('postponed');
 });

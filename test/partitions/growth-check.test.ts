@@ -91,7 +91,7 @@ describe.each([1, 4])('with %i partitions and full memory', (count) => {
     shortage = FULL;
   });
 
-  afterEach(() => partitions.stop());
+  afterEach(() => partitions.finish());
 
   test.each<[string, Command[]]>([
     ['a ledger', [createLedger('GBP')]],

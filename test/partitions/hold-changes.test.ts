@@ -160,7 +160,7 @@ test(`random changes of holds (LEDGER_SEED=${SEED} npm test -- test/partitions/h
       ]);
       expect(value).toEqual([balancesOf(single.state.reader, true), history.stored(single.state.reader)]);
     } finally {
-      partitions.stop();
+      await partitions.finish();
     }
     for (const result of history.results) results.add(result);
   }

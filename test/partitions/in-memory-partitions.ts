@@ -13,6 +13,7 @@ import { completingWrite, partitionOf } from '../../src/partitions/cross/cross-t
 import { type Outcome } from '../../src/partitions/ledger';
 import { PartitionedLedger } from '../../src/partitions/ledger-partitions';
 import { PartitionSet, type PartitionSource } from '../../src/partitions/partition-set';
+import { expectAuditPasses } from '../support/audit-ledger';
 import { SingleNodePort } from '../support/single-node-port';
 
 const DEADLINE_MS = 20_000;
@@ -31,6 +32,8 @@ export class InMemoryPartitions {
   readonly ledger: PartitionedLedger;
   /** What the drivers have logged as errors. A driver retries after an error, so the results alone would hide it. */
   readonly errors: unknown[] = [];
+  /** A test that breaks the books on purpose sets this, and so ends without the audit. */
+  hasBrokenBooks = false;
   /** The last one gets the requests. */
   private readonly coordinators: Coordinator[] = [];
   private readonly source: PartitionSource;
@@ -140,6 +143,13 @@ export class InMemoryPartitions {
       time,
       events: { ...QUIET, error: (fields) => this.errors.push(fields) },
     });
+  }
+
+  /** Ends a test with the audit, and stops the partitions. */
+  async finish(): Promise<void> {
+    if (this.hasBrokenBooks) return this.stop();
+    for (const group of this.groups) group.beforeRead = () => undefined;
+    await expectAuditPasses(this.ledger, { pause: async () => undefined }).finally(() => this.stop());
   }
 
   stop(): void {

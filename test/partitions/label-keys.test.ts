@@ -30,7 +30,7 @@ async function start(count: number, rulesVersion: number): Promise<void> {
   expect(await partitions.results(...linked('order', ...legs))).toEqual(['ok', 'ok']);
 }
 
-afterEach(() => partitions.stop());
+afterEach(() => partitions.finish());
 
 describe.each([1, 4])('with %i partitions', (count) => {
   test.each([[['one']], [['one', 'two']]])('a key that %j have used still labels the transaction', async (ids) => {

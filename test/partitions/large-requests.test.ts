@@ -20,8 +20,8 @@ beforeEach(async () => {
   await partitions.submit(createLedger('GBP', { autoOpen: true, min: -100n }));
 });
 
-afterEach(() => {
-  partitions.finish();
+afterEach(async () => {
+  await partitions.finish();
   const sizes = partitions.groups.flatMap(({ submitted }) => submitted.map(({ chunk }) => chunk.length));
   expect(Math.max(...sizes)).toBeLessThan(MAX_ENTRY_BYTES);
 });

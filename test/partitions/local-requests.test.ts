@@ -56,8 +56,8 @@ async function start({ count = 4, placesIds = true, isRestored = false } = {}): 
   await call('Send', order(`${SHOP}first`));
 }
 
-afterEach(() => {
-  partitions.stop();
+afterEach(async () => {
+  await partitions.finish();
   expect(partitions.errors).toEqual([]);
 });
 
@@ -171,7 +171,7 @@ test('an order writes the same records and bytes with 4 and with 16 partitions',
     await start({ count });
     expect(await commitsOf(() => call('Send', order(`${SHOP}order`)))).toEqual({ 1: [2] });
     written.push(partitions.groups[1]!.submitted.map(({ chunk }) => chunk));
-    partitions.stop();
+    await partitions.finish();
   }
   expect(written[1]).toEqual(written[0]);
 });

@@ -36,7 +36,7 @@ test.each<[string, Command['kind'], Command[], object, object]>([
   const { refusedDelivery } = payee.reader.rounds.status();
   held.release();
   await answered;
-  partitions.stop();
+  await partitions.finish();
   // A delivery is refused as a whole, and readers of the log skip its records.
   const expected = kind === 'apply_round' ? ['record_unused again', true] : ['malformed_record', false];
   expect([nameOf(decodeRows(outcomes)[at]!), Boolean(refusedDelivery)]).toEqual(expected);

@@ -67,8 +67,8 @@ beforeAll(async () => {
   });
 });
 
-afterEach(() => {
-  partitions.stop();
+afterEach(async () => {
+  await partitions.finish();
   expect(partitions.errors).toEqual([]);
 });
 

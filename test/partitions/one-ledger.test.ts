@@ -35,8 +35,9 @@ async function start(rules: number): Promise<void> {
   partitions = await FundedPartitions.start(rules);
 }
 
-afterEach(() => {
-  partitions.stop();
+afterEach(async () => {
+  jest.restoreAllMocks();
+  await partitions.finish();
   expect(partitions.errors).toEqual([]);
 });
 
@@ -71,7 +72,7 @@ describe.each(PROTOCOL_VERSIONS)('under rules version %i', (rules) => {
     test.each([true, false])(
       'that was claimed cannot be used in its home, if ids were always claimed: %s',
       async (isNew) => {
-        partitions.stop();
+        await partitions.finish();
         partitions = new FundedPartitions(4, rules);
         const { clusterId } = partitions.groups[0]!.info;
         const setting = encodeCommand({ kind: 'set_replication', replicas: 0, clusterId });
@@ -223,6 +224,8 @@ describe.each(PROTOCOL_VERSIONS)('under rules version %i', (rules) => {
   });
 
   test("a dry run can be retried if it sees a hold in the payer's partition that has ended in the payee's", async () => {
+    // The payee's partition gets an expiry that the payer's has never sent.
+    partitions.hasBrokenBooks = true;
     await partitions.submit(pending({ id: 'hold', from: 'a', to: 'c', amount: '5' }));
     const hold = partitions.groups[0]!.reader.transferById(normaliseId('hold')!)!.crossTransfer!.start;
     const expiry = {

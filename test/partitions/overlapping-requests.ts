@@ -60,7 +60,7 @@ export async function recordOverlappingRequests(seed: number, { closesAccounts =
   await until('all transfers have finished', () =>
     partitions.groups.every(({ reader }) => reader.crossTransferStarts().length === 0),
   );
-  partitions.stop();
+  await partitions.finish();
   expect(partitions.errors).toEqual([]);
   return logs;
 }

@@ -28,8 +28,8 @@ beforeEach(async () => {
   for (const command of SETUP) await partitions.submit(command);
 });
 
-afterEach(() => {
-  partitions.stop();
+afterEach(async () => {
+  await partitions.finish();
   expect(partitions.errors).toEqual([]);
   for (const group of partitions.groups) group['state'].assertInvariants();
 });

@@ -80,7 +80,7 @@ test(`random writes (LEDGER_SEED=${SEED} npm test -- test/partitions/refused-ope
     }
     for (const group of partitions.groups) group['state'].assertInvariants();
   } finally {
-    partitions.stop();
+    await partitions.finish();
   }
   const common = ['ok', 'exceeds_max_balance'];
   expect([...results]).toEqual(expect.arrayContaining(common.flatMap((one) => [`split ${one}`, `transfer ${one}`])));

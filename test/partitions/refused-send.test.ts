@@ -14,7 +14,7 @@ beforeEach(async () => {
   await partitions.submit(...[...'ae'].map((to) => transfer({ id: to, from: 'bank', to, amount: '100', ledger: '' })));
 });
 
-afterEach(() => partitions.stop());
+afterEach(() => partitions.finish());
 
 /** Account a pays 10 to d, and account e pays 20 to c. */
 function send(): Promise<string[]> {

@@ -21,7 +21,7 @@ beforeEach(async () => {
   await partitions.submit(...[...'abcde'].map((to) => pay(`fund ${to}`, 'bank', to, '100')));
 });
 
-afterEach(() => partitions.stop());
+afterEach(() => partitions.finish());
 
 const LINKED = 'linked_transfer_failed';
 

@@ -195,7 +195,7 @@ describe('a cross-partition hold', () => {
   });
 
   test('of rules version 4 expires after the upgrade', async () => {
-    partitions.finish();
+    await partitions.finish();
     partitions = await FundedPartitions.start(4);
     await partitions.submit(...linked('order', hold(), hold('2', 'a', 'e'), hold('3', 'd', 'c')));
     for (const group of partitions.groups) group.switchRules(5);

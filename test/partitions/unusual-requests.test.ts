@@ -55,7 +55,7 @@ test('a payment that opens both its accounts cannot overflow the in-transit acco
 });
 
 test('if old rules let two partitions use an id, each reversal of a call finds its own transfer', async () => {
-  partitions.finish();
+  await partitions.finish();
   partitions = await FundedPartitions.start(3);
   await partitions.groups[1]!.submit(writeOf('records', [pay('x', 'd', 'h', '1')]), 20_000);
   await partitions.groups[2]!.submit(writeOf('records', [pay('x', 'c', 'g', '2')]), 20_000);

@@ -25,9 +25,9 @@ const DRAWN_KINDS = Object.keys(KINDS).filter((kind) => !/close-period|backdated
 
 let partitions: FundedPartitions;
 
-afterEach(() => {
+afterEach(async () => {
   jest.restoreAllMocks();
-  partitions.finish();
+  await partitions.finish();
 });
 
 /** Returns the payload with one more effect, whose record does not fit or is missing. */

@@ -31,7 +31,7 @@ function differencesFrom(log: History): Promise<readonly string[]> {
 beforeAll(async () => {
   partitions = await FundedPartitions.start();
   await makeCardPayments(partitions);
-  partitions.finish();
+  await partitions.finish();
   place = await makeTestDatabase('postgres');
   await project(logOf(partitions, 0), CLUSTER);
   database = await place.open();

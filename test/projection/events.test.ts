@@ -49,7 +49,7 @@ test.each([1, 4])(
     const events = (await ledger.events()).filter(
       (event) => event.type === 'account.opened' || (transfersOf(event).length > 0 && !event.type.endsWith('labelled')),
     );
-    ledger.finish();
+    await ledger.finish();
     for (let partition = 0; partition < partitions; partition++) {
       const log = logOf(ledger, partition);
       const open = async () => new NamedSchema(await place.open(), schemaOf(partition, partitions));

@@ -41,7 +41,7 @@ beforeAll(async () => {
   expect(await partitions.results(pay('refused', 'a', 'c', 5000n))).toEqual(['insufficient_funds']);
   await readLogs();
 });
-afterAll(() => partitions.stop());
+afterAll(() => partitions.finish());
 
 test.each([
   [

@@ -30,6 +30,6 @@ test.each([
     });
     expect(backlog?.count).toBe(3);
   } finally {
-    partitions.stop();
+    await partitions.finish();
   }
 });

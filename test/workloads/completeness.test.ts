@@ -4,7 +4,7 @@ import { COMMAND_KINDS, isSystemCommand } from '../../src/ledger/commands/defini
 import { iterateChunks } from '../../src/log/chunk';
 import { TransferKind } from '../../src/proto/generated/ledger-v1';
 import { clientDefinition } from '../../src/proto/load';
-import { newPartitions } from '../partitions/races/race';
+import { checkBooks, newPartitions } from '../partitions/races/race';
 import { FIRST_TIME } from '../partitions/races/race-plan';
 import { World } from '../partitions/races/world';
 import { hasSucceeded } from '../support/service-calls';
@@ -40,4 +40,5 @@ test('every kind and every option succeeds in some request, and together they wr
   for (const { body } of world.partitions[0]!.log.flatMap(({ payload }) => iterateChunks(payload)))
     for (const { kind } of decodeCommands(body)) missing.delete(kind);
   expect([...missing]).toEqual([]);
+  await checkBooks(world);
 });

@@ -1,7 +1,7 @@
 /** Options only add to what a request needs, so no option can turn a forbidden request into a permitted one. */
 import { Policy } from '../../src/security/permissions/policy';
 import { RefusedError } from '../../src/security/refused';
-import { newPartitions } from '../partitions/races/race';
+import { checkBooks, newPartitions } from '../partitions/races/race';
 import { FIRST_TIME } from '../partitions/races/race-plan';
 import { World } from '../partitions/races/world';
 import { accessUnder } from '../support/policy-access';
@@ -90,6 +90,7 @@ describe.each([1, 4])('with %i partitions, exactly the documented permissions ar
           problems.push(`${title} shows a balance without "read"`);
       }
       expect(problems).toEqual([]);
+      await checkBooks(world);
     },
   );
 });

@@ -1,7 +1,7 @@
 /** Every variant of every request is made, retried and looked up, wherever its own rows and those it refers to are. */
 import { TransferKind } from '../../src/proto/generated/ledger-v1';
 import { hasId } from '../partitions/races/kinds';
-import { newPartitions } from '../partitions/races/race';
+import { checkBooks, newPartitions } from '../partitions/races/race';
 import { finalReads, FIRST_TIME } from '../partitions/races/race-plan';
 import { transfers } from '../partitions/races/scene';
 import { differenceOf } from '../partitions/races/serial-orders';
@@ -31,6 +31,7 @@ async function answersOf(world: World, phases: readonly Call[][]): Promise<Answe
     await world.settle();
     for (const { leader } of world.partitions) leader.restart();
   }
+  await checkBooks(world);
   return answers;
 }
 

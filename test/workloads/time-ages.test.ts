@@ -1,6 +1,6 @@
 /** Every kind of request refers to something from an earlier period of a spending limit, or is retried in a later one. */
 import { expectModel } from '../partitions/races/model-check';
-import { newPartitions } from '../partitions/races/race';
+import { checkBooks, newPartitions } from '../partitions/races/race';
 import { FIRST_TIME } from '../partitions/races/race-plan';
 import { transfers } from '../partitions/races/scene';
 import { World } from '../partitions/races/world';
@@ -23,5 +23,6 @@ test.each(MOVING_KINDS)('the kind "%s" matches the model on the same day and on 
       await world.run(world.answers([...fixture.setup, wait, pay(1), call, pay(3), wait, call, pay(3)]));
     }
     expectModel(world.partitions[0]!);
+    await checkBooks(world);
   }
 });

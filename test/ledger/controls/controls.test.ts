@@ -313,7 +313,7 @@ test.each([
     'shipped',
     'shipped',
   ]);
-  partitions.finish();
+  await partitions.finish();
 });
 
 test('rules version 4 refuses every control as malformed, as a node of that version does', () => {

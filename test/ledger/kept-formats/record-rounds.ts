@@ -51,7 +51,7 @@ export async function recordRounds(): Promise<void> {
   reservation.release();
   delivery.release();
   await Promise.all(unfinished);
-  partitions.finish();
+  await partitions.finish();
 }
 
 function save(name: string, group: SingleNodePort): void {

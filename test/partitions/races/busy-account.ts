@@ -4,7 +4,7 @@ import { LimitChange, TransferKind } from '../../../src/proto/generated/ledger-v
 import { MILLISECOND, SECOND } from '../../simulator/virtual-time';
 import { SeededRandom } from '../../support/seeded-random';
 import { type Call, resultsOf } from '../../support/service-calls';
-import { newPartitions, type RaceOptions, type RaceResult, traceTo } from './race';
+import { checkBooks, newPartitions, type RaceOptions, type RaceResult, traceTo } from './race';
 import { FIRST_TIME, PHASE } from './race-plan';
 import { transfers } from './scene';
 import { type Problem } from './stored-state';
@@ -117,7 +117,7 @@ export async function* runBusyAccounts(
       const draws = LOADS[load] ? [LOADS[load]] : Object.values(LOADS);
       problems.push(...(await world.run(compete(world, new SeededRandom(seed), WAITERS[waiter]!, draws))));
       await world.settle();
-      for (const { leader } of world.partitions) leader.state.assertInvariants();
+      await checkBooks(world);
     } catch (error) {
       problems.push({ check: 'error', text: inspect(error) });
     }

@@ -4,6 +4,7 @@ import { SeededRandom } from '../../support/seeded-random';
 import { type Call } from '../../support/service-calls';
 import { testSeed } from '../../support/test-seed';
 import { testSize } from '../../support/test-size';
+import { checkBooks } from './race';
 import { Till } from './till';
 
 const SEED = testSeed('LEDGER_SEED');
@@ -55,7 +56,7 @@ test.each([1, 4])(
     }
     await till.call('ExpireHolds', { micros: 120_000_000 });
     expect(await till.balances(['scheme'], 'credits_pending')).toEqual([0]);
-    for (const { leader } of till.world.partitions) leader.state.assertInvariants();
+    await checkBooks(till.world);
   },
   300_000,
 );
@@ -71,5 +72,5 @@ test.each([1, 4])('with %i partitions, a clearing without a hold opens accounts'
       expect(results[0].result).toMatchObject({ result: 'ok', replayed });
     }
   expect(await till.balances([...'abcdeh'])).toEqual([-15, 5, 5, -5, 5, 5]);
-  for (const { leader } of till.world.partitions) leader.state.assertInvariants();
+  await checkBooks(till.world);
 });

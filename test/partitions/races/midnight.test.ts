@@ -1,7 +1,7 @@
 import { testSeed } from '../../support/test-seed';
 import { MILLISECOND, SECOND } from '../../simulator/virtual-time';
 import { MidnightCard } from './midnight-card';
-import { newPartitions } from './race';
+import { checkBooks, newPartitions } from './race';
 import { FAULTS, World } from './world';
 
 const SEED = testSeed('LEDGER_SEED');
@@ -29,4 +29,5 @@ test(`payments that overlap midnight on different clocks keep a daily limit (LED
   }
   for (const { spentByDay } of cards)
     expect(['03-31', '04-01', '10-27', '10-28'].map((day) => spentByDay.get(`2024-${day}`))).toEqual([5, 5, 5, 5]);
+  await checkBooks(world);
 });

@@ -1,5 +1,5 @@
 import { TransferKind } from '../../../src/proto/generated/ledger-v1';
-import { newPartitions } from './race';
+import { checkBooks, newPartitions } from './race';
 import { FIRST_TIME } from './race-plan';
 import { Till } from './till';
 import { World } from './world';
@@ -32,6 +32,7 @@ test.each([1, 4])('a full refund includes a capture that overtakes it, with %i p
   expect(first.result).toMatchObject({ result: 'ok', replayed: false });
   expect(again.result).toMatchObject({ result: 'ok', replayed: true });
   expect(balance).toMatchObject({ posted: '0', credits_posted: '60', debits_pending: '40' });
+  await checkBooks(world);
 });
 
 describe.each([1, 4])('with %i partitions, a full refund includes', (partitions) => {
@@ -57,5 +58,6 @@ describe.each([1, 4])('with %i partitions, a full refund includes', (partitions)
     });
     await till.call('ReverseTransaction', { id: 'refund', transaction: 'order' });
     expect(await till.balances([...'ab'], 'credits_posted')).toEqual([60, 60]);
+    await checkBooks(till.world);
   });
 });

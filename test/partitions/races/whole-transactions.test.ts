@@ -3,6 +3,7 @@ import { TransferKind } from '../../../src/proto/generated/ledger-v1';
 import { SeededRandom } from '../../support/seeded-random';
 import { testSeed } from '../../support/test-seed';
 import { testSize } from '../../support/test-size';
+import { checkBooks } from './race';
 import { Till } from './till';
 
 const SEED = testSeed('LEDGER_SEED');
@@ -13,6 +14,8 @@ type Leg = readonly [payer: string, payee: string, amount: number];
 const sum = (values: readonly number[]): number => values.reduce((a, b) => a + b, 0);
 
 let till: Till;
+
+afterEach(() => checkBooks(till.world));
 let ids = 0;
 
 async function transact(group: string, legs: readonly Leg[], kind?: TransferKind): Promise<void> {

@@ -35,7 +35,7 @@ describe.each([1, 4])('with %i partitions, a caller who may force only the accou
     );
   });
 
-  afterEach(() => partitions.stop());
+  afterEach(() => partitions.finish());
 
   test.each<[string, string, Command[], Command]>([
     ['credit_account_frozen', 'a transfer', [forced(pay('x', 'a', 'c'))], frozen],
