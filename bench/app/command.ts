@@ -28,7 +28,8 @@ import {
 
 const TRANSFERS_PER_ORDER = 3;
 const CLIENT_IN_FLIGHT = 256;
-const MAX_WARM_UP_SECONDS = 3;
+/** V8 has optimised a server's code only after several thousand requests. */
+const MAX_WARM_UP_SECONDS = 10;
 const GROWTH_FACTOR = 10;
 const PARTS = ['growth', 'requests', 'statements', 'events'];
 /** `--baseline` always runs this part. Naming it alone in `--parts` leaves out the others. */

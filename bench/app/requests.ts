@@ -2,6 +2,7 @@
 import { runClosedLoop } from '../../src/bench/load/closed-loop';
 import { HttpClient } from '../load/http-calls';
 import { type Call, type Load } from '../load/load';
+import { PageReader } from '../load/page-reader';
 import { BUYER_STRIDE, SELLERS, type Shop, orderOf } from '../orders/shop';
 
 const READS_PER_ORDER = 10;
@@ -15,6 +16,7 @@ export interface Sizes {
 
 export interface Application extends Record<'newest' | 'search' | 'order', Call> {
   readonly http: HttpClient;
+  readonly pages: PageReader;
   /** Resolves when the history has all orders, so that a projection gains nothing by falling behind. */
   readonly settle?: () => Promise<void>;
 }
@@ -25,17 +27,19 @@ export interface LedgerApplication extends Application, Record<'grouped' | 'dail
 export function ledgerApplication(shop: Shop, sizes: Sizes): LedgerApplication {
   const monthAgo = new Date(Date.now() - 30 * DAY_MS).toISOString().slice(0, 10);
   const http = new HttpClient(shop.cluster.node(0).addresses.http);
+  const pages = new PageReader(shop.cluster.node(0).addresses.http);
   return {
     http,
-    newest: (n) => list(http, `/api/v1/transfers?account=${walletOf(n, sizes)}&newest_first=true&page_size=20`),
+    pages,
+    newest: (n) => list(pages, `/api/v1/transfers?account=${walletOf(n, sizes)}&newest_first=true&page_size=20`),
     grouped: (n) =>
       list(
-        http,
+        pages,
         `/api/v1/accounts/${walletOf(n, sizes)}/statement?group=transaction&newest_first=true&page_size=20`,
         'entries',
       ),
-    daily: (n) => list(http, `/api/v1/daily-balances?account=${walletOf(n, sizes)}&from=${monthAgo}`, 'days'),
-    search: (n) => list(http, `/api/v1/transfers?label=order=${oldOrder(n, sizes)}`),
+    daily: (n) => list(pages, `/api/v1/daily-balances?account=${walletOf(n, sizes)}&from=${monthAgo}`, 'days'),
+    search: (n) => list(pages, `/api/v1/transfers?label=order=${oldOrder(n, sizes)}`),
     async order() {
       const { id, labels, ...send } = orderOf(shop.orders++, sizes.buyers);
       await http.send('POST', '/api/v1/transactions', { id, labels, send });
@@ -47,10 +51,12 @@ export function ledgerApplication(shop: Shop, sizes: Sizes): LedgerApplication {
 
 export function peerApplication(address: string, sizes: Sizes): Application {
   const http = new HttpClient(address);
+  const pages = new PageReader(address);
   return {
     http,
-    newest: (n) => list(http, `/transfers?account=${walletOf(n, sizes)}`),
-    search: (n) => list(http, `/transfers?order=${oldOrder(n, sizes)}`),
+    pages,
+    newest: (n) => list(pages, `/transfers?account=${walletOf(n, sizes)}`),
+    search: (n) => list(pages, `/transfers?order=${oldOrder(n, sizes)}`),
     async order(n) {
       await http.send('POST', '/orders', {
         buyer: (n * BUYER_STRIDE) % sizes.buyers,
@@ -83,6 +89,7 @@ export function loadOf<Kind extends RequestKind>(
     if (!signal.aborted && (kind === 'order' || kind === 'mix')) await application.settle?.();
     // A server may close an idle connection just as the next round uses it.
     application.http.disconnect();
+    application.pages.disconnect();
     return { perSecond: (1_000 * items) / (performance.now() - startedAt) };
   };
 }
@@ -96,8 +103,8 @@ function oldOrder(n: number, { orders }: Sizes): number {
   return 1 + ((n * BUYER_STRIDE) % (orders - 1));
 }
 
-async function list(http: HttpClient, path: string, field = 'transfers'): Promise<number> {
-  const page = (await http.send('GET', path)) as Record<string, unknown[] | undefined>;
-  if (!page[field]?.length) throw new Error(`${path} should have found ${field}.`);
+/** Receives the whole page, and checks that its list is not empty. */
+async function list(pages: PageReader, path: string, field = 'transfers'): Promise<number> {
+  if (!(await pages.get(path)).includes(`"${field}":[{`)) throw new Error(`${path} should have found ${field}.`);
   return 1;
 }
