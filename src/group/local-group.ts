@@ -76,8 +76,8 @@ export class LocalGroup implements GroupPort {
     return this.lastToken.token;
   }
 
-  readRecords(from: number, maxBytes: number, deadlineMs: number): Promise<RecordPage> {
-    return this.options.running().records.page(from, maxBytes, deadlineMs);
+  readRecords(from: number, maxBytes: number, deadlineMs: number, decodesLegs?: boolean): Promise<RecordPage> {
+    return this.options.running().records.page(from, maxBytes, deadlineMs, decodesLegs);
   }
 
   findRecords(from: number, to: number, isWanted: (account: string) => boolean): Promise<number[] | undefined> {

@@ -7,6 +7,7 @@
 import { type GroupPosition } from '../placement/consistency-token';
 import { type Applied } from '../raft/replica/proposal-queue';
 import { type LedgerReader } from '../ledger/reader';
+import { type DecodedLeg } from '../ledger/splits/decoded-leg';
 import { type Continuation } from '../proof/consistency-proof';
 import { type SignedHead } from '../proof/signed-head';
 import { type ProofKind, type TransferProof } from '../proof/transfer-proof';
@@ -100,6 +101,8 @@ export interface LogRecordView {
    */
   readonly type: number;
   readonly value: Buffer;
+  /** The content of `value`, if the reader asked for it and the record is a leg. `value` is then encoded on each use. */
+  readonly decoded?: DecodedLeg['decoded'];
   /** The authenticated subject that wrote the record; absent for unauthenticated writes. */
   readonly subject?: string;
   /** Key of a produced record; absent if it has none. */
@@ -305,8 +308,9 @@ export interface GroupPort {
   /**
    * Reads committed records, starting at offset `from`. Returns the first record if it exists, and as many further
    * records as fit into `maxBytes`.
+   * @param decodesLegs lets the legs of splits come as `decoded`. Their sizes are then estimated.
    */
-  readRecords(from: number, maxBytes: number, deadlineMs: number): Promise<RecordPage>;
+  readRecords(from: number, maxBytes: number, deadlineMs: number, decodesLegs?: boolean): Promise<RecordPage>;
   /**
    * Resolves to the offsets from `from` up to `to` whose records may have events of the wanted accounts, or to undefined
    * if this node's own log cannot tell. This is much faster than reading the records.

@@ -26,6 +26,12 @@ export type HoldLookup = (number: number) => { readonly amount: bigint; readonly
  */
 export type AccountNameLookup = (handle: number) => string | undefined;
 
+export interface RecordLookups {
+  readonly ledgerCodes: LedgerCodeLookup;
+  readonly holds: HoldLookup;
+  readonly accountNames?: AccountNameLookup | undefined;
+}
+
 const USUAL_OUTCOME_BYTES = 128;
 const NO_FIELDS: readonly number[] = Array.from({ length: Math.max(...Object.values(Field)) + 1 }, () => 0);
 
@@ -98,23 +104,38 @@ function writeOutcome(
   out.uint(Field.TIMESTAMP, row.timestamp);
   out.bool(Field.OPENED_DEBIT, row.openedDebit);
   out.bool(Field.OPENED_CREDIT, row.openedCredit);
-  if (row.effect !== 'none' || (row.hold !== 0 && row.amount > 0n)) encodeHold(out, row, holds);
+  if (namesHold(row)) encodeHold(out, row, holds);
   out.string(Field.DEBIT_ACCOUNT, names?.(row.debitHandle) ?? '');
   out.string(Field.CREDIT_ACCOUNT, names?.(row.creditHandle) ?? '');
   out.bool(Field.UNCHANGED, isUnchanged);
 }
 
-function encodeHold(out: WireWriter, row: OutcomeRow, holds: HoldLookup | undefined): void {
+function namesHold(row: OutcomeRow): boolean {
+  return row.effect !== 'none' || (row.hold !== 0 && row.amount > 0n);
+}
+
+function holdOf(row: OutcomeRow, holds: HoldLookup | undefined): ReturnType<HoldLookup> {
   // The temporary hold of a cross-partition transfer in progress has no hold number.
   const hold = row.hold === 0 ? undefined : holds?.(row.hold);
   invariant(
     row.hold === 0 || holds === undefined || hold !== undefined,
     'The state must contain every hold that an outcome refers to.',
   );
-  // The row's amount equals the amount of the hold, unless only part of the hold was posted.
-  const amount = row.effect === 'posted_part' ? hold?.amount : row.amount;
+  return hold;
+}
+
+/** Returns the amount that the record has put on hold or released. */
+function holdChangeOf(row: OutcomeRow, hold: ReturnType<HoldLookup>): bigint | undefined {
   // A forced post after the expiry names its hold, but releases nothing.
-  if (!row.replayed && amount !== undefined && row.effect !== 'none') {
+  if (row.replayed || row.effect === 'none') return undefined;
+  // The row's amount equals the amount of the hold, unless only part of the hold was posted.
+  return row.effect === 'posted_part' ? hold?.amount : row.amount;
+}
+
+function encodeHold(out: WireWriter, row: OutcomeRow, holds: HoldLookup | undefined): void {
+  const hold = holdOf(row, holds);
+  const amount = holdChangeOf(row, hold);
+  if (amount !== undefined) {
     out.bytes(row.effect === 'held' ? Field.AMOUNT_HELD : Field.AMOUNT_RELEASED, u128ToBytes(amount));
   }
   out.uint(Field.HOLD, row.hold);
@@ -151,6 +172,33 @@ export interface Outcome {
   readonly creditAccount?: string | undefined;
   /** See `OutcomeFlag.UNCHANGED`. */
   readonly unchanged?: true | undefined;
+}
+
+/** Returns the outcome that a consumer would decode from the record's value. */
+export function outcomeOf(outcomes: Buffer, at: number, { ledgerCodes, holds, accountNames }: RecordLookups): Outcome {
+  const row = decodeOutcomeRow(outcomes, at);
+  const hold = namesHold(row) ? holdOf(row, holds) : undefined;
+  const holdChange = holdChangeOf(row, hold) ?? 0n;
+  return {
+    result: row.result,
+    replayed: row.replayed,
+    debitHandle: row.debitHandle,
+    creditHandle: row.creditHandle,
+    amountMoved: row.replayed ? 0n : row.amountMoved,
+    ledger: ledgerCodes(row.ledgerNumber) ?? '',
+    scale: row.scale,
+    offset: row.offset,
+    timestamp: row.timestamp,
+    openedDebit: row.openedDebit,
+    openedCredit: row.openedCredit,
+    amountHeld: row.effect === 'held' ? holdChange : 0n,
+    amountReleased: row.effect === 'held' ? 0n : holdChange,
+    hold: hold ? row.hold : 0,
+    holdId: hold?.transferId ?? '',
+    debitAccount: accountNames?.(row.debitHandle) || undefined,
+    creditAccount: accountNames?.(row.creditHandle) || undefined,
+    unchanged: isUnchangedRow(outcomes, at) || undefined,
+  };
 }
 
 export interface LogRecord {

@@ -11,6 +11,7 @@ const LIVE_RECORDS = 16_384;
 const MAX_SHARED_PAGES = 1_024;
 const MAX_SHARED_BYTES = 32 * 1024 * 1024;
 const RECORD_OVERHEAD_BYTES = 256;
+const DECODED_OVERHEAD_BYTES = 768;
 /** For this long after a write, readers of older records leave time for further writes. */
 const WRITE_PRIORITY_MS = 200;
 
@@ -22,6 +23,12 @@ export interface PageRequest {
 }
 
 const INSTANCES = new WeakMap<Ledger, EventPages>();
+
+function memoryOf(record: LogRecordView): number {
+  return record.decoded
+    ? record.decoded.estimatedBytes + DECODED_OVERHEAD_BYTES
+    : record.value.length + RECORD_OVERHEAD_BYTES;
+}
 
 export class EventPages {
   readonly backlogShare = new TimeShare(() => this.isBeingWritten());
@@ -77,7 +84,7 @@ export class EventPages {
     };
     this.shared.push(entry);
     page.keepEvents(grow);
-    grow(page.records.reduce((sum, { value }) => sum + value.length + RECORD_OVERHEAD_BYTES, 0));
+    grow(page.records.reduce((sum, record) => sum + memoryOf(record), 0));
     return page;
   }
 

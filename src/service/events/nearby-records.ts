@@ -62,7 +62,7 @@ export class NearbyRecords {
 
 function decode(record: LogRecordView | undefined): DecodedRecord | undefined {
   if (record?.type !== RecordType.Ledger) return undefined;
-  const { command, outcome } = decodeLogRecord(record.value) ?? {};
+  const { command, outcome } = record.decoded ?? decodeLogRecord(record.value) ?? {};
   if (!command || !outcome) return undefined;
   const { offset, subject = '', timestamp } = record;
   return { offset, subject, command, outcome, meaning: meaningOf(command.kind, outcome, timestamp).tag };
@@ -81,7 +81,7 @@ export async function readCommitted(
 ): Promise<RecordPage> {
   for (let attempt = 0; attempt < 2; attempt++) {
     if (attempt > 0) await log.leaderOffset(workMs);
-    const page = await log.readRecords(offset, maxBytes, workMs);
+    const page = await log.readRecords(offset, maxBytes, workMs, true);
     if (page.records.length > 0 || offset < page.firstOffset) return page;
   }
   throw new NodeError('NOT_READY', 'A replica of this partition is catching up; try again.');

@@ -3,7 +3,6 @@
  * its payer's partition. The decision needs no memory of earlier pages, so a reader can start at any offset.
  */
 import {
-  type Command,
   type LabelTransferCommand,
   type ReferringCommand,
   type TransactionPosition,
@@ -14,6 +13,7 @@ import { ResultCode, burnsId } from '../../ledger/commands/result-codes';
 import { type SplitRequest } from '../../ledger/commands/split-command';
 import { TransferFlag } from '../../ledger/codecs/transfer-fields';
 import { withChange } from '../../ledger/labels/labels';
+import { payerSideOf } from '../../ledger/records/payer-side';
 import { commonLabels } from '../../ledger/transaction-views';
 import { accountEvent } from './account-event';
 import {
@@ -53,11 +53,6 @@ export function planEvent(record: DecodedRecord, nearby: NearbyRecords): EventPl
   // The other partitions get copies of a close.
   if (command.kind !== 'close_period' || nearby.partition !== 0) return undefined;
   return { type: 'period.closed', period: { ledger: command.ledger, before: command.before, subject } };
-}
-
-function payerSideOf(command: Command): Transfer | undefined {
-  if (command.kind === 'transfer' || command.kind === 'refer') return command;
-  return command.kind === 'start_crossing' ? command.transfer : undefined;
 }
 
 function isFullyLogged(transfer: Transfer): transfer is TransferCommand {
