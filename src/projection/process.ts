@@ -14,6 +14,7 @@ import { FetchPacer } from './pause';
 import { PendingReads } from './pending-reads';
 import {
   type FromChild,
+  type HistoryQuestion,
   HEARTBEAT_INTERVAL_MS,
   projectedPartitions,
   type ProjectionConfig,
@@ -105,6 +106,7 @@ export class ProjectionProcess {
   private readonly reads = new PendingReads((number) => this.controlPipe?.write(`${number}\n`));
   private readonly statusChanged = new ChangeSignal();
   private readonly backoff = new Backoff(systemRandom, MIN_RESTART_DELAY_MS, MAX_RESTART_DELAY_MS, 0.25);
+  private readonly unsentQuestions: HistoryQuestion[] = [];
   private readonly historyQueries = new PendingHistoryQueries(
     () => `it is ${this.status().state}${this.status().why && ` (${this.status().why})`}`,
   );
@@ -185,9 +187,11 @@ export class ProjectionProcess {
     if (!child?.connected && !isPlannedRestart) {
       throw new HistoryRefusal('PAUSED', `The projection is paused: ${this.status().why}.`);
     }
-    const send = (message: ToChild): void => {
+    const send = (question: HistoryQuestion): void => {
       // During a planned restart there is no child. The query is then sent to the new child when that child starts.
-      if (child) this.send(child, message);
+      if (!child || this.unsentQuestions.push(question) > 1) return;
+      // The reads that the leader has confirmed together all get here before the next tick.
+      process.nextTick(() => this.send(child, { type: 'askAll', questions: this.unsentQuestions.splice(0) }));
     };
     this.pacer.suspendPacing();
     return this.historyQueries.submit(query, needs, deadlineMs, send, partition);
@@ -325,6 +329,8 @@ export class ProjectionProcess {
       this.reads.settle(message);
     } else if (message.type === 'startAgain') {
       this.isPlannedRestart = true;
+    } else if (message.type === 'answers') {
+      for (const answer of message.answers) this.historyQueries.settle(answer);
     } else if (message.type === 'answered' || message.type === 'notAnswered') {
       this.historyQueries.settle(message);
     } else {

@@ -52,7 +52,10 @@ export function serialize({ body }: Reply): string {
 }
 
 export function send(response: ServerResponse, reply: Reply): void {
-  const body = serialize(reply);
+  const content = serialize(reply);
+  // Send a small body as a string, because Node.js can cheaply join a string to the headers. Send a large body as a
+  // Buffer, because the quotas need the unsent size in bytes, and Node.js reports it in characters for a string.
+  const body = content.length > SMALL_MESSAGE_BYTES ? Buffer.from(content, 'utf8') : content;
   const headers = {
     'Content-Type': reply.contentType ?? 'application/json',
     'Content-Length': Buffer.byteLength(body),
@@ -60,7 +63,5 @@ export function send(response: ServerResponse, reply: Reply): void {
     'X-Content-Type-Options': 'nosniff',
   };
   response.writeHead(reply.status, Object.assign(headers, reply.headers));
-  // Send a small body as a string, because Node.js can cheaply join a string to the headers. Send a large body as a
-  // Buffer, because the quotas need the unsent size in bytes, and Node.js reports it in characters for a string.
-  response.end(body.length > SMALL_MESSAGE_BYTES ? Buffer.from(body, 'utf8') : body);
+  response.end(body);
 }

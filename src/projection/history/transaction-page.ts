@@ -34,7 +34,7 @@ export async function queryTransactions(
   const found = await readTransactions(read, query, isLate);
   const transactions =
     found && (query.labels ? await withAllLegs(read, query, found.transactions) : found.transactions);
-  return transactions && { ...found.page, transfers: transactions.map((legs) => summaryOf(legs, query)) };
+  return transactions && Object.assign(found.page, { transfers: transactions.map((legs) => summaryOf(legs, query)) });
 }
 
 async function readTransactions(
@@ -61,7 +61,7 @@ async function readTransactions(
     const whole = transactions.slice(0, Math.min(query.limit, transactions.length - 1));
     const last = whole.at(-1)?.at(-1);
     if (last && (whole.length === query.limit || rowCount >= MAX_ROWS_PER_PAGE || isLate()))
-      return { page: { ...page, next: { time: timeOf(last, query), offset: last.offset } }, transactions: whole };
+      return { page: { next: { time: timeOf(last, query), offset: last.offset }, ...page }, transactions: whole };
     if (next && transactions.length === 0 && isLate()) return { page: { ...page, next }, transactions };
     after = next && { asOf: page.asOf, place: next };
   }
@@ -109,9 +109,12 @@ function summaryOf(listed: Legs, { newestFirst }: PastTransfersQuery): PastTrans
   return Object.assign(first, {
     otherAccounts,
     kind: KINDS.find((kind) => legs.some((leg) => leg.kind === kind)) ?? first.kind,
-    labels: legs.reduce((labels, leg) => ({ ...leg.labels, ...labels }), first.labels),
+    labels: legs.reduce(
+      (labels, leg) => (leg.labels === labels ? labels : { ...leg.labels, ...labels }),
+      first.labels ?? {},
+    ),
     forced: legs.some(({ forced }) => forced) || undefined,
-    entry: netEntryOf(legs.flatMap(({ entry }) => entry ?? [])),
+    entry: netEntryOf(legs.map(({ entry }) => entry).filter((entry) => entry !== undefined)),
   });
 }
 

@@ -16,14 +16,16 @@ function quoted(text: string | undefined): string {
 }
 
 export function transfersJson(transfers: readonly PastTransfer[]): string {
-  let json = '';
+  const parts = ['['];
   let [labels, labelsJson] = [undefined as PastTransfer['labels'], '{}'];
   for (const transfer of transfers) {
     // The transfers of a transaction usually share one object of labels.
     if (transfer.labels !== labels) labelsJson = JSON.stringify((labels = transfer.labels) ?? {});
-    json += (json === '' ? '' : ',') + transferJson(transfer, labelsJson);
+    parts.push(parts.length === 1 ? '' : ',', transferJson(transfer, labelsJson));
   }
-  return `[${json}]`;
+  parts.push(']');
+  // Unlike `+`, this makes one flat string, so the garbage collector need not copy its many pieces.
+  return parts.join('');
 }
 
 function transferJson(transfer: PastTransfer, labelsJson: string): string {
