@@ -24,6 +24,9 @@ export type Scans = ReadonlyMap<number, ScannedBooks>;
 
 const MAX_DIFFERENCES_PER_STEP = 20;
 const MAX_DIFFERENCES = 100;
+/** After a restart, a projection is paused until its partitions are open and it has tried again. */
+const MAX_PAUSE_WAIT_MS = 30_000;
+const PAUSE_POLL_MS = 200;
 
 /** A step that cannot be done keeps its earlier result, so that an outage neither raises nor ends an alarm. */
 export class Audit {
@@ -77,7 +80,11 @@ export class Audit {
   }
 
   checkProjection(run: AuditRun): Promise<void> {
-    return attempt(run, 'the balances in Postgres', () => this.projection.run(run));
+    return attempt(run, 'the balances in Postgres', async () => {
+      const deadline = run.time.now() + (run.isFull ? MAX_PAUSE_WAIT_MS : 0);
+      while (run.projection()?.state === 'paused' && run.time.now() < deadline) await run.pause(PAUSE_POLL_MS);
+      await this.projection.run(run);
+    });
   }
 
   private step(run: AuditRun, name: string, check: () => Promise<readonly Difference[]>): Promise<void> {

@@ -186,3 +186,16 @@ test('the background audit keeps an alarm through an outage, and ends it when th
     auditor.stop();
   }
 });
+
+test.each([
+  [10_000, []],
+  [Infinity, ['the balances in Postgres: PROJECTION_UNAVAILABLE']],
+])('a full audit waits only for a short pause of the projection: %d ms', async (pauseMs, unchecked) => {
+  let now = 0;
+  const result = await auditLedger(world.ledger, {
+    time: { ...systemCrossTransferClock, now: () => now },
+    pause: (ms = 0) => Promise.resolve(void (now += ms)),
+    projection: () => (now < pauseMs ? { clusterId: '', state: 'paused' } : undefined),
+  });
+  expect(result).toEqual({ differences: [], unchecked });
+});
