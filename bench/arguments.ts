@@ -1,4 +1,6 @@
 /** Checks the values of command-line options. */
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { CommanderError } from 'commander';
 
 export const EXIT_USAGE = 2;
@@ -32,4 +34,11 @@ export function parseNames<Name extends string>(option: string, value: string, k
     if (name === undefined) throw usageError(option, word, `one of ${known.join(', ')}`);
     return name;
   });
+}
+
+/** Returns the `ledger-node` program of the built checkout that `--baseline` names. */
+export function parseBaseline(folder: string | undefined): string | undefined {
+  const program = folder === undefined ? undefined : resolve(folder, 'dist/cli/ledger-node.js');
+  if (program === undefined || existsSync(program)) return program;
+  throw usage(`--baseline: ${program} does not exist. Run npm run build in that checkout.`);
 }

@@ -1,12 +1,12 @@
 /** `./scripts/bench app`: the reads, orders and events of an application, beside a small service over PostgreSQL. */
-import { existsSync, mkdtempSync, readFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { type Command } from 'commander';
 import { Client } from 'pg';
 import { runClosedLoop } from '../../src/bench/load/closed-loop';
-import { parseInteger, parseNames, parseSeconds } from '../arguments';
+import { parseBaseline, parseInteger, parseNames, parseSeconds } from '../arguments';
 import { startServerProcess } from '../ceilings/server-process';
 import { findProgram } from '../comparison/command';
 import { type Rounds, median, medianRatio, runAlternating } from '../load/alternating-runs';
@@ -74,9 +74,7 @@ export function addAppOptions(command: Command): Command {
 export async function measureApp(flags: AppFlags, signal: AbortSignal): Promise<string> {
   const buyers = parseInteger('--buyers', flags.buyers, 10, 1_000_000);
   const transfers = parseInteger('--transfers', flags.transfers, TRANSFERS_PER_ORDER * buyers, 100_000_000);
-  const baselineProgram = flags.baseline === undefined ? undefined : resolve(flags.baseline, 'dist/cli/ledger-node.js');
-  if (baselineProgram !== undefined && !existsSync(baselineProgram))
-    throw new Error(`--baseline: ${baselineProgram} does not exist. Run npm run build in that checkout.`);
+  const baselineProgram = parseBaseline(flags.baseline);
   const options = {
     baselineProgram,
     parts: parseNames('--parts', flags.parts, baselineProgram === undefined ? PARTS : [...PARTS, BASELINE_PART]),

@@ -1,6 +1,6 @@
 /** The command line of `./scripts/bench orders`. */
 import { type Command, Option } from 'commander';
-import { parseInteger, parseNames, parseSeconds, usage, usageError } from '../arguments';
+import { parseBaseline, parseInteger, parseNames, parseSeconds, usage, usageError } from '../arguments';
 import { findProgram } from '../comparison/command';
 import { sayDuration } from '../progress';
 import { machine, machineText } from '../report';
@@ -16,6 +16,7 @@ interface OrdersFlags extends Record<
   string
 > {
   readonly search: boolean;
+  readonly baseline?: string;
   readonly growth?: string;
   readonly storage?: boolean;
 }
@@ -31,14 +32,19 @@ export function addOrdersOptions(command: Command): Command {
     .description('rate of the order of examples/marketplace, beside the same order in PostgreSQL')
     .option('--setups <name,...>', setups, 'peer,plain,server')
     .option('--search', 'also search for the newest order at half of the rate, in set-ups with a projection', false)
+    .option('--baseline <folder>', 'a built checkout of another version, for the set-up baseline')
     .option('--nodes <n>', 'nodes of each cluster', '3')
     .option('--partitions <n>', 'partitions of the ledger; the accounts have no placement keys', '1')
     .option('--buyers <n>', 'buyers, with two accounts each', '20000')
     .option('--in-flight <n>', 'concurrent orders', '256')
     .option('--rounds <n>', 'rounds, after the warm-up', '3')
     .option('--seconds <n>', 'seconds per set-up and round', '30')
-    .addOption(storage.conflicts(['setups', 'search', 'nodes', 'partitions', 'rounds', 'seconds', 'growth']))
-    .addOption(growth.preset('1000000,10000000').conflicts(['setups', 'search', 'nodes', 'rounds', 'seconds']));
+    .addOption(
+      storage.conflicts(['setups', 'baseline', 'search', 'nodes', 'partitions', 'rounds', 'seconds', 'growth']),
+    )
+    .addOption(
+      growth.preset('1000000,10000000').conflicts(['setups', 'baseline', 'search', 'nodes', 'rounds', 'seconds']),
+    );
 }
 
 export async function measureOrders(flags: OrdersFlags, signal: AbortSignal): Promise<string> {
@@ -53,6 +59,9 @@ export async function measureOrders(flags: OrdersFlags, signal: AbortSignal): Pr
     return `${await measureGrowth({ ...common, sizes: parseSizes(flags.growth) })}\n\n${setting}`;
   if (flags.storage) return `${await measureStorage({ ...common, postgres: findProgram('postgres') })}\n\n${setting}`;
   const setups = parseNames('--setups', flags.setups, SETUP_NAMES);
+  const baselineProgram = parseBaseline(flags.baseline);
+  if (setups.includes('baseline') !== (baselineProgram !== undefined))
+    throw usage('--baseline and the set-up baseline need each other');
   const nodes = parseInteger('--nodes', flags.nodes, 1, 9);
   const rounds = parseInteger('--rounds', flags.rounds, 1, 100);
   const seconds = parseSeconds('--seconds', flags.seconds);
@@ -67,6 +76,7 @@ export async function measureOrders(flags: OrdersFlags, signal: AbortSignal): Pr
     rounds,
     seconds,
     postgres,
+    baselineProgram,
     search: flags.search,
   }).measure();
   return `${tables}\n\nMedians of ${rounds} alternating rounds of ${seconds} s. Nodes: ${nodes}. ${setting}`;

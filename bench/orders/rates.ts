@@ -16,6 +16,7 @@ export const SETUPS = {
   peer: 'PostgreSQL alone, unreplicated',
   plain: 'without the projection',
   unscrubbed: 'without the projection and the scrub',
+  baseline: 'the nodes of --baseline, without the projection',
   secure: 'with TLS and a policy, without the projection',
   limited: 'under a daily spending limit, without the projection',
   server: 'with a Postgres server',
@@ -34,6 +35,7 @@ export interface RateOptions extends Rounds, Pick<ShopOptions, 'nodes' | 'partit
   /** The path of the program `postgres`, if a set-up needs it. */
   readonly postgres: string;
   readonly search: boolean;
+  readonly baselineProgram: string | undefined;
 }
 
 interface Line {
@@ -103,7 +105,7 @@ export class OrderRates {
   }
 
   private async startShop(setup: Setup): Promise<Line> {
-    const { inFlight, signal } = this.options;
+    const { inFlight, signal, baselineProgram } = this.options;
     const database = setup === 'server' ? (await this.startServer([])).url : setup === 'embedded' ? setup : 'off';
     const shop = await Shop.start({
       ...this.options,
@@ -111,6 +113,7 @@ export class OrderRates {
       isSecure: setup === 'secure',
       isLimited: setup === 'limited',
       ...(this.options.setups.includes('unscrubbed') && { program: join(__dirname, 'switchable-scrub.cjs') }),
+      ...(setup === 'baseline' && baselineProgram !== undefined && { program: baselineProgram }),
     });
     this.cleanUps.push(() => shop.close());
     // A round lasts until the history is complete, so a projection gains nothing by falling behind.
