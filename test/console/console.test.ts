@@ -4,9 +4,10 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { type Locator } from 'playwright-core';
 import { LedgerClient, parseKeys, parseProof, verifyProof } from '../../src/client';
-import { formatAmount, halveAmount, sum } from '../../src/console/format/money';
+import { formatAmount, halveAmount, negate, sum } from '../../src/console/format/money';
 import { ledger } from '../cli/ledger/run-command';
 import { reportSkipped } from '../support/optional-tests';
+import { printedAmounts, refusedOrders } from './amounts-tests';
 import { accessibilityViolations, CHROMIUM, rightEdge, untilLoaded } from './browser';
 import { accountControls, FORCE, forcedFollowUps, labelsAndEvents, loadAllEvents, WALLET } from './controls-tests';
 import { activate, enter, untilFocused } from './keyboard';
@@ -539,6 +540,18 @@ function tenantControls(): void {
     await field('Labels').waitFor();
     expect(await field(FORCE).count()).toBe(0);
   });
+
+  test('a tenant who may not read the chart sees an asset with the sign of its type', async () => {
+    await admin.setAccessPolicy(`${TENANT_POLICY}p, root, *, read\np, b, account/EUR/bank:eur, read\n`);
+    const balance = formatAmount(negate((await admin.balance('bank:eur')).posted));
+    await visit('accounts?view=list&ledger=EUR');
+    expect(
+      await row(/^bank:eur/)
+        .getByRole('cell')
+        .last()
+        .innerText(),
+    ).toBe(`${balance} EUR`);
+  });
 }
 
 if (CHROMIUM === undefined) reportSkipped('the console in a browser', 'there is no Chromium on PATH');
@@ -549,8 +562,9 @@ else {
     afterAll(stopAll);
     const work = [jobs, laggingNode, keyboard, actions, repeatedActions, administration, reconciliation, monthEnd];
     const controls = [accountControls, forcedFollowUps, labelsAndEvents];
+    const amounts = [manyRefunds, refusedOrders, printedAmounts];
     const failures = [slowNode, failuresAndTenants, tenantControls];
-    for (const define of [...work, lists, navigation, operations, ...controls, everyPage, manyRefunds, ...failures])
+    for (const define of [...work, lists, navigation, operations, ...controls, everyPage, ...amounts, ...failures])
       define();
   });
 }

@@ -1,5 +1,5 @@
 import { csvLine } from '../../src/console/format/csv';
-import { formatAmount, halveAmount, negate, sum } from '../../src/console/format/money';
+import { formatAmount, halveAmount, negate, parseAmount, sum } from '../../src/console/format/money';
 import { decodeBase64 } from '../../src/console/format/text';
 import { formatDuration } from '../../src/console/format/time';
 import { sampleTimes } from '../../src/console/operations/sample-times';
@@ -9,6 +9,14 @@ test('amounts beyond the precision of a float are added, halved and grouped exac
   expect(sum(['0.10', negate('0.15')])).toBe('-0.05');
   expect([halveAmount('0.05'), halveAmount('7')]).toEqual(['0.02', '3']);
   expect(formatAmount('-90071992547409930.012345')).toBe('−90,071,992,547,409,930.012345');
+});
+
+test('a printed amount is read back, and a decimal comma is not taken for a separator', () => {
+  for (const amount of ['0.05', '999', '1200.00', '90071992547409930.012345']) {
+    expect(parseAmount(amount)).toEqual({ amount });
+    expect(parseAmount(`${formatAmount(amount)} USD`)).toEqual({ amount, ledger: 'USD' });
+  }
+  expect(['12,50', '0,125', '1.200,00', '1,2000', '1 200', '-5', ''].filter(parseAmount)).toEqual([]);
 });
 
 test('a CSV line keeps text from becoming a formula, and leaves negative amounts alone', () => {

@@ -32,7 +32,7 @@ function entryLink({ request_id: id, transaction }: Entry) {
 
 function statementColumns(ledger: string, by: TimeBasis, isDebitNormal: boolean): Column<Entry>[] {
   const renderChange = (entry: Entry) =>
-    isZero(entry.change) ? (
+    isZero(entry.change) && !isZero(entry.pending_change) ? (
       <span class="muted">
         <Amount value={entry.pending_change} ledger={ledger} /> on hold
       </span>
@@ -215,7 +215,7 @@ export function AccountPage({ name }: { name: string }) {
   const account = accountLoad.value;
   const sign = useAsync(
     `${account?.ledger} ${account?.name}`,
-    async () => account && { isDebitNormal: (await loadDebitNormal(account.ledger, account.name))(account.name) },
+    async () => account && { isDebitNormal: (await loadDebitNormal(account.ledger, [account.name]))(account.name) },
   );
   return (
     <Page

@@ -2,8 +2,8 @@ import { OpenAccount } from '../actions/account-actions';
 import { apiPath, isForbidden } from '../api/http';
 import { type Account, type Accounts } from '../api/types';
 import { useAsync } from '../api/use-loaded';
-import { usePages } from '../api/use-pages';
-import { type IsDebitNormal, loadDebitNormal, onNormalSide } from '../books/account-signs';
+import { getPage, MAX_EMPTY_PAGES, usePageSource } from '../api/use-pages';
+import { loadDebitNormal, onNormalSide } from '../books/account-signs';
 import { loadLevel, type Tree, TreeRows, TreeTable } from '../books/name-tree';
 import { sentenceCase } from '../format/text';
 import { LedgerPage } from '../shell/ledger-choice';
@@ -36,16 +36,29 @@ const LIST_COLUMNS: readonly Column<Account>[] = [
   },
 ];
 
-function columnsFor(accounts: readonly Account[], isDebitNormal: IsDebitNormal): readonly Column<Account>[] {
+type ListedAccount = Account & { readonly normalBalance: string };
+
+async function loadAccounts(ledger: string, path: string, token: string) {
+  const page = await getPage<Accounts>(path, token);
+  const isDebitNormal = await loadDebitNormal(
+    ledger,
+    page.accounts.map(({ name }) => name),
+  );
+  const accounts = page.accounts.map((account): ListedAccount => ({
+    ...account,
+    normalBalance: onNormalSide(account.balance.posted, isDebitNormal(account.name)),
+  }));
+  return { ...page, accounts };
+}
+
+function columnsFor(accounts: readonly Account[]): readonly Column<ListedAccount>[] {
   const hasLabels = accounts.some(({ labels }) => Object.keys(labels).length > 0);
   return [
     ...LIST_COLUMNS.filter(({ title }) => hasLabels || title !== 'Labels'),
     {
       title: 'Balance',
       isNumber: true,
-      cell: ({ name, balance, ledger }) => (
-        <Amount value={onNormalSide(balance.posted, isDebitNormal(name))} ledger={ledger} />
-      ),
+      cell: ({ normalBalance, ledger }) => <Amount value={normalBalance} ledger={ledger} />,
     },
   ];
 }
@@ -61,26 +74,24 @@ export function AccountList({
 }) {
   const { view, prefix, label } = useRoute().query;
   const overdrawn = view === 'overdrawn' || undefined;
-  const pages = usePages(
-    apiPath(['accounts'], { ledger, prefix, overdrawn, page_size: pageSize, ...labelParameters(label) }),
-    (page: Accounts) => page.accounts,
+  const path = apiPath(['accounts'], { ledger, prefix, overdrawn, page_size: pageSize, ...labelParameters(label) });
+  const pages = usePageSource(
+    path,
+    (token) => loadAccounts(ledger, path, token),
+    (page) => page.accounts,
+    MAX_EMPTY_PAGES,
   );
-  const signs = useAsync(ledger, () => loadDebitNormal(ledger));
   return (
     <Card title={title}>
       <Loading of={pages}>
         {({ items }) => (
-          <Loading of={signs}>
-            {(isDebitNormal) => (
-              <Table
-                label="Accounts"
-                columns={columnsFor(items, isDebitNormal)}
-                rows={items}
-                hasRowLinks
-                emptyState={<Empty title={overdrawn ? 'No overdrawn accounts found' : 'No accounts found'} />}
-              />
-            )}
-          </Loading>
+          <Table
+            label="Accounts"
+            columns={columnsFor(items)}
+            rows={items}
+            hasRowLinks
+            emptyState={<Empty title={overdrawn ? 'No overdrawn accounts found' : 'No accounts found'} />}
+          />
         )}
       </Loading>
       <LoadMore loadMore={pages.loadMore} />
@@ -129,7 +140,10 @@ function AccountTree({ ledger }: { ledger: string }) {
           }
         </Loading>
       </Card>
-      <p class="muted">Balances are credits minus debits, so assets and expenses are negative.</p>
+      <p class="muted">
+        Assets and expenses are debits minus credits. All other balances, and groups of several types, are credits minus
+        debits.
+      </p>
     </>
   );
 }

@@ -73,14 +73,14 @@ export function AccountActions({ account }: { account: Account }) {
               label="Minimum balance"
               name="min"
               initial={min ?? ''}
-              hint="Zero or less. Leave it empty for no limit."
+              hint="Credits minus debits, zero or less. Leave it empty for no limit."
               isAmount
             />
             <Field
               label="Maximum balance"
               name="max"
               initial={max ?? ''}
-              hint="Zero or more. Leave it empty for no limit."
+              hint="Credits minus debits, zero or more. Leave it empty for no limit."
               isAmount
             />
           </FormDialog>

@@ -2,7 +2,9 @@
 import { type ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { CallError, write } from '../api/http';
+import { inParallel } from '../api/in-parallel';
 import { reloadAll } from '../api/use-loaded';
+import { loadDebitNormal, onNormalSide } from '../books/account-signs';
 import { isPositive } from '../format/money';
 import { sentenceCase } from '../format/text';
 import { FormDialog, type FormValues } from '../ui/dialog';
@@ -59,6 +61,16 @@ const BALANCE_COLUMNS: readonly Column<DryRun['balances'][number]>[] = [
   },
   { title: 'New balance', isNumber: true, cell: ({ posted, ledger }) => <Amount value={posted} ledger={ledger} /> },
 ];
+
+/** Gives the new balances the signs that the pages of their accounts will show. */
+async function withNormalBalances(dryRun: DryRun): Promise<DryRun> {
+  if (dryRun.result !== 'ok') return dryRun;
+  const balances = await inParallel(dryRun.balances, async (balance) => {
+    const isDebitNormal = await loadDebitNormal(balance.ledger, [balance.account]);
+    return { ...balance, posted: onNormalSide(balance.posted, isDebitNormal(balance.account)) };
+  });
+  return { ...dryRun, balances };
+}
 
 function Preview({ review: { dryRun, request } }: { review: Review }) {
   const { result, message, replayed, transfers, balances } = dryRun;
@@ -141,7 +153,7 @@ export function MoneyDialog({ title, close, requestOf, children }: MoneyDialogPr
     const [path, body] = request.dryRun;
     const dryRun = await write<DryRun>(path, { ...body, dry_run: true });
     if (dryRun.replayed && !['ok', 'transfer_under_way'].includes(dryRun.result)) forgetId(content);
-    setReview({ id, content, request, dryRun });
+    setReview({ id, content, request, dryRun: await withNormalBalances(dryRun) });
   };
   return (
     <FormDialog

@@ -1,5 +1,6 @@
 /** Shows balances on the normal side of the account's type, as the books do, so that money in the bank is positive. */
 import { apiPath, get, isForbidden } from '../api/http';
+import { inParallel } from '../api/in-parallel';
 import { type Account, type Chart } from '../api/types';
 import { negate } from '../format/money';
 
@@ -14,16 +15,23 @@ function matches(pattern: string, name: string): boolean {
   );
 }
 
-/**
- * Reads the types from the chart of a ledger. A caller who may not read the whole chart gets credits minus debits.
- * @param account reads only this account's entry, which needs no further permission
- */
-export async function loadDebitNormal(ledger: string, account?: string): Promise<IsDebitNormal> {
-  const { accounts } = await get<Chart>(apiPath(['ledgers', ledger, 'chart'], { account })).catch((error: unknown) => {
-    if (isForbidden(error)) return { accounts: [] };
+/** Returns a ledger's chart or one account's entry in it, or undefined if the caller may not read that. */
+function loadChart(ledger: string, account?: string): Promise<Chart | undefined> {
+  return get<Chart>(apiPath(['ledgers', ledger, 'chart'], { account })).catch((error: unknown) => {
+    if (isForbidden(error)) return undefined;
     throw error;
   });
-  return (name) => ['asset', 'expense'].includes(accounts.find(({ pattern }) => matches(pattern, name))?.type ?? '');
+}
+
+/** Reads the types of accounts. A caller who may not read the whole chart may still read the entries of its accounts. */
+export async function loadDebitNormal(ledger: string, names: readonly string[]): Promise<IsDebitNormal> {
+  const wholeChart = names.length > 1 ? await loadChart(ledger) : undefined;
+  const types = await inParallel(names, async (name) => {
+    const chart = wholeChart ?? (await loadChart(ledger, name));
+    return chart?.accounts.find(({ pattern }) => matches(pattern, name))?.type;
+  });
+  const debitNormal = new Set(names.filter((_, i) => types[i] === 'asset' || types[i] === 'expense'));
+  return (name) => debitNormal.has(name);
 }
 
 /** @param posted credits minus debits */
@@ -32,5 +40,5 @@ export function onNormalSide(posted: string, isDebitNormal: boolean): string {
 }
 
 export async function normalBalanceOf({ name, ledger, balance }: Account): Promise<string> {
-  return onNormalSide(balance.posted, (await loadDebitNormal(ledger, name))(name));
+  return onNormalSide(balance.posted, (await loadDebitNormal(ledger, [name]))(name));
 }

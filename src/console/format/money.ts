@@ -48,3 +48,12 @@ export function halveAmount(amount: string): string {
 export function formatAmount(amount: string): string {
   return amount.replace(/\d+/, (whole) => whole.replace(/\B(?=(\d{3})+$)/g, ',')).replace('-', '−');
 }
+
+/**
+ * Reads an amount without a sign, also as the console prints it: `1200.5` or `1,200.50 USD`. Returns undefined for other
+ * text. A comma must separate thousands, so that `12,50` is not taken for 1250.
+ */
+export function parseAmount(text: string): { amount: string; ledger: string | undefined } | undefined {
+  const match = /^((?:\d+|[1-9]\d{0,2}(?:,\d{3})+)(?:\.\d+)?)(?:\s+([A-Z]\S*))?$/.exec(text);
+  return match ? { amount: match[1]!.replaceAll(',', ''), ledger: match[2] } : undefined;
+}

@@ -3,8 +3,8 @@ import { NewPayment } from '../actions/new-payment';
 import { clusterState } from '../api/cluster-monitor';
 import { apiPath, CallError, isForbidden } from '../api/http';
 import { useStore } from '../api/store';
-import { type Activity, type Report, type TransferPage } from '../api/types';
-import { type Loaded, useLoaded } from '../api/use-loaded';
+import { type Activity, type Report } from '../api/types';
+import { type Loaded, useAsync, useLoaded } from '../api/use-loaded';
 import { TYPE_TITLES } from '../books/account-types';
 import { formatAmount, sum } from '../format/money';
 import { countWithNoun, formatCount, sentenceCase } from '../format/text';
@@ -12,6 +12,7 @@ import { DAY_MS, dayOf } from '../format/time';
 import { useHealth } from '../operations/health';
 import { LedgerPage } from '../shell/ledger-choice';
 import { link } from '../shell/router';
+import { getPageWithRefusedLegs } from '../transactions/refused-legs';
 import { TransactionTable } from '../transactions/transaction-table';
 import { OPEN_HOLDS_FILTER, transfersPath } from '../transactions/transactions-page';
 import { Chart } from '../ui/chart';
@@ -143,7 +144,11 @@ function areTotalsUnavailable(error: Error | undefined): boolean {
 function LedgerHome({ ledger }: { ledger: string }) {
   const from = dayOf(Date.now() - (ACTIVITY_DAYS - 1) * DAY_MS);
   // The list is requested first, because the embedded database answers one query at a time.
-  const latestTransfers = useLoaded<TransferPage>(transfersPath({ ledger }, 60), LIST_REFRESH_MS);
+  const latestTransfers = useAsync(
+    ledger,
+    () => getPageWithRefusedLegs(transfersPath({ ledger }, 60), ''),
+    LIST_REFRESH_MS,
+  );
   const activity = useLoaded<Activity>(apiPath(['ledgers', ledger, 'activity'], { from }), SUMS_REFRESH_MS);
   const report = useLoaded<Report>(apiPath(['reports', 'trial-balance'], { ledger, depth: 1 }), SUMS_REFRESH_MS);
   const emptyState = <Empty title="No transactions yet">Payments, holds and refunds will appear here.</Empty>;

@@ -5,7 +5,7 @@ import { apiPath, CallError, get, getIfExists } from '../api/http';
 import { type Account, type SearchResults, type Transfer } from '../api/types';
 import { useAsync, useDebounced } from '../api/use-loaded';
 import { normalBalanceOf } from '../books/account-signs';
-import { AMOUNT_PATTERN } from '../transactions/amount-search';
+import { parseAmount } from '../format/money';
 import { groupTransfers, kindName, statusOf } from '../transactions/transfer-groups';
 import { Icon, type IconName } from '../ui/icon';
 import { Amount, Badge, shortId } from '../ui/values';
@@ -86,9 +86,15 @@ async function findMatches(text: string): Promise<Match[]> {
     title.toLowerCase().includes(text.toLowerCase()) ? title.length : Number.MAX_SAFE_INTEGER;
   matches.sort((a, b) => rankOf(a) - rankOf(b));
   // A whole number is more likely a part of an id, so this comes last.
-  const href = link(['transactions'], { min: text, max: text });
-  if (AMOUNT_PATTERN.test(text)) matches.push({ href, icon: 'search', title: text, detail: 'All of this amount' });
-  return matches;
+  return [...matches, ...amountMatches(text)];
+}
+
+function amountMatches(text: string): Match[] {
+  // A statement shows amounts with a sign, but the total of a transaction has none.
+  const parsed = parseAmount(text.replace(/^[-−+]/, ''));
+  if (!parsed) return [];
+  const href = link(['transactions'], { min: parsed.amount, max: parsed.amount, ledger: parsed.ledger });
+  return [{ href, icon: 'search', title: text, detail: 'All of this amount' }];
 }
 
 function useShortcut(focus: () => void): void {

@@ -3,19 +3,19 @@
  * amount, so the console reads the list and adds up each transaction itself.
  */
 import { type Transfer, type TransferPage } from '../api/types';
-import { getPage } from '../api/use-pages';
 import { isPositive, negate, sum } from '../format/money';
 import { amountOf, groupTransfers, netTotals } from './transfer-groups';
 
-export const AMOUNT_PATTERN = /^\d+(\.\d+)?$/;
-
 /** Loads one page of the transactions whose total is from `min` to `max`. A limit that is empty does not apply. */
-export async function getPageByTotal(path: string, token: string, min: string, max: string): Promise<TransferPage> {
-  const invalid = [min, max].find((limit) => limit !== '' && !AMOUNT_PATTERN.test(limit));
-  if (invalid !== undefined) throw new Error(`"${invalid}" is not an amount. Write it like 1250.50.`);
+export async function getPageByTotal(
+  loadPage: (token: string) => Promise<TransferPage>,
+  token: string,
+  min: string,
+  max: string,
+): Promise<TransferPage> {
   // The last transaction of a page may continue on the next one, so its transfers travel in the token.
   const [pageToken, earlier] = token === '' ? ['', []] : (JSON.parse(token) as [string, Transfer[]]);
-  const page = await getPage<TransferPage>(path, pageToken);
+  const page = await loadPage(pageToken);
   const groups = groupTransfers([...earlier, ...page.transfers]).map(({ transfers }) => transfers);
   const isLast = page.next_page_token === '';
   const unfinished = isLast ? [] : (groups.pop() ?? []);

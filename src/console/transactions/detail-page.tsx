@@ -4,7 +4,7 @@ import { useAsync } from '../api/use-loaded';
 import { isZero } from '../format/money';
 import { decodeBase64, formatCount } from '../format/text';
 import { formatDuration } from '../format/time';
-import { link } from '../shell/router';
+import { link, useRoute } from '../shell/router';
 import { Card, type Fact, Facts, Page } from '../ui/layout';
 import { Loading } from '../ui/states';
 import { type Column, LongTable } from '../ui/table';
@@ -14,7 +14,7 @@ import { loadPayment, type Payment, paymentStatus, paymentTotals } from './payme
 import { Refusal } from './refusal';
 import { Timeline } from './timeline';
 import { Totals } from './transaction-table';
-import { amountOf, distinct, kindName } from './transfer-groups';
+import { amountOf, distinct, kindName, requestLink } from './transfer-groups';
 
 const REFRESH_MS = 5_000;
 /**
@@ -47,10 +47,7 @@ function transferFacts(transfer: Transfer): Fact[] {
   // no proof.
   const isSend = transaction === id;
   return [
-    [
-      'Transaction',
-      transaction !== null && !isSend && <Id id={transaction} href={link(['transactions', transaction])} />,
-    ],
+    ['Transaction', transaction !== null && !isSend && <Id id={transaction} href={requestLink(transfer)} />],
     ['Hold', transferLink(transfer.pending_id)],
     ['Refund of', transferLink(transfer.reverses)],
     ['Balancing, up to', transfer.balancing && <Amount value={transfer.amount} ledger={ledger} />],
@@ -140,12 +137,14 @@ function Details({ payment }: { payment: Payment }) {
 }
 
 export function DetailPage({ id, isTransaction }: { id: string; isTransaction: boolean }) {
-  const paymentLoad = useAsync(id, () => loadPayment(id, isTransaction), REFRESH_MS);
+  const { refused_at: time = '' } = useRoute().query;
+  const refusedAt = /^\d{1,16}$/.test(time) ? Number(time) : undefined;
+  const paymentLoad = useAsync(`${id} ${time}`, () => loadPayment(id, isTransaction, refusedAt), REFRESH_MS);
   const payment = paymentLoad.value;
   const status = payment && paymentStatus(payment);
   const heading = payment && status && (
     <>
-      {payment.transfers.length > 0 ? <Totals transfers={payment.transfers} /> : id}{' '}
+      {payment.transfers.length > 0 && !payment.mayLackTransfers ? <Totals transfers={payment.transfers} /> : id}{' '}
       <Badge tone={status.tone}>{status.text}</Badge>{' '}
       {payment.transfers.some(({ force }) => force) && <Badge tone="warning">Forced</Badge>}
     </>

@@ -1,10 +1,20 @@
 /** Loads a transfer or a transaction with everything that has happened to it since. */
 import { clusterState } from '../api/cluster-monitor';
-import { apiPath, CallError, get, getIfExists } from '../api/http';
+import { apiPath, CallError, get, getIfExists, isForbidden } from '../api/http';
 import { inParallel } from '../api/in-parallel';
 import { type Transfer, type TransferPage } from '../api/types';
 import { isPositive, negate, sum } from '../format/money';
-import { amountOf, distinct, type Status, statusOf, netPaidBy, netPayersOf, netTotals } from './transfer-groups';
+import { loadRefusedLegs } from './refused-legs';
+import {
+  amountOf,
+  distinct,
+  findRefusedTransfer,
+  type Status,
+  statusOf,
+  netPaidBy,
+  netPayersOf,
+  netTotals,
+} from './transfer-groups';
 
 export interface Payment {
   readonly id: string;
@@ -14,6 +24,8 @@ export interface Payment {
   readonly labels: Transfer['labels'];
   /** The transfers of the payment. Empty for a split payment that was refused before it was divided. */
   readonly transfers: readonly Transfer[];
+  /** Whether the transaction was refused, and only the transfer that caused this could be read. */
+  readonly mayLackTransfers?: boolean;
   /** The captures, voids and changes of the payment's holds. */
   readonly holdEvents: readonly Transfer[];
   readonly refunds: readonly Transfer[];
@@ -29,6 +41,10 @@ type PaymentSummary = Omit<Payment, 'holdEvents' | 'refunds' | 'origin'>;
 /** Maximum number of ids per request, so that the ids fit into a URL. */
 const IDS_PER_LIST = 50;
 
+function isHistoryUnavailable(error: unknown): boolean {
+  return error instanceof CallError && (error.code === 'no_projection' || error.status === 503);
+}
+
 /**
  * Looks up the transaction of each transfer. Only the projection knows the transaction of a cross-partition transfer.
  * Without a projection, such a transfer is shown on its own.
@@ -43,7 +59,7 @@ async function transactionIds(ids: readonly string[]): Promise<Map<string, strin
     }),
   );
   const pages = await inParallel(paths, get<TransferPage>).catch((error: unknown) => {
-    if (error instanceof CallError && (error.code === 'no_projection' || error.status === 503)) return [];
+    if (isHistoryUnavailable(error)) return [];
     throw error;
   });
   return new Map(
@@ -100,17 +116,32 @@ async function loadFromHistory(id: string): Promise<Transfer> {
   return transfers[0];
 }
 
-async function loadSummary(id: string, isTransaction: boolean): Promise<PaymentSummary> {
-  if (isTransaction) {
-    const summary = await get<PaymentSummary>(apiPath(['transactions', id], FIRST_PAGE));
-    return { ...summary, transfers: await inParallel(summary.transfers, withAllPages), isTransaction };
-  }
-  const transfer = (await lookUpTransfers([id]))[0] ?? (await loadFromHistory(id));
-  return { ...transfer, id, isTransaction, transfers: [transfer] };
+async function loadTransaction(id: string, refusedAt: number | undefined): Promise<PaymentSummary> {
+  const legsAt = (timestamp: number): Promise<readonly Transfer[]> =>
+    loadRefusedLegs(id, timestamp).catch((error: unknown) => {
+      if (isHistoryUnavailable(error) || isForbidden(error)) return [];
+      throw error;
+    });
+  const path = apiPath(['transactions', id], FIRST_PAGE);
+  const attempt = refusedAt === undefined ? [] : await legsAt(refusedAt);
+  const cause = findRefusedTransfer(attempt);
+  if (cause) return { ...cause, id, isTransaction: true, transfers: attempt };
+  const summary = { ...(await get<PaymentSummary>(path)), isTransaction: true };
+  if (summary.result === 'ok') return { ...summary, transfers: await inParallel(summary.transfers, withAllPages) };
+  const transfers = await legsAt(summary.timestamp);
+  return transfers.length > 0
+    ? { ...summary, transfers }
+    : { ...summary, mayLackTransfers: summary.transfers.length > 0 };
 }
 
-export async function loadPayment(id: string, isTransaction: boolean): Promise<Payment> {
-  const summary = await loadSummary(id, isTransaction);
+async function loadTransfer(id: string): Promise<PaymentSummary> {
+  const transfer = (await lookUpTransfers([id]))[0] ?? (await loadFromHistory(id));
+  return { ...transfer, id, isTransaction: false, transfers: [transfer] };
+}
+
+/** @param refusedAt selects the attempt at a transaction that was refused at this time, in microseconds */
+export async function loadPayment(id: string, isTransaction: boolean, refusedAt?: number): Promise<Payment> {
+  const summary = await (isTransaction ? loadTransaction(id, refusedAt) : loadTransfer(id));
   const [first] = summary.transfers;
   const refundsOf = (transfers: readonly Transfer[]): Promise<Transfer[]> =>
     lookUpTransfers(transfers.flatMap((transfer) => transfer.reversed_by));

@@ -37,12 +37,13 @@ function AvailableAtRefusal({ transfer: { from, offset, ledger } }: { transfer: 
   );
 }
 
-export function Refusal({ payment: { result, transfers } }: { payment: Payment }) {
+export function Refusal({ payment: { result, transfers, mayLackTransfers } }: { payment: Payment }) {
   const transfer = findRefusedTransfer(transfers);
   return (
     <Notice tone="bad">
       <strong>{sentenceCase(result)}.</strong> {EXPLANATIONS[result]}
       {transfer?.result === 'insufficient_funds' && <AvailableAtRefusal transfer={transfer} />} No money moved.
+      {mayLackTransfers && ' The history is not available, so other transfers of this request may be missing.'}
     </Notice>
   );
 }

@@ -3,6 +3,7 @@ import { NewPayment } from '../actions/new-payment';
 import { apiPath } from '../api/http';
 import { type Transfer, type TransferPage } from '../api/types';
 import { getPage, MAX_EMPTY_PAGES, usePageSource } from '../api/use-pages';
+import { parseAmount } from '../format/money';
 import { sentenceCase } from '../format/text';
 import { dayAfter } from '../format/time';
 import { type Route, useRoute } from '../shell/router';
@@ -12,6 +13,7 @@ import { Card, Page } from '../ui/layout';
 import { Empty, Loading, LoadMore, TaskButton } from '../ui/states';
 import { getPageByTotal } from './amount-search';
 import { EXPLANATIONS } from './refusal';
+import { getPageWithRefusedLegs } from './refused-legs';
 import { TransactionTable } from './transaction-table';
 import { exportTransfers } from './transfer-export';
 import { distinct, KIND_NAMES } from './transfer-groups';
@@ -44,11 +46,37 @@ function searchesTotals({ min, max, amounts }: Route['query']): boolean {
   return amounts !== 'transfers' && (min ?? max) !== undefined;
 }
 
-function pageLoader(filters: Route['query'], pageSize: number): (token: string) => Promise<TransferPage> {
-  const { min = '', max = '', ...others } = filters;
-  return searchesTotals(filters)
-    ? (token) => getPageByTotal(transfersPath(others, EXPORT_PAGE_SIZE), token, min, max)
-    : (token) => getPage(transfersPath(filters, pageSize), token);
+/** Converts typed amounts to the API's notation. A currency after an amount selects the ledger, unless one is chosen. */
+function withPlainAmounts(query: Route['query']): Route['query'] {
+  const filters = { ...query };
+  for (const name of ['min', 'max']) {
+    const text = query[name];
+    if (!text) continue;
+    const parsed = parseAmount(text);
+    if (!parsed) throw new Error(`"${text}" is not an amount. Write it like 1250.50.`);
+    filters[name] = parsed.amount;
+    if (parsed.ledger !== undefined) filters['ledger'] ??= parsed.ledger;
+  }
+  return filters;
+}
+
+/** Loads a page in which refused transactions are whole. That takes more requests only if a filter can split them. */
+function getListPage(filters: Route['query'], pageSize: number, token: string): Promise<TransferPage> {
+  const { result = 'refused', ...others } = filters;
+  const maySplit = result !== 'refused' || Object.keys(others).length > 0;
+  const path = transfersPath(filters, pageSize);
+  return maySplit ? getPageWithRefusedLegs(path, token) : getPage(path, token);
+}
+
+function pageLoader(query: Route['query'], purpose: 'list' | 'export'): (token: string) => Promise<TransferPage> {
+  return async (token) => {
+    const filters = withPlainAmounts(query);
+    const { min = '', max = '', ...others } = filters;
+    if (searchesTotals(filters))
+      return getPageByTotal((next) => getListPage(others, EXPORT_PAGE_SIZE, next), token, min, max);
+    if (purpose === 'list') return getListPage(filters, PAGE_SIZE, token);
+    return getPage<TransferPage>(transfersPath(filters, EXPORT_PAGE_SIZE), token);
+  };
 }
 
 function matchesOf({ kind }: Route['query'], { transfers }: TransferPage): readonly Transfer[] {
@@ -111,7 +139,7 @@ function Filters() {
 export function TransactionsPage() {
   const { query } = useRoute();
   const itemsOf = (page: TransferPage): readonly Transfer[] => matchesOf(query, page);
-  const pages = usePageSource(JSON.stringify(query), pageLoader(query, PAGE_SIZE), itemsOf, MAX_EMPTY_PAGES);
+  const pages = usePageSource(JSON.stringify(query), pageLoader(query, 'list'), itemsOf, MAX_EMPTY_PAGES);
   const isByTotal = searchesTotals(query);
   const isFiltered = Object.keys(query).length > 0;
   const emptyState = isFiltered ? (
@@ -124,7 +152,7 @@ export function TransactionsPage() {
   const actions = (
     <>
       {isFiltered && <a href="#/transactions">Clear filters</a>}
-      <TaskButton run={() => exportTransfers(pageLoader(query, EXPORT_PAGE_SIZE), itemsOf)}>Export CSV</TaskButton>
+      <TaskButton run={() => exportTransfers(pageLoader(query, 'export'), itemsOf)}>Export CSV</TaskButton>
       <NewPayment />
     </>
   );
@@ -133,7 +161,8 @@ export function TransactionsPage() {
       <Filters />
       {(isByTotal ? ['account'] : ['account', 'min', 'max']).some((name) => name in query) && (
         <p class="muted">
-          Filters apply to single transfers, so each row sums only the matching transfers of its transaction.
+          Filters apply to single transfers, so each row sums only the matching transfers of its transaction. A refused
+          transaction shows all that was requested.
         </p>
       )}
       <Card>

@@ -35,28 +35,46 @@ export function idOf(transfer: Transfer): string {
   return transfer.request_id || (transfer.pending_id ?? '');
 }
 
+/** Whether a transfer is a part of a refused transaction. A send that was refused as a whole has no parts. */
+export function isRefusedLeg({ result, transaction, request_id: id }: Transfer): boolean {
+  return result !== 'ok' && transaction !== null && transaction !== id;
+}
+
+/** Returns a key that the transfers of one attempt at a transaction share. */
+export function attemptOf({ result, timestamp, transaction }: Transfer): string {
+  return `${result === 'ok' ? '' : timestamp} ${transaction}`;
+}
+
+/**
+ * Returns the page of the request that a transfer belongs to. The link to a refused transaction includes its time,
+ * because the ledger may not have stored its id, and a later attempt may have used it.
+ */
+export function requestLink(transfer: Transfer): string {
+  const { transaction, result, timestamp } = transfer;
+  if (isRefusedLeg(transfer)) return link(['transactions', transaction!], { refused_at: timestamp });
+  return link(transaction !== null && result === 'ok' ? ['transactions', transaction] : ['transfers', idOf(transfer)]);
+}
+
 /**
  * Groups transfers by transaction, keeping the order of the list. A refused attempt is a separate group, even if a
  * later attempt with the same id succeeded.
  */
 export function groupTransfers(transfers: readonly Transfer[]): TransferGroup[] {
   const groups = new Map<string, Transfer[]>();
+  const seenLegs = new Set<string>();
   for (const [i, transfer] of transfers.entries()) {
-    const { transaction, result, timestamp } = transfer;
-    const key = transaction === null ? String(i) : `${result === 'ok' ? '' : timestamp} ${transaction}`;
+    const key = transfer.transaction === null ? String(i) : attemptOf(transfer);
+    if (isRefusedLeg(transfer)) {
+      // A refused transaction that spans two pages is completed on both.
+      const leg = `${key} ${transfer.offset} ${transfer.request_id}`;
+      if (seenLegs.has(leg)) continue;
+      seenLegs.add(leg);
+    }
     if (!groups.get(key)?.push(transfer)) groups.set(key, [transfer]);
   }
   return [...groups.values()].map((members) => {
     const first = members.sort((a, b) => a.offset - b.offset)[0]!;
-    // A refused transaction links to the transfer that caused the refusal, because the ledger may not have stored the
-    // transaction's id.
-    const linkTargetTransfer = first.transaction === null ? first : findRefusedTransfer(members);
-    const id = first.transaction ?? idOf(first);
-    return {
-      id,
-      href: link(linkTargetTransfer ? ['transfers', idOf(linkTargetTransfer)] : ['transactions', id]),
-      transfers: withLedgers(members),
-    };
+    return { id: first.transaction ?? idOf(first), href: requestLink(first), transfers: withLedgers(members) };
   });
 }
 
