@@ -70,14 +70,22 @@ export async function readRowDetails(
   return {
     scale: accounts.get(String(page.account))?.scale ?? 0,
     nameOf: (handle) => accounts.get(handle ?? '')?.name ?? '',
-    holdOf: (row) => holds?.get(row[COLUMN.offset]),
+    holdOf: (row) => holds?.get(holdKey(row[COLUMN.offset], row[COLUMN.hold])),
     amountOf: (row) => amounts?.get(row[COLUMN.offset]) ?? '',
   };
 }
 
 type ByOffset<T> = ReadonlyMap<string | null | undefined, T>;
 
-async function readHolds(database: HistoryDatabase, page: PageRows): Promise<ByOffset<StoredHold> | undefined> {
+/** The expiries of a grouped statement can share an offset; see expiry-legs.ts. */
+function holdKey(...offsetAndNumber: (string | null | undefined)[]): string {
+  return offsetAndNumber.join();
+}
+
+async function readHolds(
+  database: HistoryDatabase,
+  page: PageRows,
+): Promise<ReadonlyMap<string, StoredHold> | undefined> {
   const rows = page.rows.filter((row) => row[COLUMN.hold] !== null);
   if (rows.length === 0) return undefined;
   const holds = await database.rows(HOLDS_QUERY, [
@@ -89,7 +97,7 @@ async function readHolds(database: HistoryDatabase, page: PageRows): Promise<ByO
   ]);
   return new Map(
     holds.map((hold) => [
-      hold['log_offset'],
+      holdKey(hold['log_offset'], hold['number']),
       {
         number: parseSafeInteger(hold['number']),
         amount: hold['amount'] ?? '',

@@ -1,10 +1,11 @@
 /**
  * Builds a page of a statement with one row for each transaction. A transaction's transfers are applied together, so they
  * follow each other in the list of an account. Only effective times that differ can separate them, and each of these
- * times then gets a row, because the balance changes at each.
+ * times then gets a row, because the balance changes at each. Expiries are brought together by expiry-legs.ts.
  */
 import { formatMinor } from '../../ledger/commands/amounts';
 import {
+  type ListCursor,
   type PastTransfer,
   type PastTransfersQuery,
   type PastTransfersResult,
@@ -16,6 +17,8 @@ import { parseMinorUnits } from './number-parsing';
 /** The first read allows for orders with a seller, a fee and a tax. */
 const EXPECTED_LEGS = 3;
 const MAX_ROWS_PER_READ = 1_000;
+/** How many transactions a search reads at least, once each of its labels has turned out to be common. */
+const CANDIDATES_PER_READ = 100;
 /** A page ends with the transaction that reaches this number of transfers. */
 const MAX_ROWS_PER_PAGE = 10_000;
 /** A transaction has the first of these kinds that one of its transfers has, like its event. */
@@ -26,22 +29,65 @@ type ReadTransfers = (query: PastTransfersQuery) => Promise<PastTransfersResult 
 /** The transfers of one row, in list order. */
 type Legs = [PastTransfer, ...PastTransfer[]];
 
+interface FoundTransactions {
+  readonly page: Omit<PastTransfersResult, 'transfers'>;
+  readonly transactions: readonly Legs[];
+}
+
 export async function queryTransactions(
   read: ReadTransfers,
   query: PastTransfersQuery,
   isLate: () => boolean,
 ): Promise<PastTransfersResult | undefined> {
-  const found = await readTransactions(read, query, isLate);
-  const transactions =
-    found && (query.labels ? await withAllLegs(read, query, found.transactions) : found.transactions);
-  return transactions && Object.assign(found.page, { transfers: transactions.map((legs) => summaryOf(legs, query)) });
+  const found = await (query.labels ? readLabelled : readTransactions)(read, query, isLate);
+  return found && Object.assign(found.page, { transfers: found.transactions.map((legs) => summaryOf(legs, query)) });
+}
+
+/**
+ * Each label can be on another transfer, so a read searches for one label, and the others are checked afterwards. The
+ * labels take turns, which lets the rarest one skip most of the history.
+ */
+async function readLabelled(
+  read: ReadTransfers,
+  query: PastTransfersQuery,
+  isLate: () => boolean,
+): Promise<FoundTransactions | undefined> {
+  const wanted = Object.entries(query.labels ?? {});
+  const transactions: Legs[] = [];
+  let { after } = query;
+  for (let turn = 0, rowCount = 0; ; turn++) {
+    const labels = Object.fromEntries(wanted.filter((_, i) => i === turn % wanted.length));
+    const limit = turn < wanted.length ? query.limit : Math.max(query.limit, CANDIDATES_PER_READ);
+    const found = await readTransactions(read, { ...query, labels, limit, ...(after && { after }) }, isLate);
+    const candidates = found && (await withAllLegs(read, query, found.transactions));
+    if (!found || !candidates) return undefined;
+    const { page } = found;
+    // A search that ran out of time can end inside a transaction, where only the same label could continue.
+    if (page.next && candidates.length === 0)
+      return { page: turn > 0 && after ? { ...page, next: after.place } : page, transactions };
+    for (const legs of candidates) {
+      if (after && transactions.length === query.limit) return { page: { ...page, next: after.place }, transactions };
+      after = { asOf: page.asOf, place: placeAfter(legs, query) };
+      if (!wanted.every(([key, value]) => legs.some((leg) => leg.labels?.[key] === value))) continue;
+      transactions.push(legs);
+      rowCount += legs.length;
+    }
+    if (!page.next || !after) return { page, transactions };
+    if (transactions.length === query.limit || rowCount >= MAX_ROWS_PER_PAGE || isLate())
+      return { page: { ...page, next: after.place }, transactions };
+  }
+}
+
+function placeAfter(legs: Legs, query: PastTransfersQuery): ListCursor {
+  const last = legs.at(-1) ?? legs[0];
+  return { time: timeOf(last, query), offset: last.offset };
 }
 
 async function readTransactions(
   read: ReadTransfers,
   query: PastTransfersQuery,
   isLate: () => boolean,
-): Promise<{ readonly page: Omit<PastTransfersResult, 'transfers'>; readonly transactions: Legs[] } | undefined> {
+): Promise<FoundTransactions | undefined> {
   const transactions: Legs[] = [];
   let [after, rowCount] = [query.after, 0];
   for (;;) {
@@ -59,19 +105,19 @@ async function readTransactions(
     if (!next && transactions.length <= query.limit) return { page, transactions };
     // The last transaction may continue in the rows that have not been read.
     const whole = transactions.slice(0, Math.min(query.limit, transactions.length - 1));
-    const last = whole.at(-1)?.at(-1);
+    const last = whole.at(-1);
     if (last && (whole.length === query.limit || rowCount >= MAX_ROWS_PER_PAGE || isLate()))
-      return { page: { next: { time: timeOf(last, query), offset: last.offset }, ...page }, transactions: whole };
+      return { page: { next: placeAfter(last, query), ...page }, transactions: whole };
     if (next && transactions.length === 0 && isLate()) return { page: { ...page, next }, transactions };
     after = next && { asOf: page.asOf, place: next };
   }
 }
 
-/** The holds of a transaction expire one by one, and their expiries form a row of their own. */
+/** The expiries that form one row have been given the same offset. */
 function keyOf(transfer: PastTransfer, query: PastTransfersQuery): string {
   const { group, kind, offset } = transfer;
-  if (group === undefined) return String(offset);
-  return `${kind === 'expiry' ? kind : query.by === 'effective' ? timeOf(transfer, query) : ''} ${group}`;
+  if (group === undefined || kind === 'expiry') return String(offset);
+  return `${query.by === 'effective' ? timeOf(transfer, query) : ''} ${group}`;
 }
 
 /** A label can be on only some transfers of a transaction, but the row has to add up all of them. */

@@ -16,6 +16,7 @@ import {
   type HistoricalBalance,
 } from './balance-query';
 import { type ProjectedState, type QueryRange, resolveQueryRange, stateIn } from './query-range';
+import { withExpiriesTogether } from './expiry-legs';
 import { type HistoryDatabase } from './history-database';
 import { withCutResolved, withRanks } from './round-order';
 import { readRowDetails } from './row-details';
@@ -190,7 +191,8 @@ export async function readTransfersIn(
     readsClosing ? undefined : readRangeBalances(database, group, query, range),
   ]);
   const summary = scans[0]?.summary ?? {};
-  const { rows, next } = await mergeScans(scans, query, source.isLate);
+  const { rows: scanned, next } = await mergeScans(scans, query, source.isLate);
+  const rows = query.grouped ? await withExpiriesTogether(source, query, range, scanned) : scanned;
   const clusterId = summary['cluster_id'];
   names.useCluster(clusterId ?? '');
   const pageRows = { group, visible: range.visible.offset, account: query.account, rows: rows.map(({ row }) => row) };

@@ -20,6 +20,11 @@ const ARRIVAL_PREFIX = 'arrival_';
  */
 export const KIND_SQL = `replace(t.kind, '${ARRIVAL_PREFIX}', '')`;
 
+function postedSql(account: string): string {
+  return `CASE WHEN t.debit_account = ${account}::text::bigint THEN t.payer_credits - t.payer_debits
+                ELSE t.payee_credits - t.payee_debits END`;
+}
+
 /** The SQL for each value of the row `t`. $9 is the account of the list, if it has one. */
 const COLUMNS = {
   offset: 't.log_offset',
@@ -46,8 +51,7 @@ const COLUMNS = {
   force: 't.force',
   group: 't.group_id',
   refersTo: 't.refers_to',
-  posted: `CASE WHEN t.debit_account = $9::text::bigint THEN t.payer_credits - t.payer_debits
-                ELSE t.payee_credits - t.payee_debits END`,
+  posted: postedSql('$9'),
   subject: subjectSql('t'),
   labels: 't.labels',
 };
@@ -59,8 +63,8 @@ export const COLUMN = Object.fromEntries(Object.keys(COLUMNS).map((name, i) => [
 >;
 
 /** Returns SQL for the {@link StoredRow} of `t`, as `parseRowLiterals` reads it. */
-export function storedRowSql(labels = COLUMNS.labels): string {
-  return `ROW(${Object.values({ ...COLUMNS, labels }).join(', ')})::text`;
+export function storedRowSql(labels = COLUMNS.labels, account = '$9'): string {
+  return `ROW(${Object.values({ ...COLUMNS, labels, posted: postedSql(account) }).join(', ')})::text`;
 }
 
 /** Does the same as {@link KIND_SQL}. */
