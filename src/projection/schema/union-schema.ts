@@ -59,6 +59,21 @@ const COPIED_FUNCTIONS = [
   'daily_balances',
 ];
 
+/**
+ * The account or transfer that identifies the ledger of a refusal can be in another partition. Adding a zero with that
+ * ledger's scale pads the amount, and never rounds it. service/history/refused-amount.ts does the same for lists.
+ */
+const SCALED_AMOUNT_SQL = `CASE WHEN ledger IS NOT NULL THEN amount ELSE amount + coalesce((
+  SELECT 0 * ('1e-' || l.scale)::numeric FROM ledger.ledgers l WHERE l.code = coalesce(
+    ${ledgerOfAccountSql('debit')}, ${ledgerOfAccountSql('credit')},
+    (SELECT r.ledger FROM (SELECT ledger, result, time FROM ledger.transfers WHERE id = transfer_history.refers_to OFFSET 0) r
+      WHERE r.result = 'ok' AND r.time <= transfer_history.time LIMIT 1))), 0) END`;
+
+function ledgerOfAccountSql(side: 'debit' | 'credit'): string {
+  return `(SELECT a.ledger FROM ledger.accounts a
+            WHERE a.name = transfer_history.${side}_account COLLATE "C" AND a.opened_at <= transfer_history.time LIMIT 1)`;
+}
+
 const UNION_VIEWS = ['migrations', 'ledgers', 'sagas', 'events', ...Object.keys(UNION_RELATIONS)];
 
 /**
@@ -153,6 +168,7 @@ async function unionViewSql(
         return column === 'partition'
           ? `${partition} AS partition`
           : `starts_with(account, 'in-transit:') AS ${column}`;
+      if (name === 'transfer_history' && column === 'amount') return `${SCALED_AMOUNT_SQL} AS amount`;
       if (name === 'label_changes' && column === 'key')
         return `CASE kind WHEN 'account' THEN key + ${firstHandle} ELSE key END AS key`;
       return handles.includes(column) && partition > 0 ? `${column} + ${firstHandle} AS ${column}` : column;
