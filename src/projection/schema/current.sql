@@ -881,6 +881,11 @@ BEGIN
   IF by_time NOT IN ('posting', 'effective') THEN
     RAISE EXCEPTION 'by_time must be posting or effective, not %', by_time USING ERRCODE = 'invalid_parameter_value';
   END IF;
+  IF (octet_length(pattern) NOT BETWEEN 1 AND 128 OR pattern ~ '[^:][*]|[*][^:]')
+     AND NOT EXISTS (SELECT FROM ledger.accounts a WHERE a.name = pattern COLLATE "C") THEN
+    RAISE EXCEPTION 'the pattern "%" is invalid', pattern USING ERRCODE = 'invalid_parameter_value',
+      HINT = 'Write 1 to 128 bytes, with each * as a whole segment, such as sellers:*:payable.';
+  END IF;
   IF to_day - from_day > 36600 THEN
     RAISE EXCEPTION 'a range has at most 36600 days' USING ERRCODE = 'invalid_parameter_value';
   END IF;
