@@ -14,7 +14,6 @@ import { FetchPacer } from './pause';
 import { PendingReads } from './pending-reads';
 import {
   type FromChild,
-  type HistoryQuestion,
   HEARTBEAT_INTERVAL_MS,
   projectedPartitions,
   type ProjectionConfig,
@@ -106,7 +105,6 @@ export class ProjectionProcess {
   private readonly reads = new PendingReads((number) => this.controlPipe?.write(`${number}\n`));
   private readonly statusChanged = new ChangeSignal();
   private readonly backoff = new Backoff(systemRandom, MIN_RESTART_DELAY_MS, MAX_RESTART_DELAY_MS, 0.25);
-  private readonly unsentQuestions: HistoryQuestion[] = [];
   private readonly historyQueries = new PendingHistoryQueries(
     () => `it is ${this.status().state}${this.status().why && ` (${this.status().why})`}`,
   );
@@ -187,11 +185,9 @@ export class ProjectionProcess {
     if (!child?.connected && !isPlannedRestart) {
       throw new HistoryRefusal('PAUSED', `The projection is paused: ${this.status().why}.`);
     }
-    const send = (question: HistoryQuestion): void => {
+    const send = (message: ToChild): void => {
       // During a planned restart there is no child. The query is then sent to the new child when that child starts.
-      if (!child || this.unsentQuestions.push(question) > 1) return;
-      // The reads that the leader has confirmed together all get here before the next tick.
-      process.nextTick(() => this.send(child, { type: 'askAll', questions: this.unsentQuestions.splice(0) }));
+      if (child) this.send(child, message);
     };
     this.pacer.suspendPacing();
     return this.historyQueries.submit(query, needs, deadlineMs, send, partition);
@@ -329,8 +325,6 @@ export class ProjectionProcess {
       this.reads.settle(message);
     } else if (message.type === 'startAgain') {
       this.isPlannedRestart = true;
-    } else if (message.type === 'answers') {
-      for (const answer of message.answers) this.historyQueries.settle(answer);
     } else if (message.type === 'answered' || message.type === 'notAnswered') {
       this.historyQueries.settle(message);
     } else {

@@ -39,40 +39,20 @@ export type ToChild =
    * for cancelling.
    */
   | ({ readonly type: 'read'; readonly number: number } & ReadRequest)
-  | HistoryQuestion
-  /** The queries that began together. An older node sends each on its own, and cannot read `answers`. */
-  | { readonly type: 'askAll'; readonly questions: readonly HistoryQuestion[] }
+  | {
+      readonly type: 'ask';
+      readonly request: number;
+      /** The partition to query. This field is missing if an older version of the node started this process. */
+      readonly group?: number;
+      readonly query: HistoryQuery;
+      readonly needs: AsOf;
+      /** The timeout, in milliseconds from now. */
+      readonly deadlineMs: number;
+    }
   /** The status of a partition that another process projects, and whose queries this process answers. */
   | { readonly type: 'otherStatus'; readonly group: number; readonly status: ProjectionStatus }
   /** Tells the process to finish the transaction in flight, close the database and exit. */
   | { readonly type: 'stop' };
-
-export interface HistoryQuestion {
-  readonly type: 'ask';
-  readonly request: number;
-  /** The partition to query. This field is missing if an older version of the node started this process. */
-  readonly group?: number;
-  readonly query: HistoryQuery;
-  readonly needs: AsOf;
-  /** The timeout, in milliseconds from now. */
-  readonly deadlineMs: number;
-}
-
-export type HistoryAnswer =
-  /** The result of a history query as JSON, which is cheaper for the node to decode than a structured clone. */
-  | {
-      readonly type: 'answered';
-      readonly request: number;
-      readonly answer: string;
-      /** The result's field of this name, which is kept apart so that it needs no escaping. */
-      readonly json?: string | undefined;
-    }
-  | {
-      readonly type: 'notAnswered';
-      readonly request: number;
-      readonly reason: HistoryRefusalReason;
-      readonly message: string;
-    };
 
 export type FromChild =
   /** Requests batches. At most one request per partition is in flight at a time. */
@@ -87,8 +67,20 @@ export type FromChild =
   | { readonly type: 'readFailed'; readonly number: number; readonly reason: ReadFailure; readonly message: string }
   /** Sent on every status change, and every few seconds as a heartbeat. */
   | { readonly type: 'status'; readonly group: number; readonly status: ProjectionStatus }
-  | HistoryAnswer
-  | { readonly type: 'answers'; readonly answers: readonly HistoryAnswer[] }
+  /** The result of a history query as JSON, which is cheaper for the node to decode than a structured clone. */
+  | {
+      readonly type: 'answered';
+      readonly request: number;
+      readonly answer: string;
+      /** The result's field of this name, which is kept apart so that it needs no escaping. */
+      readonly json?: string | undefined;
+    }
+  | {
+      readonly type: 'notAnswered';
+      readonly request: number;
+      readonly reason: HistoryRefusalReason;
+      readonly message: string;
+    }
   /**
    * Announces a planned exit, after which the node restarts the process at once. The process exits for one of two
    * reasons. It has just created the embedded database and now uses four times as much memory as a fresh process, or it

@@ -52,10 +52,7 @@ export function serialize({ body }: Reply): string {
 }
 
 export function send(response: ServerResponse, reply: Reply): void {
-  const content = serialize(reply);
-  // Send a small body as a string, because Node.js can cheaply join a string to the headers. Send a large body as a
-  // Buffer, because the quotas need the unsent size in bytes, and Node.js reports it in characters for a string.
-  const body = content.length > SMALL_MESSAGE_BYTES ? Buffer.from(content, 'utf8') : content;
+  const body = serialize(reply);
   const headers = {
     'Content-Type': reply.contentType ?? 'application/json',
     'Content-Length': Buffer.byteLength(body),
@@ -63,5 +60,7 @@ export function send(response: ServerResponse, reply: Reply): void {
     'X-Content-Type-Options': 'nosniff',
   };
   response.writeHead(reply.status, Object.assign(headers, reply.headers));
-  response.end(body);
+  // Send a small body as a string, because Node.js can cheaply join a string to the headers. Send a large body as a
+  // Buffer, because the quotas need the unsent size in bytes, and Node.js reports it in characters for a string.
+  response.end(body.length > SMALL_MESSAGE_BYTES ? Buffer.from(body, 'utf8') : body);
 }

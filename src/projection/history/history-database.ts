@@ -7,8 +7,6 @@ export interface HistoryStatement {
   readonly sql: string;
   /** Whether it returns the columns `cluster_id`, `raft_index` and `log_offset` of the checkpoint. */
   readonly readsCheckpoint?: boolean;
-  /** Allows `runMerged`. The statement must return exactly one row, and write each parameter as `$n::text`. */
-  readonly isMergeable?: boolean;
 }
 
 export interface StatementCall {
@@ -39,7 +37,7 @@ export interface HistoryDatabase {
    */
   scan(sql: string, parameters: readonly string[]): Promise<readonly TextRow[]>;
   /**
-   * Returns a view for one slot, whose statements pass through `guard`. Those that start together share a round trip.
+   * Returns a view for one query, whose statements pass through `guard`. Those that it starts together share a round trip.
    * A database in this process has no such view, because it cannot lose rows while it is open.
    */
   guardedBy?(guard: StatementGuard): HistoryDatabase;

@@ -1,6 +1,6 @@
 import { type HistoryResultOf, type AsOf, type HistoryQuery } from '../../ledger/history';
 import { SlotQueue } from '../../platform/slot-queue';
-import { type HistoryAnswer, type HistoryQuestion } from '../protocol';
+import { type FromChild, type ToChild } from '../protocol';
 import { HistoryRefusal } from './history-service';
 
 /** Maximum number of history queries that the projection process has at once. Further queries wait in the node. */
@@ -13,9 +13,12 @@ const MAX_WAITING = 1_024;
  */
 const PROCESS_TIMEOUT_FRACTION = 0.9;
 
+type QueryMessage = Extract<ToChild, { type: 'ask' }>;
+type ResponseMessage = Extract<FromChild, { type: 'answered' | 'notAnswered' }>;
+
 interface PendingQuery {
-  readonly queryMessage: HistoryQuestion;
-  readonly onResponse: (message: HistoryAnswer) => void;
+  readonly queryMessage: QueryMessage;
+  readonly onResponse: (message: ResponseMessage) => void;
 }
 
 /**
@@ -43,7 +46,7 @@ export class PendingHistoryQueries {
     query: Q,
     requiredPosition: AsOf,
     deadlineMs: number,
-    send: (message: HistoryQuestion) => void,
+    send: (message: ToChild) => void,
     group = 0,
   ): Promise<HistoryResultOf<Q>> {
     const request = ++this.lastRequestId;
@@ -52,7 +55,7 @@ export class PendingHistoryQueries {
         this.pending.delete(request);
         reject(new HistoryRefusal('BEHIND', `The projection process did not answer in time: ${this.describeState()}.`));
       }, deadlineMs);
-      const queryMessage: HistoryQuestion = {
+      const queryMessage: QueryMessage = {
         type: 'ask',
         request,
         group,
@@ -60,7 +63,7 @@ export class PendingHistoryQueries {
         needs: requiredPosition,
         deadlineMs: deadlineMs * PROCESS_TIMEOUT_FRACTION,
       };
-      const onResponse = (message: HistoryAnswer): void => {
+      const onResponse = (message: ResponseMessage): void => {
         clearTimeout(timer);
         this.pending.delete(request);
         if (message.type === 'notAnswered') return reject(new HistoryRefusal(message.reason, message.message));
@@ -73,12 +76,12 @@ export class PendingHistoryQueries {
   }
 
   /** Delivers a response. The response is dropped if its query has already timed out. */
-  settle(message: HistoryAnswer): void {
+  settle(message: ResponseMessage): void {
     this.pending.get(message.request)?.onResponse(message);
   }
 
   /** Resends all pending queries to the new process after a planned restart. */
-  resendAll(send: (message: HistoryQuestion) => void): void {
+  resendAll(send: (message: ToChild) => void): void {
     for (const { queryMessage } of this.pending.values()) send(queryMessage);
   }
 

@@ -16,16 +16,14 @@ function quoted(text: string | undefined): string {
 }
 
 export function transfersJson(transfers: readonly PastTransfer[]): string {
-  const parts = ['['];
+  let json = '';
   let [labels, labelsJson] = [undefined as PastTransfer['labels'], '{}'];
   for (const transfer of transfers) {
     // The transfers of a transaction usually share one object of labels.
     if (transfer.labels !== labels) labelsJson = JSON.stringify((labels = transfer.labels) ?? {});
-    parts.push(parts.length === 1 ? '' : ',', transferJson(transfer, labelsJson));
+    json += (json === '' ? '' : ',') + transferJson(transfer, labelsJson);
   }
-  parts.push(']');
-  // Unlike `+`, this makes one flat string, so the garbage collector need not copy its many pieces.
-  return parts.join('');
+  return `[${json}]`;
 }
 
 function transferJson(transfer: PastTransfer, labelsJson: string): string {

@@ -1,6 +1,6 @@
 /**
  * Defines the stored columns that a list reads for a transfer, and converts them to a transfer. A window returns all its
- * rows as one text, which is far cheaper to send and to parse than a field for each column. Whatever is not stored
+ * rows as one JSON text, which is far cheaper to send and to parse than a field for each column. Whatever is not stored
  * in the row comes from row-details.ts.
  */
 import { type PastHold, type PastTransfer, type StatementEntry } from '../../ledger/history';
@@ -12,13 +12,12 @@ import { attributesByName, withAttributes } from '../../ledger/commands/transfer
 import { type Labels } from '../../ledger/labels/labels';
 
 const MICROS_PER_MS = 1000;
-const ARRIVAL_PREFIX = 'arrival_';
 
 /**
  * Strips the `arrival_` prefix, so that an incoming cross-partition transfer has the same kind as it has in the payer's
  * partition.
  */
-export const KIND_SQL = `replace(t.kind, '${ARRIVAL_PREFIX}', '')`;
+export const KIND_SQL = `replace(t.kind, 'arrival_', '')`;
 
 function postedSql(account: string): string {
   return `CASE WHEN t.debit_account = ${account}::text::bigint THEN t.payer_credits - t.payer_debits
@@ -32,7 +31,7 @@ const COLUMNS = {
   ...attributesByName(({ name }) => microsSql(`t.${name}`)),
   expiresAt: microsSql('t.expires_at'),
   id: 't.id',
-  kind: 't.kind',
+  kind: KIND_SQL,
   result: 't.result',
   debitHandle: 't.debit_account',
   creditHandle: 't.credit_account',
@@ -47,7 +46,7 @@ const COLUMNS = {
   code: 't.code',
   userData: 't.user_data',
   metadata: `encode(t.metadata, 'hex')`,
-  balancing: 't.balancing',
+  balancing: 'nullif(t.balancing, false)',
   force: 't.force',
   group: 't.group_id',
   refersTo: 't.refers_to',
@@ -62,15 +61,12 @@ export const COLUMN = Object.fromEntries(Object.keys(COLUMNS).map((name, i) => [
   Record<keyof typeof COLUMNS, number>
 >;
 
-/** Returns SQL for the {@link StoredRow} of `t`, as `parseRowLiterals` reads it. */
+/** Returns SQL for the {@link StoredRow} of `t`. */
 export function storedRowSql(labels = COLUMNS.labels, account = '$9'): string {
-  return `ROW(${Object.values({ ...COLUMNS, labels, posted: postedSql(account) }).join(', ')})::text`;
-}
-
-/** Does the same as {@link KIND_SQL}. */
-export function kindOf(row: StoredRow): PastTransfer['kind'] {
-  const kind = row[COLUMN.kind] ?? '';
-  return (kind.startsWith(ARRIVAL_PREFIX) ? kind.slice(ARRIVAL_PREFIX.length) : kind) as PastTransfer['kind'];
+  const values = Object.values({ ...COLUMNS, labels, posted: postedSql(account) }).map(
+    (sql) => `(${sql})::text COLLATE "C"`,
+  );
+  return `ARRAY[${values.join(', ')}]`;
 }
 
 export interface StoredHold extends Pick<PastHold, 'number' | 'amount' | 'status'> {
@@ -109,7 +105,7 @@ export function transferOf(
     offset: parseSafeInteger(row[COLUMN.offset]),
     timestamp,
     id: row[COLUMN.id] ?? '',
-    kind: kindOf(row),
+    kind: row[COLUMN.kind] as PastTransfer['kind'],
     debitHandle: optionalInteger(row[COLUMN.debitHandle]) ?? 0,
     creditHandle: optionalInteger(row[COLUMN.creditHandle]) ?? 0,
     debitAccount: hold?.debitName ?? row[COLUMN.debitName] ?? details.nameOf(row[COLUMN.debitHandle]),
@@ -121,7 +117,7 @@ export function transferOf(
     code: parseSafeInteger(row[COLUMN.code]),
     userData: row[COLUMN.userData] ?? '',
     metadata: row[COLUMN.metadata] ?? '',
-    balancing: row[COLUMN.balancing] === 't',
+    balancing: row[COLUMN.balancing] === 'true',
     timeoutMs: expiresAt === undefined ? 0 : (expiresAt - timestamp) / MICROS_PER_MS,
     subject: row[COLUMN.subject] ?? '',
     reversedBy,
@@ -131,7 +127,7 @@ export function transferOf(
   const refersTo = hold?.pendingId ?? row[COLUMN.refersTo];
   if (group) transfer.group = group;
   if (labels) transfer.labels = parseLabels(labels);
-  if (row[COLUMN.force] === 't') transfer.forced = true;
+  if (row[COLUMN.force] === 'true') transfer.forced = true;
   if (refersTo) transfer.refersTo = refersTo;
   if (hold && transfer.kind !== 'expiry') Object.assign(transfer, holdFields(row, hold));
   return withAttributes(transfer, ({ name }) => optionalInteger(row[COLUMN[name]]));
@@ -158,9 +154,10 @@ function holdFields(
     ...(expiresAt !== undefined && { expiresAt }),
     ...(resolvedBy !== undefined && { resolvedBy }),
   };
-  if (kindOf(row) === 'pending') return { hold, held: formatAtScale(row[COLUMN.held], scale) };
+  if (row[COLUMN.kind] === 'pending') return { hold, held: formatAtScale(row[COLUMN.held], scale) };
   if (row[COLUMN.result] !== 'ok') return {};
-  const afterExpiry = row[COLUMN.force] === 't' && kindOf(row) === 'post' && !/[1-9]/.test(row[COLUMN.released] ?? '');
+  const afterExpiry =
+    row[COLUMN.force] === 'true' && row[COLUMN.kind] === 'post' && !/[1-9]/.test(row[COLUMN.released] ?? '');
   return { changedHold: hold, ...(afterExpiry && { afterExpiry }) };
 }
 

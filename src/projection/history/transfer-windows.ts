@@ -13,7 +13,6 @@ import { parseSafeInteger } from './number-parsing';
 import { type HistoryDatabase, type HistoryStatement } from './history-database';
 import { STATE_COLUMNS_SQL } from './query-range';
 import { scopeParameter, transferInScopeSql } from './read-scope';
-import { parseRowLiterals } from './row-literals';
 import { type SparseIndex, sparseKey, sparseWindowSql } from './sparse-scans';
 import { cutSql, microsSql, offsetBeforeSql, timestampSql } from './sql-fragments';
 import { COLUMN, KIND_SQL, type StoredRow, storedRowSql } from './transfer-row';
@@ -109,14 +108,9 @@ const RARE_FILTERS_SQL = `
    AND ($16::text IS NULL OR ${AMOUNT_SQL} <= $16::text::numeric)
    AND ($19::text IS NULL OR t.id = ANY (ARRAY(SELECT jsonb_array_elements_text($19::text::jsonb))))
    AND ($20::text IS NULL OR ${HAS_MATCH_SQL} = $21::text::boolean AND (t.amount_moved <> 0 OR ${IS_OPEN_HOLD_SQL}))`;
-const NO_RARE_FILTERS_SQL = unusedSql(11, 12, 14, 15, 16, 19, 20, 21, 22);
+const NO_RARE_FILTERS_SQL = `num_nonnulls(${[11, 12, 14, 15, 16, 19, 20, 21, 22].map((n) => `$${n}::text`).join(', ')}) = 0`;
 
-/** Returns a condition that only gives parameters their type. The planner removes it. */
-function unusedSql(...parameters: number[]): string {
-  return `(true OR num_nonnulls(${parameters.map((n) => `$${n}::text`).join(', ')}) = 0)`;
-}
-
-function hasRareFilters({ index }: Pick<IndexScan, 'index'>, query: PastTransfersQuery): boolean {
+function hasRareFilters({ index }: IndexScan, query: PastTransfersQuery): boolean {
   const { ledger, kinds, codes, minAmount, maxAmount, ids, reconciled, labelsAt } = query;
   const filter = ledger ?? kinds ?? codes ?? minAmount ?? maxAmount ?? reconciled ?? labelsAt;
   return filter !== undefined || (ids !== undefined && index !== 'ids');
@@ -128,16 +122,6 @@ function hasRareFilters({ index }: Pick<IndexScan, 'index'>, query: PastTransfer
  */
 export function canReadInOnePass(scan: IndexScan, query: PastTransfersQuery): boolean {
   return query.by === 'posting' && !scan.sortsShifted && !query.scope && !hasRareFilters(scan, query);
-}
-
-const MAX_SHORT_PAGE_ROWS = 100;
-
-/** Whether one small window usually answers the query. */
-export function isShortPage(query: PastTransfersQuery): boolean {
-  const { limit, by, scope, results } = query;
-  const isFiltered =
-    scope !== undefined || results?.includes('ok') === false || hasRareFilters({ index: 'ids' }, query);
-  return limit <= MAX_SHORT_PAGE_ROWS && by === 'posting' && !isFiltered;
 }
 
 const IDS_SQL = `array_agg(t.id) FILTER (WHERE t.result = 'ok') AS ids`;
@@ -162,7 +146,7 @@ function timeRangeSql(time: string, newestFirst: boolean): string {
 function rangeSql(scan: IndexScan): string {
   if (scan.hasEffectiveTime) return timeRangeSql('t.effective_time', scan.newestFirst);
   const [low, high] = offsetBoundsSql(scan);
-  return `${unusedSql(3)} AND t.log_offset > ${low} AND t.log_offset <= ${high}`;
+  return `$3::text IS NOT NULL AND t.log_offset > ${low} AND t.log_offset <= ${high}`;
 }
 
 /** Returns the offset before that part, and its last offset. */
@@ -296,7 +280,7 @@ function statementOf(name: string, scan: IndexScan, restriction: Restriction, is
   const endSql = `SELECT w.log_offset, ${endTimeSql} AS time
     FROM (SELECT partition, log_offset, time, effective_time FROM w ORDER BY ${orderSql('w', !newestFirst)} LIMIT 1) w OFFSET 0`;
   const sql = summarySql(scan, { scannedSql, filtersSql, rowSql, matchesSql, endSql });
-  return { name, readsCheckpoint: true, isMergeable: scan.isOnePass === true, sql };
+  return { name, readsCheckpoint: true, sql };
 }
 
 /** Returns the statement whose only row summarizes the window `scannedSql`. The last two parts read that window as `w`. */
@@ -318,11 +302,11 @@ function summarySql(
   const countSql = `count(*) AS seen${closing ? `, ${closing.aggregate}` : ''}`;
   const windowSql = isOnePass
     ? `(SELECT ${countSql}, ${newestFirst ? 'min' : 'max'}(t.log_offset) AS seen_offset, ${IDS_SQL},
-               string_agg(${rowSql}, '') FILTER (WHERE ${unusedSql(8)} AND ${filtersSql}) AS rows
+               json_agg(${rowSql}) FILTER (WHERE $8::text IS NOT NULL AND ${filtersSql}) AS rows
           FROM (${scannedSql}) t) e`
     : `(SELECT ${countSql} FROM w t) e
        LEFT JOIN LATERAL (${endSql}) z ON true
-       LEFT JOIN LATERAL (SELECT string_agg(${rowSql}, '') AS rows, ${IDS_SQL} FROM (${matchesSql}) t) f ON true`;
+       LEFT JOIN LATERAL (SELECT json_agg(${rowSql}) AS rows, ${IDS_SQL} FROM (${matchesSql}) t) f ON true`;
   return `
 ${tables.length === 0 ? '' : `WITH ${tables.join(', ')}`}
 SELECT ${STATE_COLUMNS_SQL}, e.seen::text, rows::text, ${REVERSALS_SQL} AS reversals,
@@ -439,7 +423,7 @@ function windowOf(summary: TextRow, scan: IndexScan, query: PastTransfersQuery, 
     offset: parseSafeInteger(offset),
   });
   const reversals = reversalsIn(summary);
-  const rows = parseRowLiterals(summary['rows'] ?? '')
+  const rows = (JSON.parse(summary['rows'] ?? '[]') as StoredRow[])
     .map((row) => ({
       row,
       reversedBy: (row[COLUMN.result] === 'ok' ? reversals?.get(row[COLUMN.id] ?? '') : undefined) ?? NO_REVERSALS,
