@@ -30,8 +30,9 @@ interface CopiedPage {
 }
 
 const PAGE_ACCOUNTS = 250;
-/** The background audit compares this many pages, and continues with the next ones in its next run. */
+/** The background audit stops at either of these limits, and continues with the next page in its next run. */
 const PAGES_PER_RUN = 8;
+const ACCOUNTS_PER_RUN = 1_000;
 const MAX_DIFFERING_PAGES = 10;
 const BACKGROUND_WAIT_MS = 2_000;
 const FULL_WAIT_MS = 60_000;
@@ -73,10 +74,12 @@ export class ProjectionCheck {
     const total = counts.reduce((sum, accounts) => sum + pagesIn(accounts), 0);
     if (context.isFull) this.waiting.clear();
     else for (const { place } of [...this.differing.values()]) await this.compare(context, place);
-    for (let page = 0; page < (context.isFull ? total : Math.min(total, PAGES_PER_RUN)); page++) {
+    for (let page = 0, compared = 0; page < total; page++) {
+      if (!context.isFull && (page === PAGES_PER_RUN || compared >= ACCOUNTS_PER_RUN)) return;
       context.onProgress(page / total);
       const { partition, first } = this.next;
       await this.compare(context, this.next);
+      compared += Math.min(PAGE_ACCOUNTS, (counts[partition] ?? 0) - first + 1);
       this.next =
         first + PAGE_ACCOUNTS <= (counts[partition] ?? 0)
           ? { partition, first: first + PAGE_ACCOUNTS }
