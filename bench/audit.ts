@@ -47,7 +47,7 @@ export async function measureAudit(flags: AuditFlags, signal: AbortSignal): Prom
     flags: ['--audit-interval', 'off'],
   });
   try {
-    const title = flags.latency ? 'p99 of transfers, ms' : 'orders/s';
+    const title = flags.latency ? 'p99 of transfers in the median second, ms' : 'orders/s';
     onStep(title);
     const round = flags.latency ? await latencyRound(shop, signal) : orderRound(shop, signal);
     const audited = withAudit(shop, round);
@@ -82,9 +82,13 @@ async function latencyRound({ client, options }: Shop, signal: AbortSignal): Pro
     return 1;
   };
   const maximum = await runClosedLoop({ inFlight: IN_FLIGHT, seconds: WARM_UP_SECONDS, signal, call });
+  const isOver = (elapsed: number): boolean => elapsed >= 1;
+  // One stall of the machine would decide the p99 of a whole round, so a round reports that of its median second.
   return async (seconds) => {
-    const isOver = (elapsed: number): boolean => elapsed >= seconds || signal.aborted;
-    return (await runFixedRate({ perSecond: maximum.perSecond / 2, call, isOver })).percentile(0.99);
+    const percentiles: number[] = [];
+    while (percentiles.length < seconds && !signal.aborted)
+      percentiles.push((await runFixedRate({ perSecond: maximum.perSecond / 2, call, isOver })).percentile(0.99));
+    return medianOf(percentiles);
   };
 }
 
