@@ -33,8 +33,8 @@ export interface AuditStatus {
   readonly unchecked: string[];
 }
 
-/** A slice of the scan takes about a millisecond. With a much shorter pause, a long scan raises the latency of requests. */
-const SLICE_PAUSE_MS = 30;
+/** A slice of the scan takes a fraction of a millisecond. A shorter pause would raise the latency of requests. */
+const SLICE_PAUSE_MS = 15;
 /** The background audit rests this many times as long as it has taken to check the books, including its pauses. */
 const REST_FACTOR = 10;
 const MIN_REST_MS = 500;

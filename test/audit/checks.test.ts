@@ -123,7 +123,7 @@ test('all slices of a scan see one state, while the accounts and holds change', 
     expect(results).toEqual(['ok', 'ok']);
   }
   single.stop();
-  expect(slices).toBe(2);
+  expect(slices).toBe(4);
   expect(step.value).toMatchObject({ sums: new Map([[1, { posted: 0n, held: 0n }]]), mismatches: [] });
   expect(tables.accounts.hot.isFrozen).toBe(false);
 });
@@ -198,4 +198,16 @@ test.each([
     projection: () => (now < pauseMs ? { clusterId: '', state: 'paused' } : undefined),
   });
   expect(result).toEqual({ differences: [], unchecked });
+});
+
+test('a difference beyond 128 bits does not wrap around to zero', async () => {
+  const { accounts } = tablesOf(2);
+  await world.submit(pay('across', 'c', 'a'));
+  await world.untilIdle();
+  for (const handle of [1, 2])
+    accounts.hot.writablePageOf(handle)[accounts.hot.startOf(handle) + HotWord.CREDITS_POSTED + 3] = 2 ** 31;
+  const scan = scanBooks(tablesOf(2));
+  let step = scan.next();
+  while (!step.done) step = scan.next();
+  expect([...step.value!.sums.values()]).toEqual([{ posted: 2n ** 128n, held: 0n }]);
 });

@@ -2,7 +2,7 @@
  * Checks the books of one partition while it goes on applying batches. The scan reads copy-on-write views of the accounts
  * and holds, so all its slices see the same state. It reads no transfers, so its cost does not grow with the history.
  */
-import { add128, fromBigInt128, toBigInt128, word } from '../codecs/words';
+import { add128, compare128, fromBigInt128, isZero128, toBigInt128, word } from '../codecs/words';
 import { type FrozenRows } from '../containers/paged-rows';
 import { reservationsOf } from '../snapshot/state-invariants';
 import { ACCOUNT_IN_TRANSIT, ColdWord, HotWord } from '../tables/account-table';
@@ -40,7 +40,7 @@ export interface ScannedBooks {
  */
 export type BooksScan = Generator<number, ScannedBooks | undefined, void>;
 
-const SLICE_ROWS = 2_048;
+const SLICE_ROWS = 1_024;
 const MAX_MISMATCHES = 10;
 
 export function* scanBooks(tables: Tables): BooksScan {
@@ -65,43 +65,68 @@ export function* scanBooks(tables: Tables): BooksScan {
       const number = row < holdNumbers.rows ? word(holdNumbers.readRow(row, first), 0) : row + 1;
       books.firstExpiry = { hold: number, expiresAt };
     }
+    const sums = new Map<number, LedgerSums>();
     for (let handle = 1; handle < hot.rows; handle++) {
       if (handle % SLICE_ROWS === 0) yield (holdRows.rows + handle) / total;
-      addAccount(books, handle, hot.readRow(handle, first), cold.readRow(handle, second), ofHolds);
+      const ledger = word(hot.readRow(handle, first), HotWord.LEDGER);
+      let sum = sums.get(ledger);
+      if (!sum) sums.set(ledger, (sum = new LedgerSums()));
+      sum.add(first, cold.readRow(handle, second));
+      if ((word(first, HotWord.FLAGS) & ACCOUNT_IN_TRANSIT) !== 0) books.inTransit.push(handle);
+      compareHeld(books, handle, 'debit', second, ofHolds);
+      compareHeld(books, handle, 'credit', second, ofHolds);
     }
+    for (const [ledger, sum] of sums) books.sums.set(ledger, sum.imbalance());
     return books;
   } finally {
     for (const [i, rows] of live.entries()) rows.thaw(views[i] as FrozenRows);
   }
 }
 
-function addAccount(
-  books: ScannedBooks,
-  handle: number,
-  hot: Uint32Array,
-  cold: Uint32Array,
-  totals: HeldTotals,
-): void {
-  const ledger = word(hot, HotWord.LEDGER);
-  let sum = books.sums.get(ledger);
-  if (!sum) books.sums.set(ledger, (sum = { posted: 0n, held: 0n }));
-  const [debits, credits] = [toBigInt128(cold, ColdWord.DEBITS_PENDING), toBigInt128(cold, ColdWord.CREDITS_PENDING)];
-  sum.posted += toBigInt128(hot, HotWord.CREDITS_POSTED) - toBigInt128(hot, HotWord.DEBITS_POSTED);
-  if (credits !== debits) sum.held += credits - debits;
-  if ((word(hot, HotWord.FLAGS) & ACCOUNT_IN_TRANSIT) !== 0) books.inTransit.push(handle);
-  compareHeld(books, handle, 'debit', debits, totals);
-  compareHeld(books, handle, 'credit', credits, totals);
+/** Adds 128-bit amounts in place. A bigint for each account would make garbage whose collection delays requests. */
+class WideSum {
+  private readonly words = new Uint32Array(4);
+  private overflows = 0;
+
+  add(source: Uint32Array, at: number): void {
+    if (isZero128(source, at)) return;
+    add128(this.words, 0, source, at);
+    if (compare128(this.words, 0, source, at) < 0) this.overflows++;
+  }
+
+  get value(): bigint {
+    return (BigInt(this.overflows) << 128n) + toBigInt128(this.words, 0);
+  }
+}
+
+class LedgerSums {
+  private readonly credits = new WideSum();
+  private readonly debits = new WideSum();
+  private readonly heldCredits = new WideSum();
+  private readonly heldDebits = new WideSum();
+
+  add(hot: Uint32Array, cold: Uint32Array): void {
+    this.credits.add(hot, HotWord.CREDITS_POSTED);
+    this.debits.add(hot, HotWord.DEBITS_POSTED);
+    this.heldCredits.add(cold, ColdWord.CREDITS_PENDING);
+    this.heldDebits.add(cold, ColdWord.DEBITS_PENDING);
+  }
+
+  imbalance(): Imbalance {
+    return { posted: this.credits.value - this.debits.value, held: this.heldCredits.value - this.heldDebits.value };
+  }
 }
 
 function compareHeld(
   { mismatches }: ScannedBooks,
   handle: number,
   side: HeldMismatch['side'],
-  held: bigint,
+  cold: Uint32Array,
   totals: HeldTotals,
 ): void {
-  const ofHolds = totals.of(handle, side);
-  if (held !== ofHolds && mismatches.length < MAX_MISMATCHES) mismatches.push({ handle, side, held, ofHolds });
+  const at = side === 'debit' ? ColdWord.DEBITS_PENDING : ColdWord.CREDITS_PENDING;
+  if (totals.equals(handle, side, cold, at) || mismatches.length >= MAX_MISMATCHES) return;
+  mismatches.push({ handle, side, held: toBigInt128(cold, at), ofHolds: totals.of(handle, side) });
 }
 
 const PAGE_ACCOUNTS = 1_024;
@@ -121,6 +146,11 @@ class HeldTotals {
   of(handle: number, side: HeldMismatch['side']): bigint {
     const page = this.pages.get(Math.floor(handle / PAGE_ACCOUNTS));
     return page ? toBigInt128(page, startOf(handle, side)) : 0n;
+  }
+
+  equals(handle: number, side: HeldMismatch['side'], held: Uint32Array, at: number): boolean {
+    const page = this.pages.get(Math.floor(handle / PAGE_ACCOUNTS));
+    return page ? compare128(page, startOf(handle, side), held, at) === 0 : isZero128(held, at);
   }
 
   private writablePageOf(handle: number): Uint32Array {

@@ -58,7 +58,7 @@ export function compare128(a: Uint32Array, ai: number, b: Uint32Array, bi: numbe
   return 0;
 }
 
-/** target += addend. The caller makes sure that the sum is below 2^128. */
+/** target += addend, modulo 2^128. */
 export function add128(target: Uint32Array, ti: number, addend: Uint32Array, ai: number): void {
   let carry = 0;
   for (let i = 0; i < 4; i++) {
