@@ -9,6 +9,7 @@
  * - `apply`: applying a batch that contains that text fails.
  * - those of faulty-disk.cjs, if the node has `--data-dir`.
  */
+const { setImmediate, setInterval } = require('node:timers');
 const fs = require('node:fs');
 const Module = require('node:module');
 require('../support/faulty-disk.cjs');

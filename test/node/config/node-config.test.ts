@@ -59,6 +59,7 @@ describe('the configuration of a node', () => {
       logLevel: 'info',
       logFormat: 'json',
       insecure: false,
+      oidcCheckCertificateBinding: false,
       dev: false,
     });
   });
