@@ -41,8 +41,7 @@ async function sell(
     const balances = balancesOf(name, legs);
     const debits = legs.reduce((sum, [from, , amount]) => sum + (from === name ? amount : 0), 0);
     const funds = areHeld ? debits : -Math.min(...balances);
-    const passesOn = !areHeld && balances.at(-1) === 0 && funds === 0;
-    await shop.openAccounts([name], passesOn ? { max_balance: String(Math.max(...balances)) } : {});
+    await shop.openAccounts([name], areHeld ? {} : { max_balance: String(funds + Math.max(...balances)) });
     if (funds > 0) await shop.pay([transferOf(['mint', name, funds])]);
   }
   const before = await shop.balances(...names);

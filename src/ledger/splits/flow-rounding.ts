@@ -20,21 +20,71 @@ interface RoundedEdge extends Pick<FlowEdge, 'from' | 'to'> {
   isFixed: boolean;
 }
 
+/** Asks that one scaled edge exceeds another by at most `most`. The edges must meet this before they are rounded. */
+export interface MaxGap {
+  readonly upper: number;
+  readonly lower: number;
+  readonly most: bigint;
+}
+
+/** For some edges, by index, whether they have to be rounded up. */
+type Pins = ReadonlyMap<number, boolean>;
+
+/** The search for a rounding within the gaps ends after it has rounded this many edges. */
+const MAX_SEARCHED_EDGES = 8_192;
+
 /**
  * Returns the scaled amount of each edge. In order, each edge gets its nearest integer if the later edges can make up
  * for it.
  * @param flow must be balanced at every node
+ * @param gaps these are ignored if no rounding is found that meets them all, because there need not be one
  */
-export function scaledFlow(flow: readonly FlowEdge[], { numerator, denominator }: Fraction): bigint[] {
-  const edges = flow.map(({ from, to, amount }): RoundedEdge => {
+export function scaledFlow(flow: readonly FlowEdge[], factor: Fraction, gaps: readonly MaxGap[] = []): bigint[] {
+  let budget = MAX_SEARCHED_EDGES;
+  const withinGaps = (pins: Pins, edges = rounded(flow, factor, pins)): RoundedEdge[] | undefined => {
+    budget -= flow.length;
+    if (edges === undefined) return undefined;
+    const amountAt = (index: number): bigint => amountOf(edges[index] as RoundedEdge);
+    const gap = gaps.find(({ upper, lower, most }) => amountAt(upper) - amountAt(lower) > most);
+    if (gap === undefined) return edges;
+    // The upper edge was rounded up and the lower one down, so one of them has to go the other way.
+    const pinned = (index: number, isUp: boolean): RoundedEdge[] | undefined =>
+      budget > 0 && !pins.has(index) ? withinGaps(new Map(pins).set(index, isUp)) : undefined;
+    return nearerOf(pinned(gap.upper, false), pinned(gap.lower, true));
+  };
+  const nearest = rounded(flow, factor, new Map());
+  invariant(nearest !== undefined, 'A balanced flow must have a balanced rounding.');
+  return (withinGaps(new Map(), nearest) ?? nearest).map(amountOf);
+}
+
+/** Returns undefined if the pins allow no balanced rounding. */
+function rounded(
+  flow: readonly FlowEdge[],
+  { numerator, denominator }: Fraction,
+  pins: Pins,
+): RoundedEdge[] | undefined {
+  const edges = flow.map(({ from, to, amount }, index): RoundedEdge => {
     const [floor, rest] = [(amount * numerator) / denominator, (amount * numerator) % denominator];
-    const isUp = 2n * rest >= denominator;
-    return { from, to, floor, isNearerToCeiling: isUp, isUp, isFixed: rest === 0n };
+    const isUp = pins.get(index) ?? 2n * rest >= denominator;
+    return {
+      from,
+      to,
+      floor,
+      isNearerToCeiling: 2n * rest >= denominator,
+      isUp,
+      isFixed: rest === 0n || pins.has(index),
+    };
   });
   const graph = new RoundedFlow(edges);
-  graph.balance();
-  for (const edge of edges) graph.fix(edge);
-  return edges.map(amountOf);
+  if (!graph.balance()) return undefined;
+  for (const edge of edges) if (!edge.isFixed) graph.fix(edge);
+  return edges;
+}
+
+/** Returns the rounding that has the nearest integer at the first edge where the two differ. */
+function nearerOf(a: RoundedEdge[] | undefined, b: RoundedEdge[] | undefined): RoundedEdge[] | undefined {
+  const first = a && b?.find((edge, index) => edge.isUp !== a[index]?.isUp);
+  return first && first.isUp === first.isNearerToCeiling ? b : (a ?? b);
 }
 
 function amountOf({ floor, isUp }: RoundedEdge): bigint {
@@ -62,10 +112,11 @@ class RoundedFlow {
     }
   }
 
-  balance(): void {
+  /** Returns false if the edges that are not fixed cannot balance the flow. */
+  balance(): boolean {
     for (let node = 0; node < this.surplus.length; node++)
-      while ((this.surplus[node] ?? 0n) > 0n)
-        invariant(this.passOn(node), 'A balanced flow must have a balanced rounding.');
+      while ((this.surplus[node] ?? 0n) > 0n) if (!this.passOn(node)) return false;
+    return true;
   }
 
   /** Gives an edge its final amount, and keeps the flow balanced. */

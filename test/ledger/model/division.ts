@@ -76,25 +76,37 @@ function rounded(
     const choices = [nearest, nearest - 1n, nearest + 1n].filter((part) => isNear(part, whole));
     candidates = candidates.flatMap((parts) => choices.map((part) => [...parts, part]));
   }
-  // Counted from its lowest trough, none of an account's troughs is a whole unit off.
+  // Counted from its lowest trough, none of an account's troughs and peaks is a whole unit off.
   const staysLevel = (account: string, parts: readonly bigint[]): boolean => {
-    const ends = troughsOf(account, legs);
+    const ends = turnsOf(account, legs);
     const balances = (amounts: readonly bigint[]): bigint[] =>
       ends.map((end) => -outflow([account], legs.slice(0, end), amounts));
     const [before, after] = [balances(left), balances(parts)];
     const lowest = before.indexOf(before.reduce(least));
     return before.every((balance, i) => isNear(after[i]! - after[lowest]!, balance - before[lowest]!));
   };
-  return candidates.find(
-    (parts) =>
-      groups.every((group) => isNear(outflow(group, legs, parts), outflow(group, legs, left))) &&
-      (!isSteady || legs.every(({ from }) => staysLevel(from, parts))),
-  )!;
+  // Neither the part, taken back from the end, nor what is left takes an account above its highest balance.
+  const staysBelowPeak = (account: string, parts: readonly bigint[]): boolean => {
+    const balances = (amounts: readonly bigint[]): bigint[] => [
+      0n,
+      ...legs.map((_, i) => -outflow([account], legs.slice(0, i + 1), amounts)),
+    ];
+    const [whole, part] = [balances(left), balances(parts)];
+    const reached = whole.flatMap((balance, i) => [balance - part[i]!, whole.at(-1)! - part.at(-1)! + part[i]!]);
+    return reached.every((balance) => whole.some((peak) => balance <= peak));
+  };
+  const isNearEnough = (parts: readonly bigint[]): boolean =>
+    groups.every((group) => isNear(outflow(group, legs, parts), outflow(group, legs, left))) &&
+    (!isSteady || legs.every(({ from }) => staysLevel(from, parts)));
+  const isLowEnough = (parts: readonly bigint[]): boolean =>
+    !isSteady || above >= below || legs.every(({ from }) => staysBelowPeak(from, parts));
+  return candidates.find((parts) => isNearEnough(parts) && isLowEnough(parts)) ?? candidates.find(isNearEnough)!;
 }
 
-/** Returns the numbers of legs after which an account's balance can be at its lowest. */
-function troughsOf(account: string, legs: readonly ModelLeg[]): number[] {
+/** Returns the numbers of legs after which the balance turns, if the account receives money after it has paid. */
+function turnsOf(account: string, legs: readonly ModelLeg[]): number[] {
   const own = legs.flatMap(({ from, to, left }, i) => (left > 0n && [from, to].includes(account) ? i : []));
-  const turns = own.filter((at, i) => legs[at]!.to === account && legs[own[i - 1] ?? at]!.from === account);
-  return [0, ...turns, legs.length];
+  const receives = (at: number): boolean => legs[at]!.to === account;
+  const turns = own.filter((at, i) => receives(at) !== receives(own[i - 1] ?? at));
+  return [0, ...(turns.some(receives) ? turns : []), legs.length];
 }
