@@ -69,6 +69,7 @@ export interface GroupOptions extends Omit<GroupStorageOptions, 'space'> {
     /** The heartbeat interval in milliseconds. */
     readonly heartbeatInterval: number;
     readonly electionTimeout: readonly [number, number];
+    readonly keepOldRefusals?: boolean;
   };
   readonly data: GroupDirectory & { readonly nodeName: string; readonly partitions: number };
   readonly transport: Pick<PeerTransport, 'send' | 'call' | 'isLinked' | 'handleInGroup' | 'closeGroup'>;
@@ -569,7 +570,12 @@ export class GroupRuntime {
       log: this.log,
       activeVersion: () => this.machine.rulesVersion,
       appliedIndex: () => this.replica.appliedIndex,
+      readOutcomes: (offset, count, batches) => this.outcomes.read(offset, count, batches),
+      repairOutcomes: (damage) => this.outcomes.repair(damage),
+      unheldPostsFrom: () => this.machine.oldPosts.unheldPostsFrom,
       isPartitioned: () => this.options.data.partitions > 1,
+      hasLedger: () => this.id < this.options.data.partitions,
+      keepsOldRefusals: this.options.config.keepOldRefusals ?? false,
       events: this.options.events,
     });
     return new RulesUpgrade({
@@ -577,6 +583,7 @@ export class GroupRuntime {
       rules: this.machine.rules,
       activeVersion: () => this.machine.rulesVersion,
       facts: () => facts.find(),
+      awaitsFacts: () => this.machine.oldPosts.awaitsOldRefusals,
       call: (to, method, body) => this.queryMember(to, method, body),
       events: this.options.events,
     });

@@ -14,6 +14,8 @@ interface RulesUpgradeOptions {
   readonly activeVersion: () => number;
   /** Resolves to what the version entry has to say besides the version, or to undefined if that is not known yet. */
   readonly facts?: () => Promise<SwitchFacts | undefined>;
+  /** Whether the entry of the active version has left some facts to a further entry. */
+  readonly awaitsFacts?: () => boolean;
   readonly call: QueryMember;
   readonly events: EventLog;
 }
@@ -49,12 +51,13 @@ export class RulesUpgrade {
    *   be asked
    */
   async step(agreedVersion?: number): Promise<void> {
-    const { replica, rules, activeVersion, events } = this.options;
+    const { replica, rules, activeVersion, awaitsFacts, events } = this.options;
     if (!replica.isLeader) this.proposedVersion = 0;
-    if (this.busy || !replica.isLeader || activeVersion() >= rules.newest) return;
+    if (this.busy || !replica.isLeader || (activeVersion() >= rules.newest && !awaitsFacts?.())) return;
     this.busy = true;
     try {
-      await this.upgrade(agreedVersion);
+      if (!awaitsFacts?.()) await this.upgrade(agreedVersion);
+      if (awaitsFacts?.()) await this.completeFacts();
     } catch (error) {
       if (!(error instanceof ReplicaError)) throw error;
       // The next step retries, on this node or on the next leader.
@@ -87,6 +90,15 @@ export class RulesUpgrade {
       this.proposalPendingUntilIndex = replica.status().lastIndex;
       throw error;
     }
+  }
+
+  /** Repeats the entry of the active version with the missing facts. It does no harm if two leaders do so. */
+  private async completeFacts(): Promise<void> {
+    const { replica, events, activeVersion } = this.options;
+    const facts = await this.options.facts?.();
+    if (facts === undefined) return;
+    await replica.submit(EntryKind.version, encodeRulesVersion(activeVersion(), facts), 0, DEADLINE_MS);
+    events.info({ posts: facts.oldRefusals?.length ?? 0 }, 'the log has been searched for refused forced posts');
   }
 
   /** Returns the highest version that all members support, or 0 if any member does not respond. */

@@ -1,6 +1,7 @@
 import { KEPT_REFUSALS_VERSION } from './commands/versions';
 import { invariant } from './invariant';
 import type { LedgerBatch, LedgerState } from './state';
+import { REFUSAL_KEY_BYTES } from './tables/old-refusals';
 import type { SwitchFacts } from './tables/tables';
 
 /** One version of the ledger's rules. Once a version is released, its decisions must never change. */
@@ -96,17 +97,29 @@ export class Rules {
   }
 }
 
-const At = { VERSION: 0, FLAGS: 4, UNHELD_POSTS_FROM: 5, END: 11 } as const;
-const PARTITIONED_FLAG = 1;
+const At = { VERSION: 0, FLAGS: 4, UNHELD_POSTS_FROM: 5, KEY_COUNT: 11, KEYS: 15 } as const;
+const Flag = { PARTITIONED: 1, AWAITS_OLD_REFUSALS: 2, REFUSES_UNHELD_POSTS: 4 } as const;
 const OFFSET_BYTES = 6;
 
-/** Encodes the version as a u32, and the facts as a byte of flags and a u48. Newer programs may append more fields. */
-export function encodeRulesVersion(version: number, { isPartitioned, unheldPostsFrom = 0 }: SwitchFacts = {}): Buffer {
-  const payload = Buffer.alloc(At.END);
+/**
+ * Encodes the version as a u32, and the facts as a byte of flags, a u48, and a u32 with that many keys. Newer programs may
+ * append more fields.
+ */
+export function encodeRulesVersion(version: number, facts: SwitchFacts = {}): Buffer {
+  const { unheldPostsFrom = 0, oldRefusals = [] } = facts;
+  const payload = Buffer.alloc(At.KEYS + oldRefusals.length * REFUSAL_KEY_BYTES);
+  const flags =
+    (facts.isPartitioned ? Flag.PARTITIONED : 0) |
+    (facts.awaitsOldRefusals ? Flag.AWAITS_OLD_REFUSALS : 0) |
+    (facts.refusesUnheldPosts ? Flag.REFUSES_UNHELD_POSTS : 0);
   payload.writeUInt32LE(version, At.VERSION);
-  payload.writeUInt8(isPartitioned ? PARTITIONED_FLAG : 0, At.FLAGS);
+  if (version < KEPT_REFUSALS_VERSION) return payload.subarray(0, At.FLAGS);
+  payload.writeUInt8(flags, At.FLAGS);
   payload.writeUIntLE(unheldPostsFrom, At.UNHELD_POSTS_FROM, OFFSET_BYTES);
-  return version >= KEPT_REFUSALS_VERSION ? payload : payload.subarray(0, At.FLAGS);
+  if (oldRefusals.length === 0) return payload.subarray(0, At.KEY_COUNT);
+  payload.writeUInt32LE(oldRefusals.length, At.KEY_COUNT);
+  payload.write(oldRefusals.join(''), At.KEYS, 'hex');
+  return payload;
 }
 
 /** Returns 0 if the payload is too short; switching to version 0 has no effect. */
@@ -115,9 +128,16 @@ export function decodeRulesVersion(payload: Buffer): number {
 }
 
 export function decodeSwitchFacts(payload: Buffer): SwitchFacts {
-  if (payload.length < At.END) return {};
+  if (payload.length < At.KEY_COUNT) return {};
+  const flags = payload.readUInt8(At.FLAGS);
+  const count = payload.length < At.KEYS ? 0 : payload.readUInt32LE(At.KEY_COUNT);
+  const startOf = (key: number): number => At.KEYS + key * REFUSAL_KEY_BYTES;
+  invariant(count === 0 || startOf(count) <= payload.length, 'A version entry must contain all of its keys.');
   return {
-    isPartitioned: (payload.readUInt8(At.FLAGS) & PARTITIONED_FLAG) !== 0,
+    isPartitioned: (flags & Flag.PARTITIONED) !== 0,
+    awaitsOldRefusals: (flags & Flag.AWAITS_OLD_REFUSALS) !== 0,
+    refusesUnheldPosts: (flags & Flag.REFUSES_UNHELD_POSTS) !== 0,
     unheldPostsFrom: payload.readUIntLE(At.UNHELD_POSTS_FROM, OFFSET_BYTES),
+    oldRefusals: Array.from({ length: count }, (_, key) => payload.toString('hex', startOf(key), startOf(key + 1))),
   };
 }

@@ -72,6 +72,11 @@ export class LedgerState {
     return this.tables.rulesVersion;
   }
 
+  /** What the state knows of the forced posts that older rules refused. */
+  get oldPosts(): Pick<Tables['rounds'], 'awaitsOldRefusals' | 'unheldPostsFrom'> {
+    return this.tables.rounds;
+  }
+
   /**
    * The number of transfers by result, for metrics. Unlike the reader's counts, these counts include the result codes
    * that are counted only in memory, so they can differ between nodes.

@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { OldRefusals } from '../../src/ledger/tables/old-refusals';
 import { compareAccounts } from '../../src/offline/repartition/balance-report';
 import { LedgerReplay } from '../../src/offline/repartition/ledger-replay';
 import { NewLedger } from '../../src/offline/repartition/new-ledger';
@@ -22,7 +23,8 @@ export async function repartitioned(
 ): Promise<{ old: OldPartition[]; ledger: NewLedger }> {
   const place = mkdtempSync(join(folder, 'run-'));
   const old = logs.map(
-    (log, i) => new OldPartition(i, scratchMachine(files, join(place, 'none', 'snapshots'), i), log.values()),
+    (log, i) =>
+      new OldPartition(i, scratchMachine(files, join(place, 'none', 'snapshots'), i), log.values(), new OldRefusals()),
   );
   const partitions: NewPartition[] = [];
   for (let number = 0; number < count; number++) partitions.push(await NewPartition.open(number, files, place));
@@ -36,6 +38,7 @@ export async function repartitioned(
 
 export async function logOf(partition: NewPartition): Promise<Buffer[]> {
   const log: Buffer[] = [];
+  partition.finish(false, new OldRefusals());
   const source = await partition.toBackupSource({} as BackupHeader, 0);
   for await (const { batches } of source.entries()) log.push(...batches);
   return log;

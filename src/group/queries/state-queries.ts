@@ -42,6 +42,7 @@ const QUERIES = {
   incomingHolds: (reader, handle: number) => reader.rounds.incomingHolds(handle),
   areHoldsOpen: (reader, starts: readonly number[]) => reader.rounds.areHoldsOpen(starts),
   changesLockedLimits: (reader, ledger: string, chart: ChartLimits) => reader.rounds.changesLockedLimits(ledger, chart),
+  keepsOldRefusal: (reader, id: string) => reader.rounds.keepsOldRefusal(idOf(id)),
   copyAccount: (reader, account: AccountRef) => reader.rounds.account(account),
   copyTransfer: (reader, id: string) => reader.rounds.transfer(idOf(id)),
   copyIncoming: (reader, id: string, from: number, start: number) => reader.rounds.incoming(idOf(id), from, start),

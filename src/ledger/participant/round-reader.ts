@@ -10,6 +10,7 @@ import { type Claim, findClaim } from '../tables/claim-rows';
 import { findIncomingTransfer } from '../tables/incoming-transfer';
 import { type ChartLimits, changesLockedLimits } from '../tables/locked-settings';
 import { NoteKind } from '../tables/note-table';
+import { keepsOldRefusal } from '../tables/old-refusals';
 import { type RoundTable } from '../tables/round-table';
 import { type Tables } from '../tables/tables';
 import { TransferExtras } from '../tables/transfer-extras';
@@ -119,6 +120,11 @@ export class RoundReader {
   /** See `changesLockedLimits`. This query requires rules version 7. */
   changesLockedLimits(ledger: string, chart: ChartLimits): boolean {
     return changesLockedLimits(this.tables, ledger, chart);
+  }
+
+  /** See `keepsOldRefusal`. This query requires rules version 7. */
+  keepsOldRefusal(post: TransferId): boolean {
+    return keepsOldRefusal(this.tables, idFieldsOf(post).id.words);
   }
 
   /** Whether the payer's side of each of these cross-partition holds is open. */

@@ -28,6 +28,8 @@ export const NoteKind = {
   LABELS_CHANGED_AT: 10,
   /** Only in the coordinator's copy of a transfer: present if `endedUnderOldRules` holds for it. The key is its row. */
   OLD_END: 11,
+  /** Present for a forced post that old-refusals.ts describes. The key is its id, and the value is empty. */
+  OLD_REFUSAL: 12,
   /** How the ledger's partitions are replicated, see metadata/replication.ts. The key is 0. */
   REPLICATION: 20,
   /** See `hasOnlyClaimedIds` in metadata/replication.ts. The key is 0, and the value is a cluster id or empty. */
@@ -61,6 +63,7 @@ const OWNERS: Readonly<Record<NoteKind, NoteOwner | undefined>> = {
   [NoteKind.ACCOUNT_LABELS]: undefined,
   [NoteKind.SPENDING_LIMITS]: undefined,
   [NoteKind.OLD_END]: undefined,
+  [NoteKind.OLD_REFUSAL]: undefined,
   [NoteKind.REPLICATION]: undefined,
   [NoteKind.ONLY_CLAIMED_IDS]: undefined,
   [NoteKind.PLACEMENT_KEYS]: undefined,

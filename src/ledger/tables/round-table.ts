@@ -16,6 +16,10 @@ export class RoundTable {
   firstOffset = 0;
   /** From rules version 7 on: the offset at which a forced post first needed no open hold; see `endedUnderOldRules`. */
   unheldPostsFrom = 0;
+  /** Whether the leader still has to search the log for the posts that old-refusals.ts describes. */
+  awaitsOldRefusals = false;
+  /** Whether every forced post of an unknown or refused hold gets the refusal of rules version 5. */
+  refusesUnheldPosts = false;
   /** The number of the last delivery that this partition has applied. */
   applied = 0;
   /** How many numbers from FIRST_DECIDED_START on this partition's payers have used. */

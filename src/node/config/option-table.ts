@@ -86,6 +86,7 @@ export const OPTIONS: readonly OptionSpec[] = [
   valueOption('archive-renamed-to', 'NAME', 'lets the cluster keep its archive while it gets this --cluster-name'),
   valueOption('catch-up-bytes', 'SIZE', 'bytes per second sent to a member that is catching up', { default: '32MiB' }),
   valueOption('dedup-age', 'DURATION', 'how long ids are remembered, fixed at bootstrap (default: for ever)'),
+  switchOption('keep-old-refusals', 'at an upgrade, keep refusing all forced posts that version 0.3 may have refused'),
   valueOption('refusal-quota', 'N|off', 'refusals that use up an id, per caller and hour', { default: '1000000' }),
   ...LIMIT_OPTIONS,
   valueOption('election-timeout', 'MIN-MAX', 'randomised election timeout', { default: '300ms-600ms' }),

@@ -364,7 +364,7 @@ export class NodeGroups {
       const { rulesVersion } = this.options.first.machine;
       // Ledger partitions upgrade even if a member is down, because writes wait until all ledger partitions have the
       // same rules version.
-      if (machine.rulesVersion < rulesVersion)
+      if (machine.rulesVersion < rulesVersion || machine.oldPosts.awaitsOldRefusals)
         void rulesUpgrade.step(id < this.options.data.partitions ? rulesVersion : undefined);
       for (const server of replica.status().configuration.servers)
         if (server.rpcAddr !== '') members.set(server.id, server);

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { type LedgerMachine } from '../../group/ledger-machine';
 import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../../ledger/records/outcome-row';
 import { encodeRulesVersion } from '../../ledger/rules-versions';
+import { type OldRefusals } from '../../ledger/tables/old-refusals';
 import { BatchKind, readHeader, sealBatch } from '../../log/batch';
 import { encodeValues, iterateChunks, withSubject } from '../../log/chunk';
 import { boundaryAfter, INITIAL_BOUNDARY } from '../../log/continuity';
@@ -50,9 +51,15 @@ export class NewPartition {
   switchRules(version: number, isPartitioned = false): void {
     if (version <= this.reader.rulesVersion()) return;
     if (version === UNHELD_POSTS_VERSION) this.unheldPostsFrom = this.end.nextOffset;
-    this.append(BatchKind.Version, 0, 1, [
-      encodeRulesVersion(version, { isPartitioned, unheldPostsFrom: this.unheldPostsFrom }),
-    ]);
+    this.append(BatchKind.Version, 0, 1, [encodeRulesVersion(version, { isPartitioned })]);
+  }
+
+  /** Activates the newest rules. The old refusals come last, because the old cluster may have learnt of them late. */
+  finish(isPartitioned: boolean, refusals: OldRefusals): void {
+    const [{ newest }, { unheldPostsFrom }] = [this.machine.rules, this];
+    this.switchRules(newest, isPartitioned);
+    if (unheldPostsFrom > 0 || !refusals.isEmpty)
+      this.append(BatchKind.Version, 0, 1, [encodeRulesVersion(newest, { unheldPostsFrom, ...refusals.facts })]);
   }
 
   get reader(): LedgerMachine['reader'] {
@@ -115,7 +122,6 @@ export class NewPartition {
 
   /** Returns the whole log as a backup source, from which the new data directory is created. */
   toBackupSource(oldHeader: BackupHeader, partitions: number): Promise<BackupSource> {
-    this.switchRules(this.machine.rules.newest, partitions > 1);
     this.machine.assertInvariants();
     const { index: lastIndex, nextOffset } = this.end;
     const groupFields = { group: this.number, partitions, before: INITIAL_BOUNDARY, snapshot: undefined };

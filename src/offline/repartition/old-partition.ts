@@ -8,6 +8,10 @@ import { type Effect } from '../../ledger/commands/round-commands';
 import { readSeenOffsets, type SeenOffset } from '../../ledger/codecs/seen-offsets';
 import { type SplitCommand } from '../../ledger/commands/split-command';
 import { decidedRecord } from '../../ledger/splits/leg-records';
+import { UNHELD_POSTS_VERSION } from '../../ledger/commands/versions';
+import { payerSideOf } from '../../ledger/records/payer-side';
+import { decodeSwitchFacts } from '../../ledger/rules-versions';
+import { type OldRefusals } from '../../ledger/tables/old-refusals';
 import { type BatchHeader, BatchKind, payloadOf, readHeader } from '../../log/batch';
 import { type Chunk, chunksIfValid, RecordType } from '../../log/chunk';
 import { transferAt } from '../../partitions/packed-rows';
@@ -62,6 +66,7 @@ export class OldPartition {
     readonly number: number,
     readonly machine: LedgerMachine,
     private readonly batches: AsyncIterator<Buffer> | Iterator<Buffer>,
+    private readonly refusals: OldRefusals,
   ) {}
 
   /** The next record of the current batch, or undefined if all have been taken. */
@@ -115,7 +120,10 @@ export class OldPartition {
     const rulesVersion = this.machine.reader.rulesVersion();
     const hasRecords = header.kind === BatchKind.Records || header.kind === BatchKind.System;
     const records = hasRecords ? recordsOf(chunksIfValid(payloadOf(step.value)), outcomes) : [];
+    if (header.kind === BatchKind.Version) this.refusals.addFacts(decodeSwitchFacts(payloadOf(step.value)));
     for (const { command, outcome, bytes } of records) {
+      if (rulesVersion < UNHELD_POSTS_VERSION && outcome.result === ResultCode.PENDING_TRANSFER_NOT_FOUND)
+        this.refusals.addRequest(command && payerSideOf(command));
       const round = committedRound(command, outcome);
       if (round) this.rounds.push({ ...round, rulesVersion, seen: readSeenOffsets(bytes) });
     }

@@ -1,5 +1,6 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
+import { OldRefusals } from '../../ledger/tables/old-refusals';
 import { StartupError } from '../../platform/startup-error';
 import type { BackupHeader, BackupSource } from '../../raft/backup';
 import { REPARTITION_FOLDER, staysInPlace } from '../directory-swap';
@@ -117,8 +118,10 @@ async function replay(
   let doneBytes = 0;
   const onBytes = (bytes: number): void => onProgress((doneBytes += bytes), expectedBytes, 'replaying');
   const snapshots = join(folder, 'none', 'snapshots');
+  const refusals = new OldRefusals();
   const oldPartitions = logs.map(
-    (log, number) => new OldPartition(number, scratchMachine(files, snapshots, number), batchesOf(log, onBytes)),
+    (log, number) =>
+      new OldPartition(number, scratchMachine(files, snapshots, number), batchesOf(log, onBytes), refusals),
   );
   try {
     if (placementKeys) ledger.usePlacementKeys();
@@ -131,6 +134,7 @@ async function replay(
     // Under another id, the cluster does not rely on claims, and looks for used ids in all partitions.
     const clusterId = ledger.claims.areComplete && !mayHaveLooseLegs ? ledger.clusterId : undefined;
     const ledgers = withDecisionsSettled(oldPartitions, () => compareAccounts(ledgerReplay.oldReader, ledger.reader));
+    for (const partition of ledger.partitions) partition.finish(ledger.partitions.length > 1, refusals);
     return { ledgers, clusterId, changedRefusals: ledgerReplay.transfers.changedRefusals };
   } finally {
     for (const { machine } of oldPartitions) await machine.close();

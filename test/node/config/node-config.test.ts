@@ -42,6 +42,7 @@ describe('the configuration of a node', () => {
       database: { kind: 'embedded' },
       partitions: 1,
       placementKeys: false,
+      keepOldRefusals: false,
       segmentBytes: 64 << 20,
       retentionBytes: undefined,
       retentionAge: undefined,
