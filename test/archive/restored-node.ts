@@ -6,6 +6,7 @@ import { freePorts } from '../../src/bench/free-ports';
 import { NodeProcess } from '../../src/bench/node-process';
 import { type CredentialOptions, LedgerClient } from '../../src/client';
 import { runCommand } from '../cli/node-command';
+import { auditAndClose } from '../support/final-audit';
 import { eventually } from '../support/until';
 
 export const TIMEOUT_MS = 180_000;
@@ -51,7 +52,7 @@ export async function withNode(
     // The cause comes first, because a long report may be truncated.
     throw new Error(`${String(error).slice(0, 1_000)}\nThe log of ${name}:\n${node.log(3_000)}`, { cause: error });
   } finally {
-    await node.stop();
+    await auditAndClose([node], () => node.stop());
   }
 }
 

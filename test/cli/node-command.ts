@@ -24,7 +24,7 @@ process.once('exit', () => {
 export class NodeCommand {
   private stdout = '';
   private stderr = '';
-  private readonly child: ChildProcess;
+  readonly child: ChildProcess;
   readonly ended: Promise<Ended>;
 
   constructor(args: readonly string[], { env = {}, cwd }: Surroundings = {}) {

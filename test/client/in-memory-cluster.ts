@@ -11,6 +11,7 @@ import { NodeError } from '../../src/errors/node-error';
 import { type ServerView } from '../../src/group/node-port';
 import { type Admission } from '../../src/security/admission';
 import { withoutAccessControl } from '../support/api-servers';
+import { auditAndClose } from '../support/final-audit';
 import { SingleNodePort, backendOf } from '../support/single-node-port';
 
 /**
@@ -167,7 +168,8 @@ export class InMemoryCluster {
   }
 
   async close(): Promise<void> {
-    await Promise.all(this.apis.map((api) => api.die()));
+    const state = { name: 'the shared state', ledger: this.shared.backend.ledger };
+    await auditAndClose([state], () => Promise.all(this.apis.map((api) => api.die())));
   }
 }
 

@@ -8,6 +8,7 @@ import { mergeSources } from '../../src/node/config/sources';
 import { LedgerNode, type ProgramParts } from '../../src/node/ledger-node';
 import { clientDefinition } from '../../src/proto/load';
 import { recordedEvents, type RecordedEvents } from '../node/recorded-events';
+import { auditAndClose } from '../support/final-audit';
 import { eventually } from '../support/until';
 
 export const NODES = 3;
@@ -99,8 +100,10 @@ export class DamagedCluster {
     await member?.node.stop();
   }
 
+  /** Audits the running nodes first. Damaged files are no excuse for wrong books. */
   async stopAll(): Promise<void> {
-    await Promise.all(this.members.map((_, n) => this.stop(n)));
+    const nodes = this.members.flatMap((member, n) => (member ? { name: `node-${n + 1}`, node: member.node } : []));
+    await auditAndClose(nodes, () => Promise.all(this.members.map((_, n) => this.stop(n))));
   }
 
   client(nodes: readonly number[], timeoutMs = 10_000): Promise<LedgerClient> {

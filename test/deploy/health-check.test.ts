@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { basename, join } from 'node:path';
-import { ClusterProcess } from '../../src/bench/cluster-process';
 import { read, ROOT } from '../docs/documents';
+import { ClusterProcess } from '../support/cluster-process';
 
 const SCRIPT = 'docker/health-check.cjs';
 

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { freePorts } from '../../src/bench/free-ports';
+import { auditAndClose, auditedChild } from '../support/final-audit';
 import { ROOT } from './documents';
 
 const START_DEADLINE = 100_000;
@@ -58,10 +59,11 @@ export class DevNode {
 
   /** @returns the exit status */
   async stop(): Promise<number | null> {
-    if (this.child.exitCode === null) {
+    await auditAndClose([auditedChild('the node', this.child)], async () => {
+      if (this.child.exitCode !== null) return;
       this.child.kill('SIGTERM');
       await once(this.child, 'exit');
-    }
+    });
     return this.child.exitCode;
   }
 }

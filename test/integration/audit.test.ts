@@ -143,6 +143,7 @@ test(
   'health is never green after a restart with wrong books',
   async () => {
     const wrong = await ClusterProcess.start({ nodes: 1, database: 'off', program: cluster.node(0).program });
+    wrong.hasBrokenBooks = true;
     const own = await LedgerClient.connect({ addresses: wrong.addresses, timeoutMs: 60_000 });
     try {
       await own.openAccounts(ACCOUNTS.map((name) => ({ name, ledger: 'USD', minBalance: null })));

@@ -5,6 +5,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { freePorts } from '../../src/bench/free-ports';
 import { NodeProcess } from '../../src/bench/node-process';
 import { LedgerClient } from '../../src/client';
+import { auditAndKill } from '../support/final-audit';
 import { type SeededRandom } from '../support/seeded-random';
 
 export interface BootstrapMembersOptions {
@@ -116,7 +117,7 @@ export class BootstrapMembers {
 
   async close(): Promise<void> {
     for (const node of this.nodes) node.resume();
-    await Promise.all(this.nodes.map((node) => node.kill9()));
+    await auditAndKill(this.nodes);
     rmSync(this.folder, { recursive: true, force: true, maxRetries: 3 });
   }
 }

@@ -7,6 +7,7 @@ import { LedgerClient, type MemberView } from '../../src/client';
 import { NodeProcess, type NodeAddresses } from '../../src/bench/node-process';
 import { NodeCommand } from '../cli/node-command';
 import { STEADY } from '../support/cluster-process';
+import { auditAndKill } from '../support/final-audit';
 
 const TIMEOUT_MS = 120_000;
 /** Each poll opens a connection, which takes CPU time from the nodes. */
@@ -120,9 +121,9 @@ export class ChangingCluster {
       .map((line) => `${String(line['change'])} ${String(line['node'])}`);
   }
 
-  /** Stops all processes, so that none of their files stay open. */
+  /** Audits and stops all processes, so that none of their files stay open. */
   async stopAll(): Promise<void> {
-    await Promise.all([...this.nodes.values()].map((node) => node.kill9()));
+    await auditAndKill([...this.nodes.values()]);
   }
 
   async close(): Promise<void> {

@@ -6,6 +6,7 @@ import { Client, credentials, type MethodDefinition } from '@grpc/grpc-js';
 import { freePorts } from '../../src/bench/free-ports';
 import { NodeCommand } from '../cli/node-command';
 import { call } from '../support/api-servers';
+import { auditAndClose, auditedChild } from '../support/final-audit';
 
 /** Runs `ledger-node --dev` in its own process. Tests reach it only from outside, through three loopback ports. */
 export class DevNode {
@@ -68,11 +69,13 @@ export class DevNode {
     return this.process.lines().filter((line) => Number(line['level']) >= 50);
   }
 
-  /** Stops the node and returns its exit status. */
+  /** Audits and stops the node and returns its exit status. */
   async stop(): Promise<number | null> {
     this.grpc.close();
-    this.process.signal('SIGTERM');
-    const { code } = await this.process.ended;
+    const { code } = await auditAndClose([auditedChild('the node', this.process.child)], () => {
+      this.process.signal('SIGTERM');
+      return this.process.ended;
+    });
     rmSync(this.folder, { recursive: true, force: true });
     return code;
   }

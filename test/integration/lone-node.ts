@@ -6,6 +6,8 @@ import { tmpdir } from 'node:os';
 import { basename, join, resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { freePorts } from '../../src/bench/free-ports';
+import { auditVariables } from '../support/audit-requests.cjs';
+import { auditAndClose, auditedChild } from '../support/final-audit';
 
 const PROGRAM = resolve(__dirname, '../../dist/cli/ledger-node.js');
 
@@ -32,7 +34,7 @@ export async function startLoneNode(flags: string[], { environment = {}, openFil
     gossip,
   ];
   const child = spawn('bash', ['-c', 'ulimit -n "$0" && exec "$@"', openFiles, ...command, ...flags], {
-    env: { PATH: process.env['PATH'], ...environment },
+    env: { PATH: process.env['PATH'], ...environment, ...auditVariables(environment['NODE_OPTIONS']) },
     stdio: ['ignore', 'ignore', 'pipe'],
   });
   const exited = once(child, 'exit');
@@ -48,5 +50,5 @@ export async function startLoneNode(flags: string[], { environment = {}, openFil
     await close();
     throw new Error(`The node did not start:\n${log}`);
   }
-  return { rpc, http, close, log: () => log };
+  return { rpc, http, close: () => auditAndClose([auditedChild('n1', child)], close), log: () => log };
 }

@@ -1,5 +1,5 @@
-import { ClusterProcess } from '../../src/bench/cluster-process';
 import { LedgerClient } from '../../src/client';
+import { ClusterProcess } from '../support/cluster-process';
 
 test('a new cluster with four partitions survives the loss of its first node once no partition is moving', async () => {
   const cluster = await ClusterProcess.start({ nodes: 3, flags: ['--partitions', '4'] });

@@ -3,6 +3,7 @@ import { checkProjection, rebuildProjection } from '../../src/offline/projection
 import { NodeFiles } from '../../src/platform/node-files';
 import { PostgresDatabase } from '../../src/projection/postgres/postgres-database';
 import { ClusterProcess } from '../support/cluster-process';
+import { auditAndClose } from '../support/final-audit';
 import { start, type TestPostgres } from '../support/postgres';
 
 const PARTITIONS = 3;
@@ -318,7 +319,7 @@ describe('a ledger of several partitions answers like one of a single partition'
   });
 
   test('and its rows, in the embedded Postgres and on a server, can be verified and rebuilt', async () => {
-    await Promise.all(clusters.map((cluster) => cluster.stop(0)));
+    await Promise.all(clusters.map((cluster) => auditAndClose(cluster.nodes, () => cluster.stop(0))));
     const node = { dataDir: clusters[1]!.node(0).dataDir, files: new NodeFiles(), onProgress: () => undefined };
     const embedded = { ...node, database: { kind: 'embedded' } } as const;
     const report = await checkProjection(embedded);

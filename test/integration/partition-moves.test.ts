@@ -11,6 +11,7 @@ import { waitForPlacement } from '../../src/bench/spread-cluster';
 import { LedgerClient, partitionOfKey } from '../../src/client';
 import { ledger } from '../cli/ledger/run-command';
 import { ClusterProcess } from '../support/cluster-process';
+import { auditAndKill } from '../support/final-audit';
 import { pinnedClient } from '../support/pinned-client';
 import { runCommand } from '../cli/node-command';
 
@@ -92,7 +93,7 @@ async function expectRestored(name: string, folder = cluster.folder): Promise<vo
     const restored = await pinnedClient(addresses.rpc);
     expect(await balancesFrom(restored).finally(() => restored.close())).toEqual(expected);
   } finally {
-    await node.kill9();
+    await auditAndKill([node]);
   }
 }
 
@@ -175,7 +176,7 @@ test(
   async () => {
     const [online, offline] = [join(cluster.folder, 'online.backup'), join(cluster.folder, 'offline.backup')];
     expect(await runCommand(['backup', '--addr', cluster.addresses[5]!, '--to', online])).toMatchObject({ code: 0 });
-    await Promise.all(cluster.nodes.map((node) => node.kill9()));
+    await auditAndKill(cluster.nodes);
     const [first = '', ...others] = cluster.nodes.map(({ dataDir }) => dataDir);
     const alone = await runCommand(['recover', '--force-new-cluster', '--yes', '--data-dir', first]);
     expect(alone).toMatchObject({ code: 1, stderr: expect.stringContaining('with --partitions-from') });

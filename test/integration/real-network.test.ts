@@ -9,6 +9,7 @@ import { Links } from '../soak/links';
 import { TcpProxy } from '../soak/tcp-proxy';
 import { UdpProxy } from '../soak/udp-proxy';
 import { makeEveryRequest } from '../support/every-request';
+import { auditAndKill } from '../support/final-audit';
 import { SeededRandom } from '../support/seeded-random';
 import { command, eventually } from './failures/failure-table';
 
@@ -83,7 +84,7 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await client?.close();
-  await Promise.all(nodes.filter(({ isRunning }) => isRunning).map((node) => node.kill9()));
+  await auditAndKill(nodes);
   links.repair();
   for (const proxy of proxies) proxy.refuse();
   gossipProxy?.close();

@@ -2,10 +2,10 @@ import { createHash, randomUUID, X509Certificate } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { get } from 'node:https';
 import { join } from 'node:path';
-import { ClusterProcess } from '../../src/bench/cluster-process';
 import { LedgerClient } from '../../src/client';
 import { Operator } from '../docs/operator';
 import { AUDIENCE, ISSUER, TokenIssuer } from '../security/support/token-issuer';
+import { ClusterProcess } from '../support/cluster-process';
 
 let issuer: TokenIssuer;
 let cluster: ClusterProcess;

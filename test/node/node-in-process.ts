@@ -7,6 +7,7 @@ import type { Rules } from '../../src/ledger/rules-versions';
 import { nodeConfig } from '../../src/node/config/node-config';
 import { mergeSources } from '../../src/node/config/sources';
 import { LedgerNode, type ProgramParts } from '../../src/node/ledger-node';
+import { auditAndClose } from '../support/final-audit';
 import { recordedEvents, type RecordedEvents } from './recorded-events';
 
 const POLL_MS = 25;
@@ -25,6 +26,8 @@ export class NodesInProcess {
   private readonly running = new Map<string, LedgerNode>();
   private readonly addresses = new Map<string, readonly [string, string]>();
   readonly failures: unknown[] = [];
+  /** A test that breaks the books on purpose sets this, so that it does not end with the audit. */
+  hasBrokenBooks = false;
 
   /**
    * Starts a node with this name. The first node bootstraps the cluster, and the others join it. Rejects if the node
@@ -131,8 +134,11 @@ export class NodesInProcess {
   }
 
   async close(): Promise<void> {
-    for (const name of [...this.running.keys()]) await this.stop(name);
-    rmSync(this.folder, { recursive: true, force: true, maxRetries: 3 });
+    const nodes = Array.from(this.running, ([name, node]) => ({ name, node }));
+    await auditAndClose(this.hasBrokenBooks ? [] : nodes, async () => {
+      for (const name of [...this.running.keys()]) await this.stop(name);
+      rmSync(this.folder, { recursive: true, force: true, maxRetries: 3 });
+    });
     if (this.failures.length > 0) throw this.failures[0];
   }
 

@@ -10,6 +10,7 @@ import { GroupRuntime } from '../../src/group/group-runtime';
 import { openConsumerCoordinator } from '../../src/node/consumers';
 import { NodeBackend } from '../../src/node/backend/node-backend';
 import { openRpcPort, type RpcPort } from '../../src/node/rpc-port';
+import { auditAndClose } from '../support/final-audit';
 import { CLUSTER, gossiped, nameOf } from './membership/members';
 import { recordedEvents, type RecordedEvents } from './recorded-events';
 
@@ -90,10 +91,12 @@ export class OneNode {
   }
 
   async close(): Promise<void> {
-    this.service.beginStop();
-    await this.group.stop();
-    await this.rpc.close();
-    await this.data.close();
+    await auditAndClose([{ name: nameOf(1), ledger: this.service.ledger }], async () => {
+      this.service.beginStop();
+      await this.group.stop();
+      await this.rpc.close();
+      await this.data.close();
+    });
     if (this.failures.length > 0) throw this.failures[0];
   }
 }

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { freePorts } from '../../src/bench/free-ports';
 import { NodeProcess } from '../../src/bench/node-process';
 import { LedgerClient } from '../../src/client';
+import { auditAndKill } from '../support/final-audit';
 import type { SeededRandom } from '../support/seeded-random';
 import type { Findings } from './findings';
 import { Links } from './links';
@@ -177,10 +178,13 @@ export class SoakCluster {
   }
 
   async close(): Promise<void> {
-    await Promise.all(this.nodes.map((node) => node.process.kill9()));
-    for (const node of this.nodes) node.close();
-    this.gossip.close();
-    rmSync(this.folder, { recursive: true, force: true, maxRetries: 3 });
+    try {
+      await auditAndKill(this.nodes.map((node) => node.process));
+    } finally {
+      for (const node of this.nodes) node.close();
+      this.gossip.close();
+      rmSync(this.folder, { recursive: true, force: true, maxRetries: 3 });
+    }
   }
 }
 

@@ -2,8 +2,8 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { ClusterProcess } from '../../src/bench/cluster-process';
 import { LedgerClient } from '../../src/client';
+import { ClusterProcess } from '../support/cluster-process';
 import { describeUnless } from '../support/optional-tests';
 import { start, type TestPostgres } from '../support/postgres';
 import { buildRelease, missingCommit } from '../support/released-build';

@@ -1,5 +1,23 @@
 /** Real clusters for tests: the same processes that the benchmark measures. Build first (`npm run build`). */
-export { ClusterProcess, type ClusterOptions } from '../../src/bench/cluster-process';
+import { type ClusterOptions, ClusterProcess as UnauditedCluster } from '../../src/bench/cluster-process';
+import { auditAndClose } from './final-audit';
+
+export type { ClusterOptions };
+
+export interface ClusterProcess extends UnauditedCluster {
+  /** A test that breaks the books on purpose sets this, so that it does not end with the audit. */
+  hasBrokenBooks: boolean;
+}
+
+export const ClusterProcess = {
+  /** Starts a cluster whose `close` begins with the audit. */
+  async start(options: ClusterOptions): Promise<ClusterProcess> {
+    const cluster = Object.assign(await UnauditedCluster.start(options), { hasBrokenBooks: false });
+    const close = cluster.close.bind(cluster);
+    cluster.close = () => auditAndClose(cluster.hasBrokenBooks ? [] : cluster.nodes, close);
+    return cluster;
+  },
+};
 
 /**
  * Flags that keep the leader stable however busy the machine is, for tests that must not have unplanned elections. A

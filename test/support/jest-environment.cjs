@@ -3,6 +3,7 @@
 const { constants, createContext, runInContext } = require('node:vm');
 const { TestEnvironment } = require('jest-environment-node');
 const { disableUsedStorages } = require('./async-storages.cjs');
+const { auditVariables } = require('./audit-requests.cjs');
 const { shareCompiledModules } = require('./compile-once.cjs');
 const { delayOptimization, delayWasmOptimization } = require('./short-lived-programs.cjs');
 
@@ -11,6 +12,7 @@ delayWasmOptimization();
 shareCompiledModules();
 const preload = `--require ${JSON.stringify(require.resolve('./short-lived-programs.cjs'))}`;
 process.env.NODE_OPTIONS = `${process.env.NODE_OPTIONS ?? ''} ${preload}`.trim();
+Object.assign(process.env, auditVariables(process.env.NODE_OPTIONS));
 // A node tolerates a missed prefetch, but no test does. Nodes that a test starts inherit the variable.
 process.env.LEDGER_TEST_STRICT_PREFETCH = '1';
 
@@ -36,6 +38,15 @@ module.exports = class PlainGlobalEnvironment extends TestEnvironment {
     const { global } = this;
     this.moduleMocker = new this.moduleMocker.constructor(global);
     this.fakeTimersModern = new this.fakeTimersModern.constructor({ config: config.projectConfig, global });
+    this.lateFailures = global.lateFailures = [];
+  }
+
+  /** Reports the failures that a tear-down has noted instead of throwing them; see final-audit.ts. */
+  handleTestEvent(event, state) {
+    const endsHook = event.name === 'hook_success' || event.name === 'hook_failure';
+    if (event.name === 'test_done') event.test.errors.push(...this.lateFailures.splice(0));
+    else if (event.name === 'run_finish' || (endsHook && !event.test))
+      state.unhandledErrors.push(...this.lateFailures.splice(0));
   }
 
   async teardown() {

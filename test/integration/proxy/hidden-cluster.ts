@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { freePorts } from '../../../src/bench/free-ports';
 import { NodeProcess } from '../../../src/bench/node-process';
 import { STEADY } from '../../support/cluster-process';
+import { auditAndKill } from '../../support/final-audit';
 
 const PEER_FIRST_BYTE = 0x01;
 
@@ -53,7 +54,7 @@ export class HiddenCluster {
   }
 
   async close(): Promise<void> {
-    await Promise.all(this.nodes.map((node) => node.kill9()));
+    await auditAndKill(this.nodes);
     for (const socket of this.sockets) socket.destroy();
     await Promise.all(this.servers.map((server) => once(server.close(), 'close')));
     await rm(this.folder, { recursive: true, force: true, maxRetries: 20, retryDelay: 100 });

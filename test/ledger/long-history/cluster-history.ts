@@ -67,8 +67,7 @@ export class ClusterHistory {
       return await history.verifyAgainstModel(hash, progress);
     } finally {
       await history.client?.close();
-      await history.cluster?.stopAll();
-      await postgres.stop();
+      await postgres.stop().finally(() => history.cluster?.stopAll());
       rmSync(history.folder, { recursive: true, force: true, maxRetries: 3 });
     }
   }

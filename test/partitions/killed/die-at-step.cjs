@@ -73,6 +73,9 @@ function avoidBundle() {
     createRequire(path),
   );
   require.cache[path] = Object.assign(new Module(path), entry, { loaded: true });
+  // The final audit would otherwise get these classes from the bundle.
+  const files = ['audit/audit.js', 'node/ledger-node.js', 'errors/node-error.js'];
+  globalThis.onNodeClasses?.(Object.assign({}, ...files.map((file) => built(file))));
 }
 
 if (isMainThread && process.env.DEATH_ORDER) {

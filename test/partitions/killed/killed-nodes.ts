@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { LedgerClient } from '../../../src/client';
+import { auditVariables } from '../../support/audit-requests.cjs';
 import { ClusterProcess } from '../../support/cluster-process';
 import { SeededRandom } from '../../support/seeded-random';
 import { type Moment, nameOf } from './moments';
@@ -39,7 +40,7 @@ export class KilledNodes {
 
   /** @returns the violations that were found */
   async toTheEnd(ms: number): Promise<string[]> {
-    process.env['NODE_OPTIONS'] = `--require ${join(__dirname, 'die-at-step.cjs')}`;
+    process.env['NODE_OPTIONS'] = `${auditVariables().NODE_OPTIONS} --require ${join(__dirname, 'die-at-step.cjs')}`;
     process.env['DEATH_ORDER'] = this.order;
     // If the partitions are spread, partition 0 has no accounts.
     const flags = ['--partitions', String(this.partitions), ...(this.isSpread ? ['--partition-replicas', '3'] : [])];

@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { NodeProcess } from '../../../src/bench/node-process';
+import { auditAndKill } from '../../support/final-audit';
 import { Caller } from './caller';
 import { START_TIMEOUT_MS, TenantCluster } from './tenant-cluster';
 
@@ -65,6 +66,6 @@ test('an operator who has lost every key gets back in with the commands of the m
     expect(await callers[1]!.call('ListAccounts')).toMatchObject({ reason: 'NOT_PERMITTED' });
   } finally {
     for (const caller of callers) caller.close();
-    await node.kill9();
+    await auditAndKill([node]);
   }
 });

@@ -5,6 +5,7 @@ import { basename, join } from 'node:path';
 import { freePorts } from '../../../src/bench/free-ports';
 import { NodeProcess } from '../../../src/bench/node-process';
 import { ACTIONS } from '../../../src/security/permissions/objects';
+import { auditAndKill } from '../../support/final-audit';
 import { Caller } from './caller';
 
 export type Tenant = 'a' | 'b';
@@ -85,7 +86,7 @@ export class TenantCluster {
 
   async close(): Promise<void> {
     for (const caller of this.callers.values()) caller.close();
-    await Promise.all(this.nodes.map((node) => node.kill9()));
+    await auditAndKill(this.nodes);
     rmSync(this.folder, { recursive: true, force: true });
   }
 }
