@@ -1,6 +1,6 @@
 /** Calls the handlers of the gRPC API directly, without a socket or a real timer. */
 import { SendGroup } from '../../src/api/grpc/groups/send-group';
-import { GrpcApi } from '../../src/api/grpc/grpc-api';
+import { GrpcApi, requireDecoded } from '../../src/api/grpc/grpc-api';
 import { unaryLedgerMethods } from '../../src/api/grpc/ledger-service';
 import { NodeError } from '../../src/errors/node-error';
 import { DEFAULT_LIMITS } from '../../src/group/limits';
@@ -69,7 +69,7 @@ export function serviceOf(ledger: Ledger, defer: (task: () => void) => void): Se
         return { replayed: (await writeAccounting(node, close, context)).replayed };
       }
       const message = SERVER[method]!.requestDeserialize(CLIENT[method]!.requestSerialize(request));
-      return await api.handlerOf(method)(message, context);
+      return await api.handlerOf(method)(requireDecoded(message), context);
     } catch (error) {
       if (error instanceof NodeError || error instanceof ApiError) return { error: error.reason, code: error.code };
       throw error;

@@ -16,7 +16,7 @@ import { testSeed } from '../support/test-seed';
 import { testSize } from '../support/test-size';
 import { Case, expectSameDecisions, observePlainly } from './cases';
 import { AMOUNT, type Role } from './fixture';
-import { DISTINCT_KINDS, REQUEST_KINDS } from './request-kinds';
+import { DISTINCT_KINDS, PACKED_KINDS, REQUEST_KINDS } from './request-kinds';
 import { EXPIRE_HOLDS, HOLD_TIMEOUT_MS, PASS_TIMEOUT } from './situations';
 import { BYSTANDERS, LAYOUTS } from './stage';
 import { callOf, exampleOf, itemOf, optionsOf, shapeOf } from './variants';
@@ -82,6 +82,7 @@ function nameCases(sort: string): Case[] {
       const what = `${path} is ${sort}`;
       const added = [addCase(cases, kind, what)];
       if (opening.length > 0 && !path.includes('conditions')) added.push(addCase(cases, kind, what, opening));
+      if (PACKED_KINDS.includes(kind) && !path.includes('conditions')) added.push(addCase(cases, kind, what, ['uuid']));
       if (kind === 'post') {
         added.push(addCase(cases, kind, `${what}, without a hold`, [...opening, 'amount']));
         added.at(-1)!.item.pending_id = 'missing';
@@ -115,6 +116,16 @@ const SIZES: [title: string, max: number, build: (size: number, one: Case) => ob
     /payment|hold/,
   ],
   ['amount in digits', MAX_DIGITS, (size) => ({ amount: '9'.repeat(size) }), /payment|hold|send/],
+  // The smallest amount with one digit too many still fits the 128 bits of a row.
+  [
+    'amount of a packed row',
+    MAX_DIGITS,
+    (size, one) => ({
+      id: one.fixture.transferUuid(),
+      amount: size > MAX_DIGITS ? '1'.padEnd(size, '0') : '9'.repeat(size) || '0',
+    }),
+    /^(payment|hold)$/,
+  ],
   ['amount of a part', AMOUNT, (size) => ({ amount: String(size) }), /post|reversal|capture|release|refund/],
   ['metadata', METADATA_MAX_BYTES, (size) => ({ metadata: Buffer.alloc(size, 1) })],
   ['labels', MAX_LABELS, (size) => ({ labels: listOf(size, (i) => ({ key: `k${i}`, value: '' })) })],

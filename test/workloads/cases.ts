@@ -55,7 +55,7 @@ export interface Observation {
   readonly state: object;
 }
 
-function decide(stage: Stage, { call, fixture, policy }: Case, { send }: Wrapping): Promise<string> {
+export function decide(stage: Stage, { call, fixture, policy }: Case, { send }: Wrapping): Promise<string> {
   const access = policy ? accessUnder(policy, 'shop') : fullAccess();
   const refusalOf = (error: unknown): string =>
     toApiError(error, call.method, stage.api.onUnexpectedError).reason.toLowerCase();
@@ -110,9 +110,10 @@ export async function expectSameDecisions(
   plain: ReadonlyMap<Case, Observation>,
   random: SeededRandom,
   layouts = LAYOUTS,
+  wrappings: typeof WRAPPINGS = { plainly: PLAIN, ...WRAPPINGS },
 ): Promise<void> {
   const problems: string[] = [];
-  for (const [name, wrapping] of Object.entries({ plainly: PLAIN, ...WRAPPINGS })) {
+  for (const [name, wrapping] of Object.entries(wrappings)) {
     const cases = [...plain.keys()].filter(({ call }) => wrapping.takes(call));
     for (const layout of drawLayouts(layouts, wrapping, random)) {
       for (const [one, actual] of await observeAll(cases, layout, wrapping)) {

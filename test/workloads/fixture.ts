@@ -19,6 +19,11 @@ export function nameIn(partition: number, prefix: string): string {
       return `${prefix}-${i}`;
 }
 
+/** Returns a UUID that is unique to the number of a fixture and a counter. */
+export function uuidOf(fixture: number, counter: number): string {
+  return `${String(fixture).padStart(8, '0')}-0000-4000-8000-${String(counter).padStart(12, '0')}`;
+}
+
 /** New accounts, and the earlier requests from the payer to the payee that a request refers to. */
 export class Fixture {
   readonly payer: string;
@@ -74,6 +79,10 @@ export class Fixture {
 
   transferId(): string {
     return this.transferIds[this.transferIds.push(`transfer-${this.number}-${this.transferIds.length}`) - 1]!;
+  }
+
+  transferUuid(): string {
+    return this.transferIds[this.transferIds.push(uuidOf(this.number, this.transferIds.length)) - 1]!;
   }
 
   transactionId(): string {

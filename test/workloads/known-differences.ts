@@ -20,7 +20,7 @@ export function isKnownDifference({ call, item }: Case, wrapping: string, plain:
   if (call.method === 'Send' && item.id === '' && wrapping.startsWith('over HTTP')) return wrapped === 'group_invalid';
   // A reserved name is refused before the log, but its handle only by the rules.
   return (
-    wrapping === 'with handles' &&
+    /^(with handles|as packed rows)$/.test(wrapping) &&
     /^(debit_account|credit_account|account_name)_invalid$/.test(plain) &&
     wrapped !== 'ok'
   );

@@ -78,6 +78,9 @@ export const REQUEST_KINDS: Readonly<Record<string, RequestKind>> = {
   close: kind('ClosePeriod', ['open ledger'], ({ ledger }) => ({ ledger, before: LONG_AGO + 1 })),
 };
 
+/** The kinds that a packed row can express, if they get the option `uuid`. */
+export const PACKED_KINDS = ['payment', 'hold'];
+
 /** Each of the other kinds differs from one of these only in its accounts. */
 export const DISTINCT_KINDS = Object.keys(REQUEST_KINDS).filter(
   (kind) => !/^(payment back|withdrawal|deposit|payee's maximum)$/.test(kind),

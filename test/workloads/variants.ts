@@ -48,6 +48,8 @@ const EXAMPLES: Readonly<Record<string, (fixture: Fixture) => object>> = {
   spending_limits: () => ({ spending_limits: { limits: [{ per: 'transaction', amount: '10' }] } }),
   timeout_ms: () => ({ timeout_ms: 2 ** 40 }),
   user_data: () => ({ user_data: 9 }),
+  // This is no field, but the form of id that a packed row needs.
+  uuid: (f) => ({ id: f.transferUuid() }),
 };
 
 /** Returns the fields of a request. If it is only a list, returns the name of that list and the fields of an item. */

@@ -6,6 +6,7 @@ import { clientDefinition, serverDefinition } from '../../src/proto/load';
 import { type Access } from '../../src/security/access';
 import { hasId } from '../partitions/races/kinds';
 import { type Answer, type Call, contextOf, resultsOf } from '../support/service-calls';
+import { fitsRow, rowsOf, submitBatch } from './batch-stream';
 import { callRoute, type HttpCall, httpCallOf, jsonOf } from './http-calls';
 import { BYSTANDERS, OTHER_LEDGER, type Stage } from './stage';
 import { itemOf, shapeOf } from './variants';
@@ -41,6 +42,10 @@ async function overHttp(call: HttpCall, { stage, access }: Attempt, key?: string
   const { status, body } = await callRoute(stage.api, call, contextOf(WORK_MS, access, key));
   if (status >= 400) return body.code;
   return body.dry_run ? body.result : body.results ? decisionOf({ results: body.results.slice(1, -1) }) : 'ok';
+}
+
+async function onStream(batch: object, { stage, access }: Attempt): Promise<string> {
+  return decisionOf(await submitBatch(stage.api, batch, contextOf(WORK_MS, access)));
 }
 
 /** Builds an item of each list that has nothing to do with the request. */
@@ -110,6 +115,17 @@ export const WRAPPINGS: Readonly<Record<string, Wrapping>> = {
     },
   },
   'in a group of calls': { takes: ({ method }) => method === 'CreateTransfers' || method === 'Send', send: inGroup },
+  'on a stream of batches': {
+    takes: ({ method }) => method === 'CreateTransfers',
+    send: ({ request }, attempt) => onStream(request, attempt),
+  },
+  'as packed rows': {
+    takes: ({ method, request }) => method === 'CreateTransfers' && request.transfers.every(fitsRow),
+    send({ request }, attempt) {
+      const rows = rowsOf(request.transfers, attempt.stage.world.ledger.reader);
+      return onStream(rows ? { rows } : request, attempt);
+    },
+  },
   'with handles': {
     takes: (call) => Object.keys(itemOf(call)).some((field) => field.endsWith('account')),
     send({ method, request }, attempt) {
