@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { freePorts } from '../../src/bench/free-ports';
 import { type ClientOptions } from '../../src/client';
 import { NodeCommand, runCommand } from '../cli/node-command';
+import { auditAndClose, auditedChild } from '../support/final-audit';
 
 interface Container {
   readonly args: readonly string[];
@@ -79,8 +80,11 @@ export class Pods {
   }
 
   async stop(): Promise<void> {
-    for (const node of this.nodes) node.signal('SIGTERM');
-    await Promise.all(this.nodes.map(({ ended }) => ended));
+    const audited = this.nodes.map(({ child }, pod) => auditedChild(this.names[pod]!, child));
+    await auditAndClose(audited, async () => {
+      for (const node of this.nodes) node.signal('SIGTERM');
+      await Promise.all(this.nodes.map(({ ended }) => ended));
+    });
     rmSync(this.folder, { recursive: true, force: true });
   }
 

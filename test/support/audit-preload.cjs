@@ -35,7 +35,7 @@ function answerRequests() {
   });
 }
 
-if (isMainThread && process.argv.includes('--rpc-addr')) answerRequests();
+if (isMainThread && process.argv.some((word) => word.startsWith('--rpc-addr'))) answerRequests();
 
 // The bundle does not export these classes. All programs get the same text, because code-cache.cjs keeps only one.
 const compile = Reflect.get(Module.prototype, '_compile');

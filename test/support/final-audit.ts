@@ -77,7 +77,11 @@ async function askProcess(node: { readonly pid: number | undefined }): Promise<F
   try {
     rmSync(files.answer, { force: true });
     writeFileSync(files.request, '');
-    await until('the audit of a node', isOver, () => 'It hangs, or it was started without auditVariables().');
+    await until(
+      'the audit of a node',
+      isOver,
+      () => 'It hangs, or it was started without --rpc-addr or auditVariables().',
+    );
     return existsSync(files.answer) ? (JSON.parse(readFileSync(files.answer, 'utf8')) as Findings) : ended;
   } finally {
     for (const path of Object.values(files)) rmSync(path, { force: true });
