@@ -5,6 +5,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { LedgerClient } from '../../../src/client';
 import { auditVariables } from '../../support/audit-requests.cjs';
 import { ClusterProcess } from '../../support/cluster-process';
+import { auditAndClose } from '../../support/final-audit';
 import { SeededRandom } from '../../support/seeded-random';
 import { type Moment, nameOf } from './moments';
 import { compareLogs, PartitionLog } from './partition-log';
@@ -75,7 +76,9 @@ export class KilledNodes {
       this.print(`${answered} payments, ${refused} of them refused; ${askedAgain} asked for again\n`);
       await this.untilSettled(cluster);
       const different = await this.compareBalances(cluster, payments.balances);
-      return [...payments.findings, ...different, ...(await this.readLogs(cluster))];
+      // Reading the logs stops the nodes, so the tear-down would find none to audit.
+      const inLogs = await auditAndClose(cluster.nodes, () => this.readLogs(cluster));
+      return [...payments.findings, ...different, ...inLogs];
     } finally {
       await payments.close();
     }
