@@ -43,6 +43,8 @@ const MAX_REST_MS = 600_000;
 const FIRST_RUN_MS = 5_000;
 /** For the same reason, it does not rest for the whole interval while it waits for its projection to start. */
 const FIRST_COMPARISON_RETRY_MS = 2_000;
+/** Nor does a run pass in this time after the start, unless it has compared rows. A projection may be away for longer. */
+const FIRST_COMPARISON_WAIT_MS = 30_000;
 const IDLE_WAIT_MS = 60_000;
 const KEPT_RUNS = 8;
 
@@ -59,6 +61,7 @@ export class Auditor {
   /** It begins at a number that an earlier process of this node is unlikely to have used. */
   private lastRun: number;
   private dueAt = Infinity;
+  private awaitsRowsUntil = 0;
   private hasCheckedBooks = false;
   private hasComparedRows = false;
   private isAwaited = false;
@@ -80,6 +83,7 @@ export class Auditor {
   start(): void {
     const { time, intervalMs } = this.options;
     if (intervalMs < Infinity) this.dueAt = time.now() + Math.min(intervalMs, FIRST_RUN_MS);
+    this.awaitsRowsUntil = time.now() + FIRST_COMPARISON_WAIT_MS;
     void this.loop();
   }
 
@@ -186,8 +190,9 @@ export class Auditor {
     const isComplete = uncheckedSteps === 0;
     await this.audit.checkProjection(run);
     this.hasComparedRows ||= status.unchecked.length === uncheckedSteps;
+    const awaitsRows = !this.hasComparedRows && startedAt < this.awaitsRowsUntil;
     // In the background, the projection is compared over many runs, and health has its own check of a lag.
-    if (this.differences.length === 0 && (isFull ? status.unchecked.length === 0 : isComplete))
+    if (this.differences.length === 0 && (isFull ? status.unchecked.length === 0 : isComplete && !awaitsRows))
       this.passedAt = startedAtMicros;
     // A run that has waited for leaders or for confirmations has not worked all that time.
     const isMeasured = isComplete && this.differences.length === 0;
