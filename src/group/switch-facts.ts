@@ -53,10 +53,9 @@ export class SwitchFactsFinder {
 
   /** Resolves to undefined if the search has to be continued by a later call. */
   async find(): Promise<SwitchFacts | undefined> {
-    const { activeVersion, hasLedger, keepsOldRefusals } = this.options;
+    const { activeVersion, hasLedger } = this.options;
     const [version, isPartitioned] = [activeVersion(), this.options.isPartitioned()];
     if (!hasLedger() || version < CONTROLS_VERSION) return { isPartitioned };
-    if (version === CONTROLS_VERSION && keepsOldRefusals) return { isPartitioned, refusesUnheldPosts: true };
     const hasSwitched = version > UNHELD_POSTS_VERSION;
     // Version 5 goes on refusing posts until the switch, so the search has to follow it.
     const end =
@@ -80,21 +79,19 @@ export class SwitchFactsFinder {
 
   private factsUpTo(end: End): SwitchFacts {
     const { keepsOldRefusals, log, events } = this.options;
-    if (keepsOldRefusals)
-      return { unheldPostsFrom: end === 'removed' ? log.firstOffset : end, refusesUnheldPosts: true };
+    const found: SwitchFacts = end === 'removed' ? {} : { unheldPostsFrom: end, ...this.refusals.facts };
+    if (keepsOldRefusals) return { unheldPostsFrom: log.firstOffset, ...found, refusesUnheldPosts: true };
     if (this.hasGap)
       events.warn(
         { firstOffset: log.firstOffset },
         'the start of the log is gone; if version 0.3 refused a forced post there, do not deliver that post again',
       );
-    if (end === 'removed') return {};
-    const { facts } = this.refusals;
-    if (facts.refusesUnheldPosts)
+    if (found.refusesUnheldPosts)
       events.warn(
         { limit: MAX_OLD_REFUSALS },
         'version 0.3 refused too many forced posts without a hold to list them, so all such posts stay refused; use forced transfers',
       );
-    return { unheldPostsFrom: end, ...facts };
+    return found;
   }
 
   private async searchLog(maxReads: number): Promise<End | undefined> {

@@ -10,7 +10,7 @@ import { type Claim, findClaim } from '../tables/claim-rows';
 import { findIncomingTransfer } from '../tables/incoming-transfer';
 import { type ChartLimits, changesLockedLimits } from '../tables/locked-settings';
 import { NoteKind } from '../tables/note-table';
-import { keepsOldRefusal } from '../tables/old-refusals';
+import { type OldAnswer, oldAnswerOf } from '../tables/old-refusals';
 import { type RoundTable } from '../tables/round-table';
 import { type Tables } from '../tables/tables';
 import { TransferExtras } from '../tables/transfer-extras';
@@ -122,9 +122,9 @@ export class RoundReader {
     return changesLockedLimits(this.tables, ledger, chart);
   }
 
-  /** See `keepsOldRefusal`. This query requires rules version 7. */
-  keepsOldRefusal(post: TransferId): boolean {
-    return keepsOldRefusal(this.tables, idFieldsOf(post).id.words);
+  /** See `oldAnswerOf`. This query requires rules version 7. */
+  oldAnswer(post: TransferId): OldAnswer | undefined {
+    return oldAnswerOf(this.tables, idFieldsOf(post).id.words);
   }
 
   /** Whether the payer's side of each of these cross-partition holds is open. */

@@ -28,7 +28,7 @@ export const NoteKind = {
   LABELS_CHANGED_AT: 10,
   /** Only in the coordinator's copy of a transfer: present if `endedUnderOldRules` holds for it. The key is its row. */
   OLD_END: 11,
-  /** Present for a forced post that old-refusals.ts describes. The key is its id, and the value is empty. */
+  /** Present for a forced post that old-refusals.ts describes. The key is its id. */
   OLD_REFUSAL: 12,
   /** How the ledger's partitions are replicated, see metadata/replication.ts. The key is 0. */
   REPLICATION: 20,

@@ -4,8 +4,7 @@
  * entry brings them into the state (docs/internals/upgrades.md).
  */
 import { idFieldsOf } from '../codecs/transfer-fields';
-import { type Command } from '../commands/commands';
-import { type TransferId } from '../commands/identifiers';
+import { type Command, type ReferringCommand } from '../commands/commands';
 import { NoteKind } from './note-table';
 import type { SwitchFacts, Tables } from './tables';
 
@@ -13,23 +12,25 @@ import type { SwitchFacts, Tables } from './tables';
 export const MAX_OLD_REFUSALS = 250_000;
 export const REFUSAL_KEY_BYTES = 16;
 
-const NO_VALUE = new Uint8Array(0);
+/** When a post gets the answer of rules version 5: whatever has become of its hold, or only if it has none. */
+export type OldAnswer = 'always' | 'without a hold';
 
-/** Returns the id of a forced post that names all that a payment without a hold needs. */
-export function idOfUnheldPost(command: Command | undefined): TransferId | undefined {
-  if (command?.kind !== 'refer' || command.action !== 'post') return undefined;
-  return command.force && command.debit && command.credit && command.amount ? command.id : undefined;
+export function isForcedPost(command: Command | undefined): command is ReferringCommand {
+  return command?.kind === 'refer' && command.action === 'post' && command.force === true;
 }
 
 /** @param key the words of the post's id */
-export function keepsOldRefusal({ notes, rounds }: Tables, key: Uint32Array): boolean {
-  // During the search, the offset is known only after a switch from version 5, whose answer then still applies.
-  const isUndecided = rounds.awaitsOldRefusals && rounds.unheldPostsFrom > 0;
-  return isUndecided || rounds.refusesUnheldPosts || notes.find(NoteKind.OLD_REFUSAL, key) !== undefined;
+export function oldAnswerOf({ notes, rounds }: Tables, key: Uint32Array): OldAnswer | undefined {
+  // During the search, the offset is known only after a switch from version 5, whose answers then still apply.
+  if (rounds.awaitsOldRefusals && rounds.unheldPostsFrom > 0) return 'always';
+  const note = notes.find(NoteKind.OLD_REFUSAL, key);
+  if (note?.length === 0) return 'always';
+  return note || rounds.refusesUnheldPosts ? 'without a hold' : undefined;
 }
 
-export function storeOldRefusal({ notes }: Tables, key: Uint32Array): void {
-  if (notes.find(NoteKind.OLD_REFUSAL, key) === undefined) notes.add(NoteKind.OLD_REFUSAL, key, NO_VALUE);
+export function storeOldRefusal({ notes }: Tables, key: Uint32Array, when: OldAnswer = 'always'): void {
+  if (notes.find(NoteKind.OLD_REFUSAL, key)?.length !== 0)
+    notes.add(NoteKind.OLD_REFUSAL, key, new Uint8Array(when === 'always' ? 0 : 1));
 }
 
 /** Applies the result of a search of the log. */
@@ -42,27 +43,33 @@ export function adoptOldRefusals(tables: Tables, facts: SwitchFacts): void {
     storeOldRefusal(tables, new Uint32Array(Uint8Array.from(Buffer.from(key, 'hex')).buffer));
 }
 
-/** Collects the refusals for a version entry. If there are too many, the entry keeps the refusal for every id. */
+/** Collects the refusals for a version entry. */
 export class OldRefusals {
-  private readonly keys = new Set<string>();
+  /** The posts that newer rules would pay at once. If there are too many, no post pays without a hold. */
+  private readonly payable = new Set<string>();
+  /** The other posts pay only if their hold still arrives, so the newest ones get the room that is left. */
+  private others: string[] = [];
   private refusesAll = false;
 
   /** @param command a request that rules version 5 has refused with `pending_transfer_not_found` */
   addRequest(command: Command | undefined): void {
-    const id = idOfUnheldPost(command);
-    if (id) this.addFacts({ oldRefusals: [Buffer.from(idFieldsOf(id).id.words.slice().buffer).toString('hex')] });
+    if (!isForcedPost(command)) return;
+    const key = Buffer.from(idFieldsOf(command.id).id.words.slice().buffer).toString('hex');
+    if (command.debit && command.credit && command.amount) this.addFacts({ oldRefusals: [key] });
+    else if (this.others.push(key) >= 2 * MAX_OLD_REFUSALS) this.others = this.others.slice(-MAX_OLD_REFUSALS);
   }
 
   addFacts({ oldRefusals = [], refusesUnheldPosts = false }: SwitchFacts): void {
-    for (const key of this.refusesAll ? [] : oldRefusals) this.keys.add(key);
-    this.refusesAll ||= refusesUnheldPosts || this.keys.size > MAX_OLD_REFUSALS;
+    for (const key of oldRefusals) if (this.payable.size <= MAX_OLD_REFUSALS) this.payable.add(key);
+    this.refusesAll ||= refusesUnheldPosts || this.payable.size > MAX_OLD_REFUSALS;
   }
 
   get isEmpty(): boolean {
-    return !this.refusesAll && this.keys.size === 0;
+    return !this.refusesAll && this.payable.size + this.others.length === 0;
   }
 
   get facts(): SwitchFacts {
-    return this.refusesAll ? { refusesUnheldPosts: true } : { oldRefusals: [...this.keys] };
+    const keys = new Set([...this.payable, ...this.others.toReversed()]);
+    return { oldRefusals: [...keys].slice(0, MAX_OLD_REFUSALS), refusesUnheldPosts: this.refusesAll };
   }
 }

@@ -120,7 +120,11 @@ export class OldPartition {
     const rulesVersion = this.machine.reader.rulesVersion();
     const hasRecords = header.kind === BatchKind.Records || header.kind === BatchKind.System;
     const records = hasRecords ? recordsOf(chunksIfValid(payloadOf(step.value)), outcomes) : [];
-    if (header.kind === BatchKind.Version) this.refusals.addFacts(decodeSwitchFacts(payloadOf(step.value)));
+    if (header.kind === BatchKind.Version) {
+      // The records below show the refusals, except in a log that `repartition` has written.
+      const facts = decodeSwitchFacts(payloadOf(step.value));
+      this.refusals.addFacts(this.beginsWithRules ? facts : { refusesUnheldPosts: facts.refusesUnheldPosts });
+    }
     for (const { command, outcome, bytes } of records) {
       if (rulesVersion < UNHELD_POSTS_VERSION && outcome.result === ResultCode.PENDING_TRANSFER_NOT_FOUND)
         this.refusals.addRequest(command && payerSideOf(command));

@@ -14,7 +14,7 @@ import { until } from '../../support/until';
 import { GrpcNodes } from './grpc-nodes';
 
 const [RULES_5, RULES_6] = ['ebdb59c', '46b5804'];
-const CARDS = ['a', 'b', 'c', 'd', 'e', 'f'];
+const CARDS = [...'abcdefghijklmnop'];
 const REFUSED = CARDS.flatMap(() => ['pending_transfer_not_found', 'pending_transfer_already_voided']);
 
 const folder = mkdtempSync(join(tmpdir(), 'ledger-release-'));
@@ -43,6 +43,17 @@ const post = (card: string, hold: string) => ({
 });
 const deliverClearings = () => pay(CARDS.flatMap((card) => [post(card, 'unknown'), post(card, 'voided')]));
 
+/** These posts name no accounts, and their holds arrive after the upgrade. */
+const deliverEarlyClearings = () =>
+  pay(CARDS.map((card) => ({ ...post(card, 'late'), debit_account: undefined, credit_account: undefined })));
+
+async function holdAndVoid(hold: string): Promise<void> {
+  await pay(CARDS.map((card) => ({ ...payment(card), id: `${hold} ${card}`, kind: TransferKind.PENDING })));
+  await pay(
+    CARDS.map((card) => ({ id: `void ${hold} ${card}`, pending_id: `${hold} ${card}`, kind: TransferKind.VOID })),
+  );
+}
+
 async function restartWith(program: string, version: number): Promise<void> {
   if (cluster.node(0).isRunning) await cluster.stop(0);
   cluster.node(0).program = program;
@@ -59,6 +70,8 @@ async function expectOnlyNewClearingsToPay(hold: string): Promise<void> {
     (await pay(CARDS.map((card) => post(card, hold)))).every((result) => result === 'ok'),
   );
   expect(await deliverClearings()).toEqual(REFUSED);
+  await holdAndVoid('late');
+  expect(await deliverEarlyClearings()).toEqual(CARDS.map(() => 'pending_transfer_already_voided'));
 }
 
 async function repartition(count: number): Promise<void> {
@@ -95,8 +108,8 @@ describe.each([
       const accounts = [...CARDS, 'scheme'].map((name) => ({ name, ledger: 'L', no_min_balance: true }));
       await nodes.answer({ method: 'CreateLedgers', request: { ledgers: [{ code: 'L', scale: 0 }] } });
       await nodes.answer({ method: 'OpenAccounts', request: { accounts } });
-      await pay(CARDS.map((card) => ({ ...payment(card), id: `voided ${card}`, kind: TransferKind.PENDING })));
-      await pay(CARDS.map((card) => ({ id: `void ${card}`, pending_id: `voided ${card}`, kind: TransferKind.VOID })));
+      await holdAndVoid('voided');
+      expect(await deliverEarlyClearings()).toEqual(CARDS.map(() => 'pending_transfer_not_found'));
       expect(await deliverClearings()).toEqual(REFUSED);
 
       if (isStepwise) await restartWith(programOf(RULES_6), 6);
