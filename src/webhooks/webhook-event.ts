@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { recordJson } from '../api/http/json/record-json';
 import { type LogRecordView } from '../group/node-port';
 import { meaningOf } from '../ledger/records/record-roles';
+import { startOf } from '../ledger/records/record-start';
 import { type LogRecord } from '../ledger/records/record-value';
 import { type Ledger } from '../partitions/ledger';
 import { resultName } from '../ledger/commands/result-codes';
@@ -10,7 +11,8 @@ import { payersOf } from '../ledger/splits/split';
 import { eventJson } from '../proto/event-json';
 import { type EventMessage } from '../service/events/event-content';
 import { readCommitted } from '../service/events/nearby-records';
-import { contentOf, isDelivered } from '../service/streams/webhook-backlog';
+import { contentOf } from '../service/follow/record-content';
+import { isDelivered } from '../service/streams/webhook-backlog';
 
 const READ_TIMEOUT_MS = 5_000;
 
@@ -82,18 +84,14 @@ export function batchOf(events: readonly WebhookEvent[]): Pick<WebhookEvent, 'id
   return { id: `batch-${digest.slice(0, 32)}`, body: `[${events.map(({ body }) => body).join()}]` };
 }
 
-/**
- * Finds the first record of a cross-partition transfer, or resolves to undefined if retention has dropped that record.
- * The decide and settle steps move money, but refer to the transfer only by that record's offset.
- */
+/** Reads the first record of a cross-partition transfer. Resolves to undefined if retention has dropped it. */
 async function findStartRecord(
   ledger: Ledger,
   partition: number,
   { command, outcome }: LogRecord,
 ): Promise<LogRecordView | undefined> {
-  if (command?.kind !== 'decide_crossing' && command?.kind !== 'settle_crossing') return undefined;
+  const start = command && startOf(command, partition);
   // The decision about a whole multi-payer transaction concerns no account, and must not look like a payment.
-  if (!outcome?.debitHandle) return undefined;
-  const log = ledger.partition(command.kind === 'settle_crossing' ? command.from : partition);
-  return (await readCommitted(log, command.start, 1, READ_TIMEOUT_MS)).records[0];
+  if (!start || !outcome?.debitHandle) return undefined;
+  return (await readCommitted(ledger.partition(start.partition), start.offset, 1, READ_TIMEOUT_MS)).records[0];
 }

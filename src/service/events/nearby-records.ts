@@ -2,9 +2,9 @@ import { NodeError } from '../../errors/node-error';
 import { type GroupPort, type LogRecordView, type RecordPage } from '../../group/node-port';
 import { type Command } from '../../ledger/commands/commands';
 import { type RecordMeaning, meaningOf } from '../../ledger/records/record-roles';
-import { type Outcome, decodeLogRecord } from '../../ledger/records/record-value';
-import { RecordType } from '../../log/chunk';
+import { type Outcome } from '../../ledger/records/record-value';
 import { type Ledger } from '../../partitions/ledger';
+import { contentOf } from '../follow/record-content';
 import { awaitCommittedRounds } from './committed-rounds';
 
 export interface DecodedRecord {
@@ -61,8 +61,8 @@ export class NearbyRecords {
 }
 
 function decode(record: LogRecordView | undefined): DecodedRecord | undefined {
-  if (record?.type !== RecordType.Ledger) return undefined;
-  const { command, outcome } = record.decoded ?? decodeLogRecord(record.value) ?? {};
+  if (!record) return undefined;
+  const { command, outcome } = contentOf(record) ?? {};
   if (!command || !outcome) return undefined;
   const { offset, subject = '', timestamp } = record;
   return { offset, subject, command, outcome, meaning: meaningOf(command.kind, outcome, timestamp).tag };

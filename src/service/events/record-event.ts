@@ -14,6 +14,7 @@ import { type SplitRequest } from '../../ledger/commands/split-command';
 import { TransferFlag } from '../../ledger/codecs/transfer-fields';
 import { withChange } from '../../ledger/labels/labels';
 import { payerSideOf } from '../../ledger/records/payer-side';
+import { startOf } from '../../ledger/records/record-start';
 import { commonLabels } from '../../ledger/transaction-views';
 import { accountEvent } from './account-event';
 import {
@@ -43,7 +44,7 @@ export function planEvent(record: DecodedRecord, nearby: NearbyRecords): EventPl
   if (outcome.unchanged || !(succeeded || (meaning === 'refused' && burnsId(outcome.result)))) return undefined;
   const transfer = payerSideOf(command);
   if (transfer) return succeeded ? planTransfer(transfer, record, nearby) : planRefusal(transfer, record, nearby);
-  if (command.kind === 'decide_crossing') return planDecision(command.start, record, nearby);
+  if (command.kind === 'decide_crossing') return planDecision(record, nearby);
   if (command.kind === 'split') return command.request && planEmptySplit(command.request, record);
   if (!succeeded) return undefined;
   if (command.kind === 'open_account' || command.kind === 'update_account') return accountEvent(command, record);
@@ -135,12 +136,12 @@ async function refusedMembers(
   return members;
 }
 
-/** A decision refers to its transfer only by the offset of the start. */
-async function planDecision(startOffset: number, record: DecodedRecord, nearby: NearbyRecords): Promise<EventPlan> {
+async function planDecision(record: DecodedRecord, nearby: NearbyRecords): Promise<EventPlan> {
   const { outcome } = record;
+  const place = startOf(record.command, nearby.partition);
   // The decision about a proposal of older rules has no accounts. The payers' own decisions follow.
-  if (outcome.creditHandle === 0) return undefined;
-  const start = await nearby.at(startOffset);
+  if (!place || outcome.creditHandle === 0) return undefined;
+  const start = await nearby.at(place.offset, place.partition);
   if (start?.command.kind !== 'start_crossing') return (rows) => decisionFromRows(record.offset, rows);
   const { transfer, multiPayer } = start.command;
   const { id, group } = transfer;
@@ -152,7 +153,7 @@ async function planDecision(startOffset: number, record: DecodedRecord, nearby: 
   }
   if (group.index > 0) return undefined;
   // Only rules versions 3 and 4 decide a transaction in steps. Its starts or proposals are consecutive.
-  const first = multiPayer?.proposal ?? { partition: nearby.partition, start: startOffset };
+  const first = multiPayer?.proposal ?? { partition: place.partition, start: place.offset };
   const starts = [start.command];
   for (let index = 1; index < group.size; index++) {
     const { command } = (await nearby.at(first.start + index, first.partition)) ?? {};

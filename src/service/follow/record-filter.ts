@@ -4,13 +4,14 @@ import { type AccountRef, type Command } from '../../ledger/codecs/command-codec
 import { accessOf, COMMAND_KINDS, isSystemCommand } from '../../ledger/commands/definitions';
 import { isLedgerCode } from '../../ledger/commands/identifiers';
 import { type LedgerReader } from '../../ledger/reader';
-import { decodeLogRecord, type LogRecord } from '../../ledger/records/record-value';
+import { type LogRecord } from '../../ledger/records/record-value';
 import { ResultCode, resultCodeByName, resultName } from '../../ledger/commands/result-codes';
 import { RecordType } from '../../log/chunk';
 import { invalid } from '../errors';
 import { type Limits } from '../../group/limits';
 import { type LogRecordView } from '../../group/node-port';
 import { AccountSelection } from './account-selection';
+import { contentOf } from './record-content';
 
 /** The caller's criteria. A record must match one entry of every non-empty list. */
 export interface FilterRequest {
@@ -82,7 +83,7 @@ export class RecordFilter {
     if (this.types.size > 0 && !this.types.has(record.type)) return false;
     if (!this.wantsLedgerOnly) return true;
     if (record.type !== RecordType.Ledger) return false;
-    const content = decodeLogRecord(record.value);
+    const content = contentOf(record);
     if (content === undefined) throw new Error(`The record at offset ${record.offset} is not a LogRecord.`);
     const { command, outcome } = content;
     if (this.commands.size > 0 && !this.commands.has(commandName(command))) return false;

@@ -1,17 +1,16 @@
 /** Counts the records or events that a webhook has yet to deliver. */
 import { NodeError } from '../../errors/node-error';
-import { type LogRecordView } from '../../group/node-port';
 import { consumerOfWebhook } from '../../ledger/metadata/webhook-rules';
 import { type Webhook } from '../../ledger/metadata/webhook-table';
 import { meaningOf } from '../../ledger/records/record-roles';
-import { decodeLogRecord, type LogRecord } from '../../ledger/records/record-value';
-import { RecordType } from '../../log/chunk';
+import { type LogRecord } from '../../ledger/records/record-value';
 import { waitAtMost, yieldToEventLoop } from '../../platform/waiting';
 import { type Backend } from '../backend';
 import { type Budget } from '../deadline';
 import { ApiError } from '../errors';
 import { eventFeed } from '../events/event-feed';
 import { EventFilter } from '../events/event-filter';
+import { contentOf } from '../follow/record-content';
 import { recordPages } from '../follow/record-feed';
 import { storedFilterOf } from './webhook-settings';
 
@@ -32,10 +31,6 @@ export function isDelivered(content: LogRecord | undefined, timestamp: number): 
   if (!content?.outcome) return true;
   const { result, tag } = meaningOf(content.command?.kind ?? '', content.outcome, timestamp);
   return result !== undefined && tag !== 'retry' && tag !== 'unused';
-}
-
-export function contentOf({ type, value }: LogRecordView): LogRecord | undefined {
-  return type === RecordType.Ledger ? decodeLogRecord(value) : undefined;
 }
 
 /** Uses at most a third of the budget. */
