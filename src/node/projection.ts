@@ -11,6 +11,7 @@ import { ReadRefusedError, type ReadResult, type ReadFailure, type ReadRequest }
 import type { EventLog } from '../platform/environment';
 import { maintenanceTimers } from '../platform/maintenance-timers';
 import { StartupError } from '../platform/startup-error';
+import { CatchUpForecast } from './catch-up-forecast';
 import { StallClock } from './stall-clock';
 import type { NodeConfig } from './config/node-config';
 import type { DataDirectory } from './data/data-directory';
@@ -26,10 +27,14 @@ const HISTORY_ERRORS: Record<HistoryRefusalReason, Reason> = {
 };
 const RETRY_AFTER_MS = 250;
 const STALL_SAMPLE_INTERVAL_MS = 2_000;
+/** The forecast is rough, so a read is refused without waiting only if it would need this many times its timeout. */
+const FORECAST_MARGIN = 1.5;
+const STALE_HINT = ' To read the rows that it has now, use the consistency level stale (HTTP: consistency=stale).';
 
-function toNodeError(error: unknown): unknown {
-  if (!(error instanceof HistoryRefusal)) return error;
-  return new NodeError(HISTORY_ERRORS[error.reason], error.message, { retryAfterMs: RETRY_AFTER_MS, cause: error });
+/** Reports, later pages and lists that merge partitions wait for the projection at every consistency level. */
+function canBeStale(query: HistoryQuery): boolean {
+  if (query.kind === 'transfers') return !query.after && !query.merged;
+  return query.kind === 'balance' || (query.kind === 'balances' && !query.asOf);
 }
 
 /** Returns a warning if the log may not reach back far enough to rebuild the projection. */
@@ -100,6 +105,7 @@ export class NodeProjection {
   /** The groups whose logs are being retained for the projection, keyed by partition. */
   private readonly retainedGroups = new Map<number, ProjectedGroup>();
   private readonly stallClocks: readonly StallClock[];
+  private readonly forecasts: readonly CatchUpForecast[];
   private stopSampling: (() => void) | undefined;
   private readonly lastLoggedStatus = new Map<number, string>();
 
@@ -109,6 +115,7 @@ export class NodeProjection {
     const target = projectionTarget(config);
     this.partitions = Array.from({ length: partitions }, (_, partition) => partition);
     this.stallClocks = this.partitions.map(() => new StallClock());
+    this.forecasts = this.partitions.map(() => new CatchUpForecast());
     const reads = readConnections(partitions, config.databaseConnections);
     for (const group of target.kind === 'embedded' ? [0] : this.partitions) {
       this.processes.push(
@@ -181,15 +188,37 @@ export class NodeProjection {
     partition = 0,
   ): Promise<HistoryResultOf<Q>> {
     try {
+      this.refuseIfFarBehind(needs, deadlineMs, partition);
       return await this.processOf(partition).queryHistory(query, needs, deadlineMs, partition);
     } catch (error) {
-      throw toNodeError(error);
+      throw error instanceof HistoryRefusal ? this.toNodeError(error, query, needs, partition) : error;
     }
   }
 
   async stop(): Promise<void> {
     this.stopSampling?.();
     await Promise.all(this.processes.map((process) => process.stop()));
+  }
+
+  private refuseIfFarBehind(needs: AsOf, timeoutMs: number, partition: number): void {
+    const waitMs = this.forecasts[partition]?.msUntil(needs.index, performance.now()) ?? 0;
+    if (waitMs === 0 || waitMs <= FORECAST_MARGIN * timeoutMs) return;
+    const seconds = Math.ceil(waitMs / 1000);
+    throw new HistoryRefusal(
+      'BEHIND',
+      `The projection needs about ${seconds} s to catch up, which is longer than this read can wait.`,
+    );
+  }
+
+  private toNodeError(refusal: HistoryRefusal, query: HistoryQuery, needs: AsOf, partition: number): NodeError {
+    const isLagging = refusal.reason === 'BEHIND' && needs.index > this.statusOf(partition).checkpointIndex;
+    const advice = isLagging
+      ? ` It is ${this.lagRecords(partition)} records behind.${canBeStale(query) ? STALE_HINT : ''}`
+      : '';
+    return new NodeError(HISTORY_ERRORS[refusal.reason], refusal.message + advice, {
+      retryAfterMs: RETRY_AFTER_MS,
+      cause: refusal,
+    });
   }
 
   private processOf(partition: number): ProjectionProcess {
@@ -240,6 +269,7 @@ export class NodeProjection {
     // moved to this node.
     if (this.parts.group(partition)) this.retainLog(partition);
     else this.retainedGroups.delete(partition);
+    this.forecasts[partition]?.onStatus(status, this.lagRecords(partition), performance.now());
     const line = `${status.state} ${status.why}`;
     if (line === this.lastLoggedStatus.get(partition)) return;
     this.lastLoggedStatus.set(partition, line);

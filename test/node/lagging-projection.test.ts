@@ -1,0 +1,73 @@
+/** A node refuses at once the reads that its projection cannot answer in time. The process and the clock are simulated. */
+import { type PastTransfersQuery } from '../../src/ledger/history';
+import { NodeProjection } from '../../src/node/projection';
+import { ProjectionProcess } from '../../src/projection/process';
+import { type ProjectionStatus, STANDBY_REASON } from '../../src/projection/source';
+
+jest.mock('../../src/projection/process');
+
+const RECORDS_PER_ENTRY = 100;
+const LAST_INDEX = 1_000;
+const QUERY: PastTransfersQuery = { kind: 'transfers', by: 'posting', limit: 1 };
+const ANSWER = { asOf: { index: 0, offset: -1 }, transfers: [] };
+const Process = jest.mocked(ProjectionProcess);
+let projection: NodeProjection;
+let machine: { nextOffset: number };
+
+function report(seconds: number, index: number, why = ''): void {
+  const status: ProjectionStatus = {
+    state: why ? 'paused' : 'running',
+    why,
+    checkpointIndex: index,
+    checkpointOffset: index * RECORDS_PER_ENTRY - 1,
+    rowsPerSecond: 0,
+  };
+  jest.advanceTimersByTime(seconds * 1000 - performance.now());
+  Process.prototype.status.mockReturnValue(status);
+  Process.mock.lastCall![0].onStatus!(status, 0);
+}
+
+const ask = (index = LAST_INDEX, timeoutMs = 5_000) => projection.queryHistory(QUERY, { index, offset: -1 }, timeoutMs);
+
+beforeEach(() => {
+  jest.useFakeTimers();
+  Process.prototype.queryHistory.mockResolvedValue(ANSWER);
+  machine = { nextOffset: LAST_INDEX * RECORDS_PER_ENTRY };
+  projection = new NodeProjection({
+    config: { database: { kind: 'embedded' }, dataDir: 'unused' },
+    data: { partitions: 1 },
+    group: () => ({ machine, unread: { setReader: jest.fn() } }),
+    events: { info: jest.fn(), warn: jest.fn() },
+  } as unknown as ConstructorParameters<typeof NodeProjection>[0]);
+});
+
+afterEach(() => {
+  jest.useRealTimers();
+});
+
+test.each(['', STANDBY_REASON])('only a read that cannot be answered in time is refused (%p)', async (why) => {
+  report(0, 10, why);
+  report(1, 20, why);
+  expect(await ask()).toBe(ANSWER);
+  report(2, 30, why);
+  await expect(ask()).rejects.toMatchObject({ reason: 'PROJECTION_BEHIND' });
+  await expect(ask()).rejects.toThrow(/about 97 s .* 97000 records behind.*consistency=stale/);
+  expect(await Promise.all([ask(0), ask(60), ask(LAST_INDEX, 100_000)])).toEqual([ANSWER, ANSWER, ANSWER]);
+  report(3, LAST_INDEX, why);
+  expect(await ask(2 * LAST_INDEX)).toBe(ANSWER);
+});
+
+test('a projection that kept up with few writes is not taken to be slow', async () => {
+  machine.nextOffset = 11 * RECORDS_PER_ENTRY;
+  report(0, 10);
+  machine.nextOffset = LAST_INDEX * RECORDS_PER_ENTRY;
+  report(10, 11);
+  expect(await ask()).toBe(ANSWER);
+});
+
+test('a pause does not count towards the speed', async () => {
+  report(0, 10);
+  report(1, 10, 'the connection is lost');
+  report(60, 20);
+  expect(await ask()).toBe(ANSWER);
+});
