@@ -8,6 +8,8 @@
 import { setMaxListeners } from 'node:events';
 import { Backoff } from '../platform/backoff';
 import { systemRandom } from '../platform/environment';
+import { optimiseEarly } from '../platform/tuning/early-optimisation';
+import { disablePretenuring } from '../platform/tuning/heap-settings';
 import { hasIndexConnection } from './connection-budget';
 import { refuseOriginalsDatabase } from './copy-guard';
 import { type Database, DATABASE_FULL_HINT } from './database';
@@ -37,6 +39,8 @@ const MAX_RETRY_MS = 15_000;
 type Connect = () => Promise<Database>;
 
 async function main(): Promise<void> {
+  optimiseEarly();
+  disablePretenuring();
   const stopController = new AbortController();
   let service: ReadService | undefined;
   const notReadyError = new ReadRefusedError('unavailable', 'The projection is being started; try again soon.');

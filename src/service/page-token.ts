@@ -5,7 +5,7 @@
  * Layout (big-endian, base64url): u8 version, a u64 for each number of the position, and 8 bytes of SHA-256. The tag of
  * the cluster follows.
  */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { type Limits, DEFAULT_PAGE_ITEMS } from '../group/limits';
 import { type Ledger } from '../partitions/ledger';
 import { CursorTags } from './cluster-tag';
@@ -71,5 +71,5 @@ function tokenError(problem: string): ApiError {
 }
 
 function digestOf(filters: string): Buffer {
-  return createHash('sha256').update(filters).digest().subarray(0, DIGEST_BYTES);
+  return hash('sha256', filters, 'buffer').subarray(0, DIGEST_BYTES);
 }

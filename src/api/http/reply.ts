@@ -51,16 +51,22 @@ export function serialize({ body }: Reply): string {
   return typeof body === 'string' ? body : JSON.stringify(body);
 }
 
+/** Node.js writes a string of up to this size from the stack, without allocating a buffer. */
+const MAX_STRING_BODY_BYTES = 16 * 1024;
+
 export function send(response: ServerResponse, reply: Reply): void {
   const body = serialize(reply);
+  const bytes = Buffer.byteLength(body);
   const headers = {
     'Content-Type': reply.contentType ?? 'application/json',
-    'Content-Length': Buffer.byteLength(body),
+    'Content-Length': bytes,
     'Cache-Control': 'no-store',
     'X-Content-Type-Options': 'nosniff',
   };
   response.writeHead(reply.status, Object.assign(headers, reply.headers));
-  // Send a small body as a string, because Node.js can cheaply join a string to the headers. Send a large body as a
-  // Buffer, because the quotas need the unsent size in bytes, and Node.js reports it in characters for a string.
-  response.end(body.length > SMALL_MESSAGE_BYTES ? Buffer.from(body, 'utf8') : body);
+  // A string is cheaper to send than a Buffer. But the quotas need the unsent size of a large body in bytes, and Node.js
+  // reports it in characters for a string.
+  if (body.length <= SMALL_MESSAGE_BYTES) response.end(body);
+  else if (bytes === body.length && bytes <= MAX_STRING_BODY_BYTES) response.end(body, 'latin1');
+  else response.end(Buffer.from(body, 'utf8'));
 }

@@ -7,14 +7,15 @@ import { type PastTransfersQuery } from '../../ledger/history';
 import { type HistoryDatabase, type HistoryStatement } from './history-database';
 import { parseSafeInteger } from './number-parsing';
 import { type QueryRange } from './query-range';
-import { COLUMN, type StoredRow, storedRowSql } from './transfer-row';
+import { parseRowLiterals } from './row-literals';
+import { COLUMN, kindOf, type StoredRow, storedRowSql, timeIn } from './transfer-row';
 import { type ListedRow } from './transfer-windows';
 
 /** For each transaction and deadline of the holds $2, reads the expiries of the account $3 up to the offset $4. */
 const EXPIRIES_QUERY: HistoryStatement = {
   name: 'history expiries',
   sql: `
-SELECT json_agg(${storedRowSql(undefined, '$3')} ORDER BY t.log_offset)::text AS rows
+SELECT string_agg(${storedRowSql(undefined, '$3')}, '' ORDER BY t.log_offset) AS rows
   FROM (SELECT DISTINCT p.group_id, h.expires_at FROM unnest($2::text::bigint[]) wanted,
           LATERAL (SELECT * FROM ledger.holds WHERE partition = $1::text::integer AND number = wanted OFFSET 0) h,
           LATERAL (SELECT group_id FROM ledger.transfers WHERE partition = h.partition AND log_offset = h.log_offset OFFSET 0) p) g,
@@ -35,12 +36,12 @@ export async function withExpiriesTogether(
   range: QueryRange,
   rows: readonly ListedRow[],
 ): Promise<readonly ListedRow[]> {
-  const holds = rows.filter(({ row }) => row[COLUMN.kind] === 'expiry').map(({ row }) => row[COLUMN.hold]);
+  const holds = rows.filter(({ row }) => kindOf(row) === 'expiry').map(({ row }) => row[COLUMN.hold]);
   if (holds.length === 0 || query.account === undefined) return rows;
   const parameters = [group, `{${holds.join()}}`, query.account, range.visible.offset].map(String);
   const replacements = new Map<number, readonly StoredRow[]>();
   for (const found of await database.rows(EXPIRIES_QUERY, parameters)) {
-    const legs = (JSON.parse(found['rows'] ?? '[]') as StoredRow[]).filter((row) => isInRange(row, query, range));
+    const legs = parseRowLiterals(found['rows'] ?? '').filter((row) => isInRange(row, query, range));
     const [first] = legs;
     if (!first) continue;
     for (const leg of legs) replacements.set(offsetOf(leg), []);
@@ -56,7 +57,7 @@ function isInRange(
   { sortsShifted, start, until = Infinity }: QueryRange,
 ): boolean {
   if (by === 'posting' && !sortsShifted) return offsetOf(row) > start && offsetOf(row) <= until;
-  const time = parseSafeInteger(row[COLUMN.time]);
+  const time = timeIn(row, COLUMN.time);
   return time >= fromTime && time < toTime;
 }
 

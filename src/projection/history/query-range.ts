@@ -128,12 +128,18 @@ export function rangeIn(state: ProjectedState, query: PastTransfersQuery, times:
   const start = Math.max(times.start ?? -1, fromOffset - 1);
   const end = Math.min(toOffset - 1, times.until ?? Infinity);
   const sortsShifted = state.firstShifted <= visible.offset && !needsLogOrder(query);
-  const range = { visible, sortsShifted, start, until: end === Infinity ? undefined : end };
+  const until = end === Infinity ? undefined : end;
   if (newestFirst && !sortsShifted) {
     const last = after ? (times.beforeCursor ?? after.place.offset - 1) : Infinity;
-    return { ...range, undatedCursor: Math.min(last, end, visible.offset) + 1 };
+    return { visible, sortsShifted, start, until, undatedCursor: Math.min(last, end, visible.offset) + 1 };
   }
-  return { ...range, undatedCursor: by === 'posting' && after ? Math.max(start, after.place.offset) : start };
+  return {
+    visible,
+    sortsShifted,
+    start,
+    until,
+    undatedCursor: by === 'posting' && after ? Math.max(start, after.place.offset) : start,
+  };
 }
 
 /** Whether the list is limited by offsets, or continues from a position that has no time. */

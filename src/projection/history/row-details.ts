@@ -8,7 +8,7 @@ import { type AccountNames } from './account-names';
 import { type HistoryDatabase, type HistoryStatement } from './history-database';
 import { parseSafeInteger } from './number-parsing';
 import { microsSql } from './sql-fragments';
-import { COLUMN, optionalInteger, type RowDetails, type StoredHold, type StoredRow } from './transfer-row';
+import { COLUMN, kindOf, optionalInteger, type RowDetails, type StoredHold, type StoredRow } from './transfer-row';
 
 /**
  * Reads the hold of each row, and one other transfer: for an expiry the pending one, and otherwise the one that ended the
@@ -93,7 +93,7 @@ async function readHolds(
     String(page.visible),
     arrayText(rows, (row) => row[COLUMN.offset]),
     arrayText(rows, (row) => row[COLUMN.hold]),
-    arrayText(rows, (row) => row[COLUMN.kind] === 'expiry'),
+    arrayText(rows, (row) => kindOf(row) === 'expiry'),
   ]);
   return new Map(
     holds.map((hold) => [

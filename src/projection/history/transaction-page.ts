@@ -155,9 +155,12 @@ function summaryOf(listed: Legs, { newestFirst }: PastTransfersQuery): PastTrans
   return Object.assign(first, {
     otherAccounts,
     kind: KINDS.find((kind) => legs.some((leg) => leg.kind === kind)) ?? first.kind,
-    labels: legs.reduce((labels, leg) => ({ ...leg.labels, ...labels }), first.labels),
+    labels: legs.reduce(
+      (labels, leg) => (leg.labels === labels ? labels : { ...leg.labels, ...labels }),
+      first.labels ?? {},
+    ),
     forced: legs.some(({ forced }) => forced) || undefined,
-    entry: netEntryOf(legs.flatMap(({ entry }) => entry ?? [])),
+    entry: netEntryOf(legs.map(({ entry }) => entry).filter((entry) => entry !== undefined)),
   });
 }
 

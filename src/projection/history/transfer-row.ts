@@ -1,23 +1,31 @@
 /**
  * Defines the stored columns that a list reads for a transfer, and converts them to a transfer. A window returns all its
- * rows as one JSON text, which is far cheaper to send and to parse than a field for each column. Whatever is not stored
+ * rows as one text, which is far cheaper to send and to parse than a field for each column. Whatever is not stored
  * in the row comes from row-details.ts.
  */
 import { type PastHold, type PastTransfer, type StatementEntry } from '../../ledger/history';
 import { formatMinor } from '../../ledger/commands/amounts';
 import { subjectSql } from '../schema/migrations/callers';
 import { formatAtScale, parseMinorUnits, parseSafeInteger } from './number-parsing';
-import { microsSql } from './sql-fragments';
+import { INFINITE_TIME } from './sql-fragments';
 import { attributesByName, withAttributes } from '../../ledger/commands/transfer-attributes';
 import { type Labels } from '../../ledger/labels/labels';
 
 const MICROS_PER_MS = 1000;
+const ARRIVAL_PREFIX = 'arrival_';
+/** Postgres counts from 1 January 2000. */
+const POSTGRES_EPOCH_MICROS = 946_684_800_000_000;
 
 /**
  * Strips the `arrival_` prefix, so that an incoming cross-partition transfer has the same kind as it has in the payer's
  * partition.
  */
-export const KIND_SQL = `replace(t.kind, 'arrival_', '')`;
+export const KIND_SQL = `replace(t.kind, '${ARRIVAL_PREFIX}', '')`;
+
+/** A time in its binary form, which depends on no setting and needs no decimal arithmetic. {@link timeIn} reads it. */
+function timeSql(column: string): string {
+  return `encode(timestamptz_send(${column}), 'hex')`;
+}
 
 function postedSql(account: string): string {
   return `CASE WHEN t.debit_account = ${account}::text::bigint THEN t.payer_credits - t.payer_debits
@@ -27,11 +35,11 @@ function postedSql(account: string): string {
 /** The SQL for each value of the row `t`. $9 is the account of the list, if it has one. */
 const COLUMNS = {
   offset: 't.log_offset',
-  time: microsSql('t.time'),
-  ...attributesByName(({ name }) => microsSql(`t.${name}`)),
-  expiresAt: microsSql('t.expires_at'),
+  time: timeSql('t.time'),
+  ...attributesByName(({ name }) => timeSql(`t.${name}`)),
+  expiresAt: timeSql('t.expires_at'),
   id: 't.id',
-  kind: KIND_SQL,
+  kind: 't.kind',
   result: 't.result',
   debitHandle: 't.debit_account',
   creditHandle: 't.credit_account',
@@ -46,7 +54,7 @@ const COLUMNS = {
   code: 't.code',
   userData: 't.user_data',
   metadata: `encode(t.metadata, 'hex')`,
-  balancing: 'nullif(t.balancing, false)',
+  balancing: 't.balancing',
   force: 't.force',
   group: 't.group_id',
   refersTo: 't.refers_to',
@@ -61,12 +69,31 @@ export const COLUMN = Object.fromEntries(Object.keys(COLUMNS).map((name, i) => [
   Record<keyof typeof COLUMNS, number>
 >;
 
-/** Returns SQL for the {@link StoredRow} of `t`. */
+/** Returns SQL for the {@link StoredRow} of `t`, as `parseRowLiterals` reads it. */
 export function storedRowSql(labels = COLUMNS.labels, account = '$9'): string {
-  const values = Object.values({ ...COLUMNS, labels, posted: postedSql(account) }).map(
-    (sql) => `(${sql})::text COLLATE "C"`,
-  );
-  return `ARRAY[${values.join(', ')}]`;
+  return `ROW(${Object.values({ ...COLUMNS, labels, posted: postedSql(account) }).join(', ')})::text`;
+}
+
+/** Does the same as {@link KIND_SQL}. */
+export function kindOf(row: StoredRow): PastTransfer['kind'] {
+  const kind = row[COLUMN.kind] ?? '';
+  return (kind.startsWith(ARRIVAL_PREFIX) ? kind.slice(ARRIVAL_PREFIX.length) : kind) as PastTransfer['kind'];
+}
+
+/** Returns a time of the row in microseconds since the Unix epoch, or 0 if it is null. */
+export function timeIn(row: StoredRow, column: number): number {
+  const hex = row[column];
+  if (!hex) return 0;
+  return Math.min(INFINITE_TIME, int32At(hex, 0) * 2 ** 32 + (int32At(hex, 8) >>> 0) + POSTGRES_EPOCH_MICROS);
+}
+
+function int32At(hex: string, start: number): number {
+  let value = 0;
+  for (let at = start; at < start + 8; at++) {
+    const code = hex.charCodeAt(at);
+    value = (value << 4) | (code < 0x61 ? code - 0x30 : code - 0x61 + 10);
+  }
+  return value;
 }
 
 export interface StoredHold extends Pick<PastHold, 'number' | 'amount' | 'status'> {
@@ -97,15 +124,15 @@ export function transferOf(
   details: RowDetails,
   isGrouped = false,
 ): Mutable<PastTransfer> {
-  const timestamp = parseSafeInteger(row[COLUMN.time]);
-  const expiresAt = optionalInteger(row[COLUMN.expiresAt]);
+  const timestamp = timeIn(row, COLUMN.time);
+  const expiresAt = timeIn(row, COLUMN.expiresAt);
   const hold = details.holdOf(row);
   const ledger = row[COLUMN.ledger];
   const transfer: Mutable<PastTransfer> = {
     offset: parseSafeInteger(row[COLUMN.offset]),
     timestamp,
     id: row[COLUMN.id] ?? '',
-    kind: row[COLUMN.kind] as PastTransfer['kind'],
+    kind: kindOf(row),
     debitHandle: optionalInteger(row[COLUMN.debitHandle]) ?? 0,
     creditHandle: optionalInteger(row[COLUMN.creditHandle]) ?? 0,
     debitAccount: hold?.debitName ?? row[COLUMN.debitName] ?? details.nameOf(row[COLUMN.debitHandle]),
@@ -117,8 +144,8 @@ export function transferOf(
     code: parseSafeInteger(row[COLUMN.code]),
     userData: row[COLUMN.userData] ?? '',
     metadata: row[COLUMN.metadata] ?? '',
-    balancing: row[COLUMN.balancing] === 'true',
-    timeoutMs: expiresAt === undefined ? 0 : (expiresAt - timestamp) / MICROS_PER_MS,
+    balancing: row[COLUMN.balancing] === 't',
+    timeoutMs: expiresAt === 0 ? 0 : (expiresAt - timestamp) / MICROS_PER_MS,
     subject: row[COLUMN.subject] ?? '',
     reversedBy,
   };
@@ -127,10 +154,10 @@ export function transferOf(
   const refersTo = hold?.pendingId ?? row[COLUMN.refersTo];
   if (group) transfer.group = group;
   if (labels) transfer.labels = parseLabels(labels);
-  if (row[COLUMN.force] === 'true') transfer.forced = true;
+  if (row[COLUMN.force] === 't') transfer.forced = true;
   if (refersTo) transfer.refersTo = refersTo;
   if (hold && transfer.kind !== 'expiry') Object.assign(transfer, holdFields(row, hold));
-  return withAttributes(transfer, ({ name }) => optionalInteger(row[COLUMN[name]]));
+  return withAttributes(transfer, ({ name }) => timeIn(row, COLUMN[name]));
 }
 
 let lastLabels = { text: '{}', labels: {} as Labels };
@@ -154,10 +181,9 @@ function holdFields(
     ...(expiresAt !== undefined && { expiresAt }),
     ...(resolvedBy !== undefined && { resolvedBy }),
   };
-  if (row[COLUMN.kind] === 'pending') return { hold, held: formatAtScale(row[COLUMN.held], scale) };
+  if (kindOf(row) === 'pending') return { hold, held: formatAtScale(row[COLUMN.held], scale) };
   if (row[COLUMN.result] !== 'ok') return {};
-  const afterExpiry =
-    row[COLUMN.force] === 'true' && row[COLUMN.kind] === 'post' && !/[1-9]/.test(row[COLUMN.released] ?? '');
+  const afterExpiry = row[COLUMN.force] === 't' && kindOf(row) === 'post' && !/[1-9]/.test(row[COLUMN.released] ?? '');
   return { changedHold: hold, ...(afterExpiry && { afterExpiry }) };
 }
 

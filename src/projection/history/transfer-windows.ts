@@ -13,9 +13,11 @@ import { parseSafeInteger } from './number-parsing';
 import { type HistoryDatabase, type HistoryStatement } from './history-database';
 import { STATE_COLUMNS_SQL } from './query-range';
 import { scopeParameter, transferInScopeSql } from './read-scope';
+import { parseRowLiterals } from './row-literals';
 import { type SparseIndex, sparseKey, sparseWindowSql } from './sparse-scans';
 import { cutSql, microsSql, offsetBeforeSql, timestampSql } from './sql-fragments';
-import { COLUMN, KIND_SQL, type StoredRow, storedRowSql } from './transfer-row';
+import { COLUMN, KIND_SQL, type StoredRow, storedRowSql, timeIn } from './transfer-row';
+import { type TypedStatement, withTypedParameters } from './typed-statement';
 
 /**
  * Selects the index to scan. If `hasEffectiveTime` is true, the scan covers only transfers with an explicit effective
@@ -56,19 +58,19 @@ export interface ListedRow {
 }
 
 const INDEX_CONDITIONS: Record<Exclude<IndexScan['index'], 'labels'>, string> = {
-  all: '$2::text IS NULL',
-  blocks: '$2::text IS NULL',
+  all: 'true',
+  blocks: 'true',
   debit: 't.debit_account = $2::text::bigint',
   credit: 't.credit_account = $2::text::bigint',
   bothSides: '$2::text::bigint IN (t.debit_account, t.credit_account)',
   ids: 't.id = ANY (ARRAY(SELECT jsonb_array_elements_text($2::text::jsonb)))',
   transactions: 't.group_id = ANY (ARRAY(SELECT jsonb_array_elements_text($2::text::jsonb)))',
-  refused: `$2::text IS NULL AND t.${IS_REFUSED_SQL}`,
+  refused: `t.${IS_REFUSED_SQL}`,
   // With one partition, a row with one of the excluded results names no payee's account either.
   refusedPayee: `t.unknown_credit = $2::text::jsonb ->> 'name' AND t.${IS_REFUSED_SQL}
     AND t.credit_account IS DISTINCT FROM ($2::text::jsonb ->> 'handle')::bigint
     AND t.result NOT IN ('linked_transfer_failed', 'exists_with_different_transfers', 'credit_account_not_found')`,
-  notPlain: `$2::text IS NULL AND t.${IS_NOT_PLAIN_SQL}`,
+  notPlain: `t.${IS_NOT_PLAIN_SQL}`,
 };
 
 /** Looks up each id of $2 on its own. Without statistics, Postgres would rather read the whole range of offsets. */
@@ -108,7 +110,21 @@ const RARE_FILTERS_SQL = `
    AND ($16::text IS NULL OR ${AMOUNT_SQL} <= $16::text::numeric)
    AND ($19::text IS NULL OR t.id = ANY (ARRAY(SELECT jsonb_array_elements_text($19::text::jsonb))))
    AND ($20::text IS NULL OR ${HAS_MATCH_SQL} = $21::text::boolean AND (t.amount_moved <> 0 OR ${IS_OPEN_HOLD_SQL}))`;
-const NO_RARE_FILTERS_SQL = `num_nonnulls(${[11, 12, 14, 15, 16, 19, 20, 21, 22].map((n) => `$${n}::text`).join(', ')}) = 0`;
+
+const FILTER_SETS = {
+  ok: `t.kind <> 'crossing' AND t.result = 'ok'`,
+  common: FILTERS_SQL,
+  rare: `${FILTERS_SQL} AND ${RARE_FILTERS_SQL}`,
+};
+type FilterSet = keyof typeof FILTER_SETS;
+
+/** Returns the smallest set of conditions that has what the scan's index leaves to check. */
+function filterSetOf(scan: IndexScan, query: PastTransfersQuery): FilterSet {
+  if (hasRareFilters(scan, query)) return 'rare';
+  const { by, labels, results } = query;
+  const isOnlyOk = results?.length === 1 && results[0] === 'ok';
+  return scan.index === 'bothSides' && by === 'posting' && !labels && isOnlyOk ? 'ok' : 'common';
+}
 
 function hasRareFilters({ index }: IndexScan, query: PastTransfersQuery): boolean {
   const { ledger, kinds, codes, minAmount, maxAmount, ids, reconciled, labelsAt } = query;
@@ -127,9 +143,9 @@ export function canReadInOnePass(scan: IndexScan, query: PastTransfersQuery): bo
 const IDS_SQL = `array_agg(t.id) FILTER (WHERE t.result = 'ok') AS ids`;
 /** The reversals of the transfers `ids` up to the offset $6, as pairs of ids in log order. */
 const REVERSALS_SQL = `(
-  SELECT json_agg(ARRAY[t.refers_to, t.id] ORDER BY t.log_offset)::text
-    FROM (SELECT refers_to, id, log_offset, kind, result FROM ledger.transfers WHERE refers_to = ANY (ids) AND refers_to IS NOT NULL OFFSET 0) t
-   WHERE ${KIND_SQL} = 'reversal' AND t.result = 'ok' AND t.log_offset <= $6::text::bigint)`;
+  SELECT json_agg(ARRAY[t.refers_to, t.id] ORDER BY t.log_offset)
+           FILTER (WHERE t.kind IN ('reversal', 'arrival_reversal') AND t.result = 'ok' AND t.log_offset <= $6::text::bigint)
+    FROM ledger.transfers t WHERE t.refers_to = ANY (ids) AND t.refers_to IS NOT NULL)`;
 
 /** Returns the condition for rows from the position ($3, $4) to the time $5, in the order of a column of times. */
 function timeRangeSql(time: string, newestFirst: boolean): string {
@@ -146,7 +162,7 @@ function timeRangeSql(time: string, newestFirst: boolean): string {
 function rangeSql(scan: IndexScan): string {
   if (scan.hasEffectiveTime) return timeRangeSql('t.effective_time', scan.newestFirst);
   const [low, high] = offsetBoundsSql(scan);
-  return `$3::text IS NOT NULL AND t.log_offset > ${low} AND t.log_offset <= ${high}`;
+  return `t.log_offset > ${low} AND t.log_offset <= ${high}`;
 }
 
 /** Returns the offset before that part, and its last offset. */
@@ -180,7 +196,7 @@ function blockWindowSql(scan: IndexScan): string {
               WHERE t.partition = $1::text::integer AND t.log_offset > greatest(r.first_offset - 1, ${low})
                 AND t.log_offset <= least(r.last_offset, ${high})
               ORDER BY t.log_offset ${direction} LIMIT $7::text::bigint) t
-    WHERE $2::text IS NULL AND $3::text IS NOT NULL LIMIT $7::text::bigint`;
+    LIMIT $7::text::bigint`;
 }
 
 /**
@@ -234,7 +250,7 @@ function restrictionOf({ index }: IndexScan, { account, scope }: PastTransfersQu
 const MIN_ROWS_OF_COMMON_LABEL = 2_000;
 const LABEL_MATCHES_SQL = `m AS MATERIALIZED (SELECT * FROM ledger.transfers_with_labels($2::text::jsonb, ${MIN_ROWS_OF_COMMON_LABEL}))`;
 
-function statementOf(name: string, scan: IndexScan, restriction: Restriction, isFiltered: boolean): HistoryStatement {
+function statementOf(name: string, scan: IndexScan, restriction: Restriction, filters: FilterSet): HistoryStatement {
   const { index, sparse, hasEffectiveTime, sortsShifted, newestFirst, countsLabels } = scan;
   const range = rangeSql(scan);
   const columns = hasEffectiveTime ? ['effective_time', 'log_offset'] : ['log_offset'];
@@ -262,15 +278,17 @@ function statementOf(name: string, scan: IndexScan, restriction: Restriction, is
   const partitionSql = `(t.partition = $1::text::integer)${hasEffectiveTime && !offsetsSql ? ' IS TRUE' : ''}`;
   const tableSql =
     index === 'ids' ? rowsOfIdsSql('id') : index === 'transactions' ? rowsOfIdsSql('group_id') : 'ledger.transfers';
-  const filtersSql = `${FILTERS_SQL} AND ${isFiltered ? RARE_FILTERS_SQL : NO_RARE_FILTERS_SQL}
-   AND ${isWholeLog || sparse ? restrictionSql('t') : 'true'}`;
-  const rowSql = storedRowSql(isFiltered ? `coalesce(${EARLIER_LABELS_SQL}, t.labels::text)` : undefined);
+  const filtersSql = `${FILTER_SETS[filters]} AND ${isWholeLog || sparse ? restrictionSql('t') : 'true'}`;
+  const rowSql = storedRowSql(filters === 'rare' ? `coalesce(${EARLIER_LABELS_SQL}, t.labels::text)` : undefined);
   const coveredSql = `${indexSql} AND ${restrictionSql('t')}`;
   const rowsSql = sortsShifted ? sortedWindowSql(coveredSql, newestFirst) : 'w';
   const listOrderSql = `${sortsShifted ? `t.time${newestFirst ? ' DESC' : ''}, ` : ''}${orderSql('t', newestFirst)}`;
   const endTimeSql = sortsShifted ? batchTimeSql('w') : hasEffectiveTime ? 'w.effective_time' : 'w.time';
+  const usedSql = scan.isOnePass
+    ? columnsUsedIn(rowSql, filtersSql, scan.readsClosing ? CLOSING_BALANCE_SQL.aggregate : '')
+    : 't.*';
   const sideSql = (side: 'debit' | 'credit'): string =>
-    `(SELECT t.* FROM ledger.transfers t WHERE ${partitionSql} AND ${INDEX_CONDITIONS[side]} AND ${restrictionSql('t')} AND ${windowSql})`;
+    `(SELECT ${usedSql} FROM ledger.transfers t WHERE ${partitionSql} AND ${INDEX_CONDITIONS[side]} AND ${restrictionSql('t')} AND ${windowSql})`;
   const sourceSql =
     index === 'bothSides'
       ? `(${sideSql('debit')} UNION ALL ${sideSql('credit')}) t ORDER BY ${orderSql('t', newestFirst)} LIMIT $7::text::bigint`
@@ -281,6 +299,11 @@ function statementOf(name: string, scan: IndexScan, restriction: Restriction, is
     FROM (SELECT partition, log_offset, time, effective_time FROM w ORDER BY ${orderSql('w', !newestFirst)} LIMIT 1) w OFFSET 0`;
   const sql = summarySql(scan, { scannedSql, filtersSql, rowSql, matchesSql, endSql });
   return { name, readsCheckpoint: true, sql };
+}
+
+/** Lists the columns of `t` in these expressions. With any other column, each branch of a union needs a further step. */
+function columnsUsedIn(...expressions: string[]): string {
+  return [...new Set(expressions.join().match(/\bt\.\w+/g))].join(', ');
 }
 
 /** Returns the statement whose only row summarizes the window `scannedSql`. The last two parts read that window as `w`. */
@@ -302,11 +325,11 @@ function summarySql(
   const countSql = `count(*) AS seen${closing ? `, ${closing.aggregate}` : ''}`;
   const windowSql = isOnePass
     ? `(SELECT ${countSql}, ${newestFirst ? 'min' : 'max'}(t.log_offset) AS seen_offset, ${IDS_SQL},
-               json_agg(${rowSql}) FILTER (WHERE $8::text IS NOT NULL AND ${filtersSql}) AS rows
+               string_agg(${rowSql}, '') FILTER (WHERE ${filtersSql}) AS rows
           FROM (${scannedSql}) t) e`
     : `(SELECT ${countSql} FROM w t) e
        LEFT JOIN LATERAL (${endSql}) z ON true
-       LEFT JOIN LATERAL (SELECT json_agg(${rowSql}) AS rows, ${IDS_SQL} FROM (${matchesSql}) t) f ON true`;
+       LEFT JOIN LATERAL (SELECT string_agg(${rowSql}, '') AS rows, ${IDS_SQL} FROM (${matchesSql}) t) f ON true`;
   return `
 ${tables.length === 0 ? '' : `WITH ${tables.join(', ')}`}
 SELECT ${STATE_COLUMNS_SQL}, e.seen::text, rows::text, ${REVERSALS_SQL} AS reversals,
@@ -316,16 +339,16 @@ SELECT ${STATE_COLUMNS_SQL}, e.seen::text, rows::text, ${REVERSALS_SQL} AS rever
   LEFT JOIN ledger.checkpoint c ON c.partition = $1::text::integer ${closing?.join ?? ''}`;
 }
 
-const STATEMENTS = new Map<string, HistoryStatement>();
+const STATEMENTS = new Map<string, TypedStatement>();
 
-function cachedStatementOf(scan: IndexScan, query: PastTransfersQuery): HistoryStatement {
-  const [restriction, isFiltered] = [restrictionOf(scan, query), hasRareFilters(scan, query)];
+function cachedStatementOf(scan: IndexScan, query: PastTransfersQuery): TypedStatement {
+  const [restriction, filters] = [restrictionOf(scan, query), filterSetOf(scan, query)];
   // Postgres keeps only 63 bytes of a name.
   const name =
     `history ${scan.sparse ?? scan.index}${scan.countsLabels ? ' counted' : ''}${restriction === 'none' ? '' : ` of ${restriction}`}` +
     `${scan.hasEffectiveTime ? ' dated' : ''}${scan.sortsShifted ? ' sorted' : ''}${scan.newestFirst ? ' desc' : ''}` +
-    `${isFiltered ? ' filtered' : scan.isOnePass ? ' at once' : ''}${scan.readsClosing ? ' closing' : ''}`;
-  const statement = STATEMENTS.get(name) ?? statementOf(name, scan, restriction, isFiltered);
+    ` ${filters}${scan.isOnePass ? ' once' : ''}${scan.readsClosing ? ' closing' : ''}`;
+  const statement = STATEMENTS.get(name) ?? withTypedParameters(statementOf(name, scan, restriction, filters));
   STATEMENTS.set(name, statement);
   return statement;
 }
@@ -383,7 +406,7 @@ export async function readWindow(
     credit: numberParameter(account),
     bothSides: numberParameter(account),
   };
-  const [summary] = await database.rows(cachedStatementOf(scan, query), [
+  const values = [
     String(group),
     keys[scan.index],
     String(bounds.after.time),
@@ -406,8 +429,11 @@ export async function readWindow(
     query.reconciled?.key ?? null,
     query.reconciled ? String(query.reconciled.isMatched) : null,
     numberParameter(query.labelsAt?.[group]),
-    ...(query.scope ? [scopeParameter(query.scope)] : []),
-  ]);
+    query.scope && scopeParameter(query.scope),
+  ];
+  const statement = cachedStatementOf(scan, query);
+  const parameters = statement.sources.map((source) => values[source] ?? null);
+  const [summary] = await database.rows(statement, parameters);
   if (!summary) throw new Error('The query for a window of transfers returned no row; expected one.');
   return windowOf(summary, scan, query, size);
 }
@@ -418,16 +444,13 @@ function windowOf(summary: TextRow, scan: IndexScan, query: PastTransfersQuery, 
   if (Number(summary['label_matches']) >= MIN_ROWS_OF_COMMON_LABEL)
     return { summary, rows: [], scannedTo: undefined, hasCommonLabels: true };
   const isLogOrder = query.by === 'posting' && !scan.sortsShifted;
-  const positionOf = (time: string | null | undefined, offset: string | null | undefined): ListCursor => ({
-    time: isLogOrder ? 0 : parseSafeInteger(time),
-    offset: parseSafeInteger(offset),
-  });
+  const timeColumn = scan.hasEffectiveTime ? COLUMN.effective_time : COLUMN.time;
   const reversals = reversalsIn(summary);
-  const rows = (JSON.parse(summary['rows'] ?? '[]') as StoredRow[])
+  const rows = parseRowLiterals(summary['rows'] ?? '')
     .map((row) => ({
       row,
       reversedBy: (row[COLUMN.result] === 'ok' ? reversals?.get(row[COLUMN.id] ?? '') : undefined) ?? NO_REVERSALS,
-      position: positionOf(row[scan.hasEffectiveTime ? COLUMN.effective_time : COLUMN.time], row[COLUMN.offset]),
+      position: { time: isLogOrder ? 0 : timeIn(row, timeColumn), offset: parseSafeInteger(row[COLUMN.offset]) },
     }))
     // An aggregate does not have to keep the order of the rows.
     .sort((a, b) => compareInList(a.position, b.position, query));
@@ -435,7 +458,8 @@ function windowOf(summary: TextRow, scan: IndexScan, query: PastTransfersQuery, 
   if (rows.length >= size.resultLimit) return { summary, rows, scannedTo: rows.at(-1)?.position };
   if (parseSafeInteger(summary['seen']) < size.scanLimit) return { summary, rows, scannedTo: undefined };
   const scannedTime = query.scope && { scannedTime: parseSafeInteger(summary['seen_time']) };
-  return { summary, rows, scannedTo: { ...positionOf(summary['seen_time'], summary['seen_offset']), ...scannedTime } };
+  const time = isLogOrder ? 0 : parseSafeInteger(summary['seen_time']);
+  return { summary, rows, scannedTo: { time, offset: parseSafeInteger(summary['seen_offset']), ...scannedTime } };
 }
 
 function reversalsIn({ reversals }: TextRow): ReadonlyMap<string, readonly string[]> | undefined {

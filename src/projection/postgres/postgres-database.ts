@@ -13,6 +13,7 @@ import {
 } from '../database';
 import { connectToPostgres, type PostgresConnection, errorMessageOf } from './postgres-connection';
 import { runOnServer } from './postgres-statement';
+import { PreparedQuery } from './prepared-query';
 
 /**
  * Default timeout for a response. An ordinary statement reaches this timeout only if the server or the network has
@@ -140,7 +141,13 @@ export class PostgresDatabase implements Database {
 
   /** Like `query`, but for a frequently used statement. On a direct connection, the statement is prepared only once. */
   prepared(name: string, sql: string, parameters: readonly (string | null)[]): Promise<QueryResult> {
-    return this.isPooled ? this.query(sql, parameters) : this.runSingleStatement(sql, parameters, name);
+    if (this.isPooled) return this.query(sql, parameters);
+    return this.withResponseTimeout(
+      () =>
+        new Promise((resolve, reject) => {
+          this.client.query(new PreparedQuery(name, sql, parameters, resolve, reject));
+        }),
+    );
   }
 
   /** Sends the statements that `start` begins in one write. The server runs them in order. */
@@ -209,12 +216,8 @@ export class PostgresDatabase implements Database {
     await this.withResponseTimeout(() => this.client.query(sql), timeoutMs);
   }
 
-  private async runSingleStatement(
-    sql: string,
-    parameters: readonly (string | null)[],
-    name?: string,
-  ): Promise<QueryResult> {
-    const query = { ...oneStatement(sql, parameters), ...(name !== undefined && { name }) };
+  private async runSingleStatement(sql: string, parameters: readonly (string | null)[]): Promise<QueryResult> {
+    const query = oneStatement(sql, parameters);
     const { rowCount, rows } = await this.withResponseTimeout(() => this.client.query<TextRow>(query));
     return { rows, affected: rowCount ?? 0 };
   }

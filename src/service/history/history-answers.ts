@@ -72,5 +72,10 @@ export async function readTransferPage(
   const { asOf, next } = answer;
   const transfers = await withReadableAccounts(ledger, answer.transfers, context);
   const position = positionAt(asOf.index, asOf.offset);
-  return { account, answer: { ...answer, transfers }, nextPageToken: query.nextToken(asOf, next), position };
+  return {
+    account,
+    answer: Object.assign(answer, { transfers }),
+    nextPageToken: query.nextToken(asOf, next),
+    position,
+  };
 }

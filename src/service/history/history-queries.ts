@@ -68,16 +68,15 @@ export interface CheckedTransferQuery {
 
 export function checkTransferQuery(ledger: Ledger, request: TransferListRequest, limits: Limits): CheckedTransferQuery {
   const limit = checkedPageSize(request.pageSize, limits);
-  const filters = {
-    ...filtersOf(request, limits),
-    ...rangeOf(request),
+  // V8 creates new hidden classes each time that a literal begins with a spread and adds fields.
+  const filters = Object.assign({}, filtersOf(request, limits), rangeOf(request), {
     by: request.by,
     ...definedFields({ reconciled: request.reconciled, labelsAt: request.labelsAt }),
     // The field is omitted if false, so that page tokens from earlier versions stay valid.
     ...(request.newestFirst && { newestFirst: true }),
     ...(request.grouped && { grouped: true }),
-  };
-  const queryKey = JSON.stringify({ ...filters, account: request.account });
+  });
+  const queryKey = JSON.stringify(Object.assign({}, filters, { account: request.account }));
   const previousPageToken =
     request.pageToken === '' ? undefined : decodeHistoryPageToken(ledger, request.pageToken, queryKey);
   return {

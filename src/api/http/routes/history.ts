@@ -206,7 +206,7 @@ async function getStatement(
   const entries = page.answer.transfers.map((past) =>
     Object.assign(STATEMENT_LINE_VIEW.json(past), ENTRY_VIEW.json(past)),
   );
-  return ok({ ...namesOf(page.account), entries, ...pageJson(page) });
+  return ok(Object.assign(namesOf(page.account), { entries }, pageJson(page)));
 }
 
 /**
@@ -251,7 +251,7 @@ function pageJson({ answer, nextPageToken, position }: TransferPage): Json<z.Zod
   const { opening, closing } = answer;
   const balances = opening &&
     closing && { opening: PAST_BALANCE_VIEW.json(opening), closing: PAST_BALANCE_VIEW.json(closing) };
-  return { ...balances, next_page_token: nextPageToken, ...position };
+  return Object.assign(balances ?? {}, { next_page_token: nextPageToken }, position);
 }
 
 function soleOtherAccountOf(past: PastTransfer): string {

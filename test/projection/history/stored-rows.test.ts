@@ -1,0 +1,52 @@
+/** The forms in which a window's parameters reach Postgres, and its rows come back. */
+import { type Database } from '../../../src/projection/database';
+import { parseRowLiterals } from '../../../src/projection/history/row-literals';
+import { INFINITE_TIME, timestampSql } from '../../../src/projection/history/sql-fragments';
+import { timeIn } from '../../../src/projection/history/transfer-row';
+import { withTypedParameters } from '../../../src/projection/history/typed-statement';
+import { makeTestDatabase, type TestDatabase } from '../databases';
+
+let place: TestDatabase;
+let database: Database;
+
+beforeAll(async () => {
+  place = await makeTestDatabase('postgres');
+  database = await place.open();
+}, 120_000);
+
+afterAll(async () => {
+  await database?.close();
+  await place?.remove();
+});
+
+test('row literals keep any text, and tell null from an empty text', async () => {
+  const pieces = ['', '"', '\\', ',', '(', ')', ' ', '\n', 'a', '😀'];
+  const texts = pieces.flatMap((a) => pieces.flatMap((b) => pieces.map((c) => a + b + c)));
+  const rows = texts.flatMap((text) => [
+    [text, null, text],
+    [null, text, null],
+  ]);
+  const sql = `SELECT string_agg(ROW(r ->> 0, r ->> 1, r ->> 2)::text, '') AS rows FROM jsonb_array_elements($1::text::jsonb) r`;
+  const [answer] = (await database.prepared('literals', sql, [JSON.stringify(rows)])).rows;
+  expect(parseRowLiterals(answer!['rows']!)).toEqual(rows);
+  expect(() => parseRowLiterals('(1,"a)')).toThrow('does not end');
+});
+
+test.each([1, 946_684_799_999_999, 946_684_800_000_000, 1_798_815_295_123_457, INFINITE_TIME - 1, INFINITE_TIME])(
+  'the time %d is read exactly',
+  async (micros) => {
+    const { rows } = await database.table(`SELECT encode(timestamptz_send(${timestampSql('$1')}), 'hex')`, [
+      String(micros),
+    ]);
+    expect(timeIn(rows[0]!, 0)).toBe(micros);
+  },
+);
+
+test('a statement gets one parameter for each type of each value that it uses', () => {
+  const sql = 'SELECT $12::text::bigint, $2::text::bigint[], $12::text IS NULL, $12::text::bigint';
+  expect(withTypedParameters({ name: 'typed', sql })).toEqual({
+    name: 'typed',
+    sql: 'SELECT $1::bigint, $2::bigint[], $3::text IS NULL, $1::bigint',
+    sources: [11, 1, 11],
+  });
+});
