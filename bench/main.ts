@@ -14,6 +14,7 @@ import { measureArchive } from './archive/measure';
 import { addAuditOptions, measureAudit } from './audit';
 import { measureDisk } from './ceilings/disk';
 import { measureGrpc } from './ceilings/grpc';
+import { addBurstOptions, measureBurst } from './burst';
 import { CLIENT_LINES, measureClients } from './clients';
 import { runCluster } from './cluster-run';
 import { addComparisonOptions, compare, type ComparisonFlags, wantsComparison } from './comparison/command';
@@ -80,6 +81,7 @@ function parse(argv: readonly string[]): (signal: AbortSignal) => Promise<string
     .action(actionFor(suite));
   addAppOptions(program.command('app')).action(actionFor(measureApp));
   addOrdersOptions(program.command('orders')).action(actionFor(measureOrders));
+  addBurstOptions(program.command('burst')).action(actionFor(measureBurst));
   addAuditOptions(program.command('audit')).action(actionFor(measureAudit));
   addCommands(program, actionFor);
   addArchiveCommand(program, actionFor);

@@ -37,6 +37,8 @@ export interface ShopOptions {
   readonly isSecure: boolean;
   /** Whether the chart gives the buyers a daily spending limit. */
   readonly isLimited?: boolean;
+  /** Whether the nodes keep the default election timeout. */
+  readonly mayElect?: boolean;
   /** Replaces the `ledger-node` program. */
   readonly program?: string;
   /** Further flags for every node. */
@@ -73,7 +75,12 @@ export class Shop {
 
   static async start(options: ShopOptions): Promise<Shop> {
     const { nodes, partitions, database, isSecure } = options;
-    const flags = ['--partitions', String(partitions), ...(nodes > 1 ? ELECTION_FLAGS : []), ...(options.flags ?? [])];
+    const flags = [
+      '--partitions',
+      String(partitions),
+      ...(nodes > 1 && !options.mayElect ? ELECTION_FLAGS : []),
+      ...(options.flags ?? []),
+    ];
     const cluster = await ClusterProcess.start({
       nodes,
       database,
