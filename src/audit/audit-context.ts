@@ -1,10 +1,10 @@
-import { type CrossTransferClock } from '../partitions/cross/cross-transfer-clock';
+import { type Timeouts } from '../platform/timers';
 import { type Ledger } from '../partitions/ledger';
 
 /** What the checks of the audit know about a node. They only read. */
 export interface AuditedNode {
   readonly ledger: Ledger;
-  readonly time: CrossTransferClock;
+  readonly time: Timeouts;
   /** Returns the time that the partition's next batch would get, in microseconds, if this node leads the partition. */
   leaderTime(partition: number): number | undefined;
   /** Returns undefined if this node has no projection. */

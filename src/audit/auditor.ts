@@ -1,6 +1,6 @@
 /** Runs a node's audit in the background at a bounded rate, and in full when an operator asks for it. */
 import { NodeError } from '../errors/node-error';
-import { pause } from '../partitions/cross/cross-transfer-clock';
+import { pause } from '../platform/timers';
 import { ChangeSignal } from '../platform/change-signal';
 import { type EventLog } from '../platform/environment';
 import { messageOf } from '../platform/error-text';

@@ -5,7 +5,7 @@
  */
 import { NodeError } from '../errors/node-error';
 import { type LeaderWrite } from '../group/leader-write';
-import { type CrossTransferClock, pause } from '../partitions/cross/cross-transfer-clock';
+import { type Timeouts, pause } from '../platform/timers';
 import { type Ledger } from '../partitions/ledger';
 import { ChangeSignal } from '../platform/change-signal';
 import { type EventLog } from '../platform/environment';
@@ -16,7 +16,7 @@ import { lossesSeenBy } from './lost-entries';
 
 interface LossGuardOptions {
   readonly ledger: Ledger;
-  readonly time: CrossTransferClock;
+  readonly time: Timeouts;
   readonly hasLeader: (partition: number) => boolean;
   /** How long an election may take. Writes wait no longer for a partition without a leader, which may stay down. */
   readonly electionMs: number;

@@ -2,7 +2,7 @@ import { Auditor } from '../audit/auditor';
 import { type AuditedNode } from '../audit/audit-context';
 import { LossGuard } from '../audit/loss-guard';
 import type { GroupOptions } from '../group/group-runtime';
-import { systemCrossTransferClock as time } from '../partitions/cross/cross-transfer-clock';
+import { systemTimeouts as time } from '../platform/timers';
 import { type EventLog, systemClock } from '../platform/environment';
 import { STANDBY_REASON } from '../projection/source';
 import type { NodeBackend } from './backend/node-backend';

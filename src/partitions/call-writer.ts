@@ -8,7 +8,7 @@ import { ResultCode, resultCodeByName, resultInfo } from '../ledger/commands/res
 import { RecordType, encodeRecords, encodeRows } from '../log/chunk';
 import { OUTCOME_ROW_BYTES } from '../log/outcome-size';
 import { type GroupPosition } from '../placement/consistency-token';
-import { pause } from './cross/cross-transfer-clock';
+import { pause } from '../platform/timers';
 import { type CommandResults, type Outcome, type WriteOptions } from './ledger';
 import { copyLedgers, missingSetup } from './ledger-setup';
 import { type PartitionSet } from './partition-set';

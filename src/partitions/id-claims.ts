@@ -19,7 +19,7 @@ import { type PartitionSet } from './partition-set';
 import { NodeError } from '../errors/node-error';
 import { type CrossTransferPartition } from './cross/cross-transfer';
 import { CrossTransferBatcher } from './cross/cross-transfer-batcher';
-import { pause, withTimeout } from './cross/cross-transfer-clock';
+import { pause, waitAtMostOn } from '../platform/timers';
 import { partitionOf } from './cross/cross-transfer-ports';
 import { COORDINATOR_VERSION, PARTITION_GUARANTEES_VERSION } from '../ledger/commands/versions';
 
@@ -139,7 +139,7 @@ export class IdClaims {
       return Array.from({ length: Math.ceil(partitionSteps.length / MAX_CLAIMS_PER_WRITE) }, async (_, i) => {
         const claimBatch = partitionSteps.slice(i * MAX_CLAIMS_PER_WRITE, (i + 1) * MAX_CLAIMS_PER_WRITE);
         const submitted = this.batcherFor(partition).submit(claimBatch.map(({ command }) => command));
-        const applied = await withTimeout(this.partitions.time, deadlineMs, submitted);
+        const applied = await waitAtMostOn(this.partitions.time, deadlineMs, submitted);
         if (!applied) throw notClaimedError(partition);
         return claimBatch.map(
           (step, at) => [step, decodeOutcomeRow(applied.outcomes, at * OUTCOME_ROW_BYTES)] as const,

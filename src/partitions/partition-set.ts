@@ -2,7 +2,7 @@ import { decodePositions, encodePositions, invalidTokenError } from '../placemen
 import { type Consistency, type GroupPort, type GroupPosition } from '../group/node-port';
 import { type LedgerReader } from '../ledger/reader';
 import { PartitionedReader, type PartitionStates } from './ledger-reader';
-import { type CrossTransferClock } from './cross/cross-transfer-clock';
+import { type Timeouts } from '../platform/timers';
 import { type Attempt, QueryAttempts, resultOf } from './reads/query-attempts';
 import { RecentAccounts } from './reads/recent-accounts';
 import { COORDINATOR_VERSION } from '../ledger/commands/versions';
@@ -46,7 +46,7 @@ export class PartitionSet {
 
   constructor(
     readonly source: PartitionSource,
-    readonly time: CrossTransferClock,
+    readonly time: Timeouts,
   ) {
     this.states = {
       get partitionCount() {

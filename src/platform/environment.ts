@@ -1,6 +1,7 @@
 /** Interfaces for time, randomness and logging, which the simulator replaces with its own. */
 import assert from 'node:assert';
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
+import { type Timers } from './timers';
 
 export interface Clock {
   /** The wall clock in microseconds since the Unix epoch. It may jump. */
@@ -9,12 +10,7 @@ export interface Clock {
   monotonicMs(): number;
 }
 
-export interface Scheduler {
-  /** Runs `task` once, after pending I/O events. */
-  defer(task: () => void): void;
-  /** Runs `task` every `intervalMs` milliseconds until the returned function is called. */
-  every(intervalMs: number, task: () => void): () => void;
-}
+export type Scheduler = Pick<Timers, 'defer' | 'every'>;
 
 export interface Random {
   /** Returns a uniformly distributed number in [0, 1). */

@@ -6,7 +6,7 @@ import { scanBooks } from '../../src/ledger/audit/books-scan';
 import { Posting } from '../../src/ledger/rules/posting';
 import { ColdWord, HotWord } from '../../src/ledger/tables/account-table';
 import { type Tables } from '../../src/ledger/tables/tables';
-import { systemCrossTransferClock } from '../../src/partitions/cross/cross-transfer-clock';
+import { systemTimeouts } from '../../src/platform/timers';
 import { createLedger, linked, openAccount, pending } from '../ledger/ledger-under-test';
 import { FundedPartitions, pay } from '../partitions/funded-partitions';
 import { InMemoryPartitions } from '../partitions/in-memory-partitions';
@@ -33,7 +33,7 @@ function addTo(partition: number, name: string, table: 'hot' | 'cold', word: num
 function auditAsLeader(onPause = (): unknown => undefined) {
   let now = 0;
   return auditLedger(world.ledger, {
-    time: { ...systemCrossTransferClock, now: () => now },
+    time: { ...systemTimeouts, now: () => now },
     leaderTime: (partition) => world.groups[partition]!['time'] + 60_000_000,
     pause: async (ms = 0) => void ((now += ms), await onPause()),
   });
@@ -131,7 +131,7 @@ test('all slices of a scan see one state, while the accounts and holds change', 
 describe('the guard against lost entries', () => {
   const request = { type: 1, kind: 'records', chunk: Buffer.alloc(0), count: 1, subject: '' } as const;
   const newGuard = (hasLeader = (_partition: number) => true) =>
-    new LossGuard({ ledger: world.ledger, time: systemCrossTransferClock, hasLeader, electionMs: 10, events: QUIET });
+    new LossGuard({ ledger: world.ledger, time: systemTimeouts, hasLeader, electionMs: 10, events: QUIET });
   const writeThrough = (guard: LossGuard, kind: 'records' | 'system' = 'records') =>
     guard.guard(async () => 'written' as any)({ ...request, kind }, 60_000);
 
@@ -162,7 +162,7 @@ describe('the guard against lost entries', () => {
 test('the background audit keeps an alarm through an outage, and ends it when the difference is gone', async () => {
   const auditor = new Auditor({
     ledger: world.ledger,
-    time: systemCrossTransferClock,
+    time: systemTimeouts,
     intervalMs: 5,
     guard: undefined,
     leaderTime: () => undefined,
@@ -193,7 +193,7 @@ test.each([
 ])('a full audit waits only for a short pause of the projection: %d ms', async (pauseMs, unchecked) => {
   let now = 0;
   const result = await auditLedger(world.ledger, {
-    time: { ...systemCrossTransferClock, now: () => now },
+    time: { ...systemTimeouts, now: () => now },
     pause: (ms = 0) => Promise.resolve(void (now += ms)),
     projection: () => (now < pauseMs ? { clusterId: '', state: 'paused' } : undefined),
   });

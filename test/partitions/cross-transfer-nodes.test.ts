@@ -5,7 +5,7 @@ import { Rules } from '../../src/ledger/rules-versions';
 import { encodeValues } from '../../src/log/chunk';
 import { CrossTransferDriver } from '../../src/partitions/cross/cross-transfer-driver';
 import { partitionOf } from '../../src/partitions/cross/cross-transfer-ports';
-import { systemCrossTransferClock } from '../../src/partitions/cross/cross-transfer-clock';
+import { systemTimeouts } from '../../src/platform/timers';
 import { createLedger, decodeRows, openAccount, transfer } from '../ledger/ledger-under-test';
 import { changeCatalog, portOf } from '../node/groups/streams';
 import { NodesInProcess } from '../node/node-in-process';
@@ -38,7 +38,7 @@ function drive(name: string): void {
         ledger: () => groupOf(name, partition).reader,
         partitionAt: (other) => partitionOf(groupOf(name, other)),
         isLeader: () => leads(name, partition),
-        time: systemCrossTransferClock,
+        time: systemTimeouts,
         events: recordedEvents(),
       }),
   );

@@ -5,7 +5,7 @@ import { resultName } from '../../src/ledger/commands/result-codes';
 import { encodeValues } from '../../src/log/chunk';
 import { CrossTransferDriver, MAX_CROSS_TRANSFERS } from '../../src/partitions/cross/cross-transfer-driver';
 import { completingWrite, partitionOf } from '../../src/partitions/cross/cross-transfer-ports';
-import { systemCrossTransferClock } from '../../src/partitions/cross/cross-transfer-clock';
+import { systemTimeouts } from '../../src/platform/timers';
 import { transactionDigest } from '../../src/ledger/commands/transaction-digest';
 import { decodeRows, linked, openAccount, transfer, type TransferOptions } from '../ledger/ledger-under-test';
 import { SingleNodePort } from '../support/single-node-port';
@@ -31,7 +31,7 @@ beforeEach(async () => {
     ledger: () => at(0).ledger,
     partitionAt: (partition) => partitionOf(at(partition)),
     isLeader: () => true,
-    time: systemCrossTransferClock,
+    time: systemTimeouts,
     events: QUIET,
     get responseTimeoutMs() {
       return responseTimeoutMs;
@@ -60,7 +60,7 @@ async function write(...commands: Command[]): Promise<{ results: string[]; index
   const completing = completingWrite(
     (request, deadlineMs) => at(0).submit(request, deadlineMs),
     driver,
-    systemCrossTransferClock,
+    systemTimeouts,
   );
   const { outcomes, index, others } = await completing(requestOf(commands), 60_000);
   return { results: decodeRows(outcomes).map(({ result }) => resultName(result)), index, others };

@@ -6,7 +6,7 @@ import { LedgerState } from '../../src/ledger/state';
 import { Tables } from '../../src/ledger/tables/tables';
 import { encodeValues, iterateChunks } from '../../src/log/chunk';
 import { type CrossTransferPartition } from '../../src/partitions/cross/cross-transfer';
-import { type CrossTransferClock } from '../../src/partitions/cross/cross-transfer-clock';
+import { type Timeouts } from '../../src/platform/timers';
 import { MILLISECOND, SECOND, type VirtualTime } from '../simulator/virtual-time';
 import { type SeededRandom } from '../support/seeded-random';
 
@@ -133,7 +133,7 @@ function commandOf(record: Buffer): Command {
   return command;
 }
 
-export function crossTransferClock(time: VirtualTime): CrossTransferClock {
+export function crossTransferClock(time: VirtualTime): Timeouts {
   return {
     now: () => time.now / MILLISECOND,
     after: (ms, task) => time.after(ms * MILLISECOND, task),

@@ -7,7 +7,7 @@ import { type LedgerReader } from '../../src/ledger/reader';
 import { RULES_VERSIONS } from '../../src/ledger/rules-versions';
 import { iterateChunks } from '../../src/log/chunk';
 import { Coordinator } from '../../src/partitions/coordinator/coordinator';
-import { systemCrossTransferClock as time } from '../../src/partitions/cross/cross-transfer-clock';
+import { systemTimeouts as time } from '../../src/platform/timers';
 import { CrossTransferDriver } from '../../src/partitions/cross/cross-transfer-driver';
 import { completingWrite, partitionOf } from '../../src/partitions/cross/cross-transfer-ports';
 import { type Outcome } from '../../src/partitions/ledger';

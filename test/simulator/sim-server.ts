@@ -5,7 +5,7 @@ import { GrpcApi, LEADER_METADATA_KEY, type CallFailure } from '../../src/api/gr
 import { ledgerService } from '../../src/api/grpc/ledger-service';
 import { logService } from '../../src/api/grpc/log-service';
 import { DEFAULT_LIMITS } from '../../src/group/limits';
-import type { FeedClock } from '../../src/service/follow/wait-for-record';
+import type { Timeouts } from '../../src/platform/timers';
 import { serverDefinition } from '../../src/proto/load';
 import { type Access, fullAccess } from '../../src/security/access';
 import { withoutAccessControl } from '../support/without-access-control';
@@ -37,7 +37,7 @@ export class SimServer {
 
   constructor(
     private readonly node: Backend,
-    private readonly time: FeedClock,
+    private readonly time: Timeouts,
     private readonly onUnexpected: (error: unknown) => void,
     newAccess: () => Access = fullAccess,
   ) {
@@ -155,7 +155,7 @@ export class SimServerStream extends EventEmitter {
 class VirtualTimeServer extends GrpcApi {
   constructor(
     node: Backend,
-    override readonly time: FeedClock,
+    override readonly time: Timeouts,
     onUnexpected: (error: unknown) => void,
     private readonly newAccess: () => Access,
   ) {

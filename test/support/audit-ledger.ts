@@ -2,7 +2,7 @@
 import { Audit, type AuditRun } from '../../src/audit/audit';
 import { describe, type Difference } from '../../src/audit/difference';
 import { lossesSeenBy } from '../../src/audit/lost-entries';
-import { pause, systemCrossTransferClock } from '../../src/partitions/cross/cross-transfer-clock';
+import { pause, systemTimeouts } from '../../src/platform/timers';
 import { type Ledger } from '../../src/partitions/ledger';
 
 export interface AuditResult {
@@ -11,7 +11,7 @@ export interface AuditResult {
 }
 
 export async function auditLedger(ledger: Ledger, options: Partial<AuditRun> = {}): Promise<AuditResult> {
-  const { time = systemCrossTransferClock } = options;
+  const { time = systemTimeouts } = options;
   const [losses, unchecked]: [Difference[], string[]] = [[], []];
   const check = async (witness: number, catchesUp: boolean) =>
     void losses.push(...(await lossesSeenBy(ledger, witness, catchesUp)));

@@ -4,7 +4,7 @@ import { decodePositions, invalidTokenError } from '../../placement/consistency-
 import { DryRunManager, type DryRunOptions } from '../../group/dry-run/dry-run-manager';
 import type { AnyDryRunSource } from '../../group/dry-run/dry-run-source';
 import { remoteDryRunSource } from '../../group/dry-run/remote-source';
-import type { CrossTransferClock } from '../../partitions/cross/cross-transfer-clock';
+import type { Timeouts } from '../../platform/timers';
 import type { Ledger } from '../../partitions/ledger';
 import { PartitionedLedger } from '../../partitions/ledger-partitions';
 import type { TargetRules } from '../../security/allowed-targets';
@@ -20,7 +20,7 @@ interface NodeBackendOptions extends ServingStateOptions, NodeClusterOptions {
   readonly memoryShortage?: Ledger['memoryShortage'];
   readonly webhookTargets?: TargetRules;
   /** Defaults to the system's clock and timers. */
-  readonly time?: CrossTransferClock;
+  readonly time?: Timeouts;
 }
 
 /**

@@ -4,7 +4,7 @@ import { accessOf } from '../../ledger/commands/definitions';
 import { type TransferId, formatId } from '../../ledger/commands/identifiers';
 import { invariant } from '../../ledger/invariant';
 import { ReplicaError } from '../../raft/replica/errors';
-import { withTimeout } from '../cross/cross-transfer-clock';
+import { waitAtMostOn } from '../../platform/timers';
 import { IdClaims } from '../id-claims';
 import { Epoch } from './epoch';
 import { type CoordinatorOptions, EpochEnded } from './epoch-writer';
@@ -65,7 +65,7 @@ export class Coordinator {
     if (!this.isActive) throw new ReplicaError('NOT_LEADER', 'This node does not coordinate cross-partition requests.');
     const call = this.queue.open(write, this.options.partitions.time.now() + deadlineMs);
     this.currentEpoch().wake();
-    await withTimeout(
+    await waitAtMostOn(
       this.options.partitions.time,
       deadlineMs - Math.min(ANSWER_MARGIN_MS, deadlineMs / 4),
       call.answered,

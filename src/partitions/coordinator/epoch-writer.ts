@@ -8,7 +8,8 @@ import { invariant } from '../../ledger/invariant';
 import { RecordType, countRecords, encodeValues } from '../../log/chunk';
 import { OUTCOME_ROW_BYTES } from '../../log/outcome-size';
 import { type EventLog } from '../../platform/environment';
-import { pause, stepBackoff } from '../cross/cross-transfer-clock';
+import { pause } from '../../platform/timers';
+import { stepBackoff } from '../cross/step-backoff';
 import { type PartitionSet } from '../partition-set';
 
 export interface CoordinatorOptions {

@@ -5,7 +5,7 @@ import { type SeenOffset, withSeenOffsets } from '../../ledger/codecs/seen-offse
 import { encodeRecords, RecordType } from '../../log/chunk';
 import { type WriteTrace } from '../../group/node-port';
 import { type CrossTransferPartition } from './cross-transfer';
-import { type CrossTransferClock } from './cross-transfer-clock';
+import { type Timeouts } from '../../platform/timers';
 import { mergedTrace } from '../merged-trace';
 
 /** A record that was committed and applied. */
@@ -72,7 +72,7 @@ export class CrossTransferBatcher {
      * partition.
      */
     private readonly partitions: SeenPartitions | undefined,
-    private readonly time: CrossTransferClock,
+    private readonly time: Timeouts,
     private readonly lingerMs = LINGER_MS,
   ) {}
 

@@ -1,7 +1,7 @@
 import { NodeError } from '../../errors/node-error';
 import { type Consistency, type NodePosition, type ReadResult, type WatchPort } from '../../group/node-port';
 import { type LedgerReader } from '../../ledger/reader';
-import { pause } from '../cross/cross-transfer-clock';
+import { pause } from '../../platform/timers';
 import { type PartitionSet } from '../partition-set';
 import { CommittedView } from './committed-view';
 import { RemoteRead, STALE_WAIT_MS } from './remote-read';

@@ -3,7 +3,7 @@ import { type Consistency, type GroupPosition, type NodePosition } from '../../g
 import { type StateVersion } from '../../group/queries/state-queries';
 import { type LedgerReader } from '../../ledger/reader';
 import { SlotQueue } from '../../platform/slot-queue';
-import { pause } from '../cross/cross-transfer-clock';
+import { pause } from '../../platform/timers';
 import { type PartitionSet } from '../partition-set';
 import { type CommittedView } from './committed-view';
 import { QueryAttempts, resultOf } from './query-attempts';

@@ -2,18 +2,14 @@ import type { Duplex } from 'node:stream';
 import { systemScheduleOnce } from '../../platform/change-signal';
 import type { Clock, EventLog, Random } from '../../platform/environment';
 import { maintenanceTimers } from '../../platform/maintenance-timers';
+import type { Timers } from '../../platform/timers';
 import type { Hello, Identity } from './hello';
 
 /** Timers are injected, so that tests can control time. */
-export interface Timers {
-  /** Runs `task` once after `ms` milliseconds. The returned function cancels the timer. */
-  after(ms: number, task: () => void): () => void;
-  /** Runs `task` every `ms` milliseconds until the returned function is called. The first run may come earlier. */
-  every(ms: number, task: () => void): () => void;
-}
+export type TransportTimers = Pick<Timers, 'after' | 'every'>;
 
 /** Timers that don't keep the process alive. */
-export const systemTimers: Timers = {
+export const systemTimers: TransportTimers = {
   after: systemScheduleOnce,
   every: (ms, task) => maintenanceTimers.every(ms, task),
 };
@@ -25,7 +21,7 @@ export type Admission = { readonly ok: true } | { readonly ok: false; readonly r
 
 export interface TransportEnvironment {
   readonly clock: Pick<Clock, 'monotonicMs'>;
-  readonly timers: Timers;
+  readonly timers: TransportTimers;
   readonly random: Random;
   readonly log: EventLog;
   /** Opens a connection to `host:port`. Rejects if that fails or `signal` is aborted. */

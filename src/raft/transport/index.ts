@@ -7,7 +7,7 @@ export {
   systemTimers,
   type Admission,
   type Role,
-  type Timers,
+  type TransportTimers,
   type TransportEnvironment,
   type TransportLimits,
 } from './environment';

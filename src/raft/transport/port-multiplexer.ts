@@ -3,7 +3,7 @@ import { createServer, type AddressInfo, type Server, type Socket } from 'node:n
 import { descriptorBudget } from '../../platform/descriptor-budget';
 import type { Clock, EventLog } from '../../platform/environment';
 import { LogRateLimiter } from '../../platform/log-rate-limiter';
-import type { Timers } from './environment';
+import type { TransportTimers } from './environment';
 import { PEER_PREFACE } from './frame';
 import { splitAddress } from './tcp-dial';
 
@@ -13,7 +13,7 @@ export interface PortMultiplexerOptions {
   /** Receives all other connections unchanged, for the gRPC server. */
   readonly onClient: (socket: Socket) => void;
   readonly clock: Pick<Clock, 'monotonicMs'>;
-  readonly timers: Timers;
+  readonly timers: TransportTimers;
   readonly log: EventLog;
   /** Milliseconds within which a connection must send its first byte. */
   readonly firstByteMs?: number;

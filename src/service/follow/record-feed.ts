@@ -8,7 +8,8 @@ import { PageBuffer } from '../limits/page-buffer';
 import { offsetOutOfRange } from '../streams/log-range';
 import { type GroupPort, type LogRecordView, type RecordPage } from '../../group/node-port';
 import { type AnswerOf, queryOf } from '../../group/queries/state-queries';
-import { waitForRecord, type FeedClock, systemFeedClock } from './wait-for-record';
+import { waitForRecord } from './wait-for-record';
+import { type Timeouts, systemTimeouts } from '../../platform/timers';
 import { type RecordFilter } from './record-filter';
 
 /** Bytes of records to read at a time. */
@@ -35,7 +36,7 @@ export interface FeedOptions {
   readonly budget: () => Budget;
   /** Aborted when the reader disconnects or the server closes. The feed then throws. */
   readonly signal: AbortSignal;
-  readonly time?: FeedClock;
+  readonly time?: Timeouts;
   /** Minimum time between two progress messages. The default is one second. */
   readonly progressIntervalMs?: number;
   /** The call's lease, which charges the memory of the pages to the caller's quota. */
@@ -58,7 +59,7 @@ export async function* recordFeed(from: number, options: FeedOptions): AsyncGene
 
 /** Like `recordFeed`, but yields the records of each page together. */
 export async function* recordPages(from: number, options: FeedOptions): AsyncGenerator<FeedPage, never, undefined> {
-  const { port, filter, signal, time = systemFeedClock } = options;
+  const { port, filter, signal, time = systemTimeouts } = options;
   const progress = new ProgressReporter(from, time, options.progressIntervalMs ?? PROGRESS_INTERVAL_MS);
   const buffer = options.lease && new PageBuffer(options.lease, signal);
   let next = from;
@@ -90,7 +91,7 @@ class ProgressReporter {
 
   constructor(
     from: number,
-    private readonly time: FeedClock,
+    private readonly time: Timeouts,
     private readonly intervalMs: number,
   ) {
     this.reportedOffset = from;

@@ -1,16 +1,6 @@
 /** Waits for the next record, with a timeout. */
-import { systemScheduleOnce } from '../../platform/change-signal';
+import { systemTimeouts, type Timeouts } from '../../platform/timers';
 import { type GroupPort } from '../../group/node-port';
-
-/** The clock that a record feed uses. The simulator supplies its own. */
-export interface FeedClock {
-  /** Returns monotonic time in milliseconds. */
-  now(): number;
-  /** Runs `task` once after the delay. Returns a function that cancels it. */
-  after(ms: number, task: () => void): () => void;
-}
-
-export const systemFeedClock: FeedClock = { now: () => performance.now(), after: systemScheduleOnce };
 
 /**
  * Resolves to true when the record at `offset` exists, or to false after `ms` milliseconds. Rejects when `signal` is
@@ -21,7 +11,7 @@ export async function waitForRecord(
   offset: number,
   ms: number,
   signal: AbortSignal,
-  time: FeedClock = systemFeedClock,
+  time: Timeouts = systemTimeouts,
 ): Promise<boolean> {
   // AbortSignal.any would leak: a long-lived signal keeps a reference to every signal derived from it.
   const waitController = new AbortController();

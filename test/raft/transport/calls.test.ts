@@ -1,5 +1,5 @@
 import { connect, type Socket } from 'node:net';
-import { CallError, systemTimers, type Timers } from '../../../src/raft/transport';
+import { CallError, systemTimers, type TransportTimers } from '../../../src/raft/transport';
 import { nodeId, LONG_TIMEOUT_MS, RawServer, TestNode } from './peer-fixtures';
 import { until } from '../../support/until';
 
@@ -230,7 +230,7 @@ describe('a call to an address', () => {
     const [, b] = await pair();
     const deadlineMs = 2 * LONG_TIMEOUT_MS;
     let reachDeadline: () => void = () => undefined;
-    const after: Timers['after'] = (ms, task) => {
+    const after: TransportTimers['after'] = (ms, task) => {
       if (ms <= LONG_TIMEOUT_MS) return systemTimers.after(ms, task);
       reachDeadline = task;
       return () => undefined;

@@ -2,7 +2,7 @@ import { connect, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { EntryKind } from '../../../src/raft/core/types';
 import type { Message } from '../../../src/raft/core/messages';
-import { systemTimers, type Timers } from '../../../src/raft/transport';
+import { systemTimers, type TransportTimers } from '../../../src/raft/transport';
 import { entry } from './generated-messages';
 import { heartbeat, lastingAddress, nodeId, LONG_TIMEOUT_MS, RawServer, TestNode } from './peer-fixtures';
 import { until } from '../../support/until';
@@ -169,7 +169,7 @@ describe('a peer that disconnects and returns', () => {
     const secure = (socket: Duplex): Promise<Duplex> => new Promise((resolve) => waiting.push(() => resolve(socket)));
     const late = new Set<() => void>();
     const connectMs = 1_234;
-    const after: Timers['after'] = (ms, task) => {
+    const after: TransportTimers['after'] = (ms, task) => {
       if (ms !== connectMs) return systemTimers.after(ms, task);
       late.add(task);
       return () => late.delete(task);

@@ -1,14 +1,18 @@
-import { Backoff } from '../../platform/backoff';
-
-/** Clock and timers of the cross-partition transfer driver. The simulator provides its own implementation. */
-export interface CrossTransferClock {
-  /** Monotonic time in milliseconds. */
+/** A node's source of time, which the simulator replaces. Each module asks only for the part that it uses. */
+export interface Timers {
+  /** Returns milliseconds on a clock that never goes back. */
   now(): number;
   /** Runs `task` once after `ms` milliseconds. Returns a function that cancels the timer. */
   after(ms: number, task: () => void): () => void;
+  /** Runs `task` every `ms` milliseconds until the returned function is called. The first run may come earlier. */
+  every(ms: number, task: () => void): () => void;
+  /** Runs `task` once, after pending I/O events. */
+  defer(task: () => void): void;
 }
 
-export const systemCrossTransferClock: CrossTransferClock = {
+export type Timeouts = Pick<Timers, 'now' | 'after'>;
+
+export const systemTimeouts: Timeouts = {
   now: () => performance.now(),
   after: (ms, task) => {
     if (ms === 0) {
@@ -18,19 +22,19 @@ export const systemCrossTransferClock: CrossTransferClock = {
       return () => clearImmediate(immediate);
     }
     // The timer is `unref`ed, so that it doesn't keep the process of a stopped node alive.
-    const timer = setTimeout(task, ms).unref();
+    const timer = setTimeout(task, Math.max(0, ms)).unref();
     return () => clearTimeout(timer);
   },
 };
 
-export function pause(time: CrossTransferClock, ms: number): Promise<void> {
+export function pause(time: Timeouts, ms: number): Promise<void> {
   return new Promise((resolve) => {
     time.after(ms, resolve);
   });
 }
 
 /** Settles like `work`, or resolves to undefined after `ms` milliseconds. The work is not cancelled. */
-export async function withTimeout<T>(time: CrossTransferClock, ms: number, work: Promise<T>): Promise<T | undefined> {
+export async function waitAtMostOn<T>(time: Timeouts, ms: number, work: Promise<T>): Promise<T | undefined> {
   let cancel = (): void => undefined;
   const timeout = new Promise<undefined>((resolve) => {
     cancel = time.after(ms, () => resolve(undefined));
@@ -40,9 +44,4 @@ export async function withTimeout<T>(time: CrossTransferClock, ms: number, work:
   } finally {
     cancel();
   }
-}
-
-/** The pauses between the attempts at a step. They need no jitter, because each step has one sender. */
-export function stepBackoff(minMs = 20, maxMs = 1_000): Backoff {
-  return new Backoff({ next: () => 0 }, minMs, maxMs, 0);
 }
