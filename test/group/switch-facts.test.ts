@@ -37,7 +37,7 @@ class Partition {
 
   clear(...holds: string[]): string[] {
     const parties = { debit: { name: 'card' }, credit: { name: 'scheme' }, force: true };
-    return holds.map((to) => this.write({ ...post({ id: `clear ${to}`, to, amount: '1' }), ...parties } as Command));
+    return holds.map((to) => this.write({ ...post({ id: `clear ${to}`, to, amount: '1' }), ...parties }));
   }
 
   switchTo(version: number, facts?: SwitchFacts): void {

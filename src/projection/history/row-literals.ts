@@ -15,7 +15,7 @@ export function parseRowLiterals(text: string): (string | null)[][] {
     const row = rows.at(-1)?.slice() ?? [];
     let column = 0;
     do {
-      const start = ++at;
+      const start = at + 1;
       if (text.charCodeAt(start) === QUOTE) {
         at = endOfQuoted(text, start);
         const field = text.slice(start + 1, at - 1);
