@@ -5,12 +5,27 @@
  */
 import { idFieldsOf } from '../codecs/transfer-fields';
 import { type Command, type ReferringCommand } from '../commands/commands';
-import { NoteKind } from './note-table';
-import type { SwitchFacts, Tables } from './tables';
+import { NoteKind, type NoteTable } from './note-table';
+import { type RoundTable } from './round-table';
 
 /** The keys must fit into one log entry. */
 export const MAX_OLD_REFUSALS = 250_000;
 export const REFUSAL_KEY_BYTES = 16;
+
+/** What the search of the log has found. */
+export interface RefusalFacts {
+  /** For a switch from rules version 6: the offset at which that version took effect. 0 if it is unknown. */
+  readonly unheldPostsFrom?: number | undefined;
+  /** The keys of the refused posts, in hexadecimal. */
+  readonly oldRefusals?: readonly string[] | undefined;
+  /** See RoundTable. */
+  readonly refusesUnheldPosts?: boolean | undefined;
+}
+
+interface RefusalTables {
+  readonly notes: NoteTable;
+  readonly rounds: RoundTable;
+}
 
 /** When a post gets the answer of rules version 5: whatever has become of its hold, or only if it has none. */
 export type OldAnswer = 'always' | 'without a hold';
@@ -20,7 +35,7 @@ export function isForcedPost(command: Command | undefined): command is Referring
 }
 
 /** @param key the words of the post's id */
-export function oldAnswerOf({ notes, rounds }: Tables, key: Uint32Array): OldAnswer | undefined {
+export function oldAnswerOf({ notes, rounds }: RefusalTables, key: Uint32Array): OldAnswer | undefined {
   // During the search, the offset is known only after a switch from version 5, whose answers then still apply.
   if (rounds.awaitsOldRefusals && rounds.unheldPostsFrom > 0) return 'always';
   const note = notes.find(NoteKind.OLD_REFUSAL, key);
@@ -28,13 +43,13 @@ export function oldAnswerOf({ notes, rounds }: Tables, key: Uint32Array): OldAns
   return note || rounds.refusesUnheldPosts ? 'without a hold' : undefined;
 }
 
-export function storeOldRefusal({ notes }: Tables, key: Uint32Array, when: OldAnswer = 'always'): void {
+export function storeOldRefusal({ notes }: RefusalTables, key: Uint32Array, when: OldAnswer = 'always'): void {
   if (notes.find(NoteKind.OLD_REFUSAL, key)?.length !== 0)
     notes.add(NoteKind.OLD_REFUSAL, key, new Uint8Array(when === 'always' ? 0 : 1));
 }
 
 /** Applies the result of a search of the log. */
-export function adoptOldRefusals(tables: Tables, facts: SwitchFacts): void {
+export function adoptOldRefusals(tables: RefusalTables, facts: RefusalFacts): void {
   const { oldRefusals = [], refusesUnheldPosts = false, unheldPostsFrom = 0 } = facts;
   tables.rounds.unheldPostsFrom ||= unheldPostsFrom;
   tables.rounds.awaitsOldRefusals = false;
@@ -59,7 +74,7 @@ export class OldRefusals {
     else if (this.others.push(key) >= 2 * MAX_OLD_REFUSALS) this.others = this.others.slice(-MAX_OLD_REFUSALS);
   }
 
-  addFacts({ oldRefusals = [], refusesUnheldPosts = false }: SwitchFacts): void {
+  addFacts({ oldRefusals = [], refusesUnheldPosts = false }: RefusalFacts): void {
     for (const key of oldRefusals) if (this.payable.size <= MAX_OLD_REFUSALS) this.payable.add(key);
     this.refusesAll ||= refusesUnheldPosts || this.payable.size > MAX_OLD_REFUSALS;
   }
@@ -68,7 +83,7 @@ export class OldRefusals {
     return !this.refusesAll && this.payable.size + this.others.length === 0;
   }
 
-  get facts(): SwitchFacts {
+  get facts(): RefusalFacts {
     const keys = new Set([...this.payable, ...this.others.toReversed()]);
     return { oldRefusals: [...keys].slice(0, MAX_OLD_REFUSALS), refusesUnheldPosts: this.refusesAll };
   }
