@@ -43,7 +43,7 @@ const MAX_REST_MS = 600_000;
 const FIRST_RUN_MS = 5_000;
 /** For the same reason, it does not rest for the whole interval while it waits for its projection to start. */
 const FIRST_COMPARISON_RETRY_MS = 2_000;
-/** Nor does a run pass in this time after the start, unless it has compared rows. A projection may be away for longer. */
+/** For this long after a start, an audit passes only if the node has compared its balances with Postgres. */
 const FIRST_COMPARISON_WAIT_MS = 30_000;
 const IDLE_WAIT_MS = 60_000;
 const KEPT_RUNS = 8;

@@ -211,3 +211,28 @@ test('a difference beyond 128 bits does not wrap around to zero', async () => {
   while (!step.done) step = scan.next();
   expect([...step.value!.sums.values()]).toEqual([{ posted: 2n ** 128n, held: 0n }]);
 });
+
+test('after a start, the background audit passes without the rows in Postgres only once it has waited for them', async () => {
+  let [now, runs] = [0, 0];
+  const auditor = new Auditor({
+    ledger: world.ledger,
+    time: { now: () => now, after: (_ms, task) => systemTimeouts.after(1, task) },
+    intervalMs: 5,
+    guard: undefined,
+    leaderTime: () => undefined,
+    projection: () => ({ clusterId: '', state: 'paused' }),
+    wallMicros: () => now * 1_000,
+    // Each run reports once that it has left out the comparison.
+    events: { ...QUIET, debug: () => void runs++ },
+  });
+  auditor.start();
+  try {
+    now = 10_000;
+    await until('the first run', () => runs > 0);
+    expect(auditor.passedAt).toBeUndefined();
+    now = 30_000;
+    await until('a passed audit', () => auditor.passedAt === 30_000_000);
+  } finally {
+    auditor.stop();
+  }
+});

@@ -27,7 +27,7 @@ interface RefusalTables {
   readonly rounds: RoundTable;
 }
 
-/** When a post gets the answer of rules version 5: whatever has become of its hold, or only if it has none. */
+/** A post gets the result of rules version 5 either in every case, or only if its hold is unknown or was refused. */
 export type OldAnswer = 'always' | 'without a hold';
 
 export function isForcedPost(command: Command | undefined): command is ReferringCommand {
