@@ -25,7 +25,7 @@ const DEADLINE_MS = 5_000;
 /**
  * Runs on the leader and appends an entry that activates the newest rules version that all members support. The leader
  * first queries every member, including learners. If a member does not respond, the upgrade waits, because that node
- * may come back with an old program. See docs/internals/upgrades.md.
+ * may come back with an old program. See docs/internals/rules-versions.md.
  */
 export class RulesUpgrade {
   private busy = false;

@@ -1,6 +1,6 @@
 /**
- * The first rules version of each feature. docs/internals/upgrades.md describes the versions. This file imports nothing,
- * so that any module can use it.
+ * The first rules version of each feature. docs/internals/rules-versions.md describes the versions. This file imports
+ * nothing, so that any module can use it.
  */
 
 /** Extras are stored with their rows; see RowExtras. */

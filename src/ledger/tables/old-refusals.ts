@@ -1,7 +1,7 @@
 /**
  * Rules version 5 refused a forced post without a hold and left its id unused, so the caller may have paid by a forced
  * transfer instead. Such a post must not pay when it is delivered again. Only the log shows these refusals, so a version
- * entry brings them into the state (docs/internals/upgrades.md).
+ * entry brings them into the state (docs/internals/rules-versions.md).
  */
 import { idFieldsOf } from '../codecs/transfer-fields';
 import { type Command, type ReferringCommand } from '../commands/commands';
