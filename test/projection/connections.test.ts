@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { budgetProblem, readConnections } from '../../src/projection/connection-budget';
+import { PipelinedReads } from '../../src/projection/postgres/pipelined-reads';
 import { PostgresDatabase } from '../../src/projection/postgres/postgres-database';
 import { NoFreeConnectionError, PostgresPool } from '../../src/projection/postgres/postgres-pool';
 import { start, type TestPostgres } from '../support/postgres';
@@ -64,6 +65,68 @@ test('slow reads leave a connection to quick ones, and a read can stop waiting',
   finish.abort();
   await running;
   await pool.close();
+});
+
+describe('short reads', () => {
+  let pool: PostgresPool;
+  let reads: PipelinedReads;
+  let now = 0;
+  const select = async (value: string, parameter: number) => {
+    const sql = `SELECT pg_backend_pid() AS pid, ${value} AS value`;
+    return (await reads.use((database) => database.prepared(value, sql, [`${parameter}`]))).rows[0]!;
+  };
+  const echo = (count: number) => Promise.all(Array.from({ length: count }, (_, i) => select('$1::int', i)));
+
+  beforeEach(() => {
+    pool = new PostgresPool(server.url, 2);
+    reads = new PipelinedReads(pool, { ...QUICK, isPipelined: true }, () => now);
+  });
+  afterEach(() => pool.close());
+
+  test.each([
+    [16, 1],
+    [17, 2],
+    [100, 2],
+  ])('%i of them use %i connections, and each gets its own answer', async (count, connections) => {
+    const rows = await echo(count);
+    expect(rows.map(({ value }) => Number(value))).toEqual([...Array(count).keys()]);
+    expect(new Set(rows.map(({ pid }) => pid)).size).toBe(connections);
+  });
+
+  test('each gets its own error', async () => {
+    const outcomes = (sql: string) =>
+      Promise.all(
+        [0, 1, 0, 2].map((n) =>
+          select(sql, n).then(
+            ({ value }) => value,
+            ({ code }) => code,
+          ),
+        ),
+      );
+    expect(await outcomes('6 / $1::int')).toEqual(['22012', '6', '22012', '3']);
+    expect(await outcomes('missing($1::int)')).toEqual(Array(4).fill('42883'));
+  });
+
+  test('they avoid a silent connection, and are repeated if it is lost', async () => {
+    const { pid } = await select('$1::int', 0);
+    await admin.query('SELECT pg_advisory_lock(1)');
+    const blocked = Promise.all([select('pg_advisory_xact_lock($1::int)', 1), select('$1::int', 7)]);
+    now += 1_000;
+    expect((await select('$1::int', 0))['pid']).not.toBe(pid);
+    await admin.query(`SELECT pg_terminate_backend(${pid}, 60000), pg_advisory_unlock(1)`);
+    expect((await blocked)[1]).toEqual({ pid: expect.not.stringMatching(`^${pid}$`), value: '7' });
+  });
+
+  test('a steady load of them lets another read have the only connection', async () => {
+    pool = new PostgresPool(server.url, 1);
+    reads = new PipelinedReads(pool, { ...QUICK, isPipelined: true }, () => now);
+    let count = 0;
+    const load = Array.from({ length: 8 }, async () => {
+      while (count++ < 600) await select('$1::int', 0);
+    });
+    expect(await pool.use(SLOW, async () => count)).toBeLessThan(300);
+    await Promise.all(load);
+  });
 });
 
 test('reads make room for a writer that the server has refused', async () => {

@@ -12,6 +12,7 @@ const ACCOUNTS_PER_GENERATION = 50_000;
 
 const ACCOUNTS_QUERY: HistoryStatement = {
   name: 'history account names',
+  isShort: true,
   sql: `
 SELECT a.handle::text, a.name, (SELECT l.scale::text FROM ledger.ledgers l WHERE l.code = a.ledger) AS scale
   FROM unnest($1::text::bigint[]) wanted, LATERAL (SELECT * FROM ledger.accounts WHERE handle = wanted OFFSET 0) a`,

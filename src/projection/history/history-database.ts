@@ -7,6 +7,8 @@ export interface HistoryStatement {
   readonly sql: string;
   /** Whether it returns the columns `cluster_id`, `raft_index` and `log_offset` of the checkpoint. */
   readonly readsCheckpoint?: boolean;
+  /** Whether it reads little more than the rows of a page, so that other statements can wait behind it. */
+  readonly isShort?: boolean;
 }
 
 export interface StatementCall {

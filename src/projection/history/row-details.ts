@@ -16,6 +16,7 @@ import { COLUMN, kindOf, optionalInteger, type RowDetails, type StoredHold, type
  */
 const HOLDS_QUERY: HistoryStatement = {
   name: 'history holds',
+  isShort: true,
   sql: `
 SELECT t.log_offset::text, h.number::text, h.amount::text, ${microsSql('h.expires_at')} AS expires_at,
        CASE WHEN h.late_post_offset > $2::text::bigint AND h.ended_offset <= $2::text::bigint THEN 'expired'

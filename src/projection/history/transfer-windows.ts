@@ -298,7 +298,7 @@ function statementOf(name: string, scan: IndexScan, restriction: Restriction, fi
   const endSql = `SELECT w.log_offset, ${endTimeSql} AS time
     FROM (SELECT partition, log_offset, time, effective_time FROM w ORDER BY ${orderSql('w', !newestFirst)} LIMIT 1) w OFFSET 0`;
   const sql = summarySql(scan, { scannedSql, filtersSql, rowSql, matchesSql, endSql });
-  return { name, readsCheckpoint: true, sql };
+  return { name, readsCheckpoint: true, isShort: scan.isOnePass === true, sql };
 }
 
 /** Lists the columns of `t` in these expressions. With any other column, each branch of a union needs a further step. */

@@ -92,6 +92,10 @@ export class PostgresPool {
   async close(): Promise<void> {
     this.isClosed = true;
     this.released.notify();
+    await this.closeIdle();
+  }
+
+  async closeIdle(): Promise<void> {
     while (await this.closeOldestIdle());
   }
 
@@ -111,7 +115,7 @@ export class PostgresPool {
       } catch (error) {
         if (isNew || isRetry || !(error instanceof DatabaseLostError)) throw error;
         // The server has probably restarted, so the other idle connections are dead as well.
-        while (await this.closeOldestIdle());
+        await this.closeIdle();
       } finally {
         await this.release(kind, database);
       }
