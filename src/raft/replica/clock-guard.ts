@@ -1,5 +1,13 @@
 import type { Clock } from '../../platform/environment';
 
+interface Sample {
+  readonly wallMicros: number;
+  readonly takenAt: number;
+  freshUntil: number;
+  /** Since this time, every message of the peer has shown a much earlier clock than this sample predicts. */
+  doubtedSince?: number;
+}
+
 /**
  * Prevents a leader whose clock runs ahead from pushing the timestamps of the whole log into the future. The guard
  * compares this node's wall clock with the peers' clocks, which arrive with vote, heartbeat and append responses. The
@@ -7,7 +15,7 @@ import type { Clock } from '../../platform/environment';
  * voters. This node counts as one of the voters.
  */
 export class ClockGuard {
-  private readonly samples = new Map<string, { wallMicros: number; takenAt: number; freshUntil: number }>();
+  private readonly samples = new Map<string, Sample>();
   private quiescentSince: number | undefined;
 
   constructor(
@@ -23,7 +31,15 @@ export class ClockGuard {
   observe(peer: string, peerMicros: number): void {
     if (!Number.isSafeInteger(peerMicros) || peerMicros <= 0) return;
     const takenAt = this.clock.monotonicMs();
-    this.samples.set(peer, { wallMicros: peerMicros, takenAt, freshUntil: takenAt + this.sampleLifetimeMs });
+    const freshUntil = takenAt + this.sampleLifetimeMs;
+    const known = this.samples.get(peer);
+    // A message that has waited on a busy node looks like a clock that was set back, but only the latter lasts.
+    if (known && clockAt(known, takenAt) - peerMicros > this.limitMicros / 2) {
+      known.doubtedSince ??= takenAt;
+      known.freshUntil = freshUntil;
+      if (takenAt - known.doubtedSince < this.sampleLifetimeMs) return;
+    }
+    this.samples.set(peer, { wallMicros: peerMicros, takenAt, freshUntil });
   }
 
   /** Stops the existing samples from expiring, because peers send no new ones while the group is quiescent. */
@@ -53,11 +69,14 @@ export class ClockGuard {
       sampled += 1;
       // Estimate what the peer's clock shows now. If the clocks were compared only when a sample arrives, a jump of the
       // local clock would go unnoticed until the next sample.
-      const peerNow = sample.wallMicros + (now - sample.takenAt) * 1_000;
-      if (wall - peerNow > this.limitMicros) behind += 1;
+      if (wall - clockAt(sample, now) > this.limitMicros) behind += 1;
     }
     return sampled === 0 || !isAheadOfMajority(behind, sampled, voters.length);
   }
+}
+
+function clockAt({ wallMicros, takenAt }: Sample, now: number): number {
+  return wallMicros + (now - takenAt) * 1_000;
 }
 
 /**

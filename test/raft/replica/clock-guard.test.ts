@@ -15,6 +15,10 @@ describe('ClockGuard', () => {
 
   /** Reports a peer whose clock is `micros` behind the local clock. */
   const ahead = (peer: string, micros: number): void => guard.observe(peer, clock.wall - micros);
+  const pass = (ms: number): void => {
+    clock.monotonic += ms;
+    clock.wall += 1_000 * ms;
+  };
   const trusted = (...others: string[]): boolean => guard.trusts(SELF, [SELF, ...others]);
 
   test('is trusted if there are no peers, or none has responded yet', () => {
@@ -25,14 +29,23 @@ describe('ClockGuard', () => {
 
   test('is distrusted while it is seconds ahead of a majority', () => {
     ahead('b', LIMIT_MICROS + 1);
-    ahead('c', 0);
+    ahead('c', LIMIT_MICROS);
     expect(trusted('b', 'c')).toBe(true);
     ahead('c', LIMIT_MICROS + 1);
     expect(trusted('b', 'c')).toBe(false);
-    for (const voter of ['d', 'e']) ahead(voter, 0);
+    for (const voter of ['d', 'e']) ahead(voter, LIMIT_MICROS);
     expect(trusted('b', 'c', 'd', 'e')).toBe(true);
-    ahead('d', 10 * LIMIT_MICROS);
+    ahead('d', LIMIT_MICROS + 1);
     expect(trusted('b', 'c', 'd', 'e')).toBe(false);
+  });
+
+  test('a delayed message is not mistaken for a wrong clock, but a lasting difference counts', () => {
+    const results = [0, 2, 0, 2, 2, 0].map((limits) => {
+      pass(LIFE_MS);
+      ahead('b', limits * LIMIT_MICROS);
+      return trusted('b');
+    });
+    expect(results).toEqual([true, true, true, true, false, true]);
   });
 
   test('is trusted up to the limit, and when it is behind', () => {
@@ -59,7 +72,7 @@ describe('ClockGuard', () => {
   test('the newest sample of a peer counts, and none that is old', () => {
     ahead('b', LIMIT_MICROS + 1);
     ahead('c', LIMIT_MICROS + 1);
-    ahead('c', 0);
+    ahead('c', LIMIT_MICROS);
     expect(trusted('b', 'c')).toBe(true);
     ahead('c', LIMIT_MICROS + 1);
     clock.monotonic += LIFE_MS;
