@@ -8,6 +8,7 @@ import { ResultCode, resultCodeByName, resultInfo } from '../ledger/commands/res
 import { RecordType, encodeRecords, encodeRows } from '../log/chunk';
 import { OUTCOME_ROW_BYTES } from '../log/outcome-size';
 import { type GroupPosition } from '../placement/consistency-token';
+import { Deadline } from '../platform/deadline';
 import { pause } from '../platform/timers';
 import { type CommandResults, type Outcome, type WriteOptions } from './ledger';
 import { copyLedgers, missingSetup } from './ledger-setup';
@@ -27,7 +28,7 @@ export const NOT_WRITTEN_OUTCOME = resultInfo(ResultCode.PARTITION_UNAVAILABLE);
 
 /** Commits the chunks of one call, and keeps track of its deadline and of the log positions that it has reached. */
 export class CallWriter {
-  private readonly deadline: number;
+  readonly deadline: Deadline;
   readonly positions: GroupPosition[] = [];
   private chunks = 0;
   private baseOffset = -1;
@@ -38,7 +39,7 @@ export class CallWriter {
     readonly partitions: PartitionSet,
     private readonly options: WriteOptions,
   ) {
-    this.deadline = partitions.time.now() + options.deadlineMs;
+    this.deadline = options.deadline ?? new Deadline(partitions.time, options.deadlineMs);
   }
 
   /** Records a part of the call's wait for its write. A write to a ledger with one partition has no parts. */
@@ -163,7 +164,7 @@ export class CallWriter {
   }
 
   remainingMs(): number {
-    return Math.max(1, this.deadline - this.partitions.time.now());
+    return this.deadline.remainingMs();
   }
 }
 
@@ -198,7 +199,9 @@ export async function awaitAllWrites(writes: readonly Promise<void>[]): Promise<
   const reasons = (await Promise.allSettled(writes)).flatMap((write): unknown[] =>
     write.status === 'rejected' ? [write.reason] : [],
   );
-  if (reasons.length > 0) throw reasons.length === 1 ? reasons[0] : asPartialWriteError(reasons[0]);
+  // If another write has succeeded, `flagPartialWrite` still makes the outcome unknown.
+  const areRefused = reasons.every((error) => error instanceof NodeError && error.reason === 'OVERLOADED');
+  if (reasons.length > 0) throw reasons.length === 1 || areRefused ? reasons[0] : asPartialWriteError(reasons[0]);
 }
 
 function asPartialWriteError(error: unknown): unknown {

@@ -23,6 +23,7 @@ import { type LedgerReader } from '../ledger/reader';
 import { type AsOf, type HistoryQuery, type HistoryResultOf } from '../ledger/history';
 import { type GrowthRefusals } from './growth-check';
 import { type TransferId } from '../ledger/commands/identifiers';
+import { type Deadline } from '../platform/deadline';
 
 /**
  * The number of requests that a node has routed, by the way they were decided: by one partition, by one partition after
@@ -39,6 +40,8 @@ export interface WriteOptions {
   /** The authenticated subject of the caller; empty without authentication. */
   readonly subject: string;
   readonly deadlineMs: number;
+  /** The deadline of the call. Without it, `deadlineMs` counts from the start of the write. */
+  readonly deadline?: Deadline | undefined;
   readonly trace?: WriteTrace | undefined;
   readonly waits?: WaitRecorder | undefined;
   /**

@@ -1,7 +1,7 @@
 import { type Access } from '../security/access';
 import { type Caller } from '../security/caller';
 import { type CallTrace } from './call-trace';
-import { type Budget } from './deadline';
+import { type Budget, remainingWorkMs } from './deadline';
 import { type Turn } from './write-queue';
 
 /** Per-call information that a handler receives along with the request. */
@@ -28,7 +28,7 @@ export interface CallContext {
 
 /** Calls `Access.confirm`, and records the wait. */
 export function confirmAccess({ access, budget }: Pick<CallContext, 'access' | 'budget'>): Promise<void> | undefined {
-  const confirmation = access.confirm(budget.workMs);
+  const confirmation = access.confirm(remainingWorkMs(budget));
   budget.timeline?.record('permissions', confirmation);
   return confirmation;
 }

@@ -16,7 +16,7 @@ import { serverDefinition } from '../../proto/load';
 import { MalformedRequest } from '../../proto/malformed';
 import { type Access } from '../../security/access';
 import { type CallContext } from '../../service/call-context';
-import { type Budget, callBudget, canShareDeadline } from '../../service/deadline';
+import { type Budget, callBudget, canShareDeadline, waitedTooLongError } from '../../service/deadline';
 import { ApiError } from '../../service/errors';
 import { CallMemory } from '../../service/limits/call-memory';
 import { type Lease, SMALL_MESSAGE_BYTES } from '../../service/limits/lease';
@@ -54,6 +54,8 @@ const BATCHED_METHODS = {
 const MAX_RESPONSE_BYTES = 256 * 1024;
 /** Estimated heap size of a result, beyond the bytes of its response. */
 const RESULT_OVERHEAD_BYTES = 256;
+/** A call that has waited for this part of its timeout is refused, because its outcome would probably stay unknown. */
+const MAX_WAIT_FRACTION = 0.5;
 const EMPTY_BUFFER = Buffer.alloc(0);
 
 type Call = ServerDuplexStream<BatchCallsRequest, BatchCallsResponseOut>;
@@ -107,18 +109,36 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
     this.lease = api.leaseOf(call);
   }
 
-  protected enqueue({ calls }: BatchCallsRequest): void {
+  /** The stream reads on within the caller's quota, because the wait of an unread call would not count against its time. */
+  protected override hold(request: BatchCallsRequest): () => void {
+    const { lease } = this;
+    // A request that could not be decoded has no calls.
+    if (!lease || !Array.isArray(request.calls)) return super.hold(request);
+    const bytes = request.calls.reduce(
+      (sum, call) => sum + call.request.length + call.method.length + call.traceparent.length,
+      heapBytesOf(request),
+    );
+    lease.claim(bytes);
+    return () => lease.release(bytes);
+  }
+
+  protected enqueue({ calls }: BatchCallsRequest, waitedMs: number): void {
     const sharedContext = this.api.contextOf(this.call, this.api.stepBudget(this.call));
     this.hasStartedCalls = true;
     let path = '';
+    let refusal: Buffer | undefined;
     // Calls that are local to different partitions cannot affect each other, so their groups are open at the same time.
     const groups = new Map<number | undefined, ActiveCall[]>();
     const runGroups = (): void => {
-      for (const group of groups.values()) void this.runCalls(group, sharedContext);
+      for (const group of groups.values()) void this.runCalls(group, sharedContext, waitedMs);
       groups.clear();
     };
     calls.forEach((call, i) => {
       if (call.method !== '') path = call.method;
+      if (call.timeout_ms > 0 && waitedMs > call.timeout_ms * MAX_WAIT_FRACTION) {
+        refusal ??= encodeFailure(this.api.apiError(waitedTooLongError(), 'BatchCalls'));
+        return this.addResult({ id: call.id, response: EMPTY_BUFFER, status: refusal });
+      }
       // The first call does not count against the rate limit, because the message that contains the calls has already
       // been counted.
       const activeCall = this.open(call, path, sharedContext.access, i === 0);
@@ -195,21 +215,22 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
   }
 
   /** Runs a single call or a group, and queues the results. Never rejects. */
-  private async runCalls(calls: readonly ActiveCall[], sharedContext: CallContext): Promise<void> {
+  private async runCalls(calls: readonly ActiveCall[], sharedContext: CallContext, waitedMs: number): Promise<void> {
     const first = calls[0]!;
     let responses: readonly unknown[];
     let memory: CallMemory | undefined;
     let { access } = sharedContext;
     const { traceparent, timeout_ms: timeoutMs } = first.call;
     const timeline = this.api.observer?.begin(first.method.name, traceparent === '' ? undefined : [traceparent]);
-    const budget = this.api.budgetFor(timeoutMs === 0 ? Infinity : timeoutMs);
+    const budget = this.api.budgetFor(timeoutMs === 0 ? Infinity : timeoutMs - waitedMs);
     const turn = this.turnOf(first);
     this.runningCallCount += calls.length;
     try {
       const isAlone = calls.length === 1 && !first.isDecodedByGroupHandler;
       // The responses of grouped calls are small, so only a single call is charged for its response.
       if (isAlone && first.lease) memory = new CallMemory(first.lease, first.method.isUnaryRead);
-      const context = this.contextOf(first.method, callBudget(budget, timeline, memory), sharedContext, turn);
+      const ownBudget = callBudget(this.api.time, budget, timeline, memory);
+      const context = this.contextOf(first.method, ownBudget, sharedContext, turn);
       ({ access } = context);
       responses = isAlone ? [await this.handleAlone(first, context)] : await this.handleGroup(calls, context);
     } catch (error) {

@@ -4,7 +4,7 @@ import { type Command } from '../../ledger/codecs/command-codec';
 import { accessOf } from '../../ledger/commands/definitions';
 import { type OutcomeRow } from '../../ledger/records/outcome-row';
 import { type CallContext } from '../call-context';
-import { type Budget, withTimeout } from '../deadline';
+import { type Budget, remainingWorkMs, withTimeout } from '../deadline';
 import { errorForResult, invalid } from '../errors';
 import { ItemError, infoOf } from './item-error';
 import { type GrowthRefusals } from '../../partitions/growth-check';
@@ -197,14 +197,15 @@ export function writesOfItems(items: Items): Writes {
  * @param names returns all accounts of the write, if they are known. The state then waits for no other partitions
  */
 export function knownState(ledger: Ledger, budget: Budget, names?: () => readonly string[] | undefined): LedgerState {
+  const rest = (): Budget => ({ ...budget, workMs: remainingWorkMs(budget) });
   const readCurrent: LedgerState['readCurrent'] = async (read) => {
     const known = names?.();
-    return (await readAt(known ? ledger.ofSettings(known) : ledger, { level: 'LINEARIZABLE' }, budget, read)).value;
+    return (await readAt(known ? ledger.ofSettings(known) : ledger, { level: 'LINEARIZABLE' }, rest(), read)).value;
   };
   return {
-    lookUp: (read) => ledger.lookUp(budget.workMs, read),
+    lookUp: (read) => ledger.lookUp(remainingWorkMs(budget), read),
     prefetch: (touch) => ledger.prefetch(touch),
-    catchUp: () => (names && ledger.reader.placesIds() ? readCurrent(() => undefined) : catchUp(ledger, budget)),
+    catchUp: () => (names && ledger.reader.placesIds() ? readCurrent(() => undefined) : catchUp(ledger, rest())),
     readCurrent,
   };
 }

@@ -86,7 +86,8 @@ export async function* reconcile(
     const path = join(job.folder, 'upload');
     await writeFile(path, file);
     const range = await job.call('read', { path, account, reading, days });
-    const jobContext = { ...context, signal: job.signal };
+    // A job outlasts the deadline of an ordinary call, so each of its writes gets the whole time.
+    const jobContext = { ...context, budget: { ...context.budget, deadline: undefined }, signal: job.signal };
     const compare = async (sides: readonly MoneyIn[]): Promise<Figures> =>
       job.call('compare', { days, sides, ...(await readAccount(ledger, job, account, range, jobContext)) });
     const run = async (confirmLock?: () => Promise<void>): Promise<Summary & Pick<Lists, 'refused'>> => {

@@ -18,6 +18,8 @@ export abstract class DuplexSession<Request, Response> {
   private isNotified = false;
   private readonly lifetime: ReturnType<typeof lifetimeOf>;
   private queueOwner: string | undefined;
+  /** Whether reading has paused for a request that waits in the node's intake. */
+  private isHeld = false;
 
   /**
    * Creates the session of one call.
@@ -31,11 +33,24 @@ export abstract class DuplexSession<Request, Response> {
     // Shutdown does not abort the stream, so that requests in flight still get their response.
     this.lifetime = lifetimeOf(call);
     call.on('data', (request: Request) => this.receive(request));
-    call.on('end', () => this.endWith(undefined));
+    // The half-close must not overtake requests that wait in the intake.
+    call.on('end', () => api.intake.add(this.owner, () => this.endWith(undefined)));
   }
 
-  /** Queues a request. If this throws, the stream ends with that error. */
-  protected abstract enqueue(request: Request): void;
+  /**
+   * Queues a request. If this throws, the stream ends with that error.
+   * @param waitedMs how long the request has waited in the node's intake
+   */
+  protected abstract enqueue(request: Request, waitedMs: number): void;
+  /**
+   * Bounds the memory of requests that wait in the node's intake, by default by reading no further one.
+   * @returns the function to call when the wait ends
+   */
+  protected hold(_request: Request): () => void {
+    this.isHeld = true;
+    this.call.pause();
+    return () => (this.isHeld = false);
+  }
   /** Whether the queue is full, so that reading from the caller must pause. */
   protected abstract isFull(): boolean;
   /**
@@ -64,9 +79,12 @@ export abstract class DuplexSession<Request, Response> {
 
   /** Takes a turn among the caller's writes on this connection. A client sends transfers and other calls on two streams. */
   protected takeTurn(findLanes: () => Lanes): Turn {
+    return this.api.writeQueues.take(this.owner, findLanes);
+  }
+
+  private get owner(): string {
     const { api, call } = this;
-    this.queueOwner ??= `${call.getPeer()} ${api.accessOf(call).caller.subject}`;
-    return api.writeQueues.take(this.queueOwner, findLanes);
+    return (this.queueOwner ??= `${call.getPeer()} ${api.accessOf(call).caller.subject}`);
   }
 
   /** Serves the call until it ends. */
@@ -92,7 +110,7 @@ export abstract class DuplexSession<Request, Response> {
 
   /** Resumes reading if the queue has space. Subclasses call this after removing requests from their queue. */
   protected resumeUnlessFull(): void {
-    if (this.endReason === undefined && !this.isFull()) this.call.resume();
+    if (this.endReason === undefined && !this.isHeld && !this.isFull()) this.call.resume();
   }
 
   private async run(): Promise<void> {
@@ -132,10 +150,23 @@ export abstract class DuplexSession<Request, Response> {
 
   private receive(request: Request): void {
     if (this.endReason !== undefined) return;
+    const { intake, time } = this.api;
+    if (!intake.isBusy) return intake.add(this.owner, () => this.start(request, 0));
+    const [arrivedAt, release] = [time.now(), this.hold(request)];
+    intake.add(this.owner, () => {
+      if (!this.lifetime.signal.aborted) this.start(request, time.now() - arrivedAt);
+      // Releasing can deliver the next request at once, so it must not come first.
+      release();
+      this.resumeUnlessFull();
+    });
+  }
+
+  private start(request: Request, waitedMs: number): void {
+    if (this.endReason !== undefined) return;
     try {
       this.api.accessOf(this.call).revalidate();
       if (request instanceof OversizedRequest) this.enqueueOversized(request);
-      else this.enqueue(requireDecoded(request));
+      else this.enqueue(requireDecoded(request), waitedMs);
     } catch (error) {
       this.endWith(this.api.apiError(error, this.name));
       return;

@@ -123,7 +123,7 @@ class BatchSession extends DuplexSession<Request, Response> {
   ): Promise<T> {
     const { api, call } = this;
     const timeline = api.observer?.begin(call.getPath().slice(1), parents);
-    const context = api.contextOf(call, callBudget(api.stepBudget(call), timeline));
+    const context = api.contextOf(call, callBudget(api.time, api.stepBudget(call), timeline));
     const turn = this.takeTurn(() => ledgerLanes(api.node.ledger, request));
     const submission = submit({ ...context, turn }).finally(() => turn.end());
     timeline?.endWith(submission);

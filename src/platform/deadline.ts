@@ -1,0 +1,21 @@
+/** The instant by which some work must end. Consecutive waits that share it cannot add up to more than was allowed. */
+export class Deadline {
+  private readonly at: number;
+
+  /** @param clock a monotonic clock in milliseconds */
+  constructor(
+    private readonly clock: { now(): number },
+    timeoutMs: number,
+  ) {
+    this.at = clock.now() + timeoutMs;
+  }
+
+  get hasPassed(): boolean {
+    return this.clock.now() >= this.at;
+  }
+
+  /** Returns at least 1, because a timeout of 0 means "none" on the wire. */
+  remainingMs(): number {
+    return Math.max(1, this.at - this.clock.now());
+  }
+}
