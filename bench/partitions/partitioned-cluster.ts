@@ -68,7 +68,6 @@ export class PartitionedCluster {
       client = await LedgerClient.connect({
         addresses: cluster.addresses,
         timeoutMs: 120_000,
-        attemptTimeoutMs: 40_000,
       });
       if (shape.isSpread) await waitForPlacement(client, shape.nodes, SPREAD_TIMEOUT_MS);
       return await measure(

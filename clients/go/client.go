@@ -15,9 +15,6 @@ import (
 	"google.golang.org/grpc"
 )
 
-// maxInFlight applies separately to reads and writes, so that writes that wait for a leader do not hold up reads.
-const maxInFlight = 2048
-
 // Config says how to reach a cluster. Only Addresses is required.
 type Config struct {
 	// Addresses has the host:port of one or more nodes, or of a proxy. The client discovers the other nodes.
@@ -39,7 +36,7 @@ type Client struct {
 	config                Config
 	nodes                 *directory
 	seen                  seenPositions
-	readSlots, writeSlots chan struct{}
+	readSlots, writeSlots *window
 }
 
 // Connect returns a client once a node has answered. The context applies only to connecting.
@@ -64,8 +61,8 @@ func Connect(ctx context.Context, config Config) (*Client, error) {
 	c := &Client{
 		config:     config,
 		nodes:      newDirectory(config, tokens),
-		readSlots:  make(chan struct{}, maxInFlight),
-		writeSlots: make(chan struct{}, maxInFlight),
+		readSlots:  newWindow(maxInFlight),
+		writeSlots: newWindow(minInFlight),
 	}
 	if err := c.nodes.connect(ctx, c.deadline(ctx)); err != nil {
 		c.Close()

@@ -127,6 +127,13 @@ func tooOld(feature string) *Error {
 	return newError(codes.Unimplemented, ReasonUnimplemented, "The server ignored %s. Upgrade all nodes.", feature)
 }
 
+func overloadedError() *Error {
+	err := newError(codes.ResourceExhausted, ReasonOverloaded,
+		"The call waited too long behind other writes to be answered in time. Nothing was done; try again.")
+	err.RetryAfter = 200 * time.Millisecond
+	return err
+}
+
 func closedError() *Error {
 	return newError(codes.Canceled, ReasonClientClosed, "This client is closed; connect a new one.")
 }

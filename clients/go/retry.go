@@ -91,6 +91,7 @@ func (c *Client) retry(ctx context.Context, p plan, state *attempts, request, re
 		return invalidArgument("The request cannot be encoded: %w.", err)
 	}
 	deadline, slots := c.deadline(ctx), c.writeSlots
+	timeout := time.Until(deadline)
 	if p.kind == read {
 		slots = c.readSlots
 	}
@@ -105,26 +106,38 @@ func (c *Client) retry(ctx context.Context, p plan, state *attempts, request, re
 	if p.kind == idempotent && !p.batched {
 		ctx = withIdempotencyKey(ctx)
 	}
-	if err := acquire(ctx, slots, deadline); err != nil {
-		return err
+	isDelayed, failure := slots.enter(ctx, deadline)
+	if failure != nil {
+		return failure
 	}
-	defer func() { <-slots }()
+	defer slots.leave()
 	for ctx.Err() == nil {
+		if isDelayed && p.kind != read && !state.mayHaveBeenApplied && slots.isTooLate(deadline, timeout) {
+			return overloadedError()
+		}
 		l, err := c.nodes.pickNamed(ctx, deadline, c.nodes.placement().leaderOf(request), p.kind != read, state.avoid)
 		if err != nil {
 			return err
 		}
 		start, end := time.Now(), deadline
 		// Each timeout doubles the next attempt's time, because a slow query would otherwise never finish.
-		if spare := deadline.Sub(start) - c.config.AttemptTimeout<<min(state.timeouts, 8); spare > 0 && p.kind != once {
+		allowed := max(c.config.AttemptTimeout<<min(state.timeouts, 8), slots.attemptTime(timeout, start))
+		if spare := deadline.Sub(start) - allowed; spare > 0 && p.kind != once {
 			end = deadline.Add(-spare)
 		}
 		if err = attempt(ctx, l, p, end, encoded, request, response); err == nil {
 			if err = undecided(p, response); err == nil {
+				if took := time.Since(start); p.kind != read && p.batched {
+					slots.record(took, took > c.config.AttemptTimeout/3)
+				}
 				return nil
 			}
 		} else if err.blamesNode() {
 			c.blame(l, start, end)
+		}
+		isDelayed = isDelayed || err.Reason == ReasonOverloaded
+		if p.kind != read && (err.Reason == ReasonOverloaded || err.Reason == ReasonDeadline) {
+			slots.record(0, true)
 		}
 		if p.kind != read && err.mayHaveBeenApplied() {
 			state.mayHaveBeenApplied = true
@@ -191,22 +204,6 @@ func (c *Client) prepareRetry(ctx context.Context, state *attempts, l *link, err
 		return contextError(ctx.Err())
 	}
 	return nil
-}
-
-func acquire(ctx context.Context, slots chan struct{}, deadline time.Time) *Error {
-	select {
-	case slots <- struct{}{}:
-		return nil
-	default:
-	}
-	ctx, cancel := context.WithDeadline(ctx, deadline)
-	defer cancel()
-	select {
-	case slots <- struct{}{}:
-		return nil
-	case <-ctx.Done():
-		return contextError(ctx.Err())
-	}
 }
 
 func attempt(ctx context.Context, l *link, p plan, end time.Time, encoded []byte, request, response proto.Message) *Error {

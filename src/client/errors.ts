@@ -279,6 +279,12 @@ export function timeoutError(
   return new LedgerError(lastError.code, lastError.reason, message, options);
 }
 
+/** The error of a write that is not sent, because it has spent too much of its timeout behind other writes. */
+export function overloadedError(): LedgerError {
+  const message = 'The call waited too long behind other writes to be answered in time. Nothing was done; try again.';
+  return new LedgerError('RESOURCE_EXHAUSTED', 'OVERLOADED', message, { retryAfterMs: 200 });
+}
+
 export function abortedError(signal: AbortSignal): LedgerError {
   const message = 'The call was aborted by its signal.';
   return new LedgerError('CANCELLED', ClientReason.ABORTED, message, { cause: signal.reason });

@@ -13,6 +13,11 @@ export function isUndecided(result: string): boolean {
   return result === IN_PROGRESS_RESULT || result === UNAVAILABLE_RESULT;
 }
 
+/** Whether a decoded response is that of a transaction or a send, and has a temporary result. */
+export function isUndecidedResponse(response: unknown): boolean {
+  return isUndecided((response as { result?: { result?: string } | null }).result?.result ?? '');
+}
+
 /** A success stays as it was first reported, and an attempt that has done nothing says nothing about an earlier one. */
 export function outcomeAfterRetry<Outcome extends { readonly result: string }>(
   earlier: Outcome,

@@ -138,11 +138,11 @@ test('more calls than the window holds wait in the client, and are appended in o
   const before = lastOffset();
   const offsets = times(2100, (i) => client.produce(String(i)));
   const late = reasonOf(client.produce('late', { timeoutMs: 50 }));
-  await eventually('the window to be full', () => lastOffset() - before === 2048);
+  await eventually('the window to be full', () => lastOffset() - before === 256);
   // It was never sent, so its outcome is known.
   expect(await late).toBe('DEADLINE');
   expect((await client.balance('B')).posted).toBe('1.00');
-  expect(lastOffset() - before).toBe(2048);
+  expect(lastOffset() - before).toBe(256);
   open();
   expect(await Promise.all(offsets)).toEqual(times(2100, (i) => before + 1 + i));
 });
@@ -178,15 +178,15 @@ test('a server that stops answers the calls that it has started, and the others 
   const { opened, open } = gate();
   const before = lastOffset();
   server.beforeAnswer = () => opened;
-  const started = times(300, (i) => client.produce(`started ${i}`));
-  await eventually('the calls to start', () => lastOffset() - before === 300);
+  const started = times(200, (i) => client.produce(`started ${i}`));
+  await eventually('the calls to start', () => lastOffset() - before === 200);
   const stopped = server.stop(100_000);
   const unstarted = client.produce('unstarted');
   open();
   await Promise.all([...started, stopped]);
   await server.listen();
   expect(await unstarted).toBe((await started.at(-1)!) + 1);
-  expect(lastOffset() - before).toBe(301);
+  expect(lastOffset() - before).toBe(201);
 });
 
 test('calls are unary if the server does not have BatchCalls', async () => {

@@ -7,6 +7,7 @@
 import { status } from '@grpc/grpc-js';
 import { type BatchResponse, type BatchFailure } from './batch-codec';
 import { BatchStream } from './batch-stream';
+import { WritePace } from './write-pace';
 import { type Directory } from '../transport/directory';
 import { type Timers } from '../environment';
 import {
@@ -87,6 +88,9 @@ export class BatchPipe {
   private stream: BatchStream | undefined;
   private stopSweeping: (() => void) | undefined;
   private isRecovering = false;
+  /** Whether a batch that was refused with OVERLOADED waits for its retry. New batches then wait behind it. */
+  private isBackingOff = false;
+  private readonly pace = new WritePace();
   private failures = 0;
   private leaderCheckedAt = 0;
   private drainWaiters: (() => void)[] = [];
@@ -99,12 +103,18 @@ export class BatchPipe {
     return this.options.maxInFlight - this.inFlight.size;
   }
 
+  /** Whether a batch that has waited for capacity has too little time left to be sent. */
+  isTooLate({ deadline, timeoutMs }: Pick<Batch, 'deadline' | 'timeoutMs'>): boolean {
+    const now = this.options.now();
+    return this.pace.isTooLate(deadline - now, timeoutMs, now);
+  }
+
   send(batch: Batch): void {
     if (this.capacity <= 0) throw new Error('Too many batches are in flight. Check for free capacity before sending.');
     const entry: InFlightBatch = { batch, stream: undefined, sentAt: 0, unknown: false, lastError: undefined };
     this.inFlight.set(batch.sequence, entry);
     this.stopSweeping ??= this.options.timers.every(SWEEP_INTERVAL_MS, () => this.sweep());
-    if (this.isRecovering && this.stream === undefined) return;
+    if (this.isRecovering && (this.stream === undefined || this.isBackingOff)) return;
     this.transmit(entry);
   }
 
@@ -170,6 +180,8 @@ export class BatchPipe {
       return;
     }
     this.failures = 0;
+    const now = this.options.now();
+    this.pace.record(now - entry.sentAt, now);
     if (entry.stream) this.options.directory.answered(entry.stream.connection);
     this.remove(entry);
     entry.batch.settle(response);
@@ -215,7 +227,9 @@ export class BatchPipe {
   }
 
   private scheduleRecovery(error: LedgerError): void {
-    if (this.isRecovering || this.inFlight.size === 0) return;
+    if (this.inFlight.size === 0) return;
+    this.isBackingOff ||= error.reason === 'OVERLOADED';
+    if (this.isRecovering) return;
     this.isRecovering = true;
     const exponentialMs = exponentialDelay(MIN_BACKOFF_MS, MAX_BACKOFF_MS, this.failures++);
     const backoff = exponentialMs * (0.5 + this.options.random() / 2);
@@ -230,10 +244,13 @@ export class BatchPipe {
   private async recover(): Promise<void> {
     // A failed refresh can be ignored: if no server is reachable, sending the batches fails and reports that.
     await this.options.directory.refresh().catch(() => undefined);
-    this.isRecovering = false;
+    this.isRecovering = this.isBackingOff = false;
     this.followLeader();
     for (const entry of [...this.inFlight.values()]) {
-      if (entry.stream === undefined && this.inFlight.has(entry.batch.sequence)) this.transmit(entry);
+      const { batch, lastError, stream, unknown } = entry;
+      if (stream !== undefined || !this.inFlight.has(batch.sequence)) continue;
+      if (lastError?.reason === 'OVERLOADED' && !unknown && this.isTooLate(batch)) this.giveUp(entry, lastError);
+      else this.transmit(entry);
     }
   }
 

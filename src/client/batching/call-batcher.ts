@@ -10,7 +10,14 @@ import { clientDefinition } from '../../proto/load';
 import { decodeRpcStatus, statusOf } from '../../proto/rpc-status';
 import { type CallSpan, inSpan, startSpan } from '../call-spans';
 import { type BytesDuplex, type ServerConnection, type Timers } from '../environment';
-import { ClientReason, fromRpcStatus, fromServiceError, LedgerError, mayHaveBeenApplied } from '../errors';
+import {
+  ClientReason,
+  fromRpcStatus,
+  fromServiceError,
+  LedgerError,
+  mayHaveBeenApplied,
+  overloadedError,
+} from '../errors';
 
 const BATCH_CALLS = clientDefinition('ledger.v1.Ledger').BatchCalls;
 
@@ -29,6 +36,8 @@ const MAX_BATCH_BYTES = 256 * 1024;
  * and gain little from batching.
  */
 const MAX_REQUEST_BYTES = 64 * 1024;
+/** A call is not sent if the program has held it up for longer than this, and has left it less time than this. */
+const STALL_MS = 1_000;
 /** Interval between checks for calls that have timed out. */
 const SWEEP_INTERVAL_MS = 25;
 /** An unused stream is closed after this time, because it counts against a quota and keeps the process alive. */
@@ -49,10 +58,18 @@ export interface CallBatcherOptions {
 /** A unary method whose request is already encoded. */
 export type Method<Response> = Pick<MethodDefinition<unknown, Response>, 'path' | 'responseDeserialize'>;
 
+/** A program that starts very many calls delays the sending of the first ones. That must not use up their attempts. */
+export interface AttemptTiming {
+  /** The start of the attempt. The batcher moves it, and the attempt's deadline, when it sends the call. */
+  sentAt: number;
+  readonly callDeadline: number;
+}
+
 interface PendingCall<Response = unknown> {
   readonly method: Method<Response>;
   readonly bytes: Buffer;
-  readonly deadline: number;
+  deadline: number;
+  readonly timing: AttemptTiming;
   readonly traceparent: string;
   resolve(response: Response): void;
   reject(error: unknown): void;
@@ -82,14 +99,16 @@ export class CallBatcher {
   ) {}
 
   /** Makes one attempt at a call. Rejects with the LedgerError that `ServerConnection.unary` would reject with. */
-  call<Response>(method: Method<Response>, bytes: Buffer, deadline: number): Promise<Response> {
+  call<Response>(method: Method<Response>, bytes: Buffer, deadline: number, timing: AttemptTiming): Promise<Response> {
     const { connection, unaryUntil } = this;
     const isUnary = bytes.length > MAX_REQUEST_BYTES || (unaryUntil !== undefined && this.options.now() < unaryUntil);
     if (isUnary) return this.unary(method, bytes, deadline);
     const span = startSpan(method.path.slice(1));
     const result = connection.isReady
-      ? this.enqueue(method, bytes, deadline, span)
-      : connection.untilReady(this.remainingMs(deadline)).then(() => this.enqueue(method, bytes, deadline, span));
+      ? this.enqueue(method, bytes, deadline, timing, span)
+      : connection
+          .untilReady(this.remainingMs(deadline))
+          .then(() => this.enqueue(method, bytes, deadline, timing, span));
     return span ? inSpan(span, result) : result;
   }
 
@@ -112,18 +131,24 @@ export class CallBatcher {
     method: Method<Response>,
     bytes: Buffer,
     deadline: number,
+    timing: AttemptTiming,
     span: CallSpan | undefined,
   ): Promise<Response> {
     return new Promise((resolve, reject) => {
-      const call = { method, bytes, deadline, traceparent: span?.traceparent ?? '', resolve, reject };
+      const call = { method, bytes, deadline, timing, traceparent: span?.traceparent ?? '', resolve, reject };
       if (this.queue.push(call) === 1) this.options.timers.soon(() => this.flush());
     });
   }
 
   private flush(): void {
-    const calls = this.queue;
-    if (calls.length === 0) return;
+    const now = this.options.now();
+    const calls = this.queue.filter((call) => {
+      const isLate = now - call.timing.sentAt > STALL_MS && call.timing.callDeadline - now < STALL_MS;
+      if (isLate) call.reject(overloadedError());
+      return !isLate;
+    });
     this.queue = [];
+    if (calls.length === 0) return;
     try {
       this.currentStream ??= this.open();
     } catch (error) {
@@ -151,8 +176,10 @@ export class CallBatcher {
       const id = stream.nextId;
       stream.nextId = (id + 1) >>> 0;
       stream.calls.set(id, call);
-      const { method, bytes, deadline, traceparent } = call;
-      const timeoutMs = Math.min(Math.max(1, Math.floor(deadline - now)), 0xffff_ffff);
+      const { method, bytes, timing, traceparent } = call;
+      call.deadline = Math.min(call.deadline + (now - timing.sentAt), timing.callDeadline);
+      timing.sentAt = now;
+      const timeoutMs = Math.min(Math.max(1, Math.floor(call.deadline - now)), 0xffff_ffff);
       const path = batch.length > 0 && method.path === previousPath ? '' : method.path;
       previousPath = method.path;
       batch.push({ id, method: path, request: bytes, timeout_ms: timeoutMs, traceparent });

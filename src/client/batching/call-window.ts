@@ -4,8 +4,12 @@ import { type WaitLimits, WaitQueue } from './wait-queue';
 
 /** Interval between checks for waiting calls that have timed out. */
 const SWEEP_INTERVAL_MS = 50;
+/** The window grows more slowly than it shrinks, so that it settles where few responses are slow. */
+const GROWTH_PER_CALL = 1 / 4;
 
 interface CallWindowOptions {
+  /** The initial limit, which `adapt` can raise to `maxInFlight`. */
+  readonly minInFlight: number;
   readonly maxInFlight: number;
   /** Maximum number of calls that wait for a slot. Further calls are rejected. */
   readonly maxWaiting: number;
@@ -17,16 +21,24 @@ interface CallWindowOptions {
 export class CallWindow {
   private readonly waitQueue: WaitQueue;
   private inFlight = 0;
+  private limit: number;
   private isAdmitting = false;
   private stopSweeping: (() => void) | undefined;
 
   constructor(private readonly options: CallWindowOptions) {
     this.waitQueue = new WaitQueue(options.maxWaiting);
+    this.limit = options.minInFlight;
+  }
+
+  /** Narrows the window after a response that shows overload, and widens it after any other. */
+  adapt(isOverloaded: boolean): void {
+    const limit = this.limit + (isOverloaded ? -1 : GROWTH_PER_CALL);
+    this.limit = Math.min(Math.max(limit, this.options.minInFlight), this.options.maxInFlight);
   }
 
   /** Takes a slot if one is free and no call is waiting. The caller must then call `leave`. */
   tryEnter(): boolean {
-    if (this.inFlight >= this.options.maxInFlight || this.waitQueue.size > 0) return false;
+    if (this.inFlight >= this.limit || this.waitQueue.size > 0) return false;
     this.inFlight += 1;
     return true;
   }
@@ -54,7 +66,7 @@ export class CallWindow {
 
   private admitWaiting(): void {
     this.isAdmitting = false;
-    const count = Math.min(this.options.maxInFlight - this.inFlight, this.waitQueue.size);
+    const count = Math.min(Math.max(0, Math.ceil(this.limit) - this.inFlight), this.waitQueue.size);
     this.inFlight += count;
     this.waitQueue.admit(count);
   }

@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { CallBatcher, MAX_BATCH_CALLS, type Method } from '../batching/call-batcher';
 import { CallWindow } from '../batching/call-window';
+import { WritePace } from '../batching/write-pace';
 import { type UnaryMethod } from './connection';
 import { NEWEST_REQUIRED_RULES, requiredRulesOf } from '../control-fields';
 import { type Directory, GET_SERVERS_METHOD } from './directory';
@@ -13,11 +14,12 @@ import {
   shouldReportDiskFull,
   LedgerError,
   mayHaveBeenApplied,
+  overloadedError,
   timeoutError,
   retryStrategyOf,
   unknownOutcome,
 } from '../errors';
-import { isUndecided, outcomeAfterRetry, UNAVAILABLE_RESULT } from '../undecided';
+import { isUndecided, isUndecidedResponse, outcomeAfterRetry, UNAVAILABLE_RESULT } from '../undecided';
 import { exponentialDelay } from '../../platform/exponential-delay';
 import { likelyPartition, type PartitionHints } from '../../ledger/commands/id-placement';
 
@@ -44,6 +46,10 @@ const CATCHING_UP_REASON = 'PROJECTION_BEHIND';
  * are waiting for a leader do not hold up reads.
  */
 const MAX_BATCHED_IN_FLIGHT = 2048;
+/** This many writes keep a node busy. The client sends more only once the cluster has shown that it keeps up. */
+const MIN_WRITES_IN_FLIGHT = 256;
+/** A response that takes this part of an attempt's timeout shows that too many writes are in flight. */
+const SLOW_FRACTION = 1 / 3;
 /** Maximum number of calls that may wait for capacity. A program that exceeds it is probably not awaiting its calls. */
 export const MAX_WAITING_CALLS = 1_000_000;
 
@@ -97,6 +103,8 @@ const TIMEOUT_REASONS: ReadonlySet<string> = new Set([
   'NO_ANSWER',
   'OUTCOME_UNKNOWN',
 ]);
+/** The errors after which fewer writes should be in flight. */
+const OVERLOAD_REASONS: ReadonlySet<string> = new Set([ClientReason.DEADLINE, 'OVERLOADED']);
 
 interface WriteOutcome {
   readonly result: string;
@@ -109,12 +117,13 @@ export class Caller {
   private currentReadServer: { readonly server: ServerConnection; count: number } | undefined;
   private readonly readWindow: CallWindow;
   private readonly writeWindow: CallWindow;
+  private readonly pace = new WritePace();
 
   constructor(private readonly options: CallerOptions) {
     const { now, timers } = options;
     const limits = { maxInFlight: MAX_BATCHED_IN_FLIGHT, maxWaiting: MAX_WAITING_CALLS, now, timers };
-    this.readWindow = new CallWindow(limits);
-    this.writeWindow = new CallWindow(limits);
+    this.readWindow = new CallWindow({ ...limits, minInFlight: MAX_BATCHED_IN_FLIGHT });
+    this.writeWindow = new CallWindow({ ...limits, minInFlight: MIN_WRITES_IN_FLIGHT });
   }
 
   /** Resolves to the first successful response, or rejects with a LedgerError. */
@@ -171,11 +180,13 @@ export class Caller {
     // Nearly all calls succeed at once, so the first attempt is made without the state of the retry loop.
     const connection = this.preferredServer(plan);
     if (!connection.isReady) return this.callBatchedInWindow(window, deadline, plan, method, request);
-    const attemptDeadline = deadline - plan.timeoutMs + this.attemptMs(plan, plan.timeoutMs);
+    const timing = { sentAt: deadline - plan.timeoutMs, callDeadline: deadline };
+    const attemptDeadline = timing.sentAt + this.attemptMs(plan, plan.timeoutMs);
     return this.batcherOf(connection)
-      .call(method, request, attemptDeadline)
+      .call(method, request, attemptDeadline, timing)
       .then(
         (response) => {
+          this.recordResponse(plan, response, timing.sentAt);
           window.leave();
           directory.answered(connection);
           return response;
@@ -247,6 +258,10 @@ export class Caller {
     if (!window.tryEnter()) {
       this.throwIfEnded(plan);
       await window.enter(deadline, plan);
+      if (this.isTooLate(plan, deadline)) {
+        window.leave();
+        throw overloadedError();
+      }
     }
     return this.callBatchedInWindow(window, deadline, plan, method, request);
   }
@@ -260,13 +275,30 @@ export class Caller {
     request: Buffer,
     first?: FailedAttempt,
   ): Promise<Response> {
-    const attempt: Attempt<Response> = (server, timeoutMs) =>
-      this.batcherOf(server).call(method, request, this.options.now() + timeoutMs);
+    const attempt: Attempt<Response> = async (server, timeoutMs) => {
+      const timing = { sentAt: this.options.now(), callDeadline: deadline };
+      const response = await this.batcherOf(server).call(method, request, timing.sentAt + timeoutMs, timing);
+      this.recordResponse(plan, response, timing.sentAt);
+      return response;
+    };
     try {
       return await this.callUntil(deadline, plan, attempt, first);
     } finally {
       window.leave();
     }
+  }
+
+  /** A temporary result is ignored, because a partition that is down must not slow the writes to the others. */
+  private recordResponse({ kind }: CallPlan, response: unknown, sentAt: number): void {
+    if (kind === 'read' || isUndecidedResponse(response)) return;
+    const now = this.options.now();
+    this.pace.record(now - sentAt, now);
+    this.writeWindow.adapt(now - sentAt > this.options.attemptTimeoutMs * SLOW_FRACTION);
+  }
+
+  private isTooLate({ kind, timeoutMs }: CallPlan, deadline: number): boolean {
+    const now = this.options.now();
+    return kind !== 'read' && this.pace.isTooLate(deadline - now, timeoutMs, now);
   }
 
   private batcherOf(server: ServerConnection): CallBatcher {
@@ -316,6 +348,7 @@ export class Caller {
     // A server whose projection is catching up will soon be able to answer.
     let isAnyCatchingUp = false;
     let hasTriedNewToken = false;
+    let overload: LedgerError | undefined;
     for (let tries = 0; ; tries++) {
       let failedAttempt = tries === 0 ? first : undefined;
       if (failedAttempt === undefined) {
@@ -356,7 +389,10 @@ export class Caller {
         if (haveTriedAllServers && !isAnyCatchingUp) throw lastError;
         if (isNewlyExcluded) continue;
       }
+      if (lastError.reason === 'OVERLOADED') overload = lastError;
+      if (plan.kind !== 'read' && OVERLOAD_REASONS.has(lastError.reason)) this.writeWindow.adapt(true);
       await unlessAborted(this.prepareRetry(connection, lastError, tries, deadline - now()), signal);
+      if (overload && !outcome.isUnknown && this.isTooLate(plan, deadline)) throw overload;
     }
   }
 
@@ -385,7 +421,9 @@ export class Caller {
    */
   private attemptMs(plan: CallPlan, remainingMs: number, timeouts = 0): number {
     const { kind, attemptTimeoutMs = this.options.attemptTimeoutMs } = plan;
-    return kind === 'once' ? remainingMs : Math.min(remainingMs, attemptTimeoutMs * 2 ** timeouts);
+    if (kind === 'once') return remainingMs;
+    const busyMs = kind === 'read' ? 0 : this.pace.attemptMs(plan.timeoutMs, this.options.now());
+    return Math.min(remainingMs, Math.max(busyMs, attemptTimeoutMs * 2 ** timeouts));
   }
 
   private serverFor(plan: CallPlan, tries: number, excludedAddresses: ReadonlySet<string>): ServerConnection {

@@ -7,7 +7,7 @@ from time import monotonic
 
 from grpc import StatusCode
 
-from ._errors import CallFailed, from_status, may_have_been_applied, timed_out, unavailable
+from ._errors import CallFailed, from_status, may_have_been_applied, overloaded, timed_out, unavailable
 from ._link import Link
 from .proto.ledger_pb2 import BatchCallsRequest, BatchCallsResponse
 
@@ -18,6 +18,8 @@ _MAX_TIMEOUT_MS = 0xFFFF_FFFF
 # One periodic check of all deadlines is much cheaper than a timer for each call.
 _SWEEP_INTERVAL = 0.05
 _UNARY_FALLBACK = 10
+# A call is not sent if the program has held it up for longer than this, and has left it less time than this.
+_STALL = 1.0
 
 # None means that the server has certainly not started the call, which should be made as a unary call.
 Answer = bytes | CallFailed | None
@@ -29,7 +31,7 @@ class Batcher:
         self._on_leader_named = on_leader_named
         self._loop = asyncio.get_running_loop()
         self._pending: dict[int, tuple[asyncio.Future[Answer], float]] = {}
-        self._unsent: dict[int, tuple[str, bytes]] = {}
+        self._unsent: dict[int, tuple[str, bytes, float]] = {}
         self._has_unsent = asyncio.Event()
         self._next_id = 0
         self._sweeper: asyncio.TimerHandle | None = None
@@ -43,7 +45,7 @@ class Batcher:
             return answer
         id = self._next_id = (self._next_id + 1) & 0xFFFF_FFFF
         self._pending[id] = (answer, deadline)
-        self._unsent[id] = (method, request)
+        self._unsent[id] = (method, request, monotonic())
         self._has_unsent.set()
         if self._sweeper is None:
             self._sweeper = self._loop.call_later(_SWEEP_INTERVAL, self._sweep)
@@ -55,10 +57,13 @@ class Batcher:
         if call and not call[0].done():
             call[0].set_result(answer)
 
+    def _is_stalled(self, id: int, now: float) -> bool:
+        return id in self._unsent and now - self._unsent[id][2] > _STALL > self._pending[id][1] - now
+
     def _sweep(self) -> None:
         now = monotonic()
         for id in [id for id, (_, deadline) in self._pending.items() if deadline <= now]:
-            self._settle(id, timed_out())
+            self._settle(id, overloaded() if self._is_stalled(id, now) else timed_out())
         self._sweeper = self._loop.call_later(_SWEEP_INTERVAL, self._sweep) if self._pending else None
 
     async def _requests(self) -> AsyncIterator[bytes]:
@@ -66,7 +71,10 @@ class Batcher:
             batch, size, previous, now = BatchCallsRequest(), 0, "", monotonic()
             add = batch.calls.add
             for id in list(self._unsent)[:MAX_BATCH_CALLS]:
-                method, request = self._unsent.pop(id)
+                if self._is_stalled(id, now):
+                    self._settle(id, overloaded())
+                    continue
+                method, request, _ = self._unsent.pop(id)
                 answer, deadline = self._pending[id]
                 if answer.cancelled():
                     del self._pending[id]

@@ -95,14 +95,6 @@ def _raise_if_unknown(error: Exception, may_have_been_applied: bool, id: str | N
         error.id = id
 
 
-async def _wait_for_slot(slots: asyncio.Semaphore, deadline: float) -> None:
-    try:
-        async with asyncio.timeout(deadline - monotonic()):
-            await slots.acquire()
-    except TimeoutError:
-        raise errors.timed_out() from None
-
-
 class Caller:
     def __init__(self, session: Session, timeout: float, attempt_timeout: float) -> None:
         self.session = session
@@ -121,7 +113,8 @@ class Caller:
     ) -> M:
         """Makes attempts until one succeeds, the error is permanent or the time is up. Only payments have an `id`."""
         encoded, decode, state = request.SerializeToString(), response_type.FromString, Attempts()
-        deadline = monotonic() + (self.timeout if timeout is None else seconds(timeout))
+        allowed = self.timeout if timeout is None else seconds(timeout)
+        deadline = monotonic() + allowed
         is_write, is_unanswered, held = kind != "read", False, None
         # All attempts share a key, so that a delayed one cannot undo a later change.
         key = new_id() if method in _KEYED or (kind == "idempotent" and method not in _BATCHED) else None
@@ -130,9 +123,10 @@ class Caller:
             if directory.rules_version < NEWEST_REQUIRED_RULES:
                 await self._confirm_rules(directory, required_rules(request), timeout)
             slots = directory.write_slots if is_write else directory.read_slots
-            await (_wait_for_slot(slots, deadline) if slots.locked() else slots.acquire())
-            held = slots
+            is_delayed, held = await slots.enter(deadline), slots
             while True:
+                if is_delayed and is_write and not state.may_have_been_applied and slots.is_too_late(deadline, allowed):
+                    raise errors.overloaded()
                 leader = directory.placement.leader_of(request)
                 link = directory.ready_leader(leader) if (is_write or leader) and not state.avoid else None
                 link = link or await directory.pick(deadline, is_write, state.avoid)
@@ -142,6 +136,7 @@ class Caller:
                     kind = "idempotent"
                 # Each timeout doubles the next attempt's time, because a slow query would otherwise never finish.
                 limit = math.inf if kind == "once" else self._attempt_timeout * (1 << min(state.timeouts, 8))
+                limit = max(limit, slots.attempt_time(allowed, now))
                 answer, end, is_unanswered = None, min(deadline, now + limit), is_write
                 if method in _BATCHED and len(encoded) <= _MAX_BATCHED_BYTES:
                     answer = await directory.batcher(link).call(method, encoded, end)
@@ -150,11 +145,15 @@ class Caller:
                 if isinstance(answer, bytes):
                     response = decode(answer)
                     if not is_write or (error := _undecided(response, id is not None)) is None:
+                        if is_write and method in _BATCHED:
+                            slots.record(took := monotonic() - now, took > self._attempt_timeout / 3)
                         return self._observed(response)
                 elif errors.blames_node(error := answer):
                     self._blame(directory, link, now, end)
                 state.may_have_been_applied |= is_write and errors.may_have_been_applied(error)
-                is_unanswered = False
+                is_unanswered, is_delayed = False, is_delayed or error.reason == "OVERLOADED"
+                if is_write and error.reason in ("OVERLOADED", "DEADLINE"):
+                    slots.record(0, True)
                 if kind == "once" and state.may_have_been_applied:
                     raise error
                 await self._prepare_retry(directory, state, link, error, deadline)
@@ -168,7 +167,7 @@ class Caller:
             raise
         finally:
             if held:
-                held.release()
+                held.leave()
 
     async def stream(
         self, method: str, request: Message, response_type: type[M], kind: Kind, timeout: float | None

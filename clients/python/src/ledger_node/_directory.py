@@ -19,6 +19,7 @@ from ._credentials import Tls, TokenCache
 from ._errors import CallFailed, blames_node, client_closed, is_temporary, unavailable
 from ._link import PROBE_TIMEOUT, Link
 from ._placement import Placement
+from ._window import MAX_IN_FLIGHT, MIN_IN_FLIGHT, Window
 from .proto.log_pb2 import GetServersResponse
 
 _PROBE_INTERVAL = 5
@@ -27,8 +28,6 @@ _FIRST_PROBE_WAIT = 0.25
 # A node that drains its connections still answers the calls in flight.
 _DRAIN_TIME = 3
 _MAX_NODES = 64
-# The limit applies separately to reads and writes, so that writes that wait for a leader do not hold up reads.
-_MAX_IN_FLIGHT = 2048
 
 
 def backoff(failures: int) -> float:
@@ -57,8 +56,8 @@ class Directory:
         self.is_closed = False
         self.rules_version = 0
         self.placement = Placement(GetServersResponse())
-        self.read_slots = asyncio.Semaphore(_MAX_IN_FLIGHT)
-        self.write_slots = asyncio.Semaphore(_MAX_IN_FLIGHT)
+        self.read_slots = Window(MAX_IN_FLIGHT)
+        self.write_slots = Window(MIN_IN_FLIGHT)
         self._seeds = seeds
         self._tls = tls
         self._cluster_id = cluster_id

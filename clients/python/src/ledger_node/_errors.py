@@ -92,6 +92,11 @@ def timed_out() -> CallFailed:
     return CallFailed(StatusCode.DEADLINE_EXCEEDED, "DEADLINE", "There was no answer in time.")
 
 
+def overloaded() -> CallFailed:
+    message = "The call waited too long behind other writes to be answered in time. Nothing was done; try again."
+    return CallFailed(StatusCode.RESOURCE_EXHAUSTED, "OVERLOADED", message, retry_after=0.2)
+
+
 def client_closed() -> CallFailed:
     return CallFailed(StatusCode.CANCELLED, "CLIENT_CLOSED", "This client is closed; create a new one.")
 

@@ -1,0 +1,54 @@
+import asyncio
+from time import monotonic
+
+import pytest
+
+from ledger_node import CallFailed
+from ledger_node._window import MAX_IN_FLIGHT, MIN_IN_FLIGHT, Window
+
+HOUR = 3600
+
+
+async def capacity(window: Window) -> int:
+    entered = await asyncio.gather(*(window.enter(0) for _ in range(MAX_IN_FLIGHT + 1)), return_exceptions=True)
+    for _ in range(count := entered.count(False)):
+        window.leave()
+    return count
+
+
+def test_the_window_shrinks_and_recovers() -> None:
+    async def run() -> None:
+        window = Window(MAX_IN_FLIGHT)
+        for is_overloaded, expected in ((True, MIN_IN_FLIGHT), (False, MAX_IN_FLIGHT)):
+            for _ in range(10 * MAX_IN_FLIGHT):
+                window.record(0, is_overloaded)
+            assert await capacity(window) == expected
+
+    asyncio.run(run())
+
+
+def test_a_waiter_that_gives_up_passes_its_slot_on() -> None:
+    async def run() -> None:
+        window = Window(MAX_IN_FLIGHT)
+        for _ in range(MAX_IN_FLIGHT):
+            await window.enter(0)
+        early, admitted, last = (asyncio.create_task(window.enter(monotonic() + 60)) for _ in range(3))
+        with pytest.raises(CallFailed, match="no answer in time"):
+            await window.enter(0)
+        early.cancel()
+        window.leave()
+        admitted.cancel()
+        assert await last
+        assert await capacity(window) == 0
+
+    asyncio.run(run())
+
+
+def test_slow_responses_lengthen_attempts_and_refuse_late_writes() -> None:
+    window, now = Window(MAX_IN_FLIGHT), monotonic()
+    assert not window.is_too_late(now + 2 * HOUR, 10 * HOUR)
+    window.record(HOUR, True)
+    assert window.is_too_late(now + 2 * HOUR, 10 * HOUR)
+    assert not window.is_too_late(now + 4 * HOUR, 10 * HOUR)
+    assert [window.attempt_time(timeout * HOUR, now) for timeout in (10, 6)] == [4 * HOUR, 3 * HOUR]
+    assert window.attempt_time(10 * HOUR, now + 3 * HOUR) == 0
