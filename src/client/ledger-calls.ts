@@ -385,13 +385,13 @@ export class LedgerCalls {
   }
 
   private batchedWrite<Response>(
-    { signal, timeoutMs, attemptTimeoutMs }: CallLimits,
+    { signal, timeoutMs, attemptTimeoutMs, isUnderWay }: CallLimits,
     method: Method<Response>,
     request: Buffer,
     partition?: number,
   ): Promise<Response> {
     return this.caller.batched(
-      { target: 'leader', partition, kind: 'idempotent', timeoutMs, attemptTimeoutMs, signal },
+      { target: 'leader', partition, kind: 'idempotent', timeoutMs, attemptTimeoutMs, isUnderWay, signal },
       method,
       request,
     );

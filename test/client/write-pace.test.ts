@@ -31,3 +31,10 @@ test('the window starts small, and moves between its limits', () => {
   expect([sizeAfter(0, false), sizeAfter(8, false), sizeAfter(99, false)]).toEqual([4, 6, 16]);
   expect([sizeAfter(3, true), sizeAfter(99, true)]).toEqual([13, 4]);
 });
+
+test('a write that is under way enters a full window, and takes the room of a new one', () => {
+  const window = new CallWindow({ ...systemEnvironment, minInFlight: 1, maxInFlight: 1, maxWaiting: 0 });
+  expect([window.tryEnter(), window.tryEnter(), window.tryEnter(true)]).toEqual([true, false, true]);
+  window.leave();
+  expect(window.tryEnter()).toBe(false);
+});

@@ -36,9 +36,12 @@ export class CallWindow {
     this.limit = Math.min(Math.max(limit, this.options.minInFlight), this.options.maxInFlight);
   }
 
-  /** Takes a slot if one is free and no call is waiting. The caller must then call `leave`. */
-  tryEnter(): boolean {
-    if (this.inFlight >= this.limit || this.waitQueue.size > 0) return false;
+  /**
+   * Takes a slot if one is free and no call is waiting. The caller must then call `leave`.
+   * @param isUrgent whether to take a slot in any case. The waiting calls then get one fewer
+   */
+  tryEnter(isUrgent = false): boolean {
+    if (!isUrgent && (this.inFlight >= this.limit || this.waitQueue.size > 0)) return false;
     this.inFlight += 1;
     return true;
   }

@@ -61,6 +61,8 @@ export interface CallLimits {
   readonly signal?: AbortSignal | undefined;
   /** Overrides the client's per-attempt timeout, for a call that is known to be slow. */
   readonly attemptTimeoutMs?: number | undefined;
+  /** Set for the repetition of a write that is under way. Behind a long queue, its outcome would stay unknown. */
+  readonly isUnderWay?: boolean | undefined;
 }
 
 export interface CallPlan extends CallLimits {
@@ -176,7 +178,8 @@ export class Caller {
     const deadline = now() + plan.timeoutMs;
     const window = plan.kind === 'read' ? this.readWindow : this.writeWindow;
     const canUseFastPath = !this.closed && plan.signal === undefined && plan.timeoutMs >= MIN_ATTEMPT_MS;
-    if (!canUseFastPath || !window.tryEnter()) return this.waitThenCallBatched(window, deadline, plan, method, request);
+    if (!canUseFastPath || !window.tryEnter(plan.isUnderWay))
+      return this.waitThenCallBatched(window, deadline, plan, method, request);
     // Nearly all calls succeed at once, so the first attempt is made without the state of the retry loop.
     const connection = this.preferredServer(plan);
     if (!connection.isReady) return this.callBatchedInWindow(window, deadline, plan, method, request);
@@ -235,13 +238,18 @@ export class Caller {
       outcomes.some(({ result }) => isUndecided(result)) &&
       deadline - now() >= MIN_BACKOFF_MS + attemptTimeoutMs
     ) {
+      const hasStarted = outcomes.some(({ result }) => result !== UNAVAILABLE_RESULT);
       try {
         await unlessAborted(sleep(timers, MIN_BACKOFF_MS), signal);
-        const next = await write({ timeoutMs: deadline - now(), signal, attemptTimeoutMs: 2 * attemptTimeoutMs });
+        const next = await write({
+          timeoutMs: deadline - now(),
+          signal,
+          attemptTimeoutMs: 2 * attemptTimeoutMs,
+          isUnderWay: hasStarted,
+        });
         outcomes = outcomes.map((earlier, i) => outcomeAfterRetry(earlier, next[i] ?? earlier));
       } catch (error) {
         // Once the write has started, a later attempt must not report that nothing was done.
-        const hasStarted = outcomes.some(({ result }) => result !== UNAVAILABLE_RESULT);
         throw hasStarted && error instanceof LedgerError ? unknownOutcome(error) : error;
       }
     }
@@ -255,7 +263,7 @@ export class Caller {
     method: Method<Response>,
     request: Buffer,
   ): Promise<Response> {
-    if (!window.tryEnter()) {
+    if (!window.tryEnter(plan.isUnderWay)) {
       this.throwIfEnded(plan);
       await window.enter(deadline, plan);
       if (this.isTooLate(plan, deadline)) {
@@ -296,9 +304,9 @@ export class Caller {
     this.writeWindow.adapt(now - sentAt > this.options.attemptTimeoutMs * SLOW_FRACTION);
   }
 
-  private isTooLate({ kind, timeoutMs }: CallPlan, deadline: number): boolean {
+  private isTooLate({ kind, timeoutMs, isUnderWay }: CallPlan, deadline: number): boolean {
     const now = this.options.now();
-    return kind !== 'read' && this.pace.isTooLate(deadline - now, timeoutMs, now);
+    return kind !== 'read' && !isUnderWay && this.pace.isTooLate(deadline - now, timeoutMs, now);
   }
 
   private batcherOf(server: ServerConnection): CallBatcher {
