@@ -1,5 +1,5 @@
 import { encodeProducedChunk, type ProducedRecord } from '../log/produced-record';
-import { NodeError } from '../errors/node-error';
+import { asPartialWriteError, isOverloaded, NodeError } from '../errors/node-error';
 import { type Committed, type GroupPort } from './node-port';
 
 /** Position of a producer's record in the log. */
@@ -37,7 +37,11 @@ export async function appendOnce(
     if (!(error instanceof NodeError) || error.reason !== 'PARTLY_REPEATED' || records.length === 1) throw error;
   }
   const appended: AppendedRecord[] = [];
-  for (const record of records) appended.push(...appendedRecordsOf(await submit([record]), 1));
+  try {
+    for (const record of records) appended.push(...appendedRecordsOf(await submit([record]), 1));
+  } catch (error) {
+    throw appended.length > 0 && isOverloaded(error) ? asPartialWriteError(error) : error;
+  }
   return appended;
 }
 

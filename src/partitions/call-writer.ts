@@ -1,4 +1,4 @@
-import { NodeError } from '../errors/node-error';
+import { asPartialWriteError, isOverloaded, tooLateError } from '../errors/node-error';
 import { type Committed, type SubmitRequest } from '../group/node-port';
 import { encodeCommands } from '../ledger/codecs/command-codec';
 import { type Command } from '../ledger/commands/commands';
@@ -46,6 +46,17 @@ export class CallWriter {
   timed<T>(part: string, work: Promise<T>): Promise<T> {
     if (this.partitions.count > 1) this.options.waits?.record(`write.${part}`, work);
     return work;
+  }
+
+  /** Throws OVERLOADED if the call has written nothing yet, and one of these partitions would answer too late. */
+  admit(partitions: readonly number[]): void {
+    const { deadline } = this.options;
+    if (deadline && !this.hasWritten && partitions.some((one) => this.partitions.backlog(one).isTooLate(deadline)))
+      throw tooLateError();
+  }
+
+  get hasWritten(): boolean {
+    return this.chunks > 0;
   }
 
   /** Hands requests to the coordinator, and resolves to its answers. */
@@ -123,10 +134,17 @@ export class CallWriter {
   async commit(group: number, chunk: Buffer, count: number): Promise<Committed> {
     const { subject, trace } = this.options;
     const request: SubmitRequest = { type: 1, kind: 'records', chunk, count, subject, ...(trace && { trace }) };
-    const committed = await this.timed(
-      `partition_${group}`,
-      this.partitions.port(group).submit(request, this.remainingMs()),
-    );
+    // The batches of streams are never held back, so they would take all the room if they counted.
+    const endWrite = this.options.deadline && this.partitions.backlog(group).add(chunk.length);
+    let committed: Committed;
+    try {
+      committed = await this.timed(
+        `partition_${group}`,
+        this.partitions.port(group).submit(request, this.remainingMs()),
+      );
+    } finally {
+      endWrite?.();
+    }
     if (committed.outcomes.length !== count * OUTCOME_ROW_BYTES) {
       throw new Error(`The node answered ${committed.outcomes.length} bytes of outcomes for ${count} records.`);
     }
@@ -200,12 +218,6 @@ export async function awaitAllWrites(writes: readonly Promise<void>[]): Promise<
     write.status === 'rejected' ? [write.reason] : [],
   );
   // If another write has succeeded, `flagPartialWrite` still makes the outcome unknown.
-  const areRefused = reasons.every((error) => error instanceof NodeError && error.reason === 'OVERLOADED');
+  const areRefused = reasons.every(isOverloaded);
   if (reasons.length > 0) throw reasons.length === 1 || areRefused ? reasons[0] : asPartialWriteError(reasons[0]);
-}
-
-function asPartialWriteError(error: unknown): unknown {
-  if (!(error instanceof NodeError) || error.reason === 'OUTCOME_UNKNOWN') return error;
-  const message = `Part of the call failed (${error.message}) The rest may have been done; repeat all of it with the same ids.`;
-  return new NodeError('OUTCOME_UNKNOWN', message, { retryAfterMs: 200, cause: error });
 }

@@ -138,6 +138,11 @@ export interface Ledger extends ReadPort, Pick<GroupPort, 'reader' | 'barrier' |
   checkLedgerCount(commands: readonly Command[]): void;
   /** See `refusalsOfGrowth`. Returns undefined, without asking for the commands, unless memory is short. */
   checkGrowth(commands: () => readonly Command[], deadlineMs: number): Promise<GrowthRefusals | undefined> | undefined;
+  /**
+   * Returns undefined if a write may be handed to the partition now. If the result is a promise, await it and ask again.
+   * Throws OVERLOADED if so many writes are unanswered that this one would probably be late.
+   */
+  admit(partition: number, deadline: Deadline): Promise<void> | undefined;
 
   /** Commits each command in its partition. Commands whose payers are in the same partition are applied in order. */
   submit(commands: readonly Command[], options: WriteOptions): Promise<CommandResults>;

@@ -2,6 +2,9 @@ import { decodePositions, encodePositions, invalidTokenError } from '../placemen
 import { type Consistency, type GroupPort, type GroupPosition } from '../group/node-port';
 import { type LedgerReader } from '../ledger/reader';
 import { PartitionedReader, type PartitionStates } from './ledger-reader';
+import { tooLateError } from '../errors/node-error';
+import { Backlog } from './backlog';
+import { type Deadline } from '../platform/deadline';
 import { type Timeouts } from '../platform/timers';
 import { type Attempt, QueryAttempts, resultOf } from './reads/query-attempts';
 import { RecentAccounts } from './reads/recent-accounts';
@@ -34,6 +37,7 @@ export class PartitionSet {
   readonly recentAccounts = new RecentAccounts(
     (partition, nextOffset) => this.port(partition).hasSameAccountsAs?.(nextOffset) === true,
   );
+  private readonly backlogs: Backlog[] = [];
   private allHaveLedgers = false;
   private isKnownToClaim = false;
   /** The answers fetched from other nodes for the current read. Set only while an attempt at that read is running. */
@@ -94,6 +98,18 @@ export class PartitionSet {
 
   port(partition: number): GroupPort {
     return this.source.port(partition);
+  }
+
+  backlog(partition: number): Backlog {
+    return (this.backlogs[partition] ??= new Backlog(this.time));
+  }
+
+  /** See `Ledger.admit`. Without a leader, the caller should hear of that instead, and try another node. */
+  admit(partition: number, deadline: Deadline): Promise<void> | undefined {
+    if (this.port(partition).leaderId() === '') return undefined;
+    const backlog = this.backlog(partition);
+    if (backlog.isTooLate(deadline)) throw tooLateError();
+    return backlog.waitForRoom(deadline);
   }
 
   reader(partition: number): LedgerReader {

@@ -37,6 +37,8 @@ export class WriteQueues {
 }
 
 export class Turn {
+  /** Whether an earlier write was refused for overload, and is expected again. */
+  isBehindRefusal = false;
   private previous: Turn | undefined;
   private next: Turn | undefined;
   private lanes: Lanes | undefined;
@@ -59,6 +61,17 @@ export class Turn {
     });
     timeline?.record('order', waiting);
     return withTimeout(waiting, timeoutMs, 'read');
+  }
+
+  /** Tells the writes that are in preparation behind this one that it was refused. */
+  refuse(): void {
+    // The marked turns are the older ones, so the search from the end visits each turn once.
+    for (
+      let other = this.next && this.queue.last;
+      other && other !== this && !other.isBehindRefusal;
+      other = other.previous
+    )
+      other.isBehindRefusal = true;
   }
 
   /** Lets the successors go on. Further calls do nothing. */

@@ -3,7 +3,8 @@ import { DEFAULT_LIMITS } from '../../src/group/limits';
 import { type Command } from '../../src/ledger/commands/commands';
 import { MAX_CROSS_TRANSFERS_PER_TRANSACTION } from '../../src/ledger/commands/round-commands';
 import { MAX_DESTINATIONS, MAX_SOURCES } from '../../src/ledger/splits/split';
-import { MAX_WAITING_COMMANDS, RequestQueue } from '../../src/partitions/coordinator/request-queue';
+import { LockSet } from '../../src/partitions/coordinator/lock-set';
+import { MAX_ROUND_COMMANDS, MAX_WAITING_COMMANDS, RequestQueue } from '../../src/partitions/coordinator/request-queue';
 import { chunkOf } from '../../src/partitions/requests';
 import { createLedger, EXPIRE, linked, pending } from '../ledger/ledger-under-test';
 import { resultsOf, serviceOf } from '../support/service-calls';
@@ -110,4 +111,14 @@ test("the coordinator's queue refuses a call while it is full, and has room agai
   expect(() => open(3)).toThrow('was not done');
   open(2);
   expect(queue.requests.size).toBe(MAX_WAITING_COMMANDS);
+});
+
+test('a new request has to wait only for the requests that no round has looked at', () => {
+  const [queue, count] = [new RequestQueue(), 2 * MAX_ROUND_COMMANDS];
+  const chunk = chunkOf(times(count, () => EXPIRE));
+  queue.open({ type: 1, kind: 'request', chunk, count, subject: '' }, Infinity);
+  for (const expected of [2, 1, 0]) {
+    expect(queue.roundsAhead).toBe(expected);
+    for (const request of queue.unplanned(0)) request.locks = new LockSet();
+  }
 });

@@ -8,8 +8,8 @@ import { SECOND } from './virtual-time';
 const USUAL_IN_FLIGHT = 256;
 
 /** Computing takes no virtual time, so a narrow link limits these nodes to some hundred orders per second. */
-async function slowCluster(): Promise<Simulation> {
-  const sim = new Simulation({ seed: 1, nodes: 3, seconds: 1 });
+async function slowCluster(partitions: number): Promise<Simulation> {
+  const sim = new Simulation({ seed: 1, nodes: 3, seconds: 1, partitions });
   const { limits, timing } = withDefaultReplicas(sim.settings);
   Object.assign(sim.settings, {
     timing,
@@ -21,7 +21,9 @@ async function slowCluster(): Promise<Simulation> {
   const nodes = sim.nodes.slice(0, 3);
   for (const one of nodes) for (const other of nodes) sim.network.setRoundTrip(one.name, other.name, 150);
   await sim.until('start', 60, () =>
-    nodes.every(({ members, rules }) => members[0]?.running?.storage.machine.rulesVersion === rules.newest),
+    nodes.every(({ members, rules }) =>
+      members.slice(0, partitions).every(({ running }) => running?.storage.machine.rulesVersion === rules.newest),
+    ),
   );
   return sim;
 }
@@ -34,16 +36,18 @@ function connect(sim: Simulation, name: string, only?: string): Promise<LedgerCl
   return LedgerClient.connectIn(environmentIn({ ...world, servedAt }), { addresses: [only ?? sim.nodes[0]!.rpcAddr] });
 }
 
-async function order(client: LedgerClient, n: number): Promise<string> {
+/** @param offsets receives the order's place in the log */
+async function order(client: LedgerClient, n: number, offsets: number[]): Promise<string> {
   const accounts = { from: [{ account: 'bank' }], to: [{ account: 'shop' }] };
   try {
-    const { result, replayed } = await client.send({
+    const { result, replayed, offset } = await client.send({
       id: `order-${n}`,
       ledger: 'EUR',
       amount: '1',
       labels: { note: 'x'.repeat(100) },
       ...accounts,
     });
+    offsets[n] = offset;
     return replayed ? 'repeated' : result;
   } catch (error) {
     if (!(error instanceof LedgerError)) throw error;
@@ -63,12 +67,14 @@ test.each([
   { factor: 1, clientCount: 1, via: 'the leader' },
   { factor: 10, clientCount: 1, via: 'the leader' },
   { factor: 100, clientCount: 1, via: 'the leader' },
+  { factor: 10, clientCount: 1, via: 'four partitions', partitions: 4 },
+  { factor: 100, clientCount: 1, via: 'four partitions', partitions: 4 },
   { factor: 30, clientCount: 30, via: 'the leader' },
   { factor: 30, clientCount: 30, via: 'a follower' },
 ])(
   '$factor times the usual load from $clientCount clients through $via leaves few outcomes unknown',
-  async ({ factor, clientCount, via }) => {
-    const sim = await slowCluster();
+  async ({ factor, clientCount, via, partitions = 1 }) => {
+    const sim = await slowCluster(partitions);
     const owner = await finish(sim, connect(sim, 'owner'));
     await finish(sim, owner.createLedgers([{ code: 'EUR', scale: 0 }]));
     await finish(sim, owner.openAccounts(['bank', 'shop'].map((name) => ({ name, ledger: 'EUR', minBalance: null }))));
@@ -80,17 +86,23 @@ test.each([
     );
     const [{ elections }, calls] = [sim.groups[0]!.raft, factor * USUAL_IN_FLIGHT];
 
+    const offsets: number[] = [];
     const endings = await finish(
       sim,
-      Promise.all(Array.from({ length: calls }, (_, n) => order(clients[n % clientCount]!, n))),
+      Promise.all(Array.from({ length: calls }, (_, n) => order(clients[n % clientCount]!, n, offsets))),
     );
     await finish(sim, sim.time.sleep(5 * SECOND));
 
     const count = (wanted: string): number => endings.filter((ending) => ending === wanted).length;
     const [done, unknown] = [count('ok') + count('repeated'), count('OUTCOME_UNKNOWN')];
     expect(unknown).toBeLessThan(calls / 100);
-    expect(done).toBeGreaterThanOrEqual(Math.min(calls, 2_000));
+    expect(done).toBeGreaterThanOrEqual(Math.min(calls, 2_000 / partitions));
     expect(count('repeated')).toBeLessThan(done / 5);
+    const overtaken = clients.flatMap((_, client) =>
+      offsets.filter((__, n) => n % clientCount === client).filter((offset, i, own) => offset > (own[i + 1] ?? offset)),
+    );
+    // The simulated network reorders forwarded calls, which a connection does not.
+    expect(via === 'the leader' ? overtaken : []).toEqual([]);
     // No call that was told that nothing happened has moved money.
     const moved = Number((await finish(sim, owner.balance('shop'))).posted);
     expect(moved).toBeGreaterThanOrEqual(done);

@@ -5,6 +5,8 @@
  * order. Consecutive similar calls may be handled together as a group; see groups/call-group.ts.
  */
 import { type ServerDuplexStream } from '@grpc/grpc-js';
+import { isOverloaded, tooLateError } from '../../errors/node-error';
+import { Deadline } from '../../platform/deadline';
 import {
   type BatchCallsRequest,
   type BatchCallsResponseOut,
@@ -16,7 +18,7 @@ import { serverDefinition } from '../../proto/load';
 import { MalformedRequest } from '../../proto/malformed';
 import { type Access } from '../../security/access';
 import { type CallContext } from '../../service/call-context';
-import { type Budget, callBudget, canShareDeadline, waitedTooLongError } from '../../service/deadline';
+import { type Budget, callBudget, canShareDeadline, failureOfCall } from '../../service/deadline';
 import { ApiError } from '../../service/errors';
 import { CallMemory } from '../../service/limits/call-memory';
 import { type Lease, SMALL_MESSAGE_BYTES } from '../../service/limits/lease';
@@ -26,6 +28,8 @@ import { ledgerLanes } from './write-lanes';
 import { FailedCall, type GroupHandler, MAX_GROUP_CALLS, MAX_GROUPED_REQUEST_BYTES } from './groups/call-group';
 import { DuplexSession } from './calls/duplex-session';
 import { heapBytesOf } from './calls/request-reader';
+import { type ArrivedCall, RETRY_WAIT_MS, RetryOrder } from './calls/retry-order';
+import { StreamEnded } from './calls/stream-writer';
 import { type ServedMethod, servedMethod } from './calls/served-method';
 import { encodeFailure, type GrpcApi, requireDecoded } from './grpc-api';
 
@@ -56,6 +60,8 @@ const MAX_RESPONSE_BYTES = 256 * 1024;
 const RESULT_OVERHEAD_BYTES = 256;
 /** A call that has waited for this part of its timeout is refused, because its outcome would probably stay unknown. */
 const MAX_WAIT_FRACTION = 0.5;
+/** A shorter wait is no sign of overload, however short the timeout is. */
+const MIN_WAIT_MS = 10;
 const EMPTY_BUFFER = Buffer.alloc(0);
 
 type Call = ServerDuplexStream<BatchCallsRequest, BatchCallsResponseOut>;
@@ -67,6 +73,7 @@ interface BatchedMethod extends ServedMethod {
 
 /** A call that is within the caller's quotas, and whose request has been decoded. */
 interface ActiveCall {
+  readonly arrived: ArrivedCall;
   readonly call: BatchedCall;
   readonly method: BatchedMethod;
   /**
@@ -94,6 +101,11 @@ export function batchCalls(api: GrpcApi): (call: Call) => void {
 class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut> {
   /** The stream's lease. Results count against this lease until they have been sent. */
   private readonly lease: Lease | undefined;
+  private readonly order = new RetryOrder();
+  /** Set while the places of refused writes are kept. */
+  private retriesDue: Deadline | undefined;
+  private refusal: Buffer | undefined;
+  /** The calls without a result, including those that wait in `order`. */
   private runningCallCount = 0;
   private hasStartedCalls = false;
   private results: BatchedResult[] = [];
@@ -123,33 +135,102 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
   }
 
   protected enqueue({ calls }: BatchCallsRequest, waitedMs: number): void {
-    const sharedContext = this.api.contextOf(this.call, this.api.stepBudget(this.call));
-    this.hasStartedCalls = true;
+    const arrivedAt = this.api.time.now() - waitedMs;
+    // With several partitions, the refusals of one must not hold up the writes to the others.
+    const hasOrder = this.api.node.ledger.partitionCount === 1;
+    const ready: ArrivedCall[] = [];
     let path = '';
-    let refusal: Buffer | undefined;
+    this.hasStartedCalls = true;
+    calls.forEach((call, i) => {
+      if (call.method !== '') path = call.method;
+      const arrived = { call, path, arrivedAt, isRateCounted: i === 0, place: undefined };
+      const isOrdered = hasOrder && this.methods.get(path)?.isUnaryRead === false;
+      if (!isOrdered || this.order.admit(arrived)) return void ready.push(arrived);
+      this.runningCallCount++;
+      this.lease?.claim(waitingBytesOf(arrived));
+    });
+    this.startCalls(ready.concat(this.endWait(this.order.takeReady())));
+  }
+
+  /** @param keepsPlaces whether a write that has waited too long takes the later ones with it */
+  private startCalls(calls: readonly ArrivedCall[], keepsPlaces = true): void {
+    const sharedContext = this.api.contextOf(this.call, this.api.stepBudget(this.call));
+    const now = this.api.time.now();
     // Calls that are local to different partitions cannot affect each other, so their groups are open at the same time.
     const groups = new Map<number | undefined, ActiveCall[]>();
     const runGroups = (): void => {
-      for (const group of groups.values()) void this.runCalls(group, sharedContext, waitedMs);
+      for (const group of groups.values()) void this.runCalls(group, sharedContext);
       groups.clear();
     };
-    calls.forEach((call, i) => {
-      if (call.method !== '') path = call.method;
-      if (call.timeout_ms > 0 && waitedMs > call.timeout_ms * MAX_WAIT_FRACTION) {
-        refusal ??= encodeFailure(this.api.apiError(waitedTooLongError(), 'BatchCalls'));
-        return this.addResult({ id: call.id, response: EMPTY_BUFFER, status: refusal });
+    let isBehindRefusal = false;
+    for (const arrived of calls) {
+      const { arrivedAt, call, place } = arrived;
+      const isOrdered = keepsPlaces && place !== undefined;
+      const isLate = now - arrivedAt > Math.max(MIN_WAIT_MS, (call.timeout_ms || Infinity) * MAX_WAIT_FRACTION);
+      if (isLate || (isOrdered && isBehindRefusal)) {
+        this.refuse(call);
+        if (isOrdered) this.awaitRetryOf(arrived);
+        isBehindRefusal ||= isOrdered;
+        continue;
       }
-      // The first call does not count against the rate limit, because the message that contains the calls has already
-      // been counted.
-      const activeCall = this.open(call, path, sharedContext.access, i === 0);
-      if (activeCall === undefined) return;
+      const activeCall = this.open(arrived, sharedContext.access);
+      if (activeCall === undefined) continue;
       const partition = this.groupHandlerOf(activeCall.method)?.partitionOf?.(activeCall.request);
       const group = groups.get(partition);
-      if (group && this.canJoinGroup(group, activeCall)) return void group.push(activeCall);
-      if (group || partition === undefined || groups.has(undefined)) runGroups();
-      groups.set(partition, [activeCall]);
-    });
+      if (group && this.canJoinGroup(group, activeCall)) group.push(activeCall);
+      else {
+        if (group || partition === undefined || groups.has(undefined)) runGroups();
+        groups.set(partition, [activeCall]);
+      }
+    }
     runGroups();
+  }
+
+  private refuse({ id }: BatchedCall): void {
+    this.refusal ??= encodeFailure(this.api.apiError(tooLateError(), 'BatchCalls'));
+    this.addResult({ id, response: EMPTY_BUFFER, status: this.refusal });
+  }
+
+  /** Keeps the place of a refused write. The waiting writes are refused too, so that none waits for two retries. */
+  private awaitRetryOf(refused: ArrivedCall): void {
+    this.order.keepPlace(refused);
+    for (const waiting of this.endWait(this.order.takeAll())) {
+      this.order.keepPlace(waiting);
+      this.refuse(waiting.call);
+    }
+    const isWatching = this.retriesDue !== undefined;
+    this.retriesDue = new Deadline(this.api.time, RETRY_WAIT_MS);
+    if (!isWatching) this.watchRetries();
+  }
+
+  /** Goes on without the refused writes once their retries are overdue. */
+  private watchRetries(): void {
+    if (this.retriesDue?.hasPassed === false)
+      return this.afterRequests(this.retriesDue.remainingMs(), () => this.watchRetries());
+    this.retriesDue = undefined;
+    this.order.giveUpPlaces();
+    const waiting = this.endWait(this.order.takeReady());
+    try {
+      this.throwIfDisconnected();
+      this.api.accessOf(this.call).revalidate();
+    } catch (error) {
+      for (const { call } of waiting) {
+        if (error instanceof StreamEnded) this.refuse(call);
+        else this.addFailure(call, error, 'BatchCalls');
+      }
+      return;
+    }
+    // New places would hold up a caller that never retries again and again.
+    this.startCalls(waiting, false);
+  }
+
+  private endWait(calls: readonly ArrivedCall[]): readonly ArrivedCall[] {
+    if (calls.length === 0) return calls;
+    this.runningCallCount -= calls.length;
+    const bytes = calls.reduce((sum, call) => sum + waitingBytesOf(call), 0);
+    // Releasing can deliver the next request at once, which must not overtake these calls.
+    process.nextTick(() => this.lease?.release(bytes));
+    return calls;
   }
 
   protected isFull(): boolean {
@@ -180,7 +261,8 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
    * Admits one call and decodes its request. Returns undefined if that fails, in which case the error is already
    * queued.
    */
-  private open(call: BatchedCall, path: string, access: Access, isRateCounted: boolean): ActiveCall | undefined {
+  private open(arrived: ArrivedCall, access: Access): ActiveCall | undefined {
+    const { call, path, isRateCounted } = arrived;
     const method = this.methods.get(path);
     let lease: Lease | undefined;
     try {
@@ -189,7 +271,7 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
       const groupRequest = mayBeGrouped(call) ? this.groupHandlerOf(method)?.decode?.(call.request, access) : undefined;
       const request = groupRequest ?? method.decode(call.request);
       lease?.claim(call.request.length + heapBytesOf(request));
-      return { call, method, request, isDecodedByGroupHandler: groupRequest !== undefined, lease };
+      return { arrived, call, method, request, isDecodedByGroupHandler: groupRequest !== undefined, lease };
     } catch (error) {
       lease?.close();
       this.addFailure(call, error, method?.shortName ?? 'BatchCalls');
@@ -205,7 +287,10 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
       handler !== undefined &&
       isGroupable(first) &&
       isGroupable(next) &&
-      canShareDeadline(first.call.timeout_ms, next.call.timeout_ms) &&
+      canShareDeadline(
+        first.call.timeout_ms + (first.arrived.arrivedAt - next.arrived.arrivedAt),
+        next.call.timeout_ms,
+      ) &&
       handler.canJoin(first.request, next.request)
     );
   }
@@ -215,27 +300,35 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
   }
 
   /** Runs a single call or a group, and queues the results. Never rejects. */
-  private async runCalls(calls: readonly ActiveCall[], sharedContext: CallContext, waitedMs: number): Promise<void> {
+  private async runCalls(calls: readonly ActiveCall[], sharedContext: CallContext): Promise<void> {
     const first = calls[0]!;
     let responses: readonly unknown[];
     let memory: CallMemory | undefined;
     let { access } = sharedContext;
     const { traceparent, timeout_ms: timeoutMs } = first.call;
     const timeline = this.api.observer?.begin(first.method.name, traceparent === '' ? undefined : [traceparent]);
-    const budget = this.api.budgetFor(timeoutMs === 0 ? Infinity : timeoutMs - waitedMs);
+    const waitedMs = this.api.time.now() - first.arrived.arrivedAt;
+    let budget = this.api.budgetFor(timeoutMs === 0 ? Infinity : timeoutMs - waitedMs);
     const turn = this.turnOf(first);
     this.runningCallCount += calls.length;
     try {
       const isAlone = calls.length === 1 && !first.isDecodedByGroupHandler;
       // The responses of grouped calls are small, so only a single call is charged for its response.
       if (isAlone && first.lease) memory = new CallMemory(first.lease, first.method.isUnaryRead);
-      const ownBudget = callBudget(this.api.time, budget, timeline, memory);
-      const context = this.contextOf(first.method, ownBudget, sharedContext, turn);
+      budget = callBudget(this.api.time, budget, timeline, memory);
+      const context = this.contextOf(first.method, budget, sharedContext, turn);
       ({ access } = context);
       responses = isAlone ? [await this.handleAlone(first, context)] : await this.handleGroup(calls, context);
     } catch (error) {
       responses = calls.map(() => new FailedCall(error));
     }
+    // The places are kept before anything is awaited, so that no later write starts in between.
+    calls.forEach(({ arrived }, i) => {
+      const response = responses[i];
+      if (arrived.place === undefined || !isFailed(response) || !isOverloaded(response.error)) return;
+      turn?.refuse();
+      this.awaitRetryOf(arrived);
+    });
     turn?.end();
     const failure = await this.answer(calls, responses, access, budget);
     timeline?.end(failure?.error);
@@ -277,10 +370,12 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
     return (late.length === 0 ? responses : [...responses, ...(await Promise.all(late))]).find(isFailed);
   }
 
-  private recheck(responses: readonly unknown[], { workMs }: Budget): Promise<unknown[]> {
+  private recheck(responses: readonly unknown[], budget: Budget): Promise<unknown[]> {
     const { admission } = this.api;
     return Promise.all(
-      responses.map(async (one) => (isFailed(one) ? new FailedCall(await admission.recheck(one.error, workMs)) : one)),
+      responses.map(async (one) =>
+        isFailed(one) ? new FailedCall(failureOfCall(await admission.recheck(one.error, budget.workMs), budget)) : one,
+      ),
     );
   }
 
@@ -356,6 +451,10 @@ function mayBeGrouped({ traceparent, request }: BatchedCall): boolean {
 
 function isGroupable({ call, request }: ActiveCall): boolean {
   return mayBeGrouped(call) && !(request instanceof MalformedRequest);
+}
+
+function waitingBytesOf({ call }: ArrivedCall): number {
+  return RESULT_OVERHEAD_BYTES + call.request.length + call.traceparent.length;
 }
 
 function sizeOf({ response, status }: BatchedResult): number {

@@ -63,6 +63,11 @@ export class Coordinator {
   /** Decides the commands of a write of the kind `request`. The outcomes are answers; see answers.ts. */
   readonly decide: LeaderWrite = async (write, deadlineMs) => {
     if (!this.isActive) throw new ReplicaError('NOT_LEADER', 'This node does not coordinate cross-partition requests.');
+    if (this.state.name === 'coordinating' && this.state.epoch.isOverloaded(deadlineMs))
+      throw new ReplicaError(
+        'OVERLOADED',
+        'Too many cross-partition requests are waiting to answer this one in time. It was not done; try again.',
+      );
     const call = this.queue.open(write, this.options.partitions.time.now() + deadlineMs);
     this.currentEpoch().wake();
     await waitAtMostOn(

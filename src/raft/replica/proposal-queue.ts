@@ -139,11 +139,14 @@ export class ProposalQueue {
    * Rejects the queued proposals whose deadline has passed. These proposals never reached the log, so they had no
    * effect.
    */
-  expire(now: number, failure: () => ReplicaError = notProposedError): void {
+  expire(now: number): void {
     for (let at = this.head; at < this.waiting.length; at += 1) {
       const proposal = this.waiting[at];
       if (proposal && !proposal.settled && proposal.deadlineAt <= now) {
-        rejectProposal(proposal, failure());
+        rejectProposal(
+          proposal,
+          new ReplicaError('NO_LEADER', 'The write was not proposed before its deadline. Nothing happened.'),
+        );
       }
     }
   }
@@ -185,10 +188,6 @@ export class ProposalQueue {
       this.head = 0;
     }
   }
-}
-
-function notProposedError(): ReplicaError {
-  return new ReplicaError('NO_LEADER', 'The write was not proposed before its deadline. Nothing happened.');
 }
 
 export function rejectProposal(proposal: Proposal, error: ReplicaError | WriteRefusedError): void {

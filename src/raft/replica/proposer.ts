@@ -1,5 +1,4 @@
 import type { NodeId, RaftCore } from '../core';
-import { Backlog } from './backlog';
 import { CheckedWrites } from './checked-writes';
 import { ReplicaError } from './errors';
 import { rejectProposal, type Applied, type Proposal, type ProposalQueue } from './proposal-queue';
@@ -15,7 +14,6 @@ import type { ReplicaOptions } from './replica-options';
 export class Proposer {
   private pumpDeferred = false;
   private readonly checkedWrites: CheckedWrites;
-  private readonly backlog: Backlog;
   /** Index and term of the last applied entry. */
   private appliedPosition = { index: 0, term: 0 };
 
@@ -28,7 +26,6 @@ export class Proposer {
     private readonly clockAllows: () => boolean,
     upToDate: (deadlineAt: number) => Promise<void>,
   ) {
-    this.backlog = new Backlog(queue, () => options.roundTripMs?.() ?? 0);
     this.checkedWrites = new CheckedWrites({
       check: options.appendCheck,
       progress: () => ({
@@ -54,7 +51,6 @@ export class Proposer {
 
   submit(kind: number, chunk: Buffer, count: number, deadlineAt: number): Promise<Applied> {
     if (this.options.diskFull?.()) return Promise.reject(diskFullError());
-    if (deadlineAt <= (this.backlog.answerAt(this.now()) ?? -Infinity)) return Promise.reject(tooLateError());
     return new Promise((resolve, reject) => {
       this.queue.push({ kind, chunk, count, deadlineAt, resolve, reject, settled: false });
       this.deferPump();
@@ -67,7 +63,6 @@ export class Proposer {
     while (this.queue.size > 0) {
       const { log, limits } = this.options;
       if (log.durableIndex < log.lastIndex && this.queue.queuedBytes < limits.eagerBytes) return;
-      this.refuseLateWrites(this.now());
       const proposals = this.queue.take();
       if (proposals.length === 0) continue;
       if (!this.clockAllows()) {
@@ -82,12 +77,10 @@ export class Proposer {
   /** Called after each applied entry. */
   entryApplied(index: number, term: number): void {
     this.appliedPosition = { index, term };
-    this.backlog.applied(index, this.now());
     this.checkedWrites.applied();
   }
 
   expire(now: number): void {
-    this.refuseLateWrites(now);
     this.queue.expire(now);
     this.checkedWrites.expire(now);
   }
@@ -95,17 +88,6 @@ export class Proposer {
   rejectAll(error: ReplicaError): void {
     this.queue.rejectAll(error);
     this.checkedWrites.rejectAll(error);
-    this.backlog.clear();
-  }
-
-  /** Once a write is in the log, running out of time leaves its outcome unknown. Until then, it can be refused. */
-  private refuseLateWrites(now: number): void {
-    const answerAt = this.backlog.answerAt(now);
-    if (answerAt !== undefined) this.queue.expire(answerAt, tooLateError);
-  }
-
-  private now(): number {
-    return this.options.clock.monotonicMs();
   }
 
   /** Defers `pump`, so that all writes from one turn of the event loop go into one batch. */
@@ -137,7 +119,6 @@ export class Proposer {
       }
       this.checkedWrites.appended(answer.index);
       this.waiters.add(answer.index, answer.term, proposals);
-      this.backlog.proposed(answer.index, proposals, this.now());
       wasAccepted = true;
       this.loop.drain();
     });
@@ -162,13 +143,6 @@ export class Proposer {
 
 function rejectAll(proposals: readonly Proposal[], error: ReplicaError): void {
   for (const proposal of proposals) rejectProposal(proposal, error);
-}
-
-function tooLateError(): ReplicaError {
-  return new ReplicaError(
-    'OVERLOADED',
-    'The leader has too many writes to answer this one before its deadline. Nothing was done; try again.',
-  );
 }
 
 function diskFullError(): ReplicaError {

@@ -4,7 +4,7 @@ import { type OutcomeRow } from '../../ledger/records/outcome-row';
 import { ResultCode, resultInfo } from '../../ledger/commands/result-codes';
 import { type Backend } from '../backend';
 import { type CallContext } from '../call-context';
-import { withTimeout } from '../deadline';
+import { noteWritten, withTimeout } from '../deadline';
 import { errorForResult } from '../errors';
 import { checkCommands } from '../ledger/write-sequence';
 
@@ -20,6 +20,7 @@ export async function writeAccounting(
   await checkCommands(node.ledger, { commands: () => [command] }, budget);
   const submitted = node.ledger.submit([command], { subject: caller.subject, deadlineMs: budget.workMs });
   const { outcomes, token } = await withTimeout(submitted, budget.timeoutMs, 'write');
+  noteWritten(budget);
   const [outcome] = outcomes;
   if (outcome === undefined) throw new Error(`The node returned no outcome for the command ${command.kind}.`);
   if (!('result' in outcome)) throw errorForResult(outcome);

@@ -4,7 +4,7 @@ import { type Command } from '../../ledger/codecs/command-codec';
 import { accessOf } from '../../ledger/commands/definitions';
 import { type OutcomeRow } from '../../ledger/records/outcome-row';
 import { type CallContext } from '../call-context';
-import { type Budget, remainingWorkMs, withTimeout } from '../deadline';
+import { type Budget, noteWritten, remainingWorkMs, withTimeout } from '../deadline';
 import { errorForResult, invalid } from '../errors';
 import { ItemError, infoOf } from './item-error';
 import { type GrowthRefusals } from '../../partitions/growth-check';
@@ -134,6 +134,7 @@ export class ItemsPath implements WritePath<Results, Results> {
     const outcomes = mergeOutcomes(items, all, this.field);
     this.context.budget.timeline?.noteOutcomes(all.length > 0 ? all : outcomes.map(infoOf));
     if (results === undefined) return { outcomes, committed: undefined, position: this.target.ledger.position() };
+    noteWritten(this.context.budget);
     const { token, offset, baseOffset, time } = results;
     return { outcomes, committed: { baseOffset, time }, position: { token, offset } };
   }

@@ -8,6 +8,7 @@ import { type LedgerReader } from '../../ledger/reader';
 import { type Transfer, TransferKind } from '../../proto/generated/ledger-v1';
 import { scopedId } from '../../readers/statement/statement-ids';
 import { RefusedError } from '../../security/refused';
+import { settleWrites } from '../deadline';
 import { ApiError } from '../errors';
 import { labelTransfer } from '../transactions/label-transfer';
 import { type WriteServices, isOk } from '../transactions/run-transaction';
@@ -62,8 +63,7 @@ export async function applyWrites(
     if (writes.some((write) => 'transfer' in write)) await target.confirmLock?.();
     const labelling = writes.flatMap((write) => ('transfer' in write ? labelMatchedTransfer(write) : []));
     // A failure ends the lock, which no write may outlast.
-    await Promise.allSettled(labelling);
-    await Promise.all(labelling);
+    await settleWrites(labelling);
     await bookLines(
       services,
       writes.filter((write) => 'amount' in write),

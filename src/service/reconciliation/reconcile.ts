@@ -12,6 +12,7 @@ import { labelledSide } from '../../readers/statement/money-in';
 import { type Access } from '../../security/access';
 import { accountObject } from '../../security/permissions/objects';
 import { type Backend } from '../backend';
+import { failureOfCall, withoutDeadline } from '../deadline';
 import { errorForResult, invalid, refusalInfo } from '../errors';
 import { type JobContext, withJob } from '../jobs/job';
 import { readableAccount } from '../ledger/readable';
@@ -87,7 +88,7 @@ export async function* reconcile(
     await writeFile(path, file);
     const range = await job.call('read', { path, account, reading, days });
     // A job outlasts the deadline of an ordinary call, so each of its writes gets the whole time.
-    const jobContext = { ...context, budget: { ...context.budget, deadline: undefined }, signal: job.signal };
+    const jobContext = { ...context, budget: withoutDeadline(context.budget), signal: job.signal };
     const compare = async (sides: readonly MoneyIn[]): Promise<Figures> =>
       job.call('compare', { days, sides, ...(await readAccount(ledger, job, account, range, jobContext)) });
     const run = async (confirmLock?: () => Promise<void>): Promise<Summary & Pick<Lists, 'refused'>> => {
@@ -107,7 +108,11 @@ export async function* reconcile(
     };
     // The writes follow from what was read, so the lock covers both. It ends before a slow caller reads the result.
     const locks = apply || isDecided ? node.cluster.reconciliationLocks : undefined;
-    const { refused, ...summary } = await (locks?.withLock(account.name, job.signal, run) ?? run());
+    const { refused, ...summary } = await (locks?.withLock(account.name, job.signal, run) ?? run()).catch(
+      (error: unknown) => {
+        throw failureOfCall(error, jobContext.budget);
+      },
+    );
     const { token, offset } = ledger.position();
     yield { summary, position: { token, offset } };
     for (let part; (part = await job.call('nextPart', undefined));) yield part;

@@ -54,7 +54,7 @@ test('a write gets what its earlier waits have left of its time, and is refused 
   expect(given).toEqual([500]);
 });
 
-test('a batched call that has waited for half of its timeout is refused, and the others keep their order', async () => {
+test('a batched call that has waited for half of its timeout is refused, and so are the later writes of its message', async () => {
   const [{ BatchCalls }, { Produce }] = [clientDefinition('ledger.v1.Ledger'), clientDefinition('log.v1.Log')];
   const port = new SingleNodePort();
   const api = await new GrpcTestServer(port).listen();
@@ -65,10 +65,10 @@ test('a batched call that has waited for half of its timeout is refused, and the
     jest.spyOn(Intake.prototype, 'add').mockImplementation((_, task) => void waiting.push(task));
     const stream = openStream<any, any>(api.client('ledger.v1.Ledger'), BatchCalls);
     const request = Produce.requestSerialize({ record: { value: Buffer.from('x') } });
-    for (const [id, hours] of [3, 1.5, 0].entries())
-      stream.call.write({ calls: [{ id, method: Produce.path, request, timeout_ms: hours * HOUR }] });
+    const calls = [3, 1.5, 0].map((hours, id) => ({ id, method: Produce.path, request, timeout_ms: hours * HOUR }));
+    stream.call.write({ calls });
     stream.call.end();
-    await eventually('three messages and the half-close', () => waiting.length === 4);
+    await eventually('the message and the half-close', () => waiting.length === 2);
     now.mockReturnValue(HOUR);
     for (const start of waiting) start();
 
@@ -79,7 +79,7 @@ test('a batched call that has waited for half of its timeout is refused, and the
         ? decodeRpcStatus(status)?.errorInfo?.reason
         : Number(Produce.responseDeserialize(response).offset),
     );
-    expect(endings).toEqual([0, 'OVERLOADED', 1]);
+    expect(endings).toEqual([0, 'OVERLOADED', 'OVERLOADED']);
   } finally {
     await api.close();
   }

@@ -67,8 +67,8 @@ export const READ_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'src/api/grpc/batch-calls.ts',
-        original: `      const context = this.contextOf(first.method, ownBudget, sharedContext, turn);`,
-        replacement: `      const context = this.contextOf(first.method, ownBudget, sharedContext, turn);
+        original: `      const context = this.contextOf(first.method, budget, sharedContext, turn);`,
+        replacement: `      const context = this.contextOf(first.method, budget, sharedContext, turn);
       if (first.method.shortName === 'GetBalance' && first.request.consistency.level === 0) {
         const api: typeof this.api & { confirming?: Promise<void> } = this.api;
         const confirm = () => api.node.ledger.barrier({ level: 'LINEARIZABLE' }, context.budget.workMs);

@@ -82,6 +82,13 @@ export abstract class DuplexSession<Request, Response> {
     return this.api.writeQueues.take(this.owner, findLanes);
   }
 
+  /** Runs a task after a pause, behind the requests that have arrived by then. The task must not throw. */
+  protected afterRequests(ms: number, task: () => void): void {
+    const { intake, time } = this.api;
+    // After a stall, timers run before the sockets are read.
+    time.after(ms, () => time.after(0, () => intake.add(this.owner, task)));
+  }
+
   private get owner(): string {
     const { api, call } = this;
     return (this.queueOwner ??= `${call.getPeer()} ${api.accessOf(call).caller.subject}`);
@@ -175,7 +182,7 @@ export abstract class DuplexSession<Request, Response> {
     this.notify();
   }
 
-  private throwIfDisconnected(): void {
+  protected throwIfDisconnected(): void {
     if (this.lifetime.signal.aborted) throw new StreamEnded();
   }
 

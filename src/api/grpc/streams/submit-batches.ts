@@ -17,7 +17,7 @@ import { clientDefinition } from '../../../proto/load';
 import { type Int64 } from '../../../proto/generated/log-v1';
 import { type OversizedRequest } from '../../../proto/oversized';
 import { type CallContext } from '../../../service/call-context';
-import { callBudget } from '../../../service/deadline';
+import { failureOfCall, withoutDeadline } from '../../../service/deadline';
 import { type ApiError, errorForResult, invalid, refusalInfo } from '../../../service/errors';
 import { PlainTransferReader, PlainTransfers } from '../../../service/ledger/plain-transfers';
 import { checkBytes } from '../../../service/ledger/submit-items';
@@ -123,9 +123,14 @@ class BatchSession extends DuplexSession<Request, Response> {
   ): Promise<T> {
     const { api, call } = this;
     const timeline = api.observer?.begin(call.getPath().slice(1), parents);
-    const context = api.contextOf(call, callBudget(api.time, api.stepBudget(call), timeline));
+    // A batch carries no deadline, and the next one would overtake it if it were refused. The stream pauses instead.
+    const context = api.contextOf(call, withoutDeadline({ ...api.stepBudget(call), timeline }));
     const turn = this.takeTurn(() => ledgerLanes(api.node.ledger, request));
-    const submission = submit({ ...context, turn }).finally(() => turn.end());
+    const submission = submit({ ...context, turn })
+      .catch((error: unknown) => {
+        throw failureOfCall(error, context.budget);
+      })
+      .finally(() => turn.end());
     timeline?.endWith(submission);
     return submission;
   }

@@ -1,4 +1,5 @@
 /** `POST /api/v1/records` and `/api/v1/streams/{name}/records`: appends application-defined records. */
+import { settleWrites } from '../../../service/deadline';
 import { z } from 'zod';
 import { type ProducedRecord } from '../../../log/produced-record';
 import { groupBy } from '../../../platform/values';
@@ -109,7 +110,7 @@ async function produce(
   const chosenPartitions = await partitions.choose(destinations, request.budget);
   const recordPlaces = new Array<Json<typeof RecordPlaceSchema>>(records.length);
   const groups = groupBy(chosenPartitions.keys(), (i) => chosenPartitions[i]!.group);
-  await Promise.all(
+  await settleWrites(
     [...groups.values()].map(async (indexes) => {
       const { port: to, partition } = chosenPartitions[indexes[0]!]!;
       const batch = indexes.map((i) => records[i]!);

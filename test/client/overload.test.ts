@@ -1,0 +1,115 @@
+/** What a client can rely on when a node refuses writes: their order, and that a refused call has done nothing. */
+import { GrpcApi } from '../../src/api/grpc/grpc-api';
+import { type LedgerClient } from '../../src/client';
+import { tooLateError } from '../../src/errors/node-error';
+import { PartitionedLedger } from '../../src/partitions/ledger-partitions';
+import { systemTimeouts } from '../../src/platform/timers';
+import { budgetOf, callBudget, failureOfCall, noteWritten, settleWrites } from '../../src/service/deadline';
+import { eventually } from '../support/until';
+import { InMemoryCluster, noLeader } from './in-memory-cluster';
+
+let cluster: InMemoryCluster;
+let client: LedgerClient;
+let isOverloaded: jest.Mock<boolean, []>;
+/** The server's clock stands still, so that a slow machine cannot make a retry overdue. */
+let serverTime: jest.SpyInstance;
+
+const LINKS = 600;
+const account = (n: number): string => (n === 0 ? 'bank' : `wallet-${n}`);
+/** Each payment spends what the one before it has brought. */
+const link = (n: number) => ({ debitAccount: account(n), creditAccount: account(n + 1), amount: '1', ledger: 'USD' });
+
+async function pay(n: number, signal?: AbortSignal): Promise<string> {
+  const send = { ledger: 'USD', amount: '1', from: [{ account: account(n) }], to: [{ account: account(n + 1) }] };
+  const options = signal && { signal };
+  return (await (n % 5 < 3 ? client.send(send, options) : client.transaction({ transfers: [link(n)] }, options)))
+    .result;
+}
+
+beforeEach(async () => {
+  cluster = await InMemoryCluster.start(1);
+  client = await cluster.connect({ timeoutMs: 300_000, attemptTimeoutMs: 300_000 });
+  await client.openAccounts(
+    Array.from({ length: LINKS + 1 }, (_, n) => ({
+      name: account(n),
+      ledger: 'USD',
+      minBalance: n === 0 ? null : '0',
+    })),
+  );
+  isOverloaded = jest.fn(() => false);
+  jest.spyOn(PartitionedLedger.prototype, 'admit').mockImplementation(() => {
+    if (isOverloaded()) throw tooLateError();
+    return undefined;
+  });
+  serverTime = jest.spyOn(systemTimeouts, 'now').mockReturnValue(0);
+});
+
+afterEach(async () => {
+  jest.restoreAllMocks();
+  await client.close();
+  await cluster.close();
+  expect(cluster.unexpectedErrors).toEqual([]);
+});
+
+test('no call overtakes a refused one, although the retries come back in another order', async () => {
+  // From the fifth refusal of a call on, the client's pauses are random.
+  const refusedChecks = new Set([1, 2, 3, 4, 5, 6, 20, 21, 90, 150]);
+  isOverloaded.mockImplementation(() => refusedChecks.delete(isOverloaded.mock.calls.length));
+  const results: Promise<string>[] = [];
+  for (let n = 0; n < LINKS; n++) {
+    results.push(pay(n));
+    if (n % 50 === 0) await client.balance('bank');
+  }
+  expect(new Set(await Promise.all(results))).toEqual(new Set(['ok']));
+  expect(refusedChecks.size).toBe(0);
+  expect(cluster.shared.posted(account(LINKS))).toBe('1.00');
+});
+
+test('later writes go on once the retry of a refused one is overdue, and reads do not wait', async () => {
+  const abandon = new AbortController();
+  isOverloaded.mockImplementationOnce(() => {
+    abandon.abort();
+    return true;
+  });
+  await expect(pay(5, abandon.signal)).rejects.toThrow('aborted');
+  const later = [pay(0), pay(1)];
+  expect((await client.balance(account(2))).posted).toBe('0.00');
+  expect(isOverloaded).toHaveBeenCalledTimes(1);
+  serverTime.mockReturnValue(1_000);
+  expect(await Promise.all(later)).toEqual(['ok', 'ok']);
+});
+
+test('batches of transfers wait instead of being refused', async () => {
+  isOverloaded.mockReturnValue(true);
+  const outcomes = await client.transfers([link(0), link(1)]);
+  expect(outcomes.map(({ result }) => result)).toEqual(['ok', 'ok']);
+});
+
+test('a read that is refused after the commit makes the outcome unknown', async () => {
+  const [server, stop] = [cluster.api(0), new AbortController()];
+  const { writes } = server;
+  const failures = jest.spyOn(GrpcApi.prototype, 'failure');
+  server.beforeRead = () => {
+    if (server.writes > writes) throw tooLateError();
+  };
+  const change = client.accounting.setChart(
+    'USD',
+    { accounts: [{ pattern: 'bank', type: 'asset' }] },
+    { signal: stop.signal },
+  );
+  await eventually('the failure', () => failures.mock.calls.length > 0);
+  stop.abort();
+  await expect(change).rejects.toMatchObject({ outcomeUnknown: true });
+  expect(failures.mock.calls[0]?.[0]).toMatchObject({ reason: 'OUTCOME_UNKNOWN', cause: { reason: 'OVERLOADED' } });
+});
+
+test.each([
+  ['is refused too', 'OVERLOADED', tooLateError()],
+  ['fails otherwise', 'NO_LEADER', noLeader()],
+  ['is committed later', 'OUTCOME_UNKNOWN', undefined],
+])('if one write of a call is refused and another %s, the call ends with %s', async (_, reason, failure) => {
+  const budget = callBudget(systemTimeouts, budgetOf(Infinity, 1_000), undefined);
+  const other = new Promise(setImmediate).then(() => (failure ? Promise.reject(failure) : noteWritten(budget)));
+  const ending = settleWrites([Promise.reject(tooLateError()), other]);
+  expect(await ending.catch((error: unknown) => failureOfCall(error, budget))).toMatchObject({ reason });
+});
