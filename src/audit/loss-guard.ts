@@ -13,6 +13,7 @@ import { ReplicaError, WriteRefusedError } from '../raft/replica/errors';
 import { partitionsOf } from './audit-context';
 import { type Difference } from './difference';
 import { lossesSeenBy } from './lost-entries';
+import { type Deadline } from '../platform/deadline';
 
 interface LossGuardOptions {
   readonly ledger: Ledger;
@@ -77,23 +78,21 @@ export class LossGuard {
 
   /** Wraps the leader's write function of a ledger partition. System records take no offsets, so they always pass. */
   guard(write: LeaderWrite): LeaderWrite {
-    return (request, deadlineMs) =>
+    return (request, deadline) =>
       this.allowsWrites || request.kind === 'system'
-        ? write(request, deadlineMs)
-        : this.afterCheck(deadlineMs, (remainingMs) => write(request, remainingMs));
+        ? write(request, deadline)
+        : this.afterCheck(deadline, () => write(request, deadline));
   }
 
-  private async afterCheck<T>(deadlineMs: number, write: (remainingMs: number) => Promise<T>): Promise<T> {
-    const { time } = this.options;
-    const deadline = time.now() + deadlineMs;
-    if (this.isWaiting && !this.isStopped) await this.opened.next(deadlineMs);
+  private async afterCheck<T>(deadline: Deadline, write: () => Promise<T>): Promise<T> {
+    if (this.isWaiting && !this.isStopped) await this.opened.next(deadline.remainingMs());
     const [loss] = this.losses;
     if (loss)
       throw new WriteRefusedError('FAILED_PRECONDITION', 'ENTRIES_LOST', `${loss.message} Nothing was written.`);
     if (this.isStopped) throw new ReplicaError('STOPPING', 'This node is stopping.');
     if (this.isWaiting)
       throw new ReplicaError('NO_LEADER', 'The leader has just started and is checking the partitions.');
-    return write(Math.max(1, deadline - time.now()));
+    return write();
   }
 
   /** Never rejects. */

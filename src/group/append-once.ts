@@ -1,6 +1,7 @@
 import { encodeProducedChunk, type ProducedRecord } from '../log/produced-record';
 import { asPartialWriteError, isOverloaded, NodeError } from '../errors/node-error';
 import { type Committed, type GroupPort } from './node-port';
+import { type Deadline } from '../platform/deadline';
 
 /** Position of a producer's record in the log. */
 export interface AppendedRecord {
@@ -13,13 +14,12 @@ export interface AppendedRecord {
  * Appends producer records in order, at consecutive offsets. Records that are already in the log keep their offsets. If
  * only some records are duplicates, all records are resubmitted one at a time. In that case other writes may come
  * between the records, and if one record is refused, the records before it stay in the log. Rejects with a NodeError.
- * @param remainingMs returns the time left until the deadline
  */
 export async function appendOnce(
   port: Pick<GroupPort, 'submit'>,
   records: readonly ProducedRecord[],
   subject: string,
-  remainingMs: () => number,
+  deadline: Deadline,
 ): Promise<readonly AppendedRecord[]> {
   const submit = (batch: readonly ProducedRecord[]): Promise<Committed> => {
     const request = {
@@ -29,7 +29,7 @@ export async function appendOnce(
       count: batch.length,
       subject,
     } as const;
-    return port.submit(request, remainingMs());
+    return port.submit(request, deadline);
   };
   try {
     return appendedRecordsOf(await submit(records), records.length);

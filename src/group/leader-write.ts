@@ -2,9 +2,10 @@ import { EntryKind, type NodeId } from '../raft/core';
 import { ReplicaError } from '../raft/replica/errors';
 import type { Replica } from '../raft/replica/replica';
 import { type Committed, type SubmitRequest, type WriteTrace } from './node-port';
+import { type Deadline } from '../platform/deadline';
 
 /** Commits a chunk on this node. Rejects with a ReplicaError if this node does not lead the group. */
-export type LeaderWrite = (request: SubmitRequest, deadlineMs: number) => Promise<Committed>;
+export type LeaderWrite = (request: SubmitRequest, deadline: Deadline) => Promise<Committed>;
 
 /**
  * Resumes the traces of a write that another node has forwarded. Returns undefined if none of the traces is sampled.
@@ -29,12 +30,12 @@ const NO_OUTCOMES = Buffer.alloc(0);
 
 /** Creates the leader's write function, which proposes a chunk to the replica and waits until the chunk is applied. */
 export function leaderWrite({ replica, nameOf, tracing }: LeaderWriteOptions): LeaderWrite {
-  return async ({ type, kind, chunk, count, trace }, deadlineMs) => {
+  return async ({ type, kind, chunk, count, trace }, deadline) => {
     if (kind === 'request')
       throw new ReplicaError('NOT_LEADER', 'This group does not coordinate cross-partition requests.');
     const startedAt = trace && tracing ? tracing.now() : 0;
     const entryKind = kind === 'system' ? EntryKind.system : EntryKind.records;
-    const appliedEntry = await replica.submit(entryKind, chunk, count, deadlineMs);
+    const appliedEntry = await replica.submit(entryKind, chunk, count, deadline.remainingMs());
     if (trace && tracing) {
       const committedAt = Math.max(startedAt, tracing.committedAt());
       trace.onApplied(tracing.group, appliedEntry.index, {

@@ -16,6 +16,7 @@ import type { Quarantine } from './integrity/quarantine';
 import { encodeToken } from '../placement/consistency-token';
 import type { CallReplica } from './queries/call-replica';
 import { callDirectly, type ReplicaCalls } from './queries/replica-calls';
+import { type Deadline } from '../platform/deadline';
 
 /** The parts of a group that serve requests. */
 export interface ServingGroup extends Pick<GroupRuntime, 'machine' | 'writes' | 'barrier' | 'records' | 'replica'> {
@@ -48,8 +49,8 @@ export class LocalGroup implements GroupPort {
     return this.options.open()?.machine.reader ?? this.options.emptyReader;
   }
 
-  submit(request: SubmitRequest, deadlineMs: number): Promise<Committed> {
-    return this.options.running().writes.submit(request, deadlineMs);
+  submit(request: SubmitRequest, deadline: Deadline): Promise<Committed> {
+    return this.options.running().writes.submit(request, deadline);
   }
 
   runDryRun<T>(work: (apply: (chunk: Buffer) => Buffer) => T): T {

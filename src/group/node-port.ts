@@ -2,7 +2,7 @@
  * The interface of one Raft group, and the values that pass between the APIs and the node.
  *
  * Times are microseconds since the Unix epoch. `deadlineMs` is the time that is left, in milliseconds. A method that
- * takes longer than `deadlineMs` rejects with a `NodeError`.
+ * takes longer than that, or misses its `Deadline`, rejects with a `NodeError`.
  */
 import { type GroupPosition } from '../placement/consistency-token';
 import { type Applied } from '../raft/replica/proposal-queue';
@@ -13,6 +13,7 @@ import { type SignedHead } from '../proof/signed-head';
 import { type ProofKind, type TransferProof } from '../proof/transfer-proof';
 import { type Limits } from './limits';
 import { type CallReplica } from './queries/call-replica';
+import { type Deadline } from '../platform/deadline';
 
 export interface NodeInfo {
   /** The cluster's id, as 32 hexadecimal digits. */
@@ -292,7 +293,7 @@ export interface GroupPort {
    * Commits one chunk. A follower forwards the chunk to the leader, but never resends it if the first attempt may have
    * arrived.
    */
-  submit(request: SubmitRequest, deadlineMs: number): Promise<Committed>;
+  submit(request: SubmitRequest, deadline: Deadline): Promise<Committed>;
   /**
    * Temporarily applies chunks of ledger records to this node's state, within one turn of the event loop. `apply`
    * returns the outcomes of each chunk. While `work` runs, `reader` shows the resulting state. Afterwards the records

@@ -67,7 +67,7 @@ export class CallWriter {
       outcomes,
       others = [],
       time,
-    } = await this.timed('coordinator', this.partitions.port(0).submit(request, this.remainingMs()));
+    } = await this.timed('coordinator', this.partitions.port(0).submit(request, this.deadline));
     this.positions.push(...others);
     this.chunks++;
     this.baseOffset = -1;
@@ -110,7 +110,7 @@ export class CallWriter {
       const missing = await partitions.lookUp(this.remainingMs(), () =>
         missingSetup(partitions.reader(0), partitions.reader(group)),
       );
-      const copied = await copyLedgers(missing, partitions.port(group), this.remainingMs());
+      const copied = await copyLedgers(missing, partitions.port(group), this.deadline);
       if (copied) this.positions.push({ group, index: copied.index });
     });
     await Promise.all(copies);
@@ -138,10 +138,7 @@ export class CallWriter {
     const endWrite = this.options.deadline && this.partitions.backlog(group).add(chunk.length);
     let committed: Committed;
     try {
-      committed = await this.timed(
-        `partition_${group}`,
-        this.partitions.port(group).submit(request, this.remainingMs()),
-      );
+      committed = await this.timed(`partition_${group}`, this.partitions.port(group).submit(request, this.deadline));
     } finally {
       endWrite?.();
     }

@@ -7,6 +7,7 @@ import { decodeOutcomeRow, OUTCOME_ROW_BYTES } from '../ledger/records/outcome-r
 import { ResultCode, resultName } from '../ledger/commands/result-codes';
 import { type LedgerReader, type LedgerView } from '../ledger/reader';
 import { encodeValues, RecordType } from '../log/chunk';
+import { type Deadline } from '../platform/deadline';
 
 const MAX_LEDGERS_PER_WRITE = 1_000;
 const ROUNDING_NUMBERS = { reject: 0, half_up: 1 } as const;
@@ -51,13 +52,13 @@ export function missingSetup(partitionZero: LedgerReader, partition: LedgerReade
 export async function copyLedgers(
   missing: MissingSetup,
   to: Pick<GroupPort, 'submit'>,
-  deadlineMs: number,
+  deadline: Deadline,
 ): Promise<Pick<GroupPosition, 'index'> | undefined> {
-  let position = await createLedgers(missing, to, deadlineMs);
+  let position = await createLedgers(missing, to, deadline);
   // The commands are submitted one at a time, because a chart is large.
   for (const command of missing.books) {
     const chunk = encodeValues(RecordType.Ledger, [encodeCommand(command)]);
-    const { index, outcomes } = await to.submit({ type: 1, kind: 'records', chunk, count: 1, subject: '' }, deadlineMs);
+    const { index, outcomes } = await to.submit({ type: 1, kind: 'records', chunk, count: 1, subject: '' }, deadline);
     const { result } = decodeOutcomeRow(outcomes, 0);
     // The target partition's clock may be behind, or its leader may not have switched to the new rules yet.
     if (result !== ResultCode.OK) {
@@ -96,7 +97,7 @@ function missingAccountingCommands(partitionZero: LedgerReader, partition: Ledge
 async function createLedgers(
   { ledgers: missing, dedupAgeMs: ageMs }: MissingSetup,
   to: Pick<GroupPort, 'submit'>,
-  deadlineMs: number,
+  deadline: Deadline,
 ): Promise<Pick<GroupPosition, 'index'> | undefined> {
   if (missing.length === 0) return undefined;
   const commands: Command[] = missing.map(creationOf);
@@ -104,7 +105,7 @@ async function createLedgers(
   if (missing[0]?.number === 1 && ageMs > 0) commands.unshift({ kind: 'set_dedup_age', ageMs });
   const chunk = encodeValues(RecordType.Ledger, commands.map(encodeCommand));
   const request = { type: 1, kind: 'system', chunk, count: commands.length, subject: '' } as const;
-  const { index, outcomes } = await to.submit(request, deadlineMs);
+  const { index, outcomes } = await to.submit(request, deadline);
   for (let at = 0; at < outcomes.length; at += OUTCOME_ROW_BYTES) {
     const { result } = decodeOutcomeRow(outcomes, at);
     if (result !== ResultCode.OK)

@@ -89,6 +89,8 @@ export interface PackedResult extends Pick<CommandResults, 'token' | 'baseOffset
  */
 export interface Ledger extends ReadPort, Pick<GroupPort, 'reader' | 'barrier' | 'position'> {
   readonly partitionCount: number;
+  /** The clock of deadlines. */
+  readonly time: { now(): number };
   /** Histogram of write latencies, which the service layer records. */
   readonly writeTimes: WriteTimes;
   /** These stay zero with one partition, which needs no routing. */

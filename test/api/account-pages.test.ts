@@ -6,6 +6,7 @@ import { encodeCommand } from '../../src/ledger/codecs/command-codec';
 import { encodeValues } from '../../src/log/chunk';
 import { openAccount } from '../ledger/ledger-under-test';
 import { backendOf, SingleNodePort } from '../support/single-node-port';
+import { Deadline } from '../../src/platform/deadline';
 
 test('a search that is out of time does not end its page at a match that the caller may not read', async () => {
   const port = new SingleNodePort();
@@ -15,7 +16,10 @@ test('a search that is out of time does not end its page at a match that the cal
     1,
     names.map((name) => encodeCommand(openAccount(name))),
   );
-  await port.submit({ type: 1, kind: 'records', chunk, count: names.length, subject: '' }, 60_000);
+  await port.submit(
+    { type: 1, kind: 'records', chunk, count: names.length, subject: '' },
+    new Deadline(performance, 60_000),
+  );
   // A policy that does not match by prefix has no scope.
   const grants = { allowsAll: () => false, readScope: () => undefined };
   const access = { grants, mayRead: ({ name }: AccountView) => name === 'shop:own' };

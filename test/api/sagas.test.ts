@@ -4,6 +4,7 @@ import { ledger } from '../cli/ledger/run-command';
 import { InMemoryCluster } from '../client/in-memory-cluster';
 import { openAccount, transfer, uuid } from '../ledger/ledger-under-test';
 import { HttpTestServer } from '../support/api-servers';
+import { Deadline } from '../../src/platform/deadline';
 
 let cluster: InMemoryCluster;
 let http: HttpTestServer;
@@ -39,7 +40,10 @@ afterEach(async () => {
 
 async function submit(subject: string, ...commands: Command[]): Promise<void> {
   const chunk = encodeValues(1, commands.map(encodeCommand));
-  await cluster.shared.submit({ type: 1, kind: 'records', chunk, count: commands.length, subject }, 1_000);
+  await cluster.shared.submit(
+    { type: 1, kind: 'records', chunk, count: commands.length, subject },
+    new Deadline(performance, 1_000),
+  );
 }
 
 const run = (args: string): ReturnType<typeof ledger> =>

@@ -4,6 +4,7 @@ import { type Command, encodeCommand } from '../../src/ledger/codecs/command-cod
 import { encodeValues, RecordType } from '../../src/log/chunk';
 import { timeZoneOf } from '../../src/text/time-zones';
 import { InMemoryCluster } from '../client/in-memory-cluster';
+import { Deadline } from '../../src/platform/deadline';
 
 let cluster: InMemoryCluster;
 let client: LedgerClient;
@@ -19,7 +20,10 @@ const limitOf = async (name: string) => (await client.account(name)).account.spe
 
 async function store(command: Command): Promise<void> {
   const chunk = encodeValues(RecordType.Ledger, [encodeCommand(command)]);
-  await cluster.shared.submit({ type: 1, kind: 'records', chunk, count: 1, subject: '' }, 60_000);
+  await cluster.shared.submit(
+    { type: 1, kind: 'records', chunk, count: 1, subject: '' },
+    new Deadline(performance, 60_000),
+  );
 }
 
 beforeAll(async () => {

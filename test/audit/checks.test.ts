@@ -12,6 +12,7 @@ import { FundedPartitions, pay } from '../partitions/funded-partitions';
 import { InMemoryPartitions } from '../partitions/in-memory-partitions';
 import { auditLedger } from '../support/audit-ledger';
 import { until } from '../support/until';
+import { Deadline } from '../../src/platform/deadline';
 
 const PASSED = { differences: [], unchecked: [] };
 const QUIET = { debug: () => undefined, info: () => undefined, warn: () => undefined, error: () => undefined };
@@ -133,7 +134,7 @@ describe('the guard against lost entries', () => {
   const newGuard = (hasLeader = (_partition: number) => true) =>
     new LossGuard({ ledger: world.ledger, time: systemTimeouts, hasLeader, electionMs: 10, events: QUIET });
   const writeThrough = (guard: LossGuard, kind: 'records' | 'system' = 'records') =>
-    guard.guard(async () => 'written' as any)({ ...request, kind }, 60_000);
+    guard.guard(async () => 'written' as any)({ ...request, kind }, new Deadline(performance, 60_000));
 
   test('holds a write back until the check has passed', async () => {
     const guard = newGuard();

@@ -73,10 +73,10 @@ export class InMemoryServer {
     const own: Partial<SingleNodePort> = {
       info: { ...shared.info, nodeName: this.name },
       group: (number) => (number === 0 ? view : shared.group(number)),
-      submit: async (request, deadlineMs) => {
+      submit: async (request, deadline) => {
         this.writes += 1;
         await this.beforeWrite();
-        const committed = await shared.submit(request, deadlineMs);
+        const committed = await shared.submit(request, deadline);
         await this.beforeAnswer();
         return committed;
       },

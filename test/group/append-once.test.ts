@@ -3,6 +3,7 @@ import { NodeError } from '../../src/errors/node-error';
 import { type Committed, type SubmitRequest } from '../../src/group/node-port';
 import { iterateChunks } from '../../src/log/chunk';
 import { decodeProducedRecord, NO_KEY, type ProducedRecord } from '../../src/log/produced-record';
+import { Deadline } from '../../src/platform/deadline';
 
 const record = (text: string): ProducedRecord => ({ value: Buffer.from(text), key: NO_KEY, idempotencyKey: text });
 const refused = (reason: NodeError['reason']): NodeError => new NodeError(reason, 'no');
@@ -33,7 +34,8 @@ function port(): { readonly calls: string[]; submit(request: SubmitRequest): Pro
   };
 }
 
-const append = (to: ReturnType<typeof port>, ...texts: string[]) => appendOnce(to, texts.map(record), '', () => 1_000);
+const append = (to: ReturnType<typeof port>, ...texts: string[]) =>
+  appendOnce(to, texts.map(record), '', new Deadline(performance, 1_000));
 
 test('new records are appended together', async () => {
   const log = port();

@@ -14,6 +14,7 @@ import type { Applied } from '../../src/raft/replica/proposal-queue';
 import { CallError } from '../../src/raft/transport';
 import { idOf, nameOf } from '../node/membership/members';
 import { leaderWrite } from '../../src/group/leader-write';
+import { Deadline } from '../../src/platform/deadline';
 
 const REQUEST: SubmitRequest = {
   type: 1,
@@ -94,7 +95,8 @@ describe('WriteForwarding', () => {
   beforeEach(() => {
     world = new World();
   });
-  const submit = (deadlineMs = 1_000): Promise<Committed> => world.path.submit(REQUEST, deadlineMs);
+  const within = (ms: number): Deadline => new Deadline({ now: () => world.now }, ms);
+  const submit = (deadlineMs = 1_000): Promise<Committed> => world.path.submit(REQUEST, within(deadlineMs));
 
   describe('on the leader', () => {
     test('goes to its own replica, with the deadline, and names the leader', async () => {
@@ -110,10 +112,10 @@ describe('WriteForwarding', () => {
       world.rulesVersion = 2;
       await submit();
       world.rulesVersion = 3;
-      await world.path.submit({ ...REQUEST, subject: '' }, 1_000);
+      await world.path.submit({ ...REQUEST, subject: '' }, within(1_000));
       expect(world.chunks).toEqual([withSubject(REQUEST.chunk, 'anna'), REQUEST.chunk, REQUEST.chunk]);
       for (const subject of ['x'.repeat(256), 'a\0']) {
-        await expect(world.path.submit({ ...REQUEST, subject }, 1_000)).rejects.toMatchObject({
+        await expect(world.path.submit({ ...REQUEST, subject }, within(1_000))).rejects.toMatchObject({
           reason: 'SUBJECT_INVALID',
         });
       }
@@ -121,7 +123,7 @@ describe('WriteForwarding', () => {
 
     test('a system record is proposed as such, and a producer gets no outcomes', async () => {
       world.own.push(APPLIED);
-      const answer = await world.path.submit({ ...REQUEST, type: 0, kind: 'system' }, 1_000);
+      const answer = await world.path.submit({ ...REQUEST, type: 0, kind: 'system' }, within(1_000));
       expect(world.submitted).toMatchObject([{ kind: EntryKind.system }]);
       expect(answer.outcomes).toHaveLength(0);
     });
@@ -247,7 +249,7 @@ describe('WriteForwarding', () => {
     test('a leader that runs an older program gets the write without it', async () => {
       world.leaderId = idOf(2);
       world.remote.push(failed('METHOD_UNKNOWN', { sent: true, remote: true }), ANSWER);
-      expect(await world.path.submit({ ...REQUEST, trace }, 1_000)).toEqual(ANSWER);
+      expect(await world.path.submit({ ...REQUEST, trace }, within(1_000))).toEqual(ANSWER);
       const body = encodeSubmit(SIGNED);
       expect(world.calls.map(({ method, body: sent }) => [method, sent])).toEqual([
         [PEER_CALLS.submitTraced, encodeTracedSubmit(['p', 'q'], body)],

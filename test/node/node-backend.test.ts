@@ -8,6 +8,7 @@ import { nameOf } from './membership/members';
 import { OneNode } from './one-node';
 import { type Backend } from '../../src/service/backend';
 import { until } from '../support/until';
+import { Deadline } from '../../src/platform/deadline';
 
 /** A generous timeout for results that are immediate unless the machine is busy. */
 const TIMEOUT_MS = 60_000;
@@ -24,7 +25,7 @@ const produce = (port: Backend, ...values: string[]): Promise<Committed> =>
         values.map((value) => Buffer.from(value)),
       ),
     },
-    TIMEOUT_MS,
+    new Deadline(performance, TIMEOUT_MS),
   );
 
 describe('a node without a cluster', () => {
@@ -113,7 +114,7 @@ describe('a cluster of one', () => {
     const chunk = encodeValues(1, [encodeCommand({ kind: 'set_dedup_age', ageMs: 5_000 })]);
     await bounded.service.ledger
       .partition(0)
-      .submit({ type: 1, kind: 'system', subject: '', count: 1, chunk }, TIMEOUT_MS);
+      .submit({ type: 1, kind: 'system', subject: '', count: 1, chunk }, new Deadline(performance, TIMEOUT_MS));
     expect(bounded.service.ledger.reader.dedupAgeMs()).toBe(60_000);
     await bounded.close();
     OneNode.remove(other);

@@ -11,6 +11,7 @@ import { changeCatalog, portOf } from '../node/groups/streams';
 import { NodesInProcess } from '../node/node-in-process';
 import { recordedEvents } from '../node/recorded-events';
 import { eventually } from '../support/until';
+import { Deadline } from '../../src/platform/deadline';
 
 const NAMES = ['a', 'b', 'c'];
 const PARTITIONS = [0, 1];
@@ -56,7 +57,7 @@ function write(name: string, partition: number, ...commands: Command[]): Promise
   const chunk = encodeValues(1, commands.map(encodeCommand));
   return groupOf(name, partition).submit(
     { type: 1, kind: 'records', chunk, count: commands.length, subject: '' },
-    TIMEOUT_MS,
+    new Deadline(performance, TIMEOUT_MS),
   );
 }
 

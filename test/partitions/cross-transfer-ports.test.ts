@@ -10,6 +10,7 @@ import { transactionDigest } from '../../src/ledger/commands/transaction-digest'
 import { decodeRows, linked, openAccount, transfer, type TransferOptions } from '../ledger/ledger-under-test';
 import { SingleNodePort } from '../support/single-node-port';
 import { eventually } from '../support/until';
+import { Deadline } from '../../src/platform/deadline';
 
 const QUIET = { debug: () => undefined, info: () => undefined, warn: () => undefined, error: () => undefined };
 
@@ -52,17 +53,13 @@ function requestOf(commands: Command[]) {
 }
 
 function submit(partition: number, ...commands: Command[]): Promise<Committed> {
-  return at(partition).submit(requestOf(commands), 1_000);
+  return at(partition).submit(requestOf(commands), new Deadline(performance, 1_000));
 }
 
 /** Writes commands the way the leader of the payers' partition does. */
 async function write(...commands: Command[]): Promise<{ results: string[]; index: number; others: unknown }> {
-  const completing = completingWrite(
-    (request, deadlineMs) => at(0).submit(request, deadlineMs),
-    driver,
-    systemTimeouts,
-  );
-  const { outcomes, index, others } = await completing(requestOf(commands), 60_000);
+  const completing = completingWrite((request, deadline) => at(0).submit(request, deadline), driver);
+  const { outcomes, index, others } = await completing(requestOf(commands), new Deadline(performance, 60_000));
   return { results: decodeRows(outcomes).map(({ result }) => resultName(result)), index, others };
 }
 

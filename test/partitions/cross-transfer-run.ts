@@ -30,6 +30,7 @@ import { PartitionedReader } from '../../src/partitions/ledger-reader';
 import { type BalanceView, type LedgerReader } from '../../src/ledger/reader';
 import { SeededRandom } from '../support/seeded-random';
 import { crossTransferClock, type PlantedBug, SimNetwork, SimPartition, SLOWEST_SECONDS } from './cross-transfer-world';
+import { Deadline } from '../../src/platform/deadline';
 
 /** An invariant violation. The first word of the message names the check. */
 export class Violation extends Error {
@@ -313,7 +314,7 @@ class CrossTransferRun {
     );
     const submitted = await this.network
       .to(from)
-      .submit(encodeValues(RecordType.Ledger, records), records.length, 0)
+      .submit(encodeValues(RecordType.Ledger, records), records.length, new Deadline(performance, 0))
       .catch(() => undefined);
     if (submitted === undefined) return undefined;
     const begun = decodeRows(submitted.outcomes);

@@ -4,6 +4,7 @@ import { LedgerState } from '../../src/ledger/state';
 import { createLedger, openAccount, transfer } from '../ledger/ledger-under-test';
 import { InMemoryPartitions } from './in-memory-partitions';
 import { until } from '../support/until';
+import { Deadline } from '../../src/platform/deadline';
 
 export function pay(id: string, from: string, to: string, amount = '1', ledger = ''): Command {
   return transfer({ id, from, to, amount, ledger });
@@ -35,7 +36,8 @@ export class FundedPartitions extends InMemoryPartitions {
     let count = 0;
     for (const group of this.groups) {
       const records = expiryRecords(group.reader, (group['time'] += ms * 1_000));
-      if (records) await group.submit({ type: 1, kind: 'records', subject: '', ...records }, 60_000);
+      if (records)
+        await group.submit({ type: 1, kind: 'records', subject: '', ...records }, new Deadline(performance, 60_000));
       count += records?.count ?? 0;
     }
     return count;

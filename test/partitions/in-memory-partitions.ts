@@ -52,9 +52,9 @@ export class InMemoryPartitions {
     }
     this.drivers = groups.map((_, partition) => this.newDriver(partition));
     const ports = groups.map((group, partition): GroupPort => {
-      const write = completingWrite((...write) => group.submit(...write), this.drivers[partition]!, time);
-      const submit: typeof write = (request, deadlineMs) =>
-        (request.kind === 'request' ? this.coordinators.at(-1)!.decide : write)(request, deadlineMs);
+      const write = completingWrite((...write) => group.submit(...write), this.drivers[partition]!);
+      const submit: typeof write = (request, deadline) =>
+        (request.kind === 'request' ? this.coordinators.at(-1)!.decide : write)(request, deadline);
       return new Proxy(group, {
         get: (target, name): unknown => {
           const value: unknown = name === 'submit' ? submit : Reflect.get(target, name);

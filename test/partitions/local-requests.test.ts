@@ -14,6 +14,7 @@ import { InMemoryPartitions } from './in-memory-partitions';
 import { SingleNodePort } from '../support/single-node-port';
 import { encodeToken } from '../../src/placement/consistency-token';
 import { type Consistency } from '../../src/group/node-port';
+import { Deadline } from '../../src/platform/deadline';
 
 /** Returns a text that belongs to the partition, both among 4 and among 16. */
 function textIn(partition: number, stem: string): string {
@@ -43,7 +44,10 @@ let call: (method: string, request: object, access?: Access) => Promise<Answer>;
 async function start({ count = 4, placesIds = true, isRestored = false } = {}): Promise<void> {
   partitions = new InMemoryPartitions(count, undefined, (number) => new NumberedPort(number));
   const first = partitions.groups[0]!;
-  await first.submit(keyedPlacement(isRestored ? 'f'.repeat(32) : first.info.clusterId, placesIds), 1_000);
+  await first.submit(
+    keyedPlacement(isRestored ? 'f'.repeat(32) : first.info.clusterId, placesIds),
+    new Deadline(performance, 1_000),
+  );
   await partitions.submit(createLedger('USD'));
   for (const shop of [SHOP, OTHER])
     await partitions.submit(

@@ -8,6 +8,7 @@ import { chunkOf } from '../../src/partitions/requests';
 import { decodeRows, linked, pending, post } from '../ledger/ledger-under-test';
 import { FundedPartitions, pay } from './funded-partitions';
 import { nameOf } from './in-memory-partitions';
+import { Deadline } from '../../src/platform/deadline';
 
 const PLAIN = [pay(uuidForPartition(1), 'd', 'c')];
 const ORDER = linked('order', pay('x', 'd', 'c'));
@@ -31,7 +32,10 @@ test.each<[string, Command['kind'], Command[], object, object]>([
   const at = commands.findIndex((command) => 'transfer' in command);
   const step = commands[at] as Command & { transfer: object };
   const changed = { ...step, transfer: { ...step.transfer, ...transferFields }, ...stepFields } as Command;
-  const { outcomes } = await payee.submit({ ...write, chunk: chunkOf(commands.with(at, changed)) }, 60_000);
+  const { outcomes } = await payee.submit(
+    { ...write, chunk: chunkOf(commands.with(at, changed)) },
+    new Deadline(performance, 60_000),
+  );
   const balance = payee.reader.balance(payee.reader.account('c')!.handle);
   const { refusedDelivery } = payee.reader.rounds.status();
   held.release();

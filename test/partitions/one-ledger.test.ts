@@ -28,6 +28,7 @@ import {
 import { recordsOf, sendOf } from '../ledger/money-flows/flow-drawer';
 import { FundedPartitions, pay } from './funded-partitions';
 import { letRequestsAdvance, nameOf, PROTOCOL_VERSIONS } from './in-memory-partitions';
+import { Deadline } from '../../src/platform/deadline';
 
 let partitions: FundedPartitions;
 
@@ -78,7 +79,10 @@ describe.each(PROTOCOL_VERSIONS)('under rules version %i', (rules) => {
         const setting = encodeCommand({ kind: 'set_replication', replicas: 0, clusterId });
         const commands = [setting, encodeCommand(createLedger('USD', { autoOpen: true, min: undefined }))];
         const chunk = encodeValues(1, isNew ? commands : commands.toReversed());
-        await partitions.groups[0]!.submit({ type: 1, kind: 'system', chunk, count: 2, subject: '' }, 60_000);
+        await partitions.groups[0]!.submit(
+          { type: 1, kind: 'system', chunk, count: 2, subject: '' },
+          new Deadline(performance, 60_000),
+        );
         expect(partitions.groups[0]!.reader.inFlight.hasOnlyClaimedIds(clusterId)).toBe(isNew);
         const id = uuidForPartition(0);
         expect(await partitions.results(pay(id, 'd', 'h', '1', 'USD'))).toEqual(['ok']);
@@ -238,7 +242,10 @@ describe.each(PROTOCOL_VERSIONS)('under rules version %i', (rules) => {
       subject: '',
     } as const;
     const chunk = encodeValues(1, [encodeCommand({ ...expiry, transfer: undefined })]);
-    await partitions.groups[2]!.submit({ type: 1, kind: 'records', chunk, count: 1, subject: '' }, 60_000);
+    await partitions.groups[2]!.submit(
+      { type: 1, kind: 'records', chunk, count: 1, subject: '' },
+      new Deadline(performance, 60_000),
+    );
     const commands = linked('order', adjust({ id: 'more', to: 'hold', amount: '9' }), pay('fee', 'a', 'd'));
     expect(() => partitions.ledger.dryRun(commands, (outcomes) => outcomes)).toThrow(
       expect.objectContaining({ code: 'UNAVAILABLE', reason: 'NOT_READY' }),

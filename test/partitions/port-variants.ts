@@ -7,14 +7,15 @@ import { OUTCOME_ROW_BYTES } from '../../src/log/outcome-size';
 import { type MachineWithRuns, newestRules } from '../ids/machine-with-runs';
 import { BatchChain } from '../support/batch-chain';
 import { SingleNodePort } from '../support/single-node-port';
+import { type Deadline } from '../../src/platform/deadline';
 
 /** Commits the chunks of one turn of the event loop as one entry, as a busy leader does. */
 export class BatchingPort extends SingleNodePort {
   private entry: { readonly requests: SubmitRequest[]; readonly committed: Promise<Committed> } | undefined;
 
-  override async submit(request: SubmitRequest, deadlineMs: number): Promise<Committed> {
-    if (request.kind !== 'records') return super.submit(request, deadlineMs);
-    this.entry ??= { requests: [], committed: this.commitLater(deadlineMs) };
+  override async submit(request: SubmitRequest, deadline: Deadline): Promise<Committed> {
+    if (request.kind !== 'records') return super.submit(request, deadline);
+    this.entry ??= { requests: [], committed: this.commitLater(deadline) };
     const first = this.entry.requests.reduce((sum, { count }) => sum + count, 0);
     this.entry.requests.push(request);
     const committed = await this.entry.committed;
@@ -25,7 +26,7 @@ export class BatchingPort extends SingleNodePort {
     return { ...committed, baseOffset: committed.baseOffset + first, outcomes };
   }
 
-  private async commitLater(deadlineMs: number): Promise<Committed> {
+  private async commitLater(deadline: Deadline): Promise<Committed> {
     await setImmediate();
     const { requests } = this.entry!;
     this.entry = undefined;
@@ -33,7 +34,7 @@ export class BatchingPort extends SingleNodePort {
       Buffer.concat(requests.map((one) => one.chunk)),
       requests.reduce((sum, one) => sum + one.count, 0),
     ];
-    return super.submit({ type: 1, kind: 'records', chunk, count, subject: '' }, deadlineMs);
+    return super.submit({ type: 1, kind: 'records', chunk, count, subject: '' }, deadline);
   }
 }
 
@@ -55,17 +56,17 @@ export class EvictingPort extends SingleNodePort {
     return this.runs.machine.runDryRun(this.chain.end.time + 1_000, work);
   }
 
-  override submit(request: SubmitRequest, deadlineMs: number): Promise<Committed> {
-    const written = this.lastWrite.then(() => this.write(request, deadlineMs));
+  override submit(request: SubmitRequest, deadline: Deadline): Promise<Committed> {
+    const written = this.lastWrite.then(() => this.write(request, deadline));
     this.lastWrite = written;
     return written;
   }
 
-  private async write(request: SubmitRequest, deadlineMs: number): Promise<Committed> {
+  private async write(request: SubmitRequest, deadline: Deadline): Promise<Committed> {
     const { chunk: payload, count } = request;
     const header = request.kind === 'system' ? { kind: BatchKind.System } : { count };
     await this.runs.ids.idle();
     await this.runs.apply(this.chain.next({ ...header, payload, time: this['time'] + 1_000 }));
-    return super.submit(request, deadlineMs);
+    return super.submit(request, deadline);
   }
 }

@@ -16,6 +16,7 @@ import {
 import { recordsOf, sendOf } from '../ledger/money-flows/flow-drawer';
 import { FundedPartitions, pay } from './funded-partitions';
 import { nameOf } from './in-memory-partitions';
+import { Deadline } from '../../src/platform/deadline';
 
 const RESERVED = 'in-transit:1:2:USD';
 
@@ -64,7 +65,9 @@ describe('the rules themselves', () => {
   /** Writes to a partition's log, past the checks of the node that routes a request. */
   async function write(partition: number, kind: 'records' | 'request', commands: Command[]): Promise<string[]> {
     const request = { type: 1, kind, subject: '', count: commands.length, chunk: chunkOf(commands) } as const;
-    const { outcomes } = await partitions.ledger.partition(partition).submit(request, 20_000);
+    const { outcomes } = await partitions.ledger
+      .partition(partition)
+      .submit(request, new Deadline(performance, 20_000));
     return decodeRows(outcomes).map(nameOf);
   }
 

@@ -10,6 +10,7 @@ import { createLedger, decodeRows, linked, reversal, transfer } from '../ledger/
 import { FundedPartitions, pay } from './funded-partitions';
 import { letRequestsAdvance, nameOf } from './in-memory-partitions';
 import { until } from '../support/until';
+import { Deadline } from '../../src/platform/deadline';
 
 let partitions: FundedPartitions;
 
@@ -21,7 +22,10 @@ const writeOf = (kind: 'records' | 'request', commands: Command[]) =>
 
 /** Hands the commands to the coordinator, as another node would. */
 async function decide(...commands: Command[]): Promise<string[]> {
-  const { outcomes } = await partitions['coordinators'][0]!.decide(writeOf('request', commands), 20_000);
+  const { outcomes } = await partitions['coordinators'][0]!.decide(
+    writeOf('request', commands),
+    new Deadline(performance, 20_000),
+  );
   return decodeRows(outcomes).map(nameOf);
 }
 
@@ -31,7 +35,7 @@ test('a retry joins its plain transfer in flight without a round', async () => {
   const first = partitions.results(payment);
   await credit.arrived;
   const payer = partitions.groups[1]!;
-  const { outcomes } = await payer.submit(payer.submitted.at(-1)!, 20_000);
+  const { outcomes } = await payer.submit(payer.submitted.at(-1)!, new Deadline(performance, 20_000));
   credit.release();
   expect([await first, decodeRows(outcomes).map(nameOf)]).toEqual([['ok'], ['transfer_under_way again']]);
 });
@@ -57,8 +61,8 @@ test('a payment that opens both its accounts cannot overflow the in-transit acco
 test('if old rules let two partitions use an id, each reversal of a call finds its own transfer', async () => {
   await partitions.finish();
   partitions = await FundedPartitions.start(3);
-  await partitions.groups[1]!.submit(writeOf('records', [pay('x', 'd', 'h', '1')]), 20_000);
-  await partitions.groups[2]!.submit(writeOf('records', [pay('x', 'c', 'g', '2')]), 20_000);
+  await partitions.groups[1]!.submit(writeOf('records', [pay('x', 'd', 'h', '1')]), new Deadline(performance, 20_000));
+  await partitions.groups[2]!.submit(writeOf('records', [pay('x', 'c', 'g', '2')]), new Deadline(performance, 20_000));
   for (const group of partitions.groups) group.switchRules(RULES_VERSIONS.length);
   const back = (name: string) => ({ ...reversal({ id: `back ${name}`, to: 'x' }), debit: { name } }) as Command;
   expect(await decide(back('h'), back('g'))).toEqual(['ok', 'ok']);

@@ -17,6 +17,7 @@ import { nameOf } from './in-memory-partitions';
 import { KINDS } from './races/kinds';
 import { Scene } from './races/scene';
 import { until } from '../support/until';
+import { Deadline } from '../../src/platform/deadline';
 
 const SEED = testSeed('LEDGER_SEED');
 const SCENES = testSize(4, 60);
@@ -106,9 +107,11 @@ test(`an undone delivery leaves no trace: LEDGER_SEED=${SEED} npm test -- whole-
     const write = { type: 1, kind: 'request', subject: '', count: 1, chunk: chunkOf([command]) } as const;
     if (command.kind === 'create_ledger') await partitions.submit(command);
     else
-      expect(decodeRows((await partitions.ledger.partition(0).submit(write, 60_000)).outcomes).map(nameOf)).toEqual([
-        'ok',
-      ]);
+      expect(
+        decodeRows(
+          (await partitions.ledger.partition(0).submit(write, new Deadline(performance, 60_000))).outcomes,
+        ).map(nameOf),
+      ).toEqual(['ok']);
   }
   await partitions.untilIdle();
   expect(undone).toBeGreaterThan(SCENES * 4);

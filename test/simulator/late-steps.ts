@@ -3,6 +3,7 @@ import { type Committed, type GroupPort, type SubmitRequest } from '../../src/gr
 import { FaultInjector } from './fault-injector';
 import type { ProcessLife } from './process-life';
 import { MILLISECOND, SECOND } from './virtual-time';
+import { Deadline } from '../../src/platform/deadline';
 
 const MAX_DELAY_MICROS = SECOND;
 const MAX_DURATION_MICROS = 2 * SECOND;
@@ -40,14 +41,14 @@ export class LateSteps extends FaultInjector {
 
   /** Wraps the port through which a process sends steps to a partition. */
   around(port: StepPort, partition: number, life: ProcessLife): StepPort {
-    const submit = async (request: SubmitRequest, deadlineMs: number): Promise<Committed> => {
+    const submit = async (request: SubmitRequest, deadline: Deadline): Promise<Committed> => {
       const { time } = this.targets;
       const silence = (this.silentUntil.get(partition) ?? 0) - time.now;
       const isSilent = silence > 0;
-      if (!this.active || !(isSilent || this.random.chance(this.chance))) return port.submit(request, deadlineMs);
+      if (!this.active || !(isSilent || this.random.chance(this.chance))) return port.submit(request, deadline);
       const delay = Math.max(0, silence) + this.random.below(MAX_DELAY_MICROS);
       if (!isSilent || this.random.chance(0.5)) time.after(delay, () => this.deliver(partition, request));
-      if (!isSilent && this.random.chance(0.5)) return port.submit(request, deadlineMs);
+      if (!isSilent && this.random.chance(0.5)) return port.submit(request, deadline);
       await life.sleep(TIMEOUT_MICROS);
       throw new NodeError('OUTCOME_UNKNOWN', 'No answer came in time.');
     };
@@ -59,7 +60,7 @@ export class LateSteps extends FaultInjector {
     if (!this.active || !node) return;
     this.targets.counts.add('steps of transfers late');
     void this.targets.requests.attempt(node, COPY_DEADLINE_MS, async ({ service }) =>
-      service.ledger.partition(partition).submit(request, COPY_DEADLINE_MS),
+      service.ledger.partition(partition).submit(request, new Deadline(service.ledger.time, COPY_DEADLINE_MS)),
     );
   }
 }

@@ -18,6 +18,7 @@ import type { SimNode } from './sim-node';
 import { SimProducer } from './sim-producer';
 import { TenantClient } from './tenant-client';
 import { STREAMS_VERSION } from '../../src/ledger/commands/versions';
+import { Deadline } from '../../src/platform/deadline';
 
 const CLIENTS = 4;
 const LIBRARY_CLIENTS = 2;
@@ -148,7 +149,9 @@ export class OnePartitionScenario extends Scenario {
     });
     const request = { type: 1, kind: 'system', chunk: encodeValues(1, [command]), count: 1, subject: '' } as const;
     for (const node of [...nodes, ...nodes, ...nodes]) {
-      const attempt = await requests.attempt(node, 1_000, ({ writes }) => writes.submit(request, 1_000));
+      const attempt = await requests.attempt(node, 1_000, ({ service, writes }) =>
+        writes.submit(request, new Deadline(service.ledger.time, 1_000)),
+      );
       if (attempt.kind === 'answer') return true;
     }
     return false;

@@ -20,6 +20,7 @@ import type { Running, SimNode } from './sim-node';
 import type { Trace } from './trace';
 import { MILLISECOND } from './virtual-time';
 import { violated } from './violation';
+import { Deadline } from '../../src/platform/deadline';
 
 const LEDGER_RECORD = 1;
 const ATTEMPT_MS = 1_500;
@@ -261,7 +262,9 @@ export class SimClient {
     for (let attempts = 0; attempts < MAX_ATTEMPTS; attempts += 1) {
       const node = this.likelyNode();
       const timeout = this.random.chance(0.7) ? 20 + this.random.below(200) : this.random.below(ATTEMPT_MS);
-      const attempt = await requests.attempt(node, timeout + 50, ({ writes }) => writes.submit(request, timeout));
+      const attempt = await requests.attempt(node, timeout + 50, ({ service, writes }) =>
+        writes.submit(request, new Deadline(service.ledger.time, timeout)),
+      );
       if (attempt.kind === 'answer') {
         const { index, term } = attempt.value;
         trace.add(this.name, `${commands.length} written at ${index}.${term} through ${node.name}`);

@@ -10,6 +10,7 @@ import type { SimNode } from './sim-node';
 import type { Trace } from './trace';
 import { MILLISECOND } from './virtual-time';
 import { STREAMS_VERSION } from '../../src/ledger/commands/versions';
+import { Deadline } from '../../src/platform/deadline';
 
 export interface MemberWorld {
   readonly nodes: readonly SimNode[];
@@ -79,11 +80,12 @@ export class SimMember {
     const node = nodes[this.random.below(nodes.length)]!;
     let isGivenUp = false;
     let joined: Omit<Joined, 'name'> | undefined;
-    const attempt = await requests.attempt(node, JOIN_MS, async ({ consumers, storage, writes }) => {
+    const attempt = await requests.attempt(node, JOIN_MS, async ({ consumers, service, storage, writes }) => {
       if (storage.machine.rulesVersion < STREAMS_VERSION) {
         throw new NodeError('RULES_TOO_OLD', 'Nobody knows streams yet.');
       }
-      if (!storage.machine.reader.catalog.stream(STREAM)) await writes.submit(CREATION, JOIN_MS);
+      if (!storage.machine.reader.catalog.stream(STREAM))
+        await writes.submit(CREATION, new Deadline(service.ledger.time, JOIN_MS));
       const membership = await consumers.join(CONSUMER, STREAM, JOIN_MS);
       // Leave again, as the server does when a call is cancelled before its response.
       if (isGivenUp) void membership.leave();

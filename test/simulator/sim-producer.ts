@@ -8,6 +8,7 @@ import type { Trace } from './trace';
 import { MILLISECOND } from './virtual-time';
 import { violated } from './violation';
 import { STREAMS_VERSION } from '../../src/ledger/commands/versions';
+import { Deadline } from '../../src/platform/deadline';
 
 export interface ProducerWorld {
   readonly nodes: readonly SimNode[];
@@ -103,8 +104,9 @@ export class SimProducer {
     const node = nodes[this.random.below(nodes.length)]!;
     const chunk = encodeProducedChunk(records);
     const request = { type: 0, kind: 'records', chunk, count: records.length, subject: '' } as const;
-    const attempt = await requests.attempt(node, ATTEMPT_MS, async ({ writes, storage }) => {
-      if (storage.machine.rulesVersion >= STREAMS_VERSION) return writes.submit(request, ATTEMPT_MS);
+    const attempt = await requests.attempt(node, ATTEMPT_MS, async ({ service, writes, storage }) => {
+      if (storage.machine.rulesVersion >= STREAMS_VERSION)
+        return writes.submit(request, new Deadline(service.ledger.time, ATTEMPT_MS));
       throw new NodeError('RULES_TOO_OLD', 'Nobody knows such records yet.');
     });
     if (attempt.kind === 'answer') return attempt.value.baseOffset;

@@ -7,6 +7,7 @@ import type { Simulation } from './simulation';
 import { MILLISECOND } from './virtual-time';
 import { keyedPlacement } from '../support/keyed-placement';
 import { type SubmitRequest } from '../../src/group/node-port';
+import { Deadline } from '../../src/platform/deadline';
 
 const ATTEMPTS = 200;
 const DEADLINE_MS = 1_000;
@@ -26,8 +27,8 @@ export function setReplication(sim: Simulation, replicas: number): Promise<boole
 /** Repeats the request until it is accepted, which needs the newest rules. Resolves to false if it never is. */
 async function submitSetting({ nodes, requests }: Simulation, request: SubmitRequest): Promise<boolean> {
   for (let i = 0; i < ATTEMPTS; i++) {
-    const attempt = await requests.attempt(nodes[i % nodes.length]!, DEADLINE_MS, ({ writes }) =>
-      writes.submit(request, DEADLINE_MS),
+    const attempt = await requests.attempt(nodes[i % nodes.length]!, DEADLINE_MS, ({ service, writes }) =>
+      writes.submit(request, new Deadline(service.ledger.time, DEADLINE_MS)),
     );
     if (attempt.kind === 'answer' && decodeOutcomeRow(attempt.value.outcomes).result === ResultCode.OK) return true;
     await requests.time.sleep(PAUSE_MS * MILLISECOND);

@@ -39,6 +39,7 @@ import { ChangeSignal } from '../../src/platform/change-signal';
 import { DryRunManager, type DryRunOptions } from '../../src/group/dry-run/dry-run-manager';
 import { PartitionedLedger } from '../../src/partitions/ledger-partitions';
 import { type Backend, type Cluster, type Streams } from '../../src/service/backend';
+import { type Deadline } from '../../src/platform/deadline';
 
 /** The compiled program of the dry run thread, which is needed because worker threads cannot load TypeScript. */
 export const DRY_RUN_PROGRAM = resolve(__dirname, '../../dist/api/grpc/dry-run-program.js');
@@ -167,7 +168,7 @@ export class SingleNodePort implements GroupPort, Streams, Cluster {
     this.commit({ type: 1, kind: 'system', chunk, count: records.length, subject: '' });
   }
 
-  async submit(request: SubmitRequest, _deadlineMs: number): Promise<Committed> {
+  async submit(request: SubmitRequest, _deadline: Deadline): Promise<Committed> {
     this.submitted.push(request);
     await this.beforeCommit(request);
     const { chunk, subject } = request;

@@ -16,6 +16,7 @@ import { type TargetRules } from '../../src/security/allowed-targets';
 import { WebhookDispatcher } from '../../src/webhooks/webhook-dispatcher';
 import { SingleNodePort } from '../support/single-node-port';
 import { until as untilTrue } from '../support/until';
+import { Deadline } from '../../src/platform/deadline';
 
 const LOOPBACK: TargetRules = { names: [], networks: [{ address: '127.0.0.1', prefix: 32 }], isPublicAllowed: false };
 /** These calls are assumed to be authorized already. */
@@ -91,7 +92,10 @@ async function produce(...values: string[]): Promise<void> {
     0,
     values.map((value) => Buffer.from(value)),
   );
-  await port.submit({ type: 0, kind: 'records', chunk, count: values.length, subject: '' }, 1_000);
+  await port.submit(
+    { type: 0, kind: 'records', chunk, count: values.length, subject: '' },
+    new Deadline(performance, 1_000),
+  );
 }
 
 const create = (name = 'shop'): Promise<string> =>

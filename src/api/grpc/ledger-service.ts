@@ -41,6 +41,7 @@ import { labelFilterOf } from '../../service/ledger/label-items';
 import { transactionCalls } from './transaction-calls';
 import { requestedPage, transferWithParts } from '../../service/ledger/part-pages';
 import { accountUpdateItems } from '../../service/ledger/account-updates';
+import { remainingWorkMs } from '../../service/deadline';
 
 export function ledgerService(api: GrpcApi): UntypedServiceImplementation {
   api.groupHandlers.set('CreateTransfers', new TransferGroup(api));
@@ -96,7 +97,7 @@ function writeHandlers(api: GrpcApi): UnaryHandlers {
     CreateTransfers(request, context) {
       checkCount(request.transfers.length, limits, 'transfers');
       return ledger
-        .lookUp(context.budget.workMs, (reader) => transferBatch(request.transfers, reader))
+        .lookUp(remainingWorkMs(context.budget), (reader) => transferBatch(request.transfers, reader))
         .then((batch) => submitTransfers(api, batch, context));
     },
 

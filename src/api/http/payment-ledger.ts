@@ -4,6 +4,7 @@ import { type Transfer } from '../../proto/generated/ledger-v1';
 import { type CallContext } from '../../service/call-context';
 import { type Backend } from '../../service/backend';
 import { catchUp } from '../../service/ledger/reads';
+import { remainingWorkMs } from '../../service/deadline';
 
 /** The ledger that is used if a request names no ledger and none can be inferred from the request's accounts. */
 export const DEFAULT_LEDGER = 'USD';
@@ -30,8 +31,8 @@ export async function ledgerOfAccounts(node: Backend, item: Transfer, context: C
     if (ledgers.includes(undefined)) return undefined;
     return ledgers[0] === ledgers[1] ? ledgers[0] : DEFAULT_LEDGER;
   };
-  const foundLedger = await node.ledger.lookUp(budget.workMs, findLedger);
+  const foundLedger = await node.ledger.lookUp(remainingWorkMs(budget), findLedger);
   if (foundLedger !== undefined) return foundLedger;
   await catchUp(node.ledger, budget);
-  return (await node.ledger.lookUp(budget.workMs, findLedger)) ?? DEFAULT_LEDGER;
+  return (await node.ledger.lookUp(remainingWorkMs(budget), findLedger)) ?? DEFAULT_LEDGER;
 }

@@ -21,6 +21,7 @@ import { PeerRecords } from './peer-records';
 import { encodeToken, invalidTokenError } from '../../placement/consistency-token';
 import { WriteForwarding } from '../write-forwarding';
 import { ACCESS_CONTROL_VERSION } from '../../ledger/commands/versions';
+import { type Deadline } from '../../platform/deadline';
 
 export interface RemoteGroupOptions {
   readonly group: number;
@@ -97,7 +98,7 @@ export class RemoteGroup implements GroupPort {
         },
         wake: () => undefined,
       },
-      write: (request, deadlineMs) => open()?.write(request, deadlineMs) ?? rejectAsNotOpen(),
+      write: (request, deadline) => open()?.write(request, deadline) ?? rejectAsNotOpen(),
       call,
       nameOf,
       now,
@@ -112,9 +113,9 @@ export class RemoteGroup implements GroupPort {
     return this.options.local()?.machine.reader ?? this.options.emptyReader;
   }
 
-  submit(request: SubmitRequest, deadlineMs: number): Promise<Committed> {
+  submit(request: SubmitRequest, deadline: Deadline): Promise<Committed> {
     this.options.assertRunning();
-    return this.writes.submit(request, deadlineMs);
+    return this.writes.submit(request, deadline);
   }
 
   async barrier(consistency: Consistency, deadlineMs: number): Promise<void> {

@@ -37,9 +37,9 @@ export class StuckPartitions {
       if (!hasFailed) steps.since = this.now();
     };
     return {
-      submit: (request, deadlineMs) => {
+      submit: (request, deadline) => {
         const sentAt = this.now();
-        const committed = port.submit(request, deadlineMs);
+        const committed = port.submit(request, deadline);
         if (!this.isWaiting(steps)) steps.since = this.now();
         steps.inFlight++;
         committed.then(

@@ -61,7 +61,8 @@ export class Coordinator {
   }
 
   /** Decides the commands of a write of the kind `request`. The outcomes are answers; see answers.ts. */
-  readonly decide: LeaderWrite = async (write, deadlineMs) => {
+  readonly decide: LeaderWrite = async (write, deadline) => {
+    const deadlineMs = deadline.remainingMs();
     if (!this.isActive) throw new ReplicaError('NOT_LEADER', 'This node does not coordinate cross-partition requests.');
     if (this.state.name === 'coordinating' && this.state.epoch.isOverloaded(deadlineMs))
       throw new ReplicaError(

@@ -11,6 +11,7 @@ import { type EventLog } from '../../platform/environment';
 import { pause } from '../../platform/timers';
 import { stepBackoff } from '../cross/step-backoff';
 import { type PartitionSet } from '../partition-set';
+import { Deadline } from '../../platform/deadline';
 
 export interface CoordinatorOptions {
   readonly partitions: PartitionSet;
@@ -87,7 +88,9 @@ export class EpochWriter {
       encodeValues(RecordType.Ledger, [withSeenOffsets(encodeCommand(command), seen)]),
     ]);
     const request = { type: 1, kind: 'records', chunk, count: countRecords(chunk), subject: '', trace } as const;
-    const committed = await this.retry(() => this.options.port(partition).submit(request, STEP_TIMEOUT_MS));
+    const committed = await this.retry(() =>
+      this.options.port(partition).submit(request, new Deadline(this.options.partitions.time, STEP_TIMEOUT_MS)),
+    );
     this.see(partition, committed.baseOffset + request.count);
     return { isAccepted: committed.outcomes.at(-OUTCOME_ROW_BYTES) === (ResultCode.OK as number), ...committed };
   }

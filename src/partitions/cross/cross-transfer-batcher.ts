@@ -7,6 +7,7 @@ import { type WriteTrace } from '../../group/node-port';
 import { type CrossTransferPartition } from './cross-transfer';
 import { type Timeouts } from '../../platform/timers';
 import { mergedTrace } from '../merged-trace';
+import { Deadline } from '../../platform/deadline';
 
 /** A record that was committed and applied. */
 export interface AppliedRecord {
@@ -119,7 +120,7 @@ export class CrossTransferBatcher {
       const { outcomes, index, baseOffset } = await this.partition().submit(
         this.encode(chunk, total),
         total,
-        DEADLINE_MS,
+        new Deadline(this.time, DEADLINE_MS),
         trace,
       );
       this.partitions?.recordSeen({ partition: this.number, nextOffset: baseOffset + total });

@@ -1,5 +1,6 @@
 /** The types that the driver of plain transfers shares. docs/internals/cross-partition.md describes the protocol. */
 import { type Committed, type GroupPosition, type WriteTrace } from '../../group/node-port';
+import { type Deadline } from '../../platform/deadline';
 
 /** The result of `GroupPort.submit` for a chunk that contains cross-partition transfers. */
 export interface CommittedCrossTransfers extends Committed {
@@ -19,7 +20,7 @@ export interface CrossTransferPartition {
   submit(
     chunk: Buffer,
     count: number,
-    deadlineMs: number,
+    deadline: Deadline,
     trace?: WriteTrace,
   ): Promise<{ readonly outcomes: Buffer; readonly index: number; readonly baseOffset: number }>;
 }

@@ -8,6 +8,7 @@ import { type CallContext } from '../call-context';
 import { openAccountCommand } from './account-item';
 import { type ItemError } from './item-error';
 import { loadTimeZonesOf } from './spending-items';
+import { remainingWorkMs } from '../deadline';
 
 export async function accountOpeningItems(
   ledger: Ledger,
@@ -21,5 +22,5 @@ export async function accountOpeningItems(
   const readsAccounts = specs.some((spec) =>
     spec.spending_limits?.limits.some(({ time_zone }) => isRefusedAbbreviation(time_zone)),
   );
-  return readsAccounts ? ledger.lookUp(budget.workMs, itemsOf) : itemsOf(ledger.reader);
+  return readsAccounts ? ledger.lookUp(remainingWorkMs(budget), itemsOf) : itemsOf(ledger.reader);
 }

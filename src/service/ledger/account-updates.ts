@@ -8,6 +8,7 @@ import { ItemError } from './item-error';
 import { confirmChange, withChangeKey } from './repeated-changes';
 import { loadTimeZonesOf } from './spending-items';
 import { readAt } from './reads';
+import { remainingWorkMs } from '../deadline';
 
 export async function accountUpdateItems(
   ledger: Ledger,
@@ -16,7 +17,7 @@ export async function accountUpdateItems(
 ): Promise<(UpdateAccountCommand | ItemError)[]> {
   const { budget } = context;
   await loadTimeZonesOf(updates);
-  const { items, names } = await ledger.lookUp(budget.workMs, (reader) => {
+  const { items, names } = await ledger.lookUp(remainingWorkMs(budget), (reader) => {
     const commands = updates.map((update) => updateAccountCommand(update, reader));
     const accounts = commands.flatMap((item) => (item instanceof ItemError ? [] : item.account));
     return {

@@ -6,7 +6,7 @@ import { type AppendedRecord } from '../../group/append-once';
 import { hasKeyOrProducer, type ProducedRecord } from '../../log/produced-record';
 import { type Backend } from '../backend';
 import { type CallContext } from '../call-context';
-import { type Budget, canShareDeadline } from '../deadline';
+import { type Budget, canShareDeadline, deadlineOf } from '../deadline';
 import { commitRecords, confirmAppend } from './append-records';
 import { type StreamPartition } from './partitions';
 
@@ -59,7 +59,8 @@ export class AppendCombiner {
       chunk.submit();
       chunk = undefined;
     }
-    if (mustAppendAlone) return commitRecords(to.port, records, context, context.receivedAt);
+    if (mustAppendAlone)
+      return commitRecords(to.port, records, context, deadlineOf(context.budget, this.node.ledger.time));
     chunk ??= this.open(to, firstRecord, context);
     const end = chunk.records.push(...records);
     chunk.bytes += bytes;
@@ -78,7 +79,7 @@ export class AppendCombiner {
       submit: () => {
         if (this.chunks.get(group) !== chunk) return;
         this.chunks.delete(group);
-        resolve(commitRecords(port, chunk.records, context, context.receivedAt));
+        resolve(commitRecords(port, chunk.records, context, deadlineOf(context.budget, this.node.ledger.time)));
       },
     };
     this.chunks.set(group, chunk);

@@ -23,6 +23,7 @@ import { submitSplit } from './submit-split';
 import { type DecidedTransaction, type WriteServices, splitRecords } from './run-transaction';
 import { decimalOf, fieldError, positiveDecimalOf, sharedFieldsOf } from './split-request';
 import { type Ledger } from '../../partitions/ledger';
+import { remainingWorkMs } from '../deadline';
 
 /** The special amount that means "everything that the sources have available". */
 const ALL_AVAILABLE_AMOUNT = 'all';
@@ -59,7 +60,7 @@ export async function send(
 ): Promise<DecidedTransaction> {
   const sharedFields = checkedFieldsOf(request, services.ledger.reader);
   const findLedger = (): Promise<LedgerView | undefined> =>
-    services.ledger.lookUp(context.budget.workMs, (state) => ledgerOf(request, state, context.access));
+    services.ledger.lookUp(remainingWorkMs(context.budget), (state) => ledgerOf(request, state, context.access));
   const foundLedger = await findLedger();
   const initialOrder = orderOf(request, foundLedger);
   const names = (): string[] => [...payersOf(initialOrder.order), ...payeesOf(initialOrder.order)];

@@ -7,6 +7,7 @@ import { GrpcTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 import { follow } from './streams';
 import { eventually } from '../../support/until';
+import { Deadline } from '../../../src/platform/deadline';
 
 const { ConsumeStream } = clientDefinition('log.v1.Log');
 
@@ -30,7 +31,10 @@ async function produce(...values: (string | Buffer)[]): Promise<void> {
     RecordType.Value,
     values.map((value) => Buffer.from(value)),
   );
-  await port.submit({ type: 0, kind: 'records', chunk, count: values.length, subject: '' }, 1000);
+  await port.submit(
+    { type: 0, kind: 'records', chunk, count: values.length, subject: '' },
+    new Deadline(performance, 1000),
+  );
 }
 
 const texts = (answers: readonly ConsumeResponse[]): string[] =>

@@ -4,6 +4,7 @@ import { type SubmitRequest } from '../../../src/group/node-port';
 import { clientDefinition } from '../../../src/proto/load';
 import { call, failureOf, GrpcTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
+import { type Deadline } from '../../../src/platform/deadline';
 
 const { Produce, Consume } = clientDefinition('log.v1.Log');
 const HOUR = 3_600_000;
@@ -65,9 +66,9 @@ describe('a node that does not answer', () => {
   test("is given 80 % of the caller's timeout", async () => {
     const given: number[] = [];
     const submit = port.submit.bind(port);
-    port.submit = (request: SubmitRequest, deadlineMs: number) => {
-      given.push(deadlineMs);
-      return submit(request, deadlineMs);
+    port.submit = (request: SubmitRequest, deadline: Deadline) => {
+      given.push(deadline.remainingMs());
+      return submit(request, deadline);
     };
     await call(log, Produce, VALUE, { deadlineMs: HOUR });
     // The time that the call has already taken is subtracted: seconds on a slow machine, but never half an hour.

@@ -14,6 +14,7 @@ import { encodePackedRows } from '../../support/record-bytes';
 import { SingleNodePort } from '../../support/single-node-port';
 import { follow, type StreamUnderTest } from './streams';
 import { eventually } from '../../support/until';
+import { Deadline } from '../../../src/platform/deadline';
 
 const LEDGER = clientDefinition('ledger.v1.Ledger');
 const LOG = clientDefinition('log.v1.Log');
@@ -43,7 +44,7 @@ async function pay(debit: string, credit: string, amount: string, id: string): P
 
 async function produce(value: string): Promise<void> {
   const chunk = encodeValues(RecordType.Value, [Buffer.from(value)]);
-  await port.submit({ type: 0, kind: 'records', chunk, count: 1, subject: '' }, 1000);
+  await port.submit({ type: 0, kind: 'records', chunk, count: 1, subject: '' }, new Deadline(performance, 1000));
 }
 
 function openingOf(name: string): SubmitRequest {
@@ -229,17 +230,18 @@ describe('ConsumeStream with a filter', () => {
   test('misses nothing if the node fetches records from a peer before it knows their accounts', async () => {
     const peer = new SingleNodePort();
     peer.createUsd({ autoOpen: true, noMinimum: true });
-    for (const request of [...port.submitted]) await peer.submit(request, 1000);
+    for (const request of [...port.submitted]) await peer.submit(request, new Deadline(performance, 1000));
     const read = peer.readRecords.bind(peer);
     port.readRecords = read;
-    await peer.submit(openingOf('Late'), 1000);
+    await peer.submit(openingOf('Late'), new Deadline(performance, 1000));
     const { handle } = peer.ledger.account('Late')!;
     // The payment uses a handle, so the record itself does not contain the account's name.
-    await peer.submit(packedPayment(1, handle), 1000);
+    await peer.submit(packedPayment(1, handle), new Deadline(performance, 1000));
     const stream = filtered({ accounts: ['Late'] }, port.position().offset + 1);
     await eventually('the stream to wait for the state', () => port.waiters === 1);
     expect(stream.received.flatMap(({ record }) => record ?? [])).toEqual([]);
-    for (const request of peer.submitted.slice(port.submitted.length)) await port.submit(request, 1000);
+    for (const request of peer.submitted.slice(port.submitted.length))
+      await port.submit(request, new Deadline(performance, 1000));
     await eventually('both records', () => stream.received.filter(({ record }) => record !== null).length === 2);
     stream.call.cancel();
   });

@@ -5,6 +5,7 @@ import { HttpTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 import { rawRequest } from './raw-http';
 import { eventually } from '../../support/until';
+import { Deadline } from '../../../src/platform/deadline';
 
 let port: SingleNodePort;
 let server: HttpTestServer;
@@ -92,7 +93,10 @@ async function pay(from: string, to: string, amount: string, request_id: string)
 
 async function produce(...values: Buffer[]): Promise<void> {
   const chunk = encodeValues(RecordType.Value, values);
-  await port.submit({ type: 0, kind: 'records', chunk, count: values.length, subject: '' }, 1000);
+  await port.submit(
+    { type: 0, kind: 'records', chunk, count: values.length, subject: '' },
+    new Deadline(performance, 1000),
+  );
 }
 
 describe('GET /api/v1/accounts/{name}/events', () => {

@@ -3,6 +3,7 @@ import { encodeValues, RecordType } from '../../../src/log/chunk';
 import { InMemoryCluster, noLeader } from '../../client/in-memory-cluster';
 import { anyNumber, anyText, type CommandOptions, type CommandResult, ledger, matching } from './run-command';
 import { eventually } from '../../support/until';
+import { Deadline } from '../../../src/platform/deadline';
 
 let cluster: InMemoryCluster;
 
@@ -282,7 +283,7 @@ describe('watch, and consume with a filter', () => {
     let told = 0;
     const onOutput = (): void => {
       told += 1;
-      if (told === 2) void cluster.shared.submit(payment(), 1_000);
+      if (told === 2) void cluster.shared.submit(payment(), new Deadline(performance, 1_000));
     };
     const payment = () => ({
       type: 1 as const,

@@ -20,6 +20,7 @@ import { start as startPostgres, type TestPostgres } from '../../support/postgre
 import { ModelOfLog } from '../model/model-of-log';
 import { expectEqual } from './agreement';
 import { Operations } from './operations';
+import { Deadline } from '../../../src/platform/deadline';
 
 /** The timeout is long because a projection may have to catch up with the whole history on a busy machine. */
 const TIMEOUT_MS = 900_000;
@@ -136,7 +137,7 @@ export class ClusterHistory {
     const request = { type: 1, kind: 'records', chunk, count, subject: '' } as const;
     for (let attempt = 1; ; attempt++) {
       try {
-        await writes.submit(request, SUBMIT_TIMEOUT_MS);
+        await writes.submit(request, new Deadline(performance, SUBMIT_TIMEOUT_MS));
         return;
       } catch (error) {
         if (!(error instanceof NodeError) || error.code !== 'UNAVAILABLE' || attempt === ATTEMPTS) throw error;

@@ -8,6 +8,7 @@ import { LedgerState } from '../../../src/ledger/state';
 import { iterateChunks } from '../../../src/log/chunk';
 import { EventLedger } from '../../events/event-ledger';
 import { EVENTS_VERSION, type EntryResult, type History, type LogEntry } from './recording';
+import { Deadline } from '../../../src/platform/deadline';
 
 export const CURRENT_BUILD = { LedgerState, EventLedger, ResultCode, decidedRecord, recordValue };
 export type Build = typeof CURRENT_BUILD;
@@ -55,7 +56,10 @@ export async function eventsOf(build: Build, { logs }: Pick<History, 'logs'>): P
       group.switchRules(rules);
       // The group advances its clock by a millisecond before each batch.
       group['time'] = time - 1000;
-      await group.submit({ type: 1, kind, chunk: Buffer.from(payload, 'hex'), count: 0, subject: '' }, 60_000);
+      await group.submit(
+        { type: 1, kind, chunk: Buffer.from(payload, 'hex'), count: 0, subject: '' },
+        new Deadline(performance, 60_000),
+      );
     }
     group.switchRules(EVENTS_VERSION);
   }

@@ -6,6 +6,7 @@ import { decodeOutcomeRow } from '../../../src/ledger/records/outcome-row';
 import { ResultCode } from '../../../src/ledger/commands/result-codes';
 import { encodeValues, RecordType } from '../../../src/log/chunk';
 import { type Backend } from '../../../src/service/backend';
+import { Deadline } from '../../../src/platform/deadline';
 
 /** Generous, because a busy machine can be many times slower than an idle one. */
 const TIMEOUT_MS = 100_000;
@@ -20,7 +21,7 @@ export async function changeCatalog(port: Backend, command: Command): Promise<vo
   const chunk = encodeValues(RecordType.Ledger, [encodeCommand(command)]);
   const { index, outcomes } = await port.ledger
     .partition(0)
-    .submit({ type: 1, kind: 'system', chunk, count: 1, subject: '' }, TIMEOUT_MS);
+    .submit({ type: 1, kind: 'system', chunk, count: 1, subject: '' }, new Deadline(performance, TIMEOUT_MS));
   expect(decodeOutcomeRow(outcomes, 0).result).toBe(ResultCode.OK);
   await port.ledger.barrier({ level: 'AT_LEAST', token: port.ledger.partition(0).tokenFor(index) }, TIMEOUT_MS);
 }
@@ -31,7 +32,7 @@ export async function produce(group: GroupPort, ...values: string[]): Promise<nu
     values.map((value) => Buffer.from(value)),
   );
   const request = { type: 0, kind: 'records', chunk, count: values.length, subject: '' } as const;
-  return (await group.submit(request, TIMEOUT_MS)).baseOffset;
+  return (await group.submit(request, new Deadline(performance, TIMEOUT_MS))).baseOffset;
 }
 
 /** Writes a unique value exactly once. If an election leaves the outcome unknown, the log is checked for the value. */

@@ -1,5 +1,6 @@
 import { type Committed, type SubmitRequest } from '../../../src/group/node-port';
 import { StuckPartitions } from '../../../src/node/groups/stuck-partitions';
+import { Deadline } from '../../../src/platform/deadline';
 
 let now: number;
 let stuck: StuckPartitions;
@@ -13,7 +14,9 @@ beforeEach(() => {
 async function sendSteps(seconds: number, succeed: boolean): Promise<number[]> {
   const submit = () => (succeed ? Promise.resolve({} as Committed) : Promise.reject(new Error('no leader')));
   for (let i = 0; i < seconds; i++, now += 1_000)
-    await Promise.allSettled([stuck.watch(2, { submit }).submit({} as SubmitRequest, 1_000)]);
+    await Promise.allSettled([
+      stuck.watch(2, { submit }).submit({} as SubmitRequest, new Deadline(performance, 1_000)),
+    ]);
   return stuck.list();
 }
 

@@ -20,6 +20,7 @@ import { type Answer, type Call, finalityOf, type Service, serviceOf } from '../
 import { CLUSTER_ID, type Partition } from './partition';
 import { show, showEntry } from './trace';
 import { countInFlight, type Driver, newDriver, newLedger, type Timers } from './wiring';
+import { type Deadline } from '../../../src/platform/deadline';
 
 /**
  * - lose: a write or its answer is lost, or the write arrives after its sender has given up.
@@ -281,19 +282,19 @@ export class World {
     return { index, term: 1, baseOffset, time: committedAt, outcomes: Buffer.from(entry.outcomes), leader: 'leader' };
   }
 
-  private async deliver(number: number, request: SubmitRequest, deadlineMs: number): Promise<Committed> {
+  private async deliver(number: number, request: SubmitRequest, deadline: Deadline): Promise<Committed> {
     await this.travel();
     const node = this.leaders[number];
     if (!node) return this.commit(number, request, () => true);
     return new Promise((resolve, reject) => {
       node.unanswered.add(reject);
-      node.writes[number]!(request, deadlineMs)
+      node.writes[number]!(request, deadline)
         .finally(() => node.unanswered.delete(reject))
         .then(resolve, reject);
     });
   }
 
-  private async submit(number: number, request: SubmitRequest, deadlineMs: number): Promise<Committed> {
+  private async submit(number: number, request: SubmitRequest, deadline: Deadline): Promise<Committed> {
     if (this.isStalled(request)) {
       this.stalled = [];
       await this.travel(STALL);
@@ -302,11 +303,11 @@ export class World {
     if (this.strikes('lose', `a write to partition ${number} is lost`)) throw lostError();
     if (this.strikes('lose', `a write to partition ${number} fails, but arrives later`)) {
       this.travel(50 * this.delay())
-        .then(() => this.deliver(number, request, deadlineMs))
+        .then(() => this.deliver(number, request, deadline))
         .catch((error: unknown) => error instanceof NodeError || this.errors.push(error));
       throw lostError();
     }
-    const committed = await this.deliver(number, request, deadlineMs);
+    const committed = await this.deliver(number, request, deadline);
     await this.travel();
     if (this.strikes('lose', `an answer of partition ${number} is lost`)) throw lostError();
     return committed;

@@ -55,6 +55,7 @@ import { fieldError } from '../../../service/transactions/split-request';
 import { requestedPage } from '../../../service/ledger/part-pages';
 import { TransferUpdate } from './transfers';
 import { definedFields } from '../../../platform/values';
+import { remainingWorkMs } from '../../../service/deadline';
 
 /** A label takes at least this many bytes in the log, in addition to its key and value. */
 const MIN_LABEL_FRAMING_BYTES = 4;
@@ -318,7 +319,9 @@ async function commitTransaction(
   items: readonly Transfer[],
   context: CallContext,
 ): Promise<TransactionReply> {
-  const { commands, groups } = await ledger.lookUp(context.budget.workMs, (reader) => transferBatch(items, reader));
+  const { commands, groups } = await ledger.lookUp(remainingWorkMs(context.budget), (reader) =>
+    transferBatch(items, reader),
+  );
   const { outcomes, position } = await transfers.submit(commands, 'transfers', context);
   const legs = outcomes.map((outcome, i) => ({
     id: storedIdOf(outcome) ?? items[i]?.id ?? '',

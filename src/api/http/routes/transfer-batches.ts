@@ -13,6 +13,7 @@ import { requestBody } from '../request-body';
 import { route } from '../route';
 import { Integer, type Json, namedSchema, POSITION_FIELDS } from '../schemas';
 import { TransactionMemberBody, parseTransfers, TRANSFER_RESULT_VIEW } from '../json/transfer-json';
+import { remainingWorkMs } from '../../../service/deadline';
 
 const BatchRequest = requestBody(
   'TransferBatchRequest',
@@ -49,7 +50,9 @@ export const TRANSFER_BATCH_ROUTES = [
       checkCount(request.body.transfers.length, limits, 'transfers');
       const items = parseTransfers(request.body.transfers);
       if (request.body.return_balances) for (const item of items) item.return_balances = true;
-      const { commands } = await node.ledger.lookUp(request.budget.workMs, (reader) => transferBatch(items, reader));
+      const { commands } = await node.ledger.lookUp(remainingWorkMs(request.budget), (reader) =>
+        transferBatch(items, reader),
+      );
       const { outcomes, position } = await transfers.submit(commands, 'transfers', request);
       const results = outcomes.map((outcome, i) => resultJson(truncateEcho(items[i]?.id ?? ''), outcome));
       return ok({ results, offset: position.offset, token: position.token });

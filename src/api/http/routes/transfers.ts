@@ -16,7 +16,7 @@ import { ResultCode, resultInfo } from '../../../ledger/commands/result-codes';
 import { type Transfer, TransferKind } from '../../../proto/generated/ledger-v1';
 import { TRANSFER_ON_BOTH_ACCOUNTS, READ_EITHER_ACCOUNT } from '../../../security/permissions/call-permissions';
 import { type CallContext } from '../../../service/call-context';
-import { type Budget } from '../../../service/deadline';
+import { type Budget, remainingWorkMs } from '../../../service/deadline';
 import { type ApiError, errorForResult, refusalInfo } from '../../../service/errors';
 import { infoOf, ItemError, singleOutcome, unwrapOrThrow } from '../../../service/ledger/item-error';
 import { catchUp, readAt } from '../../../service/ledger/reads';
@@ -217,7 +217,7 @@ async function submitFollowUp(
   context: CallContext,
   item: Transfer,
 ): Promise<DetailedReply> {
-  const command = await node.ledger.lookUp(context.budget.workMs, (reader) => transferCommand(item, reader));
+  const command = await node.ledger.lookUp(remainingWorkMs(context.budget), (reader) => transferCommand(item, reader));
   if (command instanceof ItemError) return refuseItem(node.ledger, command, context);
   return detailedReply(node, context, command, await transfers.submit([command], 'transfer', context));
 }
