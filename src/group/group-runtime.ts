@@ -192,7 +192,7 @@ export class GroupRuntime {
     this.snapshotTransfer = this.makeSnapshotTransfer();
     this.replica = this.makeReplica();
     const { replica } = this;
-    const call: CallMember = (to, method, body, deadlineMs) => transport.call(to, group, method, body, { deadlineMs });
+    const call: CallMember = (to, method, body, timeoutMs) => transport.call(to, group, method, body, { timeoutMs });
     const now = (): number => this.now();
     const leaderChange = (ms: number): Promise<void> => this.leaderSignal.next(ms);
     const rulesVersion = (): number => machine.rulesVersion;
@@ -230,7 +230,7 @@ export class GroupRuntime {
       accountNames: (handle) => machine.reader.accountByHandle(handle)?.name,
       history: this.archive?.history,
       now: () => environment.clock.monotonicMs(),
-      fromPeers: (from, maxBytes, deadlineMs) => this.peerRecords.records(from, maxBytes, deadlineMs),
+      fromPeers: (from, maxBytes, timeoutMs) => this.peerRecords.records(from, maxBytes, timeoutMs),
     });
     this.projectionFeed = new ProjectionFeed({ ...outcomeAccess, signal: this.appliedSignal, fromPeers });
     this.backup = this.makeBackup(outcomeAccess);
@@ -355,10 +355,10 @@ export class GroupRuntime {
    * Transfers leadership to another voter before this node stops, so that the others need not wait for an election
    * timeout. Resolves when the transfer is done, or at the deadline.
    */
-  async handOverBeforeStop(deadlineMs: number): Promise<void> {
-    const deadline = this.now() + deadlineMs;
+  async handOverBeforeStop(timeoutMs: number): Promise<void> {
+    const deadline = this.now() + timeoutMs;
     if (!this.replica.isLeader || this.replica.status().configuration.voters.length < 2) return;
-    await this.leadership.handOver('', deadlineMs);
+    await this.leadership.handOver('', timeoutMs);
     while (this.replica.isLeader && this.now() < deadline) await this.leaderSignal.next(HANDOVER_POLL_MS);
   }
 
@@ -511,7 +511,7 @@ export class GroupRuntime {
 
   /** Sends a small query to a member, with a short timeout. */
   private queryMember(to: NodeId, method: number, body: Buffer): Promise<Buffer> {
-    return this.options.transport.call(to, this.id, method, body, { deadlineMs: QUERY_TIMEOUT_MS });
+    return this.options.transport.call(to, this.id, method, body, { timeoutMs: QUERY_TIMEOUT_MS });
   }
 
   private makeStateMonitor(): StateMonitor {
@@ -641,7 +641,7 @@ export class GroupRuntime {
     return new MemberChanges({
       replica: this.replica,
       call,
-      handOver: (deadlineMs) => this.leadership.handOver('', deadlineMs),
+      handOver: (timeoutMs) => this.leadership.handOver('', timeoutMs),
       now: () => this.now(),
       pause: (ms) => this.leaderSignal.next(ms),
     });
@@ -657,7 +657,7 @@ export class GroupRuntime {
       readOutcomes: outcomes.readOutcomes,
       repairOutcomes: outcomes.repairOutcomes,
       nextOffset: () => machine.nextOffset,
-      caughtUp: (deadlineMs) => barrier.wait({ level: 'LINEARIZABLE' }, deadlineMs),
+      caughtUp: (timeoutMs) => barrier.wait({ level: 'LINEARIZABLE' }, timeoutMs),
       owner: () => ({
         clusterId: data.clusterId,
         nodeId: data.nodeId,
@@ -697,7 +697,7 @@ export class GroupRuntime {
       id: data.nodeId,
       group,
       events,
-      call: (to, toGroup, method, body, deadlineMs) => transport.call(to, toGroup, method, body, { deadlineMs }),
+      call: (to, toGroup, method, body, timeoutMs) => transport.call(to, toGroup, method, body, { timeoutMs }),
       throttle: new CatchUpThrottle(this.environment.clock, this.environment.scheduler, config.catchUpBytes),
     });
   }

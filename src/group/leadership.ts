@@ -22,7 +22,7 @@ export class Leadership {
    * Starts transferring leadership to the voter called `name`, or to the best successor if `name` is empty. A follower
    * forwards the call to the leader.
    */
-  async handOver(name: string, deadlineMs: number): Promise<void> {
+  async handOver(name: string, timeoutMs: number): Promise<void> {
     const { replica, call, severityOf } = this.options;
     const status = replica.status();
     if (replica.isLeader) {
@@ -38,7 +38,7 @@ export class Leadership {
       });
     }
     try {
-      await call(status.leader, PEER_CALLS.transferLeadership, encodeJson({ name }), deadlineMs);
+      await call(status.leader, PEER_CALLS.transferLeadership, encodeJson({ name }), timeoutMs);
     } catch (error) {
       if (!(error instanceof CallError)) throw error;
       if (error.remote && error.code === 'FAILED_PRECONDITION')

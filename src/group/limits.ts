@@ -13,7 +13,7 @@ export interface Limits {
   /** Maximum number of items in one page of a list. */
   readonly pageItems: number;
   /** Default deadline of a call in milliseconds. */
-  readonly deadlineMs: number;
+  readonly timeoutMs: number;
   /** Maximum number of batches in flight on one SubmitBatches stream. */
   readonly batchesInFlight: number;
   /**
@@ -35,7 +35,7 @@ export const DEFAULT_LIMITS: Limits = {
   messageBytes: 4 * 1024 * 1024,
   bodyBytes: 1024 * 1024,
   pageItems: 1000,
-  deadlineMs: 5000,
+  timeoutMs: 5000,
   batchesInFlight: 8,
   dryRunIdleMs: 60_000,
   dryRunLifeMs: 600_000,

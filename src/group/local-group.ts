@@ -58,8 +58,8 @@ export class LocalGroup implements GroupPort {
     return machine.runDryRun(replica.logMicros(), work);
   }
 
-  barrier(consistency: Consistency, deadlineMs: number): Promise<void> {
-    return this.options.running().barrier.wait(consistency, deadlineMs);
+  barrier(consistency: Consistency, timeoutMs: number): Promise<void> {
+    return this.options.running().barrier.wait(consistency, timeoutMs);
   }
 
   position(): NodePosition {
@@ -77,8 +77,8 @@ export class LocalGroup implements GroupPort {
     return this.lastToken.token;
   }
 
-  readRecords(from: number, maxBytes: number, deadlineMs: number, decodesLegs?: boolean): Promise<RecordPage> {
-    return this.options.running().records.page(from, maxBytes, deadlineMs, decodesLegs);
+  readRecords(from: number, maxBytes: number, timeoutMs: number, decodesLegs?: boolean): Promise<RecordPage> {
+    return this.options.running().records.page(from, maxBytes, timeoutMs, decodesLegs);
   }
 
   findRecords(from: number, to: number, isWanted: (account: string) => boolean): Promise<number[] | undefined> {
@@ -94,8 +94,8 @@ export class LocalGroup implements GroupPort {
     }
   }
 
-  async leaderOffset(deadlineMs: number): Promise<number> {
-    await this.barrier({ level: 'LINEARIZABLE' }, deadlineMs);
+  async leaderOffset(timeoutMs: number): Promise<number> {
+    await this.barrier({ level: 'LINEARIZABLE' }, timeoutMs);
     return this.options.running().machine.nextOffset;
   }
 
@@ -103,8 +103,8 @@ export class LocalGroup implements GroupPort {
     return this.options.open()?.replica.leaderId ?? '';
   }
 
-  async withReplica<T>(deadlineMs: number, work: (call: CallReplica, deadlineMs: number) => Promise<T>): Promise<T> {
-    return work(callDirectly(this.options.running().calls), deadlineMs);
+  async withReplica<T>(timeoutMs: number, work: (call: CallReplica, timeoutMs: number) => Promise<T>): Promise<T> {
+    return work(callDirectly(this.options.running().calls), timeoutMs);
   }
 
   head(): SignedHead {

@@ -12,7 +12,7 @@ interface MemberChangesOptions {
   readonly replica: Pick<Replica, 'isLeader' | 'status' | 'changeConfiguration'>;
   readonly call: CallMember;
   /** Transfers leadership to the most up-to-date voter. Called on the leader. */
-  readonly handOver: (deadlineMs: number) => Promise<void>;
+  readonly handOver: (timeoutMs: number) => Promise<void>;
   /** Monotonic clock in milliseconds. */
   readonly now: () => number;
   readonly pause: (ms: number) => Promise<void>;
@@ -61,9 +61,9 @@ export class MemberChanges {
   constructor(private readonly options: MemberChangesOptions) {}
 
   /** Adds or removes a member. Resolves when the change is committed. Rejects with NodeError. */
-  async make(change: MemberChange, name: string, deadlineMs: number): Promise<void> {
+  async make(change: MemberChange, name: string, timeoutMs: number): Promise<void> {
     const { now, pause } = this.options;
-    const deadline = now() + deadlineMs;
+    const deadline = now() + timeoutMs;
     let lastPendingChange: PendingChange = { why: 'no leader is known', began: false };
     while (now() < deadline) {
       const outcome = await this.attempt({ change, name, began: lastPendingChange.began }, deadline - now());
@@ -88,7 +88,7 @@ export class MemberChanges {
     }
   }
 
-  private async attempt(request: Request, deadlineMs: number): Promise<PendingChange | 'done'> {
+  private async attempt(request: Request, timeoutMs: number): Promise<PendingChange | 'done'> {
     const { replica, call } = this.options;
     if (replica.isLeader) return this.stepOnLeader(request);
     const { leader } = replica.status();
@@ -97,7 +97,7 @@ export class MemberChanges {
       const body = encodeJson(request);
       const { why, began } = decodeBody(
         CHANGE_RESPONSE_SCHEMA,
-        await call(leader, PEER_CALLS.changeMember, body, Math.ceil(deadlineMs)),
+        await call(leader, PEER_CALLS.changeMember, body, Math.ceil(timeoutMs)),
       );
       return why === undefined ? 'done' : { why, began };
     } catch (error) {

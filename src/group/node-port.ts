@@ -1,7 +1,7 @@
 /**
  * The interface of one Raft group, and the values that pass between the APIs and the node.
  *
- * Times are microseconds since the Unix epoch. `deadlineMs` is the time that is left, in milliseconds. A method that
+ * Times are microseconds since the Unix epoch. `timeoutMs` is the time that is left, in milliseconds. A method that
  * takes longer than that, or misses its `Deadline`, rejects with a `NodeError`.
  */
 import { type GroupPosition } from '../placement/consistency-token';
@@ -265,7 +265,7 @@ export interface DryRunStart {
   /** How recent the copied state must be. */
   readonly consistency: Consistency;
   /** Time limit for reaching that consistency. Copying the state has no time limit. */
-  readonly deadlineMs: number;
+  readonly timeoutMs: number;
   readonly limits: Limits;
   /** Aborted when the caller disconnects. */
   readonly signal: AbortSignal;
@@ -301,7 +301,7 @@ export interface GroupPort {
    */
   runDryRun?<T>(work: (apply: (chunk: Buffer) => Buffer) => T): T;
   /** Resolves when the applied state of this node is recent enough. */
-  barrier(consistency: Consistency, deadlineMs: number): Promise<void>;
+  barrier(consistency: Consistency, timeoutMs: number): Promise<void>;
   position(): NodePosition;
   /** Returns a consistency token for `AT_LEAST` reads that must see everything up to `index`. */
   tokenFor(index: number): string;
@@ -311,7 +311,7 @@ export interface GroupPort {
    * records as fit into `maxBytes`.
    * @param decodesLegs lets the legs of splits come as `decoded`. Their sizes are then estimated.
    */
-  readRecords(from: number, maxBytes: number, deadlineMs: number, decodesLegs?: boolean): Promise<RecordPage>;
+  readRecords(from: number, maxBytes: number, timeoutMs: number, decodesLegs?: boolean): Promise<RecordPage>;
   /**
    * Resolves to the offsets from `from` up to `to` whose records may have events of the wanted accounts, or to undefined
    * if this node's own log cannot tell. This is much faster than reading the records.
@@ -322,7 +322,7 @@ export interface GroupPort {
   /**
    * Resolves to the offset after the cluster's last committed record. Waits until this node can read up to that offset.
    */
-  leaderOffset(deadlineMs: number): Promise<number>;
+  leaderOffset(timeoutMs: number): Promise<number>;
   /** Id of the group's leader as far as this node knows; empty if unknown. */
   leaderId(): string;
 
@@ -330,7 +330,7 @@ export interface GroupPort {
    * Runs `work` with a replica whose state is at least as recent as `position`. If that replica is unavailable, `work`
    * is run again with another replica. Only partitions of the ledger support this.
    */
-  withReplica?<T>(deadlineMs: number, work: (call: CallReplica, deadlineMs: number) => Promise<T>): Promise<T>;
+  withReplica?<T>(timeoutMs: number, work: (call: CallReplica, timeoutMs: number) => Promise<T>): Promise<T>;
   /**
    * Whether the partition's accounts had the same settings at its latest report as when its next offset was
    * `nextOffset`. Returns false if there is no recent report. Only partitions on other nodes support this.
@@ -347,7 +347,7 @@ export interface GroupPort {
    * Proves that the first `to` entries of the log extend the first `from` entries. If `to` is 0, the proof covers all
    * applied entries and includes a new head.
    */
-  continuation?(from: number, to: number, deadlineMs: number): Promise<Continuation>;
+  continuation?(from: number, to: number, timeoutMs: number): Promise<Continuation>;
 }
 
 /** The result of a read, and the log position of the state that it saw. */
@@ -366,7 +366,7 @@ export interface ReadPort {
    */
   read<T>(
     consistency: Consistency,
-    deadlineMs: number,
+    timeoutMs: number,
     read: (reader: LedgerReader) => T,
     caller?: string,
   ): Promise<ReadResult<T>>;

@@ -20,26 +20,26 @@ export class ReadBarrier {
   ) {}
 
   /** Resolves when the applied state satisfies the consistency level. Rejects with NodeError. */
-  async wait(consistency: Consistency, deadlineMs: number): Promise<void> {
+  async wait(consistency: Consistency, timeoutMs: number): Promise<void> {
     switch (consistency.level) {
       case 'LINEARIZABLE':
-        return this.linearizable(deadlineMs);
+        return this.linearizable(timeoutMs);
       case 'AT_LEAST':
-        return this.atLeast(consistency.token, deadlineMs);
+        return this.atLeast(consistency.token, timeoutMs);
       case 'STALE':
-        return this.stale(consistency.maxStalenessMs, deadlineMs);
+        return this.stale(consistency.maxStalenessMs, timeoutMs);
     }
   }
 
-  private async linearizable(deadlineMs: number): Promise<void> {
+  private async linearizable(timeoutMs: number): Promise<void> {
     try {
-      await this.replica.linearizable(deadlineMs);
+      await this.replica.linearizable(timeoutMs);
     } catch (error) {
       throw error instanceof ReplicaError ? nodeErrorOf(error) : error;
     }
   }
 
-  private async atLeast(token: string, deadlineMs: number): Promise<void> {
+  private async atLeast(token: string, timeoutMs: number): Promise<void> {
     const position = decodeToken(this.clusterId(), token);
     if (typeof position === 'string') {
       throw invalidTokenError('consistency.token', `The AT_LEAST read is impossible: ${position}.`);
@@ -51,7 +51,7 @@ export class ReadBarrier {
       );
     }
     try {
-      await this.replica.waitApplied(position.index, deadlineMs);
+      await this.replica.waitApplied(position.index, timeoutMs);
     } catch (error) {
       if (!(error instanceof ReplicaError)) throw error;
       if (error.reason !== 'NO_LEADER') throw nodeErrorOf(error);
@@ -59,11 +59,11 @@ export class ReadBarrier {
     }
   }
 
-  private async stale(maxStalenessMs: number, deadlineMs: number): Promise<void> {
+  private async stale(maxStalenessMs: number, timeoutMs: number): Promise<void> {
     if (maxStalenessMs <= 0 || this.replica.staleness() <= maxStalenessMs) return;
     try {
       const refreshMs = REFRESH_TIMEOUT_MS + REFRESH_ROUND_TRIPS * this.network.longestRoundTripMs;
-      await this.replica.linearizable(Math.min(deadlineMs, refreshMs));
+      await this.replica.linearizable(Math.min(timeoutMs, refreshMs));
     } catch (error) {
       if (!(error instanceof ReplicaError)) throw error;
       const age = this.replica.staleness();

@@ -21,7 +21,7 @@ export function openConsumerCoordinator(
   const coordinator = new ConsumerCoordinator({
     replica: group.replica,
     catalog: () => group.machine.reader.catalog,
-    call: (to, method, body, deadlineMs) => transport.call(to, group.id, method, body, { deadlineMs }),
+    call: (to, method, body, timeoutMs) => transport.call(to, group.id, method, body, { timeoutMs }),
     now: () => systemClock.monotonicMs(),
     after: (ms, task) => void setTimeout(task, ms).unref(),
     signal: () => new ChangeSignal(),

@@ -607,7 +607,7 @@ export class LedgerNode {
       clusterId: data.clusterId,
       members: () => gossip.members(),
       callAddress: async (address, method, body) =>
-        (await rpc.transport.callAddress(address, method, body, { deadlineMs: PEER_DETAILS_TIMEOUT_MS })).body,
+        (await rpc.transport.callAddress(address, method, body, { timeoutMs: PEER_DETAILS_TIMEOUT_MS })).body,
       events: this.events,
     });
     this.lifecycle.started(
@@ -642,7 +642,7 @@ export class LedgerNode {
       port: (partition) => this.backend.state.stepPort(partition),
       source: this.backend.state,
       monitor: this.calls,
-      prepareWrites: (deadlineMs) => this.backend.ledger.prepareWrites(deadlineMs),
+      prepareWrites: (timeoutMs) => this.backend.ledger.prepareWrites(timeoutMs),
       emptyReader: this.emptyReader,
       scheduler: maintenanceTimers,
       events: this.events,

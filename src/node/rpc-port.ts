@@ -112,7 +112,7 @@ function withTls(
 
 async function refusesAsSameNode(transport: PeerTransport, address: string, identity: Identity): Promise<boolean> {
   try {
-    await transport.callAddress(address, PEER_CALLS.identify, encodeJson({}), { deadlineMs: PROBE_TIMEOUT_MS });
+    await transport.callAddress(address, PEER_CALLS.identify, encodeJson({}), { timeoutMs: PROBE_TIMEOUT_MS });
     return false;
   } catch (error) {
     if (!(error instanceof CallError)) throw error;

@@ -39,7 +39,7 @@ export class CallWriter {
     readonly partitions: PartitionSet,
     private readonly options: WriteOptions,
   ) {
-    this.deadline = options.deadline ?? new Deadline(partitions.time, options.deadlineMs);
+    this.deadline = options.deadline ?? new Deadline(partitions.time, options.timeoutMs);
   }
 
   /** Records a part of the call's wait for its write. A write to a ledger with one partition has no parts. */

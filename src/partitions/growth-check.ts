@@ -40,14 +40,14 @@ export async function refusalsOfGrowth(
   commands: readonly Command[],
   partitions: PartitionSet,
   shortage: MemoryShortage,
-  deadlineMs: number,
+  timeoutMs: number,
 ): Promise<GrowthRefusals | undefined> {
   const growth = new Growth(partitions, shortage.isExhausted);
   const find = (): Promise<(string | false)[]> =>
-    partitions.lookUp(deadlineMs, () => commands.map((command) => growth.of(command)));
+    partitions.lookUp(timeoutMs, () => commands.map((command) => growth.of(command)));
   if (!(await find()).some(Boolean)) return undefined;
   // This node may not have applied the first attempt of a retry yet.
-  await partitions.catchUp(deadlineMs);
+  await partitions.catchUp(timeoutMs);
   const additions = await find();
   const byCommand = unitsOf(commands).flatMap(({ first, commands: members }) => {
     const what = additions.slice(first, first + members.length).find(Boolean);

@@ -133,13 +133,13 @@ export class IdClaims {
     return denials;
   }
 
-  private async submit(steps: readonly Step[], deadlineMs: number): Promise<readonly (readonly [Step, OutcomeRow])[]> {
+  private async submit(steps: readonly Step[], timeoutMs: number): Promise<readonly (readonly [Step, OutcomeRow])[]> {
     const writes = this.partitions.all.flatMap((partition) => {
       const partitionSteps = steps.filter(({ command }) => command.from === partition);
       return Array.from({ length: Math.ceil(partitionSteps.length / MAX_CLAIMS_PER_WRITE) }, async (_, i) => {
         const claimBatch = partitionSteps.slice(i * MAX_CLAIMS_PER_WRITE, (i + 1) * MAX_CLAIMS_PER_WRITE);
         const submitted = this.batcherFor(partition).submit(claimBatch.map(({ command }) => command));
-        const applied = await waitAtMostOn(this.partitions.time, deadlineMs, submitted);
+        const applied = await waitAtMostOn(this.partitions.time, timeoutMs, submitted);
         if (!applied) throw notClaimedError(partition);
         return claimBatch.map(
           (step, at) => [step, decodeOutcomeRow(applied.outcomes, at * OUTCOME_ROW_BYTES)] as const,

@@ -2,7 +2,7 @@
  * The service layer's interface to the ledger, which is the same for any number of partitions. Partition N is Raft
  * group N.
  *
- * `deadlineMs` is the time that is left, in milliseconds. A method that takes longer rejects with a `NodeError`.
+ * `timeoutMs` is the time that is left, in milliseconds. A method that takes longer rejects with a `NodeError`.
  */
 import { type FindShortage } from '../group/memory-shortage';
 import {
@@ -39,8 +39,8 @@ export interface WaitRecorder {
 export interface WriteOptions {
   /** The authenticated subject of the caller; empty without authentication. */
   readonly subject: string;
-  readonly deadlineMs: number;
-  /** The deadline of the call. Without it, `deadlineMs` counts from the start of the write. */
+  readonly timeoutMs: number;
+  /** The deadline of the call. Without it, `timeoutMs` counts from the start of the write. */
   readonly deadline?: Deadline | undefined;
   readonly trace?: WriteTrace | undefined;
   readonly waits?: WaitRecorder | undefined;
@@ -128,7 +128,7 @@ export interface Ledger extends ReadPort, Pick<GroupPort, 'reader' | 'barrier' |
    * Calls `read` with `reader`, and fetches any data that `read` needs from partitions on other nodes. That data may be
    * outdated: even after a barrier, only the name, handle and ledger of a remote account are reliable.
    */
-  lookUp<T>(deadlineMs: number, read: (reader: LedgerReader) => T): Promise<T>;
+  lookUp<T>(timeoutMs: number, read: (reader: LedgerReader) => T): Promise<T>;
   /**
    * Fetches, in one go, all the data that `touch` reads. Call `prefetch` inside the callback of `read` or `lookUp`.
    * This saves round trips, and the rest of the callback runs only when that data is available. Does nothing if this
@@ -139,7 +139,7 @@ export interface Ledger extends ReadPort, Pick<GroupPort, 'reader' | 'barrier' |
   /** Throws TOO_MANY_LEDGERS if the commands would create too many. */
   checkLedgerCount(commands: readonly Command[]): void;
   /** See `refusalsOfGrowth`. Returns undefined, without asking for the commands, unless memory is short. */
-  checkGrowth(commands: () => readonly Command[], deadlineMs: number): Promise<GrowthRefusals | undefined> | undefined;
+  checkGrowth(commands: () => readonly Command[], timeoutMs: number): Promise<GrowthRefusals | undefined> | undefined;
   /**
    * Returns undefined if a write may be handed to the partition now. If the result is a promise, await it and ask again.
    * Throws OVERLOADED if so many writes are unanswered that this one would probably be late.
@@ -188,8 +188,8 @@ export interface Ledger extends ReadPort, Pick<GroupPort, 'reader' | 'barrier' |
     partition: number,
     query: Q,
     needs: AsOf,
-    deadlineMs: number,
+    timeoutMs: number,
   ): Promise<HistoryResultOf<Q>>;
   /** Queries the projection, once it has reached the consistency token. With an empty token, it does not wait. */
-  readRows(request: RowsRequest, token: string, deadlineMs: number): Promise<RowsResult>;
+  readRows(request: RowsRequest, token: string, timeoutMs: number): Promise<RowsResult>;
 }

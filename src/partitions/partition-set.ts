@@ -127,10 +127,10 @@ export class PartitionSet {
   }
 
   /** Calls `read`, and fetches the data that it needs from other nodes. See `Ledger.lookUp`. */
-  async lookUp<T>(deadlineMs: number, read: () => T): Promise<T> {
+  async lookUp<T>(timeoutMs: number, read: () => T): Promise<T> {
     if (this.holdsAll) return read();
     const { time, recentAccounts } = this;
-    const deadline = time.now() + deadlineMs;
+    const deadline = time.now() + timeoutMs;
     const attempts = new QueryAttempts(this.source, recentAccounts);
     recentAccounts.expire(time.now());
     for (;;) {
@@ -173,26 +173,26 @@ export class PartitionSet {
    * Waits until these partitions are recent enough. If a consistency token does not cover a partition, there is no wait
    * for that partition.
    */
-  async barrier(partitions: readonly number[], consistency: Consistency, deadlineMs: number): Promise<void> {
-    if (this.count === 1) return this.port(0).barrier(consistency, deadlineMs);
+  async barrier(partitions: readonly number[], consistency: Consistency, timeoutMs: number): Promise<void> {
+    if (this.count === 1) return this.port(0).barrier(consistency, timeoutMs);
     const ports = partitions.map((partition) => this.port(partition));
     if (consistency.level === 'AT_LEAST') {
       const positions = this.positionsIn(consistency.token).filter(({ group }) => partitions.includes(group));
-      return this.reach(positions, deadlineMs);
+      return this.reach(positions, timeoutMs);
     }
-    await Promise.all(ports.map((port) => port.barrier(consistency, deadlineMs)));
+    await Promise.all(ports.map((port) => port.barrier(consistency, timeoutMs)));
   }
 
   /** Waits until this node has applied everything that any partition has committed. */
-  catchUp(deadlineMs: number): Promise<void> {
-    return this.barrier(this.all, { level: 'LINEARIZABLE' }, deadlineMs);
+  catchUp(timeoutMs: number): Promise<void> {
+    return this.barrier(this.all, { level: 'LINEARIZABLE' }, timeoutMs);
   }
 
   /** Waits until this node has applied the logs up to these positions. */
-  async reach(positions: readonly GroupPosition[], deadlineMs: number): Promise<void> {
+  async reach(positions: readonly GroupPosition[], timeoutMs: number): Promise<void> {
     const waits = newestOf(positions).map(async ({ group, index }) => {
       const port = this.port(group);
-      await port.barrier({ level: 'AT_LEAST', token: port.tokenFor(index) }, deadlineMs);
+      await port.barrier({ level: 'AT_LEAST', token: port.tokenFor(index) }, timeoutMs);
     });
     await Promise.all(waits);
   }

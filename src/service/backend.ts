@@ -1,7 +1,7 @@
 /**
  * The interface through which the service layer and the APIs use a node. `src/node/backend` implements it.
  *
- * `deadlineMs` is the time that is left, in milliseconds. A method that takes longer rejects with a `NodeError`.
+ * `timeoutMs` is the time that is left, in milliseconds. A method that takes longer rejects with a `NodeError`.
  */
 import { type SealStatement, type SignedSeal } from '../proof/balance-proof';
 import type { ArchiveStatus } from '../archive/node-archiver';
@@ -51,9 +51,9 @@ export interface Streams {
    * Joins the named consumer as a new member.
    * @param stream empty for the default stream
    */
-  joinConsumer(consumer: string, stream: string, deadlineMs: number): Promise<ConsumerMembership>;
+  joinConsumer(consumer: string, stream: string, timeoutMs: number): Promise<ConsumerMembership>;
   /** Resets or deletes a named consumer. Rejects with CONSUMER_ACTIVE while the consumer has members. */
-  changeConsumer(change: ConsumerChange, deadlineMs: number): Promise<void>;
+  changeConsumer(change: ConsumerChange, timeoutMs: number): Promise<void>;
 }
 
 export interface AccountLocks {
@@ -74,7 +74,7 @@ export interface Cluster {
   status(options?: StatusOptions): NodeStatus;
   readiness(): Readiness;
   /** Checks all members, and resolves to the problems. A member that does not answer in time is one of them. */
-  health(deadlineMs: number): Promise<readonly HealthProblem[]>;
+  health(timeoutMs: number): Promise<readonly HealthProblem[]>;
   /** This node's audit of the books. Undefined until the node has a cluster. */
   readonly auditor?: Omit<Auditor, 'start' | 'stop'> | undefined;
   /** Returns the metrics in the Prometheus text exposition format 0.0.4. */
@@ -88,15 +88,15 @@ export interface Cluster {
    * Transfers leadership, and resolves to the name of the new leader. If `name` is empty, the leader picks its
    * successor.
    */
-  transferLeadership(name: string, deadlineMs: number): Promise<string>;
-  addMember(name: string, deadlineMs: number): Promise<void>;
-  removeMember(name: string, deadlineMs: number): Promise<void>;
+  transferLeadership(name: string, timeoutMs: number): Promise<string>;
+  addMember(name: string, timeoutMs: number): Promise<void>;
+  removeMember(name: string, timeoutMs: number): Promise<void>;
   /** Takes a snapshot of every partition of the ledger. Resolves to the index of partition 0's snapshot. */
   takeSnapshot(): Promise<number>;
   /** Begins a backup, which includes everything that was acknowledged before the call. */
-  backup(deadlineMs: number): Promise<RunningBackup>;
+  backup(timeoutMs: number): Promise<RunningBackup>;
   /** Sends an encoded API call to another member. Rejects with a CallError. Undefined if there is no peer transport. */
-  readonly forwardCall?: ((nodeId: string, call: Buffer, deadlineMs: number) => Promise<Buffer>) | undefined;
+  readonly forwardCall?: ((nodeId: string, call: Buffer, timeoutMs: number) => Promise<Buffer>) | undefined;
   /** Undefined if there is no peer transport. */
   readonly reconciliationLocks?: AccountLocks | undefined;
 }

@@ -78,7 +78,7 @@ export class ConsumerCoordinator {
   }
 
   /** Adds a member to the consumer. Rejects with a NodeError. */
-  async join(consumer: string, stream: string, deadlineMs: number): Promise<ConsumerMembership> {
+  async join(consumer: string, stream: string, timeoutMs: number): Promise<ConsumerMembership> {
     if (!isStreamName(consumer)) {
       const message = 'The name of a consumer has 1 to 128 letters, digits, ".", "_" and "-".';
       throw new NodeError('CONSUMER_NAME_INVALID', message, { field: 'consumer' });
@@ -87,7 +87,7 @@ export class ConsumerCoordinator {
     const heartbeat = (request: ConsumerHeartbeat, ms: number): Promise<HeartbeatResponse> =>
       this.heartbeat(request, ms);
     const memberOptions = { consumer, stream, name: newName(), heartbeat, now, signal, sessionTimeoutMs };
-    const member = await ConsumerMember.join(memberOptions, deadlineMs);
+    const member = await ConsumerMember.join(memberOptions, timeoutMs);
     this.localMemberReports();
     this.members.add(member);
     return member;
@@ -137,25 +137,25 @@ export class ConsumerCoordinator {
   }
 
   /** Resets or deletes a consumer through the leader of group 0. Rejects with a NodeError. */
-  async change(change: ConsumerChange, deadlineMs: number): Promise<void> {
+  async change(change: ConsumerChange, timeoutMs: number): Promise<void> {
     const { replica, call } = this.options;
     const { leaderId } = replica;
     if (leaderId === '') throw noLeaderError('no leader is known');
     try {
       if (leaderId === replica.id) await this.sessions.change(change);
-      else await call(leaderId, PEER_CALLS.consumerChange, encodeJson(change), deadlineMs);
+      else await call(leaderId, PEER_CALLS.consumerChange, encodeJson(change), timeoutMs);
     } catch (error) {
       throw nodeErrorOf(error);
     }
   }
 
-  private async heartbeat(heartbeat: ConsumerHeartbeat, deadlineMs: number): Promise<HeartbeatResponse> {
+  private async heartbeat(heartbeat: ConsumerHeartbeat, timeoutMs: number): Promise<HeartbeatResponse> {
     const { replica, call } = this.options;
     const { leaderId } = replica;
     if (leaderId === '') throw noLeaderError('no leader is known');
     try {
       if (leaderId === replica.id) return await this.sessions.heartbeat(heartbeat);
-      const response = await call(leaderId, PEER_CALLS.consumerHeartbeat, encodeJson(heartbeat), deadlineMs);
+      const response = await call(leaderId, PEER_CALLS.consumerHeartbeat, encodeJson(heartbeat), timeoutMs);
       return decodeBody(HEARTBEAT_RESPONSE_SCHEMA, response);
     } catch (error) {
       throw nodeErrorOf(error);

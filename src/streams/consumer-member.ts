@@ -12,7 +12,7 @@ export interface ConsumerMemberOptions {
   /** A random name that is unique to this member. */
   readonly name: string;
   /** Sends a heartbeat to the leader of group 0. Rejects with a NodeError. */
-  readonly heartbeat: (heartbeat: ConsumerHeartbeat, deadlineMs: number) => Promise<HeartbeatResponse>;
+  readonly heartbeat: (heartbeat: ConsumerHeartbeat, timeoutMs: number) => Promise<HeartbeatResponse>;
   /** Session timeout: if the leader gets no heartbeat for this long, it reassigns the member's partitions. */
   readonly sessionTimeoutMs: number;
   /** Monotonic clock in milliseconds. */
@@ -63,9 +63,9 @@ export class ConsumerMember implements ConsumerMembership {
    * Joins a consumer as a new member. Rejects with a NodeError if the cluster does not accept the member before the
    * deadline.
    */
-  static async join(options: ConsumerMemberOptions, deadlineMs: number): Promise<ConsumerMember> {
+  static async join(options: ConsumerMemberOptions, timeoutMs: number): Promise<ConsumerMember> {
     const member = new ConsumerMember(options);
-    const deadline = options.now() + deadlineMs;
+    const deadline = options.now() + timeoutMs;
     for (;;) {
       try {
         await member.heartbeat(Math.min(HEARTBEAT_DEADLINE_MS, deadline - options.now()));
@@ -157,13 +157,13 @@ export class ConsumerMember implements ConsumerMembership {
     }
   }
 
-  private async heartbeat(deadlineMs: number): Promise<void> {
+  private async heartbeat(timeoutMs: number): Promise<void> {
     const leaves = this.isLeaving;
     const sentAt = this.options.now();
     this.round += 1;
     this.giveBackUnretained();
     const heartbeat = { ...this.report(), gaveBack: this.positionsOf(this.gaveBack), leaves };
-    const response = await this.options.heartbeat(heartbeat, deadlineMs);
+    const response = await this.options.heartbeat(heartbeat, timeoutMs);
     this.lastAckedHeartbeatAt = sentAt;
     this.createdAt = response.createdAt;
     this.isAlone = response.isAlone;

@@ -508,7 +508,7 @@ describe('a strict chart and a closed period', () => {
         { kind: 'set_chart', ledger: 'USD', strict: true, entries: [{ pattern: 'other:*', ...entry }], revision: 0 },
         { kind: 'close_period', ledger: 'USD', before: BEFORE, salt: Buffer.alloc(32) },
       ],
-      { subject: 'root', deadlineMs: 60_000 },
+      { subject: 'root', timeoutMs: 60_000 },
     );
   });
 

@@ -30,7 +30,7 @@ function pay(id: string, fields: Partial<TransferCommand> = {}, options: Partial
     flags: 0,
     ...fields,
   };
-  return coalescer.submit([command], { subject: '', deadlineMs: 60_000, ...options });
+  return coalescer.submit([command], { subject: '', timeoutMs: 60_000, ...options });
 }
 
 const chunks = () => port.submitted.map(({ subject, count }) => [subject, count]);
@@ -49,7 +49,7 @@ test('concurrent calls share a chunk, and each gets its own outcome and offset',
 
 test('a call with another deadline gets its own chunk, after the calls before it', async () => {
   const deadlines = [60_000, 59_999, 1_000, 60_000];
-  const results = await Promise.all(deadlines.map((deadlineMs, i) => pay(`id-${i}`, {}, { deadlineMs })));
+  const results = await Promise.all(deadlines.map((timeoutMs, i) => pay(`id-${i}`, {}, { timeoutMs })));
   expect(port.submitted.map(({ count }) => count)).toEqual([2, 1, 1]);
   expect(results.map(({ offset }) => offset - results[0]!.offset)).toEqual([0, 1, 2, 3]);
 });

@@ -84,15 +84,15 @@ export class InMemoryServer {
         this.reads += 1;
         return shared.runDryRun(work);
       },
-      barrier: async (consistency, deadlineMs) => {
+      barrier: async (consistency, timeoutMs) => {
         this.reads += 1;
         await this.beforeRead();
-        await shared.barrier(consistency, deadlineMs);
+        await shared.barrier(consistency, timeoutMs);
       },
-      readRecords: async (from, maxBytes, deadlineMs) => {
+      readRecords: async (from, maxBytes, timeoutMs) => {
         this.reads += 1;
         await this.beforeRead();
-        return shared.readRecords(from, maxBytes, deadlineMs);
+        return shared.readRecords(from, maxBytes, timeoutMs);
       },
       servers: () => this.cluster.servers(),
       transferLeadership: async (name) => {

@@ -17,7 +17,7 @@ beforeEach(async () => {
   await partitions.submit(...[...'abe'].map((name) => openAccount(name)), openAccount('f', { max: '0' }));
   const first = partitions.groups[0]!;
   const backend = { ledger: partitions.ledger, streams: first, cluster: first };
-  server = await new GrpcTestServer({ backend }, { limits: { deadlineMs: 400 } }).listen();
+  server = await new GrpcTestServer({ backend }, { limits: { timeoutMs: 400 } }).listen();
   first.servers = () => [{ id: 'node-1', rpcAddr: server.address, isLeader: true }];
   client = await LedgerClient.connect({ addresses: [server.address], timeoutMs: 120_000 });
 });

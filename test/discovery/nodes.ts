@@ -122,7 +122,7 @@ export function eventually(
   condition: () => boolean,
   what: string,
   explain?: () => string,
-  deadlineMs = 60_000,
+  timeoutMs = 60_000,
 ): Promise<void> {
-  return until(what, condition, explain, deadlineMs);
+  return until(what, condition, explain, timeoutMs);
 }

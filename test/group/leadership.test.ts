@@ -12,13 +12,13 @@ class World {
   failure: Error | undefined;
   heard = [2, 3, 4];
   readonly transfers: string[] = [];
-  readonly calls: { to: string; method: number; name: unknown; deadlineMs: number }[] = [];
+  readonly calls: { to: string; method: number; name: unknown; timeoutMs: number }[] = [];
 
   readonly leadership = new Leadership({
     replica: this,
     severityOf: () => 0,
-    call: async (to, method, body, deadlineMs) => {
-      this.calls.push({ to, method, name: decodeJson(body)['name'], deadlineMs });
+    call: async (to, method, body, timeoutMs) => {
+      this.calls.push({ to, method, name: decodeJson(body)['name'], timeoutMs });
       if (this.failure) throw this.failure;
       return encodeJson({});
     },
@@ -89,7 +89,7 @@ describe('Leadership', () => {
     test('the request is forwarded to the leader', async () => {
       await world.leadership.handOver(nameOf(3), 700);
       expect(world.calls).toEqual([
-        { to: idOf(2), method: PEER_CALLS.transferLeadership, name: nameOf(3), deadlineMs: 700 },
+        { to: idOf(2), method: PEER_CALLS.transferLeadership, name: nameOf(3), timeoutMs: 700 },
       ]);
       expect(world.transfers).toEqual([]);
     });

@@ -56,8 +56,8 @@ describe('PeerRecords', () => {
   const history = (peers: Readonly<Record<string, Peer>> = {}): PeerRecords =>
     new PeerRecords({
       peers: () => Object.keys(peers),
-      call: async (to, method, body, deadlineMs) => {
-        asked.push([to, deadlineMs]);
+      call: async (to, method, body, timeoutMs) => {
+        asked.push([to, timeoutMs]);
         return (peers[to] as Peer)(method, body);
       },
       events,

@@ -10,14 +10,14 @@ class FakeReplica {
   failure: Error | undefined;
   readonly asked: string[] = [];
 
-  async linearizable(deadlineMs: number): Promise<void> {
-    this.asked.push(`linearizable within ${deadlineMs}`);
+  async linearizable(timeoutMs: number): Promise<void> {
+    this.asked.push(`linearizable within ${timeoutMs}`);
     if (this.failure) throw this.failure;
     this.age = 0;
   }
 
-  async waitApplied(index: number, deadlineMs: number): Promise<void> {
-    this.asked.push(`applied ${index} within ${deadlineMs}`);
+  async waitApplied(index: number, timeoutMs: number): Promise<void> {
+    this.asked.push(`applied ${index} within ${timeoutMs}`);
     if (this.failure) throw this.failure;
   }
 

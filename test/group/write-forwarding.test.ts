@@ -96,7 +96,7 @@ describe('WriteForwarding', () => {
     world = new World();
   });
   const within = (ms: number): Deadline => new Deadline({ now: () => world.now }, ms);
-  const submit = (deadlineMs = 1_000): Promise<Committed> => world.path.submit(REQUEST, within(deadlineMs));
+  const submit = (timeoutMs = 1_000): Promise<Committed> => world.path.submit(REQUEST, within(timeoutMs));
 
   describe('on the leader', () => {
     test('goes to its own replica, with the deadline, and names the leader', async () => {

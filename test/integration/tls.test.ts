@@ -123,7 +123,7 @@ describe('a cluster with TLS', () => {
       const node = new TestNode({ environment: { secure, identity } });
       try {
         const unknownMethod = 65_000;
-        const options = { deadlineMs: 30_000 };
+        const options = { timeoutMs: 30_000 };
         await node.transport.callAddress(cluster.addresses[0], unknownMethod, Buffer.alloc(0), options);
       } catch (error) {
         return `${error.reason}: ${error.message}`;

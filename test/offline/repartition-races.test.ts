@@ -159,7 +159,7 @@ test('a payment that is in flight at midnight counts in its week, but not in the
   const midnight = Date.UTC(2026, 0) * 1000;
   const world = new World(newPartitions({}), midnight - PHASE);
   const submit = (...commands: Command[]) =>
-    world.run(world.ledger.submit(commands, { subject: '', deadlineMs: 8_000 }));
+    world.run(world.ledger.submit(commands, { subject: '', timeoutMs: 8_000 }));
   await submit(createLedger('USD'));
   await submit(
     {
@@ -186,8 +186,7 @@ test.each([undefined, 1])(
   'a long transaction with ids for partition %s is separated only if they are not placed',
   async (home) => {
     const world = new World(newPartitions({ partitions: 1 }), Date.UTC(2026, 0) * 1000);
-    const submit = (commands: Command[]) =>
-      world.run(world.ledger.submit(commands, { subject: '', deadlineMs: 8_000 }));
+    const submit = (commands: Command[]) => world.run(world.ledger.submit(commands, { subject: '', timeoutMs: 8_000 }));
     await submit([createLedger('USD'), openAccount('a', { min: 'none' }), openAccount('b')]);
     const [id, size] = [{ kind: 'text', text: 'payroll' } as const, 1_001];
     const payment = transfer({ id: uuid(1), from: 'a', to: 'b', amount: '1' });

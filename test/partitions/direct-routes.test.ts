@@ -26,7 +26,7 @@ function pay(from: string, to: string, amount = '1', id = uuidForPartition(parti
 }
 
 async function submitEncoded(...commands: Command[]): Promise<readonly OutcomeRow[]> {
-  const options = { subject: '', deadlineMs: 20_000 };
+  const options = { subject: '', timeoutMs: 20_000 };
   return (await partitions.ledger.submitRecords([encodeCommands(commands)], commands.length, options)).outcomes;
 }
 

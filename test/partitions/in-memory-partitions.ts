@@ -80,7 +80,7 @@ export class InMemoryPartitions {
   }
 
   async submit(...commands: Command[]): Promise<readonly Outcome[]> {
-    return (await this.ledger.submit(commands, { subject: '', deadlineMs: DEADLINE_MS })).outcomes;
+    return (await this.ledger.submit(commands, { subject: '', timeoutMs: DEADLINE_MS })).outcomes;
   }
 
   /** Submits the commands, and returns the names of their results. Replays are marked. */

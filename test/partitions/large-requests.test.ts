@@ -32,7 +32,7 @@ const longName = (role: string, i: number): string => `${role} ${i} `.padEnd(128
 
 async function distinctResults(commands: Command[]): Promise<string[]> {
   expect(chunkOf(commands).length).toBeLessThanOrEqual(DEFAULT_LIMITS.batchBytes);
-  const { outcomes } = await partitions.ledger.submit(commands, { subject: 'shop', deadlineMs: DEADLINE_MS });
+  const { outcomes } = await partitions.ledger.submit(commands, { subject: 'shop', timeoutMs: DEADLINE_MS });
   return [...new Set(outcomes.map(nameOf))];
 }
 

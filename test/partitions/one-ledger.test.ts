@@ -126,7 +126,7 @@ describe.each(PROTOCOL_VERSIONS)('under rules version %i', (rules) => {
         { id: bytes, debitHandle, creditHandle, amount: 1n, userData: 0n, code: 0, flags: 0 },
       ]);
       const held = partitions.holdBack(0, 'transfer');
-      const late = partitions.ledger.submitRows(rows, { subject: '', deadlineMs: 60_000 });
+      const late = partitions.ledger.submitRows(rows, { subject: '', timeoutMs: 60_000 });
       await held.arrived;
       expect(await partitions.results(pay(id, 'd', 'h'))).toEqual(['ok']);
       held.release();

@@ -85,7 +85,7 @@ test("the token of a repeated plain transfer covers the payee's partition", asyn
   const submit = async () => {
     const { outcomes, token } = await partitions.ledger.submit([pay('x', 'd', 'c')], {
       subject: '',
-      deadlineMs: 60_000,
+      timeoutMs: 60_000,
     });
     const positions = decodePositions(partitions.source.clusterId, token) as GroupPosition[];
     return { outcome: outcomes[0], index: positions.find(({ group }) => group === 2)?.index };
@@ -213,7 +213,7 @@ describe('packed rows', () => {
       .map((text) => text.split(' '))
       .map(([from, to, cents], i) => packed(i, handle(from!), handle(to!), BigInt(cents!)));
     const outcomes = decodeRows(
-      (await partitions.ledger.submitRows(encodePackedRows(rows), { subject: '', deadlineMs: 60_000 })).outcomes,
+      (await partitions.ledger.submitRows(encodePackedRows(rows), { subject: '', timeoutMs: 60_000 })).outcomes,
     );
     for (const [i, { debitHandle, creditHandle, amount }] of rows.entries())
       if (nameOf(outcomes[i]!).startsWith('ok'))

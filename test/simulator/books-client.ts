@@ -119,9 +119,9 @@ export class BooksClient {
     const { drawer, random, sim } = this;
     for (let left = attempts; left > 0; left -= 1) {
       const node = drawer.flows.pick(sim.nodes.filter(({ duty }) => duty !== 'spare'));
-      const deadlineMs = 20 + random.below(MAX_DEADLINE_MS);
-      const attempt = await sim.requests.attempt(node, deadlineMs + 50, ({ service }) =>
-        service.ledger.submit(commands, { subject: '', deadlineMs }),
+      const timeoutMs = 20 + random.below(MAX_DEADLINE_MS);
+      const attempt = await sim.requests.attempt(node, timeoutMs + 50, ({ service }) =>
+        service.ledger.submit(commands, { subject: '', timeoutMs }),
       );
       if (attempt.kind === 'answer') {
         const { outcomes } = attempt.value;

@@ -43,12 +43,12 @@ export class Calls {
     private readonly calleeAt: (address: string) => Callee | undefined,
   ) {}
 
-  call(caller: Caller, to: Called, method: number, body: Buffer, deadlineMs: number): Promise<AddressResponse> {
+  call(caller: Caller, to: Called, method: number, body: Buffer, timeoutMs: number): Promise<AddressResponse> {
     const machine = this.machineAt(to.address);
     const { life, name } = caller;
     return new Promise((resolve, reject) => {
       const copy = Buffer.from(body);
-      const cancelTimeout = life.after(deadlineMs * MILLISECOND, () => reject(noAnswer()));
+      const cancelTimeout = life.after(timeoutMs * MILLISECOND, () => reject(noAnswer()));
       const finish = (settle: () => void): void => {
         cancelTimeout();
         settle();
@@ -66,7 +66,7 @@ export class Calls {
         };
         callee.life.run(() => {
           const peer = { clusterId: '', nodeId: callee.id, nodeName: callee.name };
-          this.serve(callee, { from: caller.id, group: to.group, method }, copy, deadlineMs).then(
+          this.serve(callee, { from: caller.id, group: to.group, method }, copy, timeoutMs).then(
             (answer) => back(() => resolve({ peer, body: Buffer.from(answer) })),
             (error: unknown) => back(() => reject(remote(error))),
           );
@@ -85,7 +85,7 @@ export class Calls {
     callee: Callee,
     { from, group, method }: CallHead,
     body: Buffer,
-    deadlineMs: number,
+    timeoutMs: number,
   ): Promise<Buffer> {
     return callee.handlerOf(
       group,
@@ -95,7 +95,7 @@ export class Calls {
       peer: { clusterId: '', nodeId: from, nodeName: '' },
       group,
       body,
-      deadline: this.time.now / MILLISECOND + deadlineMs,
+      deadline: this.time.now / MILLISECOND + timeoutMs,
     });
   }
 }

@@ -78,9 +78,9 @@ export class CrossTransferClient {
    */
   async attempt(commands: readonly Command[]): Promise<CommandResults['outcomes'] | undefined> {
     const node = this.pick(this.world.nodes.filter(({ duty }) => duty !== 'spare'));
-    const deadlineMs = 20 + this.random.below(MAX_DEADLINE_MS);
-    const attempt = await this.world.requests.attempt(node, deadlineMs + 50, ({ service }) =>
-      service.ledger.submit(commands, { subject: '', deadlineMs }),
+    const timeoutMs = 20 + this.random.below(MAX_DEADLINE_MS);
+    const attempt = await this.world.requests.attempt(node, timeoutMs + 50, ({ service }) =>
+      service.ledger.submit(commands, { subject: '', timeoutMs }),
     );
     return attempt.kind === 'answer' ? attempt.value.outcomes : undefined;
   }

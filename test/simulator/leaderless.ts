@@ -5,10 +5,10 @@ import type { SimNode } from './sim-node';
 /** Long enough for a client's first calls to reach the followers, and too short for an election. */
 export const UNHEARD_SECONDS = 0.12;
 /**
- * A node waits `deadlineMs` for a leader before it rejects a write. With this timeout, the client gives up during the
+ * A node waits `timeoutMs` for a leader before it rejects a write. With this timeout, the client gives up during the
  * backoff that follows.
  */
-export const OUTAGE_TIMEOUT_MS = DEFAULT_LIMITS.deadlineMs + 400;
+export const OUTAGE_TIMEOUT_MS = DEFAULT_LIMITS.timeoutMs + 400;
 export const LEADERLESS_SECONDS = OUTAGE_TIMEOUT_MS / 1_000 + 0.5;
 
 /**

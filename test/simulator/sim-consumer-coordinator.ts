@@ -16,7 +16,7 @@ export function simConsumerCoordinator(
   const coordinator = new ConsumerCoordinator({
     replica,
     catalog: () => state.reader.catalog,
-    call: (to, method, body, deadlineMs) => transport.call(to, group, method, body, { deadlineMs }),
+    call: (to, method, body, timeoutMs) => transport.call(to, group, method, body, { timeoutMs }),
     others: () => replica.status().configuration.servers.flatMap(({ id }) => (id === machine.id ? [] : [id])),
     hasEnded: (node) => machine.knowsEnded(node),
     now: timers.now,

@@ -177,7 +177,7 @@ class VirtualTimeServer extends GrpcApi {
   }
 
   override budgetFor(timeoutMs: number): Budget {
-    return { ...budgetOf(timeoutMs, this.limits.deadlineMs), timeoutMs: Infinity };
+    return { ...budgetOf(timeoutMs, this.limits.timeoutMs), timeoutMs: Infinity };
   }
 
   override stepBudget(call: object): Budget {

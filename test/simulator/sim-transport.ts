@@ -66,14 +66,14 @@ export class SimTransport {
     group: number,
     method: number,
     body: Buffer,
-    { deadlineMs }: { readonly deadlineMs: number },
+    { timeoutMs }: { readonly timeoutMs: number },
   ): Promise<Buffer> {
     const address = this.addresses.get(to);
     if (address === undefined) {
       throw new CallError('UNAVAILABLE', 'PEER_UNREACHABLE', `no address is known of ${to}`, { sent: false });
     }
     const sentAt = this.world.time.now;
-    const response = await this.world.calls.call(this.caller(), { address, id: to, group }, method, body, deadlineMs);
+    const response = await this.world.calls.call(this.caller(), { address, id: to, group }, method, body, timeoutMs);
     if (method === PEER_CALLS.replica) this.remoteReads.answered(group, sentAt, this.world.time.now, response.body);
     return response.body;
   }
@@ -82,9 +82,9 @@ export class SimTransport {
     address: string,
     method: number,
     body: Buffer,
-    { deadlineMs }: AddressCallOptions,
+    { timeoutMs }: AddressCallOptions,
   ): Promise<AddressResponse> {
-    return this.world.calls.call(this.caller(), { address, id: undefined, group: 0 }, method, body, deadlineMs);
+    return this.world.calls.call(this.caller(), { address, id: undefined, group: 0 }, method, body, timeoutMs);
   }
 
   private caller() {

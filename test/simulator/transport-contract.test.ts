@@ -46,9 +46,9 @@ class SimulatedEnd implements TransportEnd {
     });
   }
 
-  async call(to: string, method: number, body: Buffer, deadlineMs: number): Promise<Buffer> {
+  async call(to: string, method: number, body: Buffer, timeoutMs: number): Promise<Buffer> {
     const caller = { life: this.life, name: this.id, id: this.id };
-    return (await this.calls.call(caller, { address: to, id: to, group: 0 }, method, body, deadlineMs)).body;
+    return (await this.calls.call(caller, { address: to, id: to, group: 0 }, method, body, timeoutMs)).body;
   }
 
   handle(method: number, handler: CallHandler): void {

@@ -34,9 +34,9 @@ export class LogFollower {
   }
 
   /** Resolves when the log has been read up to its current end. */
-  async untilEnd(deadlineMs: number): Promise<void> {
+  async untilEnd(timeoutMs: number): Promise<void> {
     const { nextOffset } = await this.client.logRange();
-    const deadline = performance.now() + deadlineMs;
+    const deadline = performance.now() + timeoutMs;
     while (this.nextOffset < nextOffset && performance.now() < deadline) {
       await new Promise((resolve) => setTimeout(resolve, 20));
     }

@@ -88,11 +88,11 @@ export function call<Request, Response>(
   client: Client,
   method: MethodDefinition<Request, Response>,
   request: Request,
-  options: { deadlineMs?: number } = {},
+  options: { timeoutMs?: number } = {},
 ): Promise<Answered<Response>> {
   return new Promise((resolve, reject) => {
     let metadata = new Metadata();
-    const deadline = Date.now() + (options.deadlineMs ?? 60_000);
+    const deadline = Date.now() + (options.timeoutMs ?? 60_000);
     client
       .makeUnaryRequest(
         method.path,

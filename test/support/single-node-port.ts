@@ -134,12 +134,12 @@ export class SingleNodePort implements GroupPort, Streams, Cluster {
     return group;
   }
 
-  joinConsumer(consumer: string, stream: string, deadlineMs: number): Promise<ConsumerMembership> {
-    return this.consumers.join(consumer, stream, deadlineMs);
+  joinConsumer(consumer: string, stream: string, timeoutMs: number): Promise<ConsumerMembership> {
+    return this.consumers.join(consumer, stream, timeoutMs);
   }
 
-  changeConsumer(change: ConsumerChange, deadlineMs: number): Promise<void> {
-    return this.consumers.change(change, deadlineMs);
+  changeConsumer(change: ConsumerChange, timeoutMs: number): Promise<void> {
+    return this.consumers.change(change, timeoutMs);
   }
 
   get ledger(): LedgerState['reader'] {
@@ -196,7 +196,7 @@ export class SingleNodePort implements GroupPort, Streams, Cluster {
       readExtras: noSpillStore,
     };
     return this.dryRuns.begin(request, {
-      barrier: () => this.barrier(request.consistency, request.deadlineMs),
+      barrier: () => this.barrier(request.consistency, request.timeoutMs),
       sources: async () => [{ hashSeed: 0, frames: this.state.snapshot(), close: () => undefined, ...nothing }],
       position: () => this.position(),
     });
@@ -250,7 +250,7 @@ export class SingleNodePort implements GroupPort, Streams, Cluster {
     }
   }
 
-  async barrier(consistency: Consistency, _deadlineMs: number): Promise<void> {
+  async barrier(consistency: Consistency, _timeoutMs: number): Promise<void> {
     await this.beforeRead(consistency);
     if (consistency.level !== 'AT_LEAST') return;
     const index = /^t(\d+)$/.exec(consistency.token)?.[1];
@@ -266,7 +266,7 @@ export class SingleNodePort implements GroupPort, Streams, Cluster {
     return `t${index}`;
   }
 
-  async readRecords(from: number, maxBytes: number, _deadlineMs: number): Promise<RecordPage> {
+  async readRecords(from: number, maxBytes: number, _timeoutMs: number): Promise<RecordPage> {
     const page: LogRecordView[] = [];
     const nextOffset = this.state.nextOffset;
     if (from >= this.firstOffset) {
@@ -299,7 +299,7 @@ export class SingleNodePort implements GroupPort, Streams, Cluster {
     return this.waiting.size;
   }
 
-  async leaderOffset(_deadlineMs: number): Promise<number> {
+  async leaderOffset(_timeoutMs: number): Promise<number> {
     return this.state.nextOffset;
   }
 
@@ -335,7 +335,7 @@ export class SingleNodePort implements GroupPort, Streams, Cluster {
     return { groups: [group], projectionLagRecords: 0, projection: 'off', disk: { full: false, freeBytes: 5 << 20 } };
   }
 
-  async transferLeadership(name: string, _deadlineMs: number): Promise<string> {
+  async transferLeadership(name: string, _timeoutMs: number): Promise<string> {
     if (name === '' || name === 'node-1') return 'node-1';
     throw new NodeError('MEMBER_NOT_FOUND', `The cluster has no voter named ${JSON.stringify(name)}.`);
   }
@@ -353,7 +353,7 @@ export class SingleNodePort implements GroupPort, Streams, Cluster {
     return this.index;
   }
 
-  backup(_deadlineMs: number): Promise<RunningBackup> {
+  backup(_timeoutMs: number): Promise<RunningBackup> {
     return Promise.reject(
       new NodeError('NOT_READY', 'This node has no files to back up.', { code: 'FAILED_PRECONDITION' }),
     );

@@ -88,7 +88,7 @@ class DryRunSession {
     const { budget, quotaOwner: caller } = api.contextOf(call, api.stepBudget(call));
     const lifetimeTimer = setTimeout(() => endController.abort(tooLongError(limits.dryRunLifeMs)), limits.dryRunLifeMs);
     try {
-      const dryRun = await node.ledger.beginDryRun({ caller, consistency, deadlineMs: budget.workMs, limits, signal });
+      const dryRun = await node.ledger.beginDryRun({ caller, consistency, timeoutMs: budget.workMs, limits, signal });
       await this.answerAll(dryRun, firstRequest).finally(() => dryRun.close());
     } finally {
       clearTimeout(lifetimeTimer);

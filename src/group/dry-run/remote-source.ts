@@ -5,8 +5,8 @@ import { type RemoteDryRunSource } from './dry-run-source';
 const CALL_TIMEOUT_MS = 30_000;
 
 /** Captures the state of another node's replica. Rejects with a NodeError. */
-export async function remoteDryRunSource(call: CallReplica, deadlineMs: number): Promise<RemoteDryRunSource> {
-  const { number, hashSeed, archived: spilled, chain } = await call('beginCopy', [], deadlineMs);
+export async function remoteDryRunSource(call: CallReplica, timeoutMs: number): Promise<RemoteDryRunSource> {
+  const { number, hashSeed, archived: spilled, chain } = await call('beginCopy', [], timeoutMs);
   const nextPiece = (): Promise<Uint8Array | undefined> => call('copyPiece', [number], CALL_TIMEOUT_MS);
   async function* pieces(): AsyncGenerator<Uint8Array, void> {
     for (let piece = await nextPiece(); piece; piece = await nextPiece()) yield new Uint8Array(piece);

@@ -61,10 +61,10 @@ interface QueriedGroup {
 export async function localPosition(
   group: QueriedGroup,
   { consistency, offset = -1 }: PositionQuery,
-  deadlineMs: number,
+  timeoutMs: number,
 ): Promise<MemberPosition> {
-  const deadline = performance.now() + deadlineMs;
-  if (consistency) await group.barrier.wait(consistency, deadlineMs);
+  const deadline = performance.now() + timeoutMs;
+  if (consistency) await group.barrier.wait(consistency, timeoutMs);
   const { machine, replica, records, appliedSignal } = group;
   while (machine.nextOffset <= offset && performance.now() < deadline)
     await appliedSignal.next(deadline - performance.now());
@@ -85,10 +85,10 @@ export async function localPosition(
 const RESPONSE_TIME_FRACTION = 0.1;
 
 /** Answers a peer's query for this member's log position (PEER_CALLS.position). */
-export async function servePosition(group: QueriedGroup, body: Buffer, deadlineMs: number): Promise<Buffer> {
+export async function servePosition(group: QueriedGroup, body: Buffer, timeoutMs: number): Promise<Buffer> {
   const query = decodeBody(POSITION_QUERY_SCHEMA, body);
   try {
-    return encodeJson(await localPosition(group, query, deadlineMs * (1 - RESPONSE_TIME_FRACTION)));
+    return encodeJson(await localPosition(group, query, timeoutMs * (1 - RESPONSE_TIME_FRACTION)));
   } catch (error) {
     throwAsCallError(error);
   }

@@ -45,10 +45,10 @@ export class BackupSender {
     private readonly scheduler: Scheduler,
   ) {}
 
-  async serve(body: Buffer, deadlineMs: number): Promise<Buffer> {
+  async serve(body: Buffer, timeoutMs: number): Promise<Buffer> {
     try {
       const { number, isOver } = decodeBody(BACKUP_REQUEST_SCHEMA, body);
-      if (number === undefined) return await this.begin(deadlineMs);
+      if (number === undefined) return await this.begin(timeoutMs);
       if (!isOver) return await this.next(number);
       await this.end(number);
       return END_OF_BACKUP;
@@ -57,8 +57,8 @@ export class BackupSender {
     }
   }
 
-  private async begin(deadlineMs: number): Promise<Buffer> {
-    const running = await this.backup.begin(deadlineMs);
+  private async begin(timeoutMs: number): Promise<Buffer> {
+    const running = await this.backup.begin(timeoutMs);
     const number = ++this.lastBackupNumber;
     const stopIdleTimer = this.scheduler.every(IDLE_TIMEOUT_MS, () => {
       if (this.current?.wasRequestedRecently === false) void this.end(number);
@@ -97,12 +97,12 @@ export class BackupSender {
 export async function backupFromMember(
   members: readonly NodeId[],
   call: CallMember,
-  deadlineMs: number,
+  timeoutMs: number,
 ): Promise<RunningBackup> {
   let lastError: unknown = 'none of its members is alive';
   for (const member of members) {
     try {
-      const response = await call(member, PEER_CALLS.backup, encodeJson({}), deadlineMs);
+      const response = await call(member, PEER_CALLS.backup, encodeJson({}), timeoutMs);
       const { number, expectedBytes } = decodeBody(BACKUP_STARTED_SCHEMA, response);
       const callBackupSender = (rest: z.input<typeof BACKUP_REQUEST_SCHEMA>): Promise<Buffer> =>
         call(member, PEER_CALLS.backup, encodeJson({ number, ...rest }), PIECE_TIMEOUT_MS);

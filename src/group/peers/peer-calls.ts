@@ -86,7 +86,7 @@ export const PEER_CALLS = {
 } as const;
 
 /** Calls another member of the group with one of PEER_CALLS. Rejects with CallError. */
-export type CallMember = (to: NodeId, method: number, body: Buffer, deadlineMs: number) => Promise<Buffer>;
+export type CallMember = (to: NodeId, method: number, body: Buffer, timeoutMs: number) => Promise<Buffer>;
 
 /** Like CallMember, with a short fixed timeout, for queries that can be retried later. */
 export type QueryMember = (to: NodeId, method: number, body: Buffer) => Promise<Buffer>;

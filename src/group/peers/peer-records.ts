@@ -40,9 +40,9 @@ export class PeerRecords {
   constructor(private readonly options: PeerRecordsOptions) {}
 
   /** Fetches records from the first peer that has them. Resolves to undefined if no peer does. */
-  async records(from: number, maxBytes: number, deadlineMs: number): Promise<RecordPage | undefined> {
+  async records(from: number, maxBytes: number, timeoutMs: number): Promise<RecordPage | undefined> {
     const body = encodeJson({ from, maxBytes: Math.min(maxBytes, MAX_PEER_BYTES) });
-    return this.firstResponse(PEER_CALLS.records, body, deadlineMs, (response) => {
+    return this.firstResponse(PEER_CALLS.records, body, timeoutMs, (response) => {
       const page = decodeRecordPage(response);
       if (page.records.some(({ offset }, at) => offset !== from + at)) {
         throw new PeerBodyError(`A peer was asked for the records from offset ${from} on, but sent others.`);
@@ -85,11 +85,11 @@ export class PeerRecords {
   private async firstResponse<T>(
     method: number,
     body: Buffer,
-    deadlineMs: number,
+    timeoutMs: number,
     read: (response: Buffer) => T | undefined,
   ): Promise<T | undefined> {
     const { peers, call, events, now } = this.options;
-    const deadline = now() + deadlineMs;
+    const deadline = now() + timeoutMs;
     for (const peer of peers()) {
       const remainingMs = deadline - now();
       if (remainingMs <= 0) return undefined;

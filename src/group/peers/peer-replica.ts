@@ -50,13 +50,13 @@ export function setupProgressOf(reader: LedgerReader): SetupProgress {
 export async function serveReplicaCall(
   { calls, replica, machine }: ReplicaCallTarget,
   body: Buffer,
-  deadlineMs: number,
+  timeoutMs: number,
 ): Promise<Buffer> {
   const { name, args, minIndex } = decodeValue(body) as ReplicaRequest;
   if (!isCallName(name)) throw new PeerBodyError(`A peer made the unknown call ${JSON.stringify(name)}.`);
   try {
-    if (replica.appliedIndex < minIndex) await replica.waitApplied(minIndex, deadlineMs);
-    const value: unknown = await callDirectly(calls)(name, args as never, deadlineMs);
+    if (replica.appliedIndex < minIndex) await replica.waitApplied(minIndex, timeoutMs);
+    const value: unknown = await callDirectly(calls)(name, args as never, timeoutMs);
     const { appliedIndex, leaderId: leader } = replica;
     return encodeValue({
       value,

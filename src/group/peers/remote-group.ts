@@ -118,8 +118,8 @@ export class RemoteGroup implements GroupPort {
     return this.writes.submit(request, deadline);
   }
 
-  async barrier(consistency: Consistency, deadlineMs: number): Promise<void> {
-    await this.queryWithRetries({ consistency }, deadlineMs);
+  async barrier(consistency: Consistency, timeoutMs: number): Promise<void> {
+    await this.queryWithRetries({ consistency }, timeoutMs);
   }
 
   position(): NodePosition {
@@ -131,9 +131,9 @@ export class RemoteGroup implements GroupPort {
     return encodeToken(this.options.clusterId(), { group: this.options.group, index });
   }
 
-  async readRecords(from: number, maxBytes: number, deadlineMs: number): Promise<RecordPage> {
-    const deadline = this.now() + deadlineMs;
-    if (from >= this.lastPosition.nextOffset) await this.queryWithRetries({}, deadlineMs);
+  async readRecords(from: number, maxBytes: number, timeoutMs: number): Promise<RecordPage> {
+    const deadline = this.now() + timeoutMs;
+    if (from >= this.lastPosition.nextOffset) await this.queryWithRetries({}, timeoutMs);
     const { firstOffset, nextOffset } = this.lastPosition;
     if (from >= nextOffset) return { records: [], firstOffset, nextOffset };
     const remainingMs = Math.max(1, deadline - this.now());
@@ -167,8 +167,8 @@ export class RemoteGroup implements GroupPort {
     }
   }
 
-  async leaderOffset(deadlineMs: number): Promise<number> {
-    return (await this.queryWithRetries({ consistency: { level: 'LINEARIZABLE' } }, deadlineMs)).nextOffset;
+  async leaderOffset(timeoutMs: number): Promise<number> {
+    return (await this.queryWithRetries({ consistency: { level: 'LINEARIZABLE' } }, timeoutMs)).nextOffset;
   }
 
   leaderId(): NodeId {
@@ -176,13 +176,13 @@ export class RemoteGroup implements GroupPort {
   }
 
   /** Resolves to the position of another member that has applied everything committed before the call. */
-  newestPosition(deadlineMs: number): Promise<MemberPosition> {
-    return this.queryMembers({ consistency: { level: 'LINEARIZABLE' } }, deadlineMs);
+  newestPosition(timeoutMs: number): Promise<MemberPosition> {
+    return this.queryMembers({ consistency: { level: 'LINEARIZABLE' } }, timeoutMs);
   }
 
   /** Resolves to the position of any other member, even if the group has no leader. */
-  anyPosition(deadlineMs: number): Promise<MemberPosition> {
-    return this.queryMembers({}, deadlineMs);
+  anyPosition(timeoutMs: number): Promise<MemberPosition> {
+    return this.queryMembers({}, timeoutMs);
   }
 
   /** Wakes all waiters. Called when this node stops. */
@@ -220,12 +220,12 @@ export class RemoteGroup implements GroupPort {
   }
 
   /** Queries the position, and retries until a member responds or the deadline passes. Rejects with NodeError. */
-  private queryWithRetries(query: PositionQuery, deadlineMs: number): Promise<MemberPosition> {
-    return this.withRetries(deadlineMs, (remainingMs) => this.queryOnce(query, remainingMs));
+  private queryWithRetries(query: PositionQuery, timeoutMs: number): Promise<MemberPosition> {
+    return this.withRetries(timeoutMs, (remainingMs) => this.queryOnce(query, remainingMs));
   }
 
-  protected async withRetries<T>(deadlineMs: number, attempt: (remainingMs: number) => Promise<T>): Promise<T> {
-    const deadline = this.now() + deadlineMs;
+  protected async withRetries<T>(timeoutMs: number, attempt: (remainingMs: number) => Promise<T>): Promise<T> {
+    const deadline = this.now() + timeoutMs;
     for (;;) {
       this.options.assertRunning();
       try {
@@ -237,16 +237,16 @@ export class RemoteGroup implements GroupPort {
     }
   }
 
-  private async queryOnce(query: PositionQuery, deadlineMs: number): Promise<MemberPosition> {
+  private async queryOnce(query: PositionQuery, timeoutMs: number): Promise<MemberPosition> {
     const localGroup = this.options.local();
     return localGroup
-      ? this.updatePosition(await localPosition(localGroup, query, deadlineMs))
-      : this.queryMembers(query, deadlineMs);
+      ? this.updatePosition(await localPosition(localGroup, query, timeoutMs))
+      : this.queryMembers(query, timeoutMs);
   }
 
-  protected queryMembers(query: PositionQuery, deadlineMs: number): Promise<MemberPosition> {
+  protected queryMembers(query: PositionQuery, timeoutMs: number): Promise<MemberPosition> {
     const body = encodeJson(query);
-    return this.tryMembers(deadlineMs, query.offset === undefined, async (member, attemptMs) => {
+    return this.tryMembers(timeoutMs, query.offset === undefined, async (member, attemptMs) => {
       try {
         const response = await this.options.call(member, PEER_CALLS.position, body, attemptMs);
         return this.updatePosition(decodeBody(MEMBER_POSITION_SCHEMA, response));
@@ -262,12 +262,12 @@ export class RemoteGroup implements GroupPort {
    * @param isQuick false for a long poll, which may use all of the time
    */
   protected async tryMembers<T>(
-    deadlineMs: number,
+    timeoutMs: number,
     hasAttemptTimeout: boolean,
-    attempt: (member: NodeId, deadlineMs: number) => Promise<T>,
+    attempt: (member: NodeId, timeoutMs: number) => Promise<T>,
   ): Promise<T> {
     const { group, members } = this.options;
-    const deadline = this.now() + deadlineMs;
+    const deadline = this.now() + timeoutMs;
     const rank = (id: NodeId): number => (id === this.failedMember ? 1 : id === this.lastPosition.leader ? -1 : 0);
     let lastError: NodeError | undefined;
     for (const member of [...members()].sort((a, b) => rank(a) - rank(b))) {

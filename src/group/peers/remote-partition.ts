@@ -91,13 +91,13 @@ export class RemotePartition extends RemoteGroup {
     return super.position();
   }
 
-  override async barrier(consistency: Consistency, deadlineMs: number): Promise<void> {
+  override async barrier(consistency: Consistency, timeoutMs: number): Promise<void> {
     const requiredPosition =
       consistency.level === 'AT_LEAST' ? decodeToken(this.options.clusterId(), consistency.token) : '';
     const isTokenForThisGroup = typeof requiredPosition !== 'string' && requiredPosition.group === this.options.group;
     if (!isTokenForThisGroup || requiredPosition.index > this.lastPosition.appliedIndex)
-      await super.barrier(consistency, deadlineMs);
-    await this.learnSetup(deadlineMs);
+      await super.barrier(consistency, timeoutMs);
+    await this.learnSetup(timeoutMs);
   }
 
   /** Registers a local replica. Must be called whenever this node has opened a replica of the partition. */
@@ -129,8 +129,8 @@ export class RemotePartition extends RemoteGroup {
     return changedAt <= nextOffset && this.now() - askedAt <= MAX_REPORT_AGE_MS;
   }
 
-  withReplica<T>(deadlineMs: number, work: (call: CallReplica, deadlineMs: number) => Promise<T>): Promise<T> {
-    return this.withRetries(deadlineMs, (remainingMs) => {
+  withReplica<T>(timeoutMs: number, work: (call: CallReplica, timeoutMs: number) => Promise<T>): Promise<T> {
+    return this.withRetries(timeoutMs, (remainingMs) => {
       const local = this.options.local();
       if (local) return work(callDirectly(local.calls), remainingMs);
       return this.tryMembers(remainingMs, true, (member, attemptMs) => work(this.callerOf(member), attemptMs));
@@ -162,14 +162,14 @@ export class RemotePartition extends RemoteGroup {
     name: Name,
     args: Parameters<ReplicaInterface[Name]>,
   ): Promise<Awaited<ReturnType<ReplicaInterface[Name]>>> {
-    return this.withReplica(CALL_TIMEOUT_MS, (call, deadlineMs) => call(name, args, deadlineMs));
+    return this.withReplica(CALL_TIMEOUT_MS, (call, timeoutMs) => call(name, args, timeoutMs));
   }
 
   private callerOf(member: NodeId): CallReplica {
-    const call = async (name: CallName, args: readonly unknown[], deadlineMs: number): Promise<unknown> => {
+    const call = async (name: CallName, args: readonly unknown[], timeoutMs: number): Promise<unknown> => {
       const request: ReplicaRequest = { name, args, minIndex: this.position().appliedIndex };
       try {
-        const body = await this.options.call(member, PEER_CALLS.replica, encodeValue(request), deadlineMs);
+        const body = await this.options.call(member, PEER_CALLS.replica, encodeValue(request), timeoutMs);
         const { value, setup, ...position } = decodeValue(body) as ReplicaResponse;
         this.updatePosition({ ...this.lastPosition, ...position });
         this.noteSetup(setup);
@@ -185,11 +185,11 @@ export class RemotePartition extends RemoteGroup {
    * Fetches the partition's setup state, unless the partition is already known to have ledgers and the rules version of
    * partition 0. A request without queries is enough, because every response includes that state.
    */
-  private async learnSetup(deadlineMs: number): Promise<void> {
+  private async learnSetup(timeoutMs: number): Promise<void> {
     const { rulesVersion, hasLedgers } = this.setup;
     if (hasLedgers && rulesVersion >= this.firstPartitionReader().rulesVersion()) return;
     const script = { queries: [], steps: [], withBalances: false };
-    await this.withReplica(deadlineMs, (call, attemptMs) => call('ask', [script], attemptMs));
+    await this.withReplica(timeoutMs, (call, attemptMs) => call('ask', [script], attemptMs));
   }
 
   private noteSetup({ rulesVersion, hasLedgers }: SetupProgress): void {

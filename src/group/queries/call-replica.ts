@@ -21,7 +21,7 @@ export interface ReplicaInterface {
    */
   record(script: Script): number;
   /** Resolves to the recorded states, which include everything that was committed before the call. */
-  stopRecording(number: number, deadlineMs: number): Promise<readonly StateVersion[]>;
+  stopRecording(number: number, timeoutMs: number): Promise<readonly StateVersion[]>;
   /** Returns the answers for one of the recorded states, and discards the recording. */
   recorded(number: number, version: number): ScriptAnswers;
   dropRecording(number: number): void;
@@ -47,7 +47,7 @@ export interface ReplicaInterface {
   prepareBackup(): Promise<number>;
   /** Keeps the backup from timing out while the caller reads the backups of other partitions. */
   keepBackup(number: number): void;
-  backupEnd(number: number, deadlineMs: number): Promise<LogEnd>;
+  backupEnd(number: number, timeoutMs: number): Promise<LogEnd>;
   /** Resolves to the first few entries of the range that `from` and `to` specify. */
   backupEntries(number: number, from: number, to: number): Promise<readonly Buffer[]>;
   /**
@@ -65,5 +65,5 @@ export type CallName = keyof ReplicaInterface;
 export type CallReplica = <Name extends CallName>(
   name: Name,
   args: Parameters<ReplicaInterface[Name]>,
-  deadlineMs: number,
+  timeoutMs: number,
 ) => Promise<Awaited<ReturnType<ReplicaInterface[Name]>>>;

@@ -107,8 +107,8 @@ export class ReplicaCalls implements ReplicaInterface {
     return this.#recordings.begin(() => ({ script, versions: [this.ask(script)], isStopped: false }));
   }
 
-  async stopRecording(number: number, deadlineMs: number): Promise<readonly StateVersion[]> {
-    await this.#options.barrier.wait({ level: 'LINEARIZABLE' }, deadlineMs);
+  async stopRecording(number: number, timeoutMs: number): Promise<readonly StateVersion[]> {
+    await this.#options.barrier.wait({ level: 'LINEARIZABLE' }, timeoutMs);
     const recording = this.#recordings.use(number);
     recording.isStopped = true;
     return recording.versions.map(({ appliedIndex, nextOffset, dependencies }) => ({
@@ -193,8 +193,8 @@ export class ReplicaCalls implements ReplicaInterface {
     this.#backups.use(number);
   }
 
-  backupEnd(number: number, deadlineMs: number): Promise<LogEnd> {
-    return this.#backups.use(number).prepared.end(deadlineMs);
+  backupEnd(number: number, timeoutMs: number): Promise<LogEnd> {
+    return this.#backups.use(number).prepared.end(timeoutMs);
   }
 
   async backupEntries(number: number, from: number, to: number): Promise<readonly Buffer[]> {

@@ -23,7 +23,7 @@ export interface GroupBackupOptions {
   readonly log: SegmentedLog;
   readonly replica: Pick<Replica, 'appliedIndex' | 'configurationAt'>;
   /** Resolves when this node has applied every write that was acknowledged before the call. Rejects with NodeError. */
-  readonly caughtUp: (deadlineMs: number) => Promise<void>;
+  readonly caughtUp: (timeoutMs: number) => Promise<void>;
   readonly snapshots: Pick<SnapshotStore, 'newestValid' | 'read'>;
   readonly attachments: Pick<AttachmentStore, 'check' | 'read'>;
   readonly snapshotter: Pick<Snapshotter, 'holdLog'>;
@@ -47,7 +47,7 @@ export interface PreparedBackup {
    * Waits until this node has applied every write that was acknowledged before the call, and resolves to the applied
    * position. Rejects with NodeError.
    */
-  end(deadlineMs: number): Promise<BackupEnd>;
+  end(timeoutMs: number): Promise<BackupEnd>;
   /** Reads a range of applied entries, about PART_BYTES at a time. */
   entries(from: number, to: number): AsyncIterable<readonly Buffer[]>;
   /**
@@ -77,10 +77,10 @@ export class GroupBackup {
   }
 
   /** Prepares and starts a backup. Rejects with NodeError. */
-  async begin(deadlineMs: number): Promise<RunningBackup> {
+  async begin(timeoutMs: number): Promise<RunningBackup> {
     const prepared = await this.prepare();
     try {
-      return prepared.run(await prepared.end(deadlineMs));
+      return prepared.run(await prepared.end(timeoutMs));
     } catch (error) {
       await prepared.close();
       throw error;
@@ -114,8 +114,8 @@ export class GroupBackup {
     }
     const { log, replica, nextOffset, caughtUp } = this.options;
     return {
-      end: async (deadlineMs) => {
-        await caughtUp(deadlineMs);
+      end: async (timeoutMs) => {
+        await caughtUp(timeoutMs);
         return { lastIndex: replica.appliedIndex, nextOffset: nextOffset() };
       },
       entries: (from, to) => entriesOf(log, from, to),

@@ -8,8 +8,8 @@ const PREPARE_TIMEOUT_MS = 600_000;
 const KEEP_ALIVE_INTERVAL_MS = 15_000;
 
 /** Prepares the backup of a ledger partition on another node. Rejects with a NodeError. */
-export async function prepareRemoteBackup(call: CallReplica, deadlineMs: number): Promise<PreparedBackup> {
-  const expectedBytes = await call('backupBytes', [], deadlineMs);
+export async function prepareRemoteBackup(call: CallReplica, timeoutMs: number): Promise<PreparedBackup> {
+  const expectedBytes = await call('backupBytes', [], timeoutMs);
   const backupNumber = await call('prepareBackup', [], PREPARE_TIMEOUT_MS);
   const notifyLeader = (name: 'keepBackup' | 'endBackup'): Promise<void> =>
     call(name, [backupNumber], CALL_TIMEOUT_MS).catch((error: unknown) => {
@@ -35,7 +35,7 @@ export async function prepareRemoteBackup(call: CallReplica, deadlineMs: number)
     for (let piece = await nextPiece(); piece; piece = await nextPiece()) yield piece;
   }
   return {
-    end: (timeoutMs) => call('backupEnd', [backupNumber, timeoutMs], timeoutMs),
+    end: (endMs) => call('backupEnd', [backupNumber, endMs], endMs),
     entries,
     run: (end) => ({ expectedBytes, bytes: bytes(end), close }),
     close,

@@ -47,8 +47,8 @@ export class RepairCalls {
   readonly peers = (): readonly NodeId[] =>
     this.group ? this.options.livePeers() : (this.options.peers?.peers() ?? []);
 
-  readonly call: CallMember = (to, method, body, deadlineMs) =>
-    this.options.transport.call(to, this.options.group, method, body, { deadlineMs });
+  readonly call: CallMember = (to, method, body, timeoutMs) =>
+    this.options.transport.call(to, this.options.group, method, body, { timeoutMs });
 
   readonly runCopies = (): readonly RunCopies[] => {
     const { archivedRuns, nameOf } = this.options;

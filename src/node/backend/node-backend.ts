@@ -52,8 +52,8 @@ export class NodeBackend implements Backend {
       ...projectionReads(state, () => options.projection?.()),
       beginDryRun: (request) =>
         this.dryRuns.begin(request, {
-          barrier: () => this.ledger.barrier(request.consistency, request.deadlineMs),
-          sources: () => dryRunSources(state, request.deadlineMs),
+          barrier: () => this.ledger.barrier(request.consistency, request.timeoutMs),
+          sources: () => dryRunSources(state, request.timeoutMs),
           position: () => this.ledger.position(),
         }),
     });
@@ -67,9 +67,9 @@ export class NodeBackend implements Backend {
 }
 
 /** Captures the state of every partition for a dry run. If one capture fails, the other captures are released. */
-async function dryRunSources(state: ServingState, deadlineMs: number): Promise<readonly AnyDryRunSource[]> {
+async function dryRunSources(state: ServingState, timeoutMs: number): Promise<readonly AnyDryRunSource[]> {
   const capture = async (partition: number): Promise<AnyDryRunSource> =>
-    state.remotePartition(partition)?.withReplica(deadlineMs, remoteDryRunSource) ??
+    state.remotePartition(partition)?.withReplica(timeoutMs, remoteDryRunSource) ??
     state.openPartition(partition).machine.dryRunSource();
   const captures = Array.from({ length: state.partitionCount }, (_, partition) => capture(partition));
   const results = await Promise.allSettled(captures);
@@ -83,14 +83,14 @@ function projectionReads(
   projection: () => NodeProjection | undefined,
 ): Pick<Ledger, 'history' | 'readRows'> {
   return {
-    async history(partition, query, needs, deadlineMs) {
+    async history(partition, query, needs, timeoutMs) {
       state.running();
       const nodeProjection = projection();
-      if (nodeProjection) return nodeProjection.queryHistory(query, needs, deadlineMs, partition);
+      if (nodeProjection) return nodeProjection.queryHistory(query, needs, timeoutMs, partition);
       const message = 'This node keeps no history (--database-url off), or has just started; ask another one.';
       throw new NodeError('NO_PROJECTION', message);
     },
-    async readRows(request, token, deadlineMs) {
+    async readRows(request, token, timeoutMs) {
       const { partitionCount } = state.running();
       const positions = token === '' ? [] : decodePositions(state.clusterId, token);
       if (typeof positions === 'string') throw invalidTokenError('token', positions);
@@ -99,7 +99,7 @@ function projectionReads(
         const message = `The token belongs to group ${nonLedgerPosition.group}, which is no partition of the ledger: it has no rows.`;
         throw invalidTokenError('token', message);
       }
-      return readProjection(projection(), request, positions, deadlineMs);
+      return readProjection(projection(), request, positions, timeoutMs);
     },
   };
 }

@@ -83,10 +83,10 @@ export class NodeCluster implements Cluster {
     return this.state.readiness();
   }
 
-  async health(deadlineMs: number): Promise<readonly HealthProblem[]> {
+  async health(timeoutMs: number): Promise<readonly HealthProblem[]> {
     const health = this.options.health?.();
     if (!health) throw new NodeError('NOT_READY', 'This node is starting or has no cluster yet; ask another one.');
-    return health.check(deadlineMs);
+    return health.check(timeoutMs);
   }
 
   signSeal(seal: Omit<SealStatement, 'clusterId' | 'nodeId'>): SignedSeal {
@@ -116,11 +116,11 @@ export class NodeCluster implements Cluster {
   }
 
   /** Transfers leadership to another node. A follower forwards the call to the leader. */
-  async transferLeadership(name: string, deadlineMs: number): Promise<string> {
+  async transferLeadership(name: string, timeoutMs: number): Promise<string> {
     const { first: group } = this.state.running();
-    const deadline = performance.now() + deadlineMs;
+    const deadline = performance.now() + timeoutMs;
     const previousLeader = group.replica.leaderId;
-    await group.leadership.handOver(name, deadlineMs);
+    await group.leadership.handOver(name, timeoutMs);
     for (;;) {
       const { leaderId } = group.replica;
       const isTargetLeader = leaderId === name || this.leaderName() === name;
@@ -133,17 +133,17 @@ export class NodeCluster implements Cluster {
     }
   }
 
-  async addMember(name: string, deadlineMs: number): Promise<void> {
+  async addMember(name: string, timeoutMs: number): Promise<void> {
     if (this.state.parts?.cluster.isNonVoter(name) === true) {
       const message = `"${name}" was started with --non-voter: it stays a learner. Start it again without that flag.`;
       throw new NodeError('NON_VOTER', message);
     }
-    await this.state.running().first.memberChanges.make('add', name, deadlineMs);
+    await this.state.running().first.memberChanges.make('add', name, timeoutMs);
   }
 
-  async removeMember(name: string, deadlineMs: number): Promise<void> {
+  async removeMember(name: string, timeoutMs: number): Promise<void> {
     const { first } = this.state.running();
-    const deadline = performance.now() + deadlineMs;
+    const deadline = performance.now() + timeoutMs;
     for (;;) {
       const obstacle = await this.obstacleToRemoving(name, deadline - performance.now());
       if (obstacle === undefined) break;
@@ -182,26 +182,26 @@ export class NodeCluster implements Cluster {
     return index;
   }
 
-  async backup(deadlineMs: number): Promise<RunningBackup> {
+  async backup(timeoutMs: number): Promise<RunningBackup> {
     const { first, others } = this.state.running();
     return backupOfNode(
       {
         ledger: [
           first,
-          ...this.state.otherPartitions().map((number) => ({ backup: this.backupOf(number, deadlineMs) })),
+          ...this.state.otherPartitions().map((number) => ({ backup: this.backupOf(number, timeoutMs) })),
         ],
         get: (group) => others?.get(group),
-        remoteBackup: (group, timeoutMs) =>
-          others?.backupElsewhere(group, timeoutMs) ?? Promise.reject(groupNotFound(group)),
+        remoteBackup: (group, remainingMs) =>
+          others?.backupElsewhere(group, remainingMs) ?? Promise.reject(groupNotFound(group)),
       },
-      deadlineMs,
+      timeoutMs,
     );
   }
 
-  private backupOf(partition: number, deadlineMs: number): Pick<GroupBackup, 'prepare'> {
+  private backupOf(partition: number, timeoutMs: number): Pick<GroupBackup, 'prepare'> {
     const remote = this.state.remotePartition(partition);
     if (!remote) return this.state.openPartition(partition).backup;
-    return { prepare: () => remote.withReplica(deadlineMs, prepareRemoteBackup) };
+    return { prepare: () => remote.withReplica(timeoutMs, prepareRemoteBackup) };
   }
 
   private placement({ first, others, cluster }: MemberParts): PlacementView {

@@ -19,18 +19,18 @@ interface NodeToBackUp {
    */
   readonly get: (group: number) => Pick<GroupRuntime, 'backup'> | undefined;
   /** Gets the backup of a group from another node. Rejects with NodeError. */
-  readonly remoteBackup: (group: number, deadlineMs: number) => Promise<RunningBackup>;
+  readonly remoteBackup: (group: number, timeoutMs: number) => Promise<RunningBackup>;
 }
 
 /**
  * Backs up the ledger first and the streams second, so that every stream in the backed-up catalog already exists when
  * the streams are read. Rejects with a NodeError.
  */
-export async function backupOfNode(node: NodeToBackUp, deadlineMs: number): Promise<RunningBackup> {
+export async function backupOfNode(node: NodeToBackUp, timeoutMs: number): Promise<RunningBackup> {
   const { ledger } = node;
   const partitions = await ledgerBackups(
     ledger.map(({ backup }) => backup),
-    deadlineMs,
+    timeoutMs,
   );
   const runningBackups = new Set(partitions);
   const close = async (item: RunningBackup): Promise<void> => {
@@ -43,7 +43,7 @@ export async function backupOfNode(node: NodeToBackUp, deadlineMs: number): Prom
       await close(partition);
     }
     for (const group of streams) {
-      const stream = await streamBackup(node, group, deadlineMs);
+      const stream = await streamBackup(node, group, timeoutMs);
       if (!stream) continue;
       runningBackups.add(stream);
       yield* stream.bytes;
@@ -77,9 +77,9 @@ function placedStreams({ machine }: NodeToBackUp['ledger'][0]): readonly number[
 async function streamBackup(
   { ledger, get, remoteBackup }: NodeToBackUp,
   group: number,
-  deadlineMs: number,
+  timeoutMs: number,
 ): Promise<RunningBackup | undefined> {
-  const deadline = performance.now() + deadlineMs;
+  const deadline = performance.now() + timeoutMs;
   while (ledger[0].machine.reader.catalog.group(group) !== undefined) {
     const remainingMs = Math.max(1, deadline - performance.now());
     try {
@@ -96,10 +96,10 @@ async function streamBackup(
 /** Starts one backup per partition. The end positions of these backups form a consistent cut. */
 async function ledgerBackups(
   partitions: readonly Pick<GroupBackup, 'prepare'>[],
-  deadlineMs: number,
+  timeoutMs: number,
 ): Promise<readonly RunningBackup[]> {
   const preparedBackups: PreparedBackup[] = [];
-  const currentEnds = (): Promise<PartitionEnd[]> => Promise.all(preparedBackups.map((item) => item.end(deadlineMs)));
+  const currentEnds = (): Promise<PartitionEnd[]> => Promise.all(preparedBackups.map((item) => item.end(timeoutMs)));
   try {
     for (const partition of partitions) preparedBackups.push(await partition.prepare());
     const acknowledgedEnds = await currentEnds();

@@ -177,11 +177,11 @@ export class NodeGroups {
   }
 
   /** Gets a group's backup from another node. Rejects with a NodeError. */
-  backupElsewhere(group: number, deadlineMs: number): Promise<RunningBackup> {
+  backupElsewhere(group: number, timeoutMs: number): Promise<RunningBackup> {
     const { transport } = this.options.optionsOf(group);
-    const call: CallMember = (to, method, body, timeoutMs) =>
-      transport.call(to, group, method, body, { deadlineMs: timeoutMs });
-    return backupFromMember(this.peersInGroup(group), call, deadlineMs);
+    const call: CallMember = (to, method, body, callMs) =>
+      transport.call(to, group, method, body, { timeoutMs: callMs });
+    return backupFromMember(this.peersInGroup(group), call, timeoutMs);
   }
 
   /** Wakes all readers that are waiting for a record. Called when this node stops. */
@@ -211,10 +211,10 @@ export class NodeGroups {
    * Hands over leadership of all groups. Never rejects, because a group whose handover fails simply elects a new
    * leader.
    */
-  async handOverBeforeStop(deadlineMs: number): Promise<void> {
+  async handOverBeforeStop(timeoutMs: number): Promise<void> {
     const handOver = async (group: GroupRuntime): Promise<void> => {
       try {
-        await group.handOverBeforeStop(deadlineMs);
+        await group.handOverBeforeStop(timeoutMs);
       } catch (error) {
         this.options.events.debug({ group: group.id, err: error }, 'leadership was not handed over');
       }
@@ -227,9 +227,9 @@ export class NodeGroups {
    * deadline passes. A group with two voters needs both voters to commit the removal of either one. A larger group may need
    * this node too, because its other members may be removed at the same time.
    */
-  async leave(deadlineMs: number): Promise<void> {
+  async leave(timeoutMs: number): Promise<void> {
     const { clock } = this.environment;
-    const deadline = clock.monotonicMs() + deadlineMs;
+    const deadline = clock.monotonicMs() + timeoutMs;
     for (const group of [...this.groupSet.all()]) {
       while (clock.monotonicMs() < deadline && !(await this.hasLeft(group.id))) {
         // Hand over leadership. This node's catalog is no longer updated, so this node cannot know which members the
@@ -260,7 +260,7 @@ export class NodeGroups {
     if (id === data.nodeId) return true;
     try {
       await optionsOf(first.id).transport.call(id, first.id, PEER_CALLS.identify, encodeJson({}), {
-        deadlineMs: alive().has(id) ? QUERY_TIMEOUT_MS : SHORT_PROBE_TIMEOUT_MS,
+        timeoutMs: alive().has(id) ? QUERY_TIMEOUT_MS : SHORT_PROBE_TIMEOUT_MS,
       });
       return true;
     } catch (error) {
@@ -334,7 +334,7 @@ export class NodeGroups {
         this.options.assertRunning();
         if (!first.machine.reader.catalog.group(group)) throw groupGoneError(group);
       },
-      call: (to, method, body, deadlineMs) => transport.call(to, group, method, body, { deadlineMs }),
+      call: (to, method, body, timeoutMs) => transport.call(to, group, method, body, { timeoutMs }),
       nameOf,
       emptyReader,
       events,

@@ -46,24 +46,24 @@ export class ClusterHealth {
   }
 
   /** Waits briefly for the first audit of nodes that have just started, so that an empty list means audited books. */
-  async check(deadlineMs: number): Promise<HealthProblem[]> {
+  async check(timeoutMs: number): Promise<HealthProblem[]> {
     // The last collection can take two thirds of the time.
-    const waitsUntil = performance.now() + Math.min(MAX_AUDIT_WAIT_MS, deadlineMs / 4);
+    const waitsUntil = performance.now() + Math.min(MAX_AUDIT_WAIT_MS, timeoutMs / 4);
     for (;;) {
-      const problems = await this.collect(deadlineMs);
+      const problems = await this.collect(timeoutMs);
       if (problems[0]?.cause !== AUDIT_PENDING || performance.now() >= waitsUntil) return problems;
       await pause(AUDIT_POLL_MS);
     }
   }
 
-  private async collect(deadlineMs: number): Promise<HealthProblem[]> {
+  private async collect(timeoutMs: number): Promise<HealthProblem[]> {
     const { cluster, groups, ledgerPartitions } = this.node;
     const members = cluster.members().filter(({ suffrage }) => suffrage !== 'none');
-    const timeoutMs = Math.min(ANSWER_TIMEOUT_MS, deadlineMs / 2);
+    const answerMs = Math.min(ANSWER_TIMEOUT_MS, timeoutMs / 2);
     const answers = await Promise.all(
       members.map(async ({ nodeId, name, rpcAddr }): Promise<MemberAnswer> => {
-        const report = await this.reportOf(nodeId, timeoutMs);
-        return { nodeId, name, report, isFrozen: report === 'down' && (await isFrozen(rpcAddr, timeoutMs / 3)) };
+        const report = await this.reportOf(nodeId, answerMs);
+        return { nodeId, name, report, isFrozen: report === 'down' && (await isFrozen(rpcAddr, answerMs / 3)) };
       }),
     );
     const everyNode = members.map(({ nodeId }) => nodeId);
@@ -73,10 +73,10 @@ export class ClusterHealth {
     return combineReports(answers, placement, ledgerPartitions);
   }
 
-  private async reportOf(nodeId: string, deadlineMs: number): Promise<MemberAnswer['report']> {
+  private async reportOf(nodeId: string, timeoutMs: number): Promise<MemberAnswer['report']> {
     if (nodeId === this.node.cluster.info.nodeId) return this.ownReport();
     try {
-      const body = await this.transport.call(nodeId, FIRST_GROUP, PEER_CALLS.health, encodeJson({}), { deadlineMs });
+      const body = await this.transport.call(nodeId, FIRST_GROUP, PEER_CALLS.health, encodeJson({}), { timeoutMs });
       return decodeBody(REPORT_SCHEMA, body);
     } catch (error) {
       if (!(error instanceof CallError)) throw error;

@@ -75,7 +75,7 @@ export class ClusterEntry {
       self: { name: config.nodeName, nodeId: data.nodeId },
       members: () => gossip.members(),
       callAddress: async (address, method, body) =>
-        (await transport.callAddress(address, method, body, { deadlineMs: CALL_TIMEOUT_MS })).body,
+        (await transport.callAddress(address, method, body, { timeoutMs: CALL_TIMEOUT_MS })).body,
       events,
     });
   }
@@ -211,7 +211,7 @@ export class ClusterEntry {
       gossip,
       neighbours: this.neighbours,
       callAddress: async (address, method, body) =>
-        (await transport.callAddress(address, method, body, { deadlineMs: CALL_TIMEOUT_MS })).body,
+        (await transport.callAddress(address, method, body, { timeoutMs: CALL_TIMEOUT_MS })).body,
       enter: async (founding) => {
         await joinService.enter(founding, async () => {
           await data.beginCluster(founding);

@@ -49,7 +49,7 @@ export class MembershipLoop {
       topology: options.topology,
       members: () => gossip.members(),
       callAddress: async (address, method, body) =>
-        (await transport.callAddress(address, method, body, { deadlineMs: CALL_TIMEOUT_MS })).body,
+        (await transport.callAddress(address, method, body, { timeoutMs: CALL_TIMEOUT_MS })).body,
       setAddress: (id, address) => addresses.set(id, address),
       requiredRules: () => group.rulesUpgrade.required,
       events,

@@ -44,7 +44,7 @@ export function exchangeMemoryNotices({ monitor, cluster, transport, isNonVoter,
     const notice = encodeNotice(monitor.reachedLimit);
     for (const { nodeId, name } of peers())
       transport
-        .call(nodeId, FIRST_GROUP, PEER_CALLS.memoryFull, notice, { deadlineMs: INTERVAL_MS })
+        .call(nodeId, FIRST_GROUP, PEER_CALLS.memoryFull, notice, { timeoutMs: INTERVAL_MS })
         .catch((error: unknown) => events.debug({ node: name, err: error }, 'a node was not told that memory is full'));
   });
 }

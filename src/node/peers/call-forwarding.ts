@@ -15,10 +15,10 @@ export function openCallForwarding(node: Backend, transport: PeerTransport, even
     // The transport also accepts nodes that have no cluster yet.
     if (peer.clusterId !== node.cluster.info.clusterId)
       throw new CallError('PERMISSION_DENIED', 'PEER_REFUSED', 'only members may forward calls', { sent: true });
-    const budget = budgetOf(deadline - systemClock.monotonicMs(), DEFAULT_LIMITS.deadlineMs);
+    const budget = budgetOf(deadline - systemClock.monotonicMs(), DEFAULT_LIMITS.timeoutMs);
     return answerForwardedCall(node, body, budget, (err, where) =>
       events.error({ err, where }, 'a forwarded call failed'),
     );
   });
-  return (to, call, deadlineMs) => transport.call(to, FIRST_GROUP, PEER_CALLS.apiCall, call, { deadlineMs });
+  return (to, call, timeoutMs) => transport.call(to, FIRST_GROUP, PEER_CALLS.apiCall, call, { timeoutMs });
 }

@@ -42,7 +42,7 @@ export function repairPeers(options: RepairPeersOptions): RepairPeers {
       alivePeers().length === 0 &&
       data.knownPeers.length === 0 &&
       config.startJoinAddrs.length === 0,
-    call: (to, method, body, deadlineMs) => transport.call(to, group, method, body, { deadlineMs }),
+    call: (to, method, body, timeoutMs) => transport.call(to, group, method, body, { timeoutMs }),
     pause: (ms) => sleepUnlessStopped(ms, stopSignal),
   };
 }

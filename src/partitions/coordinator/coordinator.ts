@@ -62,18 +62,18 @@ export class Coordinator {
 
   /** Decides the commands of a write of the kind `request`. The outcomes are answers; see answers.ts. */
   readonly decide: LeaderWrite = async (write, deadline) => {
-    const deadlineMs = deadline.remainingMs();
+    const timeoutMs = deadline.remainingMs();
     if (!this.isActive) throw new ReplicaError('NOT_LEADER', 'This node does not coordinate cross-partition requests.');
-    if (this.state.name === 'coordinating' && this.state.epoch.isOverloaded(deadlineMs))
+    if (this.state.name === 'coordinating' && this.state.epoch.isOverloaded(timeoutMs))
       throw new ReplicaError(
         'OVERLOADED',
         'Too many cross-partition requests are waiting to answer this one in time. It was not done; try again.',
       );
-    const call = this.queue.open(write, this.options.partitions.time.now() + deadlineMs);
+    const call = this.queue.open(write, this.options.partitions.time.now() + timeoutMs);
     this.currentEpoch().wake();
     await waitAtMostOn(
       this.options.partitions.time,
-      deadlineMs - Math.min(ANSWER_MARGIN_MS, deadlineMs / 4),
+      timeoutMs - Math.min(ANSWER_MARGIN_MS, timeoutMs / 4),
       call.answered,
     );
     this.close(call);

@@ -31,17 +31,17 @@ export class AccountsPort implements WatchPort {
 
   async read<T>(
     consistency: Consistency,
-    deadlineMs: number,
+    timeoutMs: number,
     read: (reader: LedgerReader) => T,
     caller?: string,
   ): Promise<ReadResult<T>> {
     const { set, partitions } = this;
-    const deadline = set.time.now() + deadlineMs;
+    const deadline = set.time.now() + timeoutMs;
     const remainingMs = (): number => Math.max(1, deadline - set.time.now());
     // The policy that decides who may read these accounts is in partition 0.
     const needsPolicy =
       consistency.level === 'LINEARIZABLE' && partitions[0] !== 0 && set.reader(0).accessPolicy() !== '';
-    await set.barrier(needsPolicy ? [0, ...partitions] : partitions, consistency, deadlineMs);
+    await set.barrier(needsPolicy ? [0, ...partitions] : partitions, consistency, timeoutMs);
     if (set.count === 1) return { position: this.position(), value: read(set.reader(0)) };
     if (!set.holdsAll) return this.readRemotely(consistency, remainingMs, read, caller);
     const involvedPartitions = this.involved().filter((partition) => !partitions.includes(partition));
@@ -183,7 +183,7 @@ export class AccountsPort implements WatchPort {
     lagging: readonly number[],
     needed: ReadonlyMap<number, number>,
     { level }: Consistency,
-    deadlineMs: number,
+    timeoutMs: number,
   ): Promise<void> {
     const { set } = this;
     const isStale = level === 'STALE';
@@ -192,8 +192,8 @@ export class AccountsPort implements WatchPort {
       const applyWaits = lagging.map(async (partition) =>
         set.port(partition).waitForOffset((needed.get(partition) ?? 0) - 1, controller.signal),
       );
-      const timeoutMs = isStale ? Math.min(STALE_WAIT_MS, deadlineMs / 2) : deadlineMs;
-      await Promise.race([Promise.all(applyWaits), set.barrier(lagging, { level: 'LINEARIZABLE' }, timeoutMs)]);
+      const waitMs = isStale ? Math.min(STALE_WAIT_MS, timeoutMs / 2) : timeoutMs;
+      await Promise.race([Promise.all(applyWaits), set.barrier(lagging, { level: 'LINEARIZABLE' }, waitMs)]);
     } catch (error) {
       // A stale read is answered even if this node cannot reach a leader.
       if (!isStale || !(error instanceof NodeError)) throw error;

@@ -17,10 +17,10 @@ export function homeFirstPort(set: PartitionSet, id: TransferId): ReadPort {
   const home = homeOfId(id, set.combinedReader.placement);
   const homePort = new AccountsPort(set, home === 0 ? [0] : [0, home], [], () => new HomeView(set.states, home));
   return {
-    async read(consistency, deadlineMs, read, caller) {
-      const deadline = set.time.now() + deadlineMs;
+    async read(consistency, timeoutMs, read, caller) {
+      const deadline = set.time.now() + timeoutMs;
       const tryRead = (view: LedgerReader) => (view as HomeView).answer(read);
-      const { value: answer, position } = await homePort.read(consistency, deadlineMs, tryRead, caller);
+      const { value: answer, position } = await homePort.read(consistency, timeoutMs, tryRead, caller);
       if (answer) return { value: answer.value, position };
       return new AccountsPort(set, set.all).read(consistency, Math.max(1, deadline - set.time.now()), read, caller);
     },

@@ -138,16 +138,16 @@ export class QueriedPartition implements AnswerSource {
   }
 
   /** Fetches the answers to all queries so far. Rejects with a NodeError. */
-  async fetch(deadlineMs: number): Promise<void> {
+  async fetch(timeoutMs: number): Promise<void> {
     const { script } = this;
-    this.known = await this.withReplica(deadlineMs, (call, attemptMs) => call('ask', [script], attemptMs));
+    this.known = await this.withReplica(timeoutMs, (call, attemptMs) => call('ask', [script], attemptMs));
     this.knownChunks = script.steps.map(({ chunk }) => chunk);
   }
 
-  withReplica<T>(deadlineMs: number, work: (call: CallReplica, deadlineMs: number) => Promise<T>): Promise<T> {
+  withReplica<T>(timeoutMs: number, work: (call: CallReplica, timeoutMs: number) => Promise<T>): Promise<T> {
     const port = this.options.port();
     if (!port.withReplica) throw new Error(`Group ${this.partition} is not a partition of the ledger.`);
-    return port.withReplica(deadlineMs, work);
+    return port.withReplica(timeoutMs, work);
   }
 }
 

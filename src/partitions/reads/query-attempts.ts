@@ -81,11 +81,11 @@ export class QueryAttempts {
   }
 
   /** Fetches the missing answers from these partitions. Rejects with a NodeError. */
-  async fetch(partitions: readonly QueriedPartition[], deadlineMs: number): Promise<void> {
-    if (deadlineMs <= 1) {
+  async fetch(partitions: readonly QueriedPartition[], timeoutMs: number): Promise<void> {
+    if (timeoutMs <= 1) {
       const message = 'The nodes that hold the partitions of the ledger did not answer in time; try again.';
       throw new NodeError('NO_ANSWER', message, { retryAfterMs: 200 });
     }
-    await Promise.all(partitions.map((queried) => queried.fetch(deadlineMs)));
+    await Promise.all(partitions.map((queried) => queried.fetch(timeoutMs)));
   }
 }

@@ -61,10 +61,10 @@ export async function fetchCut(partitions: readonly QueriedPartition[], remainin
   const stepMs = (): number => Math.min(STEP_TIMEOUT_MS, remainingMs());
   const starts = partitions.map(async (queried): Promise<Recording> => {
     const { script } = queried;
-    return queried.withReplica(remainingMs(), async (call, deadlineMs) => ({
+    return queried.withReplica(remainingMs(), async (call, timeoutMs) => ({
       queried,
       call,
-      number: await call('record', [script], deadlineMs),
+      number: await call('record', [script], timeoutMs),
     }));
   });
   try {

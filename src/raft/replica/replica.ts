@@ -139,18 +139,18 @@ export class Replica {
    * Proposes a chunk of records and waits until it is committed and applied. Only the leader accepts the call. On
    * failure, rejects with ReplicaError.
    */
-  submit(kind: number, chunk: Buffer, count: number, deadlineMs: number): Promise<Applied> {
+  submit(kind: number, chunk: Buffer, count: number, timeoutMs: number): Promise<Applied> {
     if (this.stopped) return Promise.reject(new ReplicaError('STOPPING', 'This node is stopping.'));
     if (this.leader !== this.id) {
       return Promise.reject(new ReplicaError('NOT_LEADER', 'This node is not the leader.', this.leader));
     }
-    return this.proposer.submit(kind, chunk, count, this.options.clock.monotonicMs() + deadlineMs);
+    return this.proposer.submit(kind, chunk, count, this.options.clock.monotonicMs() + timeoutMs);
   }
 
   /** Resolves when this replica's state includes every write that any node had acknowledged before this call. */
-  async linearizable(deadlineMs: number): Promise<void> {
+  async linearizable(timeoutMs: number): Promise<void> {
     const startedAt = this.options.clock.monotonicMs();
-    const deadlineAt = startedAt + deadlineMs;
+    const deadlineAt = startedAt + timeoutMs;
     if (this.stopped) throw new ReplicaError('STOPPING', 'This node is stopping.');
     const index = await this.rounds.request(deadlineAt);
     await this.applier.waitFor(index, deadlineAt);
@@ -158,9 +158,9 @@ export class Replica {
   }
 
   /** Resolves when the entry at `index` is applied. */
-  waitApplied(index: number, deadlineMs: number): Promise<void> {
+  waitApplied(index: number, timeoutMs: number): Promise<void> {
     if (index > this.appliedIndex) this.wake();
-    return this.applier.waitFor(index, this.options.clock.monotonicMs() + deadlineMs);
+    return this.applier.waitFor(index, this.options.clock.monotonicMs() + timeoutMs);
   }
 
   /**

@@ -30,7 +30,7 @@ export interface SnapshotTransferOptions {
   readonly store: SnapshotStore;
   readonly attachments: AttachmentStore;
   readonly calls: SnapshotCalls;
-  readonly call: (to: NodeId, group: number, method: number, body: Buffer, deadlineMs: number) => Promise<Buffer>;
+  readonly call: (to: NodeId, group: number, method: number, body: Buffer, timeoutMs: number) => Promise<Buffer>;
   /** Passes the completed snapshot to the core, as a message from the node that sent it. */
   readonly step: (message: Message) => void;
   readonly throttle: CatchUpThrottle;

@@ -8,7 +8,7 @@ import type { Identity } from './hello';
 import { WireFormatError } from './wire-format-error';
 
 export interface AddressCallOptions {
-  readonly deadlineMs: number;
+  readonly timeoutMs: number;
   readonly group?: number;
 }
 
@@ -30,8 +30,8 @@ export async function callAddress(
   environment: TransportEnvironment,
   limits: TransportLimits,
 ): Promise<AddressResponse> {
-  const deadlineAt = environment.clock.monotonicMs() + options.deadlineMs;
-  const { connection, peer } = await connect(address, options.deadlineMs, environment, limits);
+  const deadlineAt = environment.clock.monotonicMs() + options.timeoutMs;
+  const { connection, peer } = await connect(address, options.timeoutMs, environment, limits);
   const remainingMs = Math.max(1, deadlineAt - environment.clock.monotonicMs());
   const cancel = environment.timers.after(remainingMs, () =>
     connection.close(
@@ -51,12 +51,12 @@ export async function callAddress(
 
 async function connect(
   address: string,
-  deadlineMs: number,
+  timeoutMs: number,
   environment: TransportEnvironment,
   limits: TransportLimits,
 ): Promise<EstablishedConnection> {
   try {
-    const handshakeMs = Math.min(limits.handshakeMs, deadlineMs);
+    const handshakeMs = Math.min(limits.handshakeMs, timeoutMs);
     return await dialPeer(address, 'bulk', environment, { ...limits, handshakeMs });
   } catch (error) {
     const cause = error as Error;

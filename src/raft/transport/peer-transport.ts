@@ -136,14 +136,14 @@ export class PeerTransport {
     group: number,
     method: number,
     body: Buffer,
-    options: { readonly deadlineMs: number },
+    options: { readonly timeoutMs: number },
   ): Promise<Buffer> {
     const peer = this.peers.get(to);
     if (this.closed) throw gone('this node is stopping', false);
     if (peer === undefined) {
       throw new CallError('UNAVAILABLE', 'PEER_UNKNOWN', `no address of node ${to} is known`, { sent: false });
     }
-    return peer.calls.call(group, method, body, options.deadlineMs);
+    return peer.calls.call(group, method, body, options.timeoutMs);
   }
 
   /** Calls a method of the node at an address, and also returns that node's identity. */

@@ -18,7 +18,7 @@ export async function writeAccounting(
   { budget, caller }: Pick<CallContext, 'budget' | 'caller'>,
 ): Promise<OutcomeRow> {
   await checkCommands(node.ledger, { commands: () => [command] }, budget);
-  const submitted = node.ledger.submit([command], { subject: caller.subject, deadlineMs: budget.workMs });
+  const submitted = node.ledger.submit([command], { subject: caller.subject, timeoutMs: budget.workMs });
   const { outcomes, token } = await withTimeout(submitted, budget.timeoutMs, 'write');
   noteWritten(budget);
   const [outcome] = outcomes;

@@ -46,7 +46,7 @@ export async function partitionSums(
   ledger: Ledger,
   query: Omit<SumsQuery, 'kind' | 'inTransitPrefix'>,
   scale: number,
-  deadlineMs: number,
+  timeoutMs: number,
 ): Promise<AccountSums[][]> {
   const { partitionCount } = ledger;
   const sumsQuery: SumsQuery = {
@@ -54,7 +54,7 @@ export async function partitionSums(
     kind: 'sums',
     ...(partitionCount > 1 && { inTransitPrefix: IN_TRANSIT_PREFIX }),
   };
-  const partitionResults = await queryEveryPartition(ledger, sumsQuery, deadlineMs);
+  const partitionResults = await queryEveryPartition(ledger, sumsQuery, timeoutMs);
   return partitionResults.map(({ sums }) =>
     sums.map(({ opening, debits, credits, ...rest }) => ({
       ...rest,

@@ -139,7 +139,7 @@ async function matchingRecords(
   const queries = filter.unresolvedNames.map((name) => queryOf('account', name));
   if (queries.length === 0 || !port.withReplica) return records.filter((record) => filter.matches(record, port.reader));
   const script = { queries, steps: [], withBalances: false };
-  const { answers } = await port.withReplica(budget().workMs, (call, deadlineMs) => call('ask', [script], deadlineMs));
+  const { answers } = await port.withReplica(budget().workMs, (call, timeoutMs) => call('ask', [script], timeoutMs));
   const account = (name: string): AnswerOf<'account'> => answers.get(queryOf('account', name)) as AnswerOf<'account'>;
   return records.filter((record) => filter.matches(record, { account }));
 }

@@ -65,9 +65,9 @@ describe('ConsumeStream', () => {
   test('waits without polling', async () => {
     const read = port.readRecords.bind(port);
     let reads = 0;
-    port.readRecords = (from, maxBytes, deadlineMs) => {
+    port.readRecords = (from, maxBytes, timeoutMs) => {
       reads++;
-      return read(from, maxBytes, deadlineMs);
+      return read(from, maxBytes, timeoutMs);
     };
     const stream = follow(log, ConsumeStream, { offset: 0 });
     await eventually('the stream to wait', () => port.waiters === 1);
@@ -114,8 +114,8 @@ describe('ConsumeStream', () => {
     for (let i = 0; i < 100; i++) await produce(value);
     let served = 0;
     const read = port.readRecords.bind(port);
-    port.readRecords = async (from, maxBytes, deadlineMs) => {
-      const page = await read(from, maxBytes, deadlineMs);
+    port.readRecords = async (from, maxBytes, timeoutMs) => {
+      const page = await read(from, maxBytes, timeoutMs);
       served += page.records.length;
       return page;
     };

@@ -45,7 +45,7 @@ describe('a node that does not answer', () => {
   beforeEach(async () => {
     port = new SingleNodePort();
     // Use the server's default deadline, so that only the server's clock matters, however slow the machine is.
-    api = await new GrpcTestServer(port, { limits: { deadlineMs: 40 } }).listen();
+    api = await new GrpcTestServer(port, { limits: { timeoutMs: 40 } }).listen();
     log = api.client('log.v1.Log');
   });
 
@@ -53,13 +53,13 @@ describe('a node that does not answer', () => {
 
   test('does not keep a caller waiting until its own deadline', async () => {
     port.beforeCommit = () => new Promise<void>(() => undefined);
-    const failure = await failureOf(call(log, Produce, VALUE, { deadlineMs: Infinity }));
+    const failure = await failureOf(call(log, Produce, VALUE, { timeoutMs: Infinity }));
     expect(failure).toMatchObject({ code: status.UNAVAILABLE, reason: 'OUTCOME_UNKNOWN', retryAfterMs: undefined });
   });
 
   test('does not keep a reader waiting either', async () => {
     port.readRecords = () => new Promise<never>(() => undefined);
-    const failure = await failureOf(call(log, Consume, { offset: 0 }, { deadlineMs: Infinity }));
+    const failure = await failureOf(call(log, Consume, { offset: 0 }, { timeoutMs: Infinity }));
     expect(failure).toMatchObject({ code: status.UNAVAILABLE, reason: 'NO_ANSWER' });
   });
 
@@ -70,7 +70,7 @@ describe('a node that does not answer', () => {
       given.push(deadline.remainingMs());
       return submit(request, deadline);
     };
-    await call(log, Produce, VALUE, { deadlineMs: HOUR });
+    await call(log, Produce, VALUE, { timeoutMs: HOUR });
     // The time that the call has already taken is subtracted: seconds on a slow machine, but never half an hour.
     expect(given[0]).toBeLessThanOrEqual(0.8 * HOUR);
     expect(given[0]).toBeGreaterThan(0.4 * HOUR);

@@ -179,8 +179,8 @@ test('Consume asks the leader before it says that there is no such record', asyn
     asked = true;
     return port.leaderOffset(1);
   };
-  behind.readRecords = async (from, maxBytes, deadlineMs) =>
-    asked ? port.readRecords(from, maxBytes, deadlineMs) : { records: [], firstOffset: 0, nextOffset: 0 };
+  behind.readRecords = async (from, maxBytes, timeoutMs) =>
+    asked ? port.readRecords(from, maxBytes, timeoutMs) : { records: [], firstOffset: 0, nextOffset: 0 };
   await produce('new');
   const follower = await new GrpcTestServer(behind).listen();
   try {

@@ -44,7 +44,7 @@ test('a write gets what its earlier waits have left of its time, and is refused 
       describe: () => [],
       commands: () => [],
       authorize: () => void (now += waitMs),
-      submit: async () => given.push(writeOptions(context).deadlineMs),
+      submit: async () => given.push(writeOptions(context).timeoutMs),
       respond: () => undefined,
     };
     return runWrite(new SingleNodePort().backend.ledger, path, context);

@@ -163,7 +163,7 @@ describe('a server that stops', () => {
 
   test('accepts no new connections', async () => {
     await api.grpc.close(1000);
-    const late = await failureOf(call(client, Produce, { record: { value: Buffer.from('x') } }, { deadlineMs: 1000 }));
+    const late = await failureOf(call(client, Produce, { record: { value: Buffer.from('x') } }, { timeoutMs: 1000 }));
     expect([status.UNAVAILABLE, status.DEADLINE_EXCEEDED]).toContain(late.code);
   });
 });

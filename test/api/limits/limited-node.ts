@@ -41,7 +41,7 @@ export class LimitedNode {
   async listen(credentials: 'required' | 'none' = 'required'): Promise<this> {
     const admission = credentials === 'none' ? withoutAccessControl() : this.admission();
     const { port, limiter } = this;
-    this.grpc = await new GrpcTestServer(port, { admission, limiter, limits: { deadlineMs: 60_000 } }).listen();
+    this.grpc = await new GrpcTestServer(port, { admission, limiter, limits: { timeoutMs: 60_000 } }).listen();
     this.http = await new HttpTestServer(port, { admission, limiter }).listen();
     return this;
   }

@@ -12,7 +12,7 @@ test('a refused caller gets the next dry run, unless it stays away', async () =>
   const node = { barrier: async () => end(), sources: end, position: end };
   const request = {
     consistency: { level: 'LINEARIZABLE' },
-    deadlineMs: 1,
+    timeoutMs: 1,
     limits: DEFAULT_LIMITS,
     signal: new AbortController().signal,
   } as const;

@@ -161,7 +161,7 @@ export class ControlHistory {
     this.advance();
     const expected = this.applyToOne(commandsFor(one.state.reader));
     const commands = commandsFor(four.ledger.reader);
-    const { outcomes } = await four.run(four.ledger.submit(commands, { subject: '', deadlineMs: 8_000 }));
+    const { outcomes } = await four.run(four.ledger.submit(commands, { subject: '', timeoutMs: 8_000 }));
     await four.settle();
     const summary = (row: OutcomeRow) => [row.result, row.replayed, row.amount, row.effect];
     expectEqual(

@@ -100,13 +100,13 @@ export class ReplicaCluster {
   }
 
   /** Polls until `look` returns a value. After the deadline, fails with a message that names `what`. */
-  async until<T>(what: string, look: () => T | undefined, deadlineMs = 60_000): Promise<T> {
-    const end = Date.now() + deadlineMs;
+  async until<T>(what: string, look: () => T | undefined, timeoutMs = 60_000): Promise<T> {
+    const end = Date.now() + timeoutMs;
     for (;;) {
       if (this.failures.length > 0) throw this.failures[0];
       const found = look();
       if (found !== undefined) return found;
-      if (Date.now() > end) throw new Error(`Waited ${deadlineMs} ms in vain for ${what}.`);
+      if (Date.now() > end) throw new Error(`Waited ${timeoutMs} ms in vain for ${what}.`);
       await new Promise((resolve) => setTimeout(resolve, 5));
     }
   }

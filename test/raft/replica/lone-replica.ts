@@ -176,8 +176,8 @@ export class LoneReplica {
     this.replica.receive({ ...message, to: SELF });
   }
 
-  submit(value: string, deadlineMs = 1_000): Promise<Applied> {
-    return this.replica.submit(0, encodeValues(0, [Buffer.from(value)]), 1, deadlineMs);
+  submit(value: string, timeoutMs = 1_000): Promise<Applied> {
+    return this.replica.submit(0, encodeValues(0, [Buffer.from(value)]), 1, timeoutMs);
   }
 
   async stop(): Promise<void> {

@@ -3,8 +3,8 @@ import { ReplicaError } from '../../../src/raft/replica/errors';
 import { ReplicaCluster, type Member } from './cluster';
 import { B, C, LoneReplica } from './lone-replica';
 
-const write = (member: Member, value: string, deadlineMs = 60_000) =>
-  member.replica.submit(0, encodeValues(0, [Buffer.from(value)]), 1, deadlineMs);
+const write = (member: Member, value: string, timeoutMs = 60_000) =>
+  member.replica.submit(0, encodeValues(0, [Buffer.from(value)]), 1, timeoutMs);
 
 describe('Replica', () => {
   let cluster: ReplicaCluster;

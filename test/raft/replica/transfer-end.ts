@@ -49,8 +49,8 @@ export class TransferEnd {
       store,
       calls: CALLS,
       attachments: new RunReceiver(new NodeFiles(), this.runs),
-      call: async (to, group, method, body, deadlineMs) => {
-        this.deadlines.set(method, deadlineMs);
+      call: async (to, group, method, body, timeoutMs) => {
+        this.deadlines.set(method, timeoutMs);
         const offset = method === CALLS.chunk ? Number(body.readBigUInt64LE(0)) : 0;
         this.sent.push({ method, offset, bytes: body.length });
         const changed = await this.onTheWay(method, body);

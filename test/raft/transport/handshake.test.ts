@@ -89,7 +89,7 @@ describe('the handshake', () => {
       environment: { identity: () => ({ clusterId: '', nodeId: nodeId(2), nodeName: 'joiner' }) },
     });
     open.push(joiner);
-    const answer = await joiner.transport.callAddress(a.address, 1, Buffer.alloc(0), { deadlineMs: LONG_TIMEOUT_MS });
+    const answer = await joiner.transport.callAddress(a.address, 1, Buffer.alloc(0), { timeoutMs: LONG_TIMEOUT_MS });
     expect(answer.body.toString()).toBe('welcome');
     expect(answer.peer).toEqual({ clusterId: CLUSTER, nodeId: a.id, nodeName: 'node-01' });
   });
@@ -104,7 +104,7 @@ describe('the handshake', () => {
     a.transport.setAddress(b.id, b.address);
     await until('a knows', () => a.logged('not you, node-02 (dialer)').length === 1);
     await expect(
-      b.transport.callAddress(a.address, 1, Buffer.alloc(0), { deadlineMs: LONG_TIMEOUT_MS }),
+      b.transport.callAddress(a.address, 1, Buffer.alloc(0), { timeoutMs: LONG_TIMEOUT_MS }),
     ).rejects.toMatchObject({
       reason: 'PEER_REFUSED',
       sent: false,

@@ -83,7 +83,7 @@ test(`no bytes whatever end the node or leave a connection behind (JUNK_SEED=${S
     b.transport.setAddress(a.id, a.address);
     b.transport.send(a.id, 0, heartbeat(b, a, 1));
     await until('an honest message arrives', () => a.received.length > before);
-    expect(String(await b.transport.call(a.id, 0, 1, Buffer.from('alive'), { deadlineMs: LONG_TIMEOUT_MS }))).toBe(
+    expect(String(await b.transport.call(a.id, 0, 1, Buffer.from('alive'), { timeoutMs: LONG_TIMEOUT_MS }))).toBe(
       'alive',
     );
   } finally {

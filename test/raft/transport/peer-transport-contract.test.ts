@@ -9,7 +9,7 @@ function endOf(node: TestNode): TransportEnd {
       return node.received.map(({ message }) => message);
     },
     send: (message) => node.transport.send(message.to, 0, message),
-    call: (to, method, body, deadlineMs) => node.transport.call(to, 0, method, body, { deadlineMs }),
+    call: (to, method, body, timeoutMs) => node.transport.call(to, 0, method, body, { timeoutMs }),
     handle: (method, handler) => node.transport.handle(method, handler),
     kill: () => node.close(),
   };

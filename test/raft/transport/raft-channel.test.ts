@@ -179,7 +179,7 @@ describe('a peer that disconnects and returns', () => {
     b.transport.handle(1, async ({ body }) => body);
     a.transport.setAddress(b.id, b.address);
     a.transport.send(b.id, 0, heartbeat(a, b, 1));
-    const call = () => a.transport.call(b.id, 0, 1, Buffer.of(1), { deadlineMs: LONG_TIMEOUT_MS });
+    const call = () => a.transport.call(b.id, 0, 1, Buffer.of(1), { timeoutMs: LONG_TIMEOUT_MS });
     const early = expect(call()).rejects.toMatchObject({ reason: 'PEER_UNREACHABLE', sent: false });
     await until('both lanes are at the handshake', () => waiting.length === 2);
     for (const task of late) task();

@@ -47,7 +47,7 @@ describe('a transport with TLS inside', () => {
     for (let i = 0; i < 100; i++) a.transport.send(b.id, 0, heartbeat(a, b, i));
     await until('all have arrived', () => b.received.length === 100);
     const body = Buffer.alloc(2_000_000, 3);
-    const answer = await a.transport.call(b.id, 0, 1, body, { deadlineMs: LONG_TIMEOUT_MS });
+    const answer = await a.transport.call(b.id, 0, 1, body, { timeoutMs: LONG_TIMEOUT_MS });
     expect(answer.equals(body)).toBe(true);
     await b.close();
     await until('the loss is noticed', () => a.unreachable.length > 0);

@@ -10,7 +10,7 @@ export interface TransportEnd {
   /** The received messages, in order of arrival. */
   readonly received: readonly Message[];
   send(message: Message): void;
-  call(to: string, method: number, body: Buffer, deadlineMs: number): Promise<Buffer>;
+  call(to: string, method: number, body: Buffer, timeoutMs: number): Promise<Buffer>;
   handle(method: number, handler: CallHandler): void;
   /** Simulates the sudden death of the process. */
   kill(): Promise<void>;

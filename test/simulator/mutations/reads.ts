@@ -162,8 +162,8 @@ export const READ_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: BARRIER,
-        original: `await this.replica.waitApplied(position.index, deadlineMs);`,
-        replacement: `await this.replica.waitApplied(0, deadlineMs);`,
+        original: `await this.replica.waitApplied(position.index, timeoutMs);`,
+        replacement: `await this.replica.waitApplied(0, timeoutMs);`,
       },
     ],
   },
