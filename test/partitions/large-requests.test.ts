@@ -4,7 +4,11 @@ import { type Command } from '../../src/ledger/commands/commands';
 import { MAX_CROSS_TRANSFERS_PER_TRANSACTION } from '../../src/ledger/commands/round-commands';
 import { MAX_DESTINATIONS, MAX_SOURCES } from '../../src/ledger/splits/split';
 import { LockSet } from '../../src/partitions/coordinator/lock-set';
-import { MAX_ROUND_COMMANDS, MAX_WAITING_COMMANDS, RequestQueue } from '../../src/partitions/coordinator/request-queue';
+import {
+  FIRST_ROUND_COMMANDS,
+  MAX_WAITING_COMMANDS,
+  RequestQueue,
+} from '../../src/partitions/coordinator/request-queue';
 import { chunkOf } from '../../src/partitions/requests';
 import { createLedger, EXPIRE, linked, pending } from '../ledger/ledger-under-test';
 import { resultsOf, serviceOf } from '../support/service-calls';
@@ -114,7 +118,7 @@ test("the coordinator's queue refuses a call while it is full, and has room agai
 });
 
 test('a new request has to wait only for the requests that no round has looked at', () => {
-  const [queue, count] = [new RequestQueue(), 2 * MAX_ROUND_COMMANDS];
+  const [queue, count] = [new RequestQueue(), 2 * FIRST_ROUND_COMMANDS];
   const chunk = chunkOf(times(count, () => EXPIRE));
   queue.open({ type: 1, kind: 'request', chunk, count, subject: '' }, Infinity);
   for (const expected of [2, 1, 0]) {
