@@ -30,6 +30,7 @@ const STALL_SAMPLE_INTERVAL_MS = 2_000;
 /** The forecast is rough, so a read is refused without waiting only if it would need this many times its timeout. */
 const FORECAST_MARGIN = 1.5;
 const STALE_HINT = ' To read the rows that it has now, use the consistency level stale (HTTP: consistency=stale).';
+const SQL_STALE_HINT = ' To read the rows that it has now, use the consistency level stale, and no token.';
 
 /** Reports, later pages and lists that merge partitions wait for the projection at every consistency level. */
 function canBeStale(query: HistoryQuery): boolean {
@@ -167,9 +168,20 @@ export class NodeProjection {
   /** Resolves when the rows reflect the batches at these positions. Rejects with ReadRefusedError. */
   async waitForPositions(positions: readonly GroupPosition[], timeoutMs: number): Promise<void> {
     const deadline = performance.now() + timeoutMs;
+    for (const { group, index } of positions) {
+      const problem = this.whyTooFarBehind(index, timeoutMs, group);
+      if (problem) throw new ReadRefusedError('unavailable', problem);
+    }
     // On standby, each wait polls the database, and one caller must not fill the queue of reads with all partitions.
     for (const { group, index } of positions)
       await this.processOf(group).waitForIndex(index, Math.max(1, deadline - performance.now()), group);
+  }
+
+  /** Returns a sentence about the lag of the partitions that have not reached these positions, or '' if all have. */
+  describeLag(positions: readonly GroupPosition[]): string {
+    const behind = positions.filter(({ group, index }) => index > this.statusOf(group).checkpointIndex);
+    const records = behind.reduce((sum, { group }) => sum + this.lagRecords(group), 0);
+    return behind.length > 0 ? ` It is ${records} records behind.` : '';
   }
 
   /** Runs a user's SQL statement, which can read the rows of all partitions. Rejects with ReadRefusedError. */
@@ -188,7 +200,8 @@ export class NodeProjection {
     partition = 0,
   ): Promise<HistoryResultOf<Q>> {
     try {
-      this.refuseIfFarBehind(needs, deadlineMs, partition);
+      const problem = this.whyTooFarBehind(needs.index, deadlineMs, partition);
+      if (problem) throw new HistoryRefusal('BEHIND', problem);
       return await this.processOf(partition).queryHistory(query, needs, deadlineMs, partition);
     } catch (error) {
       throw error instanceof HistoryRefusal ? this.toNodeError(error, query, needs, partition) : error;
@@ -200,21 +213,17 @@ export class NodeProjection {
     await Promise.all(this.processes.map((process) => process.stop()));
   }
 
-  private refuseIfFarBehind(needs: AsOf, timeoutMs: number, partition: number): void {
-    const waitMs = this.forecasts[partition]?.msUntil(needs.index, performance.now()) ?? 0;
-    if (waitMs === 0 || waitMs <= FORECAST_MARGIN * timeoutMs) return;
+  /** Returns undefined if it is worth waiting for the batch at `index`. */
+  private whyTooFarBehind(index: number, timeoutMs: number, partition: number): string | undefined {
+    const waitMs = this.forecasts[partition]?.msUntil(index, performance.now()) ?? 0;
+    if (waitMs === 0 || waitMs <= FORECAST_MARGIN * timeoutMs) return undefined;
     const seconds = Math.ceil(waitMs / 1000);
-    throw new HistoryRefusal(
-      'BEHIND',
-      `The projection needs about ${seconds} s to catch up, which is longer than this read can wait.`,
-    );
+    return `The projection needs about ${seconds} s to catch up, which is longer than this read can wait.`;
   }
 
   private toNodeError(refusal: HistoryRefusal, query: HistoryQuery, needs: AsOf, partition: number): NodeError {
-    const isLagging = refusal.reason === 'BEHIND' && needs.index > this.statusOf(partition).checkpointIndex;
-    const advice = isLagging
-      ? ` It is ${this.lagRecords(partition)} records behind.${canBeStale(query) ? STALE_HINT : ''}`
-      : '';
+    const lag = refusal.reason === 'BEHIND' ? this.describeLag([{ group: partition, index: needs.index }]) : '';
+    const advice = lag && canBeStale(query) ? lag + STALE_HINT : lag;
     return new NodeError(HISTORY_ERRORS[refusal.reason], refusal.message + advice, {
       retryAfterMs: RETRY_AFTER_MS,
       cause: refusal,
@@ -308,6 +317,7 @@ export async function readProjection(
     return await projection.read({ sql, parameters, maxRows, timeoutMs, positions }, signal);
   } catch (error) {
     if (!(error instanceof ReadRefusedError)) throw error;
-    throw new NodeError(READ_ERRORS[error.reason], error.message, { cause: error });
+    const lag = error.reason === 'unavailable' ? projection.describeLag(positions) : '';
+    throw new NodeError(READ_ERRORS[error.reason], error.message + (lag && lag + SQL_STALE_HINT), { cause: error });
   }
 }
