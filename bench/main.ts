@@ -30,6 +30,7 @@ import { largeStateText, measureLargeState } from './large-state';
 import { estimateLatencySeconds, LATENCY_LINES, measureLatency } from './latency';
 import { addAppOptions, measureApp } from './app/command';
 import { addOrdersOptions, measureOrders } from './orders/command';
+import { addPackedOptions, measurePacked } from './packed';
 import { onStep, sayDuration, sayResult } from './progress';
 import { type ClusterRun, machine, type Report, reportText } from './report';
 
@@ -83,6 +84,7 @@ function parse(argv: readonly string[]): (signal: AbortSignal) => Promise<string
   addOrdersOptions(program.command('orders')).action(actionFor(measureOrders));
   addBurstOptions(program.command('burst')).action(actionFor(measureBurst));
   addAuditOptions(program.command('audit')).action(actionFor(measureAudit));
+  addPackedOptions(program.command('packed')).action(actionFor(measurePacked));
   addCommands(program, actionFor);
   addArchiveCommand(program, actionFor);
   addAccountingCommand(program, actionFor);

@@ -34,6 +34,8 @@ const GROWTH_FACTOR = 10;
 const PARTS = ['growth', 'requests', 'statements', 'events'];
 /** `--baseline` always runs this part. Naming it alone in `--parts` leaves out the others. */
 const BASELINE_PART = 'baseline';
+/** This part is the one row of `requests` that only writes. */
+const ORDERS_PART = 'orders';
 const COMPARISONS = [
   ['newest 20 transfers', 'newest', 16],
   ['search by label', 'search', 16],
@@ -65,7 +67,7 @@ export function addAppOptions(command: Command): Command {
     .option('--transfers <n>', 'transfers in the history before the first round', '1000000')
     .option('--buyers <n>', 'buyers, with two accounts each', '5000')
     .option('--watchers <n>', 'event streams, each for one wallet', '1000')
-    .option('--parts <list>', 'the groups of loads to run', PARTS.join())
+    .option('--parts <list>', `the groups of loads to run; ${ORDERS_PART} runs only that row of requests`, PARTS.join())
     .option('--baseline <folder>', 'a built checkout of another version, whose newest 20 transfers are compared too')
     .option('--rounds <n>', 'rounds, after the warm-up', '3')
     .option('--seconds <n>', 'seconds per load and round', '10');
@@ -77,7 +79,7 @@ export async function measureApp(flags: AppFlags, signal: AbortSignal): Promise<
   const baselineProgram = parseBaseline(flags.baseline);
   const options = {
     baselineProgram,
-    parts: parseNames('--parts', flags.parts, baselineProgram === undefined ? PARTS : [...PARTS, BASELINE_PART]),
+    parts: parseNames('--parts', flags.parts, [...PARTS, ORDERS_PART, ...(baselineProgram ? [BASELINE_PART] : [])]),
     buyers,
     orders: Math.ceil(transfers / TRANSFERS_PER_ORDER),
     nodes: parseInteger('--nodes', flags.nodes, 1, 9),
@@ -107,7 +109,7 @@ class AppRun {
       if (options.baselineProgram !== undefined) await this.measureBaseline(ledger, options.baselineProgram);
       if (options.parts.includes('statements')) await this.measureStatements(ledger);
       if (options.parts.includes('growth')) await this.measureGrowth(shop);
-      if (options.parts.includes('requests')) await this.measureRequests(ledger);
+      if (options.parts.includes('requests') || options.parts.includes(ORDERS_PART)) await this.measureRequests(ledger);
       if (options.parts.includes('events')) await this.measureEvents(shop, ledger, firstCursor);
       return markdownTable(['load', 'per second', 'compared with', 'per second', 'ratio'], this.rows);
     } finally {
@@ -150,6 +152,7 @@ class AppRun {
   private async measureRequests(ledger: Application): Promise<void> {
     const peer = await this.startPeer();
     for (const [title, kind, connections] of COMPARISONS) {
+      if (kind !== 'order' && !this.options.parts.includes('requests')) continue;
       const loads = [ledger, peer].map((application) => loadOf(application, kind, connections, this.options.signal));
       await this.compare(`${title}, ${connections} connections`, 'the service over PostgreSQL', loads);
     }

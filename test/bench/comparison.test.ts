@@ -39,6 +39,12 @@ test('the growth of a history of orders is printed as a table', () => {
   expect(stdout).toMatch(/^\| one node \| \d+ orders \| \d+ orders \| ratio \|.*largest snapshot.*bytes per order/s);
 });
 
+test('packed rows in several partitions are compared with a baseline', () => {
+  const { status, stdout, stderr } = bench(...'packed --partitions 2 --baseline . --rounds 1 --seconds 0.1'.split(' '));
+  expect([status, stderr]).toEqual([0, expect.any(String)]);
+  expect(stdout).toMatch(/\| this version( \| [\d,.]+){4} \|\n\| the baseline( \| [\d,.]+){3} \| 1\.00 \|/);
+});
+
 test.each([
   [['orders', '--growth', '400,200'], 'is not a list of ascending numbers'],
   [['--peer', 'redis'], '--peer: "redis" is not one of nats'],

@@ -1,5 +1,6 @@
-import { RowMaker } from '../../src/bench/load/row-maker';
+import { LocalRowMaker, RowMaker } from '../../src/bench/load/row-maker';
 import { readPackedRow } from '../../src/ledger/codecs/packed-rows';
+import { partitionOfHandle } from '../../src/placement/account-placement';
 
 const PREFIX = Buffer.from('0102030405060708', 'hex');
 const HANDLES = [7n, 8n, (3n << 32n) + 9n];
@@ -32,6 +33,21 @@ describe('rows of the load generator', () => {
     const rows = new RowMaker(PREFIX, HANDLES).rows(0, 10, { hot: true });
     for (let i = 0; i < 10; i++) expect(readPackedRow(rows, i * 64).debitHandle).toBe(7);
   });
+});
+
+test.each(['timed', 'random'] as const)('local batches have the accounts and %s ids of one partition', (ids) => {
+  const maker = new LocalRowMaker(PREFIX, [...HANDLES, (3n << 32n) + 10n, (2n << 32n) + 1n]);
+  const batches = [0, 1_000, 2_000].map((first) => {
+    const rows = maker.rows(first, 1_000, { ids });
+    return Array.from({ length: 1_000 }, (_, i) => readPackedRow(rows, i * 64));
+  });
+  const partitions = batches.map(
+    (rows) =>
+      new Set(rows.flatMap((row) => [row.id[15], ...[row.debitHandle, row.creditHandle].map(partitionOfHandle)])),
+  );
+  expect(partitions).toEqual([new Set([0]), new Set([3]), new Set([0])]);
+  expect(new Set(batches.flat().map(({ id }) => id.toString('hex'))).size).toBe(3_000);
+  expect(() => new LocalRowMaker(PREFIX, HANDLES.slice(1))).toThrow('use more accounts');
 });
 
 test('rows written to reused memory equal those written to new memory', () => {

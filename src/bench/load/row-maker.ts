@@ -1,4 +1,6 @@
 import { PACKED_ROW_BYTES, PACKED_ROW_WORDS } from '../../ledger/codecs/packed-rows';
+import { HOME_PARTITION_BYTE_AT } from '../../ledger/commands/id-placement';
+import { partitionOfHandle } from '../../placement/account-placement';
 
 /**
  * The kind of ids that a load uses. `timed`: version 7 UUIDs, which begin with a timestamp. `random`: version 4 UUIDs.
@@ -85,6 +87,36 @@ export class RowMaker {
   }
 }
 
+/** Generates batches whose accounts and ids all belong to one partition. The partitions take turns. */
+export class LocalRowMaker {
+  private readonly makers: readonly { readonly partition: number; readonly maker: RowMaker }[];
+  private batches = 0;
+
+  /** Leaves out the partitions that have fewer than two of the accounts, and throws if none is left. */
+  constructor(prefix: Uint8Array, accounts: readonly bigint[]) {
+    const partitions = accounts.map((handle) => partitionOfHandle(Number(handle)));
+    this.makers = [...new Set(partitions)].flatMap((partition) => {
+      const own = accounts.filter((_, i) => partitions[i] === partition);
+      return own.length < 2 ? [] : { partition, maker: new RowMaker(prefix, own) };
+    });
+    if (this.makers.length === 0) throw new RangeError('No two accounts share a partition; use more accounts.');
+  }
+
+  /** See `RowMaker.rows`. */
+  rows(first: number, count: number, kind?: RowKind, reusableBuffer?: Buffer): Buffer {
+    const { partition, maker } = this.makers[this.batches++ % this.makers.length]!;
+    const rows = maker.rows(first, count, kind, reusableBuffer);
+    for (let at = 0; at < rows.length; at += PACKED_ROW_BYTES) {
+      // The last byte is part of the row number, so it moves to keep the ids unique.
+      rows[at + SPARE_ID_BYTE_AT] = rows[at + HOME_PARTITION_BYTE_AT]!;
+      rows[at + HOME_PARTITION_BYTE_AT] = partition;
+    }
+    return rows;
+  }
+}
+
+/** A byte that no kind of id needs in order to be unique within a run. */
+const SPARE_ID_BYTE_AT = 9;
 /** The UUID variant, in the upper two bits of the third word. */
 const UUID_VARIANT_BITS = 0x8000_0000;
 const UUID_NON_VARIANT_MASK = 0x3fff_ffff;

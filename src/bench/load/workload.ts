@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { type ClientOptions, type CredentialOptions, LedgerClient } from '../../client';
 import { runClosedLoop, type LoadResult } from './closed-loop';
-import { type IdKind, RowMaker } from './row-maker';
+import { type IdKind, LocalRowMaker, RowMaker } from './row-maker';
 
 const LEDGER = 'BENCH';
 const ACCOUNTS_PER_BATCH = 1_000;
@@ -13,6 +13,8 @@ export interface WorkloadOptions {
   readonly addresses: readonly string[];
   /** Number of accounts. */
   readonly accounts: number;
+  /** Whether each batch of packed rows stays within one partition. By default, rows ignore the partitions. */
+  readonly hasLocalRows?: boolean;
   readonly credentials?: CredentialOptions;
   readonly timeoutMs?: number;
   /** The client class of another version of this package, for comparing two versions under the same load. */
@@ -44,7 +46,7 @@ export class Workload {
   readonly names: readonly string[];
   private handles: bigint[] = [];
   private counter = 0;
-  private rowMaker: RowMaker | undefined;
+  private rowMaker: RowMaker | LocalRowMaker | undefined;
 
   private constructor(
     private readonly options: WorkloadOptions,
@@ -144,7 +146,8 @@ export class Workload {
   private rows(count: number, kind: Parameters<RowMaker['rows']>[2], reusable: Buffer | undefined): Buffer {
     const first = this.counter;
     this.counter += count;
-    this.rowMaker ??= new RowMaker(this.prefix, this.handles);
+    const Maker = this.options.hasLocalRows ? LocalRowMaker : RowMaker;
+    this.rowMaker ??= new Maker(this.prefix, this.handles);
     return this.rowMaker.rows(first, count, kind, reusable);
   }
 

@@ -9,6 +9,7 @@ interface BenchOptions {
   readonly seconds: number;
   readonly accounts: number;
   readonly only?: string;
+  readonly localRows?: true;
 }
 
 export function addBenchCommand(program: Command, session: () => Session): void {
@@ -18,6 +19,7 @@ export function addBenchCommand(program: Command, session: () => Session): void 
     .option('--seconds <n>', 'duration of each step', wholeNumberParser('--seconds', 1, 3600), 5)
     .option('--accounts <n>', 'number of accounts to use', wholeNumberParser('--accounts', 2, 1_000_000), 1_000)
     .option('--only <step,...>', `steps to run: ${STEP_NAMES.join(', ')} (default: all)`)
+    .option('--local-rows', 'keep each batch of packed rows within one partition')
     .action((options: BenchOptions) => runBench(session(), options));
 }
 
@@ -34,6 +36,7 @@ async function runBench(session: Session, options: BenchOptions): Promise<void> 
     seconds,
     accounts,
     only,
+    hasLocalRows: options.localRows === true,
     timeoutMs,
     signal: terminal.signal,
     onStep: (name) => output.note(`${name} …`),

@@ -1,0 +1,105 @@
+/** `./scripts/bench packed`: the sustained rate of packed rows, and the processor time that they take. */
+import { type Command } from 'commander';
+import { ClusterProcess } from '../src/bench/cluster-process';
+import { runStep } from '../src/bench/load/suite';
+import { Workload } from '../src/bench/load/workload';
+import { valueOf } from '../src/bench/metrics-text';
+import { waitForPlacement } from '../src/bench/spread-cluster';
+import { REPLICAS } from '../src/ledger/metadata/replication';
+import { parseBaseline, parseInteger, parseSeconds } from './arguments';
+import { median, medianRatio, runAlternating } from './load/alternating-runs';
+import { type Rate } from './load/load';
+import { figure, markdownTable } from './orders/markdown-table';
+import { sayDuration, sayResult } from './progress';
+import { machine, machineText } from './report';
+
+const ACCOUNTS = 1_000;
+const STEP = 'packed-8';
+const TIMEOUT_MS = 120_000;
+const MAX_WARM_UP_SECONDS = 5;
+/** Typical time to start a node, for the estimate. */
+const START_SECONDS = 2;
+
+type PackedFlags = Record<'nodes' | 'partitions' | 'rounds' | 'seconds', string> & { readonly baseline?: string };
+
+interface Shape {
+  readonly nodes: number;
+  /** The number of partitions that have accounts. */
+  readonly partitions: number;
+}
+
+/** The times are processor time per transfer, in all threads. */
+interface PackedRate extends Rate {
+  readonly busiestMicros: number;
+  readonly totalMicros: number;
+}
+
+export function addPackedOptions(command: Command): Command {
+  return command
+    .description('sustained rate and processor time of packed rows that stay within their partitions')
+    .option('--nodes <n>', 'nodes of the cluster', '1')
+    .option('--partitions <n>', 'partitions with accounts; with more than three nodes, each has three replicas', '1')
+    .option('--baseline <folder>', 'a built checkout of another version, which runs in alternating rounds')
+    .option('--rounds <n>', 'rounds, which all add to the same history', '3')
+    .option('--seconds <n>', 'seconds per round', '20');
+}
+
+export async function measurePacked(flags: PackedFlags, signal: AbortSignal): Promise<string> {
+  const nodes = parseInteger('--nodes', flags.nodes, 1, 9);
+  const partitions = parseInteger('--partitions', flags.partitions, 1, 63);
+  const rounds = parseInteger('--rounds', flags.rounds, 1, 100);
+  const seconds = parseSeconds('--seconds', flags.seconds);
+  const warmUpSeconds = Math.min(seconds, MAX_WARM_UP_SECONDS);
+  const baseline = parseBaseline(flags.baseline);
+  const versions = [{ title: 'this version' }, ...(baseline ? [{ title: 'the baseline', program: baseline }] : [])];
+  sayDuration(versions.length * (nodes * START_SECONDS + warmUpSeconds + rounds * seconds));
+  const cleanUps: (() => Promise<void>)[] = [];
+  try {
+    const loads: ((seconds: number) => Promise<PackedRate>)[] = [];
+    for (const { title, ...build } of versions) {
+      const cluster = await ClusterProcess.start({ nodes, flags: flagsOf({ nodes, partitions }), ...build });
+      cleanUps.push(() => cluster.close());
+      const options = { addresses: cluster.addresses, accounts: ACCOUNTS, timeoutMs: TIMEOUT_MS, signal };
+      const workload = await Workload.prepare({ ...options, hasLocalRows: true });
+      cleanUps.push(() => workload.close());
+      if (isSpread({ nodes, partitions })) await waitForPlacement(workload.client, nodes, TIMEOUT_MS);
+      await runStep(workload, STEP, warmUpSeconds);
+      loads.push((duration) => runRound(title, cluster, workload, duration));
+    }
+    const results = await runAlternating(loads, { rounds, seconds, signal });
+    const rows = results.map((rates, i) => [
+      versions[i]!.title,
+      figure(median(rates, 'perSecond')),
+      figure(median(rates, 'busiestMicros'), 1),
+      figure(median(rates, 'totalMicros'), 1),
+      results[1] ? figure(medianRatio(rates, results[1]), 2) : '',
+    ]);
+    const header = ['packed rows', 'per second', 'µs on the busiest node', 'µs on all nodes', 'ratio of rates'];
+    const setting = `Nodes: ${nodes}; partitions: ${partitions}; ${machineText(machine())}.`;
+    return `${markdownTable(header, rows)}\n\nMedians of ${rounds} rounds of ${seconds} s. ${setting}`;
+  } finally {
+    for (const cleanUp of cleanUps.reverse()) await cleanUp();
+  }
+}
+
+function isSpread({ nodes, partitions }: Shape): boolean {
+  return nodes > REPLICAS && partitions > 1;
+}
+
+function flagsOf(shape: Shape): string[] {
+  // Nodes that share a few cores answer each other late, which must not cause elections.
+  const flags = shape.nodes > 1 ? ['--election-timeout', '5s-10s'] : [];
+  if (!isSpread(shape)) return [...flags, '--partitions', String(shape.partitions)];
+  // Partition 0 of such a cluster has no accounts.
+  return [...flags, '--partitions', String(shape.partitions + 1), '--partition-replicas', String(REPLICAS)];
+}
+
+async function runRound(title: string, cluster: ClusterProcess, load: Workload, seconds: number): Promise<PackedRate> {
+  const cpuSeconds = (): Promise<number[]> =>
+    Promise.all(cluster.nodes.map(async (node) => valueOf(await node.metrics(), 'process_cpu_seconds_total')));
+  const before = await cpuSeconds();
+  const { items, perSecond } = await runStep(load, STEP, seconds);
+  const micros = (await cpuSeconds()).map((after, i) => (1e6 * (after - before[i]!)) / items);
+  sayResult(`${title}: ${figure(perSecond)} per second, at ${micros.map((one) => figure(one, 1)).join(' + ')} µs`);
+  return { perSecond, busiestMicros: Math.max(...micros), totalMicros: micros.reduce((sum, one) => sum + one) };
+}
