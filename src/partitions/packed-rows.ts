@@ -6,6 +6,7 @@ import { resultCodeByName, type ResultInfo } from '../ledger/commands/result-cod
 import { u128ToBytes } from '../ledger/commands/amounts';
 import { type TransferCommand } from '../ledger/commands/commands';
 import { PACKED_ROW_BYTES, packedCommand } from '../ledger/codecs/packed-rows';
+import { HOME_PARTITION_BYTE_AT } from '../ledger/commands/id-placement';
 import { invariant } from '../ledger/invariant';
 import { type TransferId } from '../ledger/commands/identifiers';
 
@@ -51,18 +52,16 @@ export function splitRows(rows: Buffer, count: number): SplitRows {
 /** Copies some rows, and makes their handles local to the partition. */
 export function copyRowsForPartition(rows: Buffer, rowIndexes: readonly number[], partition: number): Buffer {
   const selectedRows = Buffer.allocUnsafe(rowIndexes.length * PACKED_ROW_BYTES);
+  const [source, target] = [viewOf(rows), viewOf(selectedRows)];
+  // A handle from another partition gets a nonzero upper half, so that it matches no account here.
+  const makeLocal = (at: number): void =>
+    target.setUint32(at, target.getUint32(at, true) === partition ? 0 : partition, true);
   rowIndexes.forEach((rowIndex, i) => {
     const at = i * PACKED_ROW_BYTES;
-    rows.copy(selectedRows, at, rowIndex * PACKED_ROW_BYTES, (rowIndex + 1) * PACKED_ROW_BYTES);
+    copyRow(source, rowIndex * PACKED_ROW_BYTES, target, at, PACKED_ROW_BYTES);
     if (partition === 0) return;
-    for (const partitionFieldAt of [DEBIT_PARTITION_AT, CREDIT_PARTITION_AT]) {
-      // Make this partition's handles local. A handle from another partition gets a nonzero upper half, so that handle
-      // matches no account here.
-      selectedRows.writeUInt32LE(
-        selectedRows.readUInt32LE(at + partitionFieldAt) === partition ? 0 : partition,
-        at + partitionFieldAt,
-      );
-    }
+    makeLocal(at + DEBIT_PARTITION_AT);
+    makeLocal(at + CREDIT_PARTITION_AT);
   });
   return selectedRows;
 }
@@ -72,13 +71,28 @@ export function copyRowsForPartition(rows: Buffer, rowIndexes: readonly number[]
  * handles to global ones.
  */
 export function placeOutcomes({ partition, rowIndexes }: RowsPart, outcomes: Buffer, batch: Buffer): void {
+  const [source, target] = [viewOf(outcomes), viewOf(batch)];
   rowIndexes.forEach((rowIndex, i) => {
     const at = rowIndex * OUTCOME_ROW_BYTES;
-    outcomes.copy(batch, at, i * OUTCOME_ROW_BYTES, (i + 1) * OUTCOME_ROW_BYTES);
+    copyRow(source, i * OUTCOME_ROW_BYTES, target, at, OUTCOME_ROW_BYTES);
     for (const handleAt of OUTCOME_HANDLE_OFFSETS) {
-      if (batch.readUInt32LE(at + handleAt) !== 0) batch.writeUInt32LE(partition, at + handleAt + 4);
+      if (target.getUint32(at + handleAt, true) !== 0) target.setUint32(at + handleAt + 4, partition, true);
     }
   });
+}
+
+function viewOf(bytes: Buffer): DataView {
+  return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+}
+
+/** For so few bytes, a loop is faster than a call of `Buffer.copy`. */
+function copyRow(source: DataView, from: number, target: DataView, to: number, bytes: number): void {
+  for (let i = 0; i < bytes; i += 4) target.setInt32(to + i, source.getInt32(from + i, true), true);
+}
+
+/** Like `homeOfId`, for the id of a row. */
+export function homeOfRow(rows: Buffer, rowIndex: number, partitions: number): number {
+  return (rows[rowIndex * PACKED_ROW_BYTES + HOME_PARTITION_BYTE_AT] as number) % partitions;
 }
 
 export function rowId(rows: Buffer, rowIndex: number): TransferId {
