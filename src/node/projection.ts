@@ -196,13 +196,13 @@ export class NodeProjection {
   async queryHistory<Q extends HistoryQuery>(
     query: Q,
     needs: AsOf,
-    deadlineMs: number,
+    timeoutMs: number,
     partition = 0,
   ): Promise<HistoryResultOf<Q>> {
     try {
-      const problem = this.whyTooFarBehind(needs.index, deadlineMs, partition);
+      const problem = this.whyTooFarBehind(needs.index, timeoutMs, partition);
       if (problem) throw new HistoryRefusal('BEHIND', problem);
-      return await this.processOf(partition).queryHistory(query, needs, deadlineMs, partition);
+      return await this.processOf(partition).queryHistory(query, needs, timeoutMs, partition);
     } catch (error) {
       throw error instanceof HistoryRefusal ? this.toNodeError(error, query, needs, partition) : error;
     }
@@ -305,14 +305,14 @@ export async function readProjection(
   projection: NodeProjection | undefined,
   { sql, parameters = [], maxRows, signal }: RowsRequest,
   positions: readonly GroupPosition[],
-  deadlineMs: number,
+  totalMs: number,
 ): Promise<RowsResult> {
   if (!projection) {
     throw new NodeError('PROJECTION_UNAVAILABLE', 'This node keeps no rows, or has just started.');
   }
-  const deadline = performance.now() + deadlineMs;
+  const deadline = performance.now() + totalMs;
   try {
-    await projection.waitForPositions(positions, deadlineMs);
+    await projection.waitForPositions(positions, totalMs);
     const timeoutMs = Math.max(1, deadline - performance.now());
     return await projection.read({ sql, parameters, maxRows, timeoutMs, positions }, signal);
   } catch (error) {

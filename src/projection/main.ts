@@ -121,7 +121,7 @@ async function projectAll(
     return history;
   };
   link.setHistoryHandlers({
-    execute: (group, query, needs, deadlineMs) => historyOf(group).service.execute(query, needs, deadlineMs),
+    execute: (group, query, needs, timeoutMs) => historyOf(group).service.execute(query, needs, timeoutMs),
     onOtherStatus: (group, status) => historyOf(group).onStatus(status),
   });
   // Each projector listens for the signal while it waits.

@@ -47,6 +47,7 @@ export type ToChild =
       readonly query: HistoryQuery;
       readonly needs: AsOf;
       /** The timeout, in milliseconds from now. */
+      /** A duration. The name stays, because an older node may start this process. */
       readonly deadlineMs: number;
     }
   /** The status of a partition that another process projects, and whose queries this process answers. */

@@ -45,7 +45,7 @@ export class PendingHistoryQueries {
   submit<Q extends HistoryQuery>(
     query: Q,
     requiredPosition: AsOf,
-    deadlineMs: number,
+    timeoutMs: number,
     send: (message: ToChild) => void,
     group = 0,
   ): Promise<HistoryResultOf<Q>> {
@@ -54,14 +54,14 @@ export class PendingHistoryQueries {
       const timer = setTimeout(() => {
         this.pending.delete(request);
         reject(new HistoryRefusal('BEHIND', `The projection process did not answer in time: ${this.describeState()}.`));
-      }, deadlineMs);
+      }, timeoutMs);
       const queryMessage: QueryMessage = {
         type: 'ask',
         request,
         group,
         query,
         needs: requiredPosition,
-        deadlineMs: deadlineMs * PROCESS_TIMEOUT_FRACTION,
+        deadlineMs: timeoutMs * PROCESS_TIMEOUT_FRACTION,
       };
       const onResponse = (message: ResponseMessage): void => {
         clearTimeout(timer);

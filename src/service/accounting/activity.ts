@@ -4,7 +4,7 @@ import { type Ledger } from '../../partitions/ledger';
 import { groupBy, compareText } from '../../platform/values';
 import { parseMinorUnits } from '../../projection/history/number-parsing';
 import { type CallContext } from '../call-context';
-import { withTimeout } from '../deadline';
+import { remainingWorkMs, withTimeout } from '../deadline';
 import { queryEveryPartition } from '../history/every-partition';
 import { readAt } from '../ledger/reads';
 import { existingLedger } from './ledger-lookup';
@@ -33,7 +33,7 @@ export async function readActivity(
   } = await readAt(ledger, { level: 'LINEARIZABLE' }, budget, (reader) => existingLedger(reader, code));
   const query = { kind: 'activity', ledger: code, from, caller: quotaOwner } as const;
   const partitionResults = await withTimeout(
-    queryEveryPartition(ledger, query, budget.workMs),
+    queryEveryPartition(ledger, query, remainingWorkMs(budget)),
     budget.timeoutMs,
     'read',
   );

@@ -8,12 +8,12 @@ import { type Ledger } from '../../partitions/ledger';
 export function queryEveryPartition<Q extends HistoryQuery>(
   ledger: Ledger,
   query: Q,
-  deadlineMs: number,
+  timeoutMs: number,
 ): Promise<HistoryResultOf<Q>[]> {
   return Promise.all(
     Array.from({ length: ledger.partitionCount }, async (_, partition) => {
       const minPosition = { index: ledger.partition(partition).position().appliedIndex, offset: -1 };
-      return ledger.history(partition, query, minPosition, deadlineMs);
+      return ledger.history(partition, query, minPosition, timeoutMs);
     }),
   );
 }

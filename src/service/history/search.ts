@@ -5,7 +5,7 @@ import { type TransferView } from '../../ledger/reader';
 import { type Ledger } from '../../partitions/ledger';
 import { isInTransit } from '../accounting/partition-sums';
 import { type CallContext } from '../call-context';
-import { withTimeout } from '../deadline';
+import { remainingWorkMs, withTimeout } from '../deadline';
 import { invalid } from '../errors';
 import { type AccountState, catchUp, readAt, stateOf } from '../ledger/reads';
 import { queryEveryPartition } from './every-partition';
@@ -46,7 +46,7 @@ export async function search(ledger: Ledger, searchText: string, context: CallCo
     queryEveryPartition(
       ledger,
       { kind: 'search', text, limit, caller: quotaOwner, ...(scope && { scope }) },
-      budget.workMs,
+      remainingWorkMs(budget),
     ),
     budget.timeoutMs,
     'read',

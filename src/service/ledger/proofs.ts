@@ -5,7 +5,7 @@ import { type SignedHead } from '../../proof/signed-head';
 import { type TransferProof } from '../../proof/transfer-proof';
 import { EVERYTHING } from '../../security/permissions/objects';
 import { type CallContext } from '../call-context';
-import { withTimeout } from '../deadline';
+import { remainingWorkMs, withTimeout } from '../deadline';
 import { ApiError, invalid } from '../errors';
 import { type Consistency } from '../../group/node-port';
 import { type Continuation } from '../../proof/consistency-proof';
@@ -35,7 +35,7 @@ export async function proofOf(
   // A proof that contains a whole batch requires permission to read the log, because the batch also holds other
   // callers' transfers and produced values.
   const kind = access.grants.allows('consume', EVERYTHING) ? 'batch' : 'excerpt';
-  if (budget.memory) await withTimeout(budget.memory.reserveLogRead(), budget.workMs, 'read');
+  if (budget.memory) await withTimeout(budget.memory.reserveLogRead(), remainingWorkMs(budget), 'read');
   return inTurn(ledger, context, () => prove(formatId(id), value.offset, kind));
 }
 
@@ -88,7 +88,7 @@ export async function consistencyProofOf(
       `The older head covers ${from} entries, and the newer one only ${to}.`,
     );
   }
-  await withTimeout(ledger.barrier(consistency, budget.workMs), budget.timeoutMs, 'read');
+  await withTimeout(ledger.barrier(consistency, remainingWorkMs(budget)), budget.timeoutMs, 'read');
   return inTurn(ledger, context, (remainingMs) => continuation(from, to, remainingMs));
 }
 
@@ -101,7 +101,7 @@ function inTurn<T>(
   const slots =
     proofSlots.get(ledger) ?? new SlotQueue({ ...PROOF_LIMITS, queueFull: busyError, abandoned: busyError });
   proofSlots.set(ledger, slots);
-  return withTimeout(slots.runWithin(budget.workMs, create, quotaOwner), budget.timeoutMs, 'read');
+  return withTimeout(slots.runWithin(remainingWorkMs(budget), create, quotaOwner), budget.timeoutMs, 'read');
 }
 
 function busyError(): NodeError {
