@@ -9,8 +9,9 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { SeededRandom } from '../support/seeded-random';
 import { secondsOf } from '../support/tiers.cjs';
-import { type NumberedMutant, runBaseline, runMutant } from './mutant-runs';
-import { mutantsOf } from './mutants';
+import { JestProcess } from './jest-process';
+import { runBaseline, runTrial, type Trial, trialsOf } from './mutant-runs';
+import { mutantsOf, type NumberedMutant } from './mutants';
 import { relatedTests, testsIn } from './related-tests';
 import { changedLines, filesIn, isMutable, ROOT, type Selection, wholeFiles } from './source-lines';
 
@@ -98,13 +99,31 @@ function prepare(argv: string[], print: Print): { mutants: NumberedMutant[]; tes
   return { mutants, tests };
 }
 
-async function run(folder: string, mutants: NumberedMutant[], tests: string[], print: Print): Promise<number> {
-  const baseline = await runBaseline(folder, mutants, tests);
-  for (const test of baseline.failed) print(`${test} fails without a mutant, and is left out\n`);
+async function findKiller(
+  jest: JestProcess,
+  mutant: NumberedMutant,
+  trials: Trial[],
+  print: Print,
+): Promise<string | undefined> {
+  for (const trial of trials) {
+    const verdict = await runTrial(jest, mutant.number, trial);
+    if (verdict === 'failed') return trial.file;
+    if (verdict === 'timed out') return `a timeout of ${trial.file}`;
+    if (verdict === 'unreliable')
+      print(`${trial.file} also fails without mutant ${mutant.number}, and does not count\n`);
+  }
+  return undefined;
+}
+
+async function run(jest: JestProcess, mutants: NumberedMutant[], tests: string[], print: Print): Promise<number> {
+  const baseline = await runBaseline(jest, tests);
+  for (const { path, message } of baseline.failures)
+    print(`${path} fails without a mutant, and is left out:\n${message}\n`);
   const survivors: string[] = [];
   for (const mutant of mutants) {
-    const killer = await runMutant(folder, mutant, baseline);
-    const { length } = baseline.testsOf(mutant);
+    const trials = trialsOf(mutant.number, baseline);
+    const killer = await findKiller(jest, mutant, trials, print);
+    const { length } = trials;
     const survival =
       length === 0 ? 'survived: no test reaches it' : `survived the test files that reach it (${length})`;
     const report = `${describe(mutant)}     ${killer === undefined ? survival : `killed by ${killer}`}\n`;
@@ -113,7 +132,7 @@ async function run(folder: string, mutants: NumberedMutant[], tests: string[], p
   }
   if (survivors.length > 0) print(`\nSurvivors:\n${survivors.join('')}`);
   print(`\n${mutants.length - survivors.length} killed, ${survivors.length} survived\n`);
-  return survivors.length + baseline.failed.length === 0 ? 0 : 1;
+  return survivors.length + baseline.failures.length === 0 ? 0 : 1;
 }
 
 export async function main(argv: string[], print: Print): Promise<number> {
@@ -131,5 +150,6 @@ export async function main(argv: string[], print: Print): Promise<number> {
   process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
   // Jest has its own process group, which only the handlers of `exit` end.
   for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => process.exit(130));
-  return run(folder, work.mutants, work.tests, print);
+  const jest = new JestProcess(folder, work.mutants);
+  return run(jest, work.mutants, work.tests, print).finally(() => jest.end());
 }

@@ -13,6 +13,8 @@ export interface Mutant {
   readonly replacement: string;
 }
 
+export type NumberedMutant = Mutant & { readonly number: number };
+
 const OPERATORS: Readonly<Record<string, readonly string[]>> = {
   '<': ['<=', '>='],
   '<=': ['<', '>'],

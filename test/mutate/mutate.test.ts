@@ -1,8 +1,11 @@
-import { readFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Script } from 'node:vm';
 import { transformSync } from '@swc/core';
+import { type JestResult } from './jest-process';
 import { main } from './main';
+import { runTrial, trialsOf, type Verdict } from './mutant-runs';
 import { mutantsOf } from './mutants';
 import { mutatedSource } from './mutated-source.cjs';
 import { linesOfDiff, ROOT } from './source-lines';
@@ -19,29 +22,57 @@ test.each([
   expect(mutantsOf(FILE, code).map(({ replacement }) => replacement)).toEqual(replacements);
 });
 
-test('probes keep the result, and report only the code that runs', () => {
-  const code = 'let total = 1; if (total > 0 || total < -5) total += 2 * 3; else total = 0 - 1; result(total);';
-  const [mutants, lines, result] = [numbered(FILE, code), [] as string[], jest.fn()];
-  new Script(mutatedSource(code, join(ROOT, FILE), { mutants, reachedFile: 'file' })).runInNewContext({
-    result,
-    require: () => ({ appendFileSync: (_: string, line: string) => lines.push(line) }),
-    expect: { getState: () => ({ testPath: 'path' }) },
-  });
-  expect(result).toHaveBeenCalledWith(7);
-  const missed = mutants.filter(({ number }) => !lines.includes(`${number} path\n`)).map(({ original }) => original);
+test('a switch acts as the replacement of its text, and notes only the code that runs', () => {
+  const code = 'let total = 1; if (total > 0 || total < -5) total += 2 * 3; else total = 0 - 1;';
+  const mutants = numbered(FILE, code);
+  const [switched, $reached] = [mutatedSource(code, join(ROOT, FILE), mutants), [] as number[]];
+  const totalOf = (text: string, $mutant?: number): unknown =>
+    new Script(`${text} total`).runInNewContext({ $reached, $mutant });
+  expect(totalOf(switched)).toBe(7);
+  const missed = mutants.filter(({ number }) => !$reached[number]).map(({ original }) => original);
   expect([...new Set(missed)]).toEqual(['total < -5', 'total = 0 - 1;', '0 - 1']);
+  for (const { number, start, end, replacement } of mutants)
+    expect(totalOf(switched, number)).toBe(totalOf(code.slice(0, start) + replacement + code.slice(end)));
 });
 
-// A mutant that does not compile would count as killed.
+test('a mutant gets the cases that reach it, or the whole file if the shared set-up does', () => {
+  const cases = [
+    { file: 'a', millis: 1, reached: [1] },
+    { file: 'a', index: 0, millis: 10, reached: [2] },
+    { file: 'a', index: 1, millis: 100, reached: [] },
+    { file: 'b', index: 0, millis: 50, reached: [1] },
+  ];
+  expect([1, 2, 3].map((number) => trialsOf(number, { cases, failures: [] }))).toEqual([
+    [
+      { file: 'b', indexes: [0], millis: 50, wholeMillis: 50 },
+      { file: 'a', millis: 111, wholeMillis: 111 },
+    ],
+    [{ file: 'a', indexes: [0], millis: 11, wholeMillis: 111 }],
+    [],
+  ]);
+});
+
+test.each<[Verdict, JestResult[]]>([
+  ['passed', [[]]],
+  ['failed', ['crashed', []]],
+  ['timed out', ['timed out', []]],
+  ['passed', ['crashed', 'crashed', []]],
+  ['unreliable', ['timed out', 'timed out', 'timed out', 'timed out']],
+])('the verdict is "%s" if the runs with and without the mutant give %j', async (verdict, results) => {
+  const folder = mkdtempSync(join(tmpdir(), 'ledger-mutate-'));
+  const runs = { folder, run: async () => results.shift()! };
+  const trial = runTrial(runs, 1, { file: 'a', indexes: [0], millis: 1, wholeMillis: 2 });
+  expect([await trial.finally(() => rmSync(folder, { recursive: true })), results]).toEqual([verdict, []]);
+});
+
+// A mutant that does not compile would fail every test.
 test.each(['src/text/calendar.ts', 'src/readers/statement/row-order.ts'])('every mutant of %s compiles', (file) => {
   const text = readFileSync(join(ROOT, file), 'utf8');
   const mutants = numbered(file, text);
   expect(mutants.length).toBeGreaterThan(20);
-  for (const plan of [{ mutants, reachedFile: 'file' }, ...mutants.map((mutant) => ({ mutants: [mutant] }))]) {
-    const mutated = mutatedSource(text, join(ROOT, file), plan);
-    expect(mutated).not.toBe(text);
-    transformSync(mutated, { jsc: { target: 'es2022', parser: { syntax: 'typescript' } } });
-  }
+  const mutated = mutatedSource(text, join(ROOT, file), mutants);
+  expect(mutated).not.toBe(text);
+  transformSync(mutated, { jsc: { target: 'es2022', parser: { syntax: 'typescript' } } });
 });
 
 test('a diff selects the added and changed lines', () => {

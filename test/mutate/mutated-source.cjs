@@ -2,26 +2,26 @@
 
 /**
  * Changes source text while jest loads it, so that ./scripts/mutate never touches the working tree. LEDGER_MUTANTS names
- * a JSON file with `mutants`. If it also has `reachedFile`, the mutants are not applied. Instead, each test file appends
- * to that file which of them it reaches.
+ * a JSON file with `mutants`. The changed code has all of them, and uses two globals of mutant-environment.cjs:
+ * `$mutant` is the number of the one that is switched on, and `$reached` notes those whose place has run.
  */
 const { readFileSync } = require('node:fs');
 const { join } = require('node:path');
 
 const ROOT = join(__dirname, '..', '..');
 const planFile = process.env['LEDGER_MUTANTS'];
-const PLAN = planFile ? JSON.parse(readFileSync(planFile, 'utf8')) : { mutants: [] };
+const readPlan = () => (planFile ? JSON.parse(readFileSync(planFile, 'utf8')) : { mutants: [] });
+const MUTANTS = readPlan().mutants;
 
-function withMutant(source, { start, end, isStatement, replacement }) {
-  return source.slice(0, start) + (isStatement ? replacement : `(${replacement})`) + source.slice(end);
-}
-
-function withProbes(source, mutants, reachedFile) {
+function withSwitches(source, mutants) {
   // Ranges can nest. At one position, ranges end before others begin, and an outer range encloses an inner one.
   const depthOf = ({ start, end, isStatement }) => (start - end) * 2 - Number(isStatement);
   const insertions = mutants.flatMap((mutant) => {
-    const { number, start, end, isStatement } = mutant;
-    const [before, after] = isStatement ? [`{ $reached(${number}); `, ' }'] : [`($reached(${number}), `, ')'];
+    const { number, start, end, isStatement, replacement } = mutant;
+    const isOn = `($reached[${number}] = 1, $mutant === ${number})`;
+    const [before, after] = isStatement
+      ? [`{ if ${isOn} ${replacement} else `, ' }']
+      : [`(${isOn} ? (${replacement}) : (`, '))'];
     return [
       { at: start, isStart: 1, order: depthOf(mutant), text: before },
       { at: end, isStart: 0, order: -depthOf(mutant), text: after },
@@ -29,18 +29,12 @@ function withProbes(source, mutants, reachedFile) {
   });
   insertions.sort((a, b) => a.at - b.at || a.isStart - b.isStart || a.order - b.order);
   const parts = insertions.map(({ at, text }, i) => source.slice(insertions[i - 1]?.at ?? 0, at) + text);
-  return `${parts.join('')}${source.slice(insertions.at(-1).at)}
-function $reached(number) {
-  if ($reached[number]) return;
-  $reached[number] = true;
-  require('node:fs').appendFileSync(${JSON.stringify(reachedFile)}, number + ' ' + globalThis.expect.getState().testPath + '\\n');
-}`;
+  return parts.join('') + source.slice(insertions.at(-1).at);
 }
 
-function mutatedSource(source, path, { mutants, reachedFile } = PLAN) {
+function mutatedSource(source, path, mutants = MUTANTS) {
   const own = mutants.filter(({ file }) => join(ROOT, file) === path);
-  if (own.length === 0) return source;
-  return reachedFile ? withProbes(source, own, reachedFile) : withMutant(source, own[0]);
+  return own.length === 0 ? source : withSwitches(source, own);
 }
 
-module.exports = { mutatedSource };
+module.exports = { mutatedSource, readPlan };
