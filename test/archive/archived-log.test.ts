@@ -6,46 +6,14 @@ import { ArchivedLog } from '../../src/archive/archived-log';
 import { GroupUploader } from '../../src/archive/group-uploader';
 import { withOutcomes } from '../../src/archive/log-object';
 import { parseArchiveUrl } from '../../src/archive/store/archive-url';
-import { LIST_PAGE_SIZE, type ObjectStore } from '../../src/archive/store/object-store';
+import { LIST_PAGE_SIZE } from '../../src/archive/store/object-store';
 import { Keyring } from '../../src/discovery/keyring';
 import { rowsToStore } from '../../src/group/storage/plain-outcomes';
 import { INITIAL_BOUNDARY } from '../../src/log/continuity';
 import { RandomHistory } from '../projection/random-history';
+import { MemoryStore } from './memory-store';
 
 const CLUSTER = 'c'.repeat(32);
-
-/** Keeps objects in memory, and counts listings. */
-class MemoryStore implements ObjectStore {
-  readonly objects = new Map<string, Buffer>();
-  listings = 0;
-
-  async put(key: string, parts: readonly Buffer[]): Promise<void> {
-    this.objects.set(key, Buffer.concat(parts));
-  }
-
-  async get(key: string): Promise<Buffer | undefined> {
-    return this.objects.get(key);
-  }
-
-  async list(folder: string, after: string): Promise<string[]> {
-    this.listings += 1;
-    const keys = [...this.objects.keys()].filter((key) => key.startsWith(folder) && key > folder + after);
-    return keys
-      .sort()
-      .slice(0, LIST_PAGE_SIZE)
-      .map((key) => key.slice(folder.length));
-  }
-
-  async folders(): Promise<string[]> {
-    return [CLUSTER];
-  }
-
-  async delete(key: string): Promise<void> {
-    this.objects.delete(key);
-  }
-
-  close(): void {}
-}
 
 async function upload(log: ArchivedLog, history: RandomHistory, lastIndex: number, head?: Head): Promise<void> {
   const unused = (): never => {

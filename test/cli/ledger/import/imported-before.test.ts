@@ -72,6 +72,18 @@ describe('a statement that was imported with line-based ids', () => {
     expect(node.posted(own)).toBe('584.00');
   });
 
+  test.each([-37, -36, 0, 36, 37])(
+    'a different row %i hours away conflicts only by a close time or the same amount',
+    async (hours) => {
+      for (const amount of ['-400.00', '-7.00']) {
+        const [own, time] = [node.newName(), new Date(Date.parse('2025-01-20') + hours * 3_600_000).toISOString()];
+        await importByLines(own, WAGES, RENT);
+        await node.bank(own, statement(WAGES, `${time},Shop,${amount}`));
+        expect(node.posted(own)).toBe(Math.abs(hours) > 36 && amount === '-7.00' ? '593.00' : '600.00');
+      }
+    },
+  );
+
   test('stops where a row was paid in the wrong direction', async () => {
     const own = node.newName();
     await importByLines(own, WAGES, RENT.replace(',-', ','));
