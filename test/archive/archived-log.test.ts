@@ -5,7 +5,7 @@ import { type Head } from '../../src/archive/archived-heads';
 import { ArchivedLog } from '../../src/archive/archived-log';
 import { GroupUploader } from '../../src/archive/group-uploader';
 import { withOutcomes } from '../../src/archive/log-object';
-import { parseArchiveUrl } from '../../src/archive/store/archive-url';
+import { type ArchiveLocation, describeLocation, parseArchiveUrl } from '../../src/archive/store/archive-url';
 import { LIST_PAGE_SIZE } from '../../src/archive/store/object-store';
 import { Keyring } from '../../src/discovery/keyring';
 import { rowsToStore } from '../../src/group/storage/plain-outcomes';
@@ -135,6 +135,10 @@ describe('the URL of an archive', () => {
     's3://books?endpoint=secret',
     's3:///secret',
   ])('"%s" is refused without being repeated', (text) => expect(parseArchiveUrl(text)).toMatch(/^(?!.*secret)/));
+
+  test.each(['/mnt/archive', 's3://books', 's3://books/a/b'])('%s is shown as it was given', (text) => {
+    expect(describeLocation(parseArchiveUrl(text) as ArchiveLocation)).toBe(`${text}/`);
+  });
 
   test('of a bucket needs explicit credentials', async () => {
     const location = { kind: 's3', bucket: 'books', prefix: '', endpoint: 'http://127.0.0.1:1', region: 'r' } as const;

@@ -1,8 +1,11 @@
 /** Reads, restores and expiries at every position of an archive agree with the log that was archived. */
 import { randomBytes } from 'node:crypto';
+import { basename } from 'node:path';
 import { Archive } from '../../src/archive/archive';
-import { MissingKeyError } from '../../src/archive/archive-error';
+import { ArchiveError, MissingKeyError, returnObjectError } from '../../src/archive/archive-error';
 import { ArchiveKeys } from '../../src/archive/archive-keys';
+import { ArchivedHistory } from '../../src/archive/archived-history';
+import { parseLogObjectName } from '../../src/archive/log-object';
 import { type RestoreLimit } from '../../src/archive/restore-point';
 import { chooseCluster, planRestore, RestoreSource } from '../../src/archive/restore-source';
 import { expire, planExpiry } from '../../src/archive/snapshot-expiry';
@@ -210,4 +213,24 @@ test('one encrypted object among plain ones is damage, but an encrypted archive 
   for (const key of node.keys(/heads\/|snapshots\//)) await encrypted.write(key, [await node.archive.read(key)]);
   await expect(node.damage()).rejects.toThrow(MissingKeyError);
   expect(await node.damage(encrypted)).toEqual([]);
+});
+
+test('without any one log object, each read and restore is either right or names what is missing', async () => {
+  const node = await ArchivingNode.withHistory();
+  for (const key of node.keys(/log\//)) {
+    const [content, history] = [node.store.objects.get(key)!, new ArchivedHistory(node.log, () => node.group.end)];
+    const { firstIndex, lastIndex } = parseLogObjectName(basename(key))!;
+    node.store.objects.delete(key);
+    for (let index = 2; index <= 13; index++) {
+      const answerUnless = (isLost: boolean, answer: number): unknown => (isLost ? expect.any(ArchiveError) : answer);
+      const found = await history.indexOfOffset(2 * index - 1).catch(returnObjectError);
+      expect(found).toEqual(answerUnless(index >= firstIndex && index <= lastIndex, index));
+      const end = await sourceOf(node, { time: index * 1_000 }).then(
+        ({ header }) => header.lastIndex,
+        returnObjectError,
+      );
+      expect(end).toEqual(answerUnless(index >= firstIndex && index <= lastIndex + 1, index - 1));
+    }
+    node.store.objects.set(key, content);
+  }
 });

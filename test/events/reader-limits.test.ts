@@ -88,8 +88,20 @@ test('readers of old events pause for writes only shortly after a write', async 
   const mustPause = EventPages.of(ledger.ledger).backlogShare['mustPause'];
   await until('the readers no longer pause', () => !mustPause());
   await ledger.submit(pay('x', 'a', 'e'));
-  jest.spyOn(performance, 'now').mockReturnValue(performance.now());
-  expect(mustPause()).toBe(true);
+  const [writtenAt, now] = [Math.ceil(performance.now()), jest.spyOn(performance, 'now')];
+  for (const elapsedMs of [0, 199, 200]) {
+    now.mockReturnValue(writtenAt + elapsedMs);
+    expect(mustPause()).toBe(elapsedMs < 200);
+  }
+});
+
+test('a page of large events ends at its limit of bytes, and the next one continues there', async () => {
+  const { next_cursor } = await ledger.page('latest');
+  const names = Array.from({ length: 1_000 }, (_, i) => `large ${i}`);
+  await ledger.submit(...names.map((name) => openAccount(name, { metadata: Buffer.alloc(1_024) })));
+  const first = await ledger.page(next_cursor, names.length);
+  expect(first.events.length).toBeLessThan(names.length);
+  expect(await ledger.events(first.next_cursor)).toHaveLength(names.length - first.events.length);
 });
 
 test('a transaction keeps up to 4 MiB of metadata', () => {

@@ -60,6 +60,23 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
     ]);
   });
 
+  test('a refused transaction has an event even if its ledgers and accounts are unknown', async () => {
+    for (const from of ['b', 'unknown', 999])
+      for (const code of ['', 'USD', 'NONE'])
+        for (const amount of ['1', 100n]) {
+          const id = `${from} ${code} ${amount}`;
+          const commands = linked(
+            id,
+            pay(`${id} 1`, 'poor', 'b'),
+            transfer({ id: `${id} 2`, from, to: 'd', amount, ledger: code }),
+          );
+          const isKnown = code === 'USD' || (code === '' && from === 'b');
+          expect(await ledger.eventsOf(() => ledger.submit(...commands))).toMatchObject([
+            { data: { id, requested: { ledger: isKnown ? 'USD' : null } } },
+          ]);
+        }
+  });
+
   test('a webhook orders a request by its payers, and a refund also by the payer of the original', async () => {
     for (const [commands, ...payers] of [
       [[pay('paid', 'a', 'b')], 'a'],

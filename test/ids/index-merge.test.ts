@@ -1,6 +1,11 @@
 import fc from 'fast-check';
-import { MAX_INDEXED_ROWS, nextMerge } from '../../src/ids/index-merge';
+import { IdHashes } from '../../src/ids/id-hashes';
+import { FileIndex } from '../../src/ids/id-index';
+import { MAX_INDEXED_ROWS, mergeIndexes, nextMerge } from '../../src/ids/index-merge';
+import { writeIndex } from '../../src/ids/index-writer';
 import type { RunName } from '../../src/ids/run-format';
+import { MemoryFiles } from '../../src/platform/memory-files';
+import { SeededRandom } from '../support/seeded-random';
 import { testSeed } from '../support/test-seed';
 
 interface Index {
@@ -73,3 +78,32 @@ describe('which indexes are merged', () => {
     expect(simulateMerges(counts).indexes).toHaveLength(1);
   });
 });
+
+// A merge reads 32,704 entries of an index at a time, and writes 32,768.
+test.each([[[64, 64]], [[32_704, 32_768]], [[70_400, 4_096]]])(
+  'a merge of indexes with %j rows finds their ids',
+  async (counts) => {
+    const [folder, random] = [
+      { files: new MemoryFiles(1 << 26), directory: '/ids', seed: 1 },
+      new SeededRandom(testSeed('PROPERTY_SEED')),
+    ];
+    await folder.files.makeDirectory(folder.directory);
+    const total = counts[0]! + counts[1]!;
+    const ids = Uint32Array.from({ length: 4 * total }, () => random.below(2 ** 32));
+    const hashesOf = (first: number, count: number): IdHashes =>
+      new IdHashes(count, folder.seed).addAll(ids.subarray(4 * first, 4 * (first + count)));
+    const indexes: FileIndex[] = [];
+    for (const [i, count] of counts.entries()) {
+      const name = { first: i * counts[0]!, count, chain: 'a'.repeat(64), extras: 0 };
+      await writeIndex(folder, name, hashesOf(name.first, count));
+      indexes.push((await FileIndex.open(folder, name))!);
+    }
+    const merged = (await FileIndex.open(folder, (await mergeIndexes(folder, indexes)).name))!;
+    for (let row = 0; row < total; row += 1 + random.below(total / 100)) {
+      const entries: number[] = [];
+      merged.filter.probe(hashesOf(row, 1), (_, entry) => entries.push(entry));
+      expect(await Promise.all(entries.map((entry) => merged.rowOf(entry)))).toContain(row);
+    }
+    for (const index of [...indexes, merged]) await index.close();
+  },
+);

@@ -69,3 +69,19 @@ test('rows with large metadata leave memory earlier, and retries find the metada
   machine.assertInvariants();
   await ids.stop();
 });
+
+test('after each failure, a run is tried again when a sixteenth of its rows has been added', async () => {
+  const [chain, tiered] = [new BatchChain(), await MachineWithRuns.open(undefined, { runRows: 64, keptRows: 8 })];
+  const write = jest.spyOn(tiered.ids['maker'], 'write');
+  for (const _ of [1, 2]) write.mockRejectedValueOnce(new Error('The disk has failed.'));
+  await tiered.apply(newestRules(chain));
+  await tiered.apply(batchOf(chain, [createLedger('USD'), openAccount('bank', { min: 'none' }), openAccount('shop')]));
+  const triedAt: number[] = [];
+  for (let rows = 1; rows <= 80; rows++) {
+    await tiered.apply(batchOf(chain, texts(rows, 1, 0)));
+    await tiered.ids.idle();
+    if (write.mock.calls.length > triedAt.length) triedAt.push(rows);
+  }
+  expect([triedAt, tiered.ids.spillStore.rows]).toEqual([[64, 68, 72], 64]);
+  await tiered.ids.stop();
+});

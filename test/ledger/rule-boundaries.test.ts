@@ -38,6 +38,24 @@ test.each<[string, number, number, (size: number) => Command[]]>([
   }
 });
 
+test.each([transfer, pending])(
+  'an account that a payment opens has the limits of one that was opened before (%#)',
+  (pay) => {
+    for (const [limits, refusal] of [
+      [{ min: -100n }, 'insufficient_funds'],
+      [{ min: undefined, max: 100n }, 'exceeds_max_balance'],
+    ] as const)
+      for (const opened of [[], ['bank'], ['a'], ['bank', 'a']])
+        for (const amount of [99n, 100n, 101n]) {
+          const ledger = new LedgerUnderTest();
+          // The first ledger has other limits, so that a rule cannot pass by reading row 0.
+          ledger.do(createLedger('EUR'));
+          ledger.do(createLedger('USD', { autoOpen: true, ...limits }), ...opened.map((name) => openAccount(name)));
+          expect(ledger.results(pay({ ...PAYMENT, amount, ledger: 'USD' }))).toEqual([amount > 100n ? refusal : 'ok']);
+        }
+  },
+);
+
 test('a transaction moves nothing if any byte makes one of its records malformed', () => {
   const ledger = LedgerUnderTest.withAccounts('a');
   const members = ['first', 'second'].map(

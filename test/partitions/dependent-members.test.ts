@@ -1,5 +1,6 @@
 /** Transfers that depend on earlier ones of their transaction get the results of one partition, on every route. */
 import { type Command, encodeCommands } from '../../src/ledger/codecs/command-codec';
+import { TransferFlag } from '../../src/ledger/codecs/transfer-fields';
 import { resultName } from '../../src/ledger/commands/result-codes';
 import { type LedgerReader } from '../../src/ledger/reader';
 import { RULES_VERSIONS } from '../../src/ledger/rules-versions';
@@ -14,6 +15,7 @@ import {
   pending,
   post,
   reversal,
+  transfer,
   voids,
 } from '../ledger/ledger-under-test';
 import { SeededRandom } from '../support/seeded-random';
@@ -27,7 +29,7 @@ const LINEARIZABLE = { level: 'LINEARIZABLE' } as const;
 const OPTIONS = { subject: '', deadlineMs: 60_000 };
 const nameOf = (outcome: Outcome): string => ('result' in outcome ? resultName(outcome.result) : outcome.name);
 
-/** Each of these lists succeeds in its order. Only the bank has money, and `fresh` is not open yet. */
+/** The results of each list depend on its order. Only `bank` and `rich` can pay 1.00 at first, and `fresh` is not open yet. */
 function chainsOf(prefix: string): Command[][] {
   const [bank, a, b, fresh] = [`${prefix}bank`, `${prefix}a`, `${prefix}b`, `${prefix}fresh`];
   const [first, second, third] = [`${prefix}1`, `${prefix}2`, `${prefix}3`];
@@ -36,6 +38,12 @@ function chainsOf(prefix: string): Command[][] {
     [pay(first, bank, a), pay(second, a, b), pay(third, b, bank)],
     [pay(first, bank, a), reversal({ id: second, to: first }), pay(third, bank, b)],
     [hold, post({ id: second, to: first }), pay(third, a, b)],
+    [hold, post({ id: second, to: first, amount: '0.5' }), voids({ id: third, to: first })],
+    [
+      pay(first, bank, `${prefix}rich`),
+      transfer({ id: second, from: `${prefix}rich`, to: a, amount: '9', flags: TransferFlag.BALANCING }),
+      pay(third, a, b),
+    ],
     [hold, voids({ id: second, to: first }), pay(third, bank, b)],
     [pay(first, bank, fresh, '0.5', 'USD'), pay(second, bank, fresh, '0.5'), pay(third, fresh, a, '1', 'USD')],
   ];
@@ -46,7 +54,7 @@ describe.each([4, RULES_VERSIONS.length])(`under rules version %i (LEDGER_SEED=$
   beforeEach(() => void (four = new FundedPartitions(4, rules)));
   afterEach(() => four.finish());
 
-  test.each([0, 1, 2, 3, 4])(
+  test.each([...chainsOf('').keys()])(
     'chain %i gives the same results in any order and on any node, also as a dry run and as a retry',
     async (chain) => {
       const [random, one] = [new SeededRandom(SEED + chain), new LedgerUnderTest(undefined, rules)];
@@ -59,7 +67,12 @@ describe.each([4, RULES_VERSIONS.length])(`under rules version %i (LEDGER_SEED=$
       await inBoth(createLedger('USD', { autoOpen: true }));
       for (let round = 0; round < testSize(8, 100); round++) {
         const prefix = `${round}-${random.below(1e6)}`;
-        await inBoth(openAccount(`${prefix}bank`, { min: '-1' }), openAccount(`${prefix}a`), openAccount(`${prefix}b`));
+        await inBoth(
+          openAccount(`${prefix}bank`, { min: '-1' }),
+          openAccount(`${prefix}rich`, { min: '-1' }),
+          openAccount(`${prefix}a`),
+          openAccount(`${prefix}b`),
+        );
         const members = chainsOf(prefix)[chain]!;
         if (round % 2 === 1) members.push(...members.splice(random.below(2), 1));
         const commands = linked(prefix, ...members);

@@ -1,5 +1,5 @@
 import { LockSet } from '../../src/partitions/coordinator/lock-set';
-import { RequestQueue } from '../../src/partitions/coordinator/request-queue';
+import { MAX_WAITING_COMMANDS, RequestQueue } from '../../src/partitions/coordinator/request-queue';
 import { chunkOf } from '../../src/partitions/requests';
 import { transfer } from '../ledger/ledger-under-test';
 
@@ -44,3 +44,15 @@ test('a request with little time left is started if the round has room', () => {
   queue.open(WRITE, 1);
   expect(queue.unplanned(1_000)).toHaveLength(CALL_SIZE);
 });
+
+test.each([CALL_SIZE, MAX_WAITING_COMMANDS - CALL_SIZE])(
+  'a queue with room for %i commands takes exactly that many, also after a call has ended',
+  (room) => {
+    const queue = new RequestQueue();
+    queue.open({ ...WRITE, count: MAX_WAITING_COMMANDS - room }, 1);
+    for (const _ of [1, 2]) {
+      expect(() => queue.open({ ...WRITE, count: room + 1 }, 1)).toThrow('Too many');
+      queue.close(queue.open({ ...WRITE, count: room }, 1));
+    }
+  },
+);

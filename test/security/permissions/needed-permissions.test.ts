@@ -87,6 +87,11 @@ const CAPTURE = { order: { action: 'post', transaction: normaliseId('order')!, k
 const POST = post({ id: 'r', to: 'held' });
 const NEEDS: Record<string, Need[]> = {
   payments: [
+    [
+      send('a', 'b', { order: { ...CAPTURE.order, targets: [...TARGETS, { ...TARGETS[0], credit: 'c', leg: 1 }] } }),
+      ...AB,
+      'credit c',
+    ],
     ...all([...payments('a', 'b', {}), ...payments('a', 'b', { ledger: 'USD' }), send('a', 'b', CAPTURE)], ...AB),
     ...all(payments('a', 'b', { conditions: [{ account: 'c' }] }), ...AB, 'read c'),
   ],
@@ -98,6 +103,13 @@ const NEEDS: Record<string, Need[]> = {
     [[pay('a', 'b'), pay('a', 'c'), reversal({ id: 's', to: 'new' })], ...AB, 'credit c', 'debit b', 'credit a'],
   ],
   openings: [
+    ...all(
+      [post, voids, adjust, reversal].map((refer) => [
+        refer({ id: 'r', to: 'held', ledger: 'USD', from: 'a', payee: 'reserved' }),
+      ]),
+      'debit a',
+      'credit *',
+    ),
     [[openAccount('fresh')], 'open fresh'],
     [[update('a', { closed: true })], 'open a'],
     ...all(payments('a', 'taken', { ledger: 'USD' }), 'debit a', 'credit *'),

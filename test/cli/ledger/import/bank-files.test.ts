@@ -77,3 +77,11 @@ test('OFX reads the same wherever the input is cut', async () => {
     expect(tags).toEqual(['1 OFX ', '2 A Zoë & 1 < 2', '3 B <C>', '3 /B ', '4 /OFX ']);
   }
 });
+
+test('a nested OFX element never replaces a value of its entry', async () => {
+  const own = node.newName();
+  const nested = '<PAYEE><NAME>Other<TRNAMT>1.00<DTPOSTED>20200101<TRNTYPE>DEBIT<FITID>x</PAYEE></STMTTRN>';
+  await node.bank(own, OFX.replaceAll('</STMTTRN>', nested), '--set', `id=${own}{Amount}`);
+  expect(await node.client.getTransfer(`${own}-400.01`)).toMatchObject({ metadata: Buffer.from('Rent') });
+  expect(node.posted(own)).toBe('600.01');
+});
