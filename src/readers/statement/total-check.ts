@@ -14,6 +14,8 @@ export class Sums {
   fees = ZERO;
   /** Sum of the debit column. Unlike `paid`, this sum is reduced by refunds in that column. */
   debits = ZERO;
+  /** Whether the rows have a debit or a credit column. */
+  hasSides = false;
   rows = 0;
 
   add({ gross, fee, texts }: StatementEntry): void {
@@ -21,6 +23,7 @@ export class Sums {
     else this.received = this.received.plus(gross);
     if (!fee.isZero()) this.fees = this.fees.plus(fee);
     if (/[1-9]/.test(texts.get('debit') ?? '')) this.debits = this.debits.minus(gross);
+    this.hasSides ||= texts.has('debit') || texts.has('credit');
     this.rows++;
   }
 
@@ -110,8 +113,8 @@ export class TotalCheck {
     const { received, paid, fees, debits, gross } = sums;
     if (field === 'fee') return [fees];
     if (field === 'net') return [gross.minus(fees)];
-    if (kind === 'total-in') return [received, gross.plus(debits)];
-    if (kind === 'total-out') return [paid, debits];
+    if (kind === 'total-in') return sums.hasSides ? [received, gross.plus(debits)] : [received];
+    if (kind === 'total-out') return sums.hasSides ? [paid, debits] : [paid];
     if (field === 'amount') return this.isUnsigned ? [gross, received.plus(paid)] : [gross];
     const columnSum = field === 'debit' ? debits : gross.plus(debits);
     return isOnlyFigure ? [columnSum, gross] : [columnSum];

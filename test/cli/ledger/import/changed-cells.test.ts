@@ -24,8 +24,8 @@ test.each([
   const [own, offset] = [node.newName(), node.offset];
   const importWith = (last: string) => node.bank(own, `Opening balance,0.00||${rows}|${last}|`.replaceAll('|', '\n'));
   for (const { 0: figure, index } of summary.matchAll(/\d+\.00/g))
-    // A total of one direction is accepted if it is zero.
-    for (const wrong of [figure.replace(/0$/, '1'), ...(summary.includes('credits') ? [] : ['0.00'])]) {
+    // In a total with two figures, a zero stands for an empty cell.
+    for (const wrong of [figure.replace(/0$/, '1'), ...(summary.includes('credits,0') ? [] : ['0.00'])]) {
       const changed = summary.slice(0, index) + wrong + summary.slice(index + figure.length);
       expect([changed, (await importWith(changed)).stderr, node.offset]).toEqual([
         changed,
