@@ -45,7 +45,7 @@ async function run({ name, nodeId, bindAddr, joinAddrs, key, suspectMs }) {
     },
     intervals: { suspectMs },
     clock: { wallMicros: () => Date.now() * 1_000, monotonicMs: () => performance.now() },
-    random: { next: () => Math.random() },
+    random: new (require('../support/seeded-random.ts').SeededRandom)(require('node:zlib').crc32(name)),
     log: { debug: nothing, info: nothing, warn: nothing },
   });
   const report = () => {

@@ -4,6 +4,7 @@ import { Gossip } from '../../src/discovery/gossip';
 import { type GossipMember, type MemberState, type Tags } from '../../src/discovery/member';
 import { type GossipIntervals, type GossipOptions } from '../../src/discovery/options';
 import { until } from '../support/until';
+import { SeededRandom } from '../support/seeded-random';
 
 /**
  * Each test file uses its own cluster id, because nodes from another file may still be probing a failed member at a
@@ -17,7 +18,7 @@ export const clock: Clock = {
   monotonicMs: () => performance.now(),
 };
 
-export const random: Random = { next: () => Math.random() };
+export const random: Random = new SeededRandom(1);
 
 export interface Line {
   readonly level: 'debug' | 'info' | 'warn' | 'error';

@@ -10,7 +10,6 @@ import { type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { LedgerClient } from '../../src/client';
 import { MISSING_GO, MISSING_PYTHON } from '../languages/toolchains';
-import { RELEASES } from '../ledger/recordings/recording';
 import { reportSkipped, testUnless } from '../support/optional-tests';
 import { start as startPostgres, type TestPostgres } from '../support/postgres';
 import { missingCommit } from '../support/released-build';
@@ -32,7 +31,8 @@ import {
 type Manual = ReadonlyMap<string, string>;
 type OwnSetting = Setting & { readonly manual: Manual };
 
-const COMMITS = [...new Set(Object.values(RELEASES))];
+/** Every release, oldest first. */
+const COMMITS = ['60a31dd', 'f0ce82c', '7baa989', 'ebdb59c', '46b5804'];
 /** These pages start clusters or run test frameworks, and their own tests cover today's versions of them. */
 const LEFT_OUT = /^examples\/.+\/|^docs\/testing\.md$/;
 /** It gets a node of its own, because its programs of version 0.1 use the same ids as that version's guides. */

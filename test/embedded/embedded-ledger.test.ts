@@ -2,7 +2,8 @@ import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { runCommand } from '../cli/node-command';
-import { type EmbeddedLedger, LedgerClient, startLedger } from '../../src/embedded';
+import { type EmbeddedLedger, LedgerClient } from '../../src/embedded';
+import { startLedger } from '../support/embedded-ledger';
 
 const USD = 'USD';
 

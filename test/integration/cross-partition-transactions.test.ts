@@ -6,6 +6,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { LedgerClient, partitionOfKey, type TransactionOutcome } from '../../src/client';
 import { ClusterProcess } from '../support/cluster-process';
+import { until } from '../support/until';
 
 const PARTITIONS = 3;
 const GROUPS = 60;
@@ -116,7 +117,7 @@ describe('transactions with payers in several partitions, on three nodes', () =>
       }
     };
     const kill = async (): Promise<void> => {
-      while (next < GROUPS / 4) await pause(5);
+      await until('a quarter is sent', () => next >= GROUPS / 4);
       const node = await cluster.leader();
       await cluster.kill9(node);
       await cluster.restart(node);

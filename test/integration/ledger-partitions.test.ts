@@ -8,6 +8,7 @@ import { decodePositions, encodeToken } from '../../src/placement/consistency-to
 import { joinProofs, splitProof } from '../../src/proof/two-record-proof';
 import { ClusterProcess, STEADY } from '../support/cluster-process';
 import { start, type TestPostgres } from '../support/postgres';
+import { until } from '../support/until';
 
 const PARTITIONS = 2;
 const TRANSFERS = 400;
@@ -391,7 +392,7 @@ describe('a ledger of two partitions on three nodes', () => {
       }
     };
     const kill = async (): Promise<void> => {
-      while (next < TRANSFERS / 4) await pause(5);
+      await until('a quarter is sent', () => next >= TRANSFERS / 4);
       const node = await cluster.leader();
       await cluster.kill9(node);
       await cluster.restart(node);

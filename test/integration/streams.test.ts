@@ -1,6 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { LedgerClient, LedgerError, partitionOfKey, type RecordPlace } from '../../src/client';
 import { ClusterProcess } from '../support/cluster-process';
+import { until } from '../support/until';
 
 const PARTITIONS = 4;
 const KEYS = 16;
@@ -54,7 +55,7 @@ describe('a stream on three nodes, one of which is killed', () => {
       for await (const { value } of short.consume()) values.push(String(value));
     })();
     reading.catch(() => undefined);
-    while (values.length === 0) await pause(10);
+    await until('a record arrives', () => values.length > 0);
     await client.deleteStream('short');
     await expect(reading).rejects.toMatchObject({ code: 'NOT_FOUND', reason: 'STREAM_NOT_FOUND' });
   });
@@ -75,7 +76,7 @@ describe('a stream on three nodes, one of which is killed', () => {
   }
 
   async function killLeader(): Promise<void> {
-    while (acknowledged.size < RECORDS / 4) await pause(10);
+    await until('a quarter is acknowledged', () => acknowledged.size >= RECORDS / 4);
     let leader = '';
     // There is briefly no leader while another node takes over.
     while (leader === '') ({ leader } = (await client.describeStream('orders')).partitions[0]!);
@@ -86,10 +87,10 @@ describe('a stream on three nodes, one of which is killed', () => {
 
   async function check(one: LedgerClient, partition: number): Promise<void> {
     const orders = one.stream('orders');
-    const { nextOffset: until } = await orders.range(partition);
+    const { nextOffset } = await orders.range(partition);
     const offsets = new Map<string, number>();
     const last = new Map<string, number>();
-    for await (const { key, value, offset } of orders.consume({ partition, until })) {
+    for await (const { key, value, offset } of orders.consume({ partition, until: nextOffset })) {
       const [number = '', i] = String(value).split(':');
       expect([String(key), partition]).toEqual([`key-${number}`, partitionOfKey(`key-${number}`, PARTITIONS)]);
       expect(Number(i)).toBeGreaterThan(last.get(number) ?? -1);

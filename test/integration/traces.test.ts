@@ -1,7 +1,6 @@
 import { randomBytes, randomUUID } from 'node:crypto';
 import { createServer } from 'node:http';
 import { type AddressInfo } from 'node:net';
-import { setTimeout as pause } from 'node:timers/promises';
 import { context, trace } from '@opentelemetry/api';
 import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks';
 import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-http';
@@ -9,6 +8,7 @@ import { BasicTracerProvider, SimpleSpanProcessor } from '@opentelemetry/sdk-tra
 import { LedgerClient } from '../../src/client';
 import { partitionOfKey } from '../../src/placement/key-partition';
 import { ClusterProcess, STEADY } from '../support/cluster-process';
+import { until } from '../support/until';
 
 interface Span {
   readonly traceId: string;
@@ -86,9 +86,8 @@ async function traced(node: ClusterProcess['nodes'][number], to: string, count: 
   const headers = { traceparent: `00-${traceId}-${'1'.repeat(16)}-01` };
   const body = JSON.stringify({ from: 'bank', to, amount: '2', request_id: randomUUID() });
   expect(await fetch(url, { method: 'POST', headers, body })).toMatchObject({ status: 201 });
-  const end = performance.now() + 120_000;
   const own = (): Span[] => spans.filter((span) => span.traceId === traceId);
-  while (own().length < count && performance.now() < end) await pause(20);
+  await until('the spans arrive', () => own().length >= count);
   return own();
 }
 
@@ -120,8 +119,7 @@ test('a trace leads from the program to the applied record', async () => {
     'apply',
     'GET /api/v1/accounts/{name}',
   ];
-  const end = performance.now() + 120_000;
-  while (spans.length < names.length && performance.now() < end) await pause(20);
+  await until('the spans arrive', () => spans.length >= names.length);
   // Calls without a trace have produced no spans.
   expect(spans.map((span) => span.name).sort()).toEqual(names.sort());
   expect(new Set(spans.map((span) => span.traceId))).toEqual(new Set([traceId]));

@@ -10,7 +10,7 @@ import { parseArgs } from 'node:util';
 import { SeededRandom } from '../support/seeded-random';
 import { secondsOf } from '../support/tiers.cjs';
 import { JestProcess } from './jest-process';
-import { runBaseline, runTrial, type Trial, trialsOf } from './mutant-runs';
+import { runBaseline, runTrial, type Trial, trialsOf, wholeFileOf } from './mutant-runs';
 import { mutantsOf, type NumberedMutant } from './mutants';
 import { relatedTests, testsIn } from './related-tests';
 import { changedLines, filesIn, isMutable, ROOT, type Selection, wholeFiles } from './source-lines';
@@ -105,7 +105,8 @@ async function findKiller(
   trials: Trial[],
   print: Print,
 ): Promise<string | undefined> {
-  for (const trial of trials) {
+  // A case that does not reach the mutant may check what an earlier one did, so a survivor also meets the whole files.
+  for (const trial of [...trials, ...trials.filter(({ indexes }) => indexes).map(wholeFileOf)]) {
     const verdict = await runTrial(jest, mutant.number, trial);
     if (verdict === 'failed') return trial.file;
     if (verdict === 'timed out') return `a timeout of ${trial.file}`;
@@ -125,7 +126,7 @@ async function run(jest: JestProcess, mutants: NumberedMutant[], tests: string[]
     const killer = await findKiller(jest, mutant, trials, print);
     const { length } = trials;
     const survival =
-      length === 0 ? 'survived: no test reaches it' : `survived the test files that reach it (${length})`;
+      length === 0 ? 'survived: no passing test reaches it' : `survived the test files that reach it (${length})`;
     const report = `${describe(mutant)}     ${killer === undefined ? survival : `killed by ${killer}`}\n`;
     print(report);
     if (killer === undefined) survivors.push(report);
@@ -149,7 +150,7 @@ export async function main(argv: string[], print: Print): Promise<number> {
   const folder = mkdtempSync(join(tmpdir(), 'ledger-mutate-'));
   process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
   // Jest has its own process group, which only the handlers of `exit` end.
-  for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => process.exit(130));
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT']) process.once(signal, () => process.exit(130));
   const jest = new JestProcess(folder, work.mutants);
   return run(jest, work.mutants, work.tests, print).finally(() => jest.end());
 }

@@ -60,6 +60,10 @@ export function trialsOf(number: number, { cases }: Baseline): Trial[] {
   return trials.sort((a, b) => a.millis - b.millis);
 }
 
+export function wholeFileOf({ file, wholeMillis }: Trial): Trial {
+  return { file, millis: wholeMillis, wholeMillis };
+}
+
 /**
  * A failure counts only if the same cases then pass without the mutant, because a case may need one that was left out,
  * or the machine may be too busy.
@@ -69,7 +73,7 @@ export async function runTrial(
   active: number,
   trial: Trial,
 ): Promise<Verdict> {
-  const { file, indexes, millis, wholeMillis } = trial;
+  const { file, indexes, millis } = trial;
   const [startedFile, timeoutMs] = [join(jest.folder, 'started'), START_MS + SLOWDOWN * millis];
   writeFileSync(startedFile, '0');
   const hasPassed = (result: JestResult): boolean => typeof result !== 'string' && result.length === 0;
@@ -78,5 +82,5 @@ export async function runTrial(
   const lastIndex = Number(readFileSync(startedFile, 'utf8'));
   if (hasPassed(await jest.run([file], { indexes, lastIndex }, timeoutMs)))
     return mutated === 'timed out' ? mutated : 'failed';
-  return indexes ? runTrial(jest, active, { file, millis: wholeMillis, wholeMillis }) : 'unreliable';
+  return indexes ? runTrial(jest, active, wholeFileOf(trial)) : 'unreliable';
 }

@@ -2,11 +2,11 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, statSync, symlinkSync, unlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout } from 'node:timers/promises';
 import { NodeFiles } from '../../src/platform/node-files';
 import { describeFileSystem, describeFullDisk } from '../support/file-system-contract';
 import { reportSkipped } from '../support/optional-tests';
 import { mountSmallDisk } from '../support/small-disk';
+import { until } from '../support/until';
 
 const made: string[] = [];
 const smallDisk = mountSmallDisk(12 * 1024 * 1024);
@@ -69,6 +69,6 @@ test('a moved folder is noticed at once, and another one in its place soon', asy
   expect(file.isStillAtPath()).toBe(true);
   unlinkSync(join(root, 'link'));
   symlinkSync('two', join(root, 'link'));
-  while (file.isStillAtPath()) await setTimeout(10);
+  await until('the new link is noticed', () => !file.isStillAtPath());
   await file.close();
 });

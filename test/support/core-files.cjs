@@ -30,6 +30,7 @@ module.exports = [
   // Serial order
   'partitions/against-model',
   'partitions/every-kind',
+  'partitions/one-ledger',
   'partitions/rounds',
   'partitions/races/command',
   'partitions/races/serial-order',

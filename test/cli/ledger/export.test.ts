@@ -2,10 +2,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { LedgerClient, type LedgerInput, type TransferInput } from '../../../src/client';
-import { type EmbeddedLedger, startLedger } from '../../../src/embedded';
+import { type EmbeddedLedger } from '../../../src/embedded';
 import { ClusterProcess, STEADY } from '../../support/cluster-process';
 import { start, type TestPostgres } from '../../support/postgres';
 import { type CommandResult, ledger, matching } from './run-command';
+import { startLedger } from '../../support/embedded-ledger';
 
 const LEDGERS: LedgerInput[] = [
   { code: 'KWD', scale: 3 },

@@ -2,11 +2,11 @@ import { once } from 'node:events';
 import { createServer, type IncomingHttpHeaders, type Server } from 'node:http';
 import { type AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
-import { setTimeout as pause } from 'node:timers/promises';
 import { gunzipSync } from 'node:zlib';
 import { Server as GrpcServer, ServerCredentials } from '@grpc/grpc-js';
 import type * as exporters from '../../../src/node/tracing/span-exporter';
 import { type Span } from '../../../src/node/tracing/span-messages';
+import { until } from '../../support/until';
 
 // Load the module from dist/, because the worker thread needs compiled files.
 const { SpanExporter } = jest.requireActual<typeof exporters>('../../../dist/node/tracing/span-exporter');
@@ -58,9 +58,7 @@ async function exportUntil(variables: Record<string, string>, condition: () => b
     events: { debug: ignore, info: ignore, warn, error: ignore },
   })!;
   exporter.add(SPAN);
-  const deadline = performance.now() + 120_000;
-  while (!condition() && performance.now() < deadline) await pause(20);
-  await exporter.stop();
+  await until('the export', condition).finally(() => exporter.stop());
 }
 
 test('spans are sent as JSON with the headers and the service of the environment, and again after a 503', async () => {
