@@ -28,11 +28,8 @@ func (p placement) partitionOf(request proto.Message) int {
 			return p.partitionOf(r.Transfers[0])
 		}
 	case *Transfer:
-		if r.GetDebitAccount() != "" {
-			return p.ofAccount(r.DebitAccount)
-		}
-		if partition := r.GetDebitHandle() >> 32; r.GetDebitHandle() != 0 && partition < uint64(p.LedgerPartitions) {
-			return int(partition)
+		if partition := p.ofParty(r.GetDebitAccount(), r.GetDebitHandle()); partition != noPartition {
+			return partition
 		}
 		return p.ofID(cmp.Or(r.GetPendingId(), r.GetReverses()))
 	case *ledgerv1.SendRequest:
@@ -47,6 +44,54 @@ func (p placement) partitionOf(request proto.Message) int {
 		return p.ofAccount(r.GetName())
 	case *ledgerv1.GetBalanceRequest:
 		return p.ofAccount(r.GetAccount())
+	}
+	return noPartition
+}
+
+// laneOf returns the lane of the first two partitions that a payment needs. Half of the window is divided among the single
+// partitions and half among the pairs. Partitions that are on the same nodes fail together, and share one lane.
+func (p placement) laneOf(request proto.Message, id string) lane {
+	if id == "" || len(p.GetPartitionLeaders()) == 0 {
+		return commonLane
+	}
+	first := p.partitionOf(request)
+	if first == noPartition {
+		return commonLane
+	}
+	second := first
+	use := func(partition int) {
+		if second == first && partition != noPartition {
+			second = partition
+		}
+	}
+	switch r := request.(type) {
+	case *ledgerv1.CreateTransfersRequest:
+		for _, transfer := range r.Transfers {
+			use(p.partitionOf(transfer))
+			use(p.ofParty(transfer.GetCreditAccount(), transfer.GetCreditHandle()))
+		}
+	case *ledgerv1.SendRequest:
+		for _, source := range r.From {
+			use(p.ofAccount(source.GetAccount()))
+		}
+		for _, destination := range r.To {
+			use(p.ofAccount(destination.GetAccount()))
+		}
+	}
+	use(p.ofID(id))
+	count := float64(p.LedgerPartitions)
+	if first == second {
+		return lane{first, first, 1 / (2 * count)}
+	}
+	return lane{min(first, second), max(first, second), 1 / (count * count)}
+}
+
+func (p placement) ofParty(name string, handle uint64) int {
+	if name != "" {
+		return p.ofAccount(name)
+	}
+	if partition := handle >> 32; handle != 0 && partition < uint64(p.LedgerPartitions) {
+		return int(partition)
 	}
 	return noPartition
 }

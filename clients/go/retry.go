@@ -106,11 +106,12 @@ func (c *Client) retry(ctx context.Context, p plan, state *attempts, request, re
 	if p.kind == idempotent && !p.batched {
 		ctx = withIdempotencyKey(ctx)
 	}
-	isDelayed, failure := slots.enter(ctx, deadline)
+	lane := c.nodes.placement().laneOf(request, p.id)
+	isDelayed, failure := slots.enter(ctx, deadline, lane)
 	if failure != nil {
 		return failure
 	}
-	defer slots.leave()
+	defer slots.leave(lane)
 	for ctx.Err() == nil {
 		if isDelayed && p.kind != read && !state.mayHaveBeenApplied && slots.isTooLate(deadline, timeout) {
 			return overloadedError()

@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"container/list"
 	"context"
 	"sync"
 	"time"
@@ -15,48 +16,108 @@ const (
 	responseMemory = 2 * time.Second
 )
 
+// A lane has the writes that need the same partitions, so that a partition that is down holds up no others.
+type lane struct {
+	low, high int
+	// share is the part of the window that the lane can use even if other lanes have filled the window.
+	share float64
+}
+
+// commonLane has the calls whose partitions are unknown or don't matter.
+var commonLane = lane{noPartition, noPartition, 1.0 / 8}
+
+type laneState struct {
+	share    float64
+	inFlight int
+	// waiting has a channel for each waiting call, which is closed when the call gets its slot.
+	waiting list.List
+	// turn is the lane's element of window.turns while it has waiting calls.
+	turn *list.Element
+}
+
 // A window limits the calls in flight. That of writes adapts to the cluster's pace, as docs/limits.md describes.
 type window struct {
-	slots chan struct{}
-
-	mu sync.Mutex
-	// excess is the number of slots that should be out of use, and withheld is the number that are.
-	excess   float64
-	withheld int
+	mu       sync.Mutex
+	limit    float64
+	inFlight int
+	lanes    map[lane]*laneState
+	turns    list.List
 	longest  time.Duration
 	forgetAt time.Time
 }
 
 func newWindow(size int) *window {
-	w := &window{slots: make(chan struct{}, maxInFlight), excess: float64(maxInFlight - size), withheld: maxInFlight - size}
-	for range w.withheld {
-		w.slots <- struct{}{}
-	}
-	return w
+	return &window{limit: float64(size), lanes: map[lane]*laneState{}}
 }
 
 // enter takes a slot, and reports whether it had to wait for one.
-func (w *window) enter(ctx context.Context, deadline time.Time) (bool, *Error) {
-	select {
-	case w.slots <- struct{}{}:
-		return false, nil
-	default:
+func (w *window) enter(ctx context.Context, deadline time.Time, l lane) (bool, *Error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	state := w.lanes[l]
+	if state == nil {
+		state = &laneState{share: l.share}
+		w.lanes[l] = state
 	}
+	if state.turn == nil {
+		if w.isBelowShareLocked(state) || w.turns.Len() == 0 && w.inFlight < int(w.limit) {
+			w.inFlight++
+			state.inFlight++
+			return false, nil
+		}
+		state.turn = w.turns.PushBack(state)
+	}
+	admitted := make(chan struct{})
+	waiter := state.waiting.PushBack(admitted)
+	w.mu.Unlock()
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
 	select {
-	case w.slots <- struct{}{}:
-		return true, nil
+	case <-admitted:
 	case <-ctx.Done():
+	}
+	w.mu.Lock()
+	select {
+	case <-admitted:
+		return true, nil
+	default:
+		w.removeLocked(state, waiter)
 		return true, contextError(ctx.Err())
 	}
 }
 
-func (w *window) leave() {
+func (w *window) leave(l lane) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	for w.withheld++; w.withheld > int(w.excess); w.withheld-- {
-		<-w.slots
+	state := w.lanes[l]
+	w.inFlight--
+	state.inFlight--
+	for state.turn != nil && w.isBelowShareLocked(state) {
+		w.admitLocked(state)
+	}
+	for w.turns.Len() > 0 && w.inFlight < int(w.limit) {
+		w.admitLocked(w.turns.Front().Value.(*laneState))
+	}
+}
+
+func (w *window) isBelowShareLocked(state *laneState) bool {
+	// With very many lanes, one slot for each would multiply the window.
+	return state.inFlight < int(state.share*w.limit) || state.inFlight == 0 && w.inFlight < int(2*w.limit)
+}
+
+func (w *window) admitLocked(state *laneState) {
+	w.inFlight++
+	state.inFlight++
+	w.turns.MoveToBack(state.turn)
+	waiter := state.waiting.Front()
+	close(waiter.Value.(chan struct{}))
+	w.removeLocked(state, waiter)
+}
+
+func (w *window) removeLocked(state *laneState, waiter *list.Element) {
+	if state.waiting.Remove(waiter); state.waiting.Len() == 0 {
+		w.turns.Remove(state.turn)
+		state.turn = nil
 	}
 }
 
@@ -69,9 +130,9 @@ func (w *window) record(took time.Duration, isOverloaded bool) {
 		w.longest, w.forgetAt = took, now.Add(max(responseMemory, 2*took))
 	}
 	if isOverloaded {
-		w.excess = min(w.excess+1, maxInFlight-minInFlight)
+		w.limit = max(w.limit-1, minInFlight)
 	} else {
-		w.excess = max(w.excess-1.0/4, 0)
+		w.limit = min(w.limit+1.0/4, maxInFlight)
 	}
 }
 

@@ -6,6 +6,7 @@ import { type TransferProof } from '../proof/transfer-proof';
 import { type ReadPosition as WirePosition, type SignedHead as WireHead } from '../proto/generated/ledger-v1';
 import { clientDefinition } from '../proto/load';
 import { type Method } from './batching/call-batcher';
+import { type Lane } from './batching/write-lane';
 import { encodeTransaction, TRANSACTION_METHOD, transactionOutcome } from './batching/transaction-codec';
 import { type Caller, type CallLimits } from './transport/caller';
 import { type UnaryMethod } from './transport/connection';
@@ -106,8 +107,9 @@ export class LedgerCalls {
   ): Promise<TransactionOutcome> {
     // This method is not async, because an async function would keep the transfers in memory while the call waits.
     const request = encodeTransaction(id, transfers, ids);
+    const lane = this.laneOfTransaction(id, transfers);
     return this.caller.untilDecided(options, (limits) =>
-      this.batchedWrite(limits, TRANSACTION_METHOD, request, partition).then((response) => {
+      this.batchedWrite(limits, TRANSACTION_METHOD, request, partition, lane).then((response) => {
         this.seen.observe(response.token, response.offset);
         return transactionOutcome(response, id, ids);
       }),
@@ -116,8 +118,9 @@ export class LedgerCalls {
 
   send(id: string, input: SendInput, options: Timed<CallOptions>, partition: number | undefined): Promise<FlowOutcome> {
     const request = LEDGER_SERVICE.Send.requestSerialize(sendToWire(id, input));
+    const lane = this.laneOfSend(id, input);
     return this.caller.untilDecided(options, (limits) =>
-      this.batchedWrite(limits, LEDGER_SERVICE.Send, request, partition).then((response) => {
+      this.batchedWrite(limits, LEDGER_SERVICE.Send, request, partition, lane).then((response) => {
         this.recordPosition(response.position);
         return flowOutcome(response);
       }),
@@ -138,6 +141,7 @@ export class LedgerCalls {
         LEDGER_SERVICE[method],
         request,
         this.caller.partitionOf({ reference: transaction }),
+ this.caller.laneOf(id, () => [{ reference: transaction }]),
       );
       this.recordPosition(response.position);
       return flowOutcome(response);
@@ -384,14 +388,29 @@ export class LedgerCalls {
     );
   }
 
+  /** This is a method of its own, because a closure in `transaction` would keep the transfers in memory. */
+  private laneOfTransaction(id: string, transfers: readonly DryRunTransfer[]): Lane {
+    return this.caller.laneOf(id, () =>
+      transfers.flatMap((one) => [
+        { payer: one.debitAccount, payerHandle: Number(one.debitHandle), reference: one.pendingId ?? one.reverses },
+        { payer: one.creditAccount, payerHandle: Number(one.creditHandle) },
+      ]),
+    );
+  }
+
+  private laneOfSend(id: string, { from, to }: SendInput): Lane {
+    return this.caller.laneOf(id, () => [...from, ...to].map(({ account }) => ({ payer: account })));
+  }
+
   private batchedWrite<Response>(
     { signal, timeoutMs, attemptTimeoutMs, isUnderWay }: CallLimits,
     method: Method<Response>,
     request: Buffer,
-    partition?: number,
+ partition: number | undefined,
+ lane: Lane,
   ): Promise<Response> {
     return this.caller.batched(
-      { target: 'leader', partition, kind: 'idempotent', timeoutMs, attemptTimeoutMs, isUnderWay, signal },
+      { target: 'leader', partition, lane, kind: 'idempotent', timeoutMs, attemptTimeoutMs, isUnderWay, signal },
       method,
       request,
     );

@@ -1,5 +1,8 @@
 /** A server answers with a temporary result when another partition is slow. The client waits for the final one. */
 import { LedgerClient, packTransfers } from '../../src/client';
+import { CallBatcher } from '../../src/client/batching/call-batcher';
+import { CallWindow } from '../../src/client/batching/call-window';
+import { Directory } from '../../src/client/transport/directory';
 import { ResultCode } from '../../src/ledger/commands/result-codes';
 import { createLedger, openAccount } from '../ledger/ledger-under-test';
 import { InMemoryPartitions } from '../partitions/in-memory-partitions';
@@ -23,6 +26,7 @@ beforeEach(async () => {
 });
 
 afterEach(async () => {
+ jest.restoreAllMocks();
   await client.close();
   await server.close();
   await partitions.finish();
@@ -72,4 +76,29 @@ test('a transfer is listed for operators until it is decided', async () => {
     { side: 'payer', status: 'posted' },
     { side: 'payee', status: 'posted' },
   ]);
+});
+
+test.each([
+  ['within', 'f'],
+  ['into', 'a'],
+])('unanswered writes %s one partition do not hold up those of another', async (_, payer) => {
+  jest.spyOn(Directory.prototype, 'hasPartitionLeaders', 'get').mockReturnValue(true);
+  const pay = (debitAccount: string, creditAccount: string, n: number): Promise<{ result: string }> =>
+    n % 2 === 0
+      ? client.transaction({ transfers: [{ debitAccount, creditAccount, amount: '1' }] })
+      : client.send({ amount: '1', from: [{ account: debitAccount }], to: [{ account: creditAccount }] });
+  await pay('a', 'e', 1);
+  let fail: (error: Error) => void = () => undefined;
+  const noAnswer = new Promise<never>((__, reject) => (fail = reject));
+  const attempts = jest.spyOn(CallBatcher.prototype, 'call').mockReturnValue(noAnswer);
+  const stuck = Promise.allSettled(Array.from({ length: 600 }, (__, n) => pay(payer, 'b', n)));
+  await eventually('a full window', () => attempts.mock.calls.length >= 256);
+  attempts.mockRestore();
+  // A window that grew would let the waiting writes through, which this server would answer.
+  jest.spyOn(CallWindow.prototype, 'adapt').mockReturnValue();
+
+  const healthy = await Promise.all(Array.from({ length: 100 }, (__, n) => pay('a', 'e', n)));
+  expect(new Set(healthy.map(({ result }) => result))).toEqual(new Set(['ok']));
+  fail(new Error('The test is over.'));
+  await stuck;
 });

@@ -4,7 +4,10 @@ from time import monotonic
 import pytest
 
 from ledger_node import CallFailed
-from ledger_node._window import MAX_IN_FLIGHT, MIN_IN_FLIGHT, Window
+from ledger_node._placement import Placement
+from ledger_node._window import MAX_IN_FLIGHT, MIN_IN_FLIGHT, Lane, Window
+from ledger_node.proto import ledger_pb2 as pb
+from ledger_node.proto.log_pb2 import GetServersResponse
 
 HOUR = 3600
 
@@ -52,3 +55,32 @@ def test_slow_responses_lengthen_attempts_and_refuse_late_writes() -> None:
     assert not window.is_too_late(now + 4 * HOUR, 10 * HOUR)
     assert [window.attempt_time(timeout * HOUR, now) for timeout in (10, 6)] == [4 * HOUR, 3 * HOUR]
     assert window.attempt_time(10 * HOUR, now + 3 * HOUR) == 0
+
+
+def lane_between(payer: str, payee: str, partitions: int = 4) -> Lane:
+    request = pb.CreateTransfersRequest(transfers=[pb.Transfer(debit_account=payer, credit_account=payee)])
+    return Placement(GetServersResponse(ledger_partitions=partitions, partition_leaders=["n"])).lane_of(request, "id")
+
+
+async def fill(window: Window, lanes: list[Lane]) -> int:
+    return (await asyncio.gather(*(window.enter(0, lane) for lane in lanes), return_exceptions=True)).count(False)
+
+
+def test_writes_that_wait_for_one_partition_leave_room_for_others() -> None:
+    async def run() -> None:
+        window = Window(MIN_IN_FLIGHT)
+        # Only a and e are in the same partition.
+        for payer, payee, expected in (("a", "b", 256), ("b", "a", 0), ("a", "e", 32), ("a", "c", 16)):
+            assert await fill(window, [lane_between(payer, payee)] * 600) == expected
+        stuck, healthy = (asyncio.create_task(window.enter(monotonic() + 60, lane_between("a", to))) for to in "be")
+        await asyncio.sleep(0)
+        window.leave(lane_between("a", "e"))
+        assert await healthy
+        assert not stuck.done()
+
+    asyncio.run(run())
+
+
+def test_many_lanes_do_not_multiply_the_window() -> None:
+    lanes = [lane_between(f"a{i}", f"a{j}", 64) for i in range(64) for j in range(64)]
+    assert asyncio.run(fill(Window(MIN_IN_FLIGHT), lanes)) <= 2.5 * MIN_IN_FLIGHT

@@ -30,9 +30,10 @@ export class WaitQueue {
   /**
    * Resolves when the caller is admitted. Rejects with a LedgerError if the queue is full or closed, or the call is
    * aborted or times out.
+   * @param waitingElsewhere the callers in other queues that count against the same maximum
    */
-  wait(deadline: number, { timeoutMs, signal }: WaitLimits): Promise<void> {
-    if (this.callers.length >= this.maxWaiting) {
+  wait(deadline: number, { timeoutMs, signal }: WaitLimits, waitingElsewhere = 0): Promise<void> {
+    if (this.callers.length + waitingElsewhere >= this.maxWaiting) {
       const message = `${this.maxWaiting} calls are already queued; await some of them before making more.`;
       return Promise.reject(new LedgerError('RESOURCE_EXHAUSTED', ClientReason.BACKLOG_FULL, message));
     }

@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { CallBatcher, MAX_BATCH_CALLS, type Method } from '../batching/call-batcher';
 import { CallWindow } from '../batching/call-window';
+import { COMMON_LANE, type Lane, laneOf } from '../batching/write-lane';
 import { WritePace } from '../batching/write-pace';
 import { type UnaryMethod } from './connection';
 import { NEWEST_REQUIRED_RULES, requiredRulesOf } from '../control-fields';
@@ -69,6 +70,7 @@ export interface CallPlan extends CallLimits {
   readonly target: Target;
   /** The partition whose leader gets a write, or the first attempt at a read. */
   readonly partition?: number | undefined;
+  readonly lane?: Lane | undefined;
   /**
    * Decides whether the call is retried. An `idempotent` write is safe to retry. A `once` write is not retried if it
    * may have been applied.
@@ -139,6 +141,18 @@ export class Caller {
   }
 
   /**
+   * Returns the lane of a write. Partitions that are on the same nodes fail together, so their writes share one lane and
+   * keep their order.
+   * @param partiesOf returns the accounts or earlier writes that the write uses
+   */
+  laneOf(id: string, partiesOf: () => PartitionHints[]): Lane {
+    const { hasPartitionLeaders, placement } = this.options.directory;
+    if (!hasPartitionLeaders) return COMMON_LANE;
+    const used = [...partiesOf(), { reference: id }].map((hints) => this.partitionOf(hints));
+    return laneOf(used, placement.partitions);
+  }
+
+  /**
    * Calls `send`, unless `input` has fields that some servers would ignore. Then it rejects with RULES_TOO_OLD. `send` is
    * called at once if the rules version is known to be high enough, so that calls keep their order.
    */
@@ -178,7 +192,7 @@ export class Caller {
     const deadline = now() + plan.timeoutMs;
     const window = plan.kind === 'read' ? this.readWindow : this.writeWindow;
     const canUseFastPath = !this.closed && plan.signal === undefined && plan.timeoutMs >= MIN_ATTEMPT_MS;
-    if (!canUseFastPath || !window.tryEnter(plan.isUnderWay))
+    if (!canUseFastPath || !window.tryEnter(plan.isUnderWay, plan.lane))
       return this.waitThenCallBatched(window, deadline, plan, method, request);
     // Nearly all calls succeed at once, so the first attempt is made without the state of the retry loop.
     const connection = this.preferredServer(plan);
@@ -190,7 +204,7 @@ export class Caller {
       .then(
         (response) => {
           this.recordResponse(plan, response, timing.sentAt);
-          window.leave();
+          window.leave(plan.lane);
           directory.answered(connection);
           return response;
         },
@@ -263,11 +277,11 @@ export class Caller {
     method: Method<Response>,
     request: Buffer,
   ): Promise<Response> {
-    if (!window.tryEnter(plan.isUnderWay)) {
+    if (!window.tryEnter(plan.isUnderWay, plan.lane)) {
       this.throwIfEnded(plan);
-      await window.enter(deadline, plan);
+      await window.enter(deadline, plan, plan.lane);
       if (this.isTooLate(plan, deadline)) {
-        window.leave();
+        window.leave(plan.lane);
         throw overloadedError();
       }
     }
@@ -292,7 +306,7 @@ export class Caller {
     try {
       return await this.callUntil(deadline, plan, attempt, first);
     } finally {
-      window.leave();
+      window.leave(plan.lane);
     }
   }
 

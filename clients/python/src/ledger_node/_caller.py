@@ -123,7 +123,8 @@ class Caller:
             if directory.rules_version < NEWEST_REQUIRED_RULES:
                 await self._confirm_rules(directory, required_rules(request), timeout)
             slots = directory.write_slots if is_write else directory.read_slots
-            is_delayed, held = await slots.enter(deadline), slots
+            lane = directory.placement.lane_of(request, id)
+            is_delayed, held = await slots.enter(deadline, lane), slots
             while True:
                 if is_delayed and is_write and not state.may_have_been_applied and slots.is_too_late(deadline, allowed):
                     raise errors.overloaded()
@@ -167,7 +168,7 @@ class Caller:
             raise
         finally:
             if held:
-                held.leave()
+                held.leave(lane)
 
     async def stream(
         self, method: str, request: Message, response_type: type[M], kind: Kind, timeout: float | None

@@ -1,11 +1,13 @@
 """Tells which partition decides a request, and who leads it. A wrong guess only makes the request slower."""
 
+from collections.abc import Iterator
 from functools import lru_cache
 from unicodedata import normalize
 
 from google.protobuf.message import Message
 
 from ._ids import uuid_digits
+from ._window import COMMON_LANE, Lane
 from .proto import ledger_pb2 as pb
 from .proto.log_pb2 import GetServersResponse
 
@@ -20,6 +22,19 @@ class Placement:
 
     def leader_of(self, request: Message) -> str | None:
         return self._leaders.get(self.partition_of(request)) if self._leaders else None
+
+    def lane_of(self, request: Message, id: str | None) -> Lane:
+        """Returns the lane of the first two partitions that a payment needs.
+
+        Half of the window is divided among the single partitions and half among the pairs. Partitions that are on the
+        same nodes fail together, and share one lane.
+        """
+        if not self._leaders or id is None or (first := self.partition_of(request)) is None:
+            return COMMON_LANE
+        for other in self._used_by(request, id):
+            if other is not None and other != first:
+                return Lane(min(first, other), max(first, other), 1 / self._count**2)
+        return Lane(first, first, 1 / (2 * self._count))
 
     def partition_of(self, request: Message) -> int | None:
         if self._count < 2:
@@ -46,6 +61,16 @@ class Placement:
     def of_account(self, name: object) -> int | None:
         """The name has not been validated yet."""
         return self._of_text(normalize("NFC", name.strip())) if self._count > 1 and isinstance(name, str) else None
+
+    def _used_by(self, request: Message, id: str) -> Iterator[int | None]:
+        if isinstance(request, pb.CreateTransfersRequest):
+            for transfer in request.transfers:
+                yield self.partition_of(transfer)
+                yield self.of_account(transfer.credit_account or None)
+        elif isinstance(request, pb.SendRequest):
+            for party in (*getattr(request, "from"), *request.to):
+                yield self.of_account(party.account)
+        yield self._of_id(id)
 
     def _of_id(self, id: str) -> int | None:
         if not (self.places_ids and id):
