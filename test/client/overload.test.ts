@@ -1,6 +1,7 @@
 /** What a client can rely on when a node refuses writes: their order, and that a refused call has done nothing. */
 import { GrpcApi } from '../../src/api/grpc/grpc-api';
 import { type LedgerClient } from '../../src/client';
+import { systemEnvironment } from '../../src/client/environment';
 import { tooLateError } from '../../src/errors/node-error';
 import { PartitionedLedger } from '../../src/partitions/ledger-partitions';
 import { systemTimeouts } from '../../src/platform/timers';
@@ -63,6 +64,14 @@ test('no call overtakes a refused one, although the retries come back in another
   expect(new Set(await Promise.all(results))).toEqual(new Set(['ok']));
   expect(refusedChecks.size).toBe(0);
   expect(cluster.shared.posted(account(LINKS))).toBe('1.00');
+});
+
+test('refused writes keep their order although all of them pause for longer than an unused stream stays open', async () => {
+  const { timers } = systemEnvironment;
+  const after = timers.after.bind(timers);
+  jest.spyOn(timers, 'after').mockImplementationOnce((_, retry) => after(500, retry)).mockImplementationOnce((_, retry) => after(400, retry));
+  isOverloaded.mockReturnValueOnce(true);
+  expect(await Promise.all([pay(0), pay(1)])).toEqual(['ok', 'ok']);
 });
 
 test('later writes go on once the retry of a refused one is overdue, and reads do not wait', async () => {

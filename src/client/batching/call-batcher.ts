@@ -43,6 +43,11 @@ const SWEEP_INTERVAL_MS = 25;
 /** An unused stream is closed after this time, because it counts against a quota and keeps the process alive. */
 const IDLE_MS = 250;
 /**
+ * The server keeps the places of refused writes for a second, but only on their stream, which must therefore outlast the
+ * pause before their retries. Sweeps are counted instead of time, because a stall of the program delays the retries too.
+ */
+const SWEEPS_AFTER_REFUSAL = 1_000 / SWEEP_INTERVAL_MS;
+/**
  * How long the client falls back to unary calls after a server has refused the stream. It then tries again, because the
  * server may have been upgraded.
  */
@@ -82,6 +87,8 @@ interface CallStream {
   nextId: number;
   /** When the last response arrived, or -Infinity if none has. */
   answeredAt: number;
+  /** For how many more sweeps the stream stays open even if it is unused. */
+  sweepsToKeep: number;
 }
 
 export class CallBatcher {
@@ -190,7 +197,7 @@ export class CallBatcher {
 
   private open(): CallStream {
     const duplex = this.connection.openDuplex(BATCH_CALLS.path);
-    const stream: CallStream = { duplex, calls: new Map(), nextId: 0, answeredAt: -Infinity };
+    const stream: CallStream = { duplex, calls: new Map(), nextId: 0, answeredAt: -Infinity, sweepsToKeep: 0 };
     duplex.on('data', (bytes) => this.handleResponse(stream, bytes));
     duplex.on('error', (error) => this.handleError(stream, error));
     duplex.on('end', () => this.failAll(stream, this.connectionLostError('The server ended the stream.')));
@@ -215,15 +222,16 @@ export class CallBatcher {
       // If the call is no longer tracked, it has already timed out.
       if (!call) continue;
       stream.calls.delete(result.id);
-      this.settle(call, result);
+      this.settle(stream, call, result);
     }
     if (response.closing_status.length > 0) this.resendUnstarted(stream, this.errorOf(response.closing_status));
     else if (stream !== this.currentStream && stream.calls.size === 0) this.forget(stream);
   }
 
-  private settle(call: PendingCall, result: BatchedResult): void {
+  private settle(stream: CallStream, call: PendingCall, result: BatchedResult): void {
     if (result.status.length > 0) {
       const error = this.errorOf(result.status);
+      if (error.reason === 'OVERLOADED') stream.sweepsToKeep = SWEEPS_AFTER_REFUSAL;
       if (error.reason === 'METHOD_NOT_BATCHED') this.sendUnary(call);
       else call.reject(error);
       return;
@@ -279,7 +287,9 @@ export class CallBatcher {
     const now = this.options.now();
     for (const stream of this.streams) {
       const hasExpired = this.expireCalls(stream, now);
-      if (now - stream.answeredAt < IDLE_MS && stream === this.currentStream) continue;
+      stream.sweepsToKeep = Math.max(0, stream.sweepsToKeep - 1);
+ const isInUse = stream.sweepsToKeep > 0 || now - stream.answeredAt < IDLE_MS;
+ if (isInUse && stream === this.currentStream) continue;
       if (hasExpired && stream.calls.size === 0) {
         // Cancelling discards the requests that a stalled server has not read.
         this.forget(stream);
