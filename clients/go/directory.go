@@ -282,6 +282,7 @@ func (d *directory) probe(lifetime context.Context, n *node) ([]*logv1.Server, *
 		}
 		go d.closeWhenLost(lifetime, l)
 	}
+	go n.link.closeIfSilent(ctx, n.address)
 	response, err := logv1.NewLogClient(n.link).GetServers(ctx, &logv1.GetServersRequest{})
 	if err != nil {
 		return nil, fromGRPC(err)

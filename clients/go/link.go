@@ -20,14 +20,38 @@ import (
 
 const maxMessageBytes = 16 << 20
 
+const (
+	// suspicionTime is how long a link may take to answer a probe before a second link is tried.
+	suspicionTime = 500 * time.Millisecond
+	// silenceTime is how much longer it may stay silent once the node has answered on the second link.
+	silenceTime = time.Second
+	// A node takes 1,024 calls on one connection, including streams. A probe behind them would not even be sent.
+	maxOpenCalls = 900
+)
+
+// A countingConn counts the bytes that it has received.
+type countingConn struct {
+	net.Conn
+	received atomic.Int64
+}
+
+func (c *countingConn) Read(buffer []byte) (int, error) {
+	n, err := c.Conn.Read(buffer)
+	c.received.Add(int64(n))
+	return n, err
+}
+
 // A link is a single TCP connection. It never reconnects, because the address may then belong to another cluster.
 type link struct {
 	conn      *grpc.ClientConn
+	socket    *countingConn
 	directory *directory
 	name      string
 	clusterID string
 	// usable is true from a successful probe until the next failure.
 	usable atomic.Bool
+	// openCalls counts the unary calls in flight.
+	openCalls atomic.Int32
 
 	mu      sync.Mutex
 	batches *batchStream
@@ -40,6 +64,7 @@ func dial(ctx context.Context, d *directory, address string) (*link, *Error) {
 		transport = credentials.NewTLS(d.config.TLS)
 	}
 	var dialed atomic.Bool
+	socket := new(countingConn)
 	conn, err := grpc.NewClient("passthrough:///"+address,
 		grpc.WithTransportCredentials(transport),
 		grpc.WithDisableRetry(),
@@ -52,12 +77,16 @@ func dial(ctx context.Context, d *directory, address string) (*link, *Error) {
 			if dialed.Swap(true) {
 				return nil, errors.New("the connection was lost")
 			}
-			return new(net.Dialer).DialContext(ctx, "tcp", address)
+			var err error
+			if socket.Conn, err = new(net.Dialer).DialContext(ctx, "tcp", address); err != nil {
+				return nil, err
+			}
+			return socket, nil
 		}))
 	if err != nil {
 		return nil, invalidArgument("The address %q cannot be used: %w.", address, err)
 	}
-	l := &link{conn: conn, directory: d}
+	l := &link{conn: conn, socket: socket, directory: d}
 	status, err := clusterv1.NewClusterClient(l).Status(ctx, &clusterv1.StatusRequest{})
 	if err == nil && status.ClusterId == "" {
 		err = newError(codes.Unavailable, ReasonNotReady, "The node does not belong to a cluster yet.")
@@ -76,11 +105,36 @@ func (l *link) close() {
 	_ = l.conn.Close() // It fails only if the connection is already closed.
 }
 
+// closeIfSilent runs during a probe, whose end cancels ctx. It breaks the link if nothing arrives on it although the same
+// node answers on a new one, as when a firewall has forgotten the connection. A node that is only busy is as slow on the
+// new link, and keeps this one.
+func (l *link) closeIfSilent(ctx context.Context, address string) {
+	received := l.socket.received.Load()
+	staysSilent := func(wait time.Duration) bool {
+		return sleep(ctx, wait) && l.socket.received.Load() == received && l.openCalls.Load() < maxOpenCalls
+	}
+	if !staysSilent(suspicionTime) {
+		return
+	}
+	start := time.Now()
+	other, err := dial(ctx, l.directory, address)
+	if err != nil {
+		return // The probe reports that the node does not answer.
+	}
+	other.close()
+	// Behind a load balancer, another node may answer while this one is busy.
+	if other.name == l.name && staysSilent(silenceTime+2*time.Since(start)) {
+		_ = l.socket.Close() // It fails only if the socket is already closed.
+	}
+}
+
 func (l *link) Invoke(ctx context.Context, method string, request, response any, options ...grpc.CallOption) error {
 	ctx, err := l.directory.tokens.attach(ctx)
 	if err != nil {
 		return err
 	}
+	l.openCalls.Add(1)
+	defer l.openCalls.Add(-1)
 	return l.conn.Invoke(ctx, method, request, response, options...)
 }
 

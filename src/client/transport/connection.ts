@@ -10,6 +10,8 @@ import { waitAtMost } from '../../platform/waiting';
 import { clientDefinition } from '../../proto/load';
 import { inSpan, startSpan } from '../call-spans';
 import { ClientCredentials } from './credentials';
+import { OpenCalls } from './open-calls';
+import { checkPort } from './port-check';
 import { ClientReason, fromServiceError, LedgerError, mayHaveBeenApplied } from '../errors';
 
 const STATUS_METHOD = clientDefinition('cluster.v1.Cluster').Status;
@@ -17,6 +19,12 @@ const STATUS_METHOD = clientDefinition('cluster.v1.Cluster').Status;
 const LEADER_METADATA_KEY = 'ledger-leader';
 /** Time allowed for connecting and learning which cluster the server belongs to. */
 const HANDSHAKE_TIMEOUT_MS = 5_000;
+/** How long a link may take to answer a check before a second link is tried. */
+const SUSPICION_MS = 500;
+/** How much longer it may stay silent once the server has answered on the second link. */
+const SILENCE_MS = 1_000;
+/** A server takes this many calls on one connection. A check behind them would not even be sent. */
+const MAX_OPEN_CALLS = 1_024;
 
 const CHANNEL_OPTIONS = {
   // By default gRPC waits up to two minutes between connection attempts. That is much longer than a server takes to
@@ -91,14 +99,20 @@ export class Connection {
     idempotencyKey?: string,
   ): Promise<Response> {
     const deadline = Date.now() + timeoutMs;
-    const { client } = await this.admittedLink(timeoutMs);
+    const link = await this.admittedLink(timeoutMs);
     const noteLeader = (metadata: Metadata): void => this.noteLeader(metadata);
     const span = startSpan(method.path.slice(1));
     const metadata = new Metadata();
     if (span) metadata.set('traceparent', span.traceparent);
     if (idempotencyKey !== undefined) metadata.set('idempotency-key', idempotencyKey);
-    const response = unary(client, this.address, method, request, { deadline, signal }, noteLeader, metadata);
-    return span ? inSpan(span, response) : response;
+    const response = unary(link.client, this.address, method, request, { deadline, signal }, noteLeader, metadata);
+    try {
+      return await (span ? inSpan(span, response) : response);
+    } catch (error) {
+      // Unanswered calls on streams lead here too, because they make the client ask for the list of servers.
+      if (error instanceof LedgerError && error.reason === ClientReason.DEADLINE) void link.closeIfSilent();
+      throw error;
+    }
   }
 
   /**
@@ -199,12 +213,16 @@ class Link {
   /** Resolves once the server has reported its cluster id. Rejects with a LedgerError. */
   readonly handshake: Promise<void>;
   clusterId = '';
+ private nodeName = '';
+ private readonly calls = new OpenCalls();
+ private isCheckingSilence = false;
   private state: 'connecting' | 'handshake' | 'up' | 'closed' = 'connecting';
   private readonly stopWatchingToken: () => void;
 
-  constructor(address: string, credentials: ClientCredentials) {
+  constructor(private readonly address: string, private readonly credentials: ClientCredentials) {
     const security = credentials.channel(address);
-    this.client = new Client(address, security.credentials, { ...CHANNEL_OPTIONS, ...security.options });
+    const interceptors = [...(security.options.interceptors ?? []), this.calls.interceptor];
+    this.client = new Client(address, security.credentials, { ...CHANNEL_OPTIONS, ...security.options, interceptors });
     this.stopWatchingToken = credentials.watchToken(() => this.presentToken(address));
     this.watch(connectivityState.IDLE);
     this.handshake = this.performHandshake(address);
@@ -233,6 +251,49 @@ class Link {
   }
 
   /**
+   * Closes the link and fails its calls if nothing arrives on it although the same node answers on a new one, as when a
+   * firewall has forgotten the connection. A node that is only busy is as slow on the new link, and keeps this one.
+   */
+  async closeIfSilent(): Promise<void> {
+    if (this.isCheckingSilence || !this.isUp || this.calls.size >= MAX_OPEN_CALLS) return;
+    this.isCheckingSilence = true;
+    const { received } = this.calls;
+    const limits = { deadline: Infinity, signal: this.closeController.signal };
+    // A refusal is an answer too. Any other error means that the link is already lost.
+    const answer = Promise.allSettled([unary(this.client, this.address, STATUS_METHOD, { state_hash: false }, limits)]);
+    const staysSilent = async (ms: number): Promise<boolean> =>
+      (await waitAtMost(answer, ms)) === undefined && this.calls.received === received;
+    if (await staysSilent(SUSPICION_MS)) {
+      const startedAt = performance.now();
+      if ((await this.answersOnNewLink()) && (await staysSilent(SILENCE_MS + 2 * (performance.now() - startedAt)))) {
+        this.close();
+        this.calls.failAll('The connection has gone silent.');
+      }
+    }
+    this.isCheckingSilence = false;
+  }
+
+  private async answersOnNewLink(): Promise<boolean> {
+    const { signal } = this.closeController;
+    let other: Link | undefined;
+    const closeOther = (): void => other?.close();
+    signal.addEventListener('abort', closeOther);
+    try {
+      await checkPort(this.address, HANDSHAKE_TIMEOUT_MS, signal);
+      other = new Link(this.address, this.credentials);
+      await other.handshake;
+      // Behind a load balancer, another node may answer while this one is busy.
+      return other.nodeName === this.nodeName;
+    } catch (error) {
+      if (error instanceof LedgerError) return false;
+      throw error;
+    } finally {
+      signal.removeEventListener('abort', closeOther);
+      closeOther();
+    }
+  }
+
+  /**
    * Makes a call with the new access token, so that the server extends this client's open streams. Resolves to whether
    * the call succeeded. If no such call succeeds in time, the streams themselves report that their token has expired.
    */
@@ -247,7 +308,7 @@ class Link {
   private async performHandshake(address: string): Promise<void> {
     try {
       const deadline = Date.now() + HANDSHAKE_TIMEOUT_MS;
-      const { cluster_id: clusterId } = await unary(
+      const { cluster_id: clusterId, node_name: nodeName } = await unary(
         this.client,
         address,
         STATUS_METHOD,
@@ -263,6 +324,7 @@ class Link {
         throw new LedgerError('UNAVAILABLE', 'NOT_READY', message, { address });
       }
       this.clusterId = clusterId;
+ this.nodeName = nodeName;
       this.state = 'up';
     } catch (error) {
       this.close();
