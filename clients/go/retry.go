@@ -76,7 +76,7 @@ func (state *attempts) finalError(last *Error, id string) *Error {
 	if state.mayHaveBeenApplied {
 		// The last reason is not wrapped, because a caller who finds it would conclude that nothing was done.
 		err.Code, err.Reason, err.status = codes.Unavailable, ReasonOutcomeUnknown, nil
-		err.Message = "It is not known whether this was done. The last error was " + last.Error()
+		err.Message = "It is not known whether this was done. The last error, which applies only to its own attempt, was " + last.Error()
 		if id != "" {
 			err.Message += " Send it again with the id " + id + ": it is not done twice."
 		}

@@ -202,11 +202,18 @@ export function isAuthError({ code }: LedgerError): boolean {
  */
 export function unknownOutcome(lastError: LedgerError): LedgerError {
   if (lastError.outcomeUnknown) return lastError;
-  const message = `It is not known whether this was done. The last error was ${lastError.reason}: ${lastError.message}`;
+  const message = `It is not known whether this was done.${describeAttempt(lastError, true)}`;
   return new LedgerError('UNAVAILABLE', ClientReason.OUTCOME_UNKNOWN, message, {
     cause: lastError,
     address: lastError.address,
   });
+}
+
+/** A refusal says that nothing was done, which must not be read as the outcome of the whole call. */
+function describeAttempt(error: LedgerError, isOutcomeUnknown: boolean): string {
+  return isOutcomeUnknown && !mayHaveBeenApplied(error)
+    ? ` One attempt may have succeeded. Another failed with ${error.reason}, which applies only to that attempt: "${error.message}"`
+    : ` The last attempt failed with ${error.reason}: ${error.message}`;
 }
 
 /** Tells the caller how to retry a write without applying it twice. */
@@ -263,8 +270,7 @@ export function timeoutError(
   isOutcomeUnknown: boolean,
   lastError: LedgerError | undefined,
 ): LedgerError {
-  const lastAttemptText =
-    lastError === undefined ? '' : ` The last attempt failed with ${lastError.reason}: ${lastError.message}`;
+  const lastAttemptText = lastError === undefined ? '' : describeAttempt(lastError, isOutcomeUnknown);
   const options = { cause: lastError, address: lastError?.address, details: lastError?.details };
   if (isOutcomeUnknown) {
     const message = `No answer within ${timeoutMs} ms; it is not known whether this was done.${lastAttemptText}`;

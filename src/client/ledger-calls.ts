@@ -141,7 +141,7 @@ export class LedgerCalls {
         LEDGER_SERVICE[method],
         request,
         this.caller.partitionOf({ reference: transaction }),
- this.caller.laneOf(id, () => [{ reference: transaction }]),
+        this.caller.laneOf(id, () => [{ reference: transaction }]),
       );
       this.recordPosition(response.position);
       return flowOutcome(response);
@@ -406,8 +406,8 @@ export class LedgerCalls {
     { signal, timeoutMs, attemptTimeoutMs, isUnderWay }: CallLimits,
     method: Method<Response>,
     request: Buffer,
- partition: number | undefined,
- lane: Lane,
+    partition: number | undefined,
+    lane: Lane,
   ): Promise<Response> {
     return this.caller.batched(
       { target: 'leader', partition, lane, kind: 'idempotent', timeoutMs, attemptTimeoutMs, isUnderWay, signal },

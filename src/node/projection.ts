@@ -213,9 +213,13 @@ export class NodeProjection {
     await Promise.all(this.processes.map((process) => process.stop()));
   }
 
+  private forecastMs(index: number, partition: number): number {
+    return this.forecasts[partition]?.msUntil(index, performance.now()) ?? 0;
+  }
+
   /** Returns undefined if it is worth waiting for the batch at `index`. */
   private whyTooFarBehind(index: number, timeoutMs: number, partition: number): string | undefined {
-    const waitMs = this.forecasts[partition]?.msUntil(index, performance.now()) ?? 0;
+    const waitMs = this.forecastMs(index, partition);
     if (waitMs === 0 || waitMs <= FORECAST_MARGIN * timeoutMs) return undefined;
     const seconds = Math.ceil(waitMs / 1000);
     return `The projection needs about ${seconds} s to catch up, which is longer than this read can wait.`;
@@ -224,8 +228,11 @@ export class NodeProjection {
   private toNodeError(refusal: HistoryRefusal, query: HistoryQuery, needs: AsOf, partition: number): NodeError {
     const lag = refusal.reason === 'BEHIND' ? this.describeLag([{ group: partition, index: needs.index }]) : '';
     const advice = lag && canBeStale(query) ? lag + STALE_HINT : lag;
+    const waitMs = lag ? Math.ceil(this.forecastMs(needs.index, partition)) : 0;
     return new NodeError(HISTORY_ERRORS[refusal.reason], refusal.message + advice, {
+      // The forecast is not the retry delay, because older clients sleep that long before they ask another node.
       retryAfterMs: RETRY_AFTER_MS,
+      details: waitMs > 0 ? { catch_up_ms: String(waitMs) } : {},
       cause: refusal,
     });
   }

@@ -121,3 +121,24 @@ describe('a write that waits for a partition', () => {
     await expect(writeWith(600_000, ['transfer_under_way', refusal])).rejects.toMatchObject({ outcomeUnknown: true });
   });
 });
+
+test('a refused write is not repeated with so little time that its outcome would become unknown', async () => {
+  const answer = caller.call({ target: 'leader', kind: 'idempotent', timeoutMs: 10_000 }, (_server, timeoutMs) => {
+    if (timeoutMs < 500) return unanswered(timeoutMs);
+    time += 0.8 * timeoutMs;
+    return Promise.reject(noLeader());
+  });
+  await expect(answer).rejects.toMatchObject({ reason: 'NO_LEADER', outcomeUnknown: false });
+});
+
+test.each([
+  [60_000, 'PROJECTION_BEHIND', 2],
+  [12_000, 'rows', 4],
+])('if the servers need %i ms to catch up, a read ends with %s after %i attempts', async (waitMs, ending, attempts) => {
+  const behind = new ErrorOfCalls('UNAVAILABLE', 'PROJECTION_BEHIND', '', { details: { catch_up_ms: `${waitMs}` } });
+  let tries = 0;
+  const answer = caller.call({ target: 'follower', kind: 'read', timeoutMs: 10_000 }, () =>
+    ++tries < 4 ? Promise.reject(behind) : Promise.resolve('rows'),
+  );
+  expect([await answer.catch((error: unknown) => (error as LedgerError).reason), tries]).toEqual([ending, attempts]);
+});

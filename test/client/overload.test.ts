@@ -69,7 +69,10 @@ test('no call overtakes a refused one, although the retries come back in another
 test('refused writes keep their order although all of them pause for longer than an unused stream stays open', async () => {
   const { timers } = systemEnvironment;
   const after = timers.after.bind(timers);
-  jest.spyOn(timers, 'after').mockImplementationOnce((_, retry) => after(500, retry)).mockImplementationOnce((_, retry) => after(400, retry));
+  jest
+    .spyOn(timers, 'after')
+    .mockImplementationOnce((_, retry) => after(500, retry))
+    .mockImplementationOnce((_, retry) => after(400, retry));
   isOverloaded.mockReturnValueOnce(true);
   expect(await Promise.all([pay(0), pay(1)])).toEqual(['ok', 'ok']);
 });

@@ -26,7 +26,7 @@ beforeEach(async () => {
 });
 
 afterEach(async () => {
- jest.restoreAllMocks();
+  jest.restoreAllMocks();
   await client.close();
   await server.close();
   await partitions.finish();

@@ -42,7 +42,9 @@ test('a write that is under way enters a full window, and takes the room of a ne
 
 test.each([4, 16, 64])('the lanes of %i partitions do not multiply the window', (partitions) => {
   const window = new CallWindow({ ...systemEnvironment, minInFlight: 256, maxInFlight: 256, maxWaiting: 0 });
-  const lanes = Array.from({ length: 20_000 }, (_, n) => laneOf([n % partitions, Math.floor(n / partitions) % partitions], partitions));
+  const lanes = Array.from({ length: 20_000 }, (_, n) =>
+    laneOf([n % partitions, Math.floor(n / partitions) % partitions], partitions),
+  );
   const entered = lanes.filter((lane) => window.tryEnter(false, lane));
   expect(entered.length).toBeLessThanOrEqual(256 * (partitions <= 16 ? 1.5 : 2.5));
 });
@@ -51,5 +53,7 @@ test('the maximum of waiting calls applies to all lanes together', async () => {
   const window = new CallWindow({ ...systemEnvironment, minInFlight: 1, maxInFlight: 1, maxWaiting: 1 });
   const calls = [0, 1].map((partition) => window.enter(Infinity, { timeoutMs: 1 }, laneOf([partition], 2)));
   window.close();
-  expect(await Promise.allSettled(calls)).toMatchObject(['CLIENT_CLOSED', 'BACKLOG_FULL'].map((reason) => ({ reason: { reason } })));
+  expect(await Promise.allSettled(calls)).toMatchObject(
+    ['CLIENT_CLOSED', 'BACKLOG_FULL'].map((reason) => ({ reason: { reason } })),
+  );
 });

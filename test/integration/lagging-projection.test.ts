@@ -43,7 +43,10 @@ async function refusalOf(read: () => Promise<unknown>): Promise<unknown> {
 test('a list is refused with the lag, and can be read stale', async () => {
   const { client } = workload;
   const refusal = await refusalOf(() => client.listTransfers({ pageSize: 1, timeoutMs: SHORT_TIMEOUT_MS }));
-  expect(refusal).toMatchObject({ reason: 'PROJECTION_BEHIND' });
+  expect(refusal).toMatchObject({
+    reason: 'PROJECTION_BEHIND',
+    details: { catch_up_ms: expect.stringMatching(/^\d+$/) },
+  });
   const { transfers } = await client.listTransfers({ pageSize: 1, consistency: 'stale' });
   expect(transfers).toHaveLength(1);
 });

@@ -288,8 +288,8 @@ export class CallBatcher {
     for (const stream of this.streams) {
       const hasExpired = this.expireCalls(stream, now);
       stream.sweepsToKeep = Math.max(0, stream.sweepsToKeep - 1);
- const isInUse = stream.sweepsToKeep > 0 || now - stream.answeredAt < IDLE_MS;
- if (isInUse && stream === this.currentStream) continue;
+      const isInUse = stream.sweepsToKeep > 0 || now - stream.answeredAt < IDLE_MS;
+      if (isInUse && stream === this.currentStream) continue;
       if (hasExpired && stream.calls.size === 0) {
         // Cancelling discards the requests that a stalled server has not read.
         this.forget(stream);

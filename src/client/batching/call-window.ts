@@ -68,7 +68,7 @@ export class CallWindow {
   }
 
   leave(lane = COMMON_LANE): void {
- this.stateOf(lane).inFlight -= 1;
+    this.stateOf(lane).inFlight -= 1;
     this.inFlight -= 1;
     if (this.isAdmitting || this.waitingLanes.size === 0) return;
     this.isAdmitting = true;

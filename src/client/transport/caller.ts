@@ -41,6 +41,8 @@ const SERVER_SPECIFIC_REASONS: ReadonlySet<string> = new Set([
 ]);
 /** The error of a server that is still catching up and will soon be able to answer. */
 const CATCHING_UP_REASON = 'PROJECTION_BEHIND';
+/** A server's forecast is rough, so the client gives up only if it is this many times the remaining time. */
+const FORECAST_MARGIN = 1.5;
 
 /**
  * Maximum number of batched calls in flight. The limit applies separately to reads and to writes, so that writes that
@@ -100,6 +102,8 @@ interface FailedAttempt {
 
 /** Minimum remaining time for starting an attempt. With less, the attempt could not succeed. */
 const MIN_ATTEMPT_MS = 2;
+/** A server waits for a leader for four fifths of an attempt, and its refusal has to arrive in the rest. */
+const MIN_WRITE_RETRY_MS = 1_000;
 /** The errors of an attempt that may only have needed more time. */
 const TIMEOUT_REASONS: ReadonlySet<string> = new Set([
   ClientReason.DEADLINE,
@@ -112,6 +116,16 @@ const OVERLOAD_REASONS: ReadonlySet<string> = new Set([ClientReason.DEADLINE, 'O
 
 interface WriteOutcome {
   readonly result: string;
+}
+
+/**
+ * Returns the least time for which an attempt is worth making.
+ * @param wasRefused whether all attempts so far have certainly done nothing. A last one that ran out of time would turn
+ * that into an unknown outcome
+ */
+function minAttemptMs({ kind, timeoutMs }: CallPlan, wasRefused: boolean): number {
+  if (kind === 'read' || !wasRefused) return MIN_ATTEMPT_MS;
+  return Math.max(MIN_ATTEMPT_MS, Math.min(timeoutMs / 10, MIN_WRITE_RETRY_MS));
 }
 
 export class Caller {
@@ -368,7 +382,7 @@ export class Caller {
     // How often each server has run out of time.
     const timeouts = new Map<string, number>();
     // A server whose projection is catching up will soon be able to answer.
-    let isAnyCatchingUp = false;
+    const catchingUp = new Set<string>();
     let hasTriedNewToken = false;
     let overload: LedgerError | undefined;
     for (let tries = 0; ; tries++) {
@@ -376,9 +390,8 @@ export class Caller {
       if (failedAttempt === undefined) {
         const remainingMs = deadline - now();
         this.throwIfEnded(plan);
-        // An attempt that cannot complete in time would only make the outcome unknown. Timers may also fire slightly
-        // early.
-        if (remainingMs < MIN_ATTEMPT_MS) throw timeoutError(timeoutMs, outcome.isUnknown, errorToReport);
+        if (remainingMs < minAttemptMs(plan, tries > 0 && !outcome.isUnknown))
+          throw timeoutError(timeoutMs, outcome.isUnknown, errorToReport);
         const server = this.serverFor(plan, tries, excludedAddresses);
         const attemptMs = this.attemptMs(plan, remainingMs, timeouts.get(server.address));
         try {
@@ -400,15 +413,17 @@ export class Caller {
       }
       if (retryStrategyOf(lastError) === 'none' || (plan.kind === 'once' && outcome.isUnknown)) throw lastError;
       if (shouldReportDiskFull(lastError, deadline - now(), timeoutMs)) throw lastError;
-      isAnyCatchingUp ||= lastError.reason === CATCHING_UP_REASON;
+      const isTooFarBehind = Number(lastError.details.catch_up_ms) > FORECAST_MARGIN * (deadline - now());
+      if (isTooFarBehind) catchingUp.delete(connection.address);
+      else if (lastError.reason === CATCHING_UP_REASON) catchingUp.add(connection.address);
       if (TIMEOUT_REASONS.has(lastError.reason))
         timeouts.set(connection.address, (timeouts.get(connection.address) ?? 0) + 1);
-      if (SERVER_SPECIFIC_REASONS.has(lastError.reason)) {
+      if (isTooFarBehind || SERVER_SPECIFIC_REASONS.has(lastError.reason)) {
         const isNewlyExcluded = !excludedAddresses.has(connection.address);
         excludedAddresses.add(connection.address);
         const haveTriedAllServers = !isNewlyExcluded || excludedAddresses.size >= directory.connections().length;
         // Every server has been tried, and none can answer.
-        if (haveTriedAllServers && !isAnyCatchingUp) throw lastError;
+        if (haveTriedAllServers && catchingUp.size === 0) throw lastError;
         if (isNewlyExcluded) continue;
       }
       if (lastError.reason === 'OVERLOADED') overload = lastError;

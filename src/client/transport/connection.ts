@@ -213,13 +213,16 @@ class Link {
   /** Resolves once the server has reported its cluster id. Rejects with a LedgerError. */
   readonly handshake: Promise<void>;
   clusterId = '';
- private nodeName = '';
- private readonly calls = new OpenCalls();
- private isCheckingSilence = false;
+  private nodeName = '';
+  private readonly calls = new OpenCalls();
+  private isCheckingSilence = false;
   private state: 'connecting' | 'handshake' | 'up' | 'closed' = 'connecting';
   private readonly stopWatchingToken: () => void;
 
-  constructor(private readonly address: string, private readonly credentials: ClientCredentials) {
+  constructor(
+    private readonly address: string,
+    private readonly credentials: ClientCredentials,
+  ) {
     const security = credentials.channel(address);
     const interceptors = [...(security.options.interceptors ?? []), this.calls.interceptor];
     this.client = new Client(address, security.credentials, { ...CHANNEL_OPTIONS, ...security.options, interceptors });
@@ -324,7 +327,7 @@ class Link {
         throw new LedgerError('UNAVAILABLE', 'NOT_READY', message, { address });
       }
       this.clusterId = clusterId;
- this.nodeName = nodeName;
+      this.nodeName = nodeName;
       this.state = 'up';
     } catch (error) {
       this.close();

@@ -107,7 +107,8 @@ def unknown_advice(id: str | None) -> str:
 
 
 def outcome_unknown(last: Exception, id: str | None) -> OutcomeUnknown:
-    message = f"{unknown_advice(id)} The last error was {last if isinstance(last, CallFailed) else repr(last)}"
+    text = str(last) if isinstance(last, CallFailed) else repr(last)
+    message = f"{unknown_advice(id)} The last error, which applies only to its own attempt, was {text}"
     return OutcomeUnknown(StatusCode.UNAVAILABLE, "OUTCOME_UNKNOWN", message, id=id)
 
 
