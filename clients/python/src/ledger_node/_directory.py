@@ -28,6 +28,12 @@ _FIRST_PROBE_WAIT = 0.25
 # A node that drains its connections still answers the calls in flight.
 _DRAIN_TIME = 3
 _MAX_NODES = 64
+# How long a link may take to answer a probe before a second link is tried.
+_SUSPICION_TIME = 0.5
+# How much longer it may stay silent once the node has answered on the second link.
+_SILENCE_TIME = 1
+# A node takes 1,024 calls on one connection, including streams. A probe behind them would not even be sent.
+_MAX_OPEN_CALLS = 900
 
 
 def backoff(failures: int) -> float:
@@ -161,10 +167,11 @@ class Directory:
                 raise unavailable("NO_CLUSTER", f"No node of the cluster answered. {problems}")
             await wait_until(self._probed, deadline)
 
-    def _spawn(self, work: Coroutine[None, None, None]) -> None:
+    def _spawn(self, work: Coroutine[None, None, None]) -> asyncio.Task[None]:
         task = asyncio.create_task(work)
         self._tasks.add(task)
         task.add_done_callback(self._tasks.discard)
+        return task
 
     def _add(self, address: str) -> None:
         if address not in self._nodes and len(self._nodes) < _MAX_NODES:
@@ -202,7 +209,12 @@ class Directory:
         if node.link is None or not node.link.is_connected():
             self._disconnect(node)
             node.link = await self._connect(node.address)
-        response = GetServersResponse.FromString(await node.link.unary("/log.v1.Log/GetServers", b"", PROBE_TIMEOUT))
+        check = self._spawn(self._close_if_silent(node.link, node.address))
+        try:
+            answer = await node.link.unary("/log.v1.Log/GetServers", b"", PROBE_TIMEOUT)
+        finally:
+            check.cancel()
+        response = GetServersResponse.FromString(answer)
         self.rules_version = max(self.rules_version, response.rules_version)
         for server in response.servers:
             self._add(server.rpc_addr)
@@ -211,6 +223,32 @@ class Directory:
                 self._leader, self._listed = server.id, {listed.rpc_addr for listed in response.servers}
                 if response.ledger_partitions > 1:
                     self.placement = Placement(response)
+
+    async def _close_if_silent(self, link: Link, address: str) -> None:
+        """Closes the link if nothing arrives on it during a probe, although the same node answers on a new one.
+
+        A node that is only busy is as slow on the new link, and keeps this one.
+        """
+        received = link.received
+
+        async def stays_silent(wait: float) -> bool:
+            await asyncio.sleep(wait)
+            return link.received == received and link.open_calls < _MAX_OPEN_CALLS
+
+        if not await stays_silent(_SUSPICION_TIME):
+            return
+        start = monotonic()
+        try:
+            other = Link(address, self._tls, self.tokens)
+            try:
+                await other.handshake()
+            finally:
+                await other.close()
+        except CallFailed:
+            return  # The probe reports that the node does not answer.
+        # Behind a load balancer, another node may answer while this one is busy.
+        if other.name == link.name and await stays_silent(_SILENCE_TIME + 2 * (monotonic() - start)):
+            await link.close()
 
     async def _connect(self, address: str) -> Link:
         link = Link(address, self._tls, self.tokens)

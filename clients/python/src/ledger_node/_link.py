@@ -82,6 +82,8 @@ class Link:
         grpc_objects.add(self._channel)
         self._tokens = tokens
         self._is_lost = False
+        # The messages that the node has sent, and the unary calls in flight.
+        self.received = self.open_calls = 0
         self.name = ""
         self.cluster_id = ""
 
@@ -98,9 +100,13 @@ class Link:
 
     async def unary(self, method: str, request: bytes, timeout: float, idempotency_key: str | None = None) -> bytes:
         metadata = await self._prepare(timeout, idempotency_key)
-        call = self._channel.unary_unary(method, _raw, _raw)(request, timeout=timeout, metadata=metadata)
+        call = self._channel.unary_unary(method, _raw, self._count)(request, timeout=timeout, metadata=metadata)
         grpc_objects.add(call)
-        return await _translated(call)
+        self.open_calls += 1
+        try:
+            return await _translated(call)
+        finally:
+            self.open_calls -= 1
 
     async def stream(
         self,
@@ -111,12 +117,18 @@ class Link:
     ) -> Stream:
         metadata = await self._prepare(PROBE_TIMEOUT, idempotency_key)
         if isinstance(requests, bytes):
-            return Stream(self._channel.unary_stream(method, _raw, _raw)(requests, timeout=timeout, metadata=metadata))
-        return Stream(self._channel.stream_stream(method, _raw, _raw)(requests, metadata=metadata))
+            return Stream(
+                self._channel.unary_stream(method, _raw, self._count)(requests, timeout=timeout, metadata=metadata)
+            )
+        return Stream(self._channel.stream_stream(method, _raw, self._count)(requests, metadata=metadata))
 
     async def close(self) -> None:
         self._is_lost = True
         await self._channel.close(None)
+
+    def _count(self, message: bytes) -> bytes:
+        self.received += 1
+        return message
 
     async def _prepare(self, timeout: float, idempotency_key: str | None) -> tuple[tuple[str, str], ...]:
         metadata = await self._tokens.metadata(timeout)
