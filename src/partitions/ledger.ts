@@ -24,6 +24,7 @@ import { type AsOf, type HistoryQuery, type HistoryResultOf } from '../ledger/hi
 import { type GrowthRefusals } from './growth-check';
 import { type TransferId } from '../ledger/commands/identifiers';
 import { type Deadline } from '../platform/deadline';
+import { type WriteWindow } from './write-window';
 
 /**
  * The number of requests that a node has routed, by the way they were decided: by one partition, by one partition after
@@ -96,6 +97,8 @@ export interface Ledger extends ReadPort, Pick<GroupPort, 'reader' | 'barrier' |
   /** These stay zero with one partition, which needs no routing. */
   readonly pathCounts: Readonly<PathCounts>;
   readonly memoryShortage: FindShortage;
+  /** Undefined with one partition, where `admit` is enough. */
+  readonly writeWindow: WriteWindow | undefined;
 
   /**
    * Returns the number of the partition that an account is in, or would be in if it existed. Throws a NodeError while

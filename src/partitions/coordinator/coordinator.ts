@@ -64,11 +64,7 @@ export class Coordinator {
   readonly decide: LeaderWrite = async (write, deadline) => {
     const timeoutMs = deadline.remainingMs();
     if (!this.isActive) throw new ReplicaError('NOT_LEADER', 'This node does not coordinate cross-partition requests.');
-    if (this.state.name === 'coordinating' && this.state.epoch.isOverloaded(timeoutMs))
-      throw new ReplicaError(
-        'OVERLOADED',
-        'Too many cross-partition requests are waiting to answer this one in time. It was not done; try again.',
-      );
+    if (this.state.name === 'coordinating' && this.state.epoch.isOverloaded(timeoutMs)) throw overloadedError();
     const call = this.queue.open(write, this.options.partitions.time.now() + timeoutMs);
     this.currentEpoch().wake();
     await waitAtMostOn(
@@ -76,7 +72,9 @@ export class Coordinator {
       timeoutMs - Math.min(ANSWER_MARGIN_MS, timeoutMs / 4),
       call.answered,
     );
+    const queued = this.queue.roundsAhead > 0 && call.isUntouched ? [...call.unanswered] : undefined;
     this.close(call);
+    if (queued?.every(({ isInDoubt }) => !isInDoubt)) throw overloadedError();
     const others = Array.from(call.positions, ([group, index]) => ({ group, index }));
     return { index: 0, term: 0, baseOffset: 0, leader: '', time: call.time, outcomes: call.outcomes, others };
   };
@@ -165,4 +163,11 @@ export class Coordinator {
       );
     }
   }
+}
+
+function overloadedError(): ReplicaError {
+  return new ReplicaError(
+    'OVERLOADED',
+    'Too many cross-partition requests are waiting to answer this one in time. It was not done; try again.',
+  );
 }

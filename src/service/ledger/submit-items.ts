@@ -67,6 +67,7 @@ type Results = CallResult<SubmittedItems>[];
 /** The commands of one or more calls of a caller. The calls share the waits, but each succeeds or fails on its own. */
 export class ItemsPath implements WritePath<Results, Results> {
   readonly isEmpty: boolean;
+  readonly commandCount: number;
   private readonly writes: readonly Writes[];
   private authorized: readonly (readonly Command[] | Error)[] = [];
 
@@ -78,7 +79,8 @@ export class ItemsPath implements WritePath<Results, Results> {
   ) {
     for (const items of calls) checkCount(items.length, target.limits, field);
     this.writes = calls.map(writesOfItems);
-    this.isEmpty = this.writes.every(({ commands }) => commands.length === 0);
+    this.commandCount = this.writes.reduce((sum, { commands }) => sum + commands.length, 0);
+    this.isEmpty = this.commandCount === 0;
   }
 
   describe(): readonly Command[] {
