@@ -167,7 +167,7 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
       const { arrivedAt, call, place } = arrived;
       const isOrdered = keepsPlaces && place !== undefined;
       const isLate = now - arrivedAt > Math.max(MIN_WAIT_MS, (call.timeout_ms || Infinity) * MAX_WAIT_FRACTION);
-      if (isLate || (isOrdered && isBehindRefusal)) {
+      if (isLate || (isOrdered && isBehindRefusal) || this.isCrowdedOut(arrived, sharedContext)) {
         this.refuse(call);
         if (isOrdered) this.awaitRetryOf(arrived);
         isBehindRefusal ||= isOrdered;
@@ -186,8 +186,17 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
     runGroups();
   }
 
+  /** A write for which the ledger has no room is refused before it is decoded, so that its retries cost little. */
+  private isCrowdedOut({ call, path }: ArrivedCall, { quotaOwner }: CallContext): boolean {
+    const waitMs = (call.timeout_ms || Infinity) * MAX_WAIT_FRACTION;
+    if (!this.api.node.ledger.writeWindow?.isCrowded(quotaOwner, waitMs)) return false;
+    const method = this.methods.get(path);
+    return method?.isUnaryRead === false && method.shortName !== 'Produce';
+  }
+
   private refuse({ id }: BatchedCall): void {
-    this.refusal ??= encodeFailure(this.api.apiError(tooLateError(), 'BatchCalls'));
+    const { api } = this;
+    this.refusal ??= encodeFailure(api.apiError(api.node.ledger.writeWindow?.refusal ?? tooLateError(), 'BatchCalls'));
     this.addResult({ id, response: EMPTY_BUFFER, status: this.refusal });
   }
 
