@@ -26,7 +26,7 @@ import { remoteNodeOf } from './remote-node';
 
 const SEED = testSeed('LEDGER_SEED');
 const LINEARIZABLE = { level: 'LINEARIZABLE' } as const;
-const OPTIONS = { subject: '', deadlineMs: 60_000 };
+const OPTIONS = { subject: '', timeoutMs: 60_000 };
 const nameOf = (outcome: Outcome): string => ('result' in outcome ? resultName(outcome.result) : outcome.name);
 
 /** The results of each list depend on its order. Only `bank` and `rich` can pay 1.00 at first, and `fresh` is not open yet. */

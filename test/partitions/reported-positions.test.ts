@@ -9,7 +9,7 @@ import { createLedger, linked, openAccount } from '../ledger/ledger-under-test';
 import { recordedEvents } from '../node/recorded-events';
 import { FundedPartitions, pay } from './funded-partitions';
 
-const OPTIONS = { subject: '', deadlineMs: 60_000 };
+const OPTIONS = { subject: '', timeoutMs: 60_000 };
 const LINEARIZABLE = { level: 'LINEARIZABLE' } as const;
 /** Two accounts of each partition. */
 const [PAYERS, PAYEES] = [[...'adcb'], [...'ehgf']];
