@@ -21,7 +21,7 @@ const QUEUE_MS = 4_000;
 /** What one client starts with may always wait. */
 const MIN_WAITING_WRITES = 256;
 const TICK_MS = 5;
-/** A busy event loop has few ticks. A write that outlasts this many waits for another node, not for this processor. */
+/** A busy event loop has few ticks, so a write that is unanswered after this many ticks is waiting for another node. */
 const STALL_TICKS = 60;
 /** Even refusals take time, and thousands at once would delay the heartbeats. */
 const MAX_REFUSALS_PER_TICK = 256;

@@ -229,7 +229,7 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
       }
       return;
     }
-    // New places would hold up a caller that never retries again and again.
+    // These calls keep no places if they are refused, because a caller that never retries would be delayed each time.
     this.startCalls(waiting, false);
   }
 
