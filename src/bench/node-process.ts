@@ -54,7 +54,8 @@ export class NodeProcess {
     readonly name: string,
     readonly addresses: NodeAddresses,
     folder: string,
-    private readonly flags: readonly string[],
+    /** A change takes effect at the next start. */
+    public flags: readonly string[],
     /** The flags with which the node finds its cluster, on its first start and on later starts. */
     private readonly joinFlags: { readonly first: readonly string[]; readonly again: readonly string[] },
     /** Client credentials for calling a node that uses TLS. */

@@ -107,7 +107,7 @@ test.each([false, true])('after version 6, only the refusals of version 5 stay; 
 
 test.each([
   [false, ['ok', 'ok', 'ok'], 1],
-  [true, [NOT_FOUND, VOIDED, 'ok'], 0],
+  [true, [NOT_FOUND, VOIDED, VOIDED], 0],
 ])('without the old log, and with --keep-old-refusals %s, the results are %j', async (keeps, results, warnings) => {
   partition.switchTo(6);
   await partition.trim();

@@ -67,7 +67,10 @@ export function isSettled(tables: Tables, hold: number, pending: number): boolea
  */
 export function endedUnderOldRules({ holds, notes, rounds, transfers }: Tables, row: number): boolean {
   if (notes.find(NoteKind.OLD_END, noteKey(row)) !== undefined) return true;
+  // The refusal of a post of an unknown transaction was never logged, so it may concern any later hold.
+  if (rounds.refusesUnheldPosts) return true;
   if (rounds.unheldPostsFrom === 0) return false;
+  if (rounds.awaitsOldRefusals) return true;
   if (transfers.result(row) !== 0) return transfers.offset(row) < rounds.unheldPostsFrom;
   const hold = transfers.hold(row);
   return hold !== 0 && holds.endedBefore(hold, rounds.unheldPostsFrom);

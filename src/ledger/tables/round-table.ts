@@ -18,7 +18,7 @@ export class RoundTable {
   unheldPostsFrom = 0;
   /** Whether the leader still has to search the log for the posts that old-refusals.ts describes. */
   awaitsOldRefusals = false;
-  /** Whether every forced post of an unknown or refused hold gets the refusal of rules version 5. */
+  /** Whether every forced post needs an open or expired hold, as under rules version 5. */
   refusesUnheldPosts = false;
   /** The number of the last delivery that this partition has applied. */
   applied = 0;
