@@ -10,7 +10,9 @@ export function isObject(value: unknown): value is Readonly<Record<string, unkno
  * be absent, but may not be undefined.
  */
 export function definedFields<T extends object>(fields: T): { [K in keyof T]?: Exclude<T[K], undefined> } {
-  return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as Partial<object>;
+  const defined: Partial<T> = {};
+  for (const key in fields) if (fields[key] !== undefined) defined[key] = fields[key];
+  return defined as Partial<object>;
 }
 
 /** Orders strings by their UTF-16 code units, which does not depend on the locale. */

@@ -15,10 +15,11 @@ const VERSION = 2;
 const DIGEST_BYTES = 8;
 
 export function encodePageToken(position: readonly number[], filters: string): string {
-  const bytes = Buffer.alloc(1 + 8 * position.length);
+  const bytes = Buffer.allocUnsafe(sizeOf(position.length));
   bytes[0] = VERSION;
   position.forEach((value, i) => bytes.writeBigUInt64BE(BigInt(value), 1 + 8 * i));
-  return Buffer.concat([bytes, digestOf(filters)]).toString('base64url');
+  bytes.write(digestOf(filters), bytes.length - DIGEST_BYTES, 'hex');
+  return bytes.toString('base64url');
 }
 
 /**
@@ -36,7 +37,7 @@ export function decodePageToken(
     ? Array.from({ length: count }, (_, i) => Number(bytes.readBigUInt64BE(1 + 8 * i)))
     : [];
   if (!hasExpectedLayout || !position.every(isValid)) throw tokenError('is invalid. Use one from an earlier response.');
-  if (bytes.subarray(-DIGEST_BYTES).equals(digestOf(filters))) return position;
+  if (bytes.subarray(-DIGEST_BYTES).toString('hex') === digestOf(filters)) return position;
   throw tokenError('belongs to a list with other filters; ask for its first page.');
 }
 
@@ -70,6 +71,6 @@ function tokenError(problem: string): ApiError {
   return invalid('page_token', 'PAGE_TOKEN_INVALID', `The page token ${problem}`);
 }
 
-function digestOf(filters: string): Buffer {
-  return hash('sha256', filters, 'buffer').subarray(0, DIGEST_BYTES);
+function digestOf(filters: string): string {
+  return hash('sha256', filters).slice(0, 2 * DIGEST_BYTES);
 }

@@ -242,24 +242,38 @@ const OWN_TOTALS_SQL = ['debits', 'credits', 'debits_pending', 'credits_pending'
 export const CLOSING_BALANCE_SQL = {
   /** Belongs to the subquery `e`. */
   aggregate: `max(ARRAY[t.log_offset, ${OWN_TOTALS_SQL.join(', ')}]) AS newest`,
-  join: 'LEFT JOIN ledger.accounts a ON a.handle = $9::text::bigint',
-  columns: `e.newest[2]::text AS debits_posted, e.newest[3]::text AS credits_posted, e.newest[4]::text AS debits_pending,
-    e.newest[5]::text AS credits_pending, a.min_balance::text AS current_min_balance,
-    (coalesce((SELECT ARRAY[h.min_balance_before] FROM ledger.account_changes h
-                WHERE h.account = a.handle AND h.result = 'ok' AND h.log_offset > $6::text::bigint
-                ORDER BY h.log_offset LIMIT 1), ARRAY[a.min_balance]))[1]::text AS min_balance`,
+  columns: `e.newest::text, (SELECT min_balance::text FROM ledger.accounts WHERE handle = $9::text::bigint) AS current_min_balance,
+    (SELECT concat(h.min_balance_before) FROM ledger.account_changes h
+      WHERE h.account = $9::text::bigint AND h.result = 'ok' AND h.log_offset > $6::text::bigint
+      ORDER BY h.log_offset LIMIT 1) AS replaced_min_balance`,
 };
 
-/** Converts the columns of {@link CLOSING_BALANCE_SQL}, or of a statement for a balance. */
-export function balancesIn(
+/** Converts the columns of {@link CLOSING_BALANCE_SQL}. A replaced minimum is empty if the account had none. */
+export function closingBalancesIn(row: TextRow, scale: number): ReturnType<typeof balancesIn> {
+  const { newest, current_min_balance: current = null, replaced_min_balance: replaced } = row;
+  const totals = newest?.slice(1, -1).split(',') ?? [];
+  const totalAt = (i: number): string | null => (totals[i] === 'NULL' ? null : (totals[i] ?? null));
+  const columns = {
+    debits_posted: totalAt(1),
+    credits_posted: totalAt(2),
+    debits_pending: totalAt(3),
+    credits_pending: totalAt(4),
+    min_balance: replaced === '' ? null : (replaced ?? current),
+    current_min_balance: current,
+  };
+  return balancesIn(columns, scale, true);
+}
+
+function balancesIn(
   row: TextRow,
   scale: number,
   byPosting: boolean,
 ): Pick<HistoricalBalance, 'balance' | 'initial' | 'posted'> {
+  const posted = parseMinorUnits(row['credits_posted'], scale) - parseMinorUnits(row['debits_posted'], scale);
   return {
-    posted: parseMinorUnits(row['credits_posted'], scale) - parseMinorUnits(row['debits_posted'], scale),
-    balance: balanceIn(row, scale, byPosting),
-    initial: balanceIn({ min_balance: row['current_min_balance'] ?? null }, scale, byPosting),
+    posted,
+    balance: balanceIn(row, posted, scale, byPosting),
+    initial: balanceIn({ min_balance: row['current_min_balance'] ?? null }, 0n, scale, byPosting),
   };
 }
 
@@ -274,17 +288,17 @@ function balanceResult(row: TextRow, byPosting: boolean): HistoricalBalance {
   };
 }
 
-function balanceIn(row: TextRow, scale: number, byPosting: boolean): PastBalance {
-  const minorUnitsOf = (column: string): bigint => parseMinorUnits(row[column], scale);
-  const posted = minorUnitsOf('credits_posted') - minorUnitsOf('debits_posted');
-  const hasLimit = byPosting && (row['min_balance'] ?? null) !== null;
-  const formatAmount = (amount: bigint): string => formatMinor(amount, scale);
+function balanceIn(row: TextRow, posted: bigint, scale: number, byPosting: boolean): PastBalance {
+  const { debits_pending: held, min_balance: minimum = null } = row;
+  const hasLimit = byPosting && minimum !== null;
   return {
-    debitsPosted: formatAmount(minorUnitsOf('debits_posted')),
-    creditsPosted: formatAmount(minorUnitsOf('credits_posted')),
-    debitsPending: byPosting ? formatAmount(minorUnitsOf('debits_pending')) : null,
-    creditsPending: byPosting ? formatAmount(minorUnitsOf('credits_pending')) : null,
-    posted: formatAmount(posted),
-    available: hasLimit ? formatAmount(posted - minorUnitsOf('debits_pending') - minorUnitsOf('min_balance')) : null,
+    debitsPosted: formatAtScale(row['debits_posted'], scale),
+    creditsPosted: formatAtScale(row['credits_posted'], scale),
+    debitsPending: byPosting ? formatAtScale(held, scale) : null,
+    creditsPending: byPosting ? formatAtScale(row['credits_pending'], scale) : null,
+    posted: formatMinor(posted, scale),
+    available: hasLimit
+      ? formatMinor(posted - parseMinorUnits(held, scale) - parseMinorUnits(minimum, scale), scale)
+      : null,
   };
 }

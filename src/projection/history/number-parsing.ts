@@ -6,7 +6,7 @@ import { formatMinor } from '../../ledger/commands/amounts';
  * @param scale must be at least the number of digits after the decimal point in `text`
  */
 export function parseMinorUnits(text: string | null | undefined, scale: number): bigint {
-  if (text === null || text === undefined) return 0n;
+  if (text === null || text === undefined || text === '0') return 0n;
   const point = text.indexOf('.');
   const fraction = point < 0 ? '' : text.slice(point + 1);
   if (fraction.length > scale) throw new RangeError(`"${text}" has more than ${scale} digits after its point.`);
@@ -14,6 +14,9 @@ export function parseMinorUnits(text: string | null | undefined, scale: number):
 }
 
 export function formatAtScale(text: string | null | undefined, scale: number): string {
+  // Postgres keeps the decimal places with which an amount was written, so most amounts need no conversion.
+  if (text && (scale === 0 ? !text.includes('.') : text.length > scale && text[text.length - scale - 1] === '.'))
+    return text;
   return formatMinor(parseMinorUnits(text, scale), scale);
 }
 

@@ -6,23 +6,25 @@ import {
   type PastTransfersResult,
   type PastTransfersQuery,
 } from '../../ledger/history';
+import { formatMinor } from '../../ledger/commands/amounts';
 import { type TextRow } from '../database';
 import { AccountNames } from './account-names';
 import {
   MAX_OFFSET,
   balanceByEffectiveOrder,
   balanceByPosting,
-  balancesIn,
+  closingBalancesIn,
   type HistoricalBalance,
 } from './balance-query';
 import { type ProjectedState, type QueryRange, resolveQueryRange, stateIn } from './query-range';
 import { withExpiriesTogether } from './expiry-legs';
 import { type HistoryDatabase } from './history-database';
+import { parseMinorUnits } from './number-parsing';
 import { withCutResolved, withRanks } from './round-order';
 import { readRowDetails } from './row-details';
 import { countDated, MAX_SCOPE_WINDOW_ROWS, sparseCost, type SparseIndex } from './sparse-scans';
 import { INFINITE_TIME } from './sql-fragments';
-import { COLUMN, effectOn, entryOf, type RowDetails, transferOf } from './transfer-row';
+import { COLUMN, entryOf, type Mutable, type RowDetails, transferOf } from './transfer-row';
 import { canReadInOnePass, compareInList, type IndexScan, type ListedRow, readWindow } from './transfer-windows';
 
 /**
@@ -198,12 +200,11 @@ export async function readTransfersIn(
   const pageRows = { group, visible: range.visible.offset, account: query.account, rows: rows.map(({ row }) => row) };
   const details = await readRowDetails(database, names, pageRows);
   const balances = readsClosing ? balancesOfWholeHistory(summary, details.scale, range) : rangeBalances;
-  const page = await withRanks(database, query, {
-    asOf: range.visible,
-    transfers: transfersOf(rows, query, details, balances?.runningBalance),
-    ...(next && { next }),
-    ...(balances && { opening: balances.opening, closing: balances.closing }),
-  });
+  const transfers = transfersOf(rows, query, details, balances?.runningBalance);
+  const found: Mutable<PastTransfersResult> = { asOf: range.visible, transfers };
+  if (next) found.next = next;
+  if (balances) [found.opening, found.closing] = [balances.opening, balances.closing];
+  const page = await withRanks(database, query, found);
   return { page, state: clusterId ? stateIn(summary) : undefined };
 }
 
@@ -252,10 +253,12 @@ function transfersOf(
   return rows.map(({ row, reversedBy }) => {
     const transfer = transferOf(row, reversedBy, details, grouped);
     if (account === undefined) return transfer;
-    const effect = effectOn(row, account, details.scale);
-    if (runningBalance !== undefined && !newestFirst) runningBalance += effect.change;
-    transfer.entry = entryOf(effect, runningBalance ?? (by === 'posting' ? effect.posted : undefined));
-    if (runningBalance !== undefined && newestFirst) runningBalance -= effect.change;
+    const { scale } = details;
+    const entry = (transfer.entry = entryOf(row, account, scale, by === 'posting'));
+    if (runningBalance === undefined) return transfer;
+    const change = parseMinorUnits(entry.change, scale);
+    entry.balance = formatMinor(newestFirst ? runningBalance : runningBalance + change, scale);
+    runningBalance += newestFirst ? -change : change;
     return transfer;
   });
 }
@@ -312,6 +315,7 @@ function sparseIndexFor({ index, hasEffectiveTime }: IndexScan, query: PastTrans
  * might sort before all buffered rows.
  */
 function nextScanToAdvance(sources: readonly ScanCursor[], query: PastTransfersQuery): ScanCursor | undefined {
+  if (sources.every(({ head }) => head)) return undefined;
   const head = scanWithNextRow(sources, query)?.head;
   const upperBound = head?.position;
   const laggingScans = sources.filter(
@@ -355,7 +359,7 @@ function startsWithClosingBalance(query: PastTransfersQuery): boolean {
 }
 
 function balancesOfWholeHistory(summary: TextRow, scale: number, { sortsShifted }: QueryRange): RangeBalances {
-  const { initial, balance, posted } = balancesIn(summary, scale, true);
+  const { initial, balance, posted } = closingBalancesIn(summary, scale);
   return { opening: initial, closing: balance, runningBalance: sortsShifted ? posted : undefined };
 }
 

@@ -7,8 +7,9 @@ import { type PastHold, type PastTransfer, type StatementEntry } from '../../led
 import { formatMinor } from '../../ledger/commands/amounts';
 import { subjectSql } from '../schema/migrations/callers';
 import { formatAtScale, parseMinorUnits, parseSafeInteger } from './number-parsing';
+import { rowLiteralSql } from './row-literals';
 import { INFINITE_TIME } from './sql-fragments';
-import { attributesByName, withAttributes } from '../../ledger/commands/transfer-attributes';
+import { attributesByName, TRANSFER_ATTRIBUTES, withAttributes } from '../../ledger/commands/transfer-attributes';
 import { type Labels } from '../../ledger/labels/labels';
 
 const MICROS_PER_MS = 1000;
@@ -60,18 +61,19 @@ const COLUMNS = {
   refersTo: 't.refers_to',
   posted: postedSql('$9'),
   subject: subjectSql('t'),
-  labels: 't.labels',
 };
 
 /** The values of a row as text. `COLUMN` has their positions. */
 export type StoredRow = readonly (string | null)[];
-export const COLUMN = Object.fromEntries(Object.keys(COLUMNS).map((name, i) => [name, i])) as Readonly<
-  Record<keyof typeof COLUMNS, number>
+export const COLUMN = Object.fromEntries([...Object.keys(COLUMNS), 'labels'].map((name, i) => [name, i])) as Readonly<
+  Record<keyof typeof COLUMNS | 'labels', number>
 >;
 
+const ATTRIBUTE_COLUMNS = TRANSFER_ATTRIBUTES.map(({ name }) => COLUMN[name]);
+
 /** Returns SQL for the {@link StoredRow} of `t`, as `parseRowLiterals` reads it. */
-export function storedRowSql(labels = COLUMNS.labels, account = '$9'): string {
-  return `ROW(${Object.values({ ...COLUMNS, labels, posted: postedSql(account) }).join(', ')})::text`;
+export function storedRowSql(labels = 't.labels', account = '$9'): string {
+  return rowLiteralSql(Object.values({ ...COLUMNS, posted: postedSql(account) }), labels);
 }
 
 /** Does the same as {@link KIND_SQL}. */
@@ -115,7 +117,7 @@ export interface RowDetails {
   amountOf(row: StoredRow): string;
 }
 
-type Mutable<T> = { -readonly [K in keyof T]: T[K] };
+export type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
 /** @param isGrouped whether an expiry counts as a part of the transaction that made its hold */
 export function transferOf(
@@ -157,7 +159,7 @@ export function transferOf(
   if (row[COLUMN.force] === 't') transfer.forced = true;
   if (refersTo) transfer.refersTo = refersTo;
   if (hold && transfer.kind !== 'expiry') Object.assign(transfer, holdFields(row, hold));
-  return withAttributes(transfer, ({ name }) => timeIn(row, COLUMN[name]));
+  return withAttributes(transfer, (_, i) => timeIn(row, ATTRIBUTE_COLUMNS[i]!));
 }
 
 let lastLabels = { text: '{}', labels: {} as Labels };
@@ -187,42 +189,23 @@ function holdFields(
   return { changedHold: hold, ...(afterExpiry && { afterExpiry }) };
 }
 
-/** The effect of a transfer on one of its accounts, in minor units of the account's ledger. */
-export interface Effect {
-  readonly side: 'debit' | 'credit';
-  readonly change: bigint;
-  readonly pendingChange: bigint;
-  /** The posted balance stored in the row, which is the balance after the transfer in log order. */
-  readonly posted: bigint;
-  readonly scale: number;
-}
-
-/** @param scale that of the account's own ledger, since a refused transfer between two ledgers belongs to neither */
-export function effectOn(row: StoredRow, account: number, scale: number): Effect {
-  const isPayer = Number(row[COLUMN.debitHandle]) === account;
-  const minorUnitsOf = (column: number): bigint =>
-    row[COLUMN.result] === 'ok' ? parseMinorUnits(row[column], scale) : 0n;
-  const moved = minorUnitsOf(COLUMN.moved);
-  return {
-    side: isPayer ? 'debit' : 'credit',
-    change: isPayer ? -moved : moved,
-    pendingChange: minorUnitsOf(COLUMN.held) - minorUnitsOf(COLUMN.released),
-    posted: parseMinorUnits(row[COLUMN.posted], scale),
-    scale,
-  };
-}
-
 /**
- * Builds the statement entry for a transfer's effect on an account.
- * @param posted the balance after the transfer; undefined if it is not known for this list order
+ * Builds the statement entry of a transfer for one of its accounts.
+ * @param scale that of the account's own ledger, since a refused transfer between two ledgers belongs to neither
+ * @param hasBalance whether to include the row's posted balance, which is the one after the transfer in log order
  */
-export function entryOf({ side, change, pendingChange, scale }: Effect, posted: bigint | undefined): StatementEntry {
+export function entryOf(row: StoredRow, account: number, scale: number, hasBalance: boolean): Mutable<StatementEntry> {
+  const isPayer = Number(row[COLUMN.debitHandle]) === account;
+  const isOk = row[COLUMN.result] === 'ok';
+  const zero = formatMinor(0n, scale);
+  const moved = isOk ? formatAtScale(row[COLUMN.moved], scale) : zero;
+  const pending = isOk ? parseMinorUnits(row[COLUMN.held], scale) - parseMinorUnits(row[COLUMN.released], scale) : 0n;
   const entry: Mutable<StatementEntry> = {
-    side,
-    change: formatMinor(change, scale),
-    pendingChange: formatMinor(pendingChange, scale),
+    side: isPayer ? 'debit' : 'credit',
+    change: isPayer && moved !== zero ? `-${moved}` : moved,
+    pendingChange: formatMinor(pending, scale),
   };
-  if (posted !== undefined) entry.balance = formatMinor(posted, scale);
+  if (hasBalance) entry.balance = formatAtScale(row[COLUMN.posted], scale);
   return entry;
 }
 

@@ -141,11 +141,14 @@ export function canReadInOnePass(scan: IndexScan, query: PastTransfersQuery): bo
 }
 
 const IDS_SQL = `array_agg(t.id) FILTER (WHERE t.result = 'ok') AS ids`;
-/** The reversals of the transfers `ids` up to the offset $6, as pairs of ids in log order. */
-const REVERSALS_SQL = `(
-  SELECT json_agg(ARRAY[t.refers_to, t.id] ORDER BY t.log_offset)
-           FILTER (WHERE t.kind IN ('reversal', 'arrival_reversal') AND t.result = 'ok' AND t.log_offset <= $6::text::bigint)
-    FROM ledger.transfers t WHERE t.refers_to = ANY (ids) AND t.refers_to IS NOT NULL)`;
+/**
+ * The reversals of the transfers `ids` up to the offset $6, each as both ids and its offset. IS TRUE keeps the planner
+ * from using another index.
+ */
+const REVERSALS_SQL = `array_to_json(ARRAY(
+  SELECT ARRAY[t.refers_to, t.id, t.log_offset::text] FROM ledger.transfers t
+   WHERE t.refers_to = ANY (ids) AND t.refers_to IS NOT NULL
+     AND (t.kind IN ('reversal', 'arrival_reversal') AND t.result = 'ok' AND t.log_offset <= $6::text::bigint) IS TRUE))`;
 
 /** Returns the condition for rows from the position ($3, $4) to the time $5, in the order of a column of times. */
 function timeRangeSql(time: string, newestFirst: boolean): string {
@@ -325,18 +328,18 @@ function summarySql(
   const countSql = `count(*) AS seen${closing ? `, ${closing.aggregate}` : ''}`;
   const windowSql = isOnePass
     ? `(SELECT ${countSql}, ${newestFirst ? 'min' : 'max'}(t.log_offset) AS seen_offset, ${IDS_SQL},
-               string_agg(${rowSql}, '') FILTER (WHERE ${filtersSql}) AS rows
+               string_agg(${rowSql}, chr(10)) FILTER (WHERE ${filtersSql}) AS rows
           FROM (${scannedSql}) t) e`
     : `(SELECT ${countSql} FROM w t) e
        LEFT JOIN LATERAL (${endSql}) z ON true
-       LEFT JOIN LATERAL (SELECT string_agg(${rowSql}, '') AS rows, ${IDS_SQL} FROM (${matchesSql}) t) f ON true`;
+       LEFT JOIN LATERAL (SELECT string_agg(${rowSql}, chr(10)) AS rows, ${IDS_SQL} FROM (${matchesSql}) t) f ON true`;
   return `
 ${tables.length === 0 ? '' : `WITH ${tables.join(', ')}`}
 SELECT ${STATE_COLUMNS_SQL}, e.seen::text, rows::text, ${REVERSALS_SQL} AS reversals,
        ${isOnePass ? 'e.seen_offset::text' : `${microsSql('z.time')} AS seen_time, z.log_offset::text AS seen_offset`}
        ${countsLabels ? ', (SELECT count(*) FROM m)::text AS label_matches' : ''} ${closing ? `, ${closing.columns}` : ''}
   FROM ${windowSql}
-  LEFT JOIN ledger.checkpoint c ON c.partition = $1::text::integer ${closing?.join ?? ''}`;
+  LEFT JOIN ledger.checkpoint c ON c.partition = $1::text::integer`;
 }
 
 const STATEMENTS = new Map<string, TypedStatement>();
@@ -463,9 +466,10 @@ function windowOf(summary: TextRow, scan: IndexScan, query: PastTransfersQuery, 
 }
 
 function reversalsIn({ reversals }: TextRow): ReadonlyMap<string, readonly string[]> | undefined {
-  if (!reversals) return undefined;
+  if (!reversals || reversals === '[]') return undefined;
   const idsByOriginal = new Map<string, string[]>();
-  for (const [original, id] of JSON.parse(reversals) as [string, string][]) {
+  const inLogOrder = (JSON.parse(reversals) as [string, string, string][]).sort((a, b) => Number(a[2]) - Number(b[2]));
+  for (const [original, id] of inLogOrder) {
     if (!idsByOriginal.get(original)?.push(id)) idsByOriginal.set(original, [id]);
   }
   return idsByOriginal;

@@ -13,7 +13,7 @@ import {
 } from '../database';
 import { connectToPostgres, type PostgresConnection, errorMessageOf } from './postgres-connection';
 import { runOnServer } from './postgres-statement';
-import { PreparedQuery } from './prepared-query';
+import { type KnownColumns, PreparedQuery } from './prepared-query';
 
 /**
  * Default timeout for a response. An ordinary statement reaches this timeout only if the server or the network has
@@ -78,6 +78,7 @@ export class PostgresDatabase implements Database {
   readonly persistence = 'LOGGED';
   readonly isPooled: boolean;
   private readonly client: PostgresConnection['client'];
+  private readonly knownColumns: KnownColumns = new Map();
   private readonly beginSql: string;
   private connectionError: Error | undefined;
 
@@ -145,7 +146,7 @@ export class PostgresDatabase implements Database {
     return this.withResponseTimeout(
       () =>
         new Promise((resolve, reject) => {
-          this.client.query(new PreparedQuery(name, sql, parameters, resolve, reject));
+          this.client.query(new PreparedQuery(name, sql, parameters, this.knownColumns, resolve, reject));
         }),
     );
   }

@@ -1,6 +1,7 @@
 /** The forms in which a window's parameters reach Postgres, and its rows come back. */
 import { type Database } from '../../../src/projection/database';
-import { parseRowLiterals } from '../../../src/projection/history/row-literals';
+import { formatAtScale } from '../../../src/projection/history/number-parsing';
+import { parseRowLiterals, rowLiteralSql } from '../../../src/projection/history/row-literals';
 import { INFINITE_TIME, timestampSql } from '../../../src/projection/history/sql-fragments';
 import { timeIn } from '../../../src/projection/history/transfer-row';
 import { withTypedParameters } from '../../../src/projection/history/typed-statement';
@@ -23,13 +24,14 @@ test('row literals keep any text, and tell null from an empty text', async () =>
   const pieces = ['', '"', '\\', ',', '(', ')', ' ', '\n', 'a', '😀'];
   const texts = pieces.flatMap((a) => pieces.flatMap((b) => pieces.map((c) => a + b + c)));
   const rows = texts.flatMap((text) => [
-    [text, null, text],
-    [null, text, null],
+    [text, null, text, JSON.stringify(text)],
+    [null, text, null, null],
   ]);
-  const sql = `SELECT string_agg(ROW(r ->> 0, r ->> 1, r ->> 2)::text, '') AS rows FROM jsonb_array_elements($1::text::jsonb) r`;
+  const literal = rowLiteralSql(['r ->> 0', 'r ->> 1', 'r ->> 2'], '(r ->> 3)::jsonb');
+  const sql = `SELECT string_agg(${literal}, chr(10)) AS rows FROM jsonb_array_elements($1::text::jsonb) r`;
   const [answer] = (await database.prepared('literals', sql, [JSON.stringify(rows)])).rows;
   expect(parseRowLiterals(answer!['rows']!)).toEqual(rows);
-  expect(() => parseRowLiterals('(1,"a)')).toThrow('does not end');
+  for (const cut of ['(1,"a)', '(1,a']) expect(() => parseRowLiterals(cut)).toThrow('does not end');
 });
 
 test.each([1, 946_684_799_999_999, 946_684_800_000_000, 1_798_815_295_123_457, INFINITE_TIME - 1, INFINITE_TIME])(
@@ -49,4 +51,20 @@ test('a statement gets one parameter for each type of each value that it uses', 
     sql: 'SELECT $1::bigint, $2::bigint[], $3::text IS NULL, $1::bigint',
     sources: [11, 1, 11],
   });
+});
+
+test.each([
+  ['5', 0, '5'],
+  ['5', 1, '5.0'],
+  ['0', 2, '0.00'],
+  ['-1.5', 2, '-1.50'],
+  ['-1.50', 2, '-1.50'],
+  ['1500', 2, '1500.00'],
+  [null, 3, '0.000'],
+])('%s at the scale %d is %s', (text, scale, expected) => {
+  expect(formatAtScale(text, scale)).toBe(expected);
+});
+
+test.each([0, 1, 2])('an amount with more places than the scale %d is refused', (scale) => {
+  expect(() => formatAtScale('1.505', scale)).toThrow('digits after its point');
 });

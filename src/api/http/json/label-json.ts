@@ -52,10 +52,12 @@ export function labelChangeFields(change: LabelChange = {}): { labels: Label[]; 
 }
 
 export function labelsInQuery(query: URLSearchParams): Label[] {
-  return [...query].flatMap(([name, value]) => {
-    if (name === LABEL_PARAMETER) return [parseLabel(value)];
-    return name.startsWith(LABEL_PREFIX) ? [{ key: name.slice(LABEL_PREFIX.length), value }] : [];
+  const labels: Label[] = [];
+  query.forEach((value, name) => {
+    if (name === LABEL_PARAMETER) labels.push(parseLabel(value));
+    else if (name.startsWith(LABEL_PREFIX)) labels.push({ key: name.slice(LABEL_PREFIX.length), value });
   });
+  return labels;
 }
 
 function parseLabel(text: string): Label {
