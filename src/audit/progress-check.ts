@@ -7,6 +7,7 @@ import { type ScannedBooks } from '../ledger/audit/books-scan';
 import { formatId } from '../ledger/commands/identifiers';
 import { type LedgerReader } from '../ledger/reader';
 import { NodeError } from '../errors/node-error';
+import { exponentialDelay } from '../platform/exponential-delay';
 import { type AuditContext, LINEARIZABLE, partitionsOf, READ_TIMEOUT_MS } from './audit-context';
 import { amountText, type Difference } from './difference';
 
@@ -34,7 +35,8 @@ export async function checkProgress(
     ...currentLocks(partition, reader()),
   ];
   const deadline = time.now() + WATCH_MS;
-  for (let ms = FIRST_POLL_MS; suspects.length > 0 && time.now() < deadline; ms = Math.min(2 * ms, MAX_POLL_MS)) {
+  for (let polls = 0; suspects.length > 0 && time.now() < deadline; polls++) {
+    const ms = exponentialDelay(FIRST_POLL_MS, MAX_POLL_MS, polls);
     await context.pause(ms);
     if (context.leaderTime(partition) === undefined) return [];
     suspects = suspects.filter((suspect) => suspect(reader()));

@@ -1,5 +1,6 @@
 import { readHeader } from '../../log/batch';
 import { boundaryAfter } from '../../log/continuity';
+import { exponentialDelay } from '../../platform/exponential-delay';
 import type { FileSystem } from '../../platform/files';
 import { LogDamageError, type LogDamage } from '../../log/log-errors';
 import { repairSegment, RepairRefusedError, type SegmentReplacement } from '../../log/repair/segment-repair';
@@ -64,8 +65,7 @@ export class LogRepair {
    */
   async run(pause: RepairPeers['pause']): Promise<'repaired' | 'unavailable'> {
     const { peers, events } = this.options;
-    let delayMs = BACKOFF_MS.min;
-    for (let responseCount = 0; responseCount < MAX_ANSWERED_ROUNDS;) {
+    for (let round = 0, responseCount = 0; responseCount < MAX_ANSWERED_ROUNDS; round++) {
       const outcome = await this.fromPeers();
       if (outcome === 'repaired') return outcome;
       if (outcome === 'answered') responseCount += 1;
@@ -73,8 +73,7 @@ export class LogRepair {
         { ...this.missing, asked: peers.peers(), answered: responseCount },
         'the log is damaged; waiting for a peer that has the entries',
       );
-      await pause(delayMs);
-      delayMs = Math.min(2 * delayMs, BACKOFF_MS.max);
+      await pause(exponentialDelay(BACKOFF_MS.min, BACKOFF_MS.max, round));
     }
     return 'unavailable';
   }

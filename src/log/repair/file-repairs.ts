@@ -1,6 +1,7 @@
 import { ChangeSignal, type ScheduleOnce } from '../../platform/change-signal';
 import type { EventLog } from '../../platform/environment';
 import { messageOf } from '../../platform/error-text';
+import { exponentialDelay } from '../../platform/exponential-delay';
 
 export interface DamagedFile {
   readonly file: string;
@@ -76,13 +77,14 @@ export class FileRepairs {
   }
 
   private async run(file: string, repair: Repair, attempt: () => Promise<void>): Promise<void> {
-    for (let delayMs = RETRY_MS.min; !this.isStopped; delayMs = Math.min(2 * delayMs, RETRY_MS.max)) {
+    for (let failures = 0; !this.isStopped; failures++) {
       const result = this.lastAttempt.then(() => !this.isStopped && this.tryOnce(file, repair, attempt));
       this.lastAttempt = result;
       const isRepaired = await result;
       const waiters = repair.waiters.splice(0);
       for (const resolve of waiters) resolve(isRepaired);
       if (isRepaired || this.isStopped) return;
+      const delayMs = exponentialDelay(RETRY_MS.min, RETRY_MS.max, failures);
       await repair.retry.next(waiters.length > 0 ? Math.min(delayMs, RETRY_MS.whileAwaited) : delayMs);
     }
   }

@@ -1,6 +1,7 @@
 import { NodeError } from '../../errors/node-error';
 import { type Consistency, type NodePosition, type ReadResult, type WatchPort } from '../../group/node-port';
 import { type LedgerReader } from '../../ledger/reader';
+import { exponentialDelay } from '../../platform/exponential-delay';
 import { pause } from '../../platform/timers';
 import { type PartitionSet } from '../partition-set';
 import { CommittedView } from './committed-view';
@@ -48,7 +49,8 @@ export class AccountsPort implements WatchPort {
     if (involvedPartitions.length > 0) await set.barrier(involvedPartitions, consistency, remainingMs());
     /** For each partition, the offset up to which this read has already waited. */
     const awaited = new Map<number, number>();
-    for (let pauseMs = MIN_LOOKUP_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, MAX_LOOKUP_PAUSE_MS)) {
+    for (let tries = 0; ; tries++) {
+      const pauseMs = exponentialDelay(MIN_LOOKUP_PAUSE_MS, MAX_LOOKUP_PAUSE_MS, tries);
       if (!set.holdsAll) return this.readRemotely(consistency, remainingMs, read, caller);
       const involved = this.involved();
       const lagging = this.lagging(involved, awaited);
@@ -77,7 +79,8 @@ export class AccountsPort implements WatchPort {
       caller,
       newView: this.newView,
     });
-    for (let pauseMs = MIN_LOOKUP_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, MAX_LOOKUP_PAUSE_MS)) {
+    for (let tries = 0; ; tries++) {
+      const pauseMs = exponentialDelay(MIN_LOOKUP_PAUSE_MS, MAX_LOOKUP_PAUSE_MS, tries);
       const result = await remote.run(read);
       if (result) {
         const positions = partitions.map((partition) => remote.position(partition));
