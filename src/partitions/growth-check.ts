@@ -13,6 +13,7 @@ import { TransferFlag } from '../ledger/codecs/transfer-fields';
 import { type LabelChange, type Labels } from '../ledger/labels/labels';
 import { type LedgerReader } from '../ledger/reader';
 import { isSameSpendingSetting } from '../ledger/spending/spending-limits';
+import { Deadline } from '../platform/deadline';
 import { type PartitionSet } from './partition-set';
 import { unitsOf } from './requests';
 
@@ -42,12 +43,13 @@ export async function refusalsOfGrowth(
   shortage: MemoryShortage,
   timeoutMs: number,
 ): Promise<GrowthRefusals | undefined> {
+  const deadline = new Deadline(partitions.time, timeoutMs);
   const growth = new Growth(partitions, shortage.isExhausted);
   const find = (): Promise<(string | false)[]> =>
-    partitions.lookUp(timeoutMs, () => commands.map((command) => growth.of(command)));
+    partitions.lookUp(deadline.remainingMs(), () => commands.map((command) => growth.of(command)));
   if (!(await find()).some(Boolean)) return undefined;
   // This node may not have applied the first attempt of a retry yet.
-  await partitions.catchUp(timeoutMs);
+  await partitions.catchUp(deadline.remainingMs());
   const additions = await find();
   const byCommand = unitsOf(commands).flatMap(({ first, commands: members }) => {
     const what = additions.slice(first, first + members.length).find(Boolean);

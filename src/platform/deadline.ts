@@ -5,9 +5,9 @@ export class Deadline {
   /** @param clock a monotonic clock in milliseconds */
   constructor(
     private readonly clock: { now(): number },
-    timeoutMs: number,
+    readonly totalMs: number,
   ) {
-    this.at = clock.now() + timeoutMs;
+    this.at = clock.now() + totalMs;
   }
 
   get hasPassed(): boolean {

@@ -2,7 +2,7 @@
  * Keeps the writes of one connection in the order of their arrival. A write takes its turn when it arrives, and is prepared
  * at the same time as the others. It is handed to its log only after its predecessors were handed over or have failed.
  */
-import { type Budget, withTimeout } from './deadline';
+import { type Budget, remainingTimeoutMs, withTimeout } from './deadline';
 
 /** The partitions of the ledger or the streams that a write uses. It is empty if they are unknown. */
 export type Lanes = ReadonlySet<number | string>;
@@ -53,14 +53,14 @@ export class Turn {
   }
 
   /** Resolves once the write may be handed over. Returns undefined if it may be handed over now. */
-  wait({ timeline, timeoutMs }: Budget): Promise<void> | undefined {
+  wait(budget: Budget): Promise<void> | undefined {
     if (this.predecessor() === undefined) return undefined;
     const waiting = new Promise<void>((resolve) => {
       const check = (): unknown => this.predecessor()?.waiters.push(check) ?? resolve();
       check();
     });
-    timeline?.record('order', waiting);
-    return withTimeout(waiting, timeoutMs, 'read');
+    budget.timeline?.record('order', waiting);
+    return withTimeout(waiting, remainingTimeoutMs(budget), 'read');
   }
 
   /** Tells the writes that are in preparation behind this one that it was refused. */

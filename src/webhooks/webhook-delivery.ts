@@ -1,6 +1,6 @@
 import { setMaxListeners } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
-import { type Budget } from '../service/deadline';
+import { type StepBudget } from '../service/deadline';
 import type { EventFilter } from '../service/events/event-filter';
 import { type RecordFilter } from '../service/follow/record-filter';
 import { lostRecordsError } from '../service/streams/lost-records';
@@ -20,7 +20,7 @@ import { type Backend } from '../service/backend';
 
 /** How long to wait for the receiver's response. The Standard Webhooks specification recommends 15 to 30 seconds. */
 const RESPONSE_TIMEOUT_MS = 15_000;
-const CALL_BUDGET: Budget = { workMs: 5_000, timeoutMs: 6_000 };
+const CALL_BUDGET: StepBudget = { stepMs: 5_000, graceMs: 1_000 };
 /**
  * Number of consecutive failures before the webhook is reported as failing. A single failure is not worth a log record.
  */
@@ -98,7 +98,7 @@ export class WebhookDelivery {
     const member = await this.options.node.streams.joinConsumer(
       consumerOfWebhook(this.webhook.name),
       '',
-      CALL_BUDGET.workMs,
+      CALL_BUDGET.stepMs,
     );
     const stopAllFeeds = (): void => this.stopController.abort();
     signal.addEventListener('abort', stopAllFeeds, { once: true });

@@ -5,6 +5,7 @@ import { WEBHOOK_REASON_MAX_BYTES, consumerOfWebhook } from '../ledger/metadata/
 import { type Webhook, WebhookState } from '../ledger/metadata/webhook-table';
 import { type EventLog } from '../platform/environment';
 import { maintenanceTimers } from '../platform/maintenance-timers';
+import { type StepBudget } from '../service/deadline';
 import { storedFilterOf } from '../service/streams/webhook-settings';
 import { ANONYMOUS } from '../security/caller';
 import { AllowedTargets, type TargetRules } from '../security/allowed-targets';
@@ -19,7 +20,7 @@ const RECONCILE_INTERVAL_MS = 250;
 const RESTART_DELAY_MS = 1_000;
 const LAG_SAMPLE_INTERVAL_MS = 2_000;
 const GIVE_UP_MS = 3 * 24 * 3_600_000;
-const CALL_BUDGET = { workMs: 5_000, timeoutMs: 6_000 };
+const CALL_BUDGET: StepBudget = { stepMs: 5_000, graceMs: 1_000 };
 
 export interface WebhookDispatcherOptions {
   readonly node: Backend;
@@ -107,7 +108,7 @@ export class WebhookDispatcher {
     const { ledger } = this.options.node;
     const ends = await Promise.all(
       Array.from({ length: ledger.partitionCount }, async (_, partition) =>
-        ledger.partition(partition).leaderOffset(CALL_BUDGET.workMs),
+        ledger.partition(partition).leaderOffset(CALL_BUDGET.stepMs),
       ),
     );
     for (const name of this.deliveries.keys()) {

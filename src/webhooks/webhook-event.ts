@@ -9,6 +9,7 @@ import { type Ledger } from '../partitions/ledger';
 import { resultName } from '../ledger/commands/result-codes';
 import { payersOf } from '../ledger/splits/split';
 import { eventJson } from '../proto/event-json';
+import { budgetOf } from '../service/deadline';
 import { type EventMessage } from '../service/events/event-content';
 import { readCommitted } from '../service/events/nearby-records';
 import { contentOf } from '../service/follow/record-content';
@@ -93,5 +94,6 @@ async function findStartRecord(
   const start = command && startOf(command, partition);
   // The decision about a whole multi-payer transaction concerns no account, and must not look like a payment.
   if (!start || !outcome?.debitHandle) return undefined;
-  return (await readCommitted(ledger.partition(start.partition), start.offset, 1, READ_TIMEOUT_MS)).records[0];
+  const budget = budgetOf(Infinity, READ_TIMEOUT_MS);
+  return (await readCommitted(ledger.partition(start.partition), start.offset, 1, budget)).records[0];
 }

@@ -23,7 +23,7 @@ test('a search that is out of time does not end its page at a match that the cal
   // A policy that does not match by prefix has no scope.
   const grants = { allowsAll: () => false, readScope: () => undefined };
   const access = { grants, mayRead: ({ name }: AccountView) => name === 'shop:own' };
-  const context = { access, budget: { workMs: 0.001, timeoutMs: 60_000 } } as unknown as CallContext;
+  const context = { access, budget: { stepMs: 0.001, graceMs: 60_000 } } as unknown as CallContext;
   const request = { size: 1, token: '', ledger: '', prefix: 'shop:' };
   const { value } = await readAccountPage(backendOf(port).ledger, DEFAULT_LIMITS, request, { level: 'STALE' }, context);
   expect(value).toMatchObject({ accounts: [{ account: { name: 'shop:own' } }], nextToken: '' });

@@ -8,6 +8,7 @@ import { ServerHistory } from '../../src/projection/history/server-history';
 import { NamedSchema } from '../../src/projection/schema/named-schema';
 import { schemaOf } from '../../src/projection/schema/union-schema';
 import { eventJson } from '../../src/proto/event-json';
+import { budgetOf } from '../../src/service/deadline';
 import { type EventMessage } from '../../src/service/events/event-content';
 import { EventQueue } from '../../src/service/events/event-queue';
 import { type EventQuery, type ListContext, listEvents } from '../../src/service/events/list-events';
@@ -109,9 +110,10 @@ function writeOthers(prefix: string, count: number): Promise<unknown> {
 async function plainScan(): Promise<EventMessage[]> {
   const found = [];
   for (const [partition, group] of ledger.groups.entries()) {
-    const page = new PageEvents(ledger.ledger, partition, group['records'], 60_000);
+    const page = new PageEvents(ledger.ledger, partition, group['records']);
     for (const { offset, timestamp } of page.records)
-      for (const { event } of await page.eventsAt(offset)) found.push({ event, timestamp });
+      for (const { event } of await page.eventsAt(offset, [offset], budgetOf(Infinity, 60_000)))
+        found.push({ event, timestamp });
   }
   return found.sort((a, b) => a.timestamp - b.timestamp).map(({ event }) => event);
 }

@@ -60,7 +60,7 @@ export function filterOf(criteria: Partial<EventCriteria>): EventFilter {
 
 /** A caller that may read these `LEDGER/NAME`, or everything if none is given. */
 export function readerOf(...paths: string[]): ListContext {
-  const budget = { workMs: 60_000, timeoutMs: Infinity };
+  const budget = { stepMs: 60_000, graceMs: Infinity };
   if (paths.length === 0) return { access: fullAccess(), budget };
   const policy = Policy.parse(paths.map((path) => `p, tenant, account/${path}, read`).join('\n'));
   const grants = new Permissions(policy).of('tenant');
@@ -91,7 +91,7 @@ export class EventLedger extends FundedPartitions {
     return listEvents(
       this.otherNode(),
       { after, filter, pageSize },
-      { access: fullAccess(), budget: { workMs, timeoutMs: Infinity } },
+      { access: fullAccess(), budget: { stepMs: workMs, graceMs: Infinity } },
     );
   }
 

@@ -2,6 +2,7 @@
 import { RULES_VERSIONS } from '../../src/ledger/rules-versions';
 import { type LedgerEvent } from '../../src/proto/event-types';
 import { eventJson } from '../../src/proto/event-json';
+import { budgetOf } from '../../src/service/deadline';
 import { PageEvents } from '../../src/service/events/page-events';
 import { hasId } from '../partitions/races/kinds';
 import { type Call } from '../support/service-calls';
@@ -115,8 +116,7 @@ describe(`LEDGER_SEED=${SEED} npm test -- test/events/random-requests`, () => {
             four.ledger,
             partition,
             group['records'].filter(({ timestamp }) => timestamp === record.timestamp),
-            60_000,
-          ).eventsAt(record.offset))
+          ).eventsAt(record.offset, [record.offset], budgetOf(Infinity, 60_000)))
             actual.push(eventJson(event));
       expect(byId(actual)).toEqual(byId(expected));
     },

@@ -77,7 +77,7 @@ test.each([
 ])('a scan with reportsProgress %s, whose search finds %j, visits %j', async (reportsProgress, found, expected) => {
   Object.assign(ledger.groups[0]!, { findRecords: async () => [...found] });
   const { accounts } = filterOf({ accounts: ['a'] });
-  const options = { accounts, reportsProgress, pageBytes: 1_000, workMs: 60_000, notRetained: () => new Error() };
+  const options = { accounts, reportsProgress, pageBytes: 1_000, budget, notRetained: () => new Error() };
   const scan = new PartitionScan(ledger.ledger, 0, 0, 1_000, options);
   const visited: number[] = [];
   for (await scan.load(); !scan.isDone; scan.advance()) visited.push(scan.offset);

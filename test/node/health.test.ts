@@ -5,6 +5,7 @@ import { checkArchive, checkCertificates, checkMemory, checkProjection } from '.
 import { StallClock } from '../../src/node/stall-clock';
 import { STANDBY_REASON } from '../../src/projection/source';
 import { clusterProblems } from '../../src/service/cluster/health';
+import { budgetOf } from '../../src/service/deadline';
 import { configurationOf, leaderStatus } from './membership/members';
 
 const DAY = 86_400_000;
@@ -91,7 +92,7 @@ test('a reader is stalled only while records wait and it does not advance', () =
 
 test("a tenant does not learn the names of another tenant's consumers", async () => {
   const problem = { check: 'consumers', cause: 'records_lost', node: '', message: 'secret', advice: 'secret' };
-  const context: any = { access: { grants: { allowsAll: () => false } }, budget: {} };
+  const context: any = { access: { grants: { allowsAll: () => false } }, budget: budgetOf(Infinity, 5_000) };
   const problems = await clusterProblems({ health: async () => [problem, problem] } as any, context);
   expect([problems.length, JSON.stringify(problems)]).toEqual([1, expect.not.stringContaining('secret')]);
 });

@@ -90,7 +90,7 @@ afterEach(async () => {
 });
 
 function context() {
-  const budget = { workMs: 20_000, timeoutMs: 20_000 };
+  const budget = { stepMs: 20_000, graceMs: 0 };
   return { caller: ANONYMOUS, access: fullAccess(), quotaOwner: '', budget, receivedAt: performance.now() };
 }
 

@@ -73,7 +73,7 @@ afterEach(async () => {
 });
 
 function context(): CallContext {
-  const budget = { workMs: TIMEOUT_MS, timeoutMs: TIMEOUT_MS };
+  const budget = { stepMs: TIMEOUT_MS, graceMs: 0 };
   return { caller: access.caller, access, quotaOwner: '', budget, receivedAt: performance.now() };
 }
 

@@ -193,7 +193,7 @@ export class RefundClient {
 
 /** The call seems to have arrived long ago, so that the node does not pause on the real clock to try a refund again. */
 function contextOf(workMs: number): CallContext {
-  const budget = { workMs, timeoutMs: Infinity };
+  const budget = { stepMs: workMs, graceMs: Infinity };
   return { caller: ANONYMOUS, access: fullAccess(), quotaOwner: '', budget, receivedAt: -MAX_DEADLINE_MS - 1_000 };
 }
 

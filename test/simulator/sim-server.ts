@@ -1,6 +1,6 @@
 import { EventEmitter } from 'node:events';
 import { Metadata, type MethodDefinition, type UntypedServiceImplementation } from '@grpc/grpc-js';
-import { budgetOf, type Budget } from '../../src/service/deadline';
+import { budgetOf, type StepBudget } from '../../src/service/deadline';
 import { GrpcApi, LEADER_METADATA_KEY, type CallFailure } from '../../src/api/grpc/grpc-api';
 import { ledgerService } from '../../src/api/grpc/ledger-service';
 import { logService } from '../../src/api/grpc/log-service';
@@ -172,15 +172,15 @@ class VirtualTimeServer extends GrpcApi {
     this.time.after(0, task);
   }
 
-  override budget(call: object): Budget {
+  override budget(call: object): StepBudget {
     return this.budgetFor((call as { readonly timeoutMs: number }).timeoutMs);
   }
 
-  override budgetFor(timeoutMs: number): Budget {
-    return { ...budgetOf(timeoutMs, this.limits.timeoutMs), timeoutMs: Infinity };
+  override budgetFor(timeoutMs: number): StepBudget {
+    return { ...budgetOf(timeoutMs, this.limits.timeoutMs), graceMs: Infinity };
   }
 
-  override stepBudget(call: object): Budget {
+  override stepBudget(call: object): StepBudget {
     return this.budget(call);
   }
 }

@@ -46,13 +46,13 @@ export function apiOf(ledger: Ledger, defer: (task: () => void) => void): GrpcAp
 export function sendTogether(ledger: Ledger, requests: readonly object[]): Promise<Answer[]> {
   const [group, access] = [new SendGroup(apiOf(ledger, setImmediate)), fullAccess()];
   const sends = requests.map((request) => group.decode(CLIENT.Send.requestSerialize(request), access)!);
-  const budget = { workMs: 60_000, timeoutMs: Infinity };
+  const budget = { stepMs: 60_000, graceMs: Infinity };
   return group.handle(sends, { caller: ANONYMOUS, access, quotaOwner: '', budget, receivedAt: performance.now() });
 }
 
 /** The call has no time left on the real clock, so the service never waits on that clock. The caller retries instead. */
 export function contextOf(workMs: number, access: Access, idempotencyKey?: string) {
-  const [budget, receivedAt] = [{ workMs, timeoutMs: Infinity }, performance.now() - workMs];
+  const [budget, receivedAt] = [{ stepMs: workMs, graceMs: Infinity }, performance.now() - workMs];
   return { caller: ANONYMOUS, access, quotaOwner: '', budget, receivedAt, idempotencyKey };
 }
 

@@ -25,7 +25,7 @@ test.each([
     let backlog: WebhookBacklog | undefined;
     // On a busy machine, the time for counting can run out.
     await until('a complete count', async () => {
-      backlog = await countBacklog(node, { name: 'shop', filter } as Webhook, { workMs: 60_000, timeoutMs: 60_000 });
+      backlog = await countBacklog(node, { name: 'shop', filter } as Webhook, { stepMs: 60_000, graceMs: 0 });
       return backlog.isComplete;
     });
     expect(backlog?.count).toBe(3);

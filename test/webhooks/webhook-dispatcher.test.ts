@@ -22,7 +22,7 @@ const LOOPBACK: TargetRules = { names: [], networks: [{ address: '127.0.0.1', pr
 /** These calls are assumed to be authorized already. */
 const CONTEXT = {
   caller: { subject: 'root', by: 'none' },
-  budget: { workMs: 5_000, timeoutMs: 6_000 },
+  budget: { stepMs: 5_000, graceMs: 1_000 },
 } as CallContext;
 
 interface Arrived {

@@ -18,7 +18,7 @@ import { serverDefinition } from '../../proto/load';
 import { MalformedRequest } from '../../proto/malformed';
 import { type Access } from '../../security/access';
 import { type CallContext } from '../../service/call-context';
-import { type Budget, callBudget, canShareDeadline, failureOfCall } from '../../service/deadline';
+import { type Budget, callBudget, canShareDeadline, failureOfCall, remainingWorkMs } from '../../service/deadline';
 import { ApiError } from '../../service/errors';
 import { CallMemory } from '../../service/limits/call-memory';
 import { type Lease, SMALL_MESSAGE_BYTES } from '../../service/limits/lease';
@@ -317,14 +317,15 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
     const { traceparent, timeout_ms: timeoutMs } = first.call;
     const timeline = this.api.observer?.begin(first.method.name, traceparent === '' ? undefined : [traceparent]);
     const waitedMs = this.api.time.now() - first.arrived.arrivedAt;
-    let budget = this.api.budgetFor(timeoutMs === 0 ? Infinity : timeoutMs - waitedMs);
+    const allowed = this.api.budgetFor(timeoutMs === 0 ? Infinity : timeoutMs - waitedMs);
+    let budget: Budget = allowed;
     const turn = this.turnOf(first);
     this.runningCallCount += calls.length;
     try {
       const isAlone = calls.length === 1 && !first.isDecodedByGroupHandler;
       // The responses of grouped calls are small, so only a single call is charged for its response.
       if (isAlone && first.lease) memory = new CallMemory(first.lease, first.method.isUnaryRead);
-      budget = callBudget(this.api.time, budget, timeline, memory);
+      budget = callBudget(this.api.time, allowed, timeline, memory);
       const context = this.contextOf(first.method, budget, sharedContext, turn);
       ({ access } = context);
       responses = isAlone ? [await this.handleAlone(first, context)] : await this.handleGroup(calls, context);
@@ -383,7 +384,9 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
     const { admission } = this.api;
     return Promise.all(
       responses.map(async (one) =>
-        isFailed(one) ? new FailedCall(failureOfCall(await admission.recheck(one.error, budget.workMs), budget)) : one,
+        isFailed(one)
+          ? new FailedCall(failureOfCall(await admission.recheck(one.error, remainingWorkMs(budget)), budget))
+          : one,
       ),
     );
   }

@@ -18,7 +18,7 @@ import {
 import { type CallContext } from '../../service/call-context';
 import { checkNodeName, changeLeader, setPartitionReplicas } from '../../service/cluster/cluster-changes';
 import { clusterProblems } from '../../service/cluster/health';
-import { remainingWorkMs, withTimeout } from '../../service/deadline';
+import { remainingTimeoutMs, remainingWorkMs, withTimeout } from '../../service/deadline';
 import { invalid } from '../../service/errors';
 import { type MemberView } from '../../group/node-port';
 import { ON_ALL_NODES, REPLICAS } from '../../ledger/metadata/replication';
@@ -100,7 +100,7 @@ async function changeMembers(
 ): Promise<object> {
   await access.confirm(remainingWorkMs(budget));
   if (name === '') throw invalid('node_name', 'NODE_NAME_REQUIRED', 'A node name is required.');
-  await withTimeout(cluster[change](checkNodeName(name), remainingWorkMs(budget)), budget.timeoutMs, 'write');
+  await withTimeout(cluster[change](checkNodeName(name), remainingWorkMs(budget)), remainingTimeoutMs(budget), 'write');
   return {};
 }
 

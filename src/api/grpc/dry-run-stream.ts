@@ -5,6 +5,7 @@
 import { join } from 'node:path';
 import { type ServerDuplexStream } from '@grpc/grpc-js';
 import { raceAbort } from '../../platform/waiting';
+import { remainingWorkMs } from '../../service/deadline';
 import { ApiError, shuttingDownError } from '../../service/errors';
 import { type DryRun } from '../../group/node-port';
 import { type GrpcApi, failStream } from './grpc-api';
@@ -88,7 +89,13 @@ class DryRunSession {
     const { budget, quotaOwner: caller } = api.contextOf(call, api.stepBudget(call));
     const lifetimeTimer = setTimeout(() => endController.abort(tooLongError(limits.dryRunLifeMs)), limits.dryRunLifeMs);
     try {
-      const dryRun = await node.ledger.beginDryRun({ caller, consistency, timeoutMs: budget.workMs, limits, signal });
+      const dryRun = await node.ledger.beginDryRun({
+        caller,
+        consistency,
+        timeoutMs: remainingWorkMs(budget),
+        limits,
+        signal,
+      });
       await this.answerAll(dryRun, firstRequest).finally(() => dryRun.close());
     } finally {
       clearTimeout(lifetimeTimer);

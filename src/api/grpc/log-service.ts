@@ -3,7 +3,7 @@ import { type UntypedServiceImplementation } from '@grpc/grpc-js';
 import { type ConsumeResponseOut, type GetServersResponse } from '../../proto/generated/log-v1';
 import { streamObject } from '../../security/permissions/objects';
 import { type GroupPort, type RecordPage } from '../../group/node-port';
-import { type Budget, withTimeout } from '../../service/deadline';
+import { type Budget, remainingTimeoutMs, remainingWorkMs, withTimeout } from '../../service/deadline';
 import { invalid } from '../../service/errors';
 import { catchUp } from '../../service/ledger/reads';
 import { offsetOutOfRange } from '../../service/streams/log-range';
@@ -34,7 +34,7 @@ export function logService(api: GrpcApi): UntypedServiceImplementation {
           throw invalid('filter', 'FILTER_NOT_TAKEN', message);
         }
         const log = await api.partitions.find(stream, partition, budget);
-        return withTimeout(consumeOne(api, log, offsetOf(offset), budget), budget.timeoutMs, 'read');
+        return withTimeout(consumeOne(log, offsetOf(offset), budget), remainingTimeoutMs(budget), 'read');
       },
       async GetServers({ confirm_rules }, { budget }) {
         if (confirm_rules) await catchUp(api.node.ledger, budget);
@@ -49,23 +49,17 @@ export function logService(api: GrpcApi): UntypedServiceImplementation {
   };
 }
 
-async function consumeOne(
-  api: GrpcApi,
-  log: GroupPort,
-  offset: number,
-  { workMs, memory }: Budget,
-): Promise<ConsumeResponseOut> {
-  const startedAt = api.time.now();
-  const remainingMs = (): number => Math.max(1, workMs - (api.time.now() - startedAt));
+async function consumeOne(log: GroupPort, offset: number, budget: Budget): Promise<ConsumeResponseOut> {
+  const { memory } = budget;
   const readPage = async (): Promise<RecordPage> => {
     if (memory) await memory.reserveLogRead();
-    return log.readRecords(offset, 1, remainingMs());
+    return log.readRecords(offset, 1, remainingWorkMs(budget));
   };
   let page = await readPage();
   if (page.records.length === 0 && offset >= page.nextOffset) {
     memory?.releaseLogRead();
     // The record may already be committed even though this node does not know it yet, so ask the leader.
-    const nextOffset = Math.max(await log.leaderOffset(remainingMs()), page.nextOffset);
+    const nextOffset = Math.max(await log.leaderOffset(remainingWorkMs(budget)), page.nextOffset);
     // Clients take the end of the log from the error, so it must not be that of a node that is behind.
     page = nextOffset > offset ? await readPage() : { ...page, nextOffset };
   }

@@ -14,7 +14,7 @@ import { type UnaryMethods } from '../../proto/generated/methods-v1';
 import { type Backend } from '../../service/backend';
 import { followAudit } from '../../service/cluster/audit';
 import { snapshotNow } from '../../service/cluster/cluster-changes';
-import { type Budget, withTimeout } from '../../service/deadline';
+import { type Budget, remainingTimeoutMs, remainingWorkMs, withTimeout } from '../../service/deadline';
 import { invalid } from '../../service/errors';
 import { checkpointOf, headOf } from '../../service/ledger/proofs';
 
@@ -106,9 +106,13 @@ async function sql(
   const pendingRows = node.ledger.readRows(
     { sql: statement, parameters, maxRows, ...(signal && { signal }) },
     token,
-    budget.workMs,
+    remainingWorkMs(budget),
   );
-  const { columns, isTruncated, offset, offsets, rows } = await withTimeout(pendingRows, budget.timeoutMs, 'read');
+  const { columns, isTruncated, offset, offsets, rows } = await withTimeout(
+    pendingRows,
+    remainingTimeoutMs(budget),
+    'read',
+  );
   return {
     columns: [...columns],
     rows: rows.map((row) => ({ values: row.map((text) => ({ is_null: text === null, text: text ?? '' })) })),

@@ -1,5 +1,6 @@
 import { NodeError } from '../../errors/node-error';
 import { type LedgerReader } from '../../ledger/reader';
+import { Deadline } from '../../platform/deadline';
 import { type FetchResult } from '../../projection/source';
 import { type Continuation } from '../../proof/consistency-proof';
 import { type SignedHead } from '../../proof/signed-head';
@@ -92,12 +93,13 @@ export class RemotePartition extends RemoteGroup {
   }
 
   override async barrier(consistency: Consistency, timeoutMs: number): Promise<void> {
+    const deadline = new Deadline({ now: () => this.now() }, timeoutMs);
     const requiredPosition =
       consistency.level === 'AT_LEAST' ? decodeToken(this.options.clusterId(), consistency.token) : '';
     const isTokenForThisGroup = typeof requiredPosition !== 'string' && requiredPosition.group === this.options.group;
     if (!isTokenForThisGroup || requiredPosition.index > this.lastPosition.appliedIndex)
       await super.barrier(consistency, timeoutMs);
-    await this.learnSetup(timeoutMs);
+    await this.learnSetup(deadline.remainingMs());
   }
 
   /** Registers a local replica. Must be called whenever this node has opened a replica of the partition. */

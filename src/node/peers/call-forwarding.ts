@@ -6,7 +6,7 @@ import { systemClock, type EventLog } from '../../platform/environment';
 import { CallError } from '../../raft/transport/call-error';
 import type { PeerTransport } from '../../raft/transport/peer-transport';
 import type { Backend, Cluster } from '../../service/backend';
-import { budgetOf } from '../../service/deadline';
+import { budgetOf, callBudget } from '../../service/deadline';
 import { FIRST_GROUP } from '../data/data-directory';
 
 /** Answers the calls that other members forward, and returns the function that forwards calls to them. */
@@ -15,7 +15,8 @@ export function openCallForwarding(node: Backend, transport: PeerTransport, even
     // The transport also accepts nodes that have no cluster yet.
     if (peer.clusterId !== node.cluster.info.clusterId)
       throw new CallError('PERMISSION_DENIED', 'PEER_REFUSED', 'only members may forward calls', { sent: true });
-    const budget = budgetOf(deadline - systemClock.monotonicMs(), DEFAULT_LIMITS.timeoutMs);
+    const allowed = budgetOf(deadline - systemClock.monotonicMs(), DEFAULT_LIMITS.timeoutMs);
+    const budget = callBudget(performance, allowed, undefined);
     return answerForwardedCall(node, body, budget, (err, where) =>
       events.error({ err, where }, 'a forwarded call failed'),
     );

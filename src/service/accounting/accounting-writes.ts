@@ -4,7 +4,7 @@ import { type OutcomeRow } from '../../ledger/records/outcome-row';
 import { ResultCode, resultInfo } from '../../ledger/commands/result-codes';
 import { type Backend } from '../backend';
 import { type CallContext } from '../call-context';
-import { noteWritten, withTimeout } from '../deadline';
+import { noteWritten, remainingTimeoutMs, remainingWorkMs, withTimeout } from '../deadline';
 import { errorForResult } from '../errors';
 import { checkCommands } from '../ledger/write-sequence';
 
@@ -18,14 +18,18 @@ export async function writeAccounting(
   { budget, caller }: Pick<CallContext, 'budget' | 'caller'>,
 ): Promise<OutcomeRow> {
   await checkCommands(node.ledger, { commands: () => [command] }, budget);
-  const submitted = node.ledger.submit([command], { subject: caller.subject, timeoutMs: budget.workMs });
-  const { outcomes, token } = await withTimeout(submitted, budget.timeoutMs, 'write');
+  const submitted = node.ledger.submit([command], { subject: caller.subject, timeoutMs: remainingWorkMs(budget) });
+  const { outcomes, token } = await withTimeout(submitted, remainingTimeoutMs(budget), 'write');
   noteWritten(budget);
   const [outcome] = outcomes;
   if (outcome === undefined) throw new Error(`The node returned no outcome for the command ${command.kind}.`);
   if (!('result' in outcome)) throw errorForResult(outcome);
   if (outcome.result !== ResultCode.OK) throw accountingRefusal(outcome.result);
-  await withTimeout(node.ledger.barrier({ level: 'AT_LEAST', token }, budget.workMs), budget.timeoutMs, 'write');
+  await withTimeout(
+    node.ledger.barrier({ level: 'AT_LEAST', token }, remainingWorkMs(budget)),
+    remainingTimeoutMs(budget),
+    'write',
+  );
   return outcome;
 }
 

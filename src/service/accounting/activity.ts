@@ -4,7 +4,7 @@ import { type Ledger } from '../../partitions/ledger';
 import { groupBy, compareText } from '../../platform/values';
 import { parseMinorUnits } from '../../projection/history/number-parsing';
 import { type CallContext } from '../call-context';
-import { remainingWorkMs, withTimeout } from '../deadline';
+import { remainingTimeoutMs, remainingWorkMs, withTimeout } from '../deadline';
 import { queryEveryPartition } from '../history/every-partition';
 import { readAt } from '../ledger/reads';
 import { existingLedger } from './ledger-lookup';
@@ -34,7 +34,7 @@ export async function readActivity(
   const query = { kind: 'activity', ledger: code, from, caller: quotaOwner } as const;
   const partitionResults = await withTimeout(
     queryEveryPartition(ledger, query, remainingWorkMs(budget)),
-    budget.timeoutMs,
+    remainingTimeoutMs(budget),
     'read',
   );
   const countOf = (rows: readonly { count: number }[]): number => rows.reduce((total, { count }) => total + count, 0);

@@ -14,7 +14,7 @@ import { ledgerObject } from '../../security/permissions/objects';
 import { type Backend } from '../backend';
 import { type CallContext } from '../call-context';
 import { requirePassedAudit } from '../cluster/audit';
-import { withTimeout } from '../deadline';
+import { remainingWorkMs, withTimeout } from '../deadline';
 import { ApiError } from '../errors';
 import { readableAccount } from '../ledger/readable';
 import { type Read, readAt } from '../ledger/reads';
@@ -59,7 +59,7 @@ export async function closePeriod(
 ): Promise<Read<PeriodView> & { readonly replayed: boolean }> {
   const { access, budget } = context;
   checkLedgerCode(code);
-  await access.confirm(budget.workMs);
+  await access.confirm(remainingWorkMs(budget));
   access.authorize('open', ledgerObject(code));
   // The repetition of a finished close changes nothing, so it still gets its answer.
   const isSealed = node.ledger.reader.books(code).periods.some((period) => period.before === before && period.seal);
@@ -87,7 +87,7 @@ async function computedSeal(
   { budget, quotaOwner }: CallContext,
 ): Promise<Seal | undefined> {
   try {
-    return (await withTimeout(sealerOf(node).treeOf(view, period, quotaOwner), budget.workMs, 'read')).seal;
+    return (await withTimeout(sealerOf(node).treeOf(view, period, quotaOwner), remainingWorkMs(budget), 'read')).seal;
   } catch (error) {
     if (!(error instanceof NodeError) || error.reason === 'AUDIT_FAILED') throw error;
     if (node.cluster.status().projection === 'off') return undefined;
@@ -135,7 +135,7 @@ export async function proveBalance(
     );
   }
   const proving = sealerOf(node).prove(view, { ...period, seal: period.seal }, account.name, quotaOwner);
-  const inclusion = await withTimeout(proving, budget.workMs, 'read');
+  const inclusion = await withTimeout(proving, remainingWorkMs(budget), 'read');
   if (inclusion === 'mismatch') {
     throw new ApiError(
       'SEAL_MISMATCH',

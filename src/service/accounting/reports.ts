@@ -9,7 +9,7 @@ import { type Ledger } from '../../partitions/ledger';
 import { definedFields } from '../../platform/values';
 import { compareNames } from '../../proof/period-seal';
 import { type CallContext } from '../call-context';
-import { withTimeout } from '../deadline';
+import { type Budget, remainingTimeoutMs, remainingWorkMs, withoutDeadline, withTimeout } from '../deadline';
 import { invalid } from '../errors';
 import { type Read, readAt } from '../ledger/reads';
 import { checkedZone, endOfPresent, fiscalYearStart } from './calendar';
@@ -102,25 +102,27 @@ export async function readReport(
     ...(depth > 0 && { depth }),
   };
   const { scale } = value;
-  const sumsIn = async (range: { from?: number; to?: number }): Promise<TypedSums[]> => {
-    const read = partitionSums(ledger, { ...query, ...range, caller: quotaOwner }, scale, budget.workMs);
-    const parts = await withTimeout(read, budget.timeoutMs, 'read');
+  const sumsIn = async (range: { from?: number; to?: number }, within: Budget): Promise<TypedSums[]> => {
+    const read = partitionSums(ledger, { ...query, ...range, caller: quotaOwner }, scale, remainingWorkMs(within));
+    const parts = await withTimeout(read, remainingTimeoutMs(within), 'read');
     const rows = typedSums(ledger, parts.flat(), chart);
     if ([rows, ...parts].every(({ length }) => length <= MAX_REPORT_ROWS)) return rows;
     const message = `The report would have more than ${MAX_REPORT_ROWS} rows. Give a smaller depth, or a prefix.`;
     throw invalid('depth', 'REPORT_TOO_LARGE', message);
   };
-  let sums = await sumsIn(definedFields({ from, to }));
+  let sums = await sumsIn(definedFields({ from, to }), budget);
   if (yearStart === undefined) return { value: { ...buildReport(kind, sums, scale), closed }, position };
   const allEarnings = earningsOf(sums);
+  // In a large ledger each query may need most of the time, and an HTTP caller cannot ask for more.
+  const nextStep = withoutDeadline(budget);
   let retained: bigint;
   if (kind === 'trial-balance') {
-    const earlier = await sumsIn({ to: yearStart });
+    const earlier = await sumsIn({ to: yearStart }, nextStep);
     retained = earningsOf(earlier);
     sums = withRetainedEarnings(sums, earlier);
   } else {
     const earlierYears = { ledger: request.ledger, by, prefix, to: yearStart, chart, scale };
-    const sumsOf = await typeSums(ledger, earlierYears, { budget, quotaOwner });
+    const sumsOf = await typeSums(ledger, earlierYears, { budget: nextStep, quotaOwner });
     retained = closingOf(addSums(sumsOf('income'), sumsOf('expense')));
   }
   const earnings = {

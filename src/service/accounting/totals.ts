@@ -6,7 +6,7 @@ import { type HistoryPoint, type SumsQuery } from '../../ledger/history';
 import { type Ledger } from '../../partitions/ledger';
 import { accountObject } from '../../security/permissions/objects';
 import { type CallContext } from '../call-context';
-import { withTimeout } from '../deadline';
+import { remainingTimeoutMs, remainingWorkMs, withTimeout } from '../deadline';
 import { ApiError, invalid } from '../errors';
 import { type Read, readAt } from '../ledger/reads';
 import { checkedPattern } from './charts';
@@ -43,8 +43,8 @@ export async function readTotals(
   );
   const query = { ...queryEndOf(request.at, ledger), ledger: view.code, pattern, depth: 0, limit: 1 };
   const partitionResults = await withTimeout(
-    partitionSums(ledger, { ...query, caller: quotaOwner }, view.scale, budget.workMs),
-    budget.timeoutMs,
+    partitionSums(ledger, { ...query, caller: quotaOwner }, view.scale, remainingWorkMs(budget)),
+    remainingTimeoutMs(budget),
     'read',
   );
   const sums = partitionResults.flat().reduce(addSums, NO_SUMS);

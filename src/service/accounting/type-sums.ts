@@ -2,7 +2,7 @@ import { type AccountType, type Chart, MAX_CHART_ENTRIES } from '../../ledger/ac
 import { type SumsQuery } from '../../ledger/history';
 import { type Ledger } from '../../partitions/ledger';
 import { type CallContext } from '../call-context';
-import { withTimeout } from '../deadline';
+import { remainingTimeoutMs, remainingWorkMs, withTimeout } from '../deadline';
 import { addSums, isInTransit, NO_SUMS, partitionSums, type Sums } from './partition-sums';
 
 interface TypeSumsQuery extends Pick<SumsQuery, 'ledger' | 'by' | 'prefix' | 'to'> {
@@ -29,7 +29,11 @@ export async function typeSums(
     // There is a row for each entry, one for the other accounts, and one for each in-transit account.
     limit: MAX_CHART_ENTRIES + 1 + 2 * ledger.partitionCount,
   };
-  const parts = await withTimeout(partitionSums(ledger, query, scale, budget.workMs), budget.timeoutMs, 'read');
+  const parts = await withTimeout(
+    partitionSums(ledger, query, scale, remainingWorkMs(budget)),
+    remainingTimeoutMs(budget),
+    'read',
+  );
   const rows = parts.flat().filter(({ name }) => !isInTransit(ledger, name));
   return (type) => rows.filter(({ entry }) => entries[entry]?.type === type).reduce(addSums, NO_SUMS);
 }

@@ -1,6 +1,7 @@
 /** The problems that `ledger health` and the console show. `src/node/health` finds them. */
 import { type Cluster, type HealthProblem } from '../backend';
 import { type CallContext } from '../call-context';
+import { remainingWorkMs } from '../deadline';
 
 export const HEALTH_CHECKS = [
   'quorum',
@@ -26,7 +27,7 @@ export async function clusterProblems(
   cluster: Cluster,
   { access, budget }: Pick<CallContext, 'access' | 'budget'>,
 ): Promise<HealthProblem[]> {
-  const problems = await cluster.health(budget.workMs);
+  const problems = await cluster.health(remainingWorkMs(budget));
   if (access.grants.allowsAll('admin')) return [...problems];
   const summaries = Object.entries(SUMMARIES).flatMap(([name, summary]) => {
     const hidden = problems.find(({ check }) => check === name);

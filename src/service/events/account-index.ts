@@ -5,6 +5,7 @@
 import { NodeError } from '../../errors/node-error';
 import { type EventRecordsQuery, type EventRecordsResult } from '../../ledger/history';
 import { type Ledger } from '../../partitions/ledger';
+import { Deadline } from '../../platform/deadline';
 import { waitAtMost } from '../../platform/waiting';
 import { type AccountSelection } from '../follow/account-selection';
 import { awaitCommittedRounds } from './committed-rounds';
@@ -50,7 +51,7 @@ export class AccountIndex {
   async find(
     accounts: AccountSelection,
     { starts, ends }: PositionRange,
-    workMs: number,
+    remainingMs: number,
     caller: string | undefined,
   ): Promise<readonly IndexedRange[] | undefined> {
     if (accounts.isEmpty || accounts.patterns.length > 0) return undefined;
@@ -64,7 +65,7 @@ export class AccountIndex {
     );
     if (unindexed <= MIN_RECORDS_FOR_QUERY + RECORDS_PER_OFFSET * (answer?.offsetCount ?? 0)) return known;
     if (!answer || performance.now() >= answer.retryAt) answer = this.ask(key, names, caller, known);
-    await waitAtMost(answer.ready, Math.min(MAX_WAIT_MS, workMs / 4));
+    await waitAtMost(answer.ready, Math.min(MAX_WAIT_MS, remainingMs / 4));
     return answer.indexes;
   }
 
@@ -109,7 +110,7 @@ export class AccountIndex {
     };
     const ends = Array.from({ length: ledger.partitionCount }, (_, i) => ledger.partition(i).position().offset + 1);
     const homes = ledger.partitionCount === 1 ? [] : [...new Set(names.map((name) => ledger.partitionOf(name)))];
-    await awaitCommittedRounds(ledger, homes, QUERY_TIMEOUT_MS);
+    await awaitCommittedRounds(ledger, homes, new Deadline(performance, QUERY_TIMEOUT_MS));
     const own = await Promise.all(
       homes.map((home) => ask(home, { listsTransactions: true }, ledger.partition(home).position().appliedIndex)),
     );

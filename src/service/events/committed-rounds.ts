@@ -1,6 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { NodeError } from '../../errors/node-error';
 import { type Ledger } from '../../partitions/ledger';
+import { type Deadline } from '../../platform/deadline';
 
 export const RETRY_PAUSE_MS = 25;
 
@@ -8,19 +9,20 @@ export const RETRY_PAUSE_MS = 25;
 export async function awaitCommittedRounds(
   ledger: Ledger,
   partitions: readonly number[],
-  workMs: number,
+  deadline: Deadline,
 ): Promise<void> {
   if (ledger.partitionCount === 1) return;
-  const deadline = performance.now() + workMs;
-  await ledger.partition(0).leaderOffset(workMs);
-  const committed = await ledger.lookUp(workMs, () =>
+  await ledger.partition(0).leaderOffset(deadline.remainingMs());
+  const committed = await ledger.lookUp(deadline.remainingMs(), () =>
     partitions.map((partition) => ledger.readerOf(0).rounds.lastChanges(partition)?.number ?? 0),
   );
   for (;;) {
-    await Promise.all(partitions.map((partition) => ledger.partition(partition).leaderOffset(workMs)));
-    const statuses = await ledger.lookUp(workMs, () => partitions.map((one) => ledger.readerOf(one).rounds.status()));
+    await Promise.all(partitions.map((partition) => ledger.partition(partition).leaderOffset(deadline.remainingMs())));
+    const statuses = await ledger.lookUp(deadline.remainingMs(), () =>
+      partitions.map((one) => ledger.readerOf(one).rounds.status()),
+    );
     if (statuses.every(({ applied }, i) => applied >= committed[i]!)) return;
-    if (performance.now() > deadline) throw partNotApplied();
+    if (deadline.remainingMs() <= RETRY_PAUSE_MS) throw partNotApplied();
     await pause(RETRY_PAUSE_MS);
   }
 }

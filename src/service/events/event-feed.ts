@@ -27,13 +27,13 @@ export async function* eventFeed(
   const cursors = new EventCursors(ledger);
   const buffer = lease && new PageBuffer(lease, signal);
   const notRetained = async (offset: number): Promise<Error> =>
-    offsetOutOfRange(offset, await port.readRecords(offset, 1, budget().workMs));
+    offsetOutOfRange(offset, await port.readRecords(offset, 1, budget().stepMs));
   for (let from = nextOffset; ;) {
     await port.waitForOffset(from, signal);
     const options = {
       accounts: filter.accounts,
       pageBytes: PAGE_BYTES,
-      workMs: budget().workMs,
+      budget: budget(),
       buffer,
       notRetained,
       reportsProgress: true,

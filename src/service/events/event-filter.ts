@@ -5,7 +5,7 @@ import { isLedgerCode } from '../../ledger/commands/identifiers';
 import { type Ledger } from '../../partitions/ledger';
 import { EVENT_RECORD_TYPE, EVENT_TYPES } from '../../proto/event-types';
 import { type Access } from '../../security/access';
-import { type Budget } from '../deadline';
+import { type Budget, remainingWorkMs } from '../deadline';
 import { errorForResult, invalid, refusalInfo } from '../errors';
 import { AccountSelection } from '../follow/account-selection';
 import { type FilterRequest, RecordFilter } from '../follow/record-filter';
@@ -51,10 +51,10 @@ export class EventFilter {
   }
 
   /** Refuses `wallets*`, which would silently match nothing, unless an account really has that name. */
-  async refusePartialWildcards(ledger: Ledger, { workMs }: Budget, access: Access): Promise<void> {
+  async refusePartialWildcards(ledger: Ledger, budget: Budget, access: Access): Promise<void> {
     for (const name of this.accounts.names) {
       if (!name.endsWith(WILDCARD)) continue;
-      const account = await ledger.lookUp(workMs, (reader) => reader.account(name));
+      const account = await ledger.lookUp(remainingWorkMs(budget), (reader) => reader.account(name));
       if (account && (access.isAdmin() || access.mayRead(account))) continue;
       const message = `${JSON.stringify(name)} is no account. In a pattern, * must be a whole segment, as in wallets:*.`;
       throw invalid(this.names.accounts, 'FILTER_INVALID', message);

@@ -1,6 +1,7 @@
 /** Gives all readers on a node the same pages of the newest records, so that each live event is built once. */
 import { type LogRecordView } from '../../group/node-port';
 import { type Ledger } from '../../partitions/ledger';
+import { type Budget } from '../deadline';
 import { readCommitted } from './nearby-records';
 import { PageEvents } from './page-events';
 import { TimeShare } from './time-share';
@@ -19,7 +20,7 @@ export interface PageRequest {
   readonly partition: number;
   readonly offset: number;
   readonly maxBytes: number;
-  readonly workMs: number;
+  readonly budget: Budget;
 }
 
 const INSTANCES = new WeakMap<Ledger, EventPages>();
@@ -49,14 +50,14 @@ export class EventPages {
   /** Resolves to a page that has the committed record at `offset`, or to an empty page if it is no longer retained. */
   async read(request: PageRequest): Promise<PageEvents> {
     const { ledger } = this;
-    const { partition, offset, workMs } = request;
+    const { partition, offset } = request;
     const key = `${partition} ${offset}`;
     if (this.reads.has(key)) await this.reads.get(key);
     const found = this.shared.findLast(({ page }) => page.partition === partition && page.recordAt(offset));
     if (found) return found.page;
     if (ledger.partition(partition).position().offset - offset > LIVE_RECORDS) {
       const records = await this.backlogShare.run(() => this.readRecords(request));
-      return new PageEvents(ledger, partition, records, workMs, this.backlogShare);
+      return new PageEvents(ledger, partition, records, this.backlogShare);
     }
     const read = this.readRecords(request).then((records) => this.share(records, request));
     // If this read fails, the readers that have waited for it try again within their own time limits.
@@ -64,17 +65,17 @@ export class EventPages {
     return read.finally(() => this.reads.delete(key));
   }
 
-  private async readRecords({ partition, offset, maxBytes, workMs }: PageRequest): Promise<readonly LogRecordView[]> {
-    return (await readCommitted(this.ledger.partition(partition), offset, maxBytes, workMs)).records;
+  private async readRecords({ partition, offset, maxBytes, budget }: PageRequest): Promise<readonly LogRecordView[]> {
+    return (await readCommitted(this.ledger.partition(partition), offset, maxBytes, budget)).records;
   }
 
-  private share(read: readonly LogRecordView[], { partition, offset, workMs }: PageRequest): PageEvents {
+  private share(read: readonly LogRecordView[], { partition, offset }: PageRequest): PageEvents {
     let count = read.length;
     for (const { page } of this.shared) {
       const distance = page.firstOffset - offset;
       if (page.partition === partition && distance > 0) count = Math.min(count, distance);
     }
-    const page = new PageEvents(this.ledger, partition, read.slice(0, count), workMs, this.liveShare);
+    const page = new PageEvents(this.ledger, partition, read.slice(0, count), this.liveShare);
     if (count === 0) return page;
     const entry = { page, bytes: 0 };
     const grow = (bytes: number): void => {

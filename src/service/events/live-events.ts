@@ -2,13 +2,14 @@
 import { type Ledger } from '../../partitions/ledger';
 import { asError } from '../../platform/error-text';
 import { raceAbort, sleep } from '../../platform/waiting';
+import { budgetOf } from '../deadline';
 import { ALL_ACCOUNTS } from '../follow/account-selection';
 import { offsetOf } from './event-cursor';
 import { type EventQueue } from './event-queue';
 import { FilterIndex } from './filter-index';
 import { MergedLogs, endsOf } from './merged-logs';
 
-const WORK_MS = 5_000;
+const STEP_BUDGET = budgetOf(Infinity, 5_000);
 const READ_AHEAD_BYTES = 1024 * 1024;
 /** Each read has a fixed cost, so a busy log is read no more often than this. */
 const MIN_READ_INTERVAL_MS = 10;
@@ -60,11 +61,11 @@ export class LiveEvents {
   private async follow(): Promise<void> {
     const { ledger } = this;
     const { signal } = this.stopController;
-    const options = { accounts: ALL_ACCOUNTS, workMs: WORK_MS, readAheadBytes: READ_AHEAD_BYTES };
+    const options = { accounts: ALL_ACCOUNTS, budget: STEP_BUDGET, readAheadBytes: READ_AHEAD_BYTES };
     while (!signal.aborted) {
       await this.waitForMore(signal);
       const nextReadAt = performance.now() + MIN_READ_INTERVAL_MS;
-      const logs = new MergedLogs(ledger, { starts: this.positions, ends: await endsOf(ledger, options) }, options);
+      const logs = new MergedLogs(ledger, { starts: this.positions, ends: await endsOf(ledger, STEP_BUDGET) }, options);
       while (logs.hasMore && !signal.aborted) {
         for (const merged of await logs.nextPage((event) => event, Infinity, performance.now() + MAX_PAGE_MS))
           for (const queue of this.queues.matching(merged.event)) if (!queue.push(merged)) this.leave(queue);

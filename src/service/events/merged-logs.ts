@@ -1,6 +1,6 @@
 /** Reads the events of all partitions between two cursors, merged by the times of their records. */
 import { type Ledger } from '../../partitions/ledger';
-import { type Budget } from '../deadline';
+import { type Budget, remainingWorkMs } from '../deadline';
 import { type IndexedRange } from './account-index';
 import { type EventMessage } from './event-content';
 import { type PositionRange, offsetOf, positionOf } from './event-cursor';
@@ -21,7 +21,7 @@ export interface MergedEvent extends Pick<PlacedEvent, 'event' | 'bytes'> {
   readonly positions: readonly number[];
 }
 
-interface MergeOptions extends Pick<ScanOptions, 'accounts' | 'newestFirst' | 'workMs' | 'buffer'> {
+interface MergeOptions extends Pick<ScanOptions, 'accounts' | 'newestFirst' | 'budget' | 'buffer'> {
   readonly indexes?: readonly IndexedRange[] | undefined;
   readonly readAheadBytes?: number;
 }
@@ -125,10 +125,10 @@ export class MergedLogs {
 }
 
 /** Asks the leaders, because the order would otherwise depend on which of this node's replicas is ahead. */
-export function endsOf(ledger: Ledger, { workMs }: Pick<Budget, 'workMs'>): Promise<number[]> {
+export function endsOf(ledger: Ledger, budget: Budget): Promise<number[]> {
   return Promise.all(
     Array.from({ length: ledger.partitionCount }, async (_, partition) =>
-      positionOf(await ledger.partition(partition).leaderOffset(workMs)),
+      positionOf(await ledger.partition(partition).leaderOffset(remainingWorkMs(budget))),
     ),
   );
 }

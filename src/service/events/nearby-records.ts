@@ -4,6 +4,7 @@ import { type Command } from '../../ledger/commands/commands';
 import { type RecordMeaning, meaningOf } from '../../ledger/records/record-roles';
 import { type Outcome } from '../../ledger/records/record-value';
 import { type Ledger } from '../../partitions/ledger';
+import { type Budget, deadlineOf, remainingWorkMs } from '../deadline';
 import { contentOf } from '../follow/record-content';
 import { awaitCommittedRounds } from './committed-rounds';
 
@@ -17,6 +18,8 @@ export interface DecodedRecord {
 
 /** Most requests need only a few more records, but a large transaction needs thousands. */
 const EXTRA_PAGE_BYTES = { min: 4 * 1024, max: 256 * 1024 };
+/** Timers count whole milliseconds, so a wait can time out this long before its deadline. */
+const TIMER_TOLERANCE_MS = 2;
 
 /** Decodes the records of a page, and reads those just outside of it that belong to the same requests. */
 export class NearbyRecords {
@@ -30,7 +33,7 @@ export class NearbyRecords {
     private readonly ledger: Ledger,
     readonly partition: number,
     private readonly page: readonly LogRecordView[],
-    private readonly workMs: number,
+    private readonly budget: Budget,
   ) {}
 
   /** Reads a committed record. Resolves to undefined if it has no command, or if retention has dropped it. */
@@ -49,11 +52,11 @@ export class NearbyRecords {
   /** Resolves when all partitions have applied their parts of the page's requests. */
   untilDelivered(): Promise<void> {
     const partitions = Array.from({ length: this.ledger.partitionCount }, (_, partition) => partition);
-    return (this.delivered ??= awaitCommittedRounds(this.ledger, partitions, this.workMs));
+    return (this.delivered ??= awaitCommittedRounds(this.ledger, partitions, deadlineOf(this.budget, performance)));
   }
 
   private async read(partition: number, offset: number): Promise<LogRecordView | undefined> {
-    const { records } = await readCommitted(this.ledger.partition(partition), offset, this.extraBytes, this.workMs);
+    const { records } = await readCommitted(this.ledger.partition(partition), offset, this.extraBytes, this.budget);
     this.extraBytes = Math.min(EXTRA_PAGE_BYTES.max, 4 * this.extraBytes);
     this.extra.set(partition, records);
     return records[0];
@@ -77,12 +80,16 @@ export async function readCommitted(
   log: GroupPort,
   offset: number,
   maxBytes: number,
-  workMs: number,
+  budget: Budget,
 ): Promise<RecordPage> {
   for (let attempt = 0; attempt < 2; attempt++) {
-    if (attempt > 0) await log.leaderOffset(workMs);
-    const page = await log.readRecords(offset, maxBytes, workMs, true);
-    if (page.records.length > 0 || offset < page.firstOffset) return page;
+    if (attempt > 0) await log.leaderOffset(remainingWorkMs(budget));
+    const page = await log.readRecords(offset, maxBytes, remainingWorkMs(budget), true);
+    if (page.records.length > 0) return page;
+    // A peer that had no time to answer may still have the record. Without it, events would be skipped or incomplete.
+    if (remainingWorkMs(budget) <= TIMER_TOLERANCE_MS)
+      throw new NodeError('NOT_READY', 'No replica of this partition has sent the records in time; try again.');
+    if (offset < page.firstOffset) return page;
   }
   throw new NodeError('NOT_READY', 'A replica of this partition is catching up; try again.');
 }

@@ -1,6 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { type LogRecordView } from '../../group/node-port';
 import { type Ledger } from '../../partitions/ledger';
+import { type Budget, deadlineOf } from '../deadline';
 import { automaticOpening } from './account-event';
 import { RETRY_PAUSE_MS, partNotApplied } from './committed-rounds';
 import { type EventContent, type EventMessage } from './event-content';
@@ -34,12 +35,10 @@ export class PageEvents {
   private readonly building = new Map<number, Promise<unknown>>();
   private onGrowth: ((bytes: number) => void) | undefined;
 
-  /** @param workMs the time limit for each read, and for waiting until another partition has its part of a request */
   constructor(
     private readonly ledger: Ledger,
     readonly partition: number,
     readonly records: readonly LogRecordView[],
-    private readonly workMs: number,
     private readonly share = new TimeShare(),
   ) {
     this.firstOffset = records[0]?.offset ?? 0;
@@ -64,7 +63,7 @@ export class PageEvents {
   }
 
   /** @param slice the offsets to convert together, including `offset` */
-  async eventsAt(offset: number, slice = [offset], workMs = this.workMs): Promise<readonly PlacedEvent[]> {
+  async eventsAt(offset: number, slice: readonly number[], budget: Budget): Promise<readonly PlacedEvent[]> {
     // If another reader's conversion fails, this one tries again within its own time limit.
     if (this.building.has(offset)) await this.building.get(offset);
     const known = this.built.get(offset);
@@ -72,7 +71,7 @@ export class PageEvents {
     const offsets = slice
       .filter((one) => one === offset || (this.recordAt(one) && !this.built.has(one) && !this.building.has(one)))
       .sort((a, b) => a - b);
-    const conversion = this.share.run(() => this.convert(offsets, workMs));
+    const conversion = this.share.run(() => this.convert(offsets, budget));
     const settled = Promise.allSettled([conversion]);
     for (const one of offsets) this.building.set(one, settled);
     try {
@@ -82,15 +81,15 @@ export class PageEvents {
     }
   }
 
-  private async convert(offsets: readonly number[], workMs: number): Promise<EventsByOffset> {
-    const nearby = new NearbyRecords(this.ledger, this.partition, this.records, workMs);
+  private async convert(offsets: readonly number[], budget: Budget): Promise<EventsByOffset> {
+    const nearby = new NearbyRecords(this.ledger, this.partition, this.records, budget);
     const records = offsets.map((offset) => nearby.inPage(offset));
     const plans: EventPlan[] = [];
     for (const record of records) {
       const plan = record && planEvent(record, nearby);
       plans.push(plan instanceof Promise ? await plan : plan);
     }
-    const contents = await this.complete(plans, offsets.at(-1)!, workMs);
+    const contents = await this.complete(plans, offsets.at(-1)!, budget);
     const built = this.onGrowth ? this.built : (this.built = new Map<number, readonly PlacedEvent[]>());
     let bytes = 0;
     for (const [i, record] of records.entries()) {
@@ -139,12 +138,12 @@ export class PageEvents {
   private async complete(
     plans: readonly EventPlan[],
     lastOffset: number,
-    workMs: number,
+    budget: Budget,
   ): Promise<readonly (EventContent | undefined)[]> {
     const { ledger, partition } = this;
     const caughtUp = new Set<number>();
-    for (const deadline = performance.now() + workMs; ;) {
-      const { contents, awaited } = await ledger.lookUp(workMs, () => {
+    for (const deadline = deadlineOf(budget, performance); ;) {
+      const { contents, awaited } = await ledger.lookUp(deadline.remainingMs(), () => {
         const rows = new StoredRows(ledger, partition, lastOffset, caughtUp);
         return {
           contents: plans.map((plan) => (typeof plan === 'function' ? plan(rows) : plan)),
@@ -152,9 +151,9 @@ export class PageEvents {
         };
       });
       if (awaited.length === 0) return contents;
-      if (performance.now() > deadline) throw partNotApplied();
+      if (deadline.remainingMs() <= RETRY_PAUSE_MS) throw partNotApplied();
       if (awaited.every((other) => caughtUp.has(other))) await pause(RETRY_PAUSE_MS);
-      await Promise.all(awaited.map((other) => ledger.partition(other).leaderOffset(workMs)));
+      await Promise.all(awaited.map((other) => ledger.partition(other).leaderOffset(deadline.remainingMs())));
       for (const other of awaited) caughtUp.add(other);
     }
   }

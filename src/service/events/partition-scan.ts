@@ -1,6 +1,7 @@
 /** One reader's way through one partition, in either direction. It visits only records that may match its accounts. */
 import { type LogRecordView, type RecordPage } from '../../group/node-port';
 import { type Ledger } from '../../partitions/ledger';
+import { type Budget } from '../deadline';
 import { type AccountSelection } from '../follow/account-selection';
 import type { PageBuffer } from '../limits/page-buffer';
 import { type IndexedRange } from './account-index';
@@ -28,7 +29,7 @@ export interface ScanOptions {
   readonly reportsProgress?: boolean;
   readonly index?: IndexedRange | undefined;
   readonly pageBytes: number;
-  readonly workMs: number;
+  readonly budget: Budget;
   readonly buffer?: PageBuffer | undefined;
   /** Returns the error for a record that retention has deleted. */
   readonly notRetained: (offset: number) => Error | Promise<Error>;
@@ -76,7 +77,7 @@ export class PartitionScan {
     if (built) return built;
     const slice = this.selected.slice(-this.sliceRecords);
     this.sliceRecords = Math.min(MAX_SLICE_RECORDS, 2 * this.sliceRecords);
-    return page!.eventsAt(offset, slice, this.options.workMs);
+    return page!.eventsAt(offset, slice, this.options.budget);
   }
 
   advance(): void {
@@ -130,10 +131,10 @@ export class PartitionScan {
 
   private read(offset: number, pageBytes: number): Promise<Pick<RecordPage, 'records'>> {
     const { ledger, partition } = this;
-    const { buffer, workMs } = this.options;
+    const { buffer, budget } = this.options;
     const read = async (bytes: number): Promise<PageEvents> => {
       const maxBytes = Math.min(bytes, pageBytes);
-      return (this.page = await EventPages.of(ledger).read({ partition, offset, maxBytes, workMs }));
+      return (this.page = await EventPages.of(ledger).read({ partition, offset, maxBytes, budget }));
     };
     return buffer?.next(pageBytes, read) ?? read(pageBytes);
   }

@@ -1,6 +1,6 @@
 /** An endless stream of pages. It reads the log until it has caught up, and then takes the node's live events. */
 import { type Ledger } from '../../partitions/ledger';
-import { withTimeout } from '../deadline';
+import { remainingTimeoutMs, withoutDeadline, withTimeout } from '../deadline';
 import { invalid } from '../errors';
 import type { Lease } from '../limits/lease';
 import { PageBuffer } from '../limits/page-buffer';
@@ -27,11 +27,12 @@ export async function watchEvents(
   context: ListContext,
   lease: Lease | undefined,
 ): Promise<(signal: AbortSignal) => Pages<never>> {
-  const { access, budget, quotaOwner } = context;
+  const { access, quotaOwner } = context;
   if (query.newestFirst)
     throw invalid('newest_first', 'START_INVALID', 'A stream is oldest first. Use a list instead.');
-  const range = await withTimeout(checkedRange(ledger, query, context), budget.timeoutMs, 'read');
+  const range = await withTimeout(checkedRange(ledger, query, context), remainingTimeoutMs(context.budget), 'read');
   return (signal) => {
+    const budget = withoutDeadline(context.budget);
     const streamContext = { access, budget, quotaOwner, signal, lease, buffer: lease && new PageBuffer(lease, signal) };
     return new EventWatch(ledger, query, streamContext, range.starts).pages(range.ends);
   };

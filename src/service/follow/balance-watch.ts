@@ -5,7 +5,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { type LedgerReader } from '../../ledger/reader';
 import { type Access } from '../../security/access';
-import { type Budget } from '../deadline';
+import { type StepBudget } from '../deadline';
 import { invalid } from '../errors';
 import { type Limits } from '../../group/limits';
 import { type Consistency } from '../../group/node-port';
@@ -43,7 +43,7 @@ export interface WatchOptions {
   readonly access: Access;
   /** Consistency level of the first update. */
   readonly consistency: Consistency;
-  readonly budget: Budget;
+  readonly budget: StepBudget;
   /** Aborted when the reader disconnects or the server closes, which makes the watch throw. */
   readonly signal: AbortSignal;
 }

@@ -2,7 +2,7 @@
  * Follows the log from a given offset, for both APIs. The feed reads at most one page ahead of the reader, optionally
  * filters the records, and sends progress messages between records.
  */
-import { type Budget, withTimeout } from '../deadline';
+import { remainingTimeoutMs, type StepBudget, withTimeout } from '../deadline';
 import { type Lease } from '../limits/lease';
 import { PageBuffer } from '../limits/page-buffer';
 import { offsetOutOfRange } from '../streams/log-range';
@@ -33,7 +33,7 @@ export interface FeedOptions {
   readonly port: GroupPort;
   readonly filter: RecordFilter | undefined;
   /** Returns the time budget for reading one page. */
-  readonly budget: () => Budget;
+  readonly budget: () => StepBudget;
   /** Aborted when the reader disconnects or the server closes. The feed then throws. */
   readonly signal: AbortSignal;
   readonly time?: Timeouts;
@@ -139,12 +139,12 @@ async function matchingRecords(
   const queries = filter.unresolvedNames.map((name) => queryOf('account', name));
   if (queries.length === 0 || !port.withReplica) return records.filter((record) => filter.matches(record, port.reader));
   const script = { queries, steps: [], withBalances: false };
-  const { answers } = await port.withReplica(budget().workMs, (call, timeoutMs) => call('ask', [script], timeoutMs));
+  const { answers } = await port.withReplica(budget().stepMs, (call, timeoutMs) => call('ask', [script], timeoutMs));
   const account = (name: string): AnswerOf<'account'> => answers.get(queryOf('account', name)) as AnswerOf<'account'>;
   return records.filter((record) => filter.matches(record, { account }));
 }
 
 function readPage({ port, budget }: FeedOptions, from: number, maxBytes = PAGE_BYTES): Promise<RecordPage> {
-  const { workMs, timeoutMs } = budget();
-  return withTimeout(port.readRecords(from, maxBytes, workMs), timeoutMs, 'read');
+  const step = budget();
+  return withTimeout(port.readRecords(from, maxBytes, step.stepMs), remainingTimeoutMs(step), 'read');
 }

@@ -9,6 +9,7 @@ import { dateText, readTime } from '../../text/time-text';
 import { checkedZone } from '../accounting/calendar';
 import { readTotals } from '../accounting/totals';
 import { type CallContext } from '../call-context';
+import { remainingWorkMs } from '../deadline';
 import { invalid } from '../errors';
 import { readableAccount } from '../ledger/readable';
 import { type Read } from '../ledger/reads';
@@ -109,7 +110,7 @@ async function readPatternBalances(
   consistency: Consistency,
   context: CallContext,
 ): Promise<Balances> {
-  const stopAt = performance.now() + context.budget.workMs / 2;
+  const stopAt = performance.now() + remainingWorkMs(context.budget) / 2;
   const totalsBefore = (end: number | undefined, level: Consistency): ReturnType<typeof readTotals> =>
     readTotals(ledger, { ledger: code, pattern, at: end === undefined ? end : { time: end - 1, by } }, level, context);
   // Even without days, this checks the pattern, the permission and the ledger.

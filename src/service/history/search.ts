@@ -5,7 +5,7 @@ import { type TransferView } from '../../ledger/reader';
 import { type Ledger } from '../../partitions/ledger';
 import { isInTransit } from '../accounting/partition-sums';
 import { type CallContext } from '../call-context';
-import { remainingWorkMs, withTimeout } from '../deadline';
+import { remainingTimeoutMs, remainingWorkMs, withTimeout } from '../deadline';
 import { invalid } from '../errors';
 import { type AccountState, catchUp, readAt, stateOf } from '../ledger/reads';
 import { queryEveryPartition } from './every-partition';
@@ -48,7 +48,7 @@ export async function search(ledger: Ledger, searchText: string, context: CallCo
       { kind: 'search', text, limit, caller: quotaOwner, ...(scope && { scope }) },
       remainingWorkMs(budget),
     ),
-    budget.timeoutMs,
+    remainingTimeoutMs(budget),
     'read',
   );
   // An exact match of a name or id is always a candidate, no matter how many other names or ids contain the search

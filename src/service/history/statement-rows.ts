@@ -2,6 +2,7 @@
 import { type PastTransfer } from '../../ledger/history';
 import { type Ledger } from '../../partitions/ledger';
 import { type CallContext } from '../call-context';
+import { remainingWorkMs } from '../deadline';
 
 /**
  * Leaves out the other accounts of a grouped statement that the caller may not read. A buyer's row must not reveal who
@@ -13,7 +14,7 @@ export async function withReadableAccounts(
   { access, budget }: CallContext,
 ): Promise<readonly PastTransfer[]> {
   if (!rows[0]?.otherAccounts || access.grants.allowsAll('read')) return rows;
-  return ledger.lookUp(budget.workMs, (reader) => {
+  return ledger.lookUp(remainingWorkMs(budget), (reader) => {
     const isReadable = (name: string): boolean => {
       const account = reader.account(name);
       return account !== undefined && access.mayRead(account);

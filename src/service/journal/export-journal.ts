@@ -6,6 +6,7 @@ import { existingLedger } from '../accounting/ledger-lookup';
 import { authorizeNames } from '../accounting/readable-names';
 import { chartOfRange, readReport, type Report } from '../accounting/reports';
 import { type Backend } from '../backend';
+import { remainingWorkMs, withoutDeadline } from '../deadline';
 import { ApiError, invalid } from '../errors';
 import { withRetries, transferPages } from '../jobs/history-pages';
 import { type Job, type JobContext, withJob } from '../jobs/job';
@@ -26,11 +27,9 @@ export interface JournalRequest {
 }
 
 /** Yields the journal's text in parts. A request that cannot be served fails before the first part. */
-export async function* exportJournal(
-  node: Backend,
-  request: JournalRequest,
-  context: JobContext,
-): AsyncGenerator<string> {
+export async function* exportJournal(node: Backend, request: JournalRequest, call: JobContext): AsyncGenerator<string> {
+  // An export outlasts the deadline of an ordinary call, so each of its queries gets the whole time.
+  const context = { ...call, budget: withoutDeadline(call.budget) };
   const { ledger: code, from, to, timeZone } = request;
   authorizeNames(context.access, code, '');
   const format = JOURNAL_FORMATS.find((name) => name === request.format);
@@ -58,7 +57,7 @@ export async function* exportJournal(
       'The ledger has too many accounts for opening balances. Leave out "from".',
     );
   }
-  const labelsAt = await node.ledger.lookUp(context.budget.workMs, () => closeOffsets(node, code, to));
+  const labelsAt = await node.ledger.lookUp(remainingWorkMs(context.budget), () => closeOffsets(node, code, to));
   yield* withJob(node, 'journal', context, async function* (job) {
     let text = await job.call('begin', setup);
     if (earlierYears) await job.call('retainEarnings', earlierYears.rows);

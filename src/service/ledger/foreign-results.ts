@@ -14,6 +14,7 @@ import { wordsOf } from '../../ledger/codecs/words';
 import { type LedgerReader } from '../../ledger/reader';
 import { type Access } from '../../security/access';
 import { type CallContext } from '../call-context';
+import { remainingWorkMs } from '../deadline';
 import { ItemError } from './item-error';
 import { type Ledger } from '../../partitions/ledger';
 import { NO_PARTS } from '../../ledger/transfer-parts';
@@ -132,13 +133,15 @@ async function filterForeign(
   { access, budget }: CallContext,
 ): Promise<readonly Disclosure[]> {
   const findForeign = (): Promise<readonly Disclosure[]> =>
-    ledger.lookUp(budget.workMs, (reader) => found.filter(({ id }) => isCallersTransfer(reader, access, id) !== true));
+    ledger.lookUp(remainingWorkMs(budget), (reader) =>
+      found.filter(({ id }) => isCallersTransfer(reader, access, id) !== true),
+    );
   try {
-    await ledger.barrier({ level: 'AT_LEAST', token }, budget.workMs);
+    await ledger.barrier({ level: 'AT_LEAST', token }, remainingWorkMs(budget));
     const foreign = await findForeign();
     if (foreign.length === 0 || ledger.partitionCount === 1) return foreign;
     // The token need not cover the partitions of the other transfers and of their accounts.
-    await ledger.barrier({ level: 'LINEARIZABLE' }, budget.workMs);
+    await ledger.barrier({ level: 'LINEARIZABLE' }, remainingWorkMs(budget));
     return await findForeign();
   } catch (error) {
     if (!(error instanceof NodeError)) throw error;

@@ -5,7 +5,7 @@ import { type SignedHead } from '../../proof/signed-head';
 import { type TransferProof } from '../../proof/transfer-proof';
 import { EVERYTHING } from '../../security/permissions/objects';
 import { type CallContext } from '../call-context';
-import { remainingWorkMs, withTimeout } from '../deadline';
+import { remainingTimeoutMs, remainingWorkMs, withTimeout } from '../deadline';
 import { ApiError, invalid } from '../errors';
 import { type Consistency } from '../../group/node-port';
 import { type Continuation } from '../../proof/consistency-proof';
@@ -88,7 +88,7 @@ export async function consistencyProofOf(
       `The older head covers ${from} entries, and the newer one only ${to}.`,
     );
   }
-  await withTimeout(ledger.barrier(consistency, remainingWorkMs(budget)), budget.timeoutMs, 'read');
+  await withTimeout(ledger.barrier(consistency, remainingWorkMs(budget)), remainingTimeoutMs(budget), 'read');
   return inTurn(ledger, context, (remainingMs) => continuation(from, to, remainingMs));
 }
 
@@ -101,7 +101,7 @@ function inTurn<T>(
   const slots =
     proofSlots.get(ledger) ?? new SlotQueue({ ...PROOF_LIMITS, queueFull: busyError, abandoned: busyError });
   proofSlots.set(ledger, slots);
-  return withTimeout(slots.runWithin(remainingWorkMs(budget), create, quotaOwner), budget.timeoutMs, 'read');
+  return withTimeout(slots.runWithin(remainingWorkMs(budget), create, quotaOwner), remainingTimeoutMs(budget), 'read');
 }
 
 function busyError(): NodeError {

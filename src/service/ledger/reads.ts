@@ -2,7 +2,7 @@
  * Reads at a given consistency: waits until the state is recent enough, then reads it in one turn of the event loop.
  */
 import { type AccountView, type BalanceView, type LedgerReader } from '../../ledger/reader';
-import { type Budget, withinBudget } from '../deadline';
+import { type Budget, remainingWorkMs, withinBudget } from '../deadline';
 import { invalid } from '../errors';
 import { type CallMemory } from '../limits/call-memory';
 import { type Consistency, type ReadPort } from '../../group/node-port';
@@ -29,10 +29,10 @@ export async function readAt<T>(
   budget: Budget,
   read: (reader: LedgerReader) => T,
 ): Promise<Read<T>> {
-  const { memory, workMs } = budget;
+  const { memory } = budget;
   const reading = memory?.chargesReads
-    ? readWithin(memory, port, consistency, workMs, read)
-    : port.read(consistency, workMs, read, memory?.owner);
+    ? readWithin(memory, port, consistency, budget, read)
+    : port.read(consistency, remainingWorkMs(budget), read, memory?.owner);
   const { value, position } = await withinBudget<Read<T>>(reading, budget, 'read');
   return { value, position: { token: position.token, offset: position.offset } };
 }
@@ -42,13 +42,13 @@ async function readWithin<T>(
   memory: CallMemory,
   port: ReadPort,
   consistency: Consistency,
-  workMs: number,
+  budget: Budget,
   read: (reader: LedgerReader) => T,
 ): Promise<Read<T>> {
   for (;;) {
     const { value, position } = await port.read(
       consistency,
-      workMs,
+      remainingWorkMs(budget),
       (reader) => memory.tryBuild(() => read(reader)),
       memory.owner,
     );
@@ -88,5 +88,5 @@ export function stateOf(reader: LedgerReader, account: AccountView): AccountStat
 
 /** Waits until this node has applied everything that was committed before the call. */
 export function catchUp(ledger: Ledger, budget: Budget): Promise<void> {
-  return withinBudget(ledger.barrier({ level: 'LINEARIZABLE' }, budget.workMs), budget, 'read');
+  return withinBudget(ledger.barrier({ level: 'LINEARIZABLE' }, remainingWorkMs(budget)), budget, 'read');
 }

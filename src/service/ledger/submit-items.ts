@@ -4,7 +4,7 @@ import { type Command } from '../../ledger/codecs/command-codec';
 import { accessOf } from '../../ledger/commands/definitions';
 import { type OutcomeRow } from '../../ledger/records/outcome-row';
 import { type CallContext } from '../call-context';
-import { type Budget, noteWritten, remainingWorkMs, withTimeout } from '../deadline';
+import { type Budget, noteWritten, remainingTimeoutMs, remainingWorkMs, withTimeout } from '../deadline';
 import { errorForResult, invalid } from '../errors';
 import { ItemError, infoOf } from './item-error';
 import { type GrowthRefusals } from '../../partitions/growth-check';
@@ -143,8 +143,8 @@ export class ItemsPath implements WritePath<Results, Results> {
 }
 
 /** The calls of one commit settle together. A call that its partition has left to the coordinator must not delay them. */
-async function settleFirst(submitted: readonly Promise<SubmittedItems>[], { timeoutMs }: Budget): Promise<Results> {
-  const all = withTimeout(Promise.allSettled(submitted), timeoutMs, 'write');
+async function settleFirst(submitted: readonly Promise<SubmittedItems>[], budget: Budget): Promise<Results> {
+  const all = withTimeout(Promise.allSettled(submitted), remainingTimeoutMs(budget), 'write');
   const settled: PromiseSettledResult<SubmittedItems>[] = [];
   await Promise.race([all, ...submitted.map(async (one, i) => (settled[i] = await settle(one)))]);
   return submitted.map((one, i) => settled[i] ?? settle(Promise.race([one, all.then(() => one)])));
@@ -200,15 +200,14 @@ export function writesOfItems(items: Items): Writes {
  * @param names returns all accounts of the write, if they are known. The state then waits for no other partitions
  */
 export function knownState(ledger: Ledger, budget: Budget, names?: () => readonly string[] | undefined): LedgerState {
-  const rest = (): Budget => ({ ...budget, workMs: remainingWorkMs(budget) });
   const readCurrent: LedgerState['readCurrent'] = async (read) => {
     const known = names?.();
-    return (await readAt(known ? ledger.ofSettings(known) : ledger, { level: 'LINEARIZABLE' }, rest(), read)).value;
+    return (await readAt(known ? ledger.ofSettings(known) : ledger, { level: 'LINEARIZABLE' }, budget, read)).value;
   };
   return {
     lookUp: (read) => ledger.lookUp(remainingWorkMs(budget), read),
     prefetch: (touch) => ledger.prefetch(touch),
-    catchUp: () => (names && ledger.reader.placesIds() ? readCurrent(() => undefined) : catchUp(ledger, rest())),
+    catchUp: () => (names && ledger.reader.placesIds() ? readCurrent(() => undefined) : catchUp(ledger, budget)),
     readCurrent,
   };
 }

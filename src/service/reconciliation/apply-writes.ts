@@ -8,7 +8,7 @@ import { type LedgerReader } from '../../ledger/reader';
 import { type Transfer, TransferKind } from '../../proto/generated/ledger-v1';
 import { scopedId } from '../../readers/statement/statement-ids';
 import { RefusedError } from '../../security/refused';
-import { settleWrites } from '../deadline';
+import { remainingWorkMs, settleWrites } from '../deadline';
 import { ApiError } from '../errors';
 import { labelTransfer } from '../transactions/label-transfer';
 import { type WriteServices, isOk } from '../transactions/run-transaction';
@@ -105,7 +105,7 @@ async function bookLines(
   context: JobContext,
 ): Promise<void> {
   for (let attempt = 0, lines = all; lines.length > 0; attempt++) {
-    const items = await ledger.lookUp(context.budget.workMs, (reader) =>
+    const items = await ledger.lookUp(remainingWorkMs(context.budget), (reader) =>
       lines.map((line) => transferCommand(transferOf(line, attempt, target), reader)),
     );
     await target.confirmLock?.();

@@ -87,7 +87,7 @@ export async function* reconcile(
     const path = join(job.folder, 'upload');
     await writeFile(path, file);
     const range = await job.call('read', { path, account, reading, days });
-    // A job outlasts the deadline of an ordinary call, so each of its writes gets the whole time.
+    // A job outlasts the deadline of an ordinary call, so each of its reads and writes gets the whole time.
     const jobContext = { ...context, budget: withoutDeadline(context.budget), signal: job.signal };
     const compare = async (sides: readonly MoneyIn[]): Promise<Figures> =>
       job.call('compare', { days, sides, ...(await readAccount(ledger, job, account, range, jobContext)) });

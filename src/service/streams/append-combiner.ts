@@ -6,7 +6,7 @@ import { type AppendedRecord } from '../../group/append-once';
 import { hasKeyOrProducer, type ProducedRecord } from '../../log/produced-record';
 import { type Backend } from '../backend';
 import { type CallContext } from '../call-context';
-import { type Budget, canShareDeadline, deadlineOf } from '../deadline';
+import { type Budget, canShareDeadline, deadlineOf, remainingWorkMs } from '../deadline';
 import { commitRecords, confirmAppend } from './append-records';
 import { type StreamPartition } from './partitions';
 
@@ -101,6 +101,6 @@ function canJoinChunk(
     chunk.hasKeys === hasKeyOrProducer(records[0]!) &&
     chunk.records.length + records.length <= MAX_CHUNK_RECORDS &&
     chunk.bytes + bytes <= MAX_CHUNK_BYTES &&
-    canShareDeadline(chunk.budget.workMs, budget.workMs)
+    canShareDeadline(remainingWorkMs(chunk.budget), remainingWorkMs(budget))
   );
 }

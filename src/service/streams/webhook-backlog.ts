@@ -6,7 +6,7 @@ import { meaningOf } from '../../ledger/records/record-roles';
 import { type LogRecord } from '../../ledger/records/record-value';
 import { waitAtMost, yieldToEventLoop } from '../../platform/waiting';
 import { type Backend } from '../backend';
-import { type Budget } from '../deadline';
+import { type Budget, remainingWorkMs, withoutDeadline } from '../deadline';
 import { ApiError } from '../errors';
 import { eventFeed } from '../events/event-feed';
 import { EventFilter } from '../events/event-filter';
@@ -33,7 +33,7 @@ export function isDelivered(content: LogRecord | undefined, timestamp: number): 
   return result !== undefined && tag !== 'retry' && tag !== 'unused';
 }
 
-/** Uses at most a third of the budget. */
+/** Uses at most a third of the remaining time. */
 export async function countBacklog(node: Backend, webhook: Webhook, budget: Budget): Promise<WebhookBacklog> {
   const stop = new AbortController();
   let [count, completed] = [0, 0];
@@ -47,7 +47,7 @@ export async function countBacklog(node: Backend, webhook: Webhook, budget: Budg
     }
   });
   try {
-    await waitAtMost(Promise.all(scans), Math.min(MAX_COUNTING_MS, budget.workMs / 3));
+    await waitAtMost(Promise.all(scans), Math.min(MAX_COUNTING_MS, remainingWorkMs(budget) / 3));
   } finally {
     stop.abort();
   }
@@ -64,10 +64,11 @@ async function* backlogSteps(
 ): AsyncGenerator<number, void, undefined> {
   const nextOffset = ledger.reader.catalog.consumer(consumerOfWebhook(webhook.name), '')?.offsets[partition] ?? 0;
   const port = streams.group(partition);
-  const end = await port.leaderOffset(budget.workMs);
+  const end = await port.leaderOffset(remainingWorkMs(budget));
   if (nextOffset >= end) return;
   const filter = storedFilterOf(webhook);
-  const options = { port, budget: () => budget, signal };
+  // The signal ends the feed, well before the deadline.
+  const options = { port, budget: () => withoutDeadline(budget), signal };
   if (filter instanceof EventFilter) {
     for await (const { events, record } of eventFeed(ledger, { partition, nextOffset }, filter, options)) {
       yield events.length;

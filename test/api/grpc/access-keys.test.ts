@@ -54,7 +54,7 @@ test('refusals give a reason', async () => {
 });
 
 test('the policy is stored unchanged', async () => {
-  const budget = { workMs: 1000, timeoutMs: 1000 };
+  const budget = { stepMs: 1000, graceMs: 0 };
   const context = { caller: ANONYMOUS, quotaOwner: '', budget };
   const admission = withoutAccessControl();
   await createAccessKey(port.backend, 'root', context);

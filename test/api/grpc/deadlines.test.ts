@@ -12,19 +12,19 @@ const VALUE = { record: { value: Buffer.from('x') } };
 
 describe('the time budget of a call', () => {
   test("is 80 % of the caller's timeout for the node, and 90 % for the API", () => {
-    expect(budgetOf(1000, 5000)).toEqual({ workMs: 800, timeoutMs: 900 });
-    expect(budgetOf(60_000, 5000).workMs).toBe(48_000);
+    expect(budgetOf(1000, 5000)).toEqual({ stepMs: 800, graceMs: 100 });
+    expect(budgetOf(60_000, 5000).stepMs).toBe(48_000);
   });
 
   test('is the default if the caller sets no deadline', () => {
-    expect(budgetOf(Infinity, 5000)).toEqual({ workMs: 5000, timeoutMs: 5625 });
+    expect(budgetOf(Infinity, 5000)).toEqual({ stepMs: 5000, graceMs: 625 });
   });
 
   test('is never zero, and at most the default for one step of a stream', () => {
-    expect(budgetOf(-5, 5000).workMs).toBe(1);
-    expect(stepBudget(Infinity, 5000).workMs).toBe(5000);
-    expect(stepBudget(60_000, 5000).workMs).toBe(5000);
-    expect(stepBudget(100, 5000).workMs).toBe(80);
+    expect(budgetOf(-5, 5000).stepMs).toBe(1);
+    expect(stepBudget(Infinity, 5000).stepMs).toBe(5000);
+    expect(stepBudget(60_000, 5000).stepMs).toBe(5000);
+    expect(stepBudget(100, 5000).stepMs).toBe(80);
   });
 
   test('ends with an unknown outcome', async () => {

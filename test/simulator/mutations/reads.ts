@@ -71,7 +71,7 @@ export const READ_MUTATIONS: readonly Mutation[] = [
         replacement: `      const context = this.contextOf(first.method, budget, sharedContext, turn);
       if (first.method.shortName === 'GetBalance' && first.request.consistency.level === 0) {
         const api: typeof this.api & { confirming?: Promise<void> } = this.api;
-        const confirm = () => api.node.ledger.barrier({ level: 'LINEARIZABLE' }, context.budget.workMs);
+        const confirm = () => api.node.ledger.barrier({ level: 'LINEARIZABLE' }, context.budget.deadline!.remainingMs());
         await (api.confirming ??= confirm().finally(() => (api.confirming = undefined)));
         for (const { request } of calls) request.consistency.level = 2;
       }`,

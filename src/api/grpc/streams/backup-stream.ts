@@ -30,7 +30,7 @@ export function backupStream(api: GrpcApi): (call: Call) => void {
 async function sendBackup(api: GrpcApi, call: Call, signal: AbortSignal): Promise<void> {
   requireDecoded(call.request);
   // The start has no timeout as a whole, because it verifies the snapshots, which can have any size.
-  const backup = await api.node.cluster.backup(api.stepBudget(call).workMs);
+  const backup = await api.node.cluster.backup(api.stepBudget(call).stepMs);
   try {
     call.sendMetadata(api.leaderMetadata());
     let expectedBytesToAnnounce = backup.expectedBytes;

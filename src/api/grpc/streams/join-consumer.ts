@@ -12,6 +12,7 @@ import { DEFAULT_PROCESSING_TIMEOUT_MS, isProcessingTimeout } from '../../../pro
 import { isConsumerOfWebhook } from '../../../ledger/metadata/webhook-rules';
 import { streamObject } from '../../../security/permissions/objects';
 import { type AssignedPartition, type ConsumerMembership } from '../../../group/node-port';
+import { remainingWorkMs } from '../../../service/deadline';
 import { invalid } from '../../../service/errors';
 import { eventFeed } from '../../../service/events/event-feed';
 import type { EventFilter } from '../../../service/events/event-filter';
@@ -107,7 +108,7 @@ class ConsumerCall {
       const time = request.start_time === undefined ? undefined : Number(request.start_time);
       const context = { access: api.accessOf(call), budget: api.stepBudget(call) };
       await startConsumer(api.node, api.partitions, { consumer, stream, start: request.start, time }, context);
-      member = await api.node.streams.joinConsumer(consumer, stream, api.stepBudget(call).workMs);
+      member = await api.node.streams.joinConsumer(consumer, stream, api.stepBudget(call).stepMs);
       const joined = { member, progress: new MemberProgress({ confirmsAssignments, now: () => api.time.now() }) };
       checkTimer = setInterval(() => this.checkProgress(joined, timeoutMs), CHECK_INTERVAL_MS);
       call.on('data', (later: JoinConsumerRequest) => this.receive(joined, later));
@@ -256,7 +257,7 @@ class ConsumerCall {
     if (epoch > 1 || nextOffset > 0) return nextOffset;
     const budget = this.api.stepBudget(this.call);
     const log = await this.api.partitions.find(this.stream, partition, budget);
-    const { firstOffset } = await log.readRecords(Number.MAX_SAFE_INTEGER, 1, budget.workMs);
+    const { firstOffset } = await log.readRecords(Number.MAX_SAFE_INTEGER, 1, remainingWorkMs(budget));
     return firstOffset;
   }
 

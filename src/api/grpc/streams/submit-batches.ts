@@ -17,7 +17,7 @@ import { clientDefinition } from '../../../proto/load';
 import { type Int64 } from '../../../proto/generated/log-v1';
 import { type OversizedRequest } from '../../../proto/oversized';
 import { type CallContext } from '../../../service/call-context';
-import { failureOfCall, withoutDeadline } from '../../../service/deadline';
+import { failureOfCall, remainingWorkMs, withoutDeadline } from '../../../service/deadline';
 import { type ApiError, errorForResult, invalid, refusalInfo } from '../../../service/errors';
 import { PlainTransferReader, PlainTransfers } from '../../../service/ledger/plain-transfers';
 import { checkBytes } from '../../../service/ledger/submit-items';
@@ -161,7 +161,7 @@ async function submitMessages(api: GrpcApi, request: SubmitBatchRequest, context
   const count = request.transfers.length;
   if (count > limits.batchItems)
     throw invalid('transfers', 'BATCH_TOO_LARGE', tooManyItemsMessage(count, limits.batchItems));
-  const { commands } = await node.ledger.lookUp(context.budget.workMs, (reader) =>
+  const { commands } = await node.ledger.lookUp(remainingWorkMs(context.budget), (reader) =>
     transferBatch(request.transfers, reader),
   );
   const { outcomes, committed, position } = await api.batches.submit(commands, 'transfers', context);

@@ -15,7 +15,7 @@ export function watchBalancesStream(
     const names = watchedNames(request.accounts, api.limits);
     const consistency = decodeConsistency(request.consistency);
     call.sendMetadata(api.leaderMetadata());
-    const { access, budget } = api.contextOf(call, api.stepBudget(call));
+    const [access, budget] = [api.accessOf(call), api.stepBudget(call)];
     const options = { ledger: api.node.ledger, access, consistency, budget, signal };
     for await (const changes of watchBalances(names, options)) await writeAndFlush(call, toResponse(changes), signal);
   });

@@ -199,7 +199,7 @@ export const CLUSTER_ROUTES = [
     // This call has no timeout, because a snapshot of a large state takes longer than the usual timeout. The caller can
     // always disconnect.
     handle: async ({ budget }, { node }) =>
-      ok({ index: await snapshotNow(node.cluster, { ...budget, timeoutMs: Infinity }) }, 201),
+      ok({ index: await snapshotNow(node.cluster, { ...budget, graceMs: Infinity }) }, 201),
   }),
   route('GET /api/v1/access', {
     id: 'getAccess',

@@ -5,7 +5,7 @@ import { NodeError } from '../../../errors/node-error';
 import { advanceSystemClock, isSystemClockMovable, systemClock } from '../../../platform/environment';
 import { needsOnAllObjects } from '../../../security/permissions/call-permissions';
 import { type Backend } from '../../../service/backend';
-import { type Budget } from '../../../service/deadline';
+import { type Budget, deadlineOf } from '../../../service/deadline';
 import { ApiError, invalid } from '../../../service/errors';
 import { readAt } from '../../../service/ledger/reads';
 import * as field from '../fields';
@@ -55,8 +55,8 @@ function targetOf({ advance_ms: ms, to }: BodyOf<typeof ClockRequest>, now: numb
 
 /** The leader releases holds in the background, but a test reads the balances right after this request. */
 async function untilHoldsAreReleased({ ledger }: Backend, time: number, budget: Budget): Promise<void> {
-  const deadline = systemClock.monotonicMs() + budget.workMs;
-  while (systemClock.monotonicMs() < deadline) {
+  const deadline = deadlineOf(budget, performance);
+  while (!deadline.hasPassed) {
     try {
       const next = await readAt(ledger, { level: 'LINEARIZABLE' }, budget, (reader) => reader.nextExpiry());
       if (next.value === undefined || next.value > time) return;

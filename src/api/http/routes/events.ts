@@ -1,6 +1,7 @@
 /** Balances and records as server-sent events, which a browser's EventSource resumes by itself. */
 import { needsOnListedObjects, READ_ACCOUNTS } from '../../../security/permissions/call-permissions';
 import { CursorTags } from '../../../service/cluster-tag';
+import { remainingWorkMs, withoutDeadline } from '../../../service/deadline';
 import { invalid } from '../../../service/errors';
 import { watchBalances, watchedNames, type BalanceChanges } from '../../../service/follow/balance-watch';
 import { recordFeed } from '../../../service/follow/record-feed';
@@ -83,7 +84,7 @@ async function balanceEvents(
       ledger: node.ledger,
       access,
       consistency: atLeast(position.token),
-      budget,
+      budget: withoutDeadline(budget),
       signal: stream.signal,
     };
     for await (const changes of watchBalances(names, options)) await stream.send(balanceEvent(changes));
@@ -123,10 +124,11 @@ async function recordEvents(
   const port = await partitions.find(name, wholeNumber(query, 'partition'), budget);
   const tags = new CursorTags(node.ledger, port);
   const from = lastEventId === undefined ? await startOffset(port, request) : offsetAfterEvent(lastEventId, tags);
-  const page = await port.readRecords(from, 1, budget.workMs);
+  const page = await port.readRecords(from, 1, remainingWorkMs(budget));
   if (from < page.firstOffset) throw offsetOutOfRange(from, page);
   const follow = async (stream: EventStream): Promise<void> => {
-    const options = { port, filter, budget: () => budget, signal: stream.signal, lease: request.lease };
+    const steps = withoutDeadline(budget);
+    const options = { port, filter, budget: () => steps, signal: stream.signal, lease: request.lease };
     for await (const { record, nextOffset } of recordFeed(from, options)) {
       access.revalidate();
       access.authorize('consume', streamObject(name));
@@ -146,7 +148,7 @@ async function startOffset(port: GroupPort, { query, budget }: HttpRequest): Pro
     if (query.has('from')) throw invalid('from_time', 'START_INVALID', 'Give either "from" or "from_time".');
     return offsetAtTime(port, time, budget);
   }
-  return query.has('from') ? wholeNumber(query, 'from') : port.leaderOffset(budget.workMs);
+  return query.has('from') ? wholeNumber(query, 'from') : port.leaderOffset(remainingWorkMs(budget));
 }
 
 function offsetAfterEvent(lastEventId: string, tags: CursorTags): number {

@@ -1,5 +1,6 @@
 /** Historical balances, statements and lists of transfers (docs/history.md). */
 import { z } from 'zod';
+import { deadlineOf, withoutDeadline } from '../../../service/deadline';
 import { readPastBalance, readTransferPage, type TransferPage } from '../../../service/history/history-answers';
 import { type HistoryPoint, type PastBalance, type PastTransfer } from '../../../ledger/history';
 import { csvBalance, csvEntry, csvHeader } from '../../../service/history/statement-csv';
@@ -181,11 +182,13 @@ async function readAllPages(node: Backend, limits: Limits, request: HttpRequest,
   query.set('page_size', String(limits.pageItems));
   const firstPage = await readPage(node, limits, { ...request, query }, name);
   const transfers = [...firstPage.answer.transfers];
-  const deadline = request.receivedAt + request.budget.workMs;
+  const deadline = deadlineOf(request.budget, performance);
+  // A page that begins just before the deadline must not fail the whole file.
+  const budget = withoutDeadline(request.budget);
   let { nextPageToken } = firstPage;
-  while (nextPageToken !== '' && transfers.length < MAX_CSV_ROWS && performance.now() < deadline) {
+  while (nextPageToken !== '' && transfers.length < MAX_CSV_ROWS && !deadline.hasPassed) {
     query.set('page_token', nextPageToken);
-    const page = await readPage(node, limits, { ...request, query }, name);
+    const page = await readPage(node, limits, { ...request, query, budget }, name);
     transfers.push(...page.answer.transfers);
     ({ nextPageToken } = page);
   }
