@@ -1,11 +1,11 @@
 /** Collects what a version entry says besides its version. */
 import { decodeCommand } from '../ledger/codecs/command-codec';
-import { ResultCode } from '../ledger/commands/result-codes';
+import { type ResultCode } from '../ledger/commands/result-codes';
 import { CONTROLS_VERSION, UNHELD_POSTS_VERSION } from '../ledger/commands/versions';
 import { OUTCOME_ROW_BYTES } from '../ledger/records/outcome-row';
 import { payerSideOf } from '../ledger/records/payer-side';
 import { decodeRulesVersion } from '../ledger/rules-versions';
-import { MAX_OLD_REFUSALS, OldRefusals } from '../ledger/tables/old-refusals';
+import { isForLackOfHold, MAX_OLD_REFUSALS, OldRefusals } from '../ledger/tables/old-refusals';
 import { type SwitchFacts } from '../ledger/tables/tables';
 import { BatchKind, payloadOf } from '../log/batch';
 import { chunksIfValid, RecordType } from '../log/chunk';
@@ -121,9 +121,9 @@ export class SwitchFactsFinder {
       const hasCommands = chunk.type === RecordType.Ledger && chunk.width === 0;
       for (let i = 0; hasCommands && i < chunk.count; i++) {
         const result: ResultCode = outcomes.readUInt8((row + i) * OUTCOME_ROW_BYTES);
-        if (result !== ResultCode.PENDING_TRANSFER_NOT_FOUND) continue;
+        if (!isForLackOfHold(result)) continue;
         const command = decodeCommand(chunk.record(i));
-        this.refusals.addRequest(command && payerSideOf(command));
+        this.refusals.addRequest(command && payerSideOf(command), result);
       }
       row += chunk.count;
     }

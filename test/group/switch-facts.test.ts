@@ -1,14 +1,14 @@
 import { SwitchFactsFinder } from '../../src/group/switch-facts';
 import { type Command, encodeCommand } from '../../src/ledger/codecs/command-codec';
 import { resultName } from '../../src/ledger/commands/result-codes';
-import { decodeOutcomeRow } from '../../src/ledger/records/outcome-row';
+import { decodeOutcomeRow, OUTCOME_ROW_BYTES } from '../../src/ledger/records/outcome-row';
 import { decodeSwitchFacts, encodeRulesVersion } from '../../src/ledger/rules-versions';
 import { LedgerState } from '../../src/ledger/state';
 import { MAX_OLD_REFUSALS, OldRefusals } from '../../src/ledger/tables/old-refusals';
 import { type SwitchFacts } from '../../src/ledger/tables/tables';
 import { BatchKind, MAX_PAYLOAD_BYTES } from '../../src/log/batch';
 import { encodeValues, RecordType } from '../../src/log/chunk';
-import { createLedger, openAccount, pending, post, voids } from '../ledger/ledger-under-test';
+import { createLedger, linked, openAccount, pending, post, voids } from '../ledger/ledger-under-test';
 import { BatchChain } from '../support/batch-chain';
 import { MemoryLog } from '../support/memory-log';
 
@@ -71,10 +71,12 @@ class Partition {
     this.switchTo(7, await finder.find());
   }
 
-  private write(command: Command): string {
-    const [payload, baseOffset] = [encodeValues(RecordType.Ledger, [encodeCommand(command)]), this.state.nextOffset];
-    this.log.append(this.chain.next({ kind: BatchKind.Records, count: 1, payload }));
-    this.outcomes.push(Buffer.from(this.state.apply({ kind: 'records', time: baseOffset + 1, baseOffset }, payload)));
+  /** Returns the result of the last command. */
+  write(...commands: Command[]): string {
+    const [payload, baseOffset] = [encodeValues(RecordType.Ledger, commands.map(encodeCommand)), this.state.nextOffset];
+    this.log.append(this.chain.next({ kind: BatchKind.Records, count: commands.length, payload }));
+    const rows = Buffer.from(this.state.apply({ kind: 'records', time: baseOffset + 1, baseOffset }, payload));
+    this.outcomes.push(...commands.map((_, i) => rows.subarray(i * OUTCOME_ROW_BYTES, (i + 1) * OUTCOME_ROW_BYTES)));
     return resultName(decodeOutcomeRow(this.outcomes.at(-1)!).result);
   }
 }
@@ -130,4 +132,21 @@ test('the longest list fits into an entry, and a longer one refuses every post w
 
 test('the entries of older versions keep their four bytes', () => {
   expect(encodeRulesVersion(6, { isPartitioned: true })).toEqual(Buffer.of(6, 0, 0, 0));
+});
+
+test.each([
+  [VOIDED, voids],
+  ['pending_transfer_already_posted', post],
+])('a transaction that ended its own hold keeps %s', async (result, end) => {
+  const deliver = (id: string) =>
+    partition.write(
+      ...linked(id, pending({ id, from: 'card', to: 'scheme', amount: '50' }), end({ id: `end ${id}`, to: id }), {
+        ...post({ id: `post ${id}`, to: id, amount: '10' }),
+        force: true,
+      }),
+    );
+  expect(deliver('old')).toBe(result);
+  await partition.upgrade();
+  await partition.upgrade();
+  expect([deliver('old'), deliver('new')]).toEqual([result, 'ok']);
 });

@@ -5,6 +5,7 @@
  */
 import { idFieldsOf } from '../codecs/transfer-fields';
 import { type Command, type ReferringCommand } from '../commands/commands';
+import { ResultCode } from '../commands/result-codes';
 import { NoteKind, type NoteTable } from './note-table';
 import { type RoundTable } from './round-table';
 
@@ -32,6 +33,15 @@ export type OldAnswer = 'always' | 'without a hold';
 
 export function isForcedPost(command: Command | undefined): command is ReferringCommand {
   return command?.kind === 'refer' && command.action === 'post' && command.force === true;
+}
+
+/** Whether rules version 5 gave this result to forced posts that newer rules pay. */
+export function isForLackOfHold(result: ResultCode): boolean {
+  return (
+    result === ResultCode.PENDING_TRANSFER_NOT_FOUND ||
+    result === ResultCode.PENDING_TRANSFER_ALREADY_POSTED ||
+    result === ResultCode.PENDING_TRANSFER_ALREADY_VOIDED
+  );
 }
 
 /** @param key the words of the post's id */
@@ -66,11 +76,14 @@ export class OldRefusals {
   private others: string[] = [];
   private refusesAll = false;
 
-  /** @param command a request that rules version 5 has refused with `pending_transfer_not_found` */
-  addRequest(command: Command | undefined): void {
+  /** @param command a request that rules version 5 has refused; see `isForLackOfHold` */
+  addRequest(command: Command | undefined, result = ResultCode.PENDING_TRANSFER_NOT_FOUND): void {
     if (!isForcedPost(command)) return;
+    const hadEnded = result !== ResultCode.PENDING_TRANSFER_NOT_FOUND;
+    // The state shows that a hold has ended, unless an earlier transfer of the refused transaction had ended it.
+    if (hadEnded && !command.group?.index) return;
     const key = Buffer.from(idFieldsOf(command.id).id.words.slice().buffer).toString('hex');
-    if (command.debit && command.credit && command.amount) this.addFacts({ oldRefusals: [key] });
+    if (hadEnded || (command.debit && command.credit && command.amount)) this.addFacts({ oldRefusals: [key] });
     else if (this.others.push(key) >= 2 * MAX_OLD_REFUSALS) this.others = this.others.slice(-MAX_OLD_REFUSALS);
   }
 

@@ -11,7 +11,7 @@ import { decidedRecord } from '../../ledger/splits/leg-records';
 import { UNHELD_POSTS_VERSION } from '../../ledger/commands/versions';
 import { payerSideOf } from '../../ledger/records/payer-side';
 import { decodeSwitchFacts } from '../../ledger/rules-versions';
-import { type OldRefusals } from '../../ledger/tables/old-refusals';
+import { isForLackOfHold, type OldRefusals } from '../../ledger/tables/old-refusals';
 import { type BatchHeader, BatchKind, payloadOf, readHeader } from '../../log/batch';
 import { type Chunk, chunksIfValid, RecordType } from '../../log/chunk';
 import { transferAt } from '../../partitions/packed-rows';
@@ -126,8 +126,8 @@ export class OldPartition {
       this.refusals.addFacts(this.beginsWithRules ? facts : { refusesUnheldPosts: facts.refusesUnheldPosts });
     }
     for (const { command, outcome, bytes } of records) {
-      if (rulesVersion < UNHELD_POSTS_VERSION && outcome.result === ResultCode.PENDING_TRANSFER_NOT_FOUND)
-        this.refusals.addRequest(command && payerSideOf(command));
+      if (rulesVersion < UNHELD_POSTS_VERSION && isForLackOfHold(outcome.result))
+        this.refusals.addRequest(command && payerSideOf(command), outcome.result);
       const round = committedRound(command, outcome);
       if (round) this.rounds.push({ ...round, rulesVersion, seen: readSeenOffsets(bytes) });
     }
