@@ -22,7 +22,8 @@ import { type Command } from '../../src/ledger/commands/commands';
 import { allowancesOf } from '../../src/ledger/spending/allowances';
 import { UTC } from '../../src/ledger/spending/calendar';
 import { ControlHistory } from '../ledger/controls/control-history';
-import { createLedger, openAccount, transfer, uuid } from '../ledger/ledger-under-test';
+import { createLedger, linked, openAccount, pending, transfer, uuid, voids } from '../ledger/ledger-under-test';
+import { recordsOf, sendOf } from '../ledger/money-flows/flow-drawer';
 
 const SEED = testSeed('LEDGER_SEED') % 100_000;
 const NEWEST = RULES_VERSIONS.length;
@@ -202,5 +203,48 @@ test.each([undefined, 1])(
       (error: Error) => error.message,
     );
     expect(outcome).toContain(home === undefined ? '100100' : 'transaction payroll is too large');
+  },
+);
+
+test.each([
+  [1, 4],
+  [4, 1],
+])(
+  'from %i to %i partitions and back, a cancelled hold stays apart from the void of its transaction',
+  async (from, to) => {
+    const world = new World(newPartitions({ partitions: from }), Date.UTC(2026, 0) * 1000);
+    const submit = (commands: Command[]) => world.run(world.ledger.submit(commands, { subject: '', timeoutMs: 8_000 }));
+    const idOf = (text: string) => ({ kind: 'text', text }) as const;
+    const targets = ['b', 'c'].map((credit, leg) => ({ id: idOf(credit), leg, debit: 'a', credit }));
+    const whole = (action: 'post' | 'void') =>
+      recordsOf({
+        ...sendOf('a', 'b', '1'),
+        id: idOf(action),
+        amount: undefined,
+        labels: { step: action },
+        force: action === 'post' || undefined,
+        order: { action, transaction: idOf('order'), targets, keepRest: false },
+      });
+    await submit([createLedger('USD')]);
+    await submit([openAccount('a', { min: 'none' }), openAccount('b'), openAccount('c')]);
+    await submit(
+      linked(
+        'order',
+        pending({ id: 'b', from: 'a', to: 'b', amount: '40' }),
+        pending({ id: 'c', from: 'a', to: 'c', amount: '60' }),
+      ),
+    );
+    await submit([voids({ id: 'cancel', to: 'b' })]);
+    await submit(whole('void'));
+    let logs = logsOf(world.partitions);
+    for (const count of [to, from]) {
+      const { ledger } = await repartitioned(logs, count);
+      expect(ledger.tryOut(whole('post'), ledger.time)).toMatchObject([
+        { result: ResultCode.OK, amount: 6000n },
+        { result: ResultCode.RECORD_UNUSED },
+      ]);
+      expect(ledger.tryOut(whole('void'), ledger.time)[0]).toMatchObject({ result: ResultCode.OK, replayed: true });
+      logs = await Promise.all(ledger.partitions.map(logOf));
+    }
   },
 );

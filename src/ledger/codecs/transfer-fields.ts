@@ -157,6 +157,8 @@ export class TransferFields {
   /** See TransferControls. */
   isForced = false;
   returnsBalances = false;
+  /** Whether a split has computed this transfer. */
+  isLeg = false;
   unforcedSides = 0;
 
   clear(source: Uint8Array): void {
@@ -176,7 +178,7 @@ export class TransferFields {
     this.transactionIndex = this.transactionSize = this.timeoutLow = this.timeoutHigh = 0;
     this.attributes.clear();
     this.labels = this.conditions = EMPTY;
-    this.isForced = this.returnsBalances = false;
+    this.isForced = this.returnsBalances = this.isLeg = false;
     this.unforcedSides = 0;
   }
 

@@ -11,7 +11,7 @@ import { decodeLabels } from '../labels/labels-codec';
 import { type Sharing, sharingOf } from '../locks/conflicts';
 import { ColdWord, HotWord } from '../tables/account-table';
 import { endedUnderOldRules, furtherPostsOf, hasPostAfterEnd, statusOfHold } from '../tables/hold-status';
-import { type HoldStatus } from '../tables/hold-table';
+import { type HoldStatus, type VoidScope } from '../tables/hold-table';
 import { NoteKind, noteKey } from '../tables/note-table';
 import { type PagedRows } from '../containers/paged-rows';
 import { type KeyedUsage } from '../tables/spending-table';
@@ -68,6 +68,10 @@ export interface HoldCopy {
   /** See `HoldTable.isUsedUp` and `hasPostAfterEnd`. Older releases omit them. */
   readonly isUsedUp?: boolean;
   readonly hasPostAfterEnd?: boolean;
+  /** See `VoidScope` and `FurtherPosts`. Older releases omit them. */
+  readonly voidScope?: VoidScope;
+  readonly captured?: bigint;
+  readonly lateRest?: bigint | undefined;
   /** The number of the payment in SpendingTable, or 0, and its rows. */
   readonly payment: number;
   readonly spending: readonly KeyedUsage[];
@@ -118,6 +122,7 @@ export function copyTransfer(tables: Tables, row: number): TransferCopy {
   const [debit, credit, result] = [transfers.debit(row), transfers.credit(row), transfers.result(row) as ResultCode];
   const [number, amount] = [transfers.hold(row), transfers.amount(row)];
   const payment = number !== 0 && holds.isPending(number) ? holds.payment(number) : 0;
+  const posts = number === 0 ? undefined : furtherPostsOf(tables, row);
   const storesMoved =
     result === ResultCode.OK && (transfers.transferFlags(row) & (TransferFlag.BALANCING | TransferFlag.ADJUST)) !== 0;
   return {
@@ -134,7 +139,7 @@ export function copyTransfer(tables: Tables, row: number): TransferCopy {
     time: transfers.timestamp(row),
     labels: notes.find(NoteKind.TRANSFER_LABELS, noteKey(row)),
     hold:
-      number === 0
+      posts === undefined
         ? undefined
         : {
             number,
@@ -142,7 +147,10 @@ export function copyTransfer(tables: Tables, row: number): TransferCopy {
             status: statusOfHold(tables, number),
             expiresAt: holds.expiresAt(number),
             isResolver: holds.resolver(number) === row,
-            furtherPosts: furtherPostsOf(tables, row).count,
+            furtherPosts: posts.count,
+            captured: posts.captured,
+            lateRest: posts.lateRest,
+            voidScope: holds.voidScope(number),
             isUsedUp: holds.isUsedUp(number),
             hasPostAfterEnd: hasPostAfterEnd(tables, number, row),
             payment,

@@ -16,7 +16,6 @@ import {
 } from '../codecs/transfer-fields';
 import { compare128, copy128, fromBigInt128, isZero128, toBigInt128 } from '../codecs/words';
 import { ACCOUNT_CREDITS_FROZEN, ACCOUNT_DEBITS_FROZEN } from '../tables/account-table';
-import { storeLatePost } from '../tables/hold-status';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type Tables } from '../tables/tables';
 import {
@@ -339,8 +338,8 @@ export class TransferRules {
       if (fields.transactionSize === 0) tables.queueExpiry(plan.hold);
       return OutcomeFlag.HOLDS;
     }
-    if (plan.detail === LATE_POST_DETAIL && plan.hold !== 0) storeLatePost(tables, plan.hold, row);
-    else if (plan.detail === UNHELD_POST_DETAIL) holds.linkUnheldPost(row, plan);
+    if (plan.detail === LATE_POST_DETAIL && plan.hold !== 0) holds.linkLatePost(row, fields, plan);
+    else if (plan.detail === UNHELD_POST_DETAIL) holds.linkUnheldPost(row, fields, plan);
     else if ((fields.flags & RESOLVING_FLAGS) !== 0) {
       const flags = holds.apply(row, fields, plan, context);
       if (fields.timeout !== 0 && fields.transactionSize === 0) tables.queueExpiry(plan.hold);

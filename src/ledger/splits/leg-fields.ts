@@ -18,6 +18,7 @@ export function loadLeg(request: SplitFields, legs: readonly Leg[], record: Spli
   const { conditions, effectiveTime, order, ranges, userData } = request;
   const leg = legs[record.index] as Leg;
   fields.clear(request.source);
+  fields.isLeg = true;
   fields.id.setUuid(record.source, record.idStart);
   fields.group.set(request.id, ranges.id);
   fields.transactionIndex = record.index;

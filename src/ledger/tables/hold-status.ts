@@ -24,17 +24,28 @@ export interface FurtherPosts {
   readonly count: number;
   /** The row of the newest one, or -1. */
   readonly newest: number;
+  /** From rules version 7 on: the total of the posts that left the hold open. */
+  readonly captured: bigint;
+  /** From rules version 7 on: what the posts after the hold's end have left uncaptured, if all of them had `keep_rest`. */
+  readonly lateRest?: bigint | undefined;
 }
 
 /** @param pending the row of the pending transfer */
 export function furtherPostsOf({ notes }: Tables, pending: number): FurtherPosts {
-  const [count = 0, newest = -1] =
-    notes.find(NoteKind.FURTHER_POSTS, noteKey(pending))?.toString().split(' ').map(Number) ?? [];
-  return { count, newest };
+  const [count = 0, newest = -1, captured = 0, lateRest] =
+    notes.find(NoteKind.FURTHER_POSTS, noteKey(pending))?.toString().split(' ') ?? [];
+  return {
+    count: Number(count),
+    newest: Number(newest),
+    captured: BigInt(captured),
+    lateRest: lateRest === undefined ? undefined : BigInt(lateRest),
+  };
 }
 
-export function storeFurtherPosts({ notes }: Tables, pending: number, { count, newest }: FurtherPosts): void {
-  notes.add(NoteKind.FURTHER_POSTS, noteKey(pending), Buffer.from(`${count} ${newest}`));
+export function storeFurtherPosts({ notes }: Tables, pending: number, posts: FurtherPosts): void {
+  const { count, newest, captured, lateRest } = posts;
+  const amounts = lateRest !== undefined ? [captured, lateRest] : captured > 0n ? [captured] : [];
+  notes.add(NoteKind.FURTHER_POSTS, noteKey(pending), Buffer.from([count, newest, ...amounts].join(' ')));
 }
 
 /** Returns a number that grows with every post of a hold, and with nothing else. */
@@ -59,6 +70,12 @@ export function hasPostAfterEnd(tables: Tables, hold: number, pending: number): 
 export function isSettled(tables: Tables, hold: number, pending: number): boolean {
   const isPosted = statusOfHold(tables, hold) === HoldStatus.POSTED;
   return (isPosted && !tables.holds.isUsedUp(hold)) || hasPostAfterEnd(tables, hold, pending);
+}
+
+/** Returns what has not been captured of a hold, or undefined after a post without `keep_rest`. */
+export function uncapturedOf(tables: Tables, hold: number, pending: number): bigint | undefined {
+  if (isSettled(tables, hold, pending)) return furtherPostsOf(tables, pending).lateRest;
+  return tables.holds.isUsedUp(hold) ? 0n : tables.holds.amount(hold);
 }
 
 /**

@@ -6,6 +6,8 @@ export interface ModelLeg {
   readonly to: string;
   readonly whole: bigint;
   readonly left: bigint;
+  /** What is left and what has been captured. */
+  readonly reserved?: bigint;
 }
 
 export const sum = (amounts: readonly bigint[]): bigint => amounts.reduce((a, b) => a + b, 0n);
@@ -28,12 +30,13 @@ function outflow(accounts: readonly string[], legs: readonly ModelLeg[], amounts
 /** @param asked ignored if the order has a share */
 export function netDivision(
   legs: readonly ModelLeg[],
-  { action, share, inOrder }: FollowUp,
+  order: FollowUp,
   asked: bigint,
   mayExceed: boolean,
   isExcess: boolean,
   isSteady = false,
 ): bigint[] | string {
+  const { action, share, inOrder } = order;
   const [left, wholes] = [legs.map((leg) => leg.left), legs.map((leg) => leg.whole)];
   if (share === undefined && asked === sum(left) && !mayExceed) return left;
   const payers = [...new Set(legs.map(({ from }) => from))].filter((name) => outflow([name], legs, wholes) > 0n);
@@ -46,6 +49,11 @@ export function netDivision(
   const amount = share === undefined ? asked : (net * above) / below;
   if (amount === 0n) return 'amount_not_divisible';
   if (amount > net && !mayExceed) return `${action === 'reverse' ? 'reversed' : 'pending'}_transfer_amount_exceeded`;
+  if (amount > net && legs.some((leg) => (leg.reserved ?? leg.left) !== leg.left)) {
+    const reserved = legs.map((leg) => ({ ...leg, left: leg.reserved! }));
+    const excess = netDivision(reserved, order, amount - net, true, true, isSteady);
+    if (typeof excess !== 'string') return excess.map((part, i) => part + left[i]!);
+  }
   if (legs.some(({ to }) => legs.some(({ from }) => from === to)))
     return inOrder && payers.length > 1 ? 'amount_not_divisible' : rounded(legs, payers, amount, net, isSteady);
   if (!inOrder) return divided(amount, left);

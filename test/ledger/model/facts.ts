@@ -143,6 +143,13 @@ export interface ModelHold {
   isSettled: boolean;
   /** Whether a post or void with `keep_rest` has ended the hold. */
   isUsedUp?: boolean;
+  /** Whether a request for its whole transaction has voided the hold, under rules version 7. */
+  isVoidedWithAll?: boolean;
+  /** Whether any post lacked `keep_rest`, or ended the hold under older rules. */
+  hasFinalPost?: boolean;
+  /** What posts have moved under rules version 7 while the hold stayed open, and after its end. */
+  captured?: bigint;
+  capturedLate?: bigint;
 }
 
 export interface ModelTransaction {

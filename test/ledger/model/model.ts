@@ -312,6 +312,15 @@ export class Model {
   }
 
   /** Changes or ends a hold, and returns the amount that is moved. */
+  private notePost(hold: ModelHold, keepsRest: boolean, amount: bigint): void {
+    const [isLate, hasRules7] = [hold.status !== 'pending', this.rulesVersion >= 7];
+    const staysOpen = !isLate && keepsRest && amount < hold.amount;
+    hold.hasFinalPost ||= !keepsRest || (!staysOpen && !hasRules7);
+    hold.isSettled = isLate || hold.hasFinalPost;
+    if (isLate) hold.capturedLate = (hold.capturedLate ?? 0n) + amount;
+    else if (staysOpen && hasRules7) hold.captured = (hold.captured ?? 0n) + amount;
+  }
+
   private changeHold({ kind, keepRest, timeoutMs }: Content, hold: ModelHold, outcome: ModelOutcome): bigint {
     const { amount } = outcome;
     const before = hold.amount;
@@ -365,6 +374,10 @@ export class Model {
     if (typeof transfers !== 'string' && transfers.length > 0) {
       const outcomes = this.group({ id, index: 0, size: transfers.length }, transfers);
       if (groups.has(keyOf(id))) splits.set(keyOf(id), { ...asked, result: transfers });
+      if (!known && this.rulesVersion >= 7 && outcomes[0]!.result === 'ok')
+        for (const leg of transfers)
+          if (leg.kind === 'refer' && leg.action === 'void' && !leg.amount)
+            this.facts.holdOf.get(keyOf(leg.to))!.isVoidedWithAll = true;
       return outcomes;
     }
     let result = typeof transfers === 'string' ? transfers : 'ok';
@@ -387,7 +400,7 @@ export class Model {
     const outcome = this.answer('ok', amount);
     let moved = amount;
     const posted = content.kind === 'post' ? this.facts.holdOf.get(content.to) : undefined;
-    if (posted) posted.isSettled = posted.status !== 'pending' || !content.keepRest;
+    if (posted) this.notePost(posted, content.keepRest, amount);
     const payment = paymentOf(debit, content.id, content.transaction);
     if (hold?.status !== 'pending') spend(debit, payment, 0n, amount, this.time);
     if (content.kind === 'pending') {

@@ -11,7 +11,7 @@ import { TransferFlag } from '../../../src/ledger/codecs/transfer-fields';
 import { availableOf } from './conditions';
 import { readDecimal, toMinor } from './decimals';
 import { divided, least, netDivision, sum } from './division';
-import { type Facts, keyOf, type ModelLedger } from './facts';
+import { type Facts, type ModelHold, keyOf, type ModelLedger } from './facts';
 import { emptyAccount, find, missingAccountError } from './transfers';
 
 type AnyTransfer = TransferCommand | ReferringCommand;
@@ -137,6 +137,27 @@ function leftOf(facts: Facts, action: FollowUp['action'], { id }: Target, time: 
   return hold.expiresAt <= time ? [0n, 'pending_transfer_expired'] : [hold.amount, ''];
 }
 
+/** What a forced post divides under rules version 7. */
+function forcedBasis(holds: (ModelHold | undefined)[], firstHeld: bigint[], hasEnded: boolean, hasAmount: boolean) {
+  const all = holds.filter((hold) => hold !== undefined);
+  if (hasEnded && all.some((hold) => (hasAmount ? hold.hasFinalPost : hold.isSettled)))
+    return { left: firstHeld, isExcess: true };
+  const isVoidedAlone = (hold: ModelHold) => hold.status === 'voided' && !hold.isVoidedWithAll;
+  const counts = (hold?: ModelHold) =>
+    hold && !hold.hasFinalPost && (!isVoidedAlone(hold) || hold.isUsedUp || all.every(isVoidedAlone));
+  const each = (amountOf: (hold: ModelHold, i: number) => bigint) =>
+    holds.map((hold, i) => (counts(hold) ? amountOf(hold!, i) : 0n));
+  const left = each(({ isUsedUp, amount, capturedLate = 0n }) =>
+    isUsedUp ? 0n : amount - least(amount, capturedLate),
+  );
+  const reserved = each(
+    ({ isUsedUp, status, amount, captured = 0n }) => captured + (isUsedUp && status === 'voided' ? 0n : amount),
+  );
+  if (sum(left) > 0n) return { left, reserved, isExcess: false };
+  const isExcess = all.some((hold) => hold.status === 'posted' || hold.isSettled);
+  return { left: each((hold, i) => (hasAmount ? firstHeld[i]! : hold.amount)), isExcess };
+}
+
 function legsOfFollowUp(facts: Facts, request: SplitRequest, order: FollowUp, time: number): Leg[] | string {
   const { action, keepRest, targets, share } = order;
   const stored = targets.map(({ id }) => facts.transfers.get(keyOf(id)));
@@ -151,17 +172,16 @@ function legsOfFollowUp(facts: Facts, request: SplitRequest, order: FollowUp, ti
   let left = states.map(([amount]) => amount);
   const hasEnded = hasRules6 && isForcedPost && left.every((amount, i) => amount === 0n || isLate[i]);
   const holds = targets.map(({ id }) => facts.holdOf.get(keyOf(id)));
-  const takesUncaptured = hasEnded && hasRules7 && request.amount === undefined;
-  const isExcess = takesUncaptured
-    ? holds.some((hold) => hold?.isSettled)
-    : hasEnded && states.some(([, why]) => why.endsWith('already_posted'));
+  const wholes = stored.map((one) =>
+    action === 'reverse' ? one!.moved : one!.outcome.effect === 'held' ? one!.outcome.amount : 0n,
+  );
+  const firstHeld = wholes.map((amount, i) => (holds[i] ? amount : 0n));
+  const forced =
+    isForcedPost && hasRules7 ? forcedBasis(holds, firstHeld, hasEnded, request.amount !== undefined) : undefined;
+  const isExcess = forced?.isExcess ?? (hasEnded && states.some(([, why]) => why.endsWith('already_posted')));
   if (isExcess && request.amount === undefined) return 'pending_transfer_already_posted';
-  if (isExcess || (hasEnded && sum(left) === 0n)) {
-    left = takesUncaptured
-      ? holds.map((hold) => (hold?.status === 'voided' && !hold.isUsedUp ? hold.amount : 0n))
-      : stored.map((one) => (one!.content.kind === 'pending' ? one!.outcome.amount : 0n));
-    isLate.fill(true);
-  }
+  const isOpen = left.map((amount, i) => amount > 0n && !isLate[i]);
+  left = forced?.left ?? (isExcess || (hasEnded && sum(left) === 0n) ? firstHeld : left);
   if (action === 'post' && states.some(([, why]) => why === 'pending_transfer_expired'))
     return 'pending_transfer_expired';
   if (!hasRules6 && isForcedPost && isLate.includes(true) && states.some(([, why]) => why.endsWith('already_posted')))
@@ -169,24 +189,21 @@ function legsOfFollowUp(facts: Facts, request: SplitRequest, order: FollowUp, ti
   if (sum(left) === 0n) return states[0]![1];
   const amount = request.amount === undefined ? sum(left) : minorIn(stored[0]!.ledger!, request.amount);
   const numbers = [...new Set(targets.map(({ leg }) => leg))].sort((a, b) => a - b);
-  const wholes = stored.map((one) =>
-    action === 'reverse' ? one!.moved : one!.outcome.effect === 'held' ? one!.outcome.amount : 0n,
-  );
   const originals = numbers.map((number) => {
     const own = (_: unknown, i: number): boolean => targets[i]!.leg === number;
     const { debit, credit } = stored.find(own)!;
     // The older rules divide the gross total, as if no account passed money on.
     const [from, to] = hasRules6 ? [debit!.name, credit!.name] : ['payers', 'payees'];
-    return { from, to, left: sum(left.filter(own)), whole: sum(wholes.filter(own)) };
+    return {
+      from,
+      to,
+      left: sum(left.filter(own)),
+      whole: sum(wholes.filter(own)),
+      reserved: sum((forced?.reserved ?? left).filter(own)),
+    };
   });
-  const shares = netDivision(
-    originals,
-    order,
-    amount,
-    isForcedPost && request.amount !== undefined,
-    isExcess,
-    hasRules7,
-  );
+  const mayExceed = isForcedPost && request.amount !== undefined;
+  const shares = netDivision(originals, order, amount, mayExceed, isExcess, hasRules7);
   if (typeof shares === 'string') return shares;
   const takesAll = (request.amount ?? share) === undefined || (hasRules7 && sum(shares) === sum(left));
   const legs = targets.flatMap(({ id: to, leg, debit, credit }, i): Leg[] => {
@@ -195,7 +212,7 @@ function legsOfFollowUp(facts: Facts, request: SplitRequest, order: FollowUp, ti
     shares[numbers.indexOf(leg)]! -= minor;
     const refer = { kind: 'refer', to, debit: { name: debit }, credit: { name: credit } } as const;
     const releasesAll = action === 'post' ? minor === 0n && !keepRest : action === 'void' && takesAll;
-    if (releasesAll && left[i]! > 0n && !isLate[i]) return [{ ...refer, action: 'void', amount: undefined }];
+    if (releasesAll && isOpen[i]) return [{ ...refer, action: 'void', amount: undefined }];
     return minor > 0n ? [{ ...refer, action, amount: { minor }, keepRest: keepRest || action === 'void' }] : [];
   });
   return action === 'reverse' ? inOrderOfReversal(legs, targets, hasRules7) : legs;
