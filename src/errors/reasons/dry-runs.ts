@@ -13,7 +13,7 @@ export const DRY_RUN_REASONS = {
   ],
   DRY_RUN_TOO_WIDE: [
     'FAILED_PRECONDITION',
-    'Before rules version 5, a node that lacks partitions dry-runs at most 50 transfers or transactions that may cross partitions.',
+    'Until the cluster has finished its upgrade, a node that lacks partitions dry-runs at most 50 transfers or transactions that may cross partitions.',
     'Use `DryRunStream`, as the client does if it is permitted to, or fewer transfers.',
   ],
   DRY_RUN_IDLE: [
