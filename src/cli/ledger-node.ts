@@ -9,6 +9,8 @@ import type * as Run from '../node/run';
 import { programVersion } from '../node/version';
 import { optimiseEarly } from '../platform/tuning/early-optimisation';
 import { ExitCode, failureOf, redactUsage } from './failure';
+import { useGroupedHelp } from './grouped-help';
+import { NODE_HELP } from './node-help';
 import { onStdoutClosed, reportUncaughtErrors, retryPartialStdoutWrites } from './process-end';
 
 const GOSSIP_KEY_BYTES = 32;
@@ -48,18 +50,17 @@ function buildProgram(): Command {
     .configureOutput({ writeErr: () => undefined })
     .option(
       '--config-file <FILE>',
-      'YAML file whose keys are the options below, without the leading dashes (LEDGER_NODE_CONFIG_FILE)',
+      'YAML file whose keys are the other options, without the leading dashes (LEDGER_NODE_CONFIG_FILE)',
     );
   for (const option of OPTIONS) {
     const flags = option.kind === 'switch' ? `--${option.name}` : `--${option.name} <${option.placeholder ?? 'VALUE'}>`;
     const defaultNote = option.default === undefined ? '' : ` (default: ${option.default})`;
-    const notImplementedNote = option.notImplemented === undefined ? '' : ' [not built yet: refused]';
-    program.option(flags, `${option.help}${defaultNote}${notImplementedNote}`);
+    program.option(flags, `${option.help}${defaultNote}`);
   }
   program.addHelpText(
     'after',
     `\nEvery option can be an environment variable (${environmentName('node-name')} for --node-name) or a key of the configuration file;\n` +
-      'flags override environment variables, which override the file.',
+      'flags override environment variables, which override the file. For the options of a command, run: ledger-node COMMAND --help',
   );
   program
     .command('keygen')
@@ -106,6 +107,7 @@ async function main(): Promise<void> {
   onStdoutClosed(() => process.exit());
   const program = buildProgram();
   await addCommands(program, process.argv.slice(2));
+  useGroupedHelp(program, NODE_HELP);
   program.action(async () => {
     const config = configOf(program);
     // Load the node's code lazily, so that it does not slow down usage errors and other commands. This uses require()

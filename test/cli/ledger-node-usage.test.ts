@@ -2,6 +2,8 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import packageJson from '../../package.json';
+import { NODE_HELP } from '../../src/cli/node-help';
+import { helpNames } from '../support/help-entries';
 import { runCommand, type Surroundings } from './node-command';
 
 describe('ledger-node with invalid usage', () => {
@@ -72,7 +74,7 @@ describe('ledger-node with invalid usage', () => {
     ['--dedup-age 1ms', '--dedup-age: "1ms" is out of range'],
     ['--refusal-quota 0', '--refusal-quota: "0" would refuse every caller'],
     ['--refusal-quota many', '--refusal-quota: "many" is not a whole number'],
-    ['--remove-failed-after 1h', '--remove-failed-after: removing failed members is not built yet'],
+    ['--remove-failed-after 1h', '--remove-failed-after: a failed member stays a member'],
   ])('an unimplemented option is refused instead of ignored: %s', async (line, why) => {
     expect(await refusalOf(line.startsWith('--') ? `--bootstrap ${line}` : line)).toContain(why);
   });
@@ -121,7 +123,9 @@ describe('ledger-node informational commands', () => {
       expect(stdout).toContain(text);
     }
     expect(stdout.replaceAll(/\s+/g, ' ')).toContain('clients (gRPC) and peers, on one port (default: 127.0.0.1:8300)');
-    expect(stdout.replaceAll(/\s+/g, ' ')).toMatch(/--remove-failed-after <DURATION> .*\[not built yet: refused\]/);
+    expect(stdout.replaceAll(/\s+/g, ' ')).toMatch(/--remove-failed-after <DURATION> always refused/);
+    expect(helpNames(stdout)).toEqual([...new Set(Object.values(NODE_HELP.sections).flat())]);
+    expect(helpNames(stdout)[0]).toBe('--dev');
   });
 
   test('keygen gives a new key of 32 bytes each time', async () => {

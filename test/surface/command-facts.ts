@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { Readable, Writable } from 'node:stream';
 import { promisify } from 'node:util';
 import { runLedger } from '../../src/cli/ledger/program';
+import { helpEntries, subcommandsIn } from '../support/help-entries';
 
 type Help = (words: readonly string[]) => Promise<string>;
 
@@ -37,19 +38,12 @@ async function ledgerHelp(words: readonly string[]): Promise<string> {
 async function factsOf(program: string, words: readonly string[], help: Help): Promise<string[]> {
   const text = await help(words);
   const command = [program, ...words].join(' ');
-  const terms = (heading: string) => {
-    const section = text.split('\n\n').find((part) => part.startsWith(`${heading}:\n`)) ?? '';
-    return [...section.matchAll(/^ {2}(\S.*?)(?: {2}|$)/gm)].map(([, term]) => term!);
-  };
   const usage = text.split('\n')[0]!.replaceAll(/ \[(options|command)\]/g, '');
   const facts = [command, ...(usage.match(/[<[].*?[>\]]/g) ?? []).map((_, i) => `${command} takes argument ${i + 1}`)];
-  for (const term of terms('Options')) {
+  for (const term of helpEntries(text).filter((entry) => entry.startsWith('-'))) {
     const value = /[<[]/.test(term) ? ' VALUE' : '';
     for (const flag of term.replace(/ [<[].*/, '').split(', ')) facts.push(`${command} ${flag}${value}`);
   }
-  for (const term of terms('Commands')) {
-    const name = term.split(/[ |]/)[0]!;
-    if (name !== 'help') facts.push(...(await factsOf(program, [...words, name], help)));
-  }
+  for (const name of subcommandsIn(text)) facts.push(...(await factsOf(program, [...words, name], help)));
   return facts;
 }

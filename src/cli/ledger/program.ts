@@ -5,6 +5,7 @@ import { addEventsCommand } from './commands/events';
 import { addReportCommands } from './commands/reports';
 
 import { ExitCode, failureOf, redactUsage } from '../failure';
+import { useGroupedHelp } from '../grouped-help';
 import { addAccountCommands } from './commands/accounts';
 import { addBenchCommand } from './commands/bench';
 import { addClusterCommands } from './commands/cluster';
@@ -16,6 +17,7 @@ import { addTransferCommands } from './commands/kinds-of-transfers';
 import { addAuditCommand } from './commands/audit';
 import { addHealthCommand } from './commands/health';
 import { addHistoryCommands } from './commands/history';
+import { addLookupCommand } from './commands/lookup';
 import { addPolicyCommands } from './commands/policy';
 import { addProofCommands } from './commands/proofs';
 import { addRecordCommands } from './commands/records';
@@ -30,6 +32,7 @@ import { addTokenCommands } from './commands/tokens';
 import { addTopCommand } from './commands/top';
 import { addWatchCommand } from './commands/watch';
 import { addWebhookCommands } from './commands/webhooks';
+import { LEDGER_HELP } from './help';
 import { addGlobalOptions, rejectUnsupportedCsv, Session } from './session';
 import { type Terminal } from './terminal';
 import { warnOfZones, zonesOfFlags } from './zone-warnings';
@@ -63,7 +66,8 @@ function buildProgram(terminal: Terminal): Command {
       // `runLedger` reports the error in one line.
       writeErr: () => undefined,
     })
-    .addHelpText('after', '\nExit status: 0 success, 1 refused by the ledger, 2 usage error, 3 cluster unreachable.');
+    .addHelpText('after', '\nFor the options of a command, run: ledger COMMAND --help')
+    .addHelpText('after', 'Exit status: 0 success, 1 refused by the ledger, 2 usage error, 3 cluster unreachable.');
   addGlobalOptions(program);
   program.hook('preAction', (_, command) => rejectUnsupportedCsv(program, command));
   program.hook('preAction', (_, command) => warnOfZones(terminal, zonesOfFlags(command.opts())));
@@ -75,6 +79,7 @@ function buildProgram(terminal: Terminal): Command {
   addSignupCommand(program, session);
   addAccountCommands(program, session);
   addTransferCommands(program, session);
+  addLookupCommand(program, session);
   addHistoryCommands(program, session);
   addReportCommands(program, session);
   addAccountingCommands(program, session);
@@ -96,6 +101,7 @@ function buildProgram(terminal: Terminal): Command {
   addWebhookCommands(program, session);
   addCompletionCommands(program, session);
   addShellCommand(program, terminal, runLedger);
+  useGroupedHelp(program, LEDGER_HELP);
   return program;
 }
 

@@ -12,7 +12,7 @@ export interface OptionSpec {
   readonly placeholder?: string;
   readonly default?: string;
   readonly help: string;
-  /** If set, the option is not implemented yet, and is rejected with this message. */
+  /** If set, the option is rejected with this message. */
   readonly notImplemented?: string;
 }
 
@@ -91,9 +91,14 @@ export const OPTIONS: readonly OptionSpec[] = [
   ...LIMIT_OPTIONS,
   valueOption('election-timeout', 'MIN-MAX', 'randomised election timeout', { default: '300ms-600ms' }),
   valueOption('heartbeat-interval', 'DURATION', 'heartbeat of the leader', { default: '75ms' }),
-  valueOption('remove-failed-after', 'DURATION', 'remove a failed member after this long (default: never)', {
-    notImplemented: 'removing failed members is not built yet; a failed member stays a member',
-  }),
+  valueOption(
+    'remove-failed-after',
+    'DURATION',
+    'always refused; use --replace-failed-after or "ledger member remove"',
+    {
+      notImplemented: 'a failed member stays a member until you run "ledger member remove"',
+    },
+  ),
   valueOption('encrypt-key-file', 'FILE', 'gossip keyring: base64 keys of 32 bytes, one per line; the first encrypts'),
   valueOption('server-tls-cert-file', 'FILE', 'certificate of this node for clients; PEM'),
   valueOption('server-tls-key-file', 'FILE', 'its private key'),

@@ -4,6 +4,7 @@ import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type GuardedCluster, guardedCluster, type Subject } from '../../client/guarded-cluster';
+import { subcommandsIn } from '../../support/help-entries';
 import { type CommandResult, ledger } from './run-command';
 
 const PUBLIC_KEY = Buffer.alloc(32).toString('base64');
@@ -166,10 +167,9 @@ async function run(who: Subject | undefined, ...args: string[]): Promise<Command
 /** Returns the runnable subcommands of a command, as listed in its help. */
 async function commandsOf(...parents: string[]): Promise<string[]> {
   const { stdout } = await ledger([...parents, '--help']);
-  const [, list] = stdout.split('\nCommands:\n');
-  if (list === undefined || !stdout.startsWith(`Usage: ${['ledger', ...parents].join(' ')} `))
+  const names = subcommandsIn(stdout);
+  if (names.length === 0 || !stdout.startsWith(`Usage: ${['ledger', ...parents].join(' ')} `))
     return [parents.join(' ')];
-  const names = [...list.matchAll(/^ {2}([a-z][\w-]*)/gm)].map(([, name]) => name!).filter((name) => name !== 'help');
   return (await Promise.all(names.map((name) => commandsOf(...parents, name)))).flat();
 }
 

@@ -207,3 +207,34 @@ test('lookup pages through the reversals of a transfer', async () => {
   const option = /--page-token \S+/.exec(stdout + stderr)![0];
   expect(await runJson(`lookup seed ${option}`)).toMatchObject({ reversedBy: ['r1'] });
 });
+
+describe('lookup of a transaction', () => {
+  beforeEach(async () => {
+    expect(await run('send 4 --id sale --from funds --to Alice=25% --to Bob=remaining')).toMatchObject({ exitCode: 0 });
+  });
+
+  test.each(['table', 'json'])('prints the same %s as lookup-transaction', async (format) => {
+    const { stdout } = await run(`lookup-transaction sale --output ${format}`);
+    expect(stdout).toContain('3.00');
+    expect(await run(`lookup sale --output ${format}`)).toMatchObject({ exitCode: 0, stdout, stderr: '' });
+  });
+
+  test('prints one table as CSV', async () => {
+    expect((await run('lookup sale --output csv')).stdout.trim().split('\n')).toEqual([
+      'id,from,to,amount,held,posted,reversed',
+      matching(',funds,Alice,1.00,'),
+      matching(',funds,Bob,3.00,'),
+    ]);
+  });
+
+  test('prefers a transfer with the same id', async () => {
+    expect(await run('transfer funds Bob 7 --id sale')).toMatchObject({ exitCode: 0 });
+    expect(await runJson('lookup sale')).toMatchObject({ creditAccount: 'Bob', amount: '7.00' });
+  });
+});
+
+test('the examples in the help work', async () => {
+  const examples = [...(await run('--help')).stdout.matchAll(/^ {2}ledger (.*)/gm)];
+  for (const [, args] of examples) expect(await run(args!)).toMatchObject({ exitCode: 0 });
+  expect(await runJson('balance alice')).toMatchObject({ posted: '25.00' });
+});

@@ -1,3 +1,5 @@
+import { LEDGER_HELP } from '../../../src/cli/ledger/help';
+import { helpNames } from '../../support/help-entries';
 import { ledger, matching } from './run-command';
 
 async function usage(args: string): Promise<string> {
@@ -110,6 +112,18 @@ describe('help', () => {
       expect(stdout).toContain(`\n  ${name}`);
     }
     expect(stdout).toContain('Exit status');
+  });
+
+  test('has each command and option in exactly one section, with payments first', async () => {
+    const names = helpNames((await ledger(['--help'])).stdout);
+    expect(names).toEqual([...new Set(Object.values(LEDGER_HELP.sections).flat())]);
+    expect(names.slice(0, 8)).toEqual(expect.arrayContaining(['transfer', 'send', 'balance']));
+  });
+
+  test('of a command describes only that command', async () => {
+    const { stdout } = await ledger(['help', 'transfer']);
+    expect(stdout).toContain('the account that pays');
+    expect(stdout).not.toContain('Examples:');
   });
 
   test('includes the version', async () => {

@@ -93,7 +93,7 @@ function addTransactionCommands(program: Command, session: () => Session): void 
       .description('show a transaction, and how much is on hold, posted and reversed')
       .argument('<id>'),
   ).action((id: string, options: LookupOptions) =>
-    printTransaction(session(), (client) => client.getTransaction(id, lookupOptionsOf(options))),
+    showTransaction(session(), (client) => client.getTransaction(id, lookupOptionsOf(options))),
   );
   program
     .command('label-transaction')
@@ -103,7 +103,7 @@ function addTransactionCommands(program: Command, session: () => Session): void 
     .option('--delete <key...>', 'labels to delete')
     .action((id: string, pairs: string[], options: { readonly delete?: string[] }) => {
       const change = labelChangeOf(pairs, options.delete);
-      return printTransaction(session(), (client) => client.labelTransaction(id, change));
+      return showTransaction(session(), (client) => client.labelTransaction(id, change));
     });
   for (const action of ['post', 'void', 'reverse'] as const) {
     const command = program
@@ -207,29 +207,34 @@ async function runFlow(
   );
 }
 
-async function printTransaction(
+async function showTransaction(
   session: Session,
   call: (client: LedgerClient) => Promise<TransactionView>,
 ): Promise<void> {
-  const { output } = session;
-  const { position, ...transactionView } = await session.withClient(call);
+  printTransaction(session, await session.withClient(call));
+}
+
+export function printTransaction({ output }: Session, { position, ...transactionView }: TransactionView): void {
   const transfers = transactionView.transfers.map((leg) => ({
     ...leg,
     hold: leg.hold ?? null,
     metadata: leg.metadata.toString('base64'),
   }));
   if (output.json) return output.document({ ...transactionView, transfers, asOf: position });
-  output.record({}, [
-    ['id', transactionView.id],
-    ['result', transactionView.result],
-    ['held', amountCell(transactionView.held)],
-    ['posted', amountCell(transactionView.posted)],
-    ['reversed', amountCell(transactionView.reversed)],
-    ...netRows(transactionView),
-    ...labelRows(transactionView.labels),
-    ['time', timeText(transactionView.timestamp)],
-  ]);
-  output.line('');
+  // A CSV file has only one table, so it gets only the transfers.
+  if (output.format !== 'csv') {
+    output.record({}, [
+      ['id', transactionView.id],
+      ['result', transactionView.result],
+      ['held', amountCell(transactionView.held)],
+      ['posted', amountCell(transactionView.posted)],
+      ['reversed', amountCell(transactionView.reversed)],
+      ...netRows(transactionView),
+      ...labelRows(transactionView.labels),
+      ['time', timeText(transactionView.timestamp)],
+    ]);
+    output.line('');
+  }
   output.list(
     {},
     ['id', 'from', 'to', 'amount', 'held', 'posted', 'reversed'],

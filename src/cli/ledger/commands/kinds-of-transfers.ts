@@ -1,8 +1,7 @@
-/** The `transfer`, `hold`, `post`, `void`, `adjust`, `reverse`, `lookup` and `label` commands. */
+/** The `transfer`, `hold`, `post`, `void`, `adjust`, `reverse` and `label` commands. */
 import { type Command } from 'commander';
 import { type ReadPosition, type TransferInput, type TransferView } from '../../../client';
 import { durationMs } from '../arguments';
-import { addLookupOptions, type LookupOptions, lookupOptionsOf } from '../lookup-options';
 import { type Cell, timeText } from '../output';
 import { type Session } from '../session';
 import { UsageError } from '../terminal';
@@ -40,9 +39,6 @@ export type TransferSubmitter = (transfer: TransferInput, options: CommonOptions
 
 export function addTransferCommands(program: Command, session: () => Session): void {
   addTransferKinds(program, (transfer, options) => send(session(), transfer, options));
-  addLookupOptions(program.command('lookup').description('show a transfer and its state').argument('<id>'))
-    .option('--page-token <token>', 'continue after the page that printed this token')
-    .action((id: string, options: LookupOptions) => lookup(session(), id, options));
   program
     .command('label')
     .description('set and delete labels of a transfer')
@@ -154,12 +150,10 @@ export function optionalAmount(amount: string | undefined): { readonly amount?: 
   return amount === undefined ? {} : { amount };
 }
 
-async function lookup(session: Session, id: string, options: LookupOptions): Promise<void> {
-  const lookupOptions = lookupOptionsOf(options);
-  printTransfer(session, await session.withClient((client) => client.getTransfer(id, lookupOptions)));
-}
-
-function printTransfer(session: Session, transferView: TransferView & { readonly position: ReadPosition }): void {
+export function printTransfer(
+  session: Session,
+  transferView: TransferView & { readonly position: ReadPosition },
+): void {
   // The transfer has its own `offset` field, so the log position at which it was read is nested under `asOf`.
   const { position, ...transfer } = transferView;
   const { hold = null, metadata } = transfer;
