@@ -310,7 +310,7 @@ const READ_ERRORS: Readonly<Record<ReadFailure, Reason>> = {
  */
 export async function readProjection(
   projection: NodeProjection | undefined,
-  { sql, parameters = [], maxRows, signal }: RowsRequest,
+  { sql, parameters = [], maxRows, isUserStatement, signal }: RowsRequest,
   positions: readonly GroupPosition[],
   totalMs: number,
 ): Promise<RowsResult> {
@@ -321,7 +321,7 @@ export async function readProjection(
   try {
     await projection.waitForPositions(positions, totalMs);
     const timeoutMs = Math.max(1, deadline - performance.now());
-    return await projection.read({ sql, parameters, maxRows, timeoutMs, positions }, signal);
+    return await projection.read({ sql, parameters, maxRows, isUserStatement, timeoutMs, positions }, signal);
   } catch (error) {
     if (!(error instanceof ReadRefusedError)) throw error;
     const lag = error.reason === 'unavailable' ? projection.describeLag(positions) : '';

@@ -8,6 +8,8 @@ export interface ReadRequest {
   readonly parameters: readonly (string | null)[];
   /** Maximum number of rows to return. */
   readonly maxRows: number;
+  /** Lets row security filter the result, as a user expects. The node's own statements fail instead. */
+  readonly isUserStatement?: boolean | undefined;
   /** The statement is cancelled after this time. */
   readonly timeoutMs: number;
   /** The Raft index that the rows of each listed partition must have reached. */
@@ -107,7 +109,7 @@ class RollbackWithResult extends Error {
 
 async function executeRead(
   transaction: Transaction,
-  { sql, parameters, maxRows, timeoutMs, positions }: ReadRequest,
+  { sql, parameters, maxRows, timeoutMs, positions, isUserStatement }: ReadRequest,
   { deadline, signal, isOnServer }: ReadLimits,
 ): Promise<ReadResult> {
   // Use a single snapshot, so that the reported checkpoint matches the rows.
@@ -116,6 +118,7 @@ async function executeRead(
   if (isOnServer) await transaction.query(`SET LOCAL statement_timeout = ${Math.max(1, Math.ceil(timeoutMs))}`);
   await transaction.query('SET LOCAL search_path = ledger, pg_catalog');
   const checkpoint = await readCheckpoints(transaction, positions);
+  if (isUserStatement && isOnServer) await transaction.query('SET LOCAL row_security = on');
   if (signal.aborted) throw readCancelledError();
   if (performance.now() >= deadline) throw readTimeoutError(timeoutMs);
   const cursor = NON_CURSOR_STATEMENT.test(sql) ? undefined : CURSOR_NAME;

@@ -1,5 +1,7 @@
 import { Client } from 'pg';
 import { type Database } from '../../src/projection/database';
+import { ServerHistory } from '../../src/projection/history/server-history';
+import { ServerReadService } from '../../src/projection/read-service';
 import { rebuild } from '../../src/projection/rebuild';
 import { migrate } from '../../src/projection/schema/migrate';
 import { NamedSchema } from '../../src/projection/schema/named-schema';
@@ -141,4 +143,29 @@ test('functions keep their own security and settings when they are replaced', as
   await database.script(`COMMENT ON SCHEMA ledger IS 'All partitions of the ledger, version 16'`);
   await createUnionViews(database, 2);
   for (const name of ['ledger.balance_at', 'ledger.balance_before']) expect(await settingsOf(name)).toEqual(defined);
+});
+
+test("forced row security fails the node's own reads, and filters a user's statement", async () => {
+  await project(historyOf('ann', 'bob'));
+  await addPolicy();
+  await database.script(`
+    CREATE ROLE node LOGIN PASSWORD 'node' IN ROLE pg_read_all_data;
+    ALTER TABLE ledger.transfers OWNER TO node, FORCE ROW LEVEL SECURITY`);
+  const url = Object.assign(new URL(place.server!.url), { username: 'node', password: 'node' }).href;
+  const [history, reads] = [new ServerHistory(url), new ServerReadService(url)];
+  const sql = 'SELECT id FROM ledger.transfers';
+  const request = { sql, parameters: [], maxRows: 10, timeoutMs: 60_000 };
+  const ownReads = [
+    () => history.rows({ name: 'ids', sql }, []),
+    () => history.scan(sql, []),
+    async () => (await reads.read(request)).rows,
+  ];
+  try {
+    expect((await reads.read({ ...request, isUserStatement: true })).rows).toEqual([['ann']]);
+    for (const read of ownReads) await expect(read()).rejects.toThrow('row-level security');
+    await database.script('ALTER TABLE ledger.transfers NO FORCE ROW LEVEL SECURITY');
+    for (const read of ownReads) expect(await read()).toHaveLength(2);
+  } finally {
+    await Promise.all([history.close(), reads.close()]);
+  }
 });

@@ -104,7 +104,7 @@ async function sql(
     throw invalid('statement', 'SQL_REFUSED', 'A statement cannot contain a NUL character.');
   const parameters = request.parameters.map(({ is_null: isNull, text }) => (isNull ? null : text));
   const pendingRows = node.ledger.readRows(
-    { sql: statement, parameters, maxRows, ...(signal && { signal }) },
+    { sql: statement, parameters, maxRows, isUserStatement: true, ...(signal && { signal }) },
     token,
     remainingWorkMs(budget),
   );

@@ -34,6 +34,8 @@ const SETTINGS: Settings = {
   synchronous_commit: 'off',
   statement_timeout: '0',
   lock_timeout: '0',
+  // A statement fails if a policy applies to it. Otherwise hidden rows would give wrong balances and seals.
+  row_security: 'off',
   idle_in_transaction_session_timeout: '60s',
 };
 /** Transaction timeout settings, each with the first server version that supports it. */
