@@ -16,6 +16,8 @@ export interface Finding {
   /** Inclusive range of the log entries that are damaged, missing or truncated. */
   readonly fromIndex?: number;
   readonly toIndex?: number;
+  /** Marks a seal that contradicts the transfers. Every copy of the log has it, so no other copy can repair it. */
+  readonly isWrongSeal?: boolean;
 }
 
 export type OnFinding = (finding: Finding) => void;

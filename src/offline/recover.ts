@@ -58,8 +58,9 @@ export async function recover(options: RecoverOptions): Promise<RecoveryResult |
     const { header, expectedBytes, choices: logs } = source;
     if (!(await options.confirm(header, logs))) return undefined;
     const { nodeName, clusterId: oldClusterId } = header;
+    const copy = isCopy(oldClusterId);
     const restored = await createVerifiedDirectory(
-      { source, dataDir: directory, nodeName, files, onProgress, expectedBytes, copy: isCopy(oldClusterId) },
+      { source, dataDir: directory, nodeName, files, onProgress, expectedBytes, copy, keepsWrongSeals: true },
       temporary,
     );
     await copyProjection(files, directory, temporary);

@@ -23,6 +23,11 @@ export interface RestoreOptions {
   readonly onProgress: OnProgress;
   /** The approximate size of the source; 0 if unknown. */
   readonly expectedBytes: number;
+  /**
+   * Reports a wrong seal in the result instead of failing. Set this only if the source's log is copied unchanged, because
+   * in a rewritten log, a mismatch may mean that the rewriting has changed a closed period.
+   */
+  readonly keepsWrongSeals?: boolean;
   /** Checks the restored directory. If this function throws, the directory is removed. */
   readonly check?: (verified: VerifyReport) => void;
 }
@@ -31,6 +36,8 @@ export interface RestoreResult extends NewDirectory {
   readonly nodeName: string;
   readonly verified: VerifyReport;
   readonly webhooks: readonly RestoredWebhook[];
+  /** Describes each seal that does not match the log. Omitted if there are none. */
+  readonly wrongSeals?: readonly string[];
 }
 
 /**
@@ -72,10 +79,16 @@ export async function createVerifiedDirectory(options: RestoreOptions, directory
       },
     });
     const deliveries = new RestoredDeliveries(copy);
-    const verified = await verifyOrThrow(directory, options, deliveries);
+    const { verified, wrongSeals } = await verifyOrThrow(directory, options, deliveries);
     options.check?.(verified);
     await appendSystemCommands({ dataDir: directory, files }, deliveries.commands(verified));
-    return { ...created, nodeName, verified, webhooks: deliveries.webhooks };
+    return {
+      ...created,
+      nodeName,
+      verified,
+      webhooks: deliveries.webhooks,
+      ...(wrongSeals.length > 0 && { wrongSeals }),
+    };
   } catch (error) {
     await rm(directory, { recursive: true, force: true });
     throw error;
@@ -84,22 +97,24 @@ export async function createVerifiedDirectory(options: RestoreOptions, directory
 
 async function verifyOrThrow(
   dataDir: string,
-  { files, onProgress }: RestoreOptions,
+  { files, onProgress, keepsWrongSeals }: RestoreOptions,
   deliveries: RestoredDeliveries,
-): Promise<VerifyReport> {
+): Promise<{ verified: VerifyReport; wrongSeals: string[] }> {
+  const wrongSeals: string[] = [];
   const damage: Finding[] = [];
   const report = await verifyDirectory({
     dataDir,
     files,
     mayWrite: true,
     onFinding: (finding) => {
-      if (finding.kind === 'damage') damage.push(finding);
+      if (finding.isWrongSeal && keepsWrongSeals) wrongSeals.push(finding.what);
+      else if (finding.kind === 'damage') damage.push(finding);
     },
     onProgress: (done, total) => onProgress(done, total, 'verifying'),
     onCatalog: (catalog) => deliveries.read(catalog),
   });
   const [first] = damage;
-  if (!first) return report;
+  if (!first) return { verified: report, wrongSeals };
   const { file, position, what } = first;
   throw new StartupError(`the restored data is damaged: ${file} at byte ${position}: ${what} It was removed again`, 1);
 }

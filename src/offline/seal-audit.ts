@@ -60,7 +60,7 @@ export class SealAudit {
         if (!seal) continue;
         const sealDescription = `The seal of the ledger ${ledger} before ${new Date(period.before / 1000).toISOString()}`;
         const sum = seal.totals.reduce((total, part) => total + part, 0n);
-        // This is not damage: every copy of the log has the same seal, and `restore` refuses damaged data.
+        // This is not damage, because older rules allowed such a seal.
         if (sum !== 0n)
           report({ kind: 'note', file, position: 0, what: `${sealDescription} ${imbalanceText(sum, scale)}` });
         if (!period.seal || isSameSeal(sealOf(period, balances), period.seal)) continue;
@@ -69,7 +69,8 @@ export class SealAudit {
         const description = mayBeBehind
           ? `${sealDescription} was not confirmed, because this node lacks a partition or has unfinished transfers between partitions.`
           : `${sealDescription} does not match the closing balances that follow from the log.`;
-        report({ kind: mayBeBehind ? 'note' : 'damage', file, position: 0, what: description });
+        const finding = { file, position: 0, what: description };
+        report(mayBeBehind ? { kind: 'note', ...finding } : { kind: 'damage', ...finding, isWrongSeal: true });
       }
     }
   }

@@ -61,6 +61,7 @@ export function restoreFromArchive(options: ArchiveRestoreOptions, printer: Prin
       source,
       dataDir: options.dataDir,
       copy: options.copy,
+      keepsWrongSeals: true,
       expectedBytes: 0,
       files: new NodeFiles(),
       nodeName: options.nodeName ?? source.header.nodeName,

@@ -45,7 +45,7 @@ async function restoreBackup(options: RestoreOptions): Promise<void> {
   }
   await withBackup(options, printer, async (backup) => {
     const { clusterId, nodeName } = backup.source.header;
-    const restored = await restore({ ...backup, copy: options.copy });
+    const restored = await restore({ ...backup, copy: options.copy, keepsWrongSeals: true });
     printer.print(
       { type: 'summary', dataDir, oldClusterId: clusterId, ...restored },
       [
@@ -73,11 +73,13 @@ function contactLines({ clusterId, webhooks }: RestoreResult): string[] {
   ];
 }
 
-export function newClusterLines({ nodeName, clusterId, verified }: RestoreResult, dataDir: string): string[] {
+export function newClusterLines(restored: RestoreResult, dataDir: string): string[] {
+  const { nodeName, clusterId, verified, wrongSeals = [] } = restored;
   return [
     `new cluster ${clusterId}, of which "${nodeName}" is the only voter`,
     `entries ${verified.firstIndex} to ${verified.lastIndex}, next offset ${verified.replayed.nextOffset}, state ${verified.replayed.stateHash}`,
     ...missingGroupLines(verified.elsewhere ?? []),
+    ...wrongSeals.map((what) => `WRONG SEAL: ${what} It was kept; see "A wrong seal" in docs/offline.md.`),
     `start it with: ledger-node --node-name ${nodeName} --data-dir ${dataDir}`,
     'then add others with --start-join-addrs, each on an empty directory',
   ];
