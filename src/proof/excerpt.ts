@@ -6,7 +6,7 @@
  *
  * ```
  *  0 magic "LNX1"   4 u64 index of the log entry   12 u64 offset of the record   (little-endian)
- * 20 the command, as a `ledger.v1.LogRecord`
+ * 20 the command without its conditions, as a `ledger.v1.LogRecord`
  *    the last 64 bytes: the Ed25519 signature of `signedBytes`
  * ```
  */

@@ -49,6 +49,15 @@ test('it consists of the documented fields, so it holds nothing of other records
   expect(verify(null, signed, createPublicKey(world.keyPair.privateKey), signature)).toBe(true);
 });
 
+test('it omits the conditions of the transfer, and is still valid', async () => {
+  const conditions = [{ account: 'Alice', test: 'posted_lte', value: '8765.43', number: 1 }] as const;
+  const at = world.add([Object.assign(payment('checked', '1'), { conditions })]);
+  const { command } = verifyProof(await world.proofs.prove('checked', at, 'batch'), world.keys);
+  expect(command).toMatchObject({ conditions });
+  const proven = verifyProof(await world.proofs.prove('checked', at, 'excerpt'), world.keys);
+  expect(proven.command).toEqual({ ...command, conditions: undefined });
+});
+
 test('it survives a file, also one that an older client wrote with the format of a batch', () => {
   const json = proofJson(excerpt);
   expect(json).toMatchObject({ format: 'ledger-node/excerpt-proof/1' });

@@ -1,5 +1,7 @@
 import type { KeyObject } from 'node:crypto';
 import { NodeError } from '../../errors/node-error';
+import { encodeCommand } from '../../ledger/codecs/command-codec';
+import { decodeLogRecord } from '../../ledger/records/record-value';
 import { readHeader } from '../../log/batch';
 import type { LogStore } from '../../log/log-store';
 import { setRecent } from '../../platform/values';
@@ -134,7 +136,11 @@ export class TransferProofs {
   private excerptOf(proof: TransferProof): TransferProof {
     const { id, head } = proof;
     const loggedRecord = recordOfBatch(proof);
-    const batch = signExcerpt(loggedRecord, head, this.options.key);
+    const batch = signExcerpt(
+      { ...loggedRecord, command: withoutConditions(loggedRecord.command) },
+      head,
+      this.options.key,
+    );
     return { id, batch, record: 0, outcomes: Buffer.from(loggedRecord.outcome), path: [], head };
   }
 
@@ -186,6 +192,16 @@ export class TransferProofs {
     if (!first) throw proofUnavailableError(fromIndex);
     return [first, ...rest];
   }
+}
+
+/** A condition can name any account and bound its balance, so an excerpt omits conditions, as a lookup does. */
+function withoutConditions(record: Buffer): Buffer {
+  const command = decodeLogRecord(record)?.command;
+  if (command?.kind === 'start_crossing' && command.transfer.conditions)
+    return encodeCommand({ ...command, transfer: { ...command.transfer, conditions: undefined } });
+  if ((command?.kind === 'transfer' || command?.kind === 'refer') && command.conditions)
+    return encodeCommand({ ...command, conditions: undefined });
+  return record;
 }
 
 function enforceSizeLimit(proof: TransferProof): TransferProof {
