@@ -5,12 +5,7 @@ import { ResultCode } from '../ledger/commands/result-codes';
 import { type AccountView, type LedgerReader } from '../ledger/reader';
 import { globalHandle } from '../placement/account-placement';
 import { type DirectPart, type Parties } from './direct-routes';
-
-/** Result codes that apply to a whole transaction. An outcome with such a code names no accounts and no ledger. */
-const TRANSACTION_LEVEL_RESULTS: ReadonlySet<ResultCode> = new Set([
-  ResultCode.LINKED_TRANSFER_FAILED,
-  ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS,
-]);
+import { TRANSACTION_LEVEL_RESULTS } from './transfer-parties';
 
 type WritableRow = { -readonly [Key in keyof OutcomeRow]: OutcomeRow[Key] };
 

@@ -45,7 +45,7 @@ export async function withRefusedPayments(
   const transfers: PastTransfer[] = [];
   for (const row of rows) {
     if (row.entry) transfers.push(row);
-    else if (row.timestamp >= sources.account.openedAt)
+    else if (row.creditHandle === sources.account.handle)
       transfers.push(await withEntry(row, query, own.opening !== undefined, sources));
   }
   const { next: ownNext, ...answer } = own;

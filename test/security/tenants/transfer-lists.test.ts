@@ -1,4 +1,5 @@
 /** A tenant's list of transfers, and its page tokens, do not depend on what foreign transfers contain. */
+import { parseProof } from '../../../src/proof/transfer-proof';
 import { start, type TestPostgres } from '../../support/postgres';
 import { TenantCluster } from './tenant-cluster';
 
@@ -68,5 +69,74 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
       expect(await pages('a', { ids: ['b-0-0', 'b-0-1'], min_amount, page_size: 1 })).toEqual([[]]);
     }
     expect(await pages('a', { ids: ['a-0', 'b-1-0', 'b-1-1'], page_size: 1 })).toEqual([['a-0']]);
+  });
+
+  /** Returns the reads that show the transfer to tenant a. */
+  async function readsShowing(id: string, account: string): Promise<string[]> {
+    const paths = {
+      list: '/transfers?result=any&page_size=1000',
+      account: `/transfers?result=any&account=${account}`,
+      search: `/search?q=${id}`,
+      lookup: `/transfers/${id}`,
+      proof: `/transfers/${id}/proof`,
+    };
+    const showing: string[] = [];
+    for (const [read, path] of Object.entries(paths)) {
+      const { status, text } = await cluster.as('a').http('GET', `/api/v1${path}`);
+      expect([200, 404]).toContain(status);
+      if (status === 200 && text.includes(`"${id}"`)) showing.push(read);
+    }
+    return showing;
+  }
+
+  const ALL_READS = ['list', 'account', 'search', 'lookup', 'proof'];
+  const open = (names: string[]): Promise<unknown> =>
+    cluster.root.must('OpenAccounts', { accounts: names.map((name) => ({ name, ledger: 'USD' })) });
+
+  describe('a refused payment', () => {
+    beforeAll(async () => {
+      await cluster.root.http('POST', '/api/v1/ledgers', { code: 'EUR', scale: 2, auto_open: true });
+      await cluster.root.must('OpenAccounts', { accounts: [{ name: 'b:eur', ledger: 'EUR' }] });
+    });
+
+    test.each([
+      ['plain', { debit_account: 'b:1' }],
+      ['hold', { debit_account: 'b:1', kind: PENDING }],
+      ['no-payer', { debit_account: 'b:none' }],
+      ['same-ledger', { debit_account: 'b:1', ledger: 'USD' }],
+      ['other-ledger', { debit_account: 'b:eur', ledger: 'EUR' }],
+    ])('is shown only to a payee that existed at the time: %s', async (kind, fields) => {
+      const namesOf = (age: string): string[] => [0, 1, 2].map((i) => `a:${kind}-${age}-${i}`);
+      const [early, late] = [namesOf('early'), namesOf('late')];
+      await open(early);
+      for (const name of [...early, ...late]) {
+        const transfer = { ...fields, id: `to-${name}`, credit_account: name, amount: '99999' };
+        await cluster.root.must('CreateTransfers', { transfers: [transfer] });
+      }
+      await open(late);
+      for (const name of late) expect(await readsShowing(`to-${name}`, name)).toEqual([]);
+      // A payment between two ledgers leaves its id unused, so there is nothing to look up.
+      const reads = kind === 'other-ledger' ? ['list', 'account', 'search'] : ALL_READS;
+      for (const name of early) expect(await readsShowing(`to-${name}`, name)).toEqual(reads);
+    });
+
+    test('is not shown to the accounts of a transfer that failed only with its transaction', async () => {
+      const transfers = [
+        { id: 'linked', from: 'a:1', to: 'a:2', amount: '1' },
+        { id: 'cause', from: 'b:1', to: 'b:2', amount: '99999' },
+      ];
+      const { text } = await cluster.root.http('POST', '/api/v1/transactions', { id: 'both', transfers });
+      expect(text).toContain('linked_transfer_failed');
+      expect(await readsShowing('linked', 'a:2')).toEqual([]);
+    });
+  });
+
+  test.each(['a:1', 'a:2', 'a:3'])('the excerpt proof of a payment to %s omits its conditions', async (to) => {
+    const payment = { id: `if-${to}`, from: 'b:1', to, amount: '1', if: [{ account: 'b:2', posted_lte: '8765.43' }] };
+    await cluster.root.http('POST', '/api/v1/transfers', payment);
+    for (const who of ['root', 'a']) {
+      const { batch } = parseProof((await cluster.as(who).http('GET', `/api/v1/transfers/${payment.id}/proof`)).text);
+      expect([batch.includes(payment.id), batch.includes('8765.43')]).toEqual([true, who === 'root']);
+    }
   });
 });
