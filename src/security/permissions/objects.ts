@@ -32,7 +32,12 @@ export function actionOf(operation: AccountOperation): Action {
  * ambiguity.
  */
 export function accountObject(operation: AccountOperation, ledger: string, name: string): string {
-  return `${operation === 'debit' || operation === 'credit' ? operation : 'account'}/${ledger}/${name}`;
+  return `${objectKindOf(operation)}/${ledger}/${name}`;
+}
+
+/** Returns the first segment of an account's policy object. */
+export function objectKindOf(operation: AccountOperation): string {
+  return operation === 'debit' || operation === 'credit' ? operation : 'account';
 }
 
 /**
