@@ -2,6 +2,7 @@ import type { Rules } from '../../src/ledger/rules-versions';
 import { readHeader } from '../../src/log/batch';
 import { DiskSpace } from '../../src/platform/disk-space';
 import { GroupStorage } from '../../src/group/storage/group-storage';
+import type { RepairPeers } from '../../src/group/storage/log-repair';
 import type { Configuration, SnapshotMeta } from '../../src/raft/core';
 import { LevelStableStore } from '../../src/raft/stable';
 import { FileKeyValues } from '../raft/stable/file-key-values';
@@ -16,6 +17,7 @@ export const CONFIGURATION: Configuration = configurationOf([1]);
 
 export interface StorageFlags {
   readonly rules?: Rules;
+  readonly peers?: RepairPeers;
   readonly segmentBytes?: number;
   readonly snapshotBytes?: number;
   readonly retentionBytes?: number;
@@ -106,6 +108,7 @@ export class StorageKit {
       },
       events,
       fatal: () => undefined,
+      peers: flags.peers,
       ...(space && { space }),
       ...(flags.rules && { rules: flags.rules }),
       ...(flags.ids && { ids: flags.ids }),

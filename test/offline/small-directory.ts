@@ -27,7 +27,6 @@ export async function smallDirectory(dataDir: string, batches = BATCHES): Promis
   await stable.createGroup(0);
   const configuration = configurationOf([1, 2, 3]);
   await stable.saveSnapshot(0, { index: 0, term: 0, file: '', configuration });
-  await stable.saveHardState(0, { term: 1, vote: idOf(1) });
   const storage = await GroupStorage.open({
     group: 0,
     config: { dataDir, segmentBytes: 4_096, snapshotBytes: Number.MAX_SAFE_INTEGER, retentionBytes: undefined },
@@ -43,6 +42,7 @@ export async function smallDirectory(dataDir: string, batches = BATCHES): Promis
       throw error;
     },
   });
+  await stable.saveHardState(0, { term: 1, vote: idOf(1) });
   storage.snapshotter.attach({
     configurationAt: () => configuration,
     pauseApplying: () => undefined,

@@ -3,12 +3,20 @@ import { FIRST_STREAM_GROUP } from '../../ledger/metadata/catalog-table';
 import type { DamagedFile } from '../../log/repair/file-repairs';
 import { LogDamageError, LogVersionError, type LogDamage } from '../../log/log-errors';
 import { highestIndexIn, quarantineCoveredSegments, quarantineSegments } from '../../log/repair/quarantine';
+import { recordedLoss } from '../../log/lost-entries';
+import { RESET_MARKER_FILE } from '../../log/segment-files';
 import { firstIndexOf } from '../../log/segment-header';
 import { SegmentedLog } from '../../log/segmented-log';
 import type { WatchedDisk } from '../../platform/disk-space';
 import type { EventLog } from '../../platform/environment';
-import type { FileSystem } from '../../platform/files';
-import { EMPTY_CONFIGURATION, isAtLeastAsUpToDate, type HardState, type LogPosition } from '../../raft/core';
+import { type FileSystem, listIfExists } from '../../platform/files';
+import {
+  EMPTY_CONFIGURATION,
+  END_OF_TERM,
+  isAtLeastAsUpToDate,
+  type HardState,
+  type LogPosition,
+} from '../../raft/core';
 import { SEGMENTS_PER_AGE } from '../../raft/replica/age-retention';
 import type { LogBoundary } from '../../log/log-store';
 import { SnapshotError, SnapshotReader } from '../../raft/snapshot';
@@ -93,6 +101,63 @@ export class GroupRecovery {
 
   /** Opens the log, repairing it as often as necessary. Rejects with StartupError if no repair is possible. */
   async openLog(): Promise<SegmentedLog> {
+    // Opening creates a first segment, and restoring a snapshot resets a shorter log. Either would hide the loss.
+    if (await this.lacksAllSegments()) await this.markUnknownEnd('has no segment');
+    const log = await this.openWithRepairs();
+    try {
+      if (this.endsBeforeSnapshot(log)) await this.markUnknownEnd('ends before its snapshot');
+    } catch (error) {
+      await log.close();
+      throw error;
+    }
+    return log;
+  }
+
+  /** Only a reset and a quarantine remove the last segment, and both leave a marker first. */
+  private async lacksAllSegments(): Promise<boolean> {
+    const names = await listIfExists(this.options.data.files, this.dir);
+    if (names.includes(RESET_MARKER_FILE) || recordedLoss(names) !== undefined) return false;
+    return names.every((name) => firstIndexOf(name) === undefined);
+  }
+
+  /**
+   * Whether the log is shorter than its own recovery explains. A received snapshot's file can be ahead of the log after
+   * a crash, but the pointer is saved only once the log has reached it.
+   */
+  private endsBeforeSnapshot({ lastIndex, recovery }: SegmentedLog): boolean {
+    if (recovery.torn || recovery.lostAcknowledged !== undefined) return false;
+    return lastIndex < (this.options.data.stable.snapshot(this.options.group)?.index ?? 0);
+  }
+
+  /**
+   * Stores a loss mark for a log whose end has left no trace, so that only the stored term limits it. A node without
+   * peers rejects with StartupError and stores no mark, so it starts again once the files are back.
+   */
+  private async markUnknownEnd(problem: string): Promise<void> {
+    const { group, data, peers, events } = this.options;
+    const { term } = this.hardState;
+    // A group creates its log before it enters its first term.
+    if (term === 0) return;
+    if (peers?.alone()) {
+      // A single node begins a term at every start, so an end in this term is exact, and `possibleLoss` checks it.
+      if (data.stable.logEnd(group)?.term === term) return;
+      throw new StartupError(
+        `${this.dir} ${problem}, so entries are missing. They may have been acknowledged, and this node knows no other ` +
+          'member that could have them. Put the files back, restore the data directory from a backup, ' +
+          'or start the node with --start-join-addrs if there are other members',
+        1,
+      );
+    }
+    const stored = data.stable.lossMark(group);
+    const mark = { index: END_OF_TERM, term };
+    if (stored && isAtLeastAsUpToDate(stored, mark)) return;
+    await data.stable.saveLossMark(group, mark);
+    // A group that moves back to this node has kept only its votes, which is no reason for a warning.
+    const level = (await data.files.exists(join(data.groupFolder(group), 'snapshots'))) ? 'warn' : 'info';
+    events[level]({ dir: this.dir, term }, `the log ${problem}; this node withholds its vote until it has caught up`);
+  }
+
+  private async openWithRepairs(): Promise<SegmentedLog> {
     for (;;) {
       try {
         return await this.tryToOpen();

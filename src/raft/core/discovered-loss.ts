@@ -15,7 +15,8 @@ import { isAtLeastAsUpToDate } from './log/raft-log';
 import type { LeaderClaims, RaftState } from './raft-state';
 import type { LogPosition } from './types';
 
-const END_OF_TERM = Number.MAX_SAFE_INTEGER;
+/** The index of a bound that covers every entry of its term. */
+export const END_OF_TERM = Number.MAX_SAFE_INTEGER;
 
 /** Returns what this process has learned from the leader of the current term. */
 export function leaderClaims(r: RaftState): LeaderClaims {

@@ -5,6 +5,7 @@ export * from './options';
 export * from './ready';
 export type { CoreStatus, PeerStatus } from './status';
 export { RaftCore } from './core';
+export { END_OF_TERM } from './discovered-loss';
 export { isAtLeastAsUpToDate } from './log/raft-log';
 export { RaftInvariantError, RaftMessageError } from './errors';
 export {
