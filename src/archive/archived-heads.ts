@@ -120,6 +120,16 @@ export class ArchivedHeads {
     }
   }
 
+  /** Returns how far the log was archived at a log time, looking no further than `lastIndex`, or 0 if no head says. */
+  async indexAt(time: number, lastIndex: number): Promise<number> {
+    const after = `${paddedIndex(inverted(lastIndex))}-${paddedIndex(inverted(time))}`;
+    for await (const name of this.archive.names(this.folder, after)) {
+      const [, until] = NAME_PATTERN.exec(name) ?? [];
+      if (until !== undefined && inverted(Number(until)) <= time) return inverted(Number.parseInt(name, 10));
+    }
+    return 0;
+  }
+
   async find(key: string): Promise<Head | undefined> {
     const content = await this.archive.find(key);
     return content && this.archive.parseJson(key, content, HEAD_SCHEMA);

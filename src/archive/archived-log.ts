@@ -139,6 +139,12 @@ export class ArchivedLog {
     throw this.missing(end.index + 1, lastIndex);
   }
 
+  /** Returns the error for a local log that has another history than this one. */
+  mismatch(problem: string): ArchiveError {
+    const advice = 'If this cluster was started from a copy of its disks, give it another --archive-url';
+    return this.archive.error(this.heads.copyKey, `does not match this node's log: ${problem}. ${advice}`);
+  }
+
   /** Returns the error for a missing object, with as much of the object's name as is known. */
   missing(fromIndex: number, toIndex: number | undefined): ArchiveError {
     const name = `${toIndex === undefined ? '*' : paddedIndex(toIndex)}-*`;

@@ -208,16 +208,9 @@ export class GroupUploader {
   private async assertSameHistory({ last }: Head, lastIndex: number): Promise<void> {
     // If there is a next entry, its link in the hash chain is checked when it is uploaded.
     if (last.index < lastIndex) return;
-    if (last.index > lastIndex)
-      throw this.historyMismatchError(`it ends with entry ${last.index}, this log with ${lastIndex}`);
+    if (last.index > lastIndex) throw this.log.mismatch(`it ends with entry ${last.index}, this log with ${lastIndex}`);
     const [entry] = await this.source.read(lastIndex, 1);
-    if (!entry || !readHeader(entry.batch).hash.equals(last.hash))
-      throw this.historyMismatchError('its last entry differs');
-  }
-
-  private historyMismatchError(problem: string): Error {
-    const advice = 'If this cluster was started from a copy of its disks, give it another --archive-url';
-    return this.log.archive.error(this.log.heads.copyKey, `does not match this node's log: ${problem}. ${advice}`);
+    if (!entry || !readHeader(entry.batch).hash.equals(last.hash)) throw this.log.mismatch('its last entry differs');
   }
 
   private async uploadObject(
@@ -235,7 +228,7 @@ export class GroupUploader {
       for (const entry of read.slice(0, lastIndex + 1 - next)) {
         const header = readHeader(entry.batch);
         const problem = last && continuityViolation(last, header, this.log.group);
-        if (problem) throw this.historyMismatchError(problem);
+        if (problem) throw this.log.mismatch(problem);
         first ??= logStartOf(header);
         last = boundaryAfter(header);
         needed = mergeDependencies(needed, this.dependenciesOf(entry.batch));

@@ -12,6 +12,7 @@ import { ArchiveError } from './archive-error';
 import { ArchivedLog, streamGroupsOf } from './archived-log';
 import { ArchivedSnapshots, type SnapshotManifest } from './archived-snapshots';
 import { withOutcomes } from './log-object';
+import { findMixedHistories } from './mixed-histories';
 import {
   type ArchivedGroup,
   requestTime,
@@ -34,6 +35,8 @@ export interface GroupPlan extends ArchivedGroup {
 export type RestorePlan = readonly [GroupPlan, ...GroupPlan[]] & {
   /** The log time at which the restore ends, if transfers in flight have moved it before the requested point. */
   readonly earlierLimit: number | undefined;
+  /** A warning that the partitions may have different histories. */
+  readonly historyWarning: string | undefined;
 };
 
 /**
@@ -81,6 +84,9 @@ export async function planRestore(
   const first = await openGroup(0);
   const partitions = [first];
   while (partitions.length < first.head.partitions) partitions.push(await openGroup(partitions.length));
+  // A limit must lie within the archive of every partition, so it precedes a second history.
+  const mixed = until ? undefined : await findMixedHistories(partitions);
+  if (mixed?.isUnsafe) throw new ArchiveError(mixed.description);
   const requestedLimit = await timeLimit(partitions, until);
   const time =
     until && 'offset' in until ? await requestTime(partitions, until.partition, until.offset) : requestedLimit;
@@ -101,7 +107,10 @@ export async function planRestore(
     }
   }
   assertNoStreamIsLost(first.log, lostGroups, acceptedLoss);
-  return Object.assign(plan, { earlierLimit: limit < requestedLimit ? limit : undefined });
+  return Object.assign(plan, {
+    earlierLimit: limit < requestedLimit ? limit : undefined,
+    historyWarning: mixed?.description,
+  });
 }
 
 /**

@@ -15,6 +15,7 @@ import { findSpanBefore, type Span } from './archived-history';
 import { ArchivedLog, type Extent, streamGroupsOf } from './archived-log';
 import { ArchivedSnapshots, isInRange } from './archived-snapshots';
 import { type LogObjectName } from './log-object';
+import { findMixedHistories } from './mixed-histories';
 import { requireHead } from './restore-source';
 
 export interface ArchivedGroupReport {
@@ -43,14 +44,29 @@ export async function verifyArchive(
 ): Promise<readonly ArchivedGroupReport[]> {
   const groups = new Set([0, ...(await archive.groups(clusterId))]);
   const reports: ArchivedGroupReport[] = [];
+  const partitions: ArchivedLog[] = [];
+  let partitionCount = 0;
   for (const group of groups) {
-    const verifier = new GroupVerifier(new ArchivedLog(archive, clusterId, group), observer);
+    const log = new ArchivedLog(archive, clusterId, group);
+    const verifier = new GroupVerifier(log, observer);
     reports.push(await verifier.run());
+    if (group === 0) partitionCount = verifier.head?.partitions ?? 0;
+    if (verifier.head && group < partitionCount) partitions.push(log);
     // Check every partition, so that a partition is reported even if its whole folder is missing.
     for (let partition = 0; partition < (verifier.head?.partitions ?? 0); partition++) groups.add(partition);
     for (const stream of verifier.head ? streamGroupsOf(verifier.head) : []) groups.add(stream);
   }
+  if (partitionCount > 1 && partitions.length === partitionCount) await verifyOneHistory(partitions, observer);
   return reports.sort((a, b) => a.group - b.group);
+}
+
+async function verifyOneHistory(partitions: ArchivedLog[], observer: ArchiveObserver): Promise<void> {
+  // The heads are read again, all at once, because a running cluster has moved on during the check.
+  const mixed = await findMixedHistories(
+    await Promise.all(partitions.sort((a, b) => a.group - b.group).map(requireHead)),
+  );
+  if (mixed?.isUnsafe) observer.onDamage(mixed.description);
+  else if (mixed) observer.onNote?.(mixed.description);
 }
 
 class GroupVerifier {

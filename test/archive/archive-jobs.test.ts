@@ -209,7 +209,8 @@ test.each([11, 12, 13])('a leader with %i other entries writes nothing to the ar
   node.group.takeSnapshot();
   await node.pass(INTERVAL_MS, 2);
   expect([stateOf(node), put.mock.calls]).toEqual([expect.stringContaining("does not match this node's log"), []]);
+  // Retention on a follower must not take the other history for a copy of its own log.
   node.group.replica.isLeader = false;
-  await node.pass(0);
-  expect(stateOf(node)).toBe('running');
+  await node.pass(INTERVAL_MS);
+  expect([stateOf(node), node.archivedIndex()]).toEqual([expect.stringContaining('does not match'), 0]);
 });

@@ -83,6 +83,7 @@ export class ArchivingNode {
   readonly log: ArchivedLog;
   readonly archiver: NodeArchiver;
   readonly group: ScriptedGroup;
+  peerAnswers: { matchingPartitions?: number[]; hasUncheckedPeer?: boolean } = {};
   private time = 1_000_000;
   private tick: (() => void) | undefined;
 
@@ -91,6 +92,7 @@ export class ArchivingNode {
     readonly store = new MemoryStore(),
     readonly clusterId = 'a'.repeat(32),
     hasRetention = false,
+    partitions = 1,
   ) {
     this.group = groups[0]!;
     this.archive = new Archive(store, 'memory/', undefined);
@@ -115,7 +117,8 @@ export class ArchivingNode {
       guard,
       hasRetention,
       events: this.events,
-      owner: { clusterName: '', nodeName: 'a', nodeId: 'a', partitions: 1 },
+      owner: { clusterName: '', nodeName: 'a', nodeId: 'a', partitions },
+      askPeers: async () => this.peerAnswers,
       groups: () => groups as unknown as GroupRuntime[],
       scheduler: { every },
     });

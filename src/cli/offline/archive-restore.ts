@@ -56,6 +56,8 @@ export function restoreFromArchive(options: ArchiveRestoreOptions, printer: Prin
       if (description !== undefined)
         printer.print({ type: 'note', what: description }, `note: ${description} The restore does without it.`);
     }
+    if (plan.historyWarning !== undefined)
+      printer.print({ type: 'note', what: plan.historyWarning }, `note: ${plan.historyWarning}`);
     const source = new RestoreSource(plan);
     const restored = await restore({
       source,

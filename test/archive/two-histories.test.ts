@@ -1,0 +1,94 @@
+/** A cluster starts from a disk image, after its archive has received later entries of partition 1. */
+import { planRestore } from '../../src/archive/restore-source';
+import { withSeenOffsets } from '../../src/ledger/codecs/seen-offsets';
+import { BatchKind } from '../../src/log/batch';
+import { encodeValues, RecordType } from '../../src/log/chunk';
+import { type NextBatch } from '../support/batch-chain';
+import { ArchivingNode, INTERVAL_MS, ScriptedGroup } from './archiving-node';
+
+const RESTART = { term: 2, time: 1_000_000 };
+
+function dependingOn(partition: number, nextOffset: number): NextBatch {
+  const record = withSeenOffsets(Buffer.alloc(0), [{ partition, nextOffset }]);
+  return { count: 1, payload: encodeValues(RecordType.Ledger, [record]) };
+}
+
+async function original(lastEntry: NextBatch = {}): Promise<ArchivingNode> {
+  const groups = [new ScriptedGroup(0), new ScriptedGroup(1)];
+  groups[1]!.append(2);
+  groups[1]!.append(1, lastEntry);
+  const node = new ArchivingNode(groups, undefined, undefined, false, 2);
+  await node.pass(INTERVAL_MS, 2);
+  return node;
+}
+
+test.each([1, 3, 5])('no partition uploads if one that another node leads has %i other entries', async (count) => {
+  const { store } = await original();
+  const put = jest.spyOn(store, 'put');
+  const groups = [new ScriptedGroup(0), new ScriptedGroup(1)];
+  for (const group of groups) group.append(count, { term: 2 });
+  groups[1]!.replica.isLeader = false;
+  const node = new ArchivingNode(groups, store, undefined, false, 2);
+  await node.pass(INTERVAL_MS, 2);
+  expect(node.archiver.status().state).toContain('/1/head does not match');
+  await node.archiver.beginStop();
+  await node.archiver.stop();
+  expect(put).not.toHaveBeenCalled();
+});
+
+test.each([{ matchingPartitions: [1] }, { hasUncheckedPeer: true }])(
+  'a node that lacks a partition waits until its peers answer %j',
+  async (answers) => {
+    const node = new ArchivingNode(undefined, (await original()).store, undefined, false, 2);
+    await node.pass(INTERVAL_MS, 8);
+    expect([node.archiver.status().state, node.archivedIndex()]).toEqual([expect.stringContaining('partition 1'), 0]);
+    node.peerAnswers = answers;
+    await node.pass(INTERVAL_MS);
+    expect([node.archiver.status().state, node.archivedIndex()]).toEqual(['running', 1]);
+  },
+);
+
+async function continuedInPartition0(
+  oldEntry: NextBatch,
+  newEntry: NextBatch,
+  isEarlyElection = false,
+): Promise<ArchivingNode> {
+  const node = await original(oldEntry);
+  node.groups[1]!.replica.isLeader = false;
+  node.group.append(1, {
+    kind: BatchKind.NoOp,
+    count: 0,
+    payload: Buffer.alloc(0),
+    term: newEntry.term ?? 2,
+    time: node.group.end.time + 1,
+  });
+  if (isEarlyElection) await node.pass(INTERVAL_MS);
+  node.group.append(1, { ...RESTART, ...newEntry });
+  await node.pass(INTERVAL_MS);
+  return node;
+}
+
+test.each([
+  ['new', {}, dependingOn(1, 3)],
+  ['old', dependingOn(0, 3), {}],
+])('an archive whose %s history depends on the other is restored only with a limit', async (_, oldEntry, newEntry) => {
+  const node = await continuedInPartition0(oldEntry, newEntry);
+  const message = /may mix two histories.*--until 1970-01-01T00:00:00.004500Z/;
+  expect(await node.damage()).toEqual([expect.stringMatching(message)]);
+  await expect(planRestore(node.archive, node.clusterId, undefined)).rejects.toThrow(message);
+  expect((await planRestore(node.archive, node.clusterId, { time: 4_500 }))[0].end.nextOffset).toBe(2);
+});
+
+test('an election that was archived before the other partition stopped is no sign of a second history', async () => {
+  expect(await (await continuedInPartition0({}, dependingOn(1, 3), true)).damage()).toEqual([]);
+});
+
+test.each([
+  ['independent records after an election', {}, true],
+  ['a dependency that the cut leaves out', dependingOn(1, 100), true],
+  ['a partition that merely lags', { ...dependingOn(1, 3), term: 1 }, false],
+])('an archive with %s can be restored', async (_, newEntry, hasWarning) => {
+  const node = await continuedInPartition0({}, newEntry);
+  const { historyWarning } = await planRestore(node.archive, node.clusterId, undefined);
+  expect([await node.damage(), historyWarning !== undefined]).toEqual([[], hasWarning]);
+});
