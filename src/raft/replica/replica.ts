@@ -48,6 +48,7 @@ export class Replica {
   private stopTicking: (() => void) | undefined;
   private stopped = false;
   private lastExpiryCheckAt = 0;
+  private lastTickAt = 0;
   private leader: NodeId = NO_NODE;
   private configurationIndex = -1;
   private currentVoters: readonly NodeId[] = [];
@@ -285,6 +286,7 @@ export class Replica {
   private keepTicking(): void {
     if (this.stopTicking !== undefined || this.stopped) return;
     this.clockGuard.wake();
+    this.lastTickAt = this.options.clock.monotonicMs();
     this.stopTicking = this.options.scheduler.every(this.options.timing.tickMs, () => this.tick());
   }
 
@@ -301,10 +303,13 @@ export class Replica {
   }
 
   private tick(): void {
-    this.loop.runOrStop(() => this.loop.tick());
+    const now = this.options.clock.monotonicMs();
+    // A timer fires at most once in an iteration of the event loop, however long that takes.
+    const missedTicks = Math.max(0, Math.floor((now - this.lastTickAt) / this.options.timing.tickMs) - 1);
+    this.lastTickAt = now;
+    this.loop.runOrStop(() => this.loop.tick(missedTicks));
     this.logTime.setLastEntryTime(this.options.log.lastTime);
     this.rounds.tick();
-    const now = this.options.clock.monotonicMs();
     if (now - this.lastExpiryCheckAt >= EXPIRY_INTERVAL_MS) {
       this.lastExpiryCheckAt = now;
       this.proposer.expire(now);
