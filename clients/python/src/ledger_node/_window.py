@@ -1,6 +1,7 @@
 """Limits the calls in flight. The window of writes adapts to the cluster's pace, as docs/limits.md describes."""
 
 import asyncio
+import math
 from collections import Counter, OrderedDict
 from time import monotonic
 from typing import NamedTuple
@@ -13,6 +14,9 @@ MAX_IN_FLIGHT = 2048
 MIN_IN_FLIGHT = 256
 # A response time counts for this many seconds, or for twice its own length.
 _MEMORY = 2.0
+# Waiting calls whose deadlines are this close share a timer. With one timer each, the event loop's heap and the garbage
+# collector would make every call slower the more calls are waiting.
+_TIMER_STEP = 0.02
 
 
 class Lane(NamedTuple):
@@ -28,6 +32,21 @@ class Lane(NamedTuple):
 COMMON_LANE = Lane(-1, -1, 1 / 8)
 
 
+class _Expiry:
+    """Fails the turns that have not come by a deadline."""
+
+    def __init__(self, deadline: float) -> None:
+        self.turns: set[asyncio.Future[bool]] = set()
+        self.has_passed = False
+        self.timer = asyncio.get_running_loop().call_later(deadline - monotonic(), self._expire)
+
+    def _expire(self) -> None:
+        self.has_passed = True
+        for turn in self.turns:
+            if not turn.done():
+                turn.set_result(False)
+
+
 class Window:
     """asyncio.Semaphore cannot change its size, and searches its waiters for each call."""
 
@@ -36,7 +55,8 @@ class Window:
         self._in_flight = 0
         self._in_lane: Counter[Lane] = Counter()
         # The lanes with waiting calls, starting with the one whose turn is next.
-        self._waiting: OrderedDict[Lane, OrderedDict[asyncio.Future[None], None]] = OrderedDict()
+        self._waiting: OrderedDict[Lane, OrderedDict[asyncio.Future[bool], None]] = OrderedDict()
+        self._expiries: dict[float, _Expiry] = {}
         self._longest = self._forget_at = 0.0
 
     async def enter(self, deadline: float, lane: Lane = COMMON_LANE) -> bool:
@@ -46,18 +66,25 @@ class Window:
             self._in_lane[lane] += 1
             self._in_flight += 1
             return False
-        turn: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+        turn: asyncio.Future[bool] = asyncio.get_running_loop().create_future()
         self._waiting.setdefault(lane, OrderedDict())[turn] = None
+        due = deadline if math.isinf(deadline) else math.ceil(deadline / _TIMER_STEP) * _TIMER_STEP
+        if (expiry := self._expiries.get(due)) is None or expiry.has_passed:
+            expiry = self._expiries[due] = _Expiry(due)
+        expiry.turns.add(turn)
         try:
-            async with asyncio.timeout(deadline - monotonic()):
-                await turn
-        except (TimeoutError, asyncio.CancelledError) as error:
-            self._remove(lane, turn)
-            if turn.done() and not turn.cancelled():
+            if not await turn:
+                raise timed_out()
+        except asyncio.CancelledError:
+            if turn.done() and not turn.cancelled() and turn.result():
                 self.leave(lane)
-            if isinstance(error, TimeoutError):
-                raise timed_out() from None
             raise
+        finally:
+            self._remove(lane, turn)
+            expiry.turns.remove(turn)
+            if not expiry.turns:
+                expiry.timer.cancel()
+                self._expiries.pop(due, None)
         return True
 
     def leave(self, lane: Lane = COMMON_LANE) -> None:
@@ -97,12 +124,12 @@ class Window:
     def _admit(self, lane: Lane) -> None:
         self._waiting.move_to_end(lane)
         self._remove(lane, turn := next(iter(self._waiting[lane])))
-        if not turn.cancelled():
+        if not turn.done():
             self._in_flight += 1
             self._in_lane[lane] += 1
-            turn.set_result(None)
+            turn.set_result(True)
 
-    def _remove(self, lane: Lane, turn: asyncio.Future[None]) -> None:
+    def _remove(self, lane: Lane, turn: asyncio.Future[bool]) -> None:
         if turns := self._waiting.get(lane):
             turns.pop(turn, None)
             if not turns:
