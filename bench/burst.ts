@@ -15,7 +15,7 @@ const CLIENTS = ['typescript', 'go', 'python'] as const;
 const ROOT = join(__dirname, '..');
 const BUYERS = 2_000;
 const HEADER = [
-  '| client | in flight | successful in time | ratio | successful later | not done | unknown | elections | largest node |',
+  '| client | in flight | successful in time | ratio | successful later | not done | unknown | new terms | largest node |',
   '| --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: |',
 ];
 const run = promisify(execFile);
@@ -55,11 +55,11 @@ export async function measureBurst(flags: BurstFlags, signal: AbortSignal): Prom
       signal.throwIfAborted();
       onStep(`${client}, ${inFlight} in flight`);
       const result = await measureOne({ client, inFlight, nodes, partitions, seconds, signal });
-      const { inTime, later, notDone, unknown, elections, peakMiB } = result;
+      const { inTime, later, notDone, unknown, newTerms, peakMiB } = result;
       usual ??= inTime;
       const ratio = usual > 0 ? (inTime / usual).toFixed(2) : '';
       const percent = ((100 * unknown) / (inTime + later + notDone + unknown)).toFixed(2);
-      const cells = [client, inFlight, inTime, ratio, later, notDone, `${unknown} (${percent} %)`, elections];
+      const cells = [client, inFlight, inTime, ratio, later, notDone, `${unknown} (${percent} %)`, newTerms];
       rows.push(`| ${cells.join(' | ')} | ${peakMiB} MiB |`);
       sayResult(rows.at(-1)!);
     }
@@ -68,7 +68,7 @@ export async function measureBurst(flags: BurstFlags, signal: AbortSignal): Prom
   return [...HEADER, ...rows, '', setting].join('\n');
 }
 
-async function measureOne(burst: Burst): Promise<Endings & { elections: number; peakMiB: number }> {
+async function measureOne(burst: Burst): Promise<Endings & { newTerms: number; peakMiB: number }> {
   const { nodes, partitions } = burst;
   const shop = await Shop.start({
     nodes,
@@ -82,12 +82,13 @@ async function measureOne(burst: Burst): Promise<Endings & { elections: number; 
     const term = await termOf(shop);
     const endings = await (burst.client === 'typescript' ? placeOrders(shop, burst) : runGenerator(shop, burst));
     const peakMiB = Math.max(...shop.cluster.nodes.map(({ pid }) => memoryOf(pid).peak));
-    return { ...endings, elections: (await termOf(shop)) - term, peakMiB };
+    return { ...endings, newTerms: (await termOf(shop)) - term, peakMiB };
   } finally {
     await shop.close();
   }
 }
 
+/** Adds up the terms of all partitions. A planned handover begins a term just as an election does. */
 async function termOf({ cluster }: Shop): Promise<number> {
   return valueOf(await cluster.node(0).metrics(), 'ledger_raft_term');
 }

@@ -64,11 +64,7 @@ export class PartitionedCluster {
     const cluster = await ClusterProcess.start({ nodes: shape.nodes, database: 'off', flags });
     let client: LedgerClient | undefined;
     try {
-      // For the same reason, attempts would time out, and the work of their retries would be counted.
-      client = await LedgerClient.connect({
-        addresses: cluster.addresses,
-        timeoutMs: 120_000,
-      });
+      client = await LedgerClient.connect({ addresses: cluster.addresses });
       if (shape.isSpread) await waitForPlacement(client, shape.nodes, SPREAD_TIMEOUT_MS);
       return await measure(
         new PartitionedCluster(cluster, client, await openAccounts(client, shape), shape.hasOrders === true),
