@@ -1,4 +1,4 @@
-import { asPartialWriteError, isOverloaded, tooLateError } from '../errors/node-error';
+import { asPartialWriteError, isOverloaded } from '../errors/node-error';
 import { type Committed, type SubmitRequest } from '../group/node-port';
 import { encodeCommands } from '../ledger/codecs/command-codec';
 import { type Command } from '../ledger/commands/commands';
@@ -46,13 +46,6 @@ export class CallWriter {
   timed<T>(part: string, work: Promise<T>): Promise<T> {
     if (this.partitions.count > 1) this.options.waits?.record(`write.${part}`, work);
     return work;
-  }
-
-  /** Throws OVERLOADED if the call has written nothing yet, and one of these partitions would answer too late. */
-  admit(partitions: readonly number[]): void {
-    const { deadline } = this.options;
-    if (deadline && !this.hasWritten && partitions.some((one) => this.partitions.backlog(one).isTooLate(deadline)))
-      throw tooLateError();
   }
 
   get hasWritten(): boolean {
@@ -135,7 +128,8 @@ export class CallWriter {
     const { subject, trace } = this.options;
     const request: SubmitRequest = { type: 1, kind: 'records', chunk, count, subject, ...(trace && { trace }) };
     // The batches of streams are never held back, so they would take all the room if they counted.
-    const endWrite = this.options.deadline && this.partitions.backlog(group).add(chunk.length);
+    const endWrite =
+      this.options.deadline && this.partitions.count === 1 ? this.partitions.backlog.add(chunk.length) : undefined;
     let committed: Committed;
     try {
       committed = await this.timed(`partition_${group}`, this.partitions.port(group).submit(request, this.deadline));

@@ -144,10 +144,13 @@ export interface Ledger extends ReadPort, Pick<GroupPort, 'reader' | 'barrier' |
   /** See `refusalsOfGrowth`. Returns undefined, without asking for the commands, unless memory is short. */
   checkGrowth(commands: () => readonly Command[], timeoutMs: number): Promise<GrowthRefusals | undefined> | undefined;
   /**
-   * Returns undefined if a write may be handed to the partition now. If the result is a promise, await it and ask again.
+   * Returns undefined if a write may be handed to the only partition now. If the result is a promise, await it and ask again.
    * Throws OVERLOADED if so many writes are unanswered that this one would probably be late.
    */
-  admit(partition: number, deadline: Deadline): Promise<void> | undefined;
+  admit(deadline: Deadline): Promise<void> | undefined;
+
+  /** Returns the route of the commands in the `writeWindow`. */
+  routeOf(commands: readonly Command[]): number;
 
   /** Commits each command in its partition. Commands whose payers are in the same partition are applied in order. */
   submit(commands: readonly Command[], options: WriteOptions): Promise<CommandResults>;

@@ -37,7 +37,8 @@ export class PartitionSet {
   readonly recentAccounts = new RecentAccounts(
     (partition, nextOffset) => this.port(partition).hasSameAccountsAs?.(nextOffset) === true,
   );
-  private readonly backlogs: Backlog[] = [];
+  /** Used only with one partition. Several have a `WriteWindow` instead. */
+  readonly backlog: Backlog;
   private allHaveLedgers = false;
   private isKnownToClaim = false;
   /** The answers fetched from other nodes for the current read. Set only while an attempt at that read is running. */
@@ -52,6 +53,7 @@ export class PartitionSet {
     readonly source: PartitionSource,
     readonly time: Timeouts,
   ) {
+    this.backlog = new Backlog(time);
     this.states = {
       get partitionCount() {
         return source.partitionCount;
@@ -100,14 +102,10 @@ export class PartitionSet {
     return this.source.port(partition);
   }
 
-  backlog(partition: number): Backlog {
-    return (this.backlogs[partition] ??= new Backlog(this.time));
-  }
-
   /** See `Ledger.admit`. Without a leader, the caller should hear of that instead, and try another node. */
-  admit(partition: number, deadline: Deadline): Promise<void> | undefined {
-    if (this.port(partition).leaderId() === '') return undefined;
-    const backlog = this.backlog(partition);
+  admit(deadline: Deadline): Promise<void> | undefined {
+    if (this.port(0).leaderId() === '') return undefined;
+    const { backlog } = this;
     if (backlog.isTooLate(deadline)) throw tooLateError();
     return backlog.waitForRoom(deadline);
   }

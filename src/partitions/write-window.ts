@@ -1,102 +1,141 @@
+/**
+ * Bounds the writes that a node with several partitions works on. If a whole burst were started, none of it would end in
+ * time, and the retries that could settle those outcomes would be refused with all the others. So a write starts only if
+ * it will probably be answered. Until then it waits untouched, and can therefore still be refused.
+ *
+ * The writes that need the same partitions form a route, and each route has as much room as its own rate has earned.
+ * A partition that is down therefore stops only its own routes, and nobody has to tell it from a slow one.
+ */
 import { NodeError, tooLateError } from '../errors/node-error';
 import { type Deadline } from '../platform/deadline';
 import { type Timeouts } from '../platform/timers';
+import { BACKLOG_FRACTION, type EndWrite, OVERLOAD_MEMORY_MS, WriteMeter } from './backlog';
 
-/** The size of the window, in commands. A cold node starts with the smallest, so it needs no estimate of its speed. */
-export const WINDOW_COMMANDS = { min: 256, max: 8_192 };
-/** A full window grows while writes take less time than this, and shrinks while they take more. */
-const TARGET_MS = 400;
+/** Unless it is overloaded, a node starts this many commands whatever it has measured. */
+export const FREE_COMMANDS = 128;
+/** This bounds the memory of a route, and the answers that can arrive at once. */
+const MAX_ROUTE_COMMANDS = 8_192;
+/** Callers with long timeouts must not build a backlog that is too long for the others. */
+const MAX_BACKLOG_MS = 500;
 /** A write may wait for this part of its time. It needs the rest to be answered. */
 const WAIT_FRACTION = 1 / 2;
-/** The next write may take longer than the last one. */
-const SAFETY_FACTOR = 2;
-/** One slow write must not lead to the refusal of calls with an ordinary timeout. */
-const MAX_EXPECTED_MS = 1_000;
-/** The refused writes come back with less time, so an empty queue does not end the overload. */
-const OVERLOAD_MEMORY_MS = 3_000;
 /** Quicker retries of a burst would take the processor from the writes that have started. */
 const RETRY_AFTER_MS = 1_000;
-/** With this timeout, a caller may have one waiting write for each command of the window. */
-const QUEUE_MS = 4_000;
-/** What one client starts with may always wait. */
-const MIN_WAITING_WRITES = 256;
+/** What one client has in flight may wait: the least under overload, and otherwise the most. */
+export const WAITING_WRITES = { min: 256, max: 2_048 };
+/** A waiting write keeps its place before the writes of other routes for this long. Its own route may be down. */
+export const ORDER_MS = 200;
 const TICK_MS = 5;
-/** A busy event loop has few ticks, so a write that is unanswered after this many ticks is waiting for another node. */
-const STALL_TICKS = 60;
-/** Even refusals take time, and thousands at once would delay the heartbeats. */
-const MAX_REFUSALS_PER_TICK = 256;
+/** A tick starts or refuses at most this many commands, because thousands at once would delay the heartbeats. */
+export const TICK_COMMANDS = 512;
 
-/** Gives a write's room back. */
-export type Leave = () => void;
-
-interface WaitingWrite {
+export interface NewWrite {
+  readonly caller: string;
+  /** See `routeOf`. */
+  readonly route: number;
   readonly commands: number;
+  readonly deadline: Deadline;
+  /** The write's place among the writes of its connection. It may be ended repeatedly. */
+  readonly turn?: { end(): void } | undefined;
+}
+
+interface WaitingWrite extends NewWrite {
+  readonly arrivedAt: number;
   readonly endsAt: number;
-  readonly neededMs: number;
-  readonly start: (leave: Leave) => void;
+  readonly start: (end: EndWrite) => void;
   readonly refuse: (error: Error) => void;
 }
 
-/**
- * Bounds the writes that a node with several partitions works on. Such a write needs many iterations of the event loop,
- * so if a whole burst were started, none of it would end in time. The other writes wait untouched, and can therefore
- * still be refused. The writes of one caller keep their order, and the callers take turns.
- */
+interface Route {
+  readonly meter: WriteMeter;
+  /** The writes of one caller keep their order, and the callers take turns. */
+  readonly waiting: Map<string, Set<WaitingWrite>>;
+  /** How long a write takes without a backlog. Between distant nodes that is long, but is no sign of overload. */
+  baseMs: number | undefined;
+  endedAt: number;
+}
+
 export class WriteWindow {
-  private readonly waiting = new Map<string, Set<WaitingWrite>>();
-  private readonly started = new Set<{ readonly tick: number }>();
   /** Shared, because a stack trace for each write would cost more than the rest of its refusal. */
   readonly refusal = new NodeError('OVERLOADED', tooLateError().message, { retryAfterMs: RETRY_AFTER_MS });
+  private readonly routes = new Map<number, Route>();
+  /** The routes with waiting writes, starting with the one whose turn is next. */
+  private readonly queued = new Set<Route>();
+  private readonly waitingCounts = new Map<string, number>();
   private commands = 0;
-  private size = WINDOW_COMMANDS.min;
-  /** The last write that has ended while others were waiting. */
-  private last = { ms: 0, at: -Infinity };
-  private ticks = 0;
+  /** The most that the node has worked on since its last refusal. */
+  private peakCommands = 0;
+  private overloadedUntil = -Infinity;
   private isTicking = false;
 
   constructor(private readonly time: Timeouts) {}
 
   /** Returns a promise if the write has to wait. It rejects with OVERLOADED if there is no room in time. */
-  enter(caller: string, commandCount: number, deadline: Deadline): Leave | Promise<Leave> {
-    // A large batch costs less for each command, and must not fill the window alone.
-    const commands = Math.min(commandCount, WINDOW_COMMANDS.min / 2);
-    const remainingMs = deadline.remainingMs();
-    if (remainingMs < this.expectedMs || this.isCrowded(caller, remainingMs)) return Promise.reject(this.refusal);
-    if (this.waiting.size === 0 && !this.isFull) return this.start(commands);
-    const writes = this.waiting.get(caller) ?? new Set<WaitingWrite>();
-    const [endsAt, neededMs] = [this.time.now() + remainingMs, remainingMs * (1 - WAIT_FRACTION)];
-    this.waiting.set(caller, writes);
+  enter(write: NewWrite): EndWrite | Promise<EndWrite> {
+    const [route, remainingMs] = [this.routeFor(write.route), write.deadline.remainingMs()];
+    if (route.waiting.size === 0 && this.hasRoom(route, remainingMs)) return this.start(route, write);
+    const writes = route.waiting.get(write.caller) ?? new Set<WaitingWrite>();
+    if (writes.size >= this.maxWaiting) return Promise.reject(this.noteRefusal());
+    const arrivedAt = this.time.now();
+    route.waiting.set(write.caller, writes);
+    this.queued.add(route);
+    this.countWaiting(write.caller, 1);
     this.scheduleTick();
-    return new Promise((start, refuse) => writes.add({ commands, endsAt, neededMs, start, refuse }));
+    return new Promise((start, refuse) =>
+      writes.add({ ...write, arrivedAt, endsAt: arrivedAt + remainingMs, start, refuse }),
+    );
   }
 
-  /** Whether so many of the caller's writes are waiting that another one with this much time is refused at once. */
-  isCrowded(caller: string, timeoutMs: number): boolean {
-    const writes = this.waiting.get(caller)?.size ?? 0;
-    return writes >= Math.max(MIN_WAITING_WRITES, (this.size * timeoutMs) / QUEUE_MS);
+  /** Whether so many of the caller's writes are waiting that a busy node should not even decode another one. */
+  isCrowded(caller: string): boolean {
+    return (this.waitingCounts.get(caller) ?? 0) >= Math.max(WAITING_WRITES.min, this.peakCommands);
   }
 
-  /** The time that a write needs under overload, and otherwise 0. */
-  private get expectedMs(): number {
-    if (this.started.size === 0 || this.time.now() - this.last.at > OVERLOAD_MEMORY_MS) return 0;
-    return Math.min(MAX_EXPECTED_MS, SAFETY_FACTOR * this.last.ms);
+  private get maxWaiting(): number {
+    return Math.max(this.commands, this.isOverloaded ? WAITING_WRITES.min : WAITING_WRITES.max);
   }
 
-  private get isFull(): boolean {
-    return this.commands >= this.size;
+  private get isOverloaded(): boolean {
+    return this.time.now() < this.overloadedUntil;
   }
 
-  private start(commands: number): Leave {
-    const [write, startedAt] = [{ tick: this.ticks }, this.time.now()];
-    this.started.add(write);
-    this.commands += commands;
-    return () => {
-      this.started.delete(write);
-      this.commands -= commands;
-      if (this.waiting.size === 0 || this.ticks - write.tick >= STALL_TICKS) return;
-      this.last = { ms: this.time.now() - startedAt, at: this.time.now() };
-      const size = this.size + (this.last.ms < TARGET_MS ? commands : -commands) / 2;
-      this.size = Math.max(WINDOW_COMMANDS.min, Math.min(WINDOW_COMMANDS.max, size));
+  private noteRefusal(): NodeError {
+    this.overloadedUntil = this.time.now() + OVERLOAD_MEMORY_MS;
+    this.peakCommands = this.commands;
+    return this.refusal;
+  }
+
+  private routeFor(key: number): Route {
+    const [known, now] = [this.routes.get(key), this.time.now()];
+    if (known && (known.meter.count + known.waiting.size > 0 || now - known.endedAt < OVERLOAD_MEMORY_MS)) return known;
+    const route: Route = { meter: new WriteMeter(this.time), waiting: new Map(), baseMs: undefined, endedAt: now };
+    this.routes.set(key, route);
+    return route;
+  }
+
+  private hasRoom({ meter, baseMs = 0 }: Route, remainingMs: number): boolean {
+    if (meter.count === 0) return true;
+    // The base time varies less than the wait behind a backlog, so it needs only half of the margin.
+    if (this.isOverloaded && remainingMs < meter.neededMs - baseMs / 2) return false;
+    if (!this.isOverloaded && this.commands < FREE_COMMANDS) return true;
+    const allowedMs = baseMs + Math.min(MAX_BACKLOG_MS, (remainingMs - baseMs) * BACKLOG_FRACTION);
+    return meter.size < Math.min(MAX_ROUTE_COMMANDS, meter.answeredIn(allowedMs));
+  }
+
+  private start(route: Route, write: NewWrite): EndWrite {
+    const size = sizeOf(write);
+    const end = route.meter.add(size);
+    this.commands += size;
+    this.peakCommands = Math.max(this.peakCommands, this.commands);
+    return (isAnswered = true) => {
+      end(isAnswered);
+      this.commands -= size;
+      route.endedAt = this.time.now();
+      if (!isAnswered) return;
+      const { last } = route.meter;
+      // The time may also rise, as when a leader moves away, but only a write without a backlog can show that.
+      const hadBacklog = this.commands + last.size > FREE_COMMANDS;
+      route.baseMs = hadBacklog ? Math.min(route.baseMs ?? Infinity, last.ms) : last.ms;
     };
   }
 
@@ -108,39 +147,71 @@ export class WriteWindow {
 
   private tick(): void {
     this.isTicking = false;
-    this.ticks++;
-    const [oldest] = this.started;
-    // The writes to a partition that is down must not keep the others out.
-    const isStalled = oldest !== undefined && this.ticks - oldest.tick >= STALL_TICKS;
-    if (this.refuseLate(isStalled ? 0 : this.expectedMs)) this.startSome(isStalled);
-    if (this.waiting.size > 0 || this.isFull) this.scheduleTick();
+    this.startSome();
+    this.refuseLate();
+    if (this.queued.size > 0) this.scheduleTick();
   }
 
-  /** Returns false if late writes are left for the next tick. */
-  private refuseLate(expectedMs: number): boolean {
+  private startSome(): void {
+    const limit = this.commands + TICK_COMMANDS;
+    for (const route of this.queued) {
+      if (this.commands >= limit) return;
+      const write = this.nextOf(route);
+      if (write === undefined) continue;
+      this.remove(route, write);
+      const others = route.waiting.get(write.caller);
+      if (others && route.waiting.delete(write.caller)) route.waiting.set(write.caller, others);
+      if (this.queued.delete(route)) this.queued.add(route);
+      write.start(this.start(route, write));
+    }
+  }
+
+  /** Returns the write whose turn it is, if there is room for it. */
+  private nextOf(route: Route): WaitingWrite | undefined {
+    const [[write] = []] = route.waiting.values();
+    return write &&
+      !isLate(write, route.meter.neededMs, this.time.now()) &&
+      this.hasRoom(route, write.deadline.remainingMs())
+      ? write
+      : undefined;
+  }
+
+  private refuseLate(): void {
     const now = this.time.now();
     let refusals = 0;
-    for (const [caller, writes] of this.waiting) {
-      for (const write of writes) {
-        if (write.endsAt - now > Math.max(write.neededMs, expectedMs)) continue;
-        if (refusals++ === MAX_REFUSALS_PER_TICK) return false;
-        writes.delete(write);
-        write.refuse(this.refusal);
-      }
-      if (writes.size === 0) this.waiting.delete(caller);
+    for (const route of this.queued) {
+      const { neededMs } = route.meter;
+      for (const writes of route.waiting.values())
+        for (const write of writes) {
+          if (now - write.arrivedAt >= ORDER_MS) write.turn?.end();
+          if (!isLate(write, neededMs, now)) continue;
+          if (refusals++ === TICK_COMMANDS) return;
+          this.remove(route, write);
+          write.refuse(this.noteRefusal());
+        }
     }
-    return true;
   }
 
-  private startSome(isStalled: boolean): void {
-    const limit = this.commands + Math.max(WINDOW_COMMANDS.min, this.size / 2);
-    for (const [caller, writes] of this.waiting) {
-      const [write] = writes;
-      if (write === undefined || this.commands >= limit || (this.isFull && !isStalled)) return;
-      writes.delete(write);
-      this.waiting.delete(caller);
-      if (writes.size > 0) this.waiting.set(caller, writes);
-      write.start(this.start(write.commands));
-    }
+  private remove(route: Route, write: WaitingWrite): void {
+    const writes = route.waiting.get(write.caller)!;
+    writes.delete(write);
+    this.countWaiting(write.caller, -1);
+    if (writes.size === 0) route.waiting.delete(write.caller);
+    if (route.waiting.size === 0) this.queued.delete(route);
   }
+
+  private countWaiting(caller: string, change: number): void {
+    const count = (this.waitingCounts.get(caller) ?? 0) + change;
+    if (count === 0) this.waitingCounts.delete(caller);
+    else this.waitingCounts.set(caller, count);
+  }
+}
+
+function isLate({ arrivedAt, endsAt }: WaitingWrite, neededMs: number, now: number): boolean {
+  return endsAt - now < neededMs || now - arrivedAt >= (endsAt - arrivedAt) * WAIT_FRACTION;
+}
+
+/** A large batch costs less for each command, and must not fill the window alone. */
+function sizeOf({ commands }: NewWrite): number {
+  return Math.min(commands, FREE_COMMANDS / 2);
 }

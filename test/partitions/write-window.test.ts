@@ -1,14 +1,16 @@
 import { type NodeError } from '../../src/errors/node-error';
-import { type Leave, WINDOW_COMMANDS, WriteWindow } from '../../src/partitions/write-window';
+import { type EndWrite } from '../../src/partitions/backlog';
+import { FREE_COMMANDS, ORDER_MS, TICK_COMMANDS, WriteWindow } from '../../src/partitions/write-window';
 import { Deadline } from '../../src/platform/deadline';
 
 const COMMANDS = 4;
-const ROOM = WINDOW_COMMANDS.min / COMMANDS;
+const ROOM = FREE_COMMANDS / COMMANDS;
 
 /** A window whose event loop is driven by the test. */
 class Loop {
-  readonly started: { name: string; leave: Leave }[] = [];
+  readonly started: { name: string; leave: EndWrite }[] = [];
   readonly refusals: string[] = [];
+  readonly turn = { end: jest.fn() };
   private readonly tasks: (() => void)[] = [];
   private readonly window = new WriteWindow(this);
   private ms = 0;
@@ -22,12 +24,21 @@ class Loop {
     return () => void this.tasks.splice(this.tasks.indexOf(task), 1);
   }
 
-  write(caller: string, count: number, timeoutMs = 2_000, commands = COMMANDS): void {
+  write(caller: string, count: number, { timeoutMs = 2_000, commands = COMMANDS, route = 1 } = {}): void {
     for (let i = 0; i < count; i++)
-      Promise.resolve(this.window.enter(caller, commands, new Deadline(this, timeoutMs))).then(
+      Promise.resolve(
+        this.window.enter({ caller, commands, route, deadline: new Deadline(this, timeoutMs), turn: this.turn }),
+      ).then(
         (leave) => this.started.push({ name: caller + i, leave }),
         (error: NodeError) => this.refusals.push(error.reason),
       );
+  }
+
+  /** Answers the started writes, and returns their number. */
+  answer(): number {
+    const writes = this.started.splice(0);
+    for (const { leave } of writes) leave();
+    return writes.length;
   }
 
   async run(iterations: number, msEach: number): Promise<void> {
@@ -42,7 +53,7 @@ class Loop {
 test('a busy node starts one window of a burst, and refuses the rest before its deadline', async () => {
   const loop = new Loop();
   loop.write('a', 5_000);
-  await loop.run(12, 100);
+  await loop.run(15, 100);
   expect(loop.started).toHaveLength(ROOM);
   expect(loop.refusals).toEqual(new Array<string>(5_000 - ROOM).fill('OVERLOADED'));
 });
@@ -52,48 +63,76 @@ test('the callers take turns, and each keeps its order', async () => {
   loop.write('a', 5_000);
   loop.write('b', 2);
   await loop.run(1, 100);
-  for (const { leave } of loop.started.splice(0)) leave();
+  loop.answer();
   await loop.run(1, 100);
   expect(loop.started.slice(0, 4).map(({ name }) => name)).toEqual([`a${ROOM}`, 'b0', `a${ROOM + 1}`, 'b1']);
 });
 
-test('writes that are never answered do not keep the others out of an idle node', async () => {
+test('a route that never answers gets no more writes, and holds up no other route', async () => {
   const loop = new Loop();
-  loop.write('a', 1_000, 30_000);
-  await loop.run(100, 5);
-  expect(loop.started).toHaveLength(1_000);
+  loop.write('a', 1_000, { timeoutMs: 30_000 });
+  await loop.run(1, ORDER_MS - 1);
+  expect(loop.turn.end).not.toHaveBeenCalled();
+  await loop.run(1, 1);
+  expect(loop.turn.end).toHaveBeenCalled();
+  expect(loop.started.splice(0)).toHaveLength(ROOM);
+
+  loop.write('a', 200, { route: 2 });
+  let answered = 0;
+  for (let round = 0; round < 10; round++) {
+    await loop.run(1, 5);
+    answered += loop.answer();
+  }
+  expect([answered, loop.refusals]).toEqual([200, []]);
 });
 
-test('the window grows after quick writes, and shrinks after slow ones', async () => {
-  const loop = new Loop();
-  loop.write('a', 1_000, 60_000);
-  const sizes: number[] = [];
-  for (const ms of [10, 1_000, 10]) {
-    await loop.run(3, ms);
-    sizes.push(loop.started.length);
-    for (const { leave } of loop.started.splice(0)) leave();
+/** Returns how many writes are started in each round trip, while more are waiting. */
+async function roundSizes(roundMs: (writes: number) => number): Promise<number[]> {
+  const [loop, sizes] = [new Loop(), new Array<number>()];
+  loop.write('a', 2_000, { timeoutMs: 60_000 });
+  for (let round = 0; round < 5; round++) {
+    await loop.run(5, 0);
+    await loop.run(1, roundMs(loop.started.length));
+    sizes.push(loop.answer());
   }
-  expect(sizes).toEqual([ROOM, 1.5 * ROOM, ROOM]);
+  return sizes;
+}
+
+test('distance does not limit a route, but a backlog does', async () => {
+  expect(await roundSizes(() => 1_000)).toEqual([32, 48, 72, 108, 162]);
+  expect(Math.max(...(await roundSizes((writes) => 16 * writes)))).toBe(64);
+});
+
+test.each([
+  [true, TICK_COMMANDS / COMMANDS],
+  [false, ROOM],
+])('after quick writes with answered = %s, the next tick starts %i', async (isAnswered, count) => {
+  const loop = new Loop();
+  loop.write('a', 1_000);
+  await loop.run(1, 1);
+  for (const { leave } of loop.started.splice(0)) leave(isAnswered);
+  await loop.run(1, 1);
+  expect(loop.started).toHaveLength(count);
 });
 
 test('a large batch leaves room for other writes', async () => {
   const loop = new Loop();
-  loop.write('a', 1, 2_000, 8_000);
+  loop.write('a', 1, { commands: 8_000 });
   loop.write('b', ROOM);
   await loop.run(1, 10);
   expect(loop.started).toHaveLength(1 + ROOM / 2);
 });
 
 test.each([
-  [100, ['OVERLOADED']],
-  [4_000, []],
-])('%i ms after a slow write, one with a short timeout gets the refusals %j', async (ms, refusals) => {
+  ['under overload', 1, ['OVERLOADED']],
+  ['without overload', 0, []],
+])('after slow writes %s, one with too little time is judged accordingly', async (_, excess, refusals) => {
   const loop = new Loop();
-  loop.write('a', ROOM + 1, 60_000);
-  await loop.run(1, 5_000);
-  for (const { leave } of loop.started.splice(0)) leave();
-  await loop.run(1, ms);
-  loop.write('b', 1, 500);
+  loop.write('a', ROOM + excess);
+  await loop.run(1, 1_800);
+  loop.answer();
+  loop.refusals.length = 0;
+  loop.write('b', 2);
   await loop.run(1, 1);
   expect(loop.refusals).toEqual(refusals);
 });

@@ -37,8 +37,8 @@ function connect(sim: Simulation, name: string, only?: string): Promise<LedgerCl
 }
 
 /** @param offsets receives the order's place in the log */
-async function order(client: LedgerClient, n: number, offsets: number[]): Promise<string> {
-  const accounts = { from: [{ account: 'bank' }], to: [{ account: 'shop' }] };
+async function order(client: LedgerClient, n: number, shops: number, offsets: number[]): Promise<string> {
+  const accounts = { from: [{ account: `bank${n % shops || ''}` }], to: [{ account: `shop${n % shops || ''}` }] };
   try {
     const { result, replayed, offset } = await client.send({
       id: `order-${n}`,
@@ -69,15 +69,22 @@ test.each([
   { factor: 100, clientCount: 1, via: 'the leader' },
   { factor: 10, clientCount: 1, via: 'four partitions', partitions: 4 },
   { factor: 100, clientCount: 1, via: 'four partitions', partitions: 4 },
+  { factor: 10, clientCount: 10, via: 'four partitions', partitions: 4 },
+  { factor: 30, clientCount: 30, via: 'four partitions', partitions: 4 },
+  { factor: 30, clientCount: 30, via: 'four partitions with many accounts', partitions: 4, shops: 101 },
   { factor: 30, clientCount: 30, via: 'the leader' },
   { factor: 30, clientCount: 30, via: 'a follower' },
 ])(
   '$factor times the usual load from $clientCount clients through $via leaves few outcomes unknown',
-  async ({ factor, clientCount, via, partitions = 1 }) => {
+  async ({ factor, clientCount, via, partitions = 1, shops = 1 }) => {
     const sim = await slowCluster(partitions);
     const owner = await finish(sim, connect(sim, 'owner'));
     await finish(sim, owner.createLedgers([{ code: 'EUR', scale: 0 }]));
-    await finish(sim, owner.openAccounts(['bank', 'shop'].map((name) => ({ name, ledger: 'EUR', minBalance: null }))));
+    const namesOf = (kind: string): string[] => Array.from({ length: shops }, (_, i) => `${kind}${i || ''}`);
+    await finish(
+      sim,
+      owner.openAccounts(['bank', 'shop'].flatMap(namesOf).map((name) => ({ name, ledger: 'EUR', minBalance: null }))),
+    );
     const only =
       via === 'a follower' ? sim.nodes.find(({ running }) => !running?.replica.isLeader)!.rpcAddr : undefined;
     const clients = await finish(
@@ -89,12 +96,12 @@ test.each([
     const offsets: number[] = [];
     const endings = await finish(
       sim,
-      Promise.all(Array.from({ length: calls }, (_, n) => order(clients[n % clientCount]!, n, offsets))),
+      Promise.all(Array.from({ length: calls }, (_, n) => order(clients[n % clientCount]!, n, shops, offsets))),
     );
     await finish(sim, sim.time.sleep(5 * SECOND));
 
     const count = (wanted: string): number => endings.filter((ending) => ending === wanted).length;
-    const [done, unknown] = [count('ok') + count('repeated'), count('OUTCOME_UNKNOWN')];
+    const [done, unknown] = [count('ok') + count('repeated'), count('OUTCOME_UNKNOWN') + count('transfer_under_way')];
     expect(unknown).toBeLessThan(calls / 100);
     expect(done).toBeGreaterThanOrEqual(Math.min(calls, 2_000 / partitions));
     expect(count('repeated')).toBeLessThan(done / 5);
@@ -104,7 +111,8 @@ test.each([
     // The simulated network reorders forwarded calls, which a connection does not.
     expect(via === 'the leader' ? overtaken : []).toEqual([]);
     // No call that was told that nothing happened has moved money.
-    const moved = Number((await finish(sim, owner.balance('shop'))).posted);
+    const balances = await finish(sim, Promise.all(namesOf('shop').map((name) => owner.balance(name))));
+    const moved = balances.reduce((sum, { posted }) => sum + Number(posted), 0);
     expect(moved).toBeGreaterThanOrEqual(done);
     expect(moved).toBeLessThanOrEqual(done + unknown);
     expect(sim.groups[0]!.raft.elections).toBe(elections);

@@ -186,10 +186,12 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
     runGroups();
   }
 
-  /** A write for which the ledger has no room is refused before it is decoded, so that its retries cost little. */
-  private isCrowdedOut({ call, path }: ArrivedCall, { quotaOwner }: CallContext): boolean {
-    const waitMs = (call.timeout_ms || Infinity) * MAX_WAIT_FRACTION;
-    if (!this.api.node.ledger.writeWindow?.isCrowded(quotaOwner, waitMs)) return false;
+  /**
+   * A busy node refuses a write before it is decoded, so that its retries cost little. A node with time to spare looks at
+   * each write, because the waiting ones may need other partitions.
+   */
+  private isCrowdedOut({ path }: ArrivedCall, { quotaOwner }: CallContext): boolean {
+    if (!this.api.intake.isBusy || !this.api.node.ledger.writeWindow?.isCrowded(quotaOwner)) return false;
     const method = this.methods.get(path);
     return method?.isUnaryRead === false && method.shortName !== 'Produce';
   }
