@@ -17,6 +17,7 @@ export const FREE_COMMANDS = 128;
 const MAX_ROUTE_COMMANDS = 8_192;
 /** Callers with long timeouts must not build a backlog that is too long for the others. */
 const MAX_BACKLOG_MS = 500;
+const BASE_SPREAD = 3;
 /** A write may wait for this part of its time. It needs the rest to be answered. */
 const WAIT_FRACTION = 1 / 2;
 /** Quicker retries of a burst would take the processor from the writes that have started. */
@@ -25,6 +26,8 @@ const RETRY_AFTER_MS = 1_000;
 export const WAITING_WRITES = { min: 256, max: 2_048 };
 /** A waiting write keeps its place before the writes of other routes for this long. Its own route may be down. */
 export const ORDER_MS = 200;
+/** The load of one ordinary client. If no more has arrived after this wait, every retry will find room, so nothing is refused. */
+export const ORDINARY_LOAD = { writes: 256, commands: 2_048, waitMs: 100 };
 const TICK_MS = 5;
 /** A tick starts or refuses at most this many commands, because thousands at once would delay the heartbeats. */
 export const TICK_COMMANDS = 512;
@@ -62,6 +65,8 @@ export class WriteWindow {
   /** The routes with waiting writes, starting with the one whose turn is next. */
   private readonly queued = new Set<Route>();
   private readonly waitingCounts = new Map<string, number>();
+  /** The number of writes that are waiting or have started. */
+  private writes = 0;
   private commands = 0;
   /** The most that the node has worked on since its last refusal. */
   private peakCommands = 0;
@@ -118,17 +123,23 @@ export class WriteWindow {
     // The base time varies less than the wait behind a backlog, so it needs only half of the margin.
     if (this.isOverloaded && remainingMs < meter.neededMs - baseMs / 2) return false;
     if (!this.isOverloaded && this.commands < FREE_COMMANDS) return true;
-    const allowedMs = baseMs + Math.min(MAX_BACKLOG_MS, (remainingMs - baseMs) * BACKLOG_FRACTION);
+    const strictMs = baseMs + Math.min(MAX_BACKLOG_MS, (remainingMs - baseMs) * BACKLOG_FRACTION);
+    // Between distant nodes, the times of one route vary by whole round trips even without a backlog.
+    const allowedMs = this.isOverloaded
+      ? strictMs
+      : Math.max(strictMs, Math.min(BASE_SPREAD * baseMs, remainingMs / 2));
     return meter.size < Math.min(MAX_ROUTE_COMMANDS, meter.answeredIn(allowedMs));
   }
 
   private start(route: Route, write: NewWrite): EndWrite {
     const size = sizeOf(write);
     const end = route.meter.add(size);
+    this.writes++;
     this.commands += size;
     this.peakCommands = Math.max(this.peakCommands, this.commands);
     return (isAnswered = true) => {
       end(isAnswered);
+      this.writes--;
       this.commands -= size;
       route.endedAt = this.time.now();
       if (!isAnswered) return;
@@ -169,18 +180,25 @@ export class WriteWindow {
   /** Returns the write whose turn it is, if there is room for it. */
   private nextOf(route: Route): WaitingWrite | undefined {
     const [[write] = []] = route.waiting.values();
-    return write &&
-      !isLate(write, route.meter.neededMs, this.time.now()) &&
-      this.hasRoom(route, write.deadline.remainingMs())
-      ? write
-      : undefined;
+    const now = this.time.now();
+    if (write === undefined || isLate(write, this.neededMsOf(route), now)) return undefined;
+    const isDue = this.isOrdinary && now - write.arrivedAt >= ORDINARY_LOAD.waitMs;
+    return isDue || this.hasRoom(route, write.endsAt - now) ? write : undefined;
+  }
+
+  private get isOrdinary(): boolean {
+    return !this.isOverloaded && this.writes <= ORDINARY_LOAD.writes && this.commands < ORDINARY_LOAD.commands;
+  }
+
+  private neededMsOf({ meter }: Route): number {
+    return this.isOrdinary ? 0 : meter.neededMs;
   }
 
   private refuseLate(): void {
     const now = this.time.now();
     let refusals = 0;
     for (const route of this.queued) {
-      const { neededMs } = route.meter;
+      const neededMs = this.neededMsOf(route);
       for (const writes of route.waiting.values())
         for (const write of writes) {
           if (now - write.arrivedAt >= ORDER_MS) write.turn?.end();
@@ -202,6 +220,7 @@ export class WriteWindow {
 
   private countWaiting(caller: string, change: number): void {
     const count = (this.waitingCounts.get(caller) ?? 0) + change;
+    this.writes += change;
     if (count === 0) this.waitingCounts.delete(caller);
     else this.waitingCounts.set(caller, count);
   }

@@ -1,6 +1,6 @@
 import { type NodeError } from '../../src/errors/node-error';
 import { type EndWrite } from '../../src/partitions/backlog';
-import { FREE_COMMANDS, ORDER_MS, TICK_COMMANDS, WriteWindow } from '../../src/partitions/write-window';
+import { FREE_COMMANDS, ORDER_MS, ORDINARY_LOAD, TICK_COMMANDS, WriteWindow } from '../../src/partitions/write-window';
 import { Deadline } from '../../src/platform/deadline';
 
 const COMMANDS = 4;
@@ -99,8 +99,8 @@ async function roundSizes(roundMs: (writes: number) => number): Promise<number[]
 }
 
 test('distance does not limit a route, but a backlog does', async () => {
-  expect(await roundSizes(() => 1_000)).toEqual([32, 48, 72, 108, 162]);
-  expect(Math.max(...(await roundSizes((writes) => 16 * writes)))).toBe(64);
+  expect((await roundSizes(() => 1_000)).slice(0, 3)).toEqual([32, 96, 288]);
+  expect(Math.max(...(await roundSizes((writes) => 16 * writes)))).toBe(96);
 });
 
 test.each([
@@ -113,6 +113,16 @@ test.each([
   for (const { leave } of loop.started.splice(0)) leave(isAnswered);
   await loop.run(1, 1);
   expect(loop.started).toHaveLength(count);
+});
+
+test.each([
+  [ORDINARY_LOAD.writes, ORDINARY_LOAD.writes],
+  [ORDINARY_LOAD.writes + 1, ROOM],
+])('of %i writes, %i start before the first answer', async (count, started) => {
+  const loop = new Loop();
+  loop.write('a', count);
+  await loop.run(3, ORDINARY_LOAD.waitMs);
+  expect(loop.started).toHaveLength(started);
 });
 
 test('a large batch leaves room for other writes', async () => {
