@@ -163,6 +163,7 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
       groups.clear();
     };
     let isBehindRefusal = false;
+    let cheapRefusals = 0;
     for (const arrived of calls) {
       const { arrivedAt, call, place } = arrived;
       const isOrdered = keepsPlaces && place !== undefined;
@@ -170,6 +171,7 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
       if (isLate || (isOrdered && isBehindRefusal) || this.isCrowdedOut(arrived, sharedContext)) {
         this.refuse(call);
         if (isOrdered) this.awaitRetryOf(arrived);
+        else cheapRefusals++;
         isBehindRefusal ||= isOrdered;
         continue;
       }
@@ -184,6 +186,7 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
       }
     }
     runGroups();
+    if (cheapRefusals > 0 && cheapRefusals === calls.length) this.api.intake.noteRefusal();
   }
 
   /**

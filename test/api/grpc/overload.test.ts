@@ -1,4 +1,4 @@
-import { Intake, SLICE_MS } from '../../../src/api/grpc/calls/intake';
+import { Intake, REFUSAL_MS, SLICE_MS } from '../../../src/api/grpc/calls/intake';
 import { clientDefinition } from '../../../src/proto/load';
 import { decodeRpcStatus } from '../../../src/proto/rpc-status';
 import { fullAccess } from '../../../src/security/access';
@@ -32,6 +32,18 @@ test('the intake starts one slice of work at a time, in the order of each owner,
   }
   expect(started).toBe('a1a2|a3b1|a4a5|');
   expect(intake.isBusy).toBe(false);
+});
+
+test('the intake refuses many requests in one iteration, however slow the machine is', () => {
+  let [now, refused] = [0, 0];
+  const intake = new Intake(() => now, jest.fn());
+  for (let i = 0; i < 1_000; i++)
+    intake.add('a', () => {
+      now += SLICE_MS;
+      refused++;
+      intake.noteRefusal();
+    });
+  expect(refused).toBe(SLICE_MS / REFUSAL_MS);
 });
 
 test('a write gets what its earlier waits have left of its time, and is refused if that is nothing', async () => {

@@ -1,5 +1,7 @@
 /** The work that a request causes later, up to its response, takes a few times as long as starting it. */
 export const SLICE_MS = 15;
+/** A request whose calls are all refused causes no later work. A slow machine must not make its refusals late. */
+export const REFUSAL_MS = 1 / 4;
 
 /**
  * Limits the time that one iteration of the event loop spends on starting the requests of streams. A burst would
@@ -9,6 +11,7 @@ export const SLICE_MS = 15;
 export class Intake {
   private readonly waiting = new Map<string, (() => void)[]>();
   private spentMs = 0;
+  private maxTaskMs = Infinity;
 
   /** @param defer runs a task at the end of the event loop iteration */
   constructor(
@@ -29,10 +32,16 @@ export class Intake {
     else this.waiting.set(owner, [task]);
   }
 
+  /** Reports that the running task has only refused calls. */
+  noteRefusal(): void {
+    this.maxTaskMs = REFUSAL_MS;
+  }
+
   private run(task: () => void): void {
     const startedAt = this.now();
+    this.maxTaskMs = Infinity;
     task();
-    const tookMs = this.now() - startedAt;
+    const tookMs = Math.min(this.now() - startedAt, this.maxTaskMs);
     if (tookMs <= 0) return;
     if (this.spentMs === 0) this.defer(() => this.nextSlice());
     this.spentMs += tookMs;
