@@ -1,11 +1,15 @@
 /** What a client can rely on when a node refuses writes: their order, and that a refused call has done nothing. */
-import { GrpcApi } from '../../src/api/grpc/grpc-api';
-import { type LedgerClient } from '../../src/client';
-import { systemEnvironment } from '../../src/client/environment';
+import { EventEmitter } from 'node:events';
+import { encodeFailure, GrpcApi } from '../../src/api/grpc/grpc-api';
+import { type LedgerClient, type LedgerError } from '../../src/client';
+import { CallBatcher } from '../../src/client/batching/call-batcher';
+import { type ServerConnection, systemEnvironment } from '../../src/client/environment';
 import { tooLateError } from '../../src/errors/node-error';
 import { PartitionedLedger } from '../../src/partitions/ledger-partitions';
 import { systemTimeouts } from '../../src/platform/timers';
+import { clientDefinition, serverDefinition } from '../../src/proto/load';
 import { budgetOf, callBudget, failureOfCall, noteWritten, settleWrites } from '../../src/service/deadline';
+import { ApiError } from '../../src/service/errors';
 import { eventually } from '../support/until';
 import { InMemoryCluster, noLeader } from './in-memory-cluster';
 
@@ -89,6 +93,41 @@ test('later writes go on once the retry of a refused one is overdue, and reads d
   expect(isOverloaded).toHaveBeenCalledTimes(1);
   serverTime.mockReturnValue(1_000);
   expect(await Promise.all(later)).toEqual(['ok', 'ok']);
+});
+
+test('an attempt does not time out while its program stalls, or while its node is sending refusals', async () => {
+  let [now, sweep] = [0, (): void => undefined];
+  const timers = {
+    ...systemEnvironment.timers,
+    every: (_: number, task: () => void) => {
+      sweep = task;
+      return jest.fn();
+    },
+  };
+  const duplex = Object.assign(new EventEmitter(), { write: jest.fn(), end: jest.fn(), cancel: jest.fn() });
+  const connection = { isReady: true, address: 'node', openDuplex: () => duplex } as unknown as ServerConnection;
+  const batcher = new CallBatcher(connection, { now: () => now, timers, onLeaderNamed: jest.fn() });
+  const reasons = [0, 1, 2].map(() =>
+    batcher
+      .call(clientDefinition('ledger.v1.Ledger').Send, Buffer.alloc(0), 2_500, { sentAt: 0, callDeadline: 10_000 })
+      .catch((error: LedgerError) => error.reason),
+  );
+  await eventually('the request', () => duplex.write.mock.calls.length > 0);
+  const status = encodeFailure(new ApiError('OVERLOADED', 'The node is busy.'));
+  const pass = (sweeps: number, msEach: number): void => {
+    for (let i = 0; i < sweeps; i++) {
+      now += msEach;
+      sweep();
+    }
+  };
+  pass(1, 3_000);
+  for (const id of [0, 1]) {
+    const results = [{ id, response: Buffer.alloc(0), status }];
+    duplex.emit('data', serverDefinition('ledger.v1.Ledger').BatchCalls!.responseSerialize({ results, leader: '' }));
+    pass(30, 90);
+  }
+  pass(11, 25);
+  expect(await Promise.all(reasons)).toEqual(['OVERLOADED', 'OVERLOADED', 'DEADLINE']);
 });
 
 test('batches of transfers wait instead of being refused', async () => {

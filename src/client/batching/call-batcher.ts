@@ -40,6 +40,8 @@ const MAX_REQUEST_BYTES = 64 * 1024;
 const STALL_MS = 1_000;
 /** Interval between checks for calls that have timed out. */
 const SWEEP_INTERVAL_MS = 25;
+/** If the program delays a sweep beyond this, it was not reading responses either, so the rest counts against no attempt. */
+const MAX_SWEEP_GAP_MS = 100;
 /** An unused stream is closed after this time, because it counts against a quota and keeps the process alive. */
 const IDLE_MS = 250;
 /**
@@ -98,6 +100,7 @@ export class CallBatcher {
   /** All open streams, including streams that take no new calls and are waiting for their last results. */
   private readonly streams = new Set<CallStream>();
   private unaryUntil: number | undefined;
+  private sweptAt = 0;
   private stopSweeping: (() => void) | undefined;
 
   constructor(
@@ -285,7 +288,10 @@ export class CallBatcher {
 
   private sweep(): void {
     const now = this.options.now();
+    const previousSweepAt = this.sweptAt;
+    this.sweptAt = now;
     for (const stream of this.streams) {
+      if (now - previousSweepAt > MAX_SWEEP_GAP_MS) extendAttempts(stream, previousSweepAt, now);
       const hasExpired = this.expireCalls(stream, now);
       stream.sweepsToKeep = Math.max(0, stream.sweepsToKeep - 1);
       const isInUse = stream.sweepsToKeep > 0 || now - stream.answeredAt < IDLE_MS;
@@ -298,12 +304,15 @@ export class CallBatcher {
     }
   }
 
-  /** Rejects the calls whose deadline has passed. Returns true if there were any. */
-  private expireCalls({ calls }: CallStream, now: number): boolean {
+  /**
+   * Rejects the calls whose deadline has passed. Returns true if there were any. While refusals keep arriving, the node is
+   * working through the stream, and giving up an attempt would turn its refusal into an unknown outcome.
+   */
+  private expireCalls({ calls, sweepsToKeep }: CallStream, now: number): boolean {
     const { address } = this.connection;
     const count = calls.size;
     for (const [id, call] of calls) {
-      if (call.deadline > now) continue;
+      if ((sweepsToKeep > 0 ? call.timing.callDeadline : call.deadline) > now) continue;
       calls.delete(id);
       const message = `${address}: no answer before the deadline.`;
       call.reject(new LedgerError('DEADLINE_EXCEEDED', ClientReason.DEADLINE, message, { address }));
@@ -340,6 +349,14 @@ export class CallBatcher {
   private connectionLostError(message: string): LedgerError {
     const { address } = this.connection;
     return new LedgerError('UNAVAILABLE', ClientReason.CONNECTION_LOST, `${address}: ${message}`, { address });
+  }
+}
+
+/** Gives the attempts back the time for which the program itself has stalled. */
+function extendAttempts({ calls }: CallStream, stalledAt: number, now: number): void {
+  for (const call of calls.values()) {
+    const lostMs = now - Math.max(stalledAt, call.timing.sentAt) - MAX_SWEEP_GAP_MS;
+    if (lostMs > 0) call.deadline = Math.min(call.deadline + lostMs, call.timing.callDeadline);
   }
 }
 
