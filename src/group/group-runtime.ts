@@ -445,7 +445,8 @@ export class GroupRuntime {
     const sender = new BackupSender(this.backup, this.scheduler);
     const backup = (call: IncomingCall) => sender.serve(call.body, remainingMs(call.deadline));
     handle(PEER_CALLS.backup, quarantine.guardHandler(backup));
-    const serveCall = (call: IncomingCall) => serveReplicaCall(this, call.body, remainingMs(call.deadline));
+    const serveCall = (call: IncomingCall) =>
+      serveReplicaCall(this, call.body, { remainingMs: () => remainingMs(call.deadline) });
     if (this.id < FIRST_STREAM_GROUP) handle(PEER_CALLS.replica, quarantine.guardHandler(serveCall));
     handle(PEER_CALLS.checks, async () => this.stateMonitor.comparison.serve());
     handle(PEER_CALLS.changeMember, (call) => this.memberChanges.serve(call.body));

@@ -6,6 +6,7 @@ import { CallError } from '../../raft/transport';
 import { type CallName } from '../queries/call-replica';
 import { callDirectly, isCallName, type ReplicaCalls } from '../queries/replica-calls';
 import { decodeValue, encodeValue } from '../queries/value-codec';
+import { type Deadline } from '../../platform/deadline';
 import { type Replica } from '../../raft/replica/replica';
 import { type LedgerMachine } from '../ledger-machine';
 import { PeerBodyError } from './peer-calls';
@@ -50,13 +51,13 @@ export function setupProgressOf(reader: LedgerReader): SetupProgress {
 export async function serveReplicaCall(
   { calls, replica, machine }: ReplicaCallTarget,
   body: Buffer,
-  timeoutMs: number,
+  deadline: Pick<Deadline, 'remainingMs'>,
 ): Promise<Buffer> {
   const { name, args, minIndex } = decodeValue(body) as ReplicaRequest;
   if (!isCallName(name)) throw new PeerBodyError(`A peer made the unknown call ${JSON.stringify(name)}.`);
   try {
-    if (replica.appliedIndex < minIndex) await replica.waitApplied(minIndex, timeoutMs);
-    const value: unknown = await callDirectly(calls)(name, args as never, timeoutMs);
+    if (replica.appliedIndex < minIndex) await replica.waitApplied(minIndex, deadline.remainingMs());
+    const value: unknown = await callDirectly(calls)(name, args as never, deadline.remainingMs());
     const { appliedIndex, leaderId: leader } = replica;
     return encodeValue({
       value,
