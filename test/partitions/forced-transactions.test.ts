@@ -74,6 +74,12 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
         ['30', '20', '50'].map((amount) => ({ amount, keep_rest, divide })),
         [60, 40],
       ],
+      [
+        'an excess ignores the rounding of a void',
+        [() => shop.follow('Void', 'order', { amount: '99' })],
+        [{ amount: '100' }],
+        [60, 40],
+      ],
       ['an excess is divided like the whole', [post({ amount: '99', keep_rest })], [{ amount: '21' }], [72, 48]],
     ])('%s', async (__, before, posts, expected) => {
       await hold(partitions);

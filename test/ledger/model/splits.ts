@@ -153,7 +153,11 @@ function forcedBasis(holds: (ModelHold | undefined)[], firstHeld: bigint[], hasE
   const reserved = each(
     ({ isUsedUp, status, amount, captured = 0n }) => captured + (isUsedUp && status === 'voided' ? 0n : amount),
   );
-  if (sum(left) > 0n) return { left, reserved, isExcess: false };
+  const first = each((_, i) => firstHeld[i]!);
+  const isNear = (amount: bigint, i: number) =>
+    (amount - 2n) * sum(first) < first[i]! * sum(reserved) && first[i]! * sum(reserved) < (amount + 2n) * sum(first);
+  if (sum(left) > 0n)
+    return { left, reserved: sum(reserved) < sum(first) && reserved.every(isNear) ? first : reserved, isExcess: false };
   const isExcess = all.some((hold) => hold.status === 'posted' || hold.isSettled);
   return { left: each((hold, i) => (hasAmount ? firstHeld[i]! : hold.amount)), isExcess };
 }
