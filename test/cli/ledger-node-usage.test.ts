@@ -82,7 +82,7 @@ describe('ledger-node with invalid usage', () => {
   test.each<[string, Record<string, string>, string]>([
     ['', { LEDGER_NODE_NOPE: 'x' }, 'LEDGER_NODE_NOPE: unknown option in the environment'],
     ['', { LEDGER_NODE_BOOTSTRAP: 'perhaps' }, 'LEDGER_NODE_BOOTSTRAP: "perhaps" is neither true nor false'],
-    ['', { LEDGER_NODE_REMOVE_FAILED_AFTER: '1h' }, 'LEDGER_NODE_REMOVE_FAILED_AFTER: removing failed members is not'],
+    ['', { LEDGER_NODE_REMOVE_FAILED_AFTER: '1h' }, 'LEDGER_NODE_REMOVE_FAILED_AFTER: a failed member stays a member'],
     ['', { LEDGER_NODE_ACL_MODEL_FILE: 'm' }, '--acl-policy-file is missing'],
     ['--dev --acl-policy-file missing.csv', {}, '--acl-policy-file missing.csv: ENOENT'],
     ['--dev --oidc-issuer https://id.example.com', {}, '--oidc-audience is missing'],

@@ -25,7 +25,7 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
       {
         file: 'src/service/write-queue.ts',
         original: `if (this.predecessor() === undefined) return undefined;`,
-        replacement: `if (timeoutMs > 0) return undefined;`,
+        replacement: `if (remainingTimeoutMs(budget) > 0) return undefined;`,
       },
     ],
   },
