@@ -177,11 +177,10 @@ export class NodeProjection {
       await this.processOf(group).waitForIndex(index, Math.max(1, deadline - performance.now()), group);
   }
 
-  /** Returns a sentence about the lag of the partitions that have not reached these positions, or '' if all have. */
+  /** Returns a sentence about the lag of all partitions together, or '' if these positions have been reached. */
   describeLag(positions: readonly GroupPosition[]): string {
-    const behind = positions.filter(({ group, index }) => index > this.statusOf(group).checkpointIndex);
-    const records = behind.reduce((sum, { group }) => sum + this.lagRecords(group), 0);
-    return behind.length > 0 ? ` It is ${records} records behind.` : '';
+    const isBehind = positions.some(({ group, index }) => index > this.statusOf(group).checkpointIndex);
+    return isBehind ? ` It is ${this.view().lagRecords} records behind.` : '';
   }
 
   /** Runs a user's SQL statement, which can read the rows of all partitions. Rejects with ReadRefusedError. */

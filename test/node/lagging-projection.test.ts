@@ -29,16 +29,20 @@ function report(seconds: number, index: number, why = ''): void {
 
 const ask = (index = LAST_INDEX, timeoutMs = 5_000) => projection.queryHistory(QUERY, { index, offset: -1 }, timeoutMs);
 
-beforeEach(() => {
-  jest.useFakeTimers();
+function create(partitions: number): void {
   Process.prototype.queryHistory.mockResolvedValue(ANSWER);
   machine = { nextOffset: LAST_INDEX * RECORDS_PER_ENTRY };
   projection = new NodeProjection({
     config: { database: { kind: 'embedded' }, dataDir: 'unused' },
-    data: { partitions: 1 },
+    data: { partitions },
     group: () => ({ machine, unread: { setReader: jest.fn() } }),
     events: { info: jest.fn(), warn: jest.fn() },
   } as unknown as ConstructorParameters<typeof NodeProjection>[0]);
+}
+
+beforeEach(() => {
+  jest.useFakeTimers();
+  create(1);
 });
 
 afterEach(() => {
@@ -70,4 +74,12 @@ test('a pause does not count towards the speed', async () => {
   report(1, 10, 'the connection is lost');
   report(60, 20);
   expect(await ask()).toBe(ANSWER);
+});
+
+test('the lag is the same whichever partitions a read waits for', () => {
+  create(3);
+  report(0, LAST_INDEX - 1);
+  for (const groups of [[0], [1, 2]])
+    expect(projection.describeLag(groups.map((group) => ({ group, index: LAST_INDEX })))).toContain(' 300 records');
+  expect(projection.describeLag([{ group: 0, index: 1 }])).toBe('');
 });
