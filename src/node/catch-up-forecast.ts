@@ -1,4 +1,5 @@
 import { type ProjectionStatus, STANDBY_REASON } from '../projection/source';
+import { StallClock } from './stall-clock';
 
 /** A shorter interval would measure single transactions, whose durations vary widely. */
 const MIN_INTERVAL_MS = 2_000;
@@ -18,11 +19,22 @@ export class CatchUpForecast {
   private intervalStart: Sample | undefined;
   private latest: Sample | undefined;
   private pace: { readonly msPerEntry: number; readonly msPerRecord: number } | undefined;
+  private readonly stall = new StallClock();
+
+  /** How long records have waited without any being written. A start or a pause does not count. */
+  get stalledMs(): number {
+    return this.stall.stalledMs;
+  }
+
+  /** Call this regularly, because a projection that is blocked reports no status. */
+  sampleStall(status: ProjectionStatus, lagRecords: number, now: number): void {
+    this.stall.sample(status.checkpointIndex, isWritten(status) ? lagRecords : 0, now);
+  }
 
   onStatus(status: ProjectionStatus, lagRecords: number, now: number): void {
     const { checkpointIndex: index, checkpointOffset: offset } = status;
-    const isWritten = status.state === 'running' || status.why === STANDBY_REASON;
-    if (!isWritten || lagRecords === 0 || offset < (this.latest?.offset ?? -1)) {
+    this.sampleStall(status, lagRecords, now);
+    if (!isWritten(status) || lagRecords === 0 || offset < (this.latest?.offset ?? -1)) {
       this.intervalStart = this.latest = this.pace = undefined;
       return;
     }
@@ -44,4 +56,8 @@ export class CatchUpForecast {
     const totalMs = Math.min((index - latest.index) * pace.msPerEntry, latest.lagRecords * pace.msPerRecord);
     return Math.max(0, totalMs - (now - latest.at));
   }
+}
+
+function isWritten({ state, why }: ProjectionStatus): boolean {
+  return state === 'running' || why === STANDBY_REASON;
 }

@@ -29,6 +29,8 @@ const RETRY_AFTER_MS = 250;
 const STALL_SAMPLE_INTERVAL_MS = 2_000;
 /** The forecast is rough, so a read is refused without waiting only if it would need this many times its timeout. */
 const FORECAST_MARGIN = 1.5;
+/** A shorter time without progress may be one large transaction. */
+const MIN_STALL_MS = 15_000;
 const STALE_HINT = ' To read the rows that it has now, use the consistency level stale (HTTP: consistency=stale).';
 const SQL_STALE_HINT = ' To read the rows that it has now, use the consistency level stale, and no token.';
 
@@ -142,8 +144,11 @@ export class NodeProjection {
     for (const partition of this.partitions) if (this.parts.group(partition)) this.retainLog(partition);
     for (const process of this.processes) process.start();
     this.stopSampling = maintenanceTimers.every(STALL_SAMPLE_INTERVAL_MS, () => {
-      for (const [partition, clock] of this.stallClocks.entries())
-        clock.sample(this.statusOf(partition).checkpointIndex, this.lagRecords(partition), performance.now());
+      for (const [partition, clock] of this.stallClocks.entries()) {
+        const [status, lagRecords, now] = [this.statusOf(partition), this.lagRecords(partition), performance.now()];
+        clock.sample(status.checkpointIndex, lagRecords, now);
+        this.forecasts[partition]?.sampleStall(status, lagRecords, now);
+      }
     });
   }
 
@@ -219,9 +224,16 @@ export class NodeProjection {
   /** Returns undefined if it is worth waiting for the batch at `index`. */
   private whyTooFarBehind(index: number, timeoutMs: number, partition: number): string | undefined {
     const waitMs = this.forecastMs(index, partition);
-    if (waitMs === 0 || waitMs <= FORECAST_MARGIN * timeoutMs) return undefined;
+    if (waitMs === 0 || waitMs <= FORECAST_MARGIN * timeoutMs) return this.whyStalled(index, timeoutMs, partition);
     const seconds = Math.ceil(waitMs / 1000);
     return `The projection needs about ${seconds} s to catch up, which is longer than this read can wait.`;
+  }
+
+  private whyStalled(index: number, timeoutMs: number, partition: number): string | undefined {
+    const stalledMs = this.forecasts[partition]?.stalledMs ?? 0;
+    if (stalledMs <= Math.max(MIN_STALL_MS, FORECAST_MARGIN * timeoutMs)) return undefined;
+    if (index <= this.statusOf(partition).checkpointIndex) return undefined;
+    return `The projection has not advanced for ${Math.floor(stalledMs / 1000)} s.`;
   }
 
   private toNodeError(refusal: HistoryRefusal, query: HistoryQuery, needs: AsOf, partition: number): NodeError {

@@ -83,3 +83,18 @@ test('the lag is the same whichever partitions a read waits for', () => {
     expect(projection.describeLag(groups.map((group) => ({ group, index: LAST_INDEX })))).toContain(' 300 records');
   expect(projection.describeLag([{ group: 0, index: 1 }])).toBe('');
 });
+
+test('a stalled projection refuses reads until it advances, and a pause is no stall', async () => {
+  projection.start();
+  report(0, 10, 'the connection is lost');
+  report(60, 10);
+  jest.advanceTimersByTime(10_000);
+  expect(await ask()).toBe(ANSWER);
+  jest.advanceTimersByTime(10_000);
+  await expect(ask()).rejects.toThrow(/not advanced for 20 s.* 99000 records behind.*consistency=stale/);
+  await expect(projection.waitForPositions([{ group: 0, index: 11 }], 5_000)).rejects.toThrow('not advanced');
+  expect(await Promise.all([ask(10), ask(LAST_INDEX, 60_000)])).toEqual([ANSWER, ANSWER]);
+  report(81, LAST_INDEX - 1);
+  expect(await ask()).toBe(ANSWER);
+  await projection.stop();
+});

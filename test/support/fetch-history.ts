@@ -1,10 +1,15 @@
-const ATTEMPTS = 12;
+import { setTimeout as sleep } from 'node:timers/promises';
 
-/** Like `fetch`, but asks again while the projection is behind, as it can be on a busy machine. The node waits each time. */
+const PATIENCE_MS = 60_000;
+const PAUSE_MS = 250;
+
+/** Like `fetch`, but asks again while the projection is behind, as it can be on a busy machine. */
 export async function fetchHistory(url: string, init?: RequestInit): Promise<Response> {
-  for (let attempt = 1; ; attempt++) {
+  const deadline = performance.now() + PATIENCE_MS;
+  for (;;) {
     const response = await fetch(url, init);
     const isBehind = response.status === 503 && (await response.clone().text()).includes('"projection_behind"');
-    if (!isBehind || attempt === ATTEMPTS) return response;
+    if (!isBehind || performance.now() > deadline) return response;
+    await sleep(PAUSE_MS);
   }
 }
