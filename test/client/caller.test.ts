@@ -43,6 +43,12 @@ describe('a call that times out', () => {
     expect(tries).toBe(2);
   });
 
+  test('does not wait for the list of servers', async () => {
+    jest.spyOn(directory, 'refresh').mockReturnValue(new Promise(() => undefined));
+    const answer = caller.call({ target: 'leader', kind: 'read', timeoutMs: 300 }, (_, ms) => unanswered(ms));
+    await expect(answer).rejects.toMatchObject({ reason: ClientReason.DEADLINE });
+  });
+
   test('without any response is DEADLINE_EXCEEDED', async () => {
     const answer = caller.call({ target: 'leader', kind: 'read', timeoutMs: 100 }, (_server, timeoutMs) =>
       unanswered(timeoutMs),

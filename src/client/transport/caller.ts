@@ -428,7 +428,7 @@ export class Caller {
       }
       if (lastError.reason === 'OVERLOADED') overload = lastError;
       if (plan.kind !== 'read' && OVERLOAD_REASONS.has(lastError.reason)) this.writeWindow.adapt(true);
-      await unlessAborted(this.prepareRetry(connection, lastError, tries, deadline - now()), signal);
+      await unlessAborted(this.prepareRetry(connection, lastError, tries, deadline), signal);
       if (overload && !outcome.isUnknown && this.isTooLate(plan, deadline)) throw overload;
     }
   }
@@ -507,19 +507,19 @@ export class Caller {
     connection: ServerConnection,
     error: LedgerError,
     tries: number,
-    remainingMs: number,
+    deadline: number,
   ): Promise<void> {
-    const { directory, random, timers } = this.options;
+    const { directory, now, random, timers } = this.options;
     let backoffMs = exponentialDelay(MIN_BACKOFF_MS, MAX_BACKOFF_MS, tries) * (0.5 + random() / 2);
     if (retryStrategyOf(error) === 'later' || SERVER_SPECIFIC_REASONS.has(error.reason))
       backoffMs = Math.max(backoffMs, error.retryAfterMs ?? 0);
     else {
       directory.failed(connection);
       // A failed refresh can be ignored: the next attempt will fail too, and its error is reported.
-      await directory.refresh().catch(() => undefined);
+      await directory.refreshWithin(deadline - now());
       // The first retry is immediate.
       if (tries === 0) return;
     }
-    await sleep(timers, Math.max(0, Math.min(backoffMs, remainingMs)));
+    await sleep(timers, Math.max(0, Math.min(backoffMs, deadline - now())));
   }
 }

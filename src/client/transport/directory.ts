@@ -249,6 +249,11 @@ export class Directory {
     return this.pendingRefresh;
   }
 
+  /** Waits until a refresh has succeeded or failed, for at most `ms`. The refresh itself goes on. */
+  refreshWithin(ms: number): Promise<void> {
+    return this.waitAtMost(Promise.allSettled([this.refresh()]), Math.max(0, ms));
+  }
+
   /**
    * Like `refresh`, but resolves to the error if no server answered, and keeps the old list. A server that was too busy
    * for the refresh may still answer a call with a longer timeout.
