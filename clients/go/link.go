@@ -25,6 +25,8 @@ const (
 	suspicionTime = 500 * time.Millisecond
 	// silenceTime is how much longer it may stay silent once the node has answered on the second link.
 	silenceTime = time.Second
+	// A call with less than shortTimeout has no time for a retry if its link is probed only after an attempt has failed.
+	shortTimeout = 7 * time.Second
 	// A node takes 1,024 calls on one connection, including streams. A probe behind them would not even be sent.
 	maxOpenCalls = 900
 )
@@ -52,6 +54,8 @@ type link struct {
 	usable atomic.Bool
 	// openCalls counts the unary calls in flight.
 	openCalls atomic.Int32
+	// expectedAfter is the number of received bytes for which expectAnswer has last started a timer.
+	expectedAfter atomic.Int64
 
 	mu      sync.Mutex
 	batches *batchStream
@@ -103,6 +107,20 @@ func (l *link) isConnected() bool { return l.conn.GetState() == connectivity.Rea
 
 func (l *link) close() {
 	_ = l.conn.Close() // It fails only if the connection is already closed.
+}
+
+// expectAnswer starts a probe for a call with a short timeout, unless something arrives soon. All calls since the last
+// message share one timer.
+func (l *link) expectAnswer(callTimeout time.Duration) {
+	received := l.socket.received.Load()
+	if callTimeout >= shortTimeout || l.expectedAfter.Swap(received) == received {
+		return
+	}
+	time.AfterFunc(suspicionTime, func() {
+		if l.socket.received.Load() == received {
+			l.directory.probeAll()
+		}
+	})
 }
 
 // closeIfSilent runs during a probe, whose end cancels ctx. It breaks the link if nothing arrives on it although the same

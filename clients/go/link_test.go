@@ -74,3 +74,15 @@ func TestASilentLinkIsClosedOnlyIfItsNodeAnswersOnAnother(t *testing.T) {
 		})
 	}
 }
+
+func TestAnUnansweredShortCallStartsAProbe(t *testing.T) {
+	n := &node{wake: newSignal()}
+	l := &link{socket: new(countingConn), directory: &directory{nodes: []*node{n}}}
+	l.socket.received.Store(1)
+	l.expectAnswer(time.Second)
+	select {
+	case <-n.wake:
+	case <-time.After(time.Minute):
+		t.Error("no probe was started")
+	}
+}

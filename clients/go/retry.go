@@ -126,6 +126,7 @@ func (c *Client) retry(ctx context.Context, p plan, state *attempts, request, re
 		if spare := deadline.Sub(start) - allowed; spare > 0 && p.kind != once {
 			end = deadline.Add(-spare)
 		}
+		l.expectAnswer(timeout)
 		if err = attempt(ctx, l, p, end, encoded, request, response); err == nil {
 			if err = undecided(p, response); err == nil {
 				if took := time.Since(start); p.kind != read && p.batched {

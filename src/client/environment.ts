@@ -22,7 +22,7 @@ export type ServerConnection = Pick<
   Connection,
   'address' | 'isReady' | 'clusterId' | 'unary' | 'openTypedDuplex' | 'openServerStream' | 'untilReady' | 'close'
 > &
-  Partial<Pick<Connection, 'hasNewTokenAfter'>> & {
+  Partial<Pick<Connection, 'hasNewTokenAfter' | 'expectAnswer'>> & {
     openDuplex(path: string): BytesDuplex;
   };
 

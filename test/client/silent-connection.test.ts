@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type LedgerClient } from '../../src/client';
+import { Directory } from '../../src/client/transport/directory';
 import { OpenCalls } from '../../src/client/transport/open-calls';
 import { eventually } from '../support/until';
 import { InMemoryCluster } from './in-memory-cluster';
@@ -59,4 +60,15 @@ test.each(['is as slow', 'reaches another node'])('the connection is kept if a n
   for (const socket of sockets) socket.uncork();
   expect((await outcome).result).toBe('ok');
   expect(teardowns).not.toHaveBeenCalled();
+});
+
+test.each(['transfer', 'transaction'])('a %s with a short timeout starts the check itself', async (kind) => {
+  // Otherwise, it is an unanswered refresh that starts the check.
+  jest.spyOn(Directory.prototype, 'refresh').mockResolvedValue(undefined);
+  const options = { timeoutMs: 4_500 };
+  await Promise.allSettled([
+    kind === 'transfer' ? client.transfer(PAYMENT, options) : client.transaction({ transfers: [PAYMENT] }, options),
+  ]);
+  await eventually('the end of the connection', () => teardowns.mock.calls.length > 0);
+  expect(cluster.shared.posted('b')).toBe('1.00');
 });

@@ -46,3 +46,22 @@ def test_a_silent_link_is_closed_only_if_its_node_answers_on_another(names: str,
             await server.stop(None)
 
     asyncio.run(run())
+
+
+def test_an_unanswered_short_call_starts_the_check(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("ledger_node._directory._PROBE_INTERVAL", 600)
+
+    async def run() -> None:
+        server, port = await start_stalled_node(list("aaaa"))
+        try:
+            async with AsyncClient(f"127.0.0.1:{port}") as client:
+                directory = client._caller.session.directory()
+                link = await directory.pick(monotonic() + 60, True)
+                directory.expect_answer(link, 3)
+                with pytest.raises(CallFailed) as failure:
+                    await link.unary("/log.v1.Log/GetServers", b"", 60)
+                assert failure.value.reason == "CONNECTION_LOST"
+        finally:
+            await server.stop(None)
+
+    asyncio.run(run())

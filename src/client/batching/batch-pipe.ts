@@ -164,6 +164,7 @@ export class BatchPipe {
     }
     entry.stream = this.stream;
     entry.sentAt = this.options.now();
+    this.stream.connection.expectAnswer?.(entry.batch.timeoutMs);
     this.stream.send(entry.batch.bytes);
   }
 

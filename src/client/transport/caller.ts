@@ -213,6 +213,7 @@ export class Caller {
     if (!connection.isReady) return this.callBatchedInWindow(window, deadline, plan, method, request);
     const timing = { sentAt: deadline - plan.timeoutMs, callDeadline: deadline };
     const attemptDeadline = timing.sentAt + this.attemptMs(plan, plan.timeoutMs);
+    connection.expectAnswer?.(plan.timeoutMs);
     return this.batcherOf(connection)
       .call(method, request, attemptDeadline, timing)
       .then(
@@ -442,6 +443,7 @@ export class Caller {
 
   private tryOnce<T>(plan: CallPlan, server: ServerConnection, attemptMs: number, attempt: Attempt<T>): Promise<T> {
     const { now } = this.options;
+    server.expectAnswer?.(plan.timeoutMs);
     // A call that cannot be retried is sent only once the server is connected.
     if (plan.kind !== 'once' || server.isReady) return attempt(server, attemptMs);
     const startedAt = now();

@@ -23,6 +23,8 @@ const HANDSHAKE_TIMEOUT_MS = 5_000;
 const SUSPICION_MS = 500;
 /** How much longer it may stay silent once the server has answered on the second link. */
 const SILENCE_MS = 1_000;
+/** A call with a shorter timeout has no time for a retry if its link is checked only after an attempt has failed. */
+const SHORT_TIMEOUT_MS = 7_000;
 /** A server takes this many calls on one connection. A check behind them would not even be sent. */
 const MAX_OPEN_CALLS = 1_024;
 
@@ -146,6 +148,11 @@ export class Connection {
     return this.readyClient().makeServerStreamRequest(path, requestSerialize, responseDeserialize, request, metadata);
   }
 
+  /** Reports that an attempt is being sent. `callTimeoutMs` is the timeout of the whole call. */
+  expectAnswer(callTimeoutMs: number): void {
+    if (callTimeoutMs < SHORT_TIMEOUT_MS && this.isReady) this.link?.expectAnswer();
+  }
+
   /** Whether a call that failed with `error` should be repeated once, because the client has a new access token. */
   hasNewTokenAfter(error: LedgerError): boolean {
     return this.credentials.hasNewTokenAfter(error);
@@ -216,6 +223,7 @@ class Link {
   private nodeName = '';
   private readonly calls = new OpenCalls();
   private isCheckingSilence = false;
+  private expectation: { readonly received: number; readonly timer: NodeJS.Timeout } | undefined;
   private state: 'connecting' | 'handshake' | 'up' | 'closed' = 'connecting';
   private readonly stopWatchingToken: () => void;
 
@@ -245,12 +253,25 @@ class Link {
     if (this.state === 'closed') return;
     this.state = 'closed';
     this.stopWatchingToken();
+    clearTimeout(this.expectation?.timer);
     // The channel cannot be closed from its own state callback. Deferring is safe, because the channel does not
     // reconnect before the next event loop iteration.
     process.nextTick(() => {
       this.closeController.abort();
       this.client.close();
     });
+  }
+
+  /** Checks the link unless something arrives on it soon. All calls since the last message share one timer. */
+  expectAnswer(): void {
+    const { received } = this.calls;
+    if (this.expectation?.received === received) return;
+    clearTimeout(this.expectation?.timer);
+    const timer = setTimeout(() => {
+      this.expectation = undefined;
+      if (this.calls.received === received) void this.closeIfSilent();
+    }, SUSPICION_MS);
+    this.expectation = { received, timer: timer.unref() };
   }
 
   /**

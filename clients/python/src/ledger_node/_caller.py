@@ -139,6 +139,7 @@ class Caller:
                 limit = math.inf if kind == "once" else self._attempt_timeout * (1 << min(state.timeouts, 8))
                 limit = max(limit, slots.attempt_time(allowed, now))
                 answer, end, is_unanswered = None, min(deadline, now + limit), is_write
+                directory.expect_answer(link, allowed)
                 if method in _BATCHED and len(encoded) <= _MAX_BATCHED_BYTES:
                     answer = await directory.batcher(link).call(method, encoded, end)
                 if answer is None:

@@ -32,6 +32,8 @@ _MAX_NODES = 64
 _SUSPICION_TIME = 0.5
 # How much longer it may stay silent once the node has answered on the second link.
 _SILENCE_TIME = 1
+# A call with a shorter timeout has no time for a retry if its link is probed only after an attempt has failed.
+_SHORT_TIMEOUT = 7
 # A node takes 1,024 calls on one connection, including streams. A probe behind them would not even be sent.
 _MAX_OPEN_CALLS = 900
 
@@ -119,6 +121,16 @@ class Directory:
         """Takes a node out of use until it answers a probe, and asks all nodes for the leader."""
         if link in self._usable:
             self._usable.remove(link)
+            self.probe_all()
+
+    def expect_answer(self, link: Link, call_timeout: float) -> None:
+        """Starts a probe for a call with a short timeout, unless something arrives soon."""
+        if call_timeout < _SHORT_TIMEOUT and link.expected_after != link.received:
+            link.expected_after = link.received
+            asyncio.get_running_loop().call_later(_SUSPICION_TIME, self._probe_if_silent, link, link.received)
+
+    def _probe_if_silent(self, link: Link, received: int) -> None:
+        if link.received == received:
             self.probe_all()
 
     def probe_all(self) -> None:

@@ -84,6 +84,8 @@ class Link:
         self._is_lost = False
         # The messages that the node has sent, and the unary calls in flight.
         self.received = self.open_calls = 0
+        # The value of `received` for which a timer last waited for another message.
+        self.expected_after = -1
         self.name = ""
         self.cluster_id = ""
 
