@@ -2,8 +2,9 @@
  * Tests how the client reports writes that get no response: whether they may have been applied, and how to retry them.
  */
 import { packTransfers } from '../../src/client';
+import { systemEnvironment } from '../../src/client/environment';
 import { NodeError } from '../../src/errors/node-error';
-import { InMemoryCluster } from './in-memory-cluster';
+import { InMemoryCluster, noLeader } from './in-memory-cluster';
 import { eventually } from '../support/until';
 
 const pay = { debitAccount: 'A', creditAccount: 'B', amount: '1', ledger: 'USD' };
@@ -208,4 +209,47 @@ test('a full disk is DISK_FULL for a list and a transaction, because nothing was
   const refused = { reason: 'DISK_FULL', outcomeUnknown: false };
   expect(await errorOf(client.transfers(Array(100).fill(pay), options))).toMatchObject(refused);
   expect(await errorOf(client.transaction({ transfers: [pay] }, options))).toMatchObject(refused);
+});
+
+describe('without a leader, a transfer whose refusal would come too late', () => {
+  let now = 0;
+  const writes = (): number => cluster.api(0).writes + cluster.api(1).writes;
+
+  beforeEach(async () => {
+    await client.close();
+    jest.spyOn(systemEnvironment, 'now').mockImplementation(() => now);
+    cluster.leader = undefined;
+    client = await cluster.connect();
+  });
+
+  afterEach(() => jest.restoreAllMocks());
+
+  async function untilRefreshed(): Promise<void> {
+    const lists = jest.spyOn(cluster, 'servers');
+    await eventually('several refreshes', () => lists.mock.calls.length > 4);
+  }
+
+  test.each([
+    [2_000, 0],
+    [10_000, 1],
+  ])('fails with NO_LEADER after %i ms and %i attempts', async (timeoutMs, attempts) => {
+    for (const api of cluster.apis) {
+      api.beforeWrite = () => {
+        now += 4_500;
+        throw noLeader();
+      };
+    }
+    const error = errorOf(client.transfer(pay, { timeoutMs }));
+    await untilRefreshed();
+    now += timeoutMs;
+    expect(await error).toMatchObject({ reason: 'NO_LEADER', outcomeUnknown: false });
+    expect(writes()).toBe(attempts);
+  });
+
+  test('is sent after the election', async () => {
+    const outcome = client.transfer(pay, { timeoutMs: 2_000 });
+    await untilRefreshed();
+    cluster.leader = 'node-2';
+    expect([(await outcome).result, writes()]).toEqual(['ok', 1]);
+  });
 });

@@ -33,6 +33,8 @@ const MIN_BACKOFF_MS = 20;
 const MAX_BACKOFF_MS = 500;
 /** Upper limit on a retry delay that a server requests, because the delay also holds up other batches. */
 const MAX_RETRY_AFTER_MS = 2_000;
+/** A batch carries no deadline, so a server waits 5 seconds for a leader. Its refusal arrives within this time. */
+const NO_LEADER_REFUSAL_MS = 6_000;
 
 /** The errors with which a server refuses a batch because of its content, before it writes any of it. */
 const CONTENT_ERROR_CODES: ReadonlySet<ErrorCode> = new Set([
@@ -88,7 +90,7 @@ export class BatchPipe {
   private stream: BatchStream | undefined;
   private stopSweeping: (() => void) | undefined;
   private isRecovering = false;
-  /** Whether a batch that was refused with OVERLOADED waits for its retry. New batches then wait behind it. */
+  /** Whether a batch waits after OVERLOADED, or was held back before its first attempt. New batches wait behind it. */
   private isBackingOff = false;
   private readonly pace = new WritePace();
   private failures = 0;
@@ -151,7 +153,21 @@ export class BatchPipe {
     }
   }
 
+  /** Whether sending a batch would probably make its outcome unknown, because NO_LEADER would arrive too late. */
+  private shouldAwaitLeader({ batch, lastError, unknown }: InFlightBatch): boolean {
+    const { directory, now } = this.options;
+    if (unknown || batch.deadline - now() >= NO_LEADER_REFUSAL_MS || !directory.isLeaderless) return false;
+    // With several partitions, the batch may need only those that have leaders.
+    return directory.placement.partitions === 1 || lastError?.reason === 'NO_LEADER';
+  }
+
   private transmit(entry: InFlightBatch): void {
+    if (this.shouldAwaitLeader(entry)) {
+      this.isBackingOff ||= entry.sentAt === 0;
+      entry.lastError ??= new LedgerError('UNAVAILABLE', 'NO_LEADER', 'No server knows a leader.');
+      this.scheduleRecovery(entry.lastError);
+      return;
+    }
     try {
       this.stream ??= new BatchStream(this.options.directory.forWrite(this.options.partition), {
         answered: (response) => this.handleResponse(response),

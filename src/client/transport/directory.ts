@@ -144,6 +144,12 @@ export class Directory {
     return [...this.entries.values()].flatMap((entry) => (entry.listed ? [entry.listed] : []));
   }
 
+  /** Whether the last refresh found a cluster without a leader. */
+  get isLeaderless(): boolean {
+    const servers = this.servers();
+    return servers.length > 0 && !servers.some((server) => server.isLeader);
+  }
+
   /** Returns a route to every member, and to the seed addresses that belong to another cluster. */
   routes(): Promise<NodeRoute[]> {
     const entries = [...this.entries.values()];
