@@ -1,41 +1,41 @@
 'use strict';
 
 /**
- * The layers of src/: a module may import only modules that come before it in MODULES.
- * src/ledger and src/raft/core do no I/O.
+ * The layers of src/, in the three bands of src/README.md: a module may import only modules that come before it in
+ * MODULES. src/ledger and src/raft/core do no I/O.
  */
 
-const MODULES = [
-  'platform',
-  'errors',
-  'placement',
-  'log',
-  'discovery',
-  'raft',
-  'ledger',
-  'ids',
-  'projection',
-  'proof',
-  'security',
-  'group',
-  'partitions',
-  'audit',
-  'streams',
-  'archive',
-  'proto',
-  'text',
-  'readers',
-  'service',
-  'api',
-  'webhooks',
-  'node',
-  'client',
-  'embedded',
-  'bench',
-  'offline',
-  'cli',
-  'console',
-];
+const BANDS = {
+  core: [
+    'platform',
+    'errors',
+    'placement',
+    'log',
+    'discovery',
+    'raft',
+    'ledger',
+    'row-store',
+    'proof',
+    'group',
+    'partitions',
+    'streams',
+  ],
+  serving: [
+    'projection',
+    'security',
+    'audit',
+    'archive',
+    'proto',
+    'text',
+    'service',
+    'books',
+    'api',
+    'webhooks',
+    'node',
+  ],
+  programs: ['client', 'embedded', 'bench', 'offline', 'cli', 'console'],
+};
+const MODULES = Object.values(BANDS).flat();
 
 const PURE = '^src/(raft/core|ledger)/';
 const IO_MODULES = [
@@ -65,7 +65,7 @@ const IO_MODULES = [
 const FORBIDDEN = {
   discovery: ['log'],
   ledger: ['raft', 'discovery'],
-  proto: ['log', 'discovery', 'raft', 'ledger', 'ids', 'projection', 'group'],
+  proto: ['log', 'discovery', 'raft', 'ledger', 'row-store', 'projection', 'group'],
   bench: ['node', 'service', 'api'],
   // It runs in a browser. The rule console-takes-only-api-types covers src/api.
   console: MODULES.filter((name) => name !== 'console' && name !== 'api'),

@@ -15,6 +15,7 @@ import { dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { BuildStamp } from './build/build-stamp.mjs';
+import { isFormerPath, writeFormerPaths } from './build/former-paths.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const dist = join(root, 'dist');
@@ -30,7 +31,7 @@ function removeOrphans() {
     const path = join(entry.parentPath, entry.name);
     const base = relative(dist, path).replace(COMPILED, '');
     const source = join(root, 'src', base);
-    if (base.startsWith(`console${sep}`)) continue;
+    if (base.startsWith(`console${sep}`) || isFormerPath(dist, path)) continue;
     if (entry.isFile() && COMPILED.test(entry.name) && !existsSync(`${source}.ts`)) rmSync(path);
   }
 }
@@ -51,6 +52,7 @@ async function run(program, ...args) {
 
 async function buildPrograms() {
   if (!(await run(TSC, '-p', 'tsconfig.json', ...WITHOUT_TYPES))) return false;
+  writeFormerPaths(dist);
   const { bundleNode } = await import('./build/bundle-node.mjs');
   await bundleNode(root);
   markExecutable();
@@ -85,12 +87,13 @@ if (needsPrograms || needsTypes) {
   stamp.remove();
   // Delete the compiler's caches, because it trusts them and would not regenerate a missing file.
   if (!stamp.isIntact) for (const cache of [TYPES_CACHE, PROGRAMS_CACHE]) rmSync(join(root, cache), { force: true });
-  removeOrphans();
   const [hasPrograms, hasAssets, hasTypes] = await Promise.all([
     !needsPrograms || buildPrograms(),
     !needsPrograms || buildAssets(),
     needsTypes ? buildTypes() : stamp.has('types'),
   ]);
+  // A running node may need the old files until their replacements exist.
+  removeOrphans();
   stamp.write({ programs: hasPrograms && hasAssets, types: hasTypes });
   process.exitCode = hasPrograms && hasAssets && (hasTypes || !wantsTypes) ? 0 : 1;
 }

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { Client } from 'pg';
 import { valueOf } from '../../src/bench/metrics-text';
-import { parseRunFileName } from '../../src/ids/run-format';
+import { parseRunFileName } from '../../src/row-store/run-format';
 import { startPostgres } from '../peers/postgres';
 import { onStep } from '../progress';
 import { figure, markdownTable } from './markdown-table';

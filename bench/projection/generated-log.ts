@@ -3,7 +3,7 @@ import { encodeRows, encodeValues, RecordType } from '../../src/log/chunk';
 import { encodeCommand } from '../../src/ledger/codecs/command-codec';
 import { type PackedTransfer, writePackedRow, PACKED_ROW_BYTES } from '../../src/ledger/codecs/packed-rows';
 import { LedgerState } from '../../src/ledger/state';
-import { type FetchResult, type FetchedBatch, type ProjectionSource } from '../../src/projection/source';
+import { type FetchResult, type FetchedBatch, type FetchSource } from '../../src/log/fetched-batches';
 
 const ROWS_PER_BATCH = 8_190;
 const BATCH_MICROS = 40_000;
@@ -109,7 +109,7 @@ export class GeneratedLog {
 }
 
 /** Serves a generated log to the projection, as a node does. */
-export class GeneratedSource implements ProjectionSource {
+export class GeneratedSource implements FetchSource {
   /** Time of the first request. */
   firstFetchAt: number | undefined;
 

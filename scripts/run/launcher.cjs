@@ -17,8 +17,8 @@ const ROOT = join(__dirname, '..', '..');
 /** @type {Record<string, Program>} */
 const PROGRAMS = {
   bench: { entry: 'bench/main.ts', needsBuild: true, usesBuiltModules: true },
-  'bench growth': { entry: 'test/ids/growth-bench.ts', needsBuild: true, usesBuiltModules: true },
-  'bench ids': { entry: 'test/ids/id-bench-main.ts' },
+  'bench growth': { entry: 'test/row-store/growth-bench.ts', needsBuild: true, usesBuiltModules: true },
+  'bench ids': { entry: 'test/row-store/id-bench-main.ts' },
   'console-pictures': { entry: 'test/console/pictures-main.ts', needsBuild: true },
   'console-speed': { entry: 'test/console/speed-main.ts', needsBuild: true },
   'cross-transfer-crashes': { entry: 'test/partitions/killed/main.ts', needsBuild: true },

@@ -9,11 +9,11 @@ const { join } = require('node:path');
 
 /** @type {Record<string, Record<string, number | number[]>>} */
 const SMALL_SIZES = {
-  'ids/spilled-runs.ts': { RECENT_BLOCKS: [1, 8] },
-  'ids/run-checks.ts': { BLOCKS_PER_READ: 4 },
-  'ids/index-merge.ts': { BLOCKS_PER_READ: 2 },
-  'ids/index-writer.ts': { BLOCKS_PER_WRITE: 2 },
-  'ids/run-writer.ts': { UNITS_PER_WRITE: [1, 4] },
+  'row-store/spilled-runs.ts': { RECENT_BLOCKS: [1, 8] },
+  'row-store/run-checks.ts': { BLOCKS_PER_READ: 4 },
+  'row-store/index-merge.ts': { BLOCKS_PER_READ: 2 },
+  'row-store/index-writer.ts': { BLOCKS_PER_WRITE: 2 },
+  'row-store/run-writer.ts': { UNITS_PER_WRITE: [1, 4] },
   'ledger/tables/account-table.ts': { HOT_PAGE_SHIFT: 6, COLD_PAGE_SHIFT: [6, 8] },
   'ledger/containers/byte-arena.ts': { ARENA_PAGE_BYTES: 16_384 },
   'ledger/tables/extras-table.ts': { EXTRAS_PAGE_BYTES: 16_384, BLOCK_SHIFT: 7 },

@@ -1,6 +1,6 @@
 import { type BatchHeader } from '../log/batch';
 import { type LogBoundary } from '../log/log-store';
-import { type FetchedBatch } from '../projection/source';
+import { type FetchedBatch } from '../log/fetched-batches';
 import { type ArchiveError, isObjectError } from './archive-error';
 import { type Head } from './archived-heads';
 import { ArchivedLog } from './archived-log';

@@ -14,7 +14,7 @@ import { readExpandedRows } from '../group/storage/plain-outcomes';
 import { type StoredEntry } from '../group/storage/stored-entries';
 import { type BatchHeader, readHeader, verifyBatch } from '../log/batch';
 import { boundaryAfter, continuityViolation } from '../log/continuity';
-import { type FetchedBatch } from '../projection/source';
+import { type FetchedBatch } from '../log/fetched-batches';
 
 /** The fields encoded in the name of a log object. Times are in microseconds since the Unix epoch. */
 export interface LogObjectName {

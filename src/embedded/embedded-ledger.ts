@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LedgerClient, LedgerError } from '../client';
-import { InThreadRunMaker } from '../ids/run-maker';
+import { InThreadRunMaker } from '../row-store/run-maker';
 import { LedgerNode, type ProgramParts } from '../node/ledger-node';
 import type { EventLog } from '../platform/environment';
 import { nodeConfigOf, type EmbeddedOptions } from './embedded-config';

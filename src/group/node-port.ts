@@ -15,18 +15,6 @@ import { type Limits } from './limits';
 import { type CallReplica } from './queries/call-replica';
 import { type Deadline } from '../platform/deadline';
 
-export interface NodeInfo {
-  /** The cluster's id, as 32 hexadecimal digits. */
-  readonly clusterId: string;
-  readonly nodeName: string;
-  /** The node's id, as 16 hexadecimal digits. A node gets a new id when its data directory is replaced. */
-  readonly nodeId: string;
-  /** Version of the program. */
-  readonly version: string;
-  /** The raw Ed25519 key (32 bytes) that verifies this node's signatures. Undefined until the key is loaded. */
-  readonly publicKey?: Buffer;
-}
-
 /** How recent the state must be for a read. */
 export type Consistency =
   | { readonly level: 'LINEARIZABLE' }
@@ -122,143 +110,12 @@ export interface RecordPage {
   readonly nextOffset: number;
 }
 
-export interface ServerView {
-  /** Name of the node. */
-  readonly id: string;
-  readonly rpcAddr: string;
-  readonly isLeader: boolean;
-}
-
-export interface MemberView {
-  readonly name: string;
-  readonly nodeId: string;
-  readonly rpcAddr: string;
-  readonly gossipAddr: string;
-  readonly suffrage: 'voter' | 'learner' | 'none';
-  readonly zone?: string | undefined;
-  readonly liveness: 'alive' | 'suspect' | 'failed' | 'left' | 'unknown';
-  readonly isLeader: boolean;
-  /** URL of the node's web console, such as `http://10.0.0.1:8000`; undefined if unknown. */
-  readonly pageUrl?: string | undefined;
-}
-
-export interface GroupStatusView {
-  readonly group: number;
-  readonly role: string;
-  readonly term: number;
-  /** Name of the leader; empty if unknown. */
-  readonly leader: string;
-  readonly firstIndex: number;
-  readonly lastIndex: number;
-  readonly commitIndex: number;
-  readonly appliedIndex: number;
-  readonly snapshotIndex: number;
-  /** The newest snapshot; undefined if there is none. */
-  readonly snapshot?: SnapshotView | undefined;
-  readonly nextOffset: number;
-  /** The active version of the ledger rules. */
-  readonly rulesVersion: number;
-  /** The highest rules version that this program supports. */
-  readonly rulesKnown: number;
-  /** Hash of the state in hexadecimal. Present only if requested. */
-  readonly stateHash?: string;
-}
-
-export interface SnapshotView {
-  /** Size of the snapshot file. */
-  readonly bytes: number;
-  /** Timestamp of the last entry in the snapshot. */
-  readonly time: number;
-}
-
-export interface StatusOptions {
-  /** Computes a hash of the whole state, which is slow. */
-  readonly stateHash?: boolean;
-  /** Includes all groups on this node, of which there may be thousands. Group 0 is always included and comes first. */
-  readonly allGroups?: boolean;
-  /** Includes the placement of the ledger's partitions. */
-  readonly placement?: boolean;
-}
-
-export interface PlacementView {
-  /** True if each partition other than partition 0 is on three nodes. False if every partition is on all nodes. */
-  readonly isSpread: boolean;
-  readonly partitions: readonly PartitionView[];
-}
-
-/** A partition of the ledger, whether this node holds it or not. */
-export interface PartitionView {
-  readonly partition: number;
-  /** Name of the leader; empty if unknown. */
-  readonly leader: string;
-  /** Names of the nodes that are members of the partition. */
-  readonly nodes: readonly string[];
-  /** True until the partition has all the nodes and voters that it should have, and no others. */
-  readonly isMoving: boolean;
-}
-
-export interface StatusView {
-  readonly groups: readonly GroupStatusView[];
-  /** The placement of the ledger's partitions. Present only if requested. */
-  readonly placement?: PlacementView | undefined;
-  readonly projectionLagRecords: number;
-  /** The state of the projection: `off`, `starting`, `running` or `paused: <why>`. */
-  readonly projection: string;
-  /** The disk with the data directory; undefined until the node belongs to a cluster. */
-  readonly disk?: DiskView | undefined;
-}
-
-interface DiskView {
-  /** Whether the disk is full. If so, this node refuses writes while it is the leader. */
-  readonly full: boolean;
-  /** See SyncMonitor. */
-  readonly stalled?: boolean;
-  readonly freeBytes: number;
-}
-
 /** A backup in progress. The log is not trimmed until the backup is closed. */
 export interface RunningBackup {
   /** Approximate size of the backup in bytes. */
   readonly expectedBytes: number;
   readonly bytes: AsyncIterable<Buffer>;
   close(): Promise<void>;
-}
-
-/** A SQL query against the projection, see docs/projection.md. */
-export interface RowsRequest {
-  /** A single read-only statement. */
-  readonly sql: string;
-  /** The values of `$1`, `$2`, … as text. */
-  readonly parameters?: readonly (string | null)[];
-  readonly maxRows: number;
-  /** Lets row security filter the result, as a user expects. The node's own statements fail instead. */
-  readonly isUserStatement?: boolean | undefined;
-  /** Cancels the statement. */
-  readonly signal?: AbortSignal;
-}
-
-/** Result of a SQL query. Values are in Postgres text format, with null for NULL. */
-export interface RowsResult {
-  readonly columns: readonly string[];
-  readonly rows: readonly (readonly (string | null)[])[];
-  /**
-   * True if the result was truncated, because it exceeded the requested number of rows or the size limit of a response.
-   */
-  readonly isTruncated: boolean;
-  /** Offset of the last record that the projection reflects; -1 if there is none. */
-  readonly offset: number;
-  /** Index of the last log entry that the projection reflects. */
-  readonly index: number;
-  /** Offset of the last record of each partition of the ledger. */
-  readonly offsets: readonly number[];
-}
-
-export interface Readiness {
-  readonly ready: boolean;
-  /** Explains in one sentence why the node is or is not ready. */
-  readonly reason: string;
-  /** A one-sentence warning for the operator about a node that is ready but has a problem. */
-  readonly warning?: string;
 }
 
 export interface DryRunStart {

@@ -1,6 +1,6 @@
 import { LogRangeError } from '../log/log-errors';
 import type { LogStore } from '../log/log-store';
-import type { FetchResult, FetchedBatch, ProjectionSource } from '../projection/source';
+import type { FetchResult, FetchedBatch, FetchSource } from '../log/fetched-batches';
 import type { ChangeSignal } from '../platform/change-signal';
 import { withOutcomes } from './storage/batch-outcomes';
 import {
@@ -28,7 +28,7 @@ interface ProjectionFeedOptions {
 }
 
 /** Provides the projection with applied batches and their outcomes. */
-export class ProjectionFeed implements ProjectionSource {
+export class ProjectionFeed implements FetchSource {
   constructor(private readonly options: ProjectionFeedOptions) {}
 
   async fetch(fromIndex: number, maxBytes: number): Promise<FetchResult> {

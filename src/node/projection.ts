@@ -1,12 +1,14 @@
 import { join } from 'node:path';
 import { NodeError } from '../errors/node-error';
-import { type GroupPosition, type RowsResult, type RowsRequest } from '../group/node-port';
-import type { HistoryResultOf, AsOf, HistoryQuery } from '../ledger/history';
+import { type GroupPosition } from '../group/node-port';
+import { type RowsResult, type RowsRequest } from '../partitions/sql-query';
+import type { HistoryResultOf, AsOf, HistoryQuery } from '../partitions/history';
 import { HistoryRefusal, type HistoryRefusalReason } from '../projection/history/history-service';
 import type { ProjectionTarget } from '../projection/database';
 import { budgetProblem, readConnections } from '../projection/connection-budget';
 import { ProjectionProcess } from '../projection/process';
-import { type FetchResult, type ProjectionStatus, STANDBY_REASON } from '../projection/source';
+import { type FetchResult } from '../log/fetched-batches';
+import { type ProjectionStatus, STANDBY_REASON } from '../projection/source';
 import { ReadRefusedError, type ReadResult, type ReadFailure, type ReadRequest } from '../projection/read-rows';
 import type { EventLog } from '../platform/environment';
 import { maintenanceTimers } from '../platform/maintenance-timers';

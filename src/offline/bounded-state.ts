@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import type { LedgerMachine } from '../group/ledger-machine';
-import { removeUnusedChecksums } from '../ids/block-checksums';
-import { IdStore, type IdStoreOptions } from '../ids/id-store';
-import { WantedIds } from '../ids/wanted-ids';
+import { removeUnusedChecksums } from '../row-store/block-checksums';
+import { IdStore, type IdStoreOptions } from '../row-store/id-store';
+import { WantedIds } from '../row-store/wanted-ids';
 import { IdCollector } from '../ledger/id-collector';
 import { chunksOf } from '../group/storage/plain-outcomes';
 import { BatchKind } from '../log/batch';

@@ -5,7 +5,7 @@ import { type FileSystem, fileSize } from '../platform/files';
 import type { LogBoundary } from '../log/log-store';
 import { OUTCOME_ROW_BYTES } from '../ledger/records/outcome-row';
 import { FIRST_GROUP } from '../node/data/data-directory';
-import { IDS_DIRECTORY } from '../ids/id-store';
+import { IDS_DIRECTORY } from '../row-store/id-store';
 import { StartupError } from '../platform/startup-error';
 import { snapshotBytes, type BackedUpEntries, type BackupHeader, type BackupSource } from '../raft/backup';
 import { type Configuration, decodeConfiguration, EMPTY_CONFIGURATION } from '../raft/core';

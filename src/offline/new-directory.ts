@@ -18,7 +18,7 @@ import { SegmentedLog } from '../log/segmented-log';
 import { encodeCommand } from '../ledger/codecs/command-codec';
 import type { Command } from '../ledger/commands/commands';
 import { OUTCOME_ROW_BYTES } from '../ledger/records/outcome-row';
-import { IDS_DIRECTORY } from '../ids/id-store';
+import { IDS_DIRECTORY } from '../row-store/id-store';
 import type { BackupSource } from '../raft/backup';
 import { EMPTY_CONFIGURATION, encodeConfiguration, type Server } from '../raft/core';
 import { COPY_ID_SUFFIX } from '../platform/cluster-identity';

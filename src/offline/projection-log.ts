@@ -5,7 +5,7 @@ import { firstInvalidOutcome, firstMissingOutcome } from '../group/storage/outco
 import type { FileSystem } from '../platform/files';
 import { OUTCOME_ROW_BYTES } from '../ledger/records/outcome-row';
 import type { Checkpoint } from '../projection/checkpoint';
-import type { FetchResult, FetchedBatch, ProjectionSource } from '../projection/source';
+import type { FetchResult, FetchedBatch, FetchSource } from '../log/fetched-batches';
 import { StartupError } from '../platform/startup-error';
 import { groupFolder } from '../raft/stable/group-folders';
 import type { OnProgress } from './finding';
@@ -17,7 +17,7 @@ import { ReadOnlyFiles } from './read-only-files';
  * Reads one partition's log and outcomes from the directory of a stopped node, from the first entry to the last entry
  * that is known to be committed.
  */
-export class ProjectionLog implements ProjectionSource {
+export class ProjectionLog implements FetchSource {
   private readonly items: AsyncGenerator<LogItem, void, undefined>;
   private nextIndex = 1;
   private doneBytes = 0;

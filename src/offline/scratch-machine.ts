@@ -1,8 +1,8 @@
 import { randomInt } from 'node:crypto';
 import { dirname, join } from 'node:path';
 import type { FileSystem } from '../platform/files';
-import { IDS_DIRECTORY, IdStore, type IdStoreOptions } from '../ids/id-store';
-import { WantedIds } from '../ids/wanted-ids';
+import { IDS_DIRECTORY, IdStore, type IdStoreOptions } from '../row-store/id-store';
+import { WantedIds } from '../row-store/wanted-ids';
 import { firstRulesOf, LedgerMachine } from '../group/ledger-machine';
 
 const SEED_RANGE = 2 ** 32;

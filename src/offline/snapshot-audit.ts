@@ -4,7 +4,7 @@ import { SnapshotError, type SnapshotFileMeta, SnapshotReader } from '../raft/sn
 import { CHUNK_HEADER_BYTES } from '../raft/snapshot/snapshot-format';
 import { InvariantViolation } from '../ledger/invariant';
 import { SnapshotFormatError } from '../ledger/snapshot/snapshot-format';
-import { IdFileDamageError } from '../ids/run-format';
+import { IdFileDamageError } from '../row-store/run-format';
 import type { LedgerMachine } from '../group/ledger-machine';
 import type { Finding, OnFinding } from './finding';
 import { inspectionMachine, scratchMachine } from './scratch-machine';

@@ -10,17 +10,16 @@ import {
   type DryRunStart,
   type GroupPort,
   type ReadPort,
-  type RowsRequest,
-  type RowsResult,
   type WatchPort,
   type WriteTrace,
 } from '../group/node-port';
+import { type RowsRequest, type RowsResult } from './sql-query';
 import { type WriteTimes } from '../group/write-times';
 import { type Command } from '../ledger/commands/commands';
 import { type OutcomeRow } from '../ledger/records/outcome-row';
 import { type ResultInfo } from '../ledger/commands/result-codes';
 import { type LedgerReader } from '../ledger/reader';
-import { type AsOf, type HistoryQuery, type HistoryResultOf } from '../ledger/history';
+import { type AsOf, type HistoryQuery, type HistoryResultOf } from './history';
 import { type GrowthRefusals } from './growth-check';
 import { type TransferId } from '../ledger/commands/identifiers';
 import { type Deadline } from '../platform/deadline';

@@ -1,6 +1,6 @@
 import { ChangeSignal } from '../platform/change-signal';
 import { asError } from '../platform/error-text';
-import { type FetchResult, type ProjectionSource } from './source';
+import { type FetchResult, type FetchSource } from '../log/fetched-batches';
 
 const MAX_WAIT_MS = 60_000;
 
@@ -16,7 +16,7 @@ export class BatchFeed {
 
   /** @param maxBytes approximate limit on the total size of the batches in one response */
   constructor(
-    private readonly source: ProjectionSource,
+    private readonly source: FetchSource,
     private readonly maxBytes: number,
   ) {}
 

@@ -4,14 +4,15 @@ import { type ProjectorIdentity, type StoredCheckpoint } from './checkpoint';
 import { type Database, DatabaseBrokenError } from './database';
 import { sleep } from '../platform/waiting';
 import { type ChangeSetSupplier, ProjectionSession, type SessionOptions } from './session';
-import { type FetchResult, type ProjectionSource, type ProjectionStatus, STANDBY_REASON } from './source';
+import { type FetchResult, type FetchSource } from '../log/fetched-batches';
+import { type ProjectionStatus, STANDBY_REASON } from './source';
 import { type ChangeSet } from './rows/change-set';
 import { messageOf } from '../platform/error-text';
 
 interface ProjectorOptions extends SessionOptions {
   readonly identity: ProjectorIdentity;
   readonly openDatabase: () => Promise<Database>;
-  readonly source: ProjectionSource;
+  readonly source: FetchSource;
   readonly onStatus: (status: ProjectionStatus) => void;
   /** A monotonic clock, in milliseconds. */
   readonly monotonic: () => number;

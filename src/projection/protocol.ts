@@ -3,12 +3,13 @@
  * serialization, so that buffers are sent as bytes. The process pulls batches, which provides backpressure. The node
  * sends a bounded number of history queries at a time ({@link PendingHistoryQueries}).
  */
-import { type AsOf, type HistoryQuery } from '../ledger/history';
+import { type AsOf, type HistoryQuery } from '../partitions/history';
 import { type ProjectorIdentity } from './checkpoint';
 import { type ProjectionTarget } from './database';
 import { type HistoryRefusalReason } from './history/history-service';
 import { type ReadResult, type ReadFailure, type ReadRequest } from './read-rows';
-import { type FetchResult, type ProjectionStatus } from './source';
+import { type FetchResult } from '../log/fetched-batches';
+import { type ProjectionStatus } from './source';
 
 export interface ProjectionConfig extends ProjectorIdentity {
   readonly target: ProjectionTarget;

@@ -22,7 +22,7 @@ import { appliedVersion, migrate, REQUIRED_SCHEMA_VERSION } from './schema/migra
 import { areTransfersWatched, setReplicaIdentities } from './schema/replication';
 import { PartIndexer } from './rows/part-indexer';
 import { sleep, yieldToEventLoop } from '../platform/waiting';
-import { type FetchedBatch, type ProjectionSource } from './source';
+import { type FetchedBatch, type FetchSource } from '../log/fetched-batches';
 import { type TransferPart, TransferParts } from './rows/transfer-parts';
 import { type ProjectionCaches, ChangeSet, type TransactionEnd } from './rows/change-set';
 
@@ -80,7 +80,7 @@ export interface SessionOptions {
    * The log. If it is given, the session can adopt the rows of an earlier cluster, if this cluster was restored from
    * that cluster.
    */
-  readonly source?: ProjectionSource | undefined;
+  readonly source?: FetchSource | undefined;
 }
 
 /**

@@ -6,18 +6,9 @@
 import { type SealStatement, type SignedSeal } from '../proof/balance-proof';
 import type { ArchiveStatus } from '../archive/node-archiver';
 import { type Auditor } from '../audit/auditor';
-import {
-  type ConsumerChange,
-  type ConsumerMembership,
-  type GroupPort,
-  type MemberView,
-  type NodeInfo,
-  type Readiness,
-  type RunningBackup,
-  type ServerView,
-  type StatusOptions,
-  type StatusView,
-} from '../group/node-port';
+import { type MemberView, type ServerView } from '../group/member-views';
+import { type ConsumerChange, type ConsumerMembership, type GroupPort, type RunningBackup } from '../group/node-port';
+import { type NodeInfo, type Readiness, type StatusOptions, type StatusView } from '../group/status-views';
 import { type Ledger } from '../partitions/ledger';
 import { type TargetRules } from '../security/allowed-targets';
 

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { PartitionOrder } from '../../src/cli/ledger/import/partition-order';
 import { LedgerClient } from '../../src/client';
-import { type ImportRow, type NamedTransfer } from '../../src/readers/import-row';
+import { type ImportRow, type NamedTransfer } from '../../src/books/import-files/import-row';
 import { dateText } from '../../src/text/time-text';
 import { ledger } from '../cli/ledger/run-command';
 import { ClusterProcess, STEADY } from '../support/cluster-process';

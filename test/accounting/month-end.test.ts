@@ -9,8 +9,8 @@ import { START_TIMEOUT_MS, TenantCluster } from '../security/tenants/tenant-clus
 import { start, type TestPostgres } from '../support/postgres';
 import { SeededRandom } from '../support/seeded-random';
 import { testSeed } from '../support/test-seed';
-import { type Booking, Business, microsOf } from './simulated-business';
-import { playThreeMonths } from './three-months';
+import { type Booking, Business, microsOf } from '../books/reconciliation/simulated-business';
+import { playThreeMonths } from '../books/reconciliation/three-months';
 
 let postgres: TestPostgres;
 let cluster: TenantCluster;

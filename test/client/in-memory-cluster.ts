@@ -8,7 +8,7 @@ import { createGrpcServer, type GrpcServer } from '../../src/api/grpc/server';
 import { freePorts } from '../../src/bench/free-ports';
 import { type ClientOptions, LedgerClient } from '../../src/client';
 import { NodeError } from '../../src/errors/node-error';
-import { type ServerView } from '../../src/group/node-port';
+import { type ServerView } from '../../src/group/member-views';
 import { type Admission } from '../../src/security/admission';
 import { withoutAccessControl } from '../support/api-servers';
 import { auditAndClose } from '../support/final-audit';

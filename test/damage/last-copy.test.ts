@@ -1,6 +1,6 @@
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { blockPosition } from '../../src/ids/run-format';
+import { blockPosition } from '../../src/row-store/run-format';
 import { SLOT_BYTES } from '../../src/raft/stable/vote-slot';
 import { FAULTS } from './file-faults';
 import { ALL, IN_FIRST_ENTRY, payment, RepairFixture } from './repair-table';

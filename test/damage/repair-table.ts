@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { LedgerClient } from '../../src/client';
-import { blockPosition } from '../../src/ids/run-format';
+import { blockPosition } from '../../src/row-store/run-format';
 import { BATCH_HEADER_BYTES } from '../../src/log/batch';
 import { FLUSH_MARK_BYTES } from '../../src/log/flush-mark';
 import { SEGMENT_HEADER_BYTES } from '../../src/log/segment-header';

@@ -12,7 +12,7 @@ import {
   writeSync,
 } from 'node:fs';
 import { basename, join } from 'node:path';
-import { blockPosition } from '../../src/ids/run-format';
+import { blockPosition } from '../../src/row-store/run-format';
 import { commandsOf, Operator, payment, THREE, WAIT_MS } from './operator';
 import { eventually } from '../support/until';
 

@@ -1,6 +1,6 @@
 import { encodeCommand } from '../../src/ledger/codecs/command-codec';
 import { OUTCOME_ROW_BYTES } from '../../src/ledger/records/outcome-row';
-import type { FetchedBatch } from '../../src/projection/source';
+import type { FetchedBatch } from '../../src/log/fetched-batches';
 import { encodeValues, RecordType } from '../../src/log/chunk';
 import { LogDamageError } from '../../src/log/log-errors';
 import { OutcomeStore } from '../../src/log/outcomes';

@@ -8,7 +8,7 @@ import { readHeader } from '../../src/log/batch';
 import { encodeRows, encodeValues, RecordType } from '../../src/log/chunk';
 import { OutcomeStore } from '../../src/log/outcomes';
 import { SegmentedLog } from '../../src/log/segmented-log';
-import type { FetchedBatch } from '../../src/projection/source';
+import type { FetchedBatch } from '../../src/log/fetched-batches';
 import { createLedger, openAccount, packed, transfer, uuid } from '../ledger/ledger-under-test';
 import { recordedEvents } from '../node/recorded-events';
 import { BatchChain } from '../support/batch-chain';

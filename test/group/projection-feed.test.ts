@@ -1,4 +1,4 @@
-import type { FetchedBatch } from '../../src/projection/source';
+import type { FetchedBatch } from '../../src/log/fetched-batches';
 import { BatchKind } from '../../src/log/batch';
 import { ChangeSignal } from '../../src/platform/change-signal';
 import { OutcomeDamageError } from '../../src/group/storage/outcome-manager';

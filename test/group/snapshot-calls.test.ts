@@ -7,7 +7,7 @@ import type { CoreStatus } from '../../src/raft/core';
 import { CallError } from '../../src/raft/transport';
 import { SnapshottedGroup } from '../raft/replica/snapshotted-group';
 import { TransferEnd } from '../raft/replica/transfer-end';
-import { RunReceiver } from '../../src/ids/run-receiver';
+import { RunReceiver } from '../../src/row-store/run-receiver';
 import { NodeFiles } from '../../src/platform/node-files';
 import { recordedEvents } from '../node/recorded-events';
 

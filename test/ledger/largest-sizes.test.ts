@@ -1,5 +1,5 @@
 /** Checks the numbers on which docs/internals/assertions.md relies. */
-import { runFile } from '../../src/ids/run-format';
+import { runFile } from '../../src/row-store/run-format';
 import { EXTRAS_LENGTH_MASK } from '../../src/ledger/tables/transfer-row';
 import { INITIAL_BOUNDARY } from '../../src/log/continuity';
 import { encodeFrameHeader, FrameType, MAX_FRAME_BYTES } from '../../src/raft/backup/backup-format';

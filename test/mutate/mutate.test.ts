@@ -66,14 +66,17 @@ test.each<[Verdict, JestResult[]]>([
 });
 
 // A mutant that does not compile would fail every test.
-test.each(['src/text/calendar.ts', 'src/readers/statement/row-order.ts'])('every mutant of %s compiles', (file) => {
-  const text = readFileSync(join(ROOT, file), 'utf8');
-  const mutants = numbered(file, text);
-  expect(mutants.length).toBeGreaterThan(20);
-  const mutated = mutatedSource(text, join(ROOT, file), mutants);
-  expect(mutated).not.toBe(text);
-  transformSync(mutated, { jsc: { target: 'es2022', parser: { syntax: 'typescript' } } });
-});
+test.each(['src/text/calendar.ts', 'src/books/import-files/statement/row-order.ts'])(
+  'every mutant of %s compiles',
+  (file) => {
+    const text = readFileSync(join(ROOT, file), 'utf8');
+    const mutants = numbered(file, text);
+    expect(mutants.length).toBeGreaterThan(20);
+    const mutated = mutatedSource(text, join(ROOT, file), mutants);
+    expect(mutated).not.toBe(text);
+    transformSync(mutated, { jsc: { target: 'es2022', parser: { syntax: 'typescript' } } });
+  },
+);
 
 test('a diff selects the added and changed lines', () => {
   const hunks = '@@ -1 +1 @@\n-a\n+b\n@@ -3,2 +2,0 @@\n-c\n-d\n@@ -7,0 +5,2 @@ function f() {\n+e\n+f\n';

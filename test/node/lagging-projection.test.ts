@@ -1,5 +1,5 @@
 /** A node refuses at once the reads that its projection cannot answer in time. The process and the clock are simulated. */
-import { type PastTransfersQuery } from '../../src/ledger/history';
+import { type PastTransfersQuery } from '../../src/partitions/history';
 import { NodeProjection } from '../../src/node/projection';
 import { ProjectionProcess } from '../../src/projection/process';
 import { type ProjectionStatus, STANDBY_REASON } from '../../src/projection/source';

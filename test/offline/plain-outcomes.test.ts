@@ -6,7 +6,7 @@ import { dumpLog } from '../../src/offline/dump';
 import type { Finding } from '../../src/offline/finding';
 import { verifyDirectory } from '../../src/offline/verify';
 import { NodeFiles } from '../../src/platform/node-files';
-import { accounts, newestRules, transfers } from '../ids/storage-with-runs';
+import { accounts, newestRules, transfers } from '../row-store/storage-with-runs';
 import { scratchFolder } from '../raft/stable/scratch-folder';
 import { smallDirectory } from './small-directory';
 import { filesBelow, flipBit } from './written-directory';

@@ -3,7 +3,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { valueOf } from '../../src/bench/metrics-text';
 import { type NodeProcess } from '../../src/bench/node-process';
-import { BLOCK_ROWS, blockPosition, parseRunFileName, ROW_BYTES, runFile } from '../../src/ids/run-format';
+import { BLOCK_ROWS, blockPosition, parseRunFileName, ROW_BYTES, runFile } from '../../src/row-store/run-format';
 import { isNoteRow, Row, TRANSFER_WORDS } from '../../src/ledger/tables/transfer-row';
 import { NodeFiles } from '../../src/platform/node-files';
 

@@ -1,7 +1,7 @@
 /** Random calls of every kind on four partitions, under the conditions that the races leave out. */
 import { uuidForPartition } from '../../src/client';
 import { RULES_VERSIONS } from '../../src/ledger/rules-versions';
-import { MachineWithRuns, MIN_RUN_OPTIONS } from '../ids/machine-with-runs';
+import { MachineWithRuns, MIN_RUN_OPTIONS } from '../row-store/machine-with-runs';
 import { createLedger } from '../ledger/ledger-under-test';
 import { SeededRandom } from '../support/seeded-random';
 import { type Call, serviceOf } from '../support/service-calls';

@@ -4,7 +4,7 @@ import { type Committed, type SubmitRequest } from '../../src/group/node-port';
 import { type LedgerReader } from '../../src/ledger/reader';
 import { BatchKind } from '../../src/log/batch';
 import { OUTCOME_ROW_BYTES } from '../../src/log/outcome-size';
-import { type MachineWithRuns, newestRules } from '../ids/machine-with-runs';
+import { type MachineWithRuns, newestRules } from '../row-store/machine-with-runs';
 import { BatchChain } from '../support/batch-chain';
 import { SingleNodePort } from '../support/single-node-port';
 import { type Deadline } from '../../src/platform/deadline';

@@ -1,5 +1,5 @@
 import { BatchFeed } from '../../src/projection/batch-feed';
-import { type FetchResult } from '../../src/projection/source';
+import { type FetchResult } from '../../src/log/fetched-batches';
 
 const ANSWER: FetchResult = { batches: [], commitIndex: 7, nextOffset: 3 };
 

@@ -1,6 +1,6 @@
 import { ProjectionProcess } from '../../src/projection/process';
 import { type ReadResult } from '../../src/projection/read-rows';
-import { type ProjectionSource } from '../../src/projection/source';
+import { type FetchSource } from '../../src/log/fetched-batches';
 import { compiled } from './compiled';
 import { KINDS, makeTestDatabase, type TestDatabase } from './databases';
 import { RandomHistory } from './random-history';
@@ -18,7 +18,7 @@ describe.each(KINDS)('a statement that does not end, in %s', (kind) => {
   let transfers: ReadResult['rows'];
   const history = new RandomHistory(5, 'plain');
   let firstIndexOfLog = 1;
-  const source: ProjectionSource = {
+  const source: FetchSource = {
     fetch: (from, maxBytes) =>
       from < firstIndexOfLog ? Promise.reject(new Error('the log was trimmed')) : history.fetch(from, maxBytes),
   };

@@ -1,7 +1,7 @@
 import { FencedError } from '../../src/projection/checkpoint';
 import { type Database } from '../../src/projection/database';
 import { ProjectionSession } from '../../src/projection/session';
-import { type ProjectionSource } from '../../src/projection/source';
+import { type FetchSource } from '../../src/log/fetched-batches';
 import { makeWarmTestDatabase, type TestDatabase, KINDS } from './databases';
 import { expectRowsToEqualState } from './expected-rows';
 import { RandomHistory } from './random-history';
@@ -16,7 +16,7 @@ describe.each(KINDS)('a projector into %s refuses', (kind) => {
   let history: RandomHistory;
   let running: RunningProjector[] = [];
 
-  function run(source: ProjectionSource, clusterId = CLUSTER, projector = 'one', into = place): RunningProjector {
+  function run(source: FetchSource, clusterId = CLUSTER, projector = 'one', into = place): RunningProjector {
     const started = new RunningProjector(into, source, clusterId, projector);
     running.push(started);
     return started;

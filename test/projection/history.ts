@@ -3,7 +3,7 @@ import { encodeRows, encodeValues, RecordType, withSubject } from '../../src/log
 import { type Command, decodeCommand, encodeCommand } from '../../src/ledger/codecs/command-codec';
 import { decodeRulesVersion, encodeRulesVersion, RULES_VERSIONS } from '../../src/ledger/rules-versions';
 import { LedgerState } from '../../src/ledger/state';
-import { type FetchResult, type FetchedBatch, type ProjectionSource } from '../../src/projection/source';
+import { type FetchResult, type FetchedBatch, type FetchSource } from '../../src/log/fetched-batches';
 import { recordAt } from '../support/record-bytes';
 
 const START = 1_700_000_000_000_000;
@@ -12,7 +12,7 @@ const START = 1_700_000_000_000_000;
  * A log of sealed batches with outcomes from the real state machine. It stands in for a node as the projection's
  * source.
  */
-export class History implements ProjectionSource {
+export class History implements FetchSource {
   readonly batches: FetchedBatch[] = [];
   readonly state = new LedgerState();
   /** The source only serves batches up to this index. Later ones count as uncommitted. */

@@ -1,5 +1,5 @@
 import { ProjectionProcess } from '../../src/projection/process';
-import { type FetchResult, type ProjectionSource } from '../../src/projection/source';
+import { type FetchResult, type FetchSource } from '../../src/log/fetched-batches';
 import { compiled } from './compiled';
 import { KINDS, makeTestDatabase, type TestDatabase } from './databases';
 import { expectRowsToEqualState } from './expected-rows';
@@ -27,7 +27,7 @@ const BATCHES_BETWEEN_KILLS = 40;
  * A source that serves one batch at a time and hides later ones, so that there are many small transactions. It also
  * signals when a batch is being written.
  */
-class SingleBatchSource implements ProjectionSource {
+class SingleBatchSource implements FetchSource {
   private awaited = Infinity;
   private reached: () => void = () => undefined;
 

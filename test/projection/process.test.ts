@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { EmbeddedFolder } from '../../src/projection/embedded/embedded-folder';
 import { ProjectionProcess } from '../../src/projection/process';
-import { type FetchResult, type ProjectionSource } from '../../src/projection/source';
+import { type FetchResult, type FetchSource } from '../../src/log/fetched-batches';
 import { compiled } from './compiled';
 import { makeTestDatabase, type TestDatabase } from './databases';
 import { expectRowsToEqualState } from './expected-rows';
@@ -22,7 +22,7 @@ describe('the process of the projection', () => {
   let place: TestDatabase;
   let started: ProjectionProcess | undefined;
 
-  function start(source: ProjectionSource, entry = compiled('main')): ProjectionProcess {
+  function start(source: FetchSource, entry = compiled('main')): ProjectionProcess {
     started = new ProjectionProcess({
       config: { ...IDENTITY, partitions: 1, target: place.target },
       source,
@@ -121,7 +121,7 @@ describe('the process of the projection', () => {
     async () => {
       const history = new RandomHistory(2);
       history.grow(200);
-      const source = new (class implements ProjectionSource {
+      const source = new (class implements FetchSource {
         outstanding = 0;
         most = 0;
         async fetch(fromIndex: number, maxBytes: number): Promise<FetchResult> {

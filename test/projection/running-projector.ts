@@ -1,7 +1,8 @@
 import { Backoff } from '../../src/platform/backoff';
 import { systemRandom } from '../../src/platform/environment';
 import { Projector } from '../../src/projection/projector';
-import { type ProjectionSource, type ProjectionStatus } from '../../src/projection/source';
+import { type FetchSource } from '../../src/log/fetched-batches';
+import { type ProjectionStatus } from '../../src/projection/source';
 import { type TestDatabase } from './databases';
 import { until } from '../support/until';
 
@@ -16,7 +17,7 @@ export class RunningProjector {
 
   constructor(
     place: Pick<TestDatabase, 'open'>,
-    source: ProjectionSource,
+    source: FetchSource,
     clusterId = CLUSTER,
     projector = 'one',
     group = 0,

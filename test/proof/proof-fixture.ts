@@ -2,7 +2,7 @@ import { generateKeyPairSync } from 'node:crypto';
 import { encodeCommand, type Command } from '../../src/ledger/codecs/command-codec';
 import { BatchKind, readHeader } from '../../src/log/batch';
 import { encodeValues, RecordType } from '../../src/log/chunk';
-import type { FetchedBatch } from '../../src/projection/source';
+import type { FetchedBatch } from '../../src/log/fetched-batches';
 import { LedgerMachine } from '../../src/group/ledger-machine';
 import { TransferProofs } from '../../src/group/integrity/transfer-proofs';
 import type { PublishedKeys } from '../../src/proof/verify-proof';

@@ -1,6 +1,6 @@
 import type { Place } from '../support/faulty-files';
 import { basename, dirname, extname } from 'node:path';
-import { BLOCK_BYTES, BLOCK_ROWS, blockPosition, parseRunFileName } from '../../src/ids/run-format';
+import { BLOCK_BYTES, BLOCK_ROWS, blockPosition, parseRunFileName } from '../../src/row-store/run-format';
 import { BATCH_HEADER_BYTES, BATCH_MAGIC, BatchFormatError, type BatchHeader, readHeader } from '../../src/log/batch';
 import { FLUSH_MARK_MAGIC } from '../../src/log/flush-mark';
 import { SEGMENT_HEADER_BYTES } from '../../src/log/segment-header';

@@ -4,7 +4,7 @@ import { FileSystemError } from '../../src/platform/files';
 import { LogDamageError } from '../../src/log/log-errors';
 import { DiskFullError } from '../../src/platform/disk-space';
 import type { GroupRuntime } from '../../src/group/group-runtime';
-import { IdFileDamageError } from '../../src/ids/run-format';
+import { IdFileDamageError } from '../../src/row-store/run-format';
 import type { ConsumerCoordinator } from '../../src/streams/consumer-coordinator';
 import type { NodeGroups } from '../../src/node/groups/node-groups';
 import type { NodeBackend } from '../../src/node/backend/node-backend';

@@ -15,24 +15,22 @@ import { type LedgerBatch, LedgerState } from '../../src/ledger/state';
 import { encodeValues, iterateChunks, RecordType, withSubject } from '../../src/log/chunk';
 import { decodeProducedRecord } from '../../src/log/produced-record';
 import { groupNotFound, NodeError } from '../../src/errors/node-error';
+import { type MemberView, type ServerView } from '../../src/group/member-views';
 import {
   type Committed,
   type Consistency,
   type ConsumerChange,
   type ConsumerMembership,
   type LogRecordView,
-  type MemberView,
   type NodePosition,
-  type Readiness,
   type RecordPage,
   type DryRun,
   type DryRunStart,
-  type ServerView,
-  type StatusView,
   type SubmitRequest,
   type GroupPort,
   type RunningBackup,
 } from '../../src/group/node-port';
+import { type Readiness, type StatusView } from '../../src/group/status-views';
 import { type TargetRules } from '../../src/security/allowed-targets';
 import { ConsumerCoordinator } from '../../src/streams/consumer-coordinator';
 import { ChangeSignal } from '../../src/platform/change-signal';

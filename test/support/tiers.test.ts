@@ -19,7 +19,7 @@ test.each([
   ['integration/history', true],
   ['api/http/transfers', true],
   ['archive/restore-source', false],
-  ['ids/run-crashes', false],
+  ['row-store/run-crashes', false],
   ['integration/restarts', false],
   ['projection/guards', false],
   ['deploy/services', false],

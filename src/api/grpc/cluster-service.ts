@@ -20,7 +20,7 @@ import { checkNodeName, changeLeader, setPartitionReplicas } from '../../service
 import { clusterProblems } from '../../service/cluster/health';
 import { remainingTimeoutMs, remainingWorkMs, withTimeout } from '../../service/deadline';
 import { invalid } from '../../service/errors';
-import { type MemberView } from '../../group/node-port';
+import { type MemberView } from '../../group/member-views';
 import { ON_ALL_NODES, REPLICAS } from '../../ledger/metadata/replication';
 import { backupStream } from './streams/backup-stream';
 import { onNamedNode } from './forwarded-calls';

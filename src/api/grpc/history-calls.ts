@@ -9,7 +9,7 @@ import {
   type PastHold,
   type PastTransfer,
   type TimeBasis,
-} from '../../ledger/history';
+} from '../../partitions/history';
 import {
   type Balance,
   type GetBalanceRequest,

@@ -1,5 +1,5 @@
 /** The calls whose answer depends on the node that gives it. The caller has already been authorized. */
-import { type GroupStatusView } from '../../group/node-port';
+import { type GroupStatusView } from '../../group/status-views';
 import { type SignedHead } from '../../proof/signed-head';
 import type {
   GroupStatus,

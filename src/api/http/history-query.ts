@@ -1,6 +1,6 @@
 /** Describes and parses the query parameters of history requests. */
 import { z } from 'zod';
-import { type HistoryPoint, type TimeBasis } from '../../ledger/history';
+import { type HistoryPoint, type TimeBasis } from '../../partitions/history';
 import { checkedZone } from '../../service/accounting/calendar';
 import { invalid } from '../../service/errors';
 import { pointBefore, pointOf, type TransferListRequest } from '../../service/history/history-queries';

@@ -1,6 +1,6 @@
 /** The rows that `ledger transfers` and `ledger account list` print. */
 import { type AccountPage, type Labels, type ListedTransfer, type TransferView } from '../../client';
-import { type Lock } from '../../readers/control-values';
+import { type Lock } from '../../books/import-files/control-values';
 import { descriptionOf } from '../../text/description';
 import { type Cell, timeText } from './output';
 

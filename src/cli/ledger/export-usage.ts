@@ -1,7 +1,7 @@
 /** Fills the column `spending_used` of an export, without which a copied account could spend its limits again. */
 import { type LedgerClient, type ListedTransfer, type SpendingLimitView } from '../../client';
-import { type SpendingUsage } from '../../readers/sources/export-spending';
-import { ExactDecimal } from '../../readers/statement/exact';
+import { type SpendingUsage } from '../../books/import-files/sources/export-spending';
+import { ExactDecimal } from '../../books/import-files/statement/exact';
 import { DAY_MICROS } from '../../text/calendar';
 import { lookUpAccounts } from './import/account-room';
 import { timeText } from './output';

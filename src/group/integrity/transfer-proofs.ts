@@ -5,7 +5,7 @@ import { decodeLogRecord } from '../../ledger/records/record-value';
 import { readHeader } from '../../log/batch';
 import type { LogStore } from '../../log/log-store';
 import { setRecent } from '../../platform/values';
-import type { FetchedBatch } from '../../projection/source';
+import type { FetchedBatch } from '../../log/fetched-batches';
 import { LEAVES_PER_BLOCK, type MerkleTree, leafOf } from '../../proof/merkle-tree';
 import { signCheckpoint } from '../../proof/checkpoint';
 import type { Continuation } from '../../proof/consistency-proof';

@@ -4,9 +4,9 @@
  */
 import { join } from 'node:path';
 import { z } from 'zod';
-import { IDS_DIRECTORY } from '../../ids/id-store';
-import { type RunCopies, runsOnDisk } from '../../ids/run-copies';
-import { parseRunFileName, runFile, type RunName } from '../../ids/run-format';
+import { IDS_DIRECTORY } from '../../row-store/id-store';
+import { type RunCopies, runsOnDisk } from '../../row-store/run-copies';
+import { parseRunFileName, runFile, type RunName } from '../../row-store/run-format';
 import { type FileSystem, fileSize, listIfExists } from '../../platform/files';
 import { readSalvaged } from '../../platform/salvaged-file';
 import type { NodeId } from '../../raft/core';

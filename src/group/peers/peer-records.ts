@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { CallError } from '../../raft/transport';
 import type { EventLog } from '../../platform/environment';
 import type { RecordPage } from '../node-port';
-import type { FetchedBatch } from '../../projection/source';
+import type { FetchedBatch } from '../../log/fetched-batches';
 import { BatchFormatError, readHeader, type BatchHeader } from '../../log/batch';
 import { OUTCOME_ROW_BYTES } from '../../ledger/records/outcome-row';
 import {

@@ -1,7 +1,7 @@
 import { NodeError } from '../../errors/node-error';
 import { type LedgerReader } from '../../ledger/reader';
 import { Deadline } from '../../platform/deadline';
-import { type FetchResult } from '../../projection/source';
+import { type FetchResult } from '../../log/fetched-batches';
 import { type Continuation } from '../../proof/consistency-proof';
 import { type SignedHead } from '../../proof/signed-head';
 import { type ProofKind, type TransferProof } from '../../proof/transfer-proof';

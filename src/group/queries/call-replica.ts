@@ -1,6 +1,6 @@
 /** The calls that a node can make to a replica of a ledger partition, either through PEER_CALLS.replica or directly. */
 import { type SpilledRow } from '../../ledger/tables/spill-store';
-import { type FetchResult } from '../../projection/source';
+import { type FetchResult } from '../../log/fetched-batches';
 import { type Continuation } from '../../proof/consistency-proof';
 import { type SignedHead } from '../../proof/signed-head';
 import { type ProofKind, type TransferProof } from '../../proof/transfer-proof';

@@ -1,6 +1,6 @@
 import { isRowDamage, NodeError } from '../../errors/node-error';
 import { type SpilledRow } from '../../ledger/tables/spill-store';
-import { type FetchResult } from '../../projection/source';
+import { type FetchResult } from '../../log/fetched-batches';
 import { type Continuation } from '../../proof/consistency-proof';
 import { type SignedHead } from '../../proof/signed-head';
 import { type ProofKind, type TransferProof } from '../../proof/transfer-proof';

@@ -2,7 +2,7 @@ import { NodeError } from '../../errors/node-error';
 import { OUTCOME_ROW_BYTES } from '../../ledger/records/outcome-row';
 import { readHeader } from '../../log/batch';
 import type { LogStore } from '../../log/log-store';
-import type { FetchedBatch } from '../../projection/source';
+import type { FetchedBatch } from '../../log/fetched-batches';
 import type { OutcomeManager } from './outcome-manager';
 
 /** Old entries of a group in the archive. Reads reject if the archive is unreachable or damaged. */

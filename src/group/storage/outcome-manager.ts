@@ -4,7 +4,7 @@ import { LogDamageError, LogRangeError } from '../../log/log-errors';
 import type { LogStore } from '../../log/log-store';
 import type { OutcomeStore } from '../../log/outcomes';
 import { firstCorruptOutcome, isOutcomeRowSet, OUTCOME_ROW_BYTES } from '../../ledger/records/outcome-row';
-import type { FetchedBatch } from '../../projection/source';
+import type { FetchedBatch } from '../../log/fetched-batches';
 import type { EventLog } from '../../platform/environment';
 import { firstForeignOutcome } from './foreign-outcomes';
 import { chunksOf, readExpandedRows } from './plain-outcomes';

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { RunCopies } from '../../ids/run-copies';
+import type { RunCopies } from '../../row-store/run-copies';
 import type { LogStore } from '../../log/log-store';
 import { salvageEntries } from '../../log/repair/segment-salvage';
 import type { NodeId } from '../../raft/core';

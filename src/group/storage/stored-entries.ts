@@ -2,7 +2,7 @@ import { readHeader } from '../../log/batch';
 import { LogDamageError, LogRangeError } from '../../log/log-errors';
 import type { LogStore } from '../../log/log-store';
 import type { OutcomeStore } from '../../log/outcomes';
-import type { ProjectionSource } from '../../projection/source';
+import type { FetchSource } from '../../log/fetched-batches';
 import { readPlainRows, rowsToStore, type StoredRows } from './plain-outcomes';
 
 /** An applied entry with its outcomes in their compact form. */
@@ -15,7 +15,7 @@ interface StoredEntrySources {
   readonly log: Pick<LogStore, 'read'>;
   readonly outcomes: Pick<OutcomeStore, 'read'>;
   /** The source that verifies and repairs outcomes. It also fetches entries from elsewhere if this node lacks them. */
-  readonly feed: ProjectionSource;
+  readonly feed: FetchSource;
 }
 
 /**

@@ -2,16 +2,9 @@ import { type KeyObject } from 'node:crypto';
 import { type SealStatement, type SignedSeal, signSeal } from '../../proof/balance-proof';
 import { groupNotFound, NodeError } from '../../errors/node-error';
 import type { GroupRuntime } from '../../group/group-runtime';
-import type {
-  GroupStatusView,
-  MemberView,
-  NodeInfo,
-  PlacementView,
-  Readiness,
-  RunningBackup,
-  ServerView,
-  StatusOptions,
-} from '../../group/node-port';
+import type { MemberView, ServerView } from '../../group/member-views';
+import type { RunningBackup } from '../../group/node-port';
+import type { GroupStatusView, NodeInfo, PlacementView, Readiness, StatusOptions } from '../../group/status-views';
 import type { MemberPosition } from '../../group/peers/member-position';
 import type { GroupBackup } from '../../group/storage/group-backup';
 import { prepareRemoteBackup } from '../../group/storage/remote-backup';

@@ -1,7 +1,7 @@
 /** Checks of the connections between the nodes, and of their layout over zones. */
 import type { GroupRuntime } from '../../group/group-runtime';
 import type { PeerMonitor } from '../../group/handover/peer-monitor';
-import type { MemberView } from '../../group/node-port';
+import type { MemberView } from '../../group/member-views';
 import type { NodeId } from '../../raft/core';
 import { type Finding, groupsText } from './finding';
 

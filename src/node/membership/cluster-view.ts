@@ -1,4 +1,4 @@
-import type { MemberView, ServerView } from '../../group/node-port';
+import type { MemberView, ServerView } from '../../group/member-views';
 import { isLive, type GossipMember } from '../../discovery/member';
 import { compareText } from '../../platform/values';
 import type { Configuration, NodeId } from '../../raft/core';

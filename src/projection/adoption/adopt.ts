@@ -7,7 +7,7 @@ import { BatchKind, type BatchHeader, NO_HASH } from '../../log/batch';
 import { type ProjectorIdentity, readCheckpoint, type StoredCheckpoint } from '../checkpoint';
 import { type Database, type Queries } from '../database';
 import { protectingReferences } from '../schema/users-references';
-import { type ProjectionSource } from '../source';
+import { type FetchSource } from '../../log/fetched-batches';
 import { LogSearch } from './log-search';
 import { rewind } from './rewind';
 import { messageOf } from '../../platform/error-text';
@@ -22,7 +22,7 @@ const START_OF_LOG = { index: 0, baseOffset: 0, count: 0, time: 0, hash: NO_HASH
 export async function adoptRows(
   database: Database,
   { clusterId, group }: ProjectorIdentity,
-  source: ProjectionSource,
+  source: FetchSource,
 ): Promise<void> {
   const storedCheckpoint = await readCheckpoint(database, group);
   if (!storedCheckpoint || storedCheckpoint.clusterId === clusterId) return;

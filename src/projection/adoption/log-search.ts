@@ -1,9 +1,9 @@
 import { type BatchHeader, readHeader } from '../../log/batch';
-import { type FetchedBatch, type ProjectionSource } from '../source';
+import { type FetchedBatch, type FetchSource } from '../../log/fetched-batches';
 
 /** Random access to the committed entries of a log. The oldest entries may have been dropped. */
 export class LogSearch {
-  constructor(private readonly source: ProjectionSource) {}
+  constructor(private readonly source: FetchSource) {}
 
   /** Reads the batch at `index`, with its outcomes. Rejects if the entry is not committed or cannot be read. */
   async entry(index: number): Promise<FetchedBatch> {

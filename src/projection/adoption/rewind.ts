@@ -13,7 +13,7 @@ import { coverRange, partRanges } from '../rows/transfer-parts';
 import { OFFSETS_PER_BLOCK } from '../schema/migrations/amount-blocks';
 import { batchTimeSql } from '../schema/migrations/shifted-records';
 import { protectCopySql } from '../schema/row-copies';
-import { type FetchedBatch } from '../source';
+import { type FetchedBatch } from '../../log/fetched-batches';
 import { type LogSearch } from './log-search';
 
 /** The tables whose contents `transfer_history` shows. */

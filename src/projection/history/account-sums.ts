@@ -1,6 +1,6 @@
 /** Sums accounts one by one. This is needed if the query cannot use the stored total of the accounts' name group. */
 import { SEPARATOR } from '../../ledger/accounting/name-pattern';
-import { type SumsQuery } from '../../ledger/history';
+import { type SumsQuery } from '../../partitions/history';
 import { postingsSql } from '../schema/migrations/name-groups';
 import { type GroupSelection } from './group-selection';
 import { type RangeEnd, type RangeEnds } from './range-ends';

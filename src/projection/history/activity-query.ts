@@ -1,5 +1,5 @@
 /** Sums up the recent transfers and the open holds of one ledger. */
-import { type ActivityQuery, type ActivityResult } from '../../ledger/history';
+import { type ActivityQuery, type ActivityResult } from '../../partitions/history';
 import { type HistoryDatabase } from './history-database';
 import { parseSafeInteger } from './number-parsing';
 import { timestampSql } from './sql-fragments';

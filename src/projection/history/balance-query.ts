@@ -7,7 +7,7 @@ import {
   type ListCursor,
   type HistoryPoint,
   type PastBalance,
-} from '../../ledger/history';
+} from '../../partitions/history';
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type TextRow } from '../database';
 import { formatAtScale, parseMinorUnits, parseSafeInteger } from './number-parsing';

@@ -3,7 +3,7 @@
  * request has its event. Every step is a lookup in an index, so the cost depends only on the accounts' own rows. `OFFSET
  * 0` keeps the planner from turning these lookups into joins over whole tables.
  */
-import { type EventRecordsQuery, type EventRecordsResult } from '../../ledger/history';
+import { type EventRecordsQuery, type EventRecordsResult } from '../../partitions/history';
 import { PARTS_SQL, absentPathSql, hasAbsentAccountSql } from '../rows/transfer-parts';
 import { type HistoryDatabase, type HistoryStatement } from './history-database';
 import { parseSafeInteger } from './number-parsing';

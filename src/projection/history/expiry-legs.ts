@@ -3,7 +3,7 @@
  * any number of other rows can lie between them. The holds with one deadline are listed where the first of them expired.
  * That place does not depend on the page, and no balance changes by the move, because an expiry posts nothing.
  */
-import { type PastTransfersQuery } from '../../ledger/history';
+import { type PastTransfersQuery } from '../../partitions/history';
 import { type HistoryDatabase, type HistoryStatement } from './history-database';
 import { parseSafeInteger } from './number-parsing';
 import { type QueryRange } from './query-range';

@@ -3,7 +3,7 @@
  * account in the group.
  */
 import { SEPARATOR, WILDCARD } from '../../ledger/accounting/name-pattern';
-import { type SumsQuery } from '../../ledger/history';
+import { type SumsQuery } from '../../partitions/history';
 import { type NameGroup, NO_GROUP } from '../rows/name-groups';
 
 /** A group whose accounts all belong to the same row of the result. */

@@ -2,7 +2,7 @@
  * Sums whole name groups from their stored totals. Transfers are read one by one only at the two ends of the range. At
  * each end, that covers the last partial span of offsets and the last partial hour.
  */
-import { type SumsQuery } from '../../ledger/history';
+import { type SumsQuery } from '../../partitions/history';
 import { postingsSql, OFFSETS_PER_SPAN } from '../schema/migrations/name-groups';
 import { type WholeGroup } from './group-selection';
 import { type RangeEnd, type RangeEnds } from './range-ends';

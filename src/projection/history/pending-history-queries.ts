@@ -1,4 +1,4 @@
-import { type HistoryResultOf, type AsOf, type HistoryQuery } from '../../ledger/history';
+import { type HistoryResultOf, type AsOf, type HistoryQuery } from '../../partitions/history';
 import { SlotQueue } from '../../platform/slot-queue';
 import { type FromChild, type ToChild } from '../protocol';
 import { HistoryRefusal } from './history-service';

@@ -2,7 +2,7 @@
  * Ensures that the statements of one history query read rows that are recent enough. A server can lose committed rows in
  * a crash or a failover, so a position that was seen on one connection says nothing about another.
  */
-import { type AsOf } from '../../ledger/history';
+import { type AsOf } from '../../partitions/history';
 import { type ProjectorIdentity } from '../checkpoint';
 import { type TextRow } from '../database';
 import { HistoryNotReadyError, type RunStatements, type StatementCall, type StatementGuard } from './history-database';

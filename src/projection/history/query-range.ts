@@ -1,5 +1,5 @@
 /** Reads the projection's checkpoint, and converts the time range of a history query to offsets. */
-import { type AsOf, type PastTransfersQuery } from '../../ledger/history';
+import { type AsOf, type PastTransfersQuery } from '../../partitions/history';
 import { type TextRow } from '../database';
 import { parseSafeInteger } from './number-parsing';
 import { type HistoryDatabase, type HistoryStatement } from './history-database';

@@ -1,5 +1,5 @@
 /** The two ends of a sums query's range, as SQL expressions. */
-import { type SumsQuery } from '../../ledger/history';
+import { type SumsQuery } from '../../partitions/history';
 import { offsetBeforeSql } from './sql-fragments';
 import { type Parameters } from './sql-parameters';
 

@@ -2,7 +2,7 @@
  * SQL conditions for the rows within a caller's {@link ReadScope}. The argument `scope` is always the placeholder of a
  * parameter whose value comes from {@link scopeParameter}.
  */
-import { type ReadScope } from '../../ledger/history';
+import { type ReadScope } from '../../partitions/history';
 import { ACCOUNT_PATH_SQL } from '../schema/migrations/account-paths';
 import { remoteAccountNameSql } from '../schema/migrations/cross-transfers';
 

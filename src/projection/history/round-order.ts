@@ -5,7 +5,12 @@
  * have their position in it, and later ones come last. So ranks never contradict the order of offsets.
  */
 import { decodePositions } from '../../ledger/codecs/round-codec';
-import { type PastTransfersQuery, type PastTransfersResult, timeOf, UNBOUNDED_POSITION } from '../../ledger/history';
+import {
+  type PastTransfersQuery,
+  type PastTransfersResult,
+  timeOf,
+  UNBOUNDED_POSITION,
+} from '../../partitions/history';
 import { type HistoryDatabase, type HistoryStatement } from './history-database';
 import { parseSafeInteger } from './number-parsing';
 import { timestampSql } from './sql-fragments';

@@ -2,7 +2,7 @@
  * Looks up what the rows of a page do not store. Postgres prepares a lookup for every part of the table, even if no row
  * needs it, so each lookup is a statement of its own. They share a round trip, and most pages need none of them.
  */
-import { type PastHold } from '../../ledger/history';
+import { type PastHold } from '../../partitions/history';
 import { REQUESTED_AMOUNT_SQL } from '../schema/migrations/statements';
 import { type AccountNames } from './account-names';
 import { type HistoryDatabase, type HistoryStatement } from './history-database';

@@ -1,5 +1,5 @@
 /** Finds the accounts and transfers whose names, ids or labels contain a text. */
-import { type SearchQuery, type SearchResult } from '../../ledger/history';
+import { type SearchQuery, type SearchResult } from '../../partitions/history';
 import { IS_REFUSED_BY_NAME_SQL } from '../rows/transfer-parts';
 import { type HistoryDatabase } from './history-database';
 import { accountInScopeSql, accountsInScopeSql, scopeParameter } from './read-scope';

@@ -2,7 +2,7 @@
  * Finds rare transfers through indexes that are not in the order of the list: those of a small scope, and those with an
  * effective time that pass a rare filter. Each window has to sort its candidates, so a scan counts them first.
  */
-import { type PastTransfersQuery } from '../../ledger/history';
+import { type PastTransfersQuery } from '../../partitions/history';
 import {
   absentPathSql,
   APPROXIMATE_AMOUNT_SQL,

@@ -3,7 +3,7 @@
  * stored total is used. So the cost of most queries depends on neither the number of accounts nor the number of
  * transfers.
  */
-import { type SumRow, type SumsQuery, type SumsResult } from '../../ledger/history';
+import { type SumRow, type SumsQuery, type SumsResult } from '../../partitions/history';
 import { type TextRow } from '../database';
 import { GROUPS_ARE_CURRENT_SQL } from '../schema/migrations/name-groups';
 import { accountSumsSql, type PastBalanceMethod, selectedAccountsSql } from './account-sums';

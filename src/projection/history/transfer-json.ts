@@ -4,7 +4,7 @@
  * the rows again. Templates take less than half the time of building objects for `JSON.stringify`.
  */
 import { TRANSFER_ATTRIBUTES } from '../../ledger/commands/transfer-attributes';
-import { type PastHold, type PastTransfer, type StatementEntry } from '../../ledger/history';
+import { type PastHold, type PastTransfer, type StatementEntry } from '../../partitions/history';
 
 /** Matches text that JSON allows between quotes without any escape. */
 const PLAIN_TEXT = /^[ !#-[\]-~]*$/;

@@ -5,7 +5,7 @@ import {
   type PastTransfer,
   type PastTransfersResult,
   type PastTransfersQuery,
-} from '../../ledger/history';
+} from '../../partitions/history';
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type TextRow } from '../database';
 import { AccountNames } from './account-names';

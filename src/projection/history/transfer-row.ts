@@ -3,7 +3,7 @@
  * rows as one text, which is far cheaper to send and to parse than a field for each column. Whatever is not stored
  * in the row comes from row-details.ts.
  */
-import { type PastHold, type PastTransfer, type StatementEntry } from '../../ledger/history';
+import { type PastHold, type PastTransfer, type StatementEntry } from '../../partitions/history';
 import { formatMinor } from '../../ledger/commands/amounts';
 import { subjectSql } from '../schema/migrations/callers';
 import { formatAtScale, parseMinorUnits, parseSafeInteger } from './number-parsing';

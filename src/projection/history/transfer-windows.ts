@@ -3,7 +3,7 @@
  * that pass the filters, and reports how far it has read. This way no query occupies the database for long, whatever
  * filters the query has. See {@link Restriction} for the exception.
  */
-import { type ListCursor, type PastTransfersQuery } from '../../ledger/history';
+import { type ListCursor, type PastTransfersQuery } from '../../partitions/history';
 import { type TextRow } from '../database';
 import { IS_NOT_PLAIN_SQL, IS_REFUSED_SQL } from '../rows/transfer-parts';
 import { AMOUNT_SQL, approximateSql, BLOCKS_END_SQL, OFFSETS_PER_BLOCK } from '../schema/migrations/amount-blocks';

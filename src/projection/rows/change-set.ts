@@ -27,7 +27,7 @@ import { type CrossTransferCache } from './cross-transfer-cache';
 import { type LedgerCache } from './ledger-cache';
 import { type RecordContext } from './record-context';
 import { ShiftedRuns } from './shifted-runs';
-import { type FetchedBatch } from '../source';
+import { type FetchedBatch } from '../../log/fetched-batches';
 import { NewRows, type TableRows, type TransferTableRows } from './table-rows';
 import { TransferRows } from './transfer-rows';
 import { decidedRecord, legAt } from '../../ledger/splits/leg-records';

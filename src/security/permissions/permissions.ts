@@ -1,5 +1,5 @@
 /** The permissions of each subject under the current policy. */
-import { type ReadScope } from '../../ledger/history';
+import { type ReadScope } from '../../partitions/history';
 import { type Caller } from '../caller';
 import { AccountDecisionCache, MAX_PAGES } from './account-decision-cache';
 import { accountObject, type Action, actionOf, type AccountOperation, ACCOUNT_OPERATIONS } from './objects';

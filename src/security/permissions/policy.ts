@@ -2,7 +2,7 @@
 import { type Assertion, Enforcer, Helper, type Model, newEnforcer, newModelFromString, Util } from 'casbin';
 import { accountObject, type Action, ACTIONS, EVERYTHING } from './objects';
 import { ReservedNames } from './reserved-names';
-import { type ReadScope } from '../../ledger/history';
+import { type ReadScope } from '../../partitions/history';
 import { messageOf } from '../../platform/error-text';
 
 /** The model that is used if the operator supplies none. It supports roles, and `*` at the end of an object. */

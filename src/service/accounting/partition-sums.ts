@@ -1,5 +1,5 @@
 /** Runs the same sums query on the projection of every partition. */
-import { type SumsQuery } from '../../ledger/history';
+import { type SumsQuery } from '../../partitions/history';
 import { IN_TRANSIT_PREFIX } from '../../placement/account-placement';
 import { type Ledger } from '../../partitions/ledger';
 import { parseMinorUnits } from '../../projection/history/number-parsing';

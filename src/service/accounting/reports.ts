@@ -4,7 +4,7 @@ import { type Books } from '../../ledger/accounting/accounting-table';
 import { ACCOUNT_TYPES, type AccountType, type Chart, onNormalSide } from '../../ledger/accounting/chart';
 import { formatMinor } from '../../ledger/commands/amounts';
 import { normaliseName } from '../../ledger/commands/identifiers';
-import { type TimeBasis } from '../../ledger/history';
+import { type TimeBasis } from '../../partitions/history';
 import { type Ledger } from '../../partitions/ledger';
 import { definedFields } from '../../platform/values';
 import { compareNames } from '../../proof/period-seal';

@@ -2,7 +2,7 @@
 import { type Consistency } from '../../group/node-port';
 import { WILDCARD } from '../../ledger/accounting/name-pattern';
 import { formatMinor } from '../../ledger/commands/amounts';
-import { type HistoryPoint, type SumsQuery } from '../../ledger/history';
+import { type HistoryPoint, type SumsQuery } from '../../partitions/history';
 import { type Ledger } from '../../partitions/ledger';
 import { accountObject } from '../../security/permissions/objects';
 import { type CallContext } from '../call-context';

@@ -1,5 +1,5 @@
 import { type AccountType, type Chart, MAX_CHART_ENTRIES } from '../../ledger/accounting/chart';
-import { type SumsQuery } from '../../ledger/history';
+import { type SumsQuery } from '../../partitions/history';
 import { type Ledger } from '../../partitions/ledger';
 import { type CallContext } from '../call-context';
 import { remainingTimeoutMs, remainingWorkMs, withTimeout } from '../deadline';

@@ -3,7 +3,7 @@
  * an answer may list too many records, and a reader without an answer only takes longer.
  */
 import { NodeError } from '../../errors/node-error';
-import { type EventRecordsQuery, type EventRecordsResult } from '../../ledger/history';
+import { type EventRecordsQuery, type EventRecordsResult } from '../../partitions/history';
 import { type Ledger } from '../../partitions/ledger';
 import { Deadline } from '../../platform/deadline';
 import { waitAtMost } from '../../platform/waiting';

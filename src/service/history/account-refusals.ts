@@ -12,7 +12,7 @@ import {
   type PastTransfer,
   type PastTransfersQuery,
   type PastTransfersResult,
-} from '../../ledger/history';
+} from '../../partitions/history';
 import { type AccountView } from '../../ledger/reader';
 import { localHandle, partitionOfHandle } from '../../placement/account-placement';
 import { type TransferWindow } from './readable-transfers';

@@ -1,7 +1,7 @@
 /** The closing balance of each day in a range, for one account or for the accounts that match a pattern. */
 import { type Limits } from '../../group/limits';
 import { type Consistency } from '../../group/node-port';
-import { type AsOf, type BalancesQuery, type PostedTotals, type TimeBasis } from '../../ledger/history';
+import { type AsOf, type BalancesQuery, type PostedTotals, type TimeBasis } from '../../partitions/history';
 import { type Ledger } from '../../partitions/ledger';
 import { systemClock } from '../../platform/environment';
 import { DAY_MICROS, midnightOf } from '../../text/calendar';

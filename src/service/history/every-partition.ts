@@ -1,4 +1,4 @@
-import { type HistoryQuery, type HistoryResultOf } from '../../ledger/history';
+import { type HistoryQuery, type HistoryResultOf } from '../../partitions/history';
 import { type Ledger } from '../../partitions/ledger';
 
 /**

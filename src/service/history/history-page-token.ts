@@ -5,7 +5,7 @@
  * follow.
  */
 import { decodePageToken, encodePageToken, hasNumbers, withClusterTag, withoutClusterTag } from '../page-token';
-import { type AsOf, type ListCursor } from '../../ledger/history';
+import { type AsOf, type ListCursor } from '../../partitions/history';
 import { type Ledger } from '../../partitions/ledger';
 
 const NUMBERS = 4;

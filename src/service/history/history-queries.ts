@@ -6,7 +6,7 @@ import {
   type ListCursor,
   type TimeBasis,
   type PastTransfersQuery,
-} from '../../ledger/history';
+} from '../../partitions/history';
 import { normaliseAmount } from '../../ledger/commands/amounts';
 import { formatId, isLedgerCode } from '../../ledger/commands/identifiers';
 import { type LedgerReader } from '../../ledger/reader';

@@ -1,5 +1,5 @@
 /** Converts transfers from the history into the same views as transfers from the current state. */
-import { type PastTransfer } from '../../ledger/history';
+import { type PastTransfer } from '../../partitions/history';
 import { type LedgerReader, type TransferView } from '../../ledger/reader';
 import { resultCodeByName } from '../../ledger/commands/result-codes';
 import { type AttributeKey, withAttributes } from '../../ledger/commands/transfer-attributes';

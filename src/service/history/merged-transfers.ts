@@ -9,7 +9,7 @@ import {
   type PastTransfer,
   type PastTransfersResult,
   type PastTransfersQuery,
-} from '../../ledger/history';
+} from '../../partitions/history';
 import { invalid } from '../errors';
 import { type TransferWindow } from './readable-transfers';
 

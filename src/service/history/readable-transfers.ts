@@ -10,7 +10,7 @@ import {
   type PastTransfersResult,
   type PastTransfersQuery,
   type ReadScope,
-} from '../../ledger/history';
+} from '../../partitions/history';
 import { type HistoryPageToken } from './history-page-token';
 
 /** Number of rows fetched from the projection per query. */

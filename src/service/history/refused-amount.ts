@@ -1,6 +1,6 @@
 import { normaliseId } from '../../ledger/commands/identifiers';
 import { ResultCode } from '../../ledger/commands/result-codes';
-import { type PastTransfer } from '../../ledger/history';
+import { type PastTransfer } from '../../partitions/history';
 import { type LedgerReader } from '../../ledger/reader';
 import { NO_PARTS } from '../../ledger/transfer-parts';
 

@@ -1,6 +1,6 @@
 /** Searches accounts and transfers by parts of their names, ids and labels. */
 import { formatId, NAME_MAX_BYTES, normaliseId } from '../../ledger/commands/identifiers';
-import { type PastTransfer, type PastTransfersQuery } from '../../ledger/history';
+import { type PastTransfer, type PastTransfersQuery } from '../../partitions/history';
 import { type TransferView } from '../../ledger/reader';
 import { type Ledger } from '../../partitions/ledger';
 import { isInTransit } from '../accounting/partition-sums';

@@ -1,5 +1,5 @@
 /** The rows of a statement as both APIs return them: one for each transfer, or one for each transaction. */
-import { type PastTransfer } from '../../ledger/history';
+import { type PastTransfer } from '../../partitions/history';
 import { type Ledger } from '../../partitions/ledger';
 import { type CallContext } from '../call-context';
 import { remainingWorkMs } from '../deadline';

@@ -1,6 +1,6 @@
 import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import { csvFields } from '../../../src/readers/formats/csv-fields';
+import { csvFields } from '../../../src/books/import-files/formats/csv-fields';
 import { Output, type OutputFormat } from '../../../src/cli/ledger/output';
 import { unescapeFormula } from '../../../src/text/spreadsheet-text';
 

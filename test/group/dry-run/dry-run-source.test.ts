@@ -2,7 +2,7 @@ import { LedgerState } from '../../../src/ledger/state';
 import { payloadOf } from '../../../src/log/batch';
 import { Operations } from '../../ledger/long-history/operations';
 import { BatchChain } from '../../support/batch-chain';
-import { batchOf, MachineWithRuns, newestRules, streamed } from '../../ids/machine-with-runs';
+import { batchOf, MachineWithRuns, newestRules, streamed } from '../../row-store/machine-with-runs';
 
 let world: MachineWithRuns;
 let chain: BatchChain;

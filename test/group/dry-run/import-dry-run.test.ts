@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { BalanceView, LedgerClient } from '../../../src/client';
 import { Rules } from '../../../src/ledger/rules-versions';
-import type { IdStore } from '../../../src/ids/id-store';
+import type { IdStore } from '../../../src/row-store/id-store';
 import { type CommandResult, ledger } from '../../cli/ledger/run-command';
 import { DRY_RUN_PROGRAM } from '../../support/single-node-port';
 import { SeededRandom } from '../../support/seeded-random';

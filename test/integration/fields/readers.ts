@@ -1,6 +1,6 @@
 /** Reads an account or a transfer through each interface, and converts the results to a form that can be compared. */
 import { HoldStatus, TransferKind } from '../../../src/proto/generated/ledger-v1';
-import { csvFields } from '../../../src/readers/formats/csv-fields';
+import { csvFields } from '../../../src/books/import-files/formats/csv-fields';
 import { type Fields } from './examples';
 import { type NodeUnderTest } from './node-under-test';
 import { enumName, labelsByKey } from './writers';

@@ -1,4 +1,4 @@
-import { type PastTransfersQuery } from '../../../src/ledger/history';
+import { type PastTransfersQuery } from '../../../src/partitions/history';
 import { compareAmountBlocks } from '../../../src/projection/compare/amount-blocks';
 import { Differences } from '../../../src/projection/compare/differences';
 import { type Database } from '../../../src/projection/database';

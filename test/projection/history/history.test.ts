@@ -4,7 +4,7 @@ import {
   type PastTransfer,
   type PastTransfersResult,
   type PastTransfersQuery,
-} from '../../../src/ledger/history';
+} from '../../../src/partitions/history';
 import { HistoryService } from '../../../src/projection/history/history-service';
 import { EmbeddedHistory } from '../../../src/projection/history/embedded-history';
 import { ServerHistory } from '../../../src/projection/history/server-history';

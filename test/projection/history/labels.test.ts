@@ -1,5 +1,5 @@
 import { type Command } from '../../../src/ledger/codecs/command-codec';
-import { type PastTransfersQuery } from '../../../src/ledger/history';
+import { type PastTransfersQuery } from '../../../src/partitions/history';
 import { HistoryService } from '../../../src/projection/history/history-service';
 import { PostgresDatabase } from '../../../src/projection/postgres/postgres-database';
 import { querySearch } from '../../../src/projection/history/search-query';

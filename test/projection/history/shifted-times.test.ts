@@ -1,6 +1,6 @@
 import { OUTCOME_ROW_BYTES } from '../../../src/ledger/records/outcome-row';
 import { TransferFlag } from '../../../src/ledger/codecs/transfer-fields';
-import { type PastTransfer, type PastTransfersQuery, type TimeBasis } from '../../../src/ledger/history';
+import { type PastTransfer, type PastTransfersQuery, type TimeBasis } from '../../../src/partitions/history';
 import { readHeader } from '../../../src/log/batch';
 import { compareDatedTotals } from '../../../src/projection/compare/dated-totals';
 import { Differences } from '../../../src/projection/compare/differences';

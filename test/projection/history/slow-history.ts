@@ -1,7 +1,7 @@
 /** A slow but obviously correct reference model of history, which scans all outcomes for every query. */
 import { formatMinor } from '../../../src/ledger/commands/amounts';
 import { decodeCommand } from '../../../src/ledger/codecs/command-codec';
-import { type PastBalance } from '../../../src/ledger/history';
+import { type PastBalance } from '../../../src/partitions/history';
 import { type AccountView, type LedgerReader } from '../../../src/ledger/reader';
 import { resultName } from '../../../src/ledger/commands/result-codes';
 import { payloadOf, readHeader } from '../../../src/log/batch';

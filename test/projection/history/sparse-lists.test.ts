@@ -1,6 +1,6 @@
 import { ResultCode } from '../../../src/ledger/commands/result-codes';
 import { TransferFlag } from '../../../src/ledger/codecs/transfer-fields';
-import { type PastTransfersQuery } from '../../../src/ledger/history';
+import { type PastTransfersQuery } from '../../../src/partitions/history';
 import { type Database } from '../../../src/projection/database';
 import { EmbeddedHistory } from '../../../src/projection/history/embedded-history';
 import { type HistoryDatabase } from '../../../src/projection/history/history-database';

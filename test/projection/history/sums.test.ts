@@ -1,6 +1,6 @@
 import { BatchKind, readHeader } from '../../../src/log/batch';
 import { PatternList } from '../../../src/ledger/accounting/name-pattern';
-import { type SumsQuery } from '../../../src/ledger/history';
+import { type SumsQuery } from '../../../src/partitions/history';
 import { compareNameGroups } from '../../../src/projection/compare/name-groups';
 import { Differences } from '../../../src/projection/compare/differences';
 import { type Database } from '../../../src/projection/database';

@@ -1,5 +1,5 @@
 import { STORED_TRANSFER_VIEW } from '../../../src/api/http/json/transfer-json';
-import { type PastTransfer } from '../../../src/ledger/history';
+import { type PastTransfer } from '../../../src/partitions/history';
 import { transfersJson } from '../../../src/projection/history/transfer-json';
 import { transferViewOf } from '../../../src/service/history/history-views';
 

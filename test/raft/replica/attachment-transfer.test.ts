@@ -1,7 +1,7 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Attachment } from '../../../src/raft/snapshot';
-import { WrittenRuns } from '../../ids/id-kit';
+import { WrittenRuns } from '../../row-store/id-kit';
 import { CONFIGURATION, SnapshottedGroup } from './snapshotted-group';
 import { CALLS, TransferEnd } from './transfer-end';
 

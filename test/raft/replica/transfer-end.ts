@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { NodeFiles } from '../../../src/platform/node-files';
-import { RunReceiver } from '../../../src/ids/run-receiver';
+import { RunReceiver } from '../../../src/row-store/run-receiver';
 import { SNAPSHOT_CALLS } from '../../../src/group/peers/snapshot-calls';
 import type { Message } from '../../../src/raft/core';
 import { CatchUpThrottle } from '../../../src/raft/replica/catch-up-throttle';

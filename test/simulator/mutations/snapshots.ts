@@ -63,7 +63,7 @@ export const SNAPSHOT_MUTATIONS: readonly Mutation[] = [
     breaks: 'A row that is read from a run gets the text id and metadata of another row.',
     edits: [
       {
-        file: 'src/ids/id-run.ts',
+        file: 'src/row-store/id-run.ts',
         original: `const rowInBlock = row % BLOCK_ROWS;`,
         replacement: `const rowInBlock = (row % BLOCK_ROWS) ^ 1;`,
       },

@@ -2,9 +2,9 @@
 import { type UntypedServiceImplementation } from '@grpc/grpc-js';
 import type * as wire from '../../../proto/generated/ledger-v1';
 import { invalid } from '../../../service/errors';
-import { type JobContext } from '../../../service/jobs/job';
-import { exportJournal } from '../../../service/journal/export-journal';
-import { DEFAULT_DAYS, reconcile, type ReconciliationPart } from '../../../service/reconciliation/reconcile';
+import { type JobContext } from '../../../books/jobs/job';
+import { exportJournal } from '../../../books/journal/export-journal';
+import { DEFAULT_DAYS, reconcile, type ReconciliationPart } from '../../../books/reconciliation/reconcile';
 import { type SubscriptionCall, subscriptionStream, writeAndFlush } from '../calls/subscription-stream';
 import { type GrpcApi } from '../grpc-api';
 import { parseTimestamp } from '../history-calls';

@@ -1,6 +1,7 @@
 /** `/api/v1/cluster` and `/api/v1/access`: cluster status, cluster operations, and the caller's permissions. */
 import { z } from 'zod';
-import { type GroupStatusView, type MemberView, type PartitionView } from '../../../group/node-port';
+import { type MemberView } from '../../../group/member-views';
+import { type GroupStatusView, type PartitionView } from '../../../group/status-views';
 import { REPLICAS } from '../../../ledger/metadata/replication';
 import { DIAGNOSTIC, NEEDS_CREDENTIALS, needsOnAllObjects } from '../../../security/permissions/call-permissions';
 import { accountObject, ACTIONS } from '../../../security/permissions/objects';

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { deadlineOf, withoutDeadline } from '../../../service/deadline';
 import { readPastBalance, readTransferPage, type TransferPage } from '../../../service/history/history-answers';
-import { type HistoryPoint, type PastBalance, type PastTransfer } from '../../../ledger/history';
+import { type HistoryPoint, type PastBalance, type PastTransfer } from '../../../partitions/history';
 import { csvBalance, csvEntry, csvHeader } from '../../../service/history/statement-csv';
 import { type Limits } from '../../../group/limits';
 import { type Ledger } from '../../../partitions/ledger';

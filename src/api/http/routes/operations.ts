@@ -1,6 +1,6 @@
 /** Health, readiness and metrics. */
 import { z } from 'zod';
-import { type Readiness } from '../../../group/node-port';
+import { type Readiness } from '../../../group/status-views';
 import { DIAGNOSTIC, NEEDS_NOTHING } from '../../../security/permissions/call-permissions';
 import { ANY_PARAMETERS } from '../query';
 import { ok, text } from '../reply';

@@ -3,11 +3,11 @@ import { z } from 'zod';
 import { MAX_UPLOAD_BYTES } from '../../../proto/field-limits';
 import { READ_ACCOUNTS, RECONCILE } from '../../../security/permissions/call-permissions';
 import { invalid } from '../../../service/errors';
-import { exportJournal } from '../../../service/journal/export-journal';
-import { JOURNAL_FORMATS } from '../../../service/journal/journal-format';
-import { DOUBTS } from '../../../service/reconciliation/doubts';
-import { DEFAULT_DAYS, MAX_DAYS, reconcile, type ReconciliationPart } from '../../../service/reconciliation/reconcile';
-import { type Decisions } from '../../../service/reconciliation/reconciliation-types';
+import { exportJournal } from '../../../books/journal/export-journal';
+import { JOURNAL_FORMATS } from '../../../books/journal/journal-format';
+import { DOUBTS } from '../../../books/reconciliation/doubts';
+import { DEFAULT_DAYS, MAX_DAYS, reconcile, type ReconciliationPart } from '../../../books/reconciliation/reconcile';
+import { type Decisions } from '../../../books/reconciliation/reconciliation-types';
 import { parseTime } from '../history-query';
 import {
   CONSISTENCY_PARAMETERS,

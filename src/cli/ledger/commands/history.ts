@@ -21,7 +21,11 @@ import { oneOf, type Session } from '../session';
 import { throwIfInterrupted } from '../terminal';
 import { addDailyBalancesCommand } from './daily-balances';
 import { printGroupedStatement } from './grouped-statement';
-import { exportColumns, TRANSFER_EXPORT_COLUMNS, TRANSFER_LIST_COLUMNS } from '../../../readers/sources/export-columns';
+import {
+  exportColumns,
+  TRANSFER_EXPORT_COLUMNS,
+  TRANSFER_LIST_COLUMNS,
+} from '../../../books/import-files/sources/export-columns';
 
 const MAX_PAGE_SIZE = 1_000;
 const SIDES = ['debit', 'credit'] as const;

@@ -1,6 +1,6 @@
 import { type LedgerClient, uuidV7 } from '../../../client';
-import { type FileCheck, type TransferAtLine } from '../../../readers/file-check';
-import { type ValidationErrors } from '../../../readers/validation-errors';
+import { type FileCheck, type TransferAtLine } from '../../../books/import-files/file-check';
+import { type ValidationErrors } from '../../../books/import-files/validation-errors';
 
 const NAMES_PER_CALL = 1000;
 const MAX_LEDGERS = 1000;

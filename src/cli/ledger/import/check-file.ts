@@ -1,7 +1,7 @@
-import { type FilePasses } from '../../../readers/file-passes';
-import { scanFile } from '../../../readers/first-pass';
-import { columnName } from '../../../readers/profiles/column-mapping';
-import { type ImportProfile } from '../../../readers/profiles/import-profile';
+import { type FilePasses } from '../../../books/import-files/file-passes';
+import { scanFile } from '../../../books/import-files/first-pass';
+import { columnName } from '../../../books/import-files/profiles/column-mapping';
+import { type ImportProfile } from '../../../books/import-files/profiles/import-profile';
 import { type Session } from '../session';
 import { checkAccounts } from './account-check';
 import { type CheckedFile } from './checked-file';

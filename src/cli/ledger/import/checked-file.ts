@@ -1,5 +1,5 @@
 import { type LedgerClient } from '../../../client';
-import { type FilePasses } from '../../../readers/file-passes';
+import { type FilePasses } from '../../../books/import-files/file-passes';
 import { type RowSink } from './row-sender';
 import { type ImportReport } from './statement/statement-report';
 

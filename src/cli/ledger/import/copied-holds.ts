@@ -1,8 +1,8 @@
 /** Makes the holds of a copy expire when they do in the source. Otherwise the copy would accept a post that is too late. */
 import { createHash } from 'node:crypto';
 import { type LedgerClient } from '../../../client';
-import { type ImportRow } from '../../../readers/import-row';
-import { type HoldDeadline } from '../../../readers/sources/export-reader';
+import { type ImportRow } from '../../../books/import-files/import-row';
+import { type HoldDeadline } from '../../../books/import-files/sources/export-reader';
 import { DAY_MICROS } from '../../../text/calendar';
 import { CommandRefusedError } from '../terminal';
 import { type RowUnit } from './input-chunks';

@@ -1,7 +1,7 @@
 /** Sends the rows of an export, and corrects what would differ from the source if they were only replayed. */
 import { type LedgerClient, type TransferView } from '../../../client';
-import { type ImportRow, type NamedTransfer } from '../../../readers/import-row';
-import { parseExact } from '../../../readers/statement/exact';
+import { type ImportRow, type NamedTransfer } from '../../../books/import-files/import-row';
+import { parseExact } from '../../../books/import-files/statement/exact';
 import { CommandRefusedError } from '../terminal';
 import { unlessDenied } from './account-room';
 import { type ImportOptions } from './import-options';

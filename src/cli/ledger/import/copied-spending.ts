@@ -5,7 +5,7 @@
  */
 import { type AccountChange, type AccountView, type LedgerClient, type SpendingLimit } from '../../../client';
 import { MAX_SPENDING_COUNT } from '../../../ledger/spending/spending-limits';
-import { type CountedPeriod } from '../../../readers/sources/export-spending';
+import { type CountedPeriod } from '../../../books/import-files/sources/export-spending';
 import { CommandRefusedError } from '../terminal';
 import { lookUpAccounts } from './account-room';
 import { type RowUnit } from './input-chunks';

@@ -1,9 +1,9 @@
 /** The checks and notes of an import that copies another ledger's export. */
 import { type LedgerClient } from '../../../client';
-import { type FilePasses, interruptedError } from '../../../readers/file-passes';
-import { type ScannedFile } from '../../../readers/scanned-file';
-import { type ExportOmissions } from '../../../readers/sources/export-reader';
-import { ValidationErrors } from '../../../readers/validation-errors';
+import { type FilePasses, interruptedError } from '../../../books/import-files/file-passes';
+import { type ScannedFile } from '../../../books/import-files/scanned-file';
+import { type ExportOmissions } from '../../../books/import-files/sources/export-reader';
+import { ValidationErrors } from '../../../books/import-files/validation-errors';
 import { type Session } from '../session';
 import { checkAccounts } from './account-check';
 import { type CheckedFile } from './checked-file';

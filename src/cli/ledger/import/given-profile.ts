@@ -1,6 +1,6 @@
-import { type ProfileAndFlags } from '../../../readers/import-input';
+import { type ProfileAndFlags } from '../../../books/import-files/import-input';
 import { type ImportOptions } from './import-options';
-import { type ImportProfile, PROFILE_SCHEMA } from '../../../readers/profiles/import-profile';
+import { type ImportProfile, PROFILE_SCHEMA } from '../../../books/import-files/profiles/import-profile';
 import { loadProfile } from './profile-files';
 
 /**

@@ -1,14 +1,14 @@
 /** The options of `ledger import`. */
 import { type Command } from 'commander';
 import { oneOf } from '../session';
-import { BUILT_IN_PROFILES } from '../../../readers/profiles/built-in-profiles';
-import { DATE_ORDERS } from '../../../readers/formats/date-format';
+import { BUILT_IN_PROFILES } from '../../../books/import-files/profiles/built-in-profiles';
+import { DATE_ORDERS } from '../../../books/import-files/formats/date-format';
 import { collectLastPairs, collectWordMeanings, collectPairs } from './repeated-pairs';
-import { SIGNS } from '../../../readers/statement/column-sign';
-import { DIRECTIONS, STATUS_CHOICES } from '../../../readers/statement/words';
-import { type Side, SIDES } from '../../../readers/statement/money-in';
+import { SIGNS } from '../../../books/import-files/statement/column-sign';
+import { DIRECTIONS, STATUS_CHOICES } from '../../../books/import-files/statement/words';
+import { type Side, SIDES } from '../../../books/import-files/statement/money-in';
 import { OVERLAP_CHOICES, type OverlapChoice } from './statement/overlap';
-import { ROW_ORDERS } from '../../../readers/profiles/import-profile';
+import { ROW_ORDERS } from '../../../books/import-files/profiles/import-profile';
 
 export interface ImportOptions {
   readonly format?: string;

@@ -4,7 +4,7 @@ import { UsageError } from '../terminal';
 import { type Chunk, chunksOf, type InputPosition } from './input-chunks';
 import { type ImportProgress, type ImportState } from './import-state';
 import { type RefusedRows } from './refused-rows';
-import { RowReader, type ReaderOptions } from '../../../readers/row-reader';
+import { RowReader, type ReaderOptions } from '../../../books/import-files/row-reader';
 import { type RowSink } from './row-sender';
 
 /** Row counts of an import, by result. */

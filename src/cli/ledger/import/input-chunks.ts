@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
 import { type Readable } from 'node:stream';
 import { UsageError } from '../terminal';
-import { type InputRecord } from '../../../readers/input-records';
-import { type ImportRow } from '../../../readers/import-row';
-import { RowReader, type ReaderOptions } from '../../../readers/row-reader';
-import { recordsOf } from '../../../readers/sources/record-source';
+import { type InputRecord } from '../../../books/import-files/input-records';
+import { type ImportRow } from '../../../books/import-files/import-row';
+import { RowReader, type ReaderOptions } from '../../../books/import-files/row-reader';
+import { recordsOf } from '../../../books/import-files/sources/record-source';
 
 /**
  * Limits of one chunk. The server accepts 8,190 items per batch. The limit on input text is chosen so that a chunk fits

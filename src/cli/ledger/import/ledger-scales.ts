@@ -1,6 +1,6 @@
 /** Looks up how many decimal places the ledgers of some rows have. */
 import { type LedgerClient, uuidV7 } from '../../../client';
-import { type AmountOwner } from '../../../readers/formats/amount-format';
+import { type AmountOwner } from '../../../books/import-files/formats/amount-format';
 import { lookUp } from './known-ids';
 
 /**

@@ -2,9 +2,9 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { stringify } from 'yaml';
 import { UsageError } from '../terminal';
-import { BUILT_IN_PROFILES } from '../../../readers/profiles/built-in-profiles';
-import { type ImportProfile } from '../../../readers/profiles/import-profile';
-import { parseProfile } from '../../../readers/profiles/profile-text';
+import { BUILT_IN_PROFILES } from '../../../books/import-files/profiles/built-in-profiles';
+import { type ImportProfile } from '../../../books/import-files/profiles/import-profile';
+import { parseProfile } from '../../../books/import-files/profiles/profile-text';
 
 /**
  * Loads an import profile.

@@ -2,12 +2,12 @@ import { closeSync, existsSync, ftruncateSync, fstatSync, openSync, writeSync } 
 import { csvCell } from '../../../text/csv-cell';
 import { escapeUnlessNumber, unescapeFormula } from '../../../text/spreadsheet-text';
 import { UsageError } from '../terminal';
-import { REFUSED_ROW_COLUMNS, withOccurrence } from '../../../readers/profiles/column-mapping';
-import { csvFields } from '../../../readers/formats/csv-fields';
+import { REFUSED_ROW_COLUMNS, withOccurrence } from '../../../books/import-files/profiles/column-mapping';
+import { csvFields } from '../../../books/import-files/formats/csv-fields';
 import { type RowResult } from './row-sender';
-import { type ImportFormat } from '../../../readers/row-reader';
-import { describeInferredFormats } from '../../../readers/formats/table-layout';
-import { type TableOptions } from '../../../readers/formats/table-options';
+import { type ImportFormat } from '../../../books/import-files/row-reader';
+import { describeInferredFormats } from '../../../books/import-files/formats/table-layout';
+import { type TableOptions } from '../../../books/import-files/formats/table-options';
 
 /**
  * The file of refused rows. Each entry has the row's line number in the input, the reason for the refusal, and the row

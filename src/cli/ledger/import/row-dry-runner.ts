@@ -10,7 +10,7 @@ import {
 } from '../../../client';
 import { canonicalId } from './known-ids';
 import { type RowUnit } from './input-chunks';
-import { transfersOf, type ImportRow } from '../../../readers/import-row';
+import { transfersOf, type ImportRow } from '../../../books/import-files/import-row';
 import {
   linkedFailureResult,
   malformedResult,

@@ -2,9 +2,9 @@
 import { type Decimal } from 'decimal.js';
 import { type LedgerClient } from '../../../client';
 import { normaliseName } from '../../../ledger/commands/identifiers';
-import { type ImportRow, type NamedTransfer } from '../../../readers/import-row';
-import { parseExact, ZERO } from '../../../readers/statement/exact';
-import { type Side } from '../../../readers/statement/money-in';
+import { type ImportRow, type NamedTransfer } from '../../../books/import-files/import-row';
+import { parseExact, ZERO } from '../../../books/import-files/statement/exact';
+import { type Side } from '../../../books/import-files/statement/money-in';
 import { canonicalId, lookUp } from './known-ids';
 
 export interface Payment {

@@ -14,7 +14,7 @@ import { UsageError } from '../terminal';
 import { type RowUnit } from './input-chunks';
 import { PackableRows } from './packable-rows';
 import { type Call, PartitionOrder } from './partition-order';
-import { type ImportRow, type NamedTransfer, transfersOf } from '../../../readers/import-row';
+import { type ImportRow, type NamedTransfer, transfersOf } from '../../../books/import-files/import-row';
 import { transferBytes } from './known-ids';
 
 /** The outcome of one row. */

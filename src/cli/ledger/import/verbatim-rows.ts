@@ -4,7 +4,7 @@
  * not paid again.
  */
 import { type LedgerClient } from '../../../client';
-import { type ImportRow, type NamedTransfer } from '../../../readers/import-row';
+import { type ImportRow, type NamedTransfer } from '../../../books/import-files/import-row';
 import { type RowUnit } from './input-chunks';
 import { knownIds, lookUp } from './known-ids';
 import { type RowResult, type RowSink } from './row-sender';

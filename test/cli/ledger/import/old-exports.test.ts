@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type EmbeddedLedger, startLedger } from '../../../../src/embedded';
-import { TRANSFER_EXPORT_COLUMNS } from '../../../../src/readers/sources/export-columns';
+import { TRANSFER_EXPORT_COLUMNS } from '../../../../src/books/import-files/sources/export-columns';
 import { ledger } from '../run-command';
 
 const folder = mkdtempSync(join(tmpdir(), 'ledger-old-exports-'));

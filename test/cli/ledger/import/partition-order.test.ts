@@ -2,7 +2,7 @@
 import { type Call, PartitionOrder } from '../../../../src/cli/ledger/import/partition-order';
 import { type LedgerClient } from '../../../../src/client';
 import { COORDINATOR_VERSION } from '../../../../src/ledger/commands/versions';
-import { type ImportRow, type NamedTransfer } from '../../../../src/readers/import-row';
+import { type ImportRow, type NamedTransfer } from '../../../../src/books/import-files/import-row';
 import { SeededRandom } from '../../../support/seeded-random';
 import { testSeed } from '../../../support/test-seed';
 import { testSize } from '../../../support/test-size';

@@ -1,7 +1,7 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { writeSheetAsCsv } from '../../../../src/readers/sources/workbook/sheet-as-csv';
+import { writeSheetAsCsv } from '../../../../src/books/import-files/sources/workbook/sheet-as-csv';
 import { InMemoryCluster } from '../../../client/in-memory-cluster';
 import { ledger, matching } from '../run-command';
 import { type Workbook, writeWorkbook } from './workbook-file';

@@ -1,6 +1,6 @@
 /** Reads what an import needs to know about an account, if the cluster has it and the caller may read it. */
 import { type LedgerClient, LedgerError, type TransferFilter, type TransferView } from '../../../../client';
-import { provenSide, type Side } from '../../../../readers/statement/money-in';
+import { provenSide, type Side } from '../../../../books/import-files/statement/money-in';
 
 const PAGE_SIZE = 1000;
 const NO_HISTORY_REASONS: ReadonlySet<string> = new Set(['NO_PROJECTION', 'PROJECTION_PAUSED', 'PROJECTION_FAILED']);

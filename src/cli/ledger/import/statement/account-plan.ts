@@ -1,11 +1,11 @@
 /** Computes the outcome of importing a statement into an account that already has transfers. It only reads. */
 import { type Decimal } from 'decimal.js';
 import { type BalanceView, type LedgerClient, type TransferView } from '../../../../client';
-import { type ImportRow } from '../../../../readers/import-row';
-import { ExactDecimal, formatDecimal, ZERO } from '../../../../readers/statement/exact';
-import { PARTY_LABEL, REFERENCE_LABEL } from '../../../../readers/statement/party';
-import { type AccountFigures } from '../../../../readers/statement/statement-audit';
-import { contentId } from '../../../../readers/statement/statement-ids';
+import { type ImportRow } from '../../../../books/import-files/import-row';
+import { ExactDecimal, formatDecimal, ZERO } from '../../../../books/import-files/statement/exact';
+import { PARTY_LABEL, REFERENCE_LABEL } from '../../../../books/import-files/statement/party';
+import { type AccountFigures } from '../../../../books/import-files/statement/statement-audit';
+import { contentId } from '../../../../books/import-files/statement/statement-ids';
 import { dateText } from '../../../../text/time-text';
 import { type ImportOptions } from '../import-options';
 import { lookUp } from '../known-ids';

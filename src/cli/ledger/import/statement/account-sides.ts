@@ -2,17 +2,17 @@
 import { type BalanceView, type LedgerClient, LedgerError, type TransferView } from '../../../../client';
 import { type AccountType } from '../../../../ledger/accounting/chart';
 import { PatternList } from '../../../../ledger/accounting/name-pattern';
-import { type ImportRow, type NamedTransfer } from '../../../../readers/import-row';
-import { ExactDecimal } from '../../../../readers/statement/exact';
+import { type ImportRow, type NamedTransfer } from '../../../../books/import-files/import-row';
+import { ExactDecimal } from '../../../../books/import-files/statement/exact';
 import {
   chartSide,
   isDerivedId,
   labelledSide,
   MONEY_IN_LABEL,
   type Side,
-} from '../../../../readers/statement/money-in';
-import { type AccountFigures } from '../../../../readers/statement/statement-audit';
-import { openingId } from '../../../../readers/statement/statement-ids';
+} from '../../../../books/import-files/statement/money-in';
+import { type AccountFigures } from '../../../../books/import-files/statement/statement-audit';
+import { openingId } from '../../../../books/import-files/statement/statement-ids';
 import { CommandRefusedError, UsageError } from '../../terminal';
 import { lookUp } from '../known-ids';
 import { ifReadable, otherAccount, provenSideOf } from './account-history';

@@ -4,13 +4,13 @@
  */
 import { type LedgerClient, type TransferView } from '../../../../client';
 import { normaliseName } from '../../../../ledger/commands/identifiers';
-import { lineId } from '../../../../readers/ids/derived-ids';
-import { type ImportRow, type NamedTransfer } from '../../../../readers/import-row';
+import { lineId } from '../../../../books/import-files/ids/derived-ids';
+import { type ImportRow, type NamedTransfer } from '../../../../books/import-files/import-row';
 import { knownIds, lookUp } from '../known-ids';
-import { SeenTexts } from '../../../../readers/ids/seen-texts';
-import { ExactDecimal } from '../../../../readers/statement/exact';
-import { comparableText } from '../../../../readers/statement/statement-ids';
-import { type EarlierMatcher } from '../../../../readers/statement/statement-reader';
+import { SeenTexts } from '../../../../books/import-files/ids/seen-texts';
+import { ExactDecimal } from '../../../../books/import-files/statement/exact';
+import { comparableText } from '../../../../books/import-files/statement/statement-ids';
+import { type EarlierMatcher } from '../../../../books/import-files/statement/statement-reader';
 
 const LINES_PER_STEP = 1000;
 /**

@@ -4,8 +4,8 @@
  */
 import { type Decimal } from 'decimal.js';
 import { type LedgerClient, type TransferView } from '../../../../client';
-import { hashedId } from '../../../../readers/ids/derived-ids';
-import { openingId } from '../../../../readers/statement/statement-ids';
+import { hashedId } from '../../../../books/import-files/ids/derived-ids';
+import { openingId } from '../../../../books/import-files/statement/statement-ids';
 import { lookUp } from '../known-ids';
 import { type FileRow } from './overlap';
 import { reversalsInForce } from './undone-rows';

@@ -2,9 +2,9 @@
 import { type Decimal } from 'decimal.js';
 import { type LedgerClient } from '../../../../client';
 import { formatId, normaliseId } from '../../../../ledger/commands/identifiers';
-import { type FilePasses } from '../../../../readers/file-passes';
-import { type ImportRow, type NamedTransfer, transfersOf } from '../../../../readers/import-row';
-import { ExactDecimal } from '../../../../readers/statement/exact';
+import { type FilePasses } from '../../../../books/import-files/file-passes';
+import { type ImportRow, type NamedTransfer, transfersOf } from '../../../../books/import-files/import-row';
+import { ExactDecimal } from '../../../../books/import-files/statement/exact';
 import { type RowSink } from '../row-sender';
 import { type AccountSides } from './account-sides';
 import { ImportedRows } from './imported-rows';

@@ -1,6 +1,6 @@
 /** Finds the rows of a file without balances that seem paid, but may be further payments that look the same. */
-import { isDerivedId } from '../../../../readers/statement/money-in';
-import { isAmbiguousKey } from '../../../../readers/statement/statement-ids';
+import { isDerivedId } from '../../../../books/import-files/statement/money-in';
+import { isAmbiguousKey } from '../../../../books/import-files/statement/statement-ids';
 import { DAY_MICROS, midnightOf } from '../../../../text/calendar';
 import { type Comparison, type FileRow } from './overlap';
 

@@ -1,13 +1,13 @@
 /** Detects statement rows that the ledger already has, and ids that were used by the statement of another account. */
 import { type LedgerClient, LedgerError, type TransferView } from '../../../../client';
 import { normaliseName } from '../../../../ledger/commands/identifiers';
-import { transfersOf, type ImportRow, type NamedTransfer } from '../../../../readers/import-row';
+import { transfersOf, type ImportRow, type NamedTransfer } from '../../../../books/import-files/import-row';
 import { type RowUnit } from '../input-chunks';
 import { knownIds, lookUp } from '../known-ids';
 import { type RowResult, type RowSink } from '../row-sender';
-import { ExactDecimal } from '../../../../readers/statement/exact';
-import { scopedId } from '../../../../readers/statement/statement-ids';
-import { feeOf } from '../../../../readers/statement/statement-reader';
+import { ExactDecimal } from '../../../../books/import-files/statement/exact';
+import { scopedId } from '../../../../books/import-files/statement/statement-ids';
+import { feeOf } from '../../../../books/import-files/statement/statement-reader';
 
 type RowState = 'new' | 'paid' | 'foreign';
 

@@ -2,13 +2,13 @@
 import { type Decimal } from 'decimal.js';
 import { type BalanceView, type LedgerClient } from '../../../../client';
 import { UsageError } from '../../terminal';
-import { type ImportRow, type NamedTransfer } from '../../../../readers/import-row';
+import { type ImportRow, type NamedTransfer } from '../../../../books/import-files/import-row';
 import { type ImportOptions } from '../import-options';
 import { type RowUnit } from '../input-chunks';
 import { type RowResult, type RowSink } from '../row-sender';
-import { formatDecimal } from '../../../../readers/statement/exact';
-import { type AccountFigures } from '../../../../readers/statement/statement-audit';
-import { openingId } from '../../../../readers/statement/statement-ids';
+import { formatDecimal } from '../../../../books/import-files/statement/exact';
+import { type AccountFigures } from '../../../../books/import-files/statement/statement-audit';
+import { openingId } from '../../../../books/import-files/statement/statement-ids';
 import { ifReadable } from './account-history';
 import { type AccountSides, hasTransfers } from './account-sides';
 

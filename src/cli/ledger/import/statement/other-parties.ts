@@ -1,5 +1,5 @@
 import { type TransferView } from '../../../../client';
-import { comparableText, contentId } from '../../../../readers/statement/statement-ids';
+import { comparableText, contentId } from '../../../../books/import-files/statement/statement-ids';
 import { type FileRow } from './overlap';
 
 /** Returns the rows that seem paid only because an equal payment has another party or reference in `label`. */

@@ -4,7 +4,7 @@
  */
 import { type Decimal } from 'decimal.js';
 import { type Labels } from '../../../../client';
-import { formatDecimal, ZERO } from '../../../../readers/statement/exact';
+import { formatDecimal, ZERO } from '../../../../books/import-files/statement/exact';
 import { DAY_MICROS, midnightOf } from '../../../../text/calendar';
 import { dateText } from '../../../../text/time-text';
 

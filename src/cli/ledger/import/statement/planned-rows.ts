@@ -1,4 +1,4 @@
-import { type ImportRow } from '../../../../readers/import-row';
+import { type ImportRow } from '../../../../books/import-files/import-row';
 import { type RowUnit } from '../input-chunks';
 import { type RowResult, type RowSink } from '../row-sender';
 import { type AccountSides } from './account-sides';

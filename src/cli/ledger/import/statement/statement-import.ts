@@ -1,21 +1,21 @@
 /** The steps of a statement import that come after the first pass over the file and before the rows are sent. */
 import { type LedgerClient } from '../../../../client';
 import { type Session } from '../../session';
-import { type FilePasses, interruptedError } from '../../../../readers/file-passes';
+import { type FilePasses, interruptedError } from '../../../../books/import-files/file-passes';
 import { type ImportOptions } from '../import-options';
 import { chunksOf } from '../input-chunks';
-import { ValidationErrors } from '../../../../readers/validation-errors';
+import { ValidationErrors } from '../../../../books/import-files/validation-errors';
 import { type RowSink } from '../row-sender';
 import { isDryRunUnavailable } from '../known-ids';
 import { RowDryRunner } from '../row-dry-runner';
 import { EarlierImport } from './earlier-import';
 import { ImportedRows } from './imported-rows';
 import { openingRows, OpeningRowsSink } from './opening-balance';
-import { type AccountFigures } from '../../../../readers/statement/statement-audit';
+import { type AccountFigures } from '../../../../books/import-files/statement/statement-audit';
 import { type ImportReport, requireClosingBalances, statementReport } from './statement-report';
 import { type CheckedFile } from '../checked-file';
-import { type ImportRow } from '../../../../readers/import-row';
-import { type ScannedFile } from '../../../../readers/scanned-file';
+import { type ImportRow } from '../../../../books/import-files/import-row';
+import { type ScannedFile } from '../../../../books/import-files/scanned-file';
 import { checkAccounts } from '../account-check';
 import { CommandRefusedError, UsageError } from '../../terminal';
 import { ifReadable } from './account-history';

@@ -5,9 +5,9 @@
 import { type BalanceView, type LedgerClient, LedgerError } from '../../../../client';
 import { type Output } from '../../output';
 import { CommandRefusedError } from '../../terminal';
-import { type ColumnUse } from '../../../../readers/profiles/column-mapping';
-import { formatDecimal } from '../../../../readers/statement/exact';
-import { type AccountFigures } from '../../../../readers/statement/statement-audit';
+import { type ColumnUse } from '../../../../books/import-files/profiles/column-mapping';
+import { formatDecimal } from '../../../../books/import-files/statement/exact';
+import { type AccountFigures } from '../../../../books/import-files/statement/statement-audit';
 import { type AccountPlan } from './account-plan';
 import { type AccountSides } from './account-sides';
 

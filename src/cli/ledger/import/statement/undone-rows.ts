@@ -1,8 +1,8 @@
 /** Finds the rows of a statement that were imported and then reversed. Their ids are used, but their money is gone. */
 import { type LedgerClient, type TransferView } from '../../../../client';
-import { hashedId } from '../../../../readers/ids/derived-ids';
-import { type ImportRow } from '../../../../readers/import-row';
-import { ZERO } from '../../../../readers/statement/exact';
+import { hashedId } from '../../../../books/import-files/ids/derived-ids';
+import { type ImportRow } from '../../../../books/import-files/import-row';
+import { ZERO } from '../../../../books/import-files/statement/exact';
 import { lookUp } from '../known-ids';
 
 /** Returns the reversals that undo a transfer. A partial reversal is a refund, and undoes nothing. */

@@ -1,0 +1,170 @@
+/**
+ * Validates the whole file before anything is sent, so that a file with an error neither uses up ids nor moves money.
+ */
+import { crc32 } from 'node:zlib';
+import { UsageError } from '../../errors/command-errors';
+import { csvFields } from './formats/csv-fields';
+import { type ImportRow, type NamedTransfer } from './import-row';
+import { type InputRecord } from './input-records';
+import { type ColumnUse } from './profiles/column-mapping';
+import { type ValidationErrors } from './validation-errors';
+import { type ReaderOptions, RowReader } from './row-reader';
+import { SeenTexts } from './ids/seen-texts';
+import { type StatementObserver } from './statement/statement-reader';
+
+const LINE_FEED = 0x0a;
+/**
+ * Maximum number of accounts checked in advance. Any further accounts are checked by the ledger as the rows are sent.
+ */
+const MAX_ACCOUNTS = 200_000;
+/** Maximum number of row checksums. It matches the number of ids that are checked for duplicates. */
+const MAX_CHECKSUMS = 16_000_000;
+/** Matches scientific notation, which Excel uses to shorten long numbers. */
+const SCIENTIFIC_NOTATION = /^\d(?:[.,]\d+)?E\+\d+$/;
+
+export interface TransferAtLine {
+  readonly line: number;
+  readonly transfer: NamedTransfer;
+}
+
+export class FileCheck {
+  private readonly ids = new SeenTexts();
+  private readonly transactions = new SeenTexts();
+  /** The first row that mentions each account. */
+  readonly accounts = new Map<string, TransferAtLine>();
+  /** Row checksums by line number, used to distinguish a duplicated row from a reused id. */
+  private checksums = new Uint32Array(1024);
+  private currentTransaction = '';
+  /** Number of rows that the mapping excludes or that move no money. */
+  skipped = 0;
+  columnUses: readonly ColumnUse[] = [];
+  hasTotals = false;
+  isRefusedRowsFile = false;
+  /** The highest line number that has a transfer. */
+  lastLine = 0;
+  /** An example of a transfer whose id is derived from its content. */
+  contentIdSample: NamedTransfer | undefined;
+
+  constructor(
+    private readonly options: ReaderOptions,
+    private readonly errors: ValidationErrors,
+  ) {}
+
+  /**
+   * Reads and checks the file. Throws a UsageError if a stray quote joins lines that look like separate rows.
+   * @param statement receives the rows of a statement. If given, an unreadable row is an error, because the balance
+   * check needs every row.
+   */
+  async read(
+    batches: AsyncIterable<readonly InputRecord[]>,
+    checksQuotes: boolean,
+    statement?: StatementObserver,
+  ): Promise<void> {
+    const { format, table } = this.options;
+    const reader = new RowReader(this.options, { statement, total: () => (this.hasTotals = true) });
+    for await (const records of batches) {
+      for (const record of records) {
+        // Check skipped rows too, because a stray quote in a skipped row may have joined other rows to it.
+        const isRow = format === 'csv' && record.line >= (table?.layout.headerLine ?? 1) && reader.width > 0;
+        const row = reader.read(record);
+        if (isRow && checksQuotes) this.rejectJoinedRows(record, row?.parseError, reader.width);
+        if (statement && row?.parseError !== undefined) this.addError(record.line, row.parseError);
+        if (row) this.check(row);
+      }
+    }
+    this.columnUses = reader.columnUses();
+    this.skipped = reader.skipped;
+    this.isRefusedRowsFile = reader.isRefusedRowsFile;
+  }
+
+  firstTransferOf(account: string): NamedTransfer | undefined {
+    return this.accounts.get(account)?.transfer;
+  }
+
+  private addError(line: number, message: string): void {
+    this.errors.add(line, message);
+  }
+
+  /**
+   * Throws a UsageError if a stray quote has joined several rows into one record.
+   * @param columns number of columns in the header
+   */
+  private rejectJoinedRows({ bytes, line }: InputRecord, rowError: string | undefined, columns: number): void {
+    if (!bytes.includes(LINE_FEED)) return;
+    const { separator = ',' } = this.options.table?.layout ?? {};
+    const [first = '', ...laterLines] = bytes.toString('utf8').split('\n');
+    const countColumns = (text: string): number => text.split(separator).length;
+    const isSingleRecord =
+      rowError === undefined && countColumns(first) + countColumns(laterLines.at(-1) ?? '') - 1 === columns;
+    if (isSingleRecord) return;
+    const looksJoined = laterLines.every(
+      (text) => countColumns(text) > 1 && countColumns(text) === countColumns(first),
+    );
+    const isBroken = rowError !== undefined && typeof csvFields(bytes.toString('utf8'), separator) === 'string';
+    if (!looksJoined && !isBroken) return;
+    const problem = `a quote in line ${line} spans ${laterLines.length} more lines`;
+    const advice =
+      'close or remove it, or add --quotes none (quotes are ordinary text) or --quotes csv (it is one multi-line field)';
+    throw new UsageError(`import: ${problem}: ${advice}`);
+  }
+
+  private check(row: ImportRow): void {
+    const { record, line, transfer, fee, transaction, origin } = row;
+    if (record.bytes.includes(0)) this.addError(record.line, 'the row contains a NUL character');
+    // An exact duplicate is not an error: it is sent again, and the ledger replays the original result.
+    if (transfer && this.checkId(row, transfer.id) === 'repeated') {
+      if (transaction !== this.currentTransaction) this.currentTransaction = '';
+      return;
+    }
+    this.checkTransaction(record.line, transaction);
+    if (!transfer) return;
+    this.lastLine = Math.max(this.lastLine, line);
+    if (origin?.hasContentId) this.contentIdSample ??= transfer;
+    this.noteAccounts(record.line, transfer);
+    if (fee) this.noteAccounts(record.line, fee);
+  }
+
+  private checkId({ record, line, origin }: ImportRow, id: string): 'repeated' | undefined {
+    if (origin?.hasContentId || (line !== record.line && this.options.namespace !== undefined)) return;
+    if (SCIENTIFIC_NOTATION.test(id)) {
+      this.addError(record.line, `a spreadsheet has shortened the id ${id}: format the column as text`);
+      return;
+    }
+    const first = this.ids.add(id, record.line, id.length >= 32);
+    // In a statement, two identical rows may be two separate payments, so they don't count as duplicates.
+    const checksum = origin ? undefined : crc32(record.bytes);
+    if (first === undefined) return this.keepChecksum(record.line, checksum);
+    if (checksum !== undefined && this.checksums[first] === checksum) return 'repeated';
+    const advice = origin ? "; if both are payments, make the ids unique, as with --set 'id={COLUMN}-{OTHER}'" : '';
+    this.addError(record.line, `the id ${id} is also in line ${first}${advice}`);
+    return undefined;
+  }
+
+  private keepChecksum(line: number, checksum: number | undefined): undefined {
+    if (checksum === undefined || line >= MAX_CHECKSUMS) return;
+    if (line >= this.checksums.length) {
+      const grownChecksums = new Uint32Array(Math.min(line * 2, MAX_CHECKSUMS));
+      grownChecksums.set(this.checksums);
+      this.checksums = grownChecksums;
+    }
+    this.checksums[line] = checksum;
+  }
+
+  private noteAccounts(line: number, transfer: NamedTransfer): void {
+    const { debitAccount = '', creditAccount = '' } = transfer;
+    const { accounts } = this;
+    if (accounts.size >= MAX_ACCOUNTS || (accounts.has(debitAccount) && accounts.has(creditAccount))) return;
+    const isNew = (name: string): boolean => name !== '' && !name.includes('\0') && !this.accounts.has(name);
+    if (!isNew(debitAccount) && !isNew(creditAccount)) return;
+    const first = { line, transfer };
+    for (const name of [debitAccount, creditAccount]) if (isNew(name)) this.accounts.set(name, first);
+  }
+
+  private checkTransaction(line: number, transaction: string | undefined): void {
+    if (transaction === undefined || transaction === this.currentTransaction) return;
+    this.currentTransaction = transaction;
+    const first = transaction === '' ? undefined : this.transactions.add(transaction, line);
+    if (first === undefined) return;
+    this.addError(line, `transaction ${transaction} began in line ${first}: its rows must follow one another`);
+  }
+}

@@ -1,0 +1,95 @@
+/** The first pass over a file: detects its formats and runs the checks that don't need the cluster. */
+import { UsageError } from '../../errors/command-errors';
+import { FileCheck } from './file-check';
+import { type FilePasses } from './file-passes';
+import { type AmountOwner } from './formats/amount-format';
+import { type TableOptions } from './formats/table-options';
+import { TableTotals } from './formats/table-totals';
+import { type ImportProfile } from './profiles/import-profile';
+import { RowReader } from './row-reader';
+import { type ScannedFile } from './scanned-file';
+import { type HeldBalances } from './statement/order-tie';
+import { scanStatement } from './statement/statement-scan';
+import { ValidationErrors } from './validation-errors';
+
+export interface ScanContext {
+  readonly profile: ImportProfile;
+  /** Directory for temporary files. */
+  readonly folder: string;
+  /** Whether an earlier run has already checked the file. */
+  readonly isResumed?: boolean;
+  /** The flags that apply only to bank statements and are not part of the profile, by name. */
+  readonly statementFlags?: Readonly<Record<string, unknown>>;
+  /** Whether these rows all belong to ledgers in which `1.500` means one and a half. */
+  readonly haveThreeDecimals: (owners: readonly AmountOwner[]) => Promise<boolean>;
+  readonly heldBalances?: HeldBalances;
+}
+
+/** Scans the file. Throws a UsageError if its format is ambiguous. */
+export async function scanFile(first: FilePasses, context: ScanContext): Promise<ScannedFile> {
+  const { profile, isResumed = false } = context;
+  const { table } = first.reader;
+  if (!table?.statement) rejectStatementOptions(context);
+  const errors = new ValidationErrors();
+  const check = new FileCheck(
+    table ? { ...first.reader, table: { ...table, isLearning: true } } : first.reader,
+    errors,
+  );
+  await check.read(first.records(), profile.quotes === undefined && !isResumed);
+  if (table) await decideFormats(context, table);
+  if (table?.statement) return scanStatement(first, { ...context, isRefusedRowsFile: check.isRefusedRowsFile });
+  const shouldCheckTotals =
+    profile['ignore-balances'] !== true && profile.only === undefined && profile.skip === undefined;
+  const totals =
+    table && check.hasTotals ? await computeTotals(first, table, shouldCheckTotals ? errors : undefined) : undefined;
+  return {
+    passes: table && totals ? first.with({ ...first.file, table: { ...table, dataLines: totals.dataLines } }) : first,
+    skipped: check.skipped - (totals?.dataLines.size ?? 0),
+    check,
+    errors,
+    notes: totals?.notes ?? [],
+  };
+}
+
+function rejectStatementOptions({ profile, statementFlags }: ScanContext): void {
+  const { credits, direction, status, order, strict, unused } = profile;
+  const statementOptions = {
+    credits,
+    direction,
+    status,
+    order,
+    strict: strict || undefined,
+    unused,
+    ...statementFlags,
+  };
+  const [flag] = Object.entries(statementOptions).find(([, value]) => value !== undefined) ?? [];
+  if (flag === undefined) return;
+  throw new UsageError(
+    `import: --${flag} is for statements; add --own-account NAME, the account that the statement belongs to`,
+  );
+}
+
+async function decideFormats(context: ScanContext, { amounts, dates, layout }: TableOptions): Promise<void> {
+  // Only infer the decimal mark for comma-separated files. A file with semicolons or tabs may come from a country where
+  // the point separates thousands.
+  const owners = layout.separator === ',' ? amounts.ambiguousOwners : [];
+  const usesDecimalPoint = owners.length > 0 && (await context.haveThreeDecimals(owners));
+  amounts.decide(usesDecimalPoint ? 'point' : undefined);
+  dates.decide();
+}
+
+async function computeTotals(
+  passes: FilePasses,
+  table: TableOptions,
+  errors: ValidationErrors | undefined,
+): Promise<TableTotals> {
+  const totals = new TableTotals(table.amounts, errors);
+  const reader = new RowReader(passes.reader, { total: (row) => totals.total(row) });
+  for await (const records of passes.records()) {
+    for (const record of records) {
+      const row = reader.read(record);
+      if (row) totals.row(row);
+    }
+  }
+  return totals;
+}

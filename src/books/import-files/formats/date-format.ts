@@ -1,0 +1,158 @@
+/** Parses the dates of a CSV file, which may put either the day or the month first. */
+import { calendarMicros, readTime } from '../../../text/time-text';
+import { UsageError } from '../../../errors/command-errors';
+import { monthNumberOf } from './month-names';
+import { type Calendar } from '../../../text/calendar';
+import { splitZone } from './time-zone';
+
+export const DATE_ORDERS = ['ymd', 'dmy', 'mdy'] as const;
+export type DateOrder = (typeof DATE_ORDERS)[number];
+
+const NUMERIC_DATE = /^(\d{1,2})([/.-])(\d{1,2})\2(\d{4}|\d\d)(?:[ ,T]+(.+))?$/;
+/** Matches dates with a month name, such as `23-Jan-25`, `23. März 2025`, `23JAN2025` and `January 23rd, 2025`. */
+const DATE_WITH_MONTH_NAME =
+  /^(?:(\d{1,2})\.?(?:st|nd|rd|th)?[ /-]?(?:de )?(\p{L}{3,})\.?,?[ /-]?(?:de )?|(\p{L}{3,})\.?[ /-](\d{1,2})(?:st|nd|rd|th)?,?[ /-])(\d{4}|\d\d)(?:[ ,]+(.+))?$/iu;
+const YEAR_FIRST_PATTERN = /^((?:19|20)\d\d)(?:(\d\d)(\d\d)|\.(\d\d?)\.(\d\d?)\.?)(?: +(.+))?$/;
+const WEEKDAY_PATTERN = /^(?:mon|tue|wed|thu|fri|sat|sun)[a-z]*\.?,? +/i;
+const AM_PM_TIME_PATTERN = /^(\d{1,2})(:\d\d(?::\d\d(?:[.,]\d+)?)?) *([AP])\.?M\.?( *[+-]\d\d:\d\d)?$/i;
+
+/** Returns whether a cell looks like a date, in any field order, rather than free text. */
+export function looksLikeDate(text: string): boolean {
+  const withoutWeekday = text.replace(WEEKDAY_PATTERN, '');
+  return /^\d+(?:[-/.]\d|T\d|[-/.]?$| \d)/.test(withoutWeekday) || DATE_WITH_MONTH_NAME.test(withoutWeekday);
+}
+
+/** Returns whether a cell is a date that exists, with the day or the month first. */
+export function isCalendarDate(text: string): boolean {
+  return (
+    looksLikeDate(text) && !/^(?!\d{8}$)\d+$/.test(text) && EITHER_ORDER.some((format) => format.localTime(text) > 0)
+  );
+}
+
+interface Example {
+  readonly line: number;
+  readonly text: string;
+}
+
+/** Uses all dates in a file to detect whether the day or the month comes first, then parses the dates. */
+export class DateFormat {
+  private dayFirstExample: Example | undefined;
+  private monthFirstExample: Example | undefined;
+  private ambiguousExample: Example | undefined;
+  /** Whether any row has a date. */
+  hasDates = false;
+  /** Caches the last result, because consecutive rows often have the same date. */
+  private lastParsedDate: { readonly dateText: string; readonly time: number | string } | undefined;
+  private lastLocalTime: { readonly dateText: string; readonly time: number } | undefined;
+
+  /**
+   * @param order the value of `--dates`
+   * @param zone time zone for times that don't specify one (default: UTC)
+   * @param acceptsCompactDates whether `20240531` is a date. In the ledger's own format, a plain number is in
+   * microseconds.
+   */
+  constructor(
+    private order: DateOrder | undefined,
+    readonly zone: Calendar | undefined,
+    private readonly acceptsCompactDates: boolean,
+  ) {}
+
+  learn(dateText: string, line: number): void {
+    const text = dateText.trim().replace(WEEKDAY_PATTERN, '');
+    this.hasDates ||= text !== '';
+    const [, first = '', separator, second = '', year = ''] = NUMERIC_DATE.exec(text) ?? [];
+    if (separator === undefined) return;
+    const mayBeginWithYear = year.length === 2 && Number(year) <= 31 && separator !== '.' && Number(second) <= 12;
+    if (mayBeginWithYear) {
+      this.ambiguousExample ??= { line, text };
+      return;
+    }
+    // A date with dots has the day first, because no country uses dots with the month first.
+    if (separator === '.' || Number(first) > 12) this.dayFirstExample ??= { line, text };
+    else if (Number(second) > 12) this.monthFirstExample ??= { line, text };
+    else if (first !== second) this.ambiguousExample ??= { line, text };
+  }
+
+  /** Chooses the date order. Throws a UsageError if the file is ambiguous. */
+  decide(): void {
+    const { dayFirstExample, monthFirstExample, ambiguousExample } = this;
+    if (this.order !== undefined) return;
+    const advice = 'add --dates dmy (day first) or --dates mdy (month first)';
+    if (dayFirstExample && monthFirstExample) {
+      const examples = `line ${dayFirstExample.line} has ${dayFirstExample.text}, line ${monthFirstExample.line} has ${monthFirstExample.text}`;
+      throw new UsageError(`import: dates are written in two ways: ${examples}; ${advice}`);
+    }
+    if (ambiguousExample && !dayFirstExample && !monthFirstExample) {
+      throw new UsageError(
+        `import: line ${ambiguousExample.line}: ${ambiguousExample.text} is an ambiguous date; ${advice}`,
+      );
+    }
+    this.order = monthFirstExample ? 'mdy' : 'dmy';
+  }
+
+  /** The `--dates` option that was inferred from other rows. Undefined if the file has no ambiguous dates. */
+  get inferredOption(): string | undefined {
+    return this.ambiguousExample && `--dates ${this.order ?? 'dmy'}`;
+  }
+
+  /** Parses a date. Returns microseconds since the Unix epoch, or an error message. */
+  read(dateText: string): number | string {
+    if (this.lastParsedDate?.dateText !== dateText) this.lastParsedDate = { dateText, time: this.parse(dateText) };
+    return this.lastParsedDate.time;
+  }
+
+  private parse(dateText: string): number | string {
+    const { text, name, zone = this.zone } = splitZone(dateText.trim().replace(WEEKDAY_PATTERN, ''), this.zone);
+    if (name !== undefined && !zone) {
+      return `${JSON.stringify(dateText)} has the zone ${name}, which is unknown or ambiguous: add --time-zone, such as Europe/London`;
+    }
+    const iso = this.iso(text) ?? text;
+    return zone ? zone.readTime(iso) : readTime(iso);
+  }
+
+  /** Returns the wall-clock time in the text, ignoring `--time-zone`, or 0 if the text is not a valid time. */
+  localTime(dateText: string): number {
+    if (this.lastLocalTime?.dateText === dateText) return this.lastLocalTime.time;
+    const { text } = splitZone(dateText.trim().replace(WEEKDAY_PATTERN, ''));
+    const micros = readTime(this.iso(text) ?? text);
+    this.lastLocalTime = { dateText, time: typeof micros === 'number' ? micros : 0 };
+    return this.lastLocalTime.time;
+  }
+
+  private iso(text: string): string | undefined {
+    const digits = YEAR_FIRST_PATTERN.exec(text);
+    if (digits && (this.order === 'ymd' || this.acceptsCompactDates || text.includes('.'))) {
+      return toIsoText(digits[1], digits[2] ?? digits[4], digits[3] ?? digits[5], digits[6]);
+    }
+    const numericDateMatch = NUMERIC_DATE.exec(text);
+    if (numericDateMatch) {
+      const [, first = '', , second, last = '', clock] = numericDateMatch;
+      if (this.order === 'ymd') return last.length === 2 ? toIsoText(fullYear(first), second, last, clock) : undefined;
+      const year = fullYear(last);
+      return this.order === 'mdy' ? toIsoText(year, first, second, clock) : toIsoText(year, second, first, clock);
+    }
+    const [, day, month, otherMonth, otherDay, year = '', clock] = DATE_WITH_MONTH_NAME.exec(text) ?? [];
+    const monthNumber = year === '' ? undefined : monthNumberOf(month ?? otherMonth ?? '');
+    if (monthNumber === undefined) return undefined;
+    if (this.order === 'ymd' && day !== undefined && year.length === 2)
+      return toIsoText(fullYear(day), String(monthNumber), year, clock);
+    return toIsoText(fullYear(year), String(monthNumber), day ?? otherDay, clock);
+  }
+}
+
+const EITHER_ORDER = (['dmy', 'mdy'] as const).map((order) => new DateFormat(order, undefined, true));
+
+/** Expands a two-digit year: `24` is 2024 and `85` is 1985, because the ledger stores no times before 1970. */
+function fullYear(digits: string): string {
+  if (digits.length > 2) return digits;
+  return Number(digits) < 70 ? `20${digits.padStart(2, '0')}` : `19${digits}`;
+}
+
+function toIsoText(year = '', month = '', day = '', clock?: string): string | undefined {
+  const date = `${year}-${month}-${day}`;
+  if (calendarMicros(date) === undefined) return undefined;
+  if (clock === undefined) return date;
+  const [, hour, rest = '', meridiem, zone = ''] = AM_PM_TIME_PATTERN.exec(clock) ?? [];
+  if (hour === undefined) return `${date} ${clock}`;
+  return `${date} ${(Number(hour) % 12) + (meridiem?.toLowerCase() === 'p' ? 12 : 0)}${rest}${zone}`;
+}

@@ -1,0 +1,88 @@
+/** Validates the header of a table for the kind of import, before any row is read. */
+import { UsageError } from '../../../errors/command-errors';
+import { columnName, describeUnused, HeaderMapping, type MappingRules } from '../profiles/column-mapping';
+import { ACCOUNT_COLUMNS, type ImportKind, TRANSFER_COLUMNS } from '../row-columns';
+import { type Columns } from '../row-values';
+import { STATEMENT_COLUMNS, withDefaultColumns } from '../statement/statement-fields';
+import { type TableOptions } from './table-options';
+
+/** All fields of a transfer, including the fields that can only be set through a mapping. */
+export const MAPPED_COLUMNS: Columns = new Map([...TRANSFER_COLUMNS, ...STATEMENT_COLUMNS]);
+/**
+ * Fields that are never read from a column of a statement. They are derived from the statement's own account and the
+ * counter account.
+ */
+const PARTY_FIELDS = new Set(['from', 'to']);
+
+const NO_MAPPING: MappingRules = {
+  map: new Map(),
+  optional: new Set(),
+  set: new Map(),
+  only: new Map(),
+  skip: new Map(),
+  ignoresColumns: false,
+  unused: [],
+};
+
+export interface HeaderOptions {
+  /** If undefined, the kind is inferred from the columns. */
+  readonly kind: ImportKind | undefined;
+  /** Namespace for deriving ids if the file has none. */
+  readonly namespace: string | undefined;
+  readonly table?: TableOptions;
+}
+
+/** Maps the header to fields. Throws a UsageError if no row could be imported with this header. */
+export function headerOf(
+  titles: readonly string[],
+  options: HeaderOptions,
+): { readonly kind: ImportKind; readonly header: HeaderMapping } {
+  const { mapping = NO_MAPPING, statement } = options.table ?? {};
+  const kind = options.kind ?? kindOf(titles, mapping);
+  const fields = kind === 'accounts' ? ACCOUNT_COLUMNS : MAPPED_COLUMNS;
+  const unknownField = [...mapping.map.keys(), ...mapping.set.keys()].find((field) => !fields.has(field));
+  if (unknownField !== undefined) {
+    throw new UsageError(`import: ${kind} have no field ${unknownField}; they have ${[...fields.keys()].join(', ')}`);
+  }
+  const implicitColumns = kind === 'accounts' ? ACCOUNT_COLUMNS : TRANSFER_COLUMNS;
+  const isStatement = statement && kind === 'transfers';
+  const columnsByName = isStatement
+    ? new Map([...implicitColumns].filter(([name]) => !PARTY_FIELDS.has(name)))
+    : implicitColumns;
+  const header = new HeaderMapping(titles, columnsByName, isStatement ? withDefaultColumns(mapping) : mapping);
+  if (kind === 'transfers') checkTransfers(header, options);
+  return { kind, header };
+}
+
+function kindOf(header: readonly string[], { map, set }: MappingRules): ImportKind {
+  const fields = [...map.keys(), ...set.keys()];
+  if (fields.some((field) => !ACCOUNT_COLUMNS.has(field))) return 'transfers';
+  return fields.includes('name') || header.map(columnName).includes('name') ? 'accounts' : 'transfers';
+}
+
+function checkTransfers(header: HeaderMapping, { namespace, table }: HeaderOptions): void {
+  if (!header.has('id') && !header.has('request_id') && namespace === undefined && !table?.statement?.isBankFile) {
+    const advice = 'add --map id=COLUMN if a column has them, or --derive-ids NAMESPACE to make them';
+    throw new UsageError(`import: the transfers have no ids; ${advice}`);
+  }
+  if (!table?.statement) return rejectStatementFields(header);
+  if (!['amount', 'debit', 'credit'].some((field) => header.has(field))) {
+    const advice = 'add --map amount=COLUMN, or --map debit=COLUMN and --map credit=COLUMN';
+    throw new UsageError(`import: no column has the amount; ${advice}; ${describeUnused(header.columnUses())}`);
+  }
+  if (!header.has('counter_account')) {
+    const advice = 'add --set counter_account=NAME or --map counter_account=COLUMN';
+    throw new UsageError(`import: no counter account is given; ${advice}`);
+  }
+  if ((header.has('fee') || header.has('net')) && !header.has('fee_account')) {
+    throw new UsageError('import: no account is given for the fees; add --set fee_account=NAME');
+  }
+}
+
+function rejectStatementFields(header: HeaderMapping): void {
+  const field = [...STATEMENT_COLUMNS.keys()].find((name) => name !== 'currency' && header.has(name));
+  if (field === undefined) return;
+  throw new UsageError(
+    `import: ${field} is for statements; add --own-account NAME, the account that the statement belongs to`,
+  );
+}

@@ -1,0 +1,164 @@
+/** Detects the layout of a table: the separator and the header line. The header line may come after some title rows. */
+import { UsageError } from '../../../errors/command-errors';
+import { DIRECTION_WORDS, STATUS_WORDS, Vocabulary } from '../statement/words';
+import { AmountFormat, type DecimalMark } from './amount-format';
+import { csvFields } from './csv-fields';
+import { columnName, splitCurrency } from '../profiles/column-mapping';
+import { DateFormat, type DateOrder } from './date-format';
+import { type ImportProfile, mappingOf, namedColumns } from '../profiles/import-profile';
+import { ACCOUNT_COLUMNS, TRANSFER_COLUMNS } from '../row-columns';
+import { ColumnSurvey } from '../statement/column-survey';
+import { StatementAmounts } from '../statement/row-amounts';
+import { type StatementRules, type TableLayout, type TableOptions } from './table-options';
+import { Calendar } from '../../../text/calendar';
+
+const SEPARATORS = [',', ';', '\t', '|'];
+/** Number of lines searched for the header. */
+const MAX_TITLE_ROWS = 50;
+const KNOWN_COLUMNS = new Set([...TRANSFER_COLUMNS.keys(), ...ACCOUNT_COLUMNS.keys()]);
+
+/**
+ * Matches the first line of a file of refused rows. That line records the amount and date formats, if the refused rows
+ * alone would leave the formats ambiguous.
+ */
+const FORMAT_LINE_PATTERN = /^"?read with(?: --decimal (point|comma))?(?: --dates (ymd|dmy|mdy))?/;
+
+/** Returns the line that `FORMAT_LINE_PATTERN` matches, or an empty string if no such line is needed. */
+export function describeInferredFormats({ amounts, dates }: TableOptions): string {
+  const options = [amounts.inferredOption, dates.inferredOption].filter((option) => option !== undefined);
+  return options.length === 0 ? '' : `read with ${options.join(' ')}\n`;
+}
+
+/**
+ * Detects the layout and the formats of a table.
+ * @param head the start of the file
+ */
+export function tableOptions(head: string, profile: ImportProfile, isBankFile: boolean): TableOptions {
+  const explicitMapping = mappingOf(profile);
+  const [, decimal, dates] = FORMAT_LINE_PATTERN.exec(head.replace(/^\ufeff/, '')) ?? [];
+  const zone = profile['time-zone'];
+  const layout = layoutOf(head, namedColumns(explicitMapping), profile.columns);
+  // A column that has a number but no name cannot be recognized, so such a column is ignored unless it is mapped.
+  const hasNumberedColumns = layout.names !== undefined && profile.columns === undefined;
+  const mapping =
+    hasNumberedColumns || /^\ufeff?(?:.*\n)?line.result.message.1.2\b/.test(head)
+      ? { ...explicitMapping, ignoresColumns: true }
+      : explicitMapping;
+  const isStatement = mapping.map.has('own_account') || mapping.set.has('own_account');
+  const amounts = new AmountFormat(profile.decimal ?? (decimal as DecimalMark | undefined));
+  return {
+    layout,
+    amounts,
+    dates: new DateFormat(
+      profile.dates ?? (dates as DateOrder | undefined),
+      zone === undefined ? undefined : new Calendar(zone),
+      isStatement,
+    ),
+    hasQuotes: profile.quotes !== 'none',
+    mapping,
+    ...(isStatement ? { statement: statementRules(amounts, profile, isBankFile) } : {}),
+    isLearning: false,
+  };
+}
+
+function statementRules(format: AmountFormat, profile: ImportProfile, isBankFile: boolean): StatementRules {
+  const directions = new Vocabulary(DIRECTION_WORDS, profile.direction);
+  const statuses = new Vocabulary(STATUS_WORDS, profile.status);
+  const amounts = new StatementAmounts(format, directions, profile);
+  return { amounts, directions, statuses, survey: new ColumnSurvey(directions, statuses), isBankFile };
+}
+
+/**
+ * Finds the separator and the header line of a table.
+ * @param head the start of the file
+ * @param mappedNames the columns that the mapping refers to
+ * @param columns the value of `--columns`
+ */
+function layoutOf(head: string, mappedNames: ReadonlySet<string>, columns: string | undefined): TableLayout {
+  const lines = head.replace(/^\ufeff/, '').split(/\r?\n/, MAX_TITLE_ROWS);
+  const first = lines.findIndex((line) => line.trim() !== '');
+  if (first < 0) throw new UsageError('import: the file is empty');
+  const refusedHeaderIndex = lines.slice(0, 2).findIndex((line) => /^line([,;\t|])result\1message\1/.test(line));
+  if (refusedHeaderIndex >= 0)
+    return { separator: lines[refusedHeaderIndex]?.[4] ?? ',', headerLine: refusedHeaderIndex + 1 };
+  const declaredSeparator = /^"?sep=(.)"?$/i.exec(lines[0] ?? '')?.[1];
+  const separators = declaredSeparator === undefined ? SEPARATORS : [declaredSeparator];
+  const header = findHeader(lines, separators, mappedNames);
+  const hasColumnNumbers = [...mappedNames].some((name) => /^\d+$/.test(name));
+  if (columns !== undefined || (hasColumnNumbers && (!header || header.looksLikeData))) {
+    return headerlessLayout(lines, declaredSeparator === undefined ? first : 1, separators, columns?.split(','));
+  }
+  if (header && !(header.looksLikeData && header.knownColumnCount === 1)) return header;
+  const firstLinePreview = JSON.stringify((lines[first] ?? '').slice(0, 100));
+  const advice = 'If the file has none, name its columns, as with --columns Date,Description,Amount';
+  const columnsHint = `Columns of transfers: ${[...TRANSFER_COLUMNS.keys()].join(', ')}. --map from=Sender renames one`;
+  throw new UsageError(`import: no header found; line ${first + 1} is ${firstLinePreview}. ${advice}. ${columnsHint}`);
+}
+
+interface Header extends TableLayout {
+  /** The number of recognized column names in the line. */
+  readonly knownColumnCount: number;
+  /**
+   * Whether the line contains a date or an amount. If so, a word such as "Credit" in the line may be a value and not a
+   * column name.
+   */
+  readonly looksLikeData: boolean;
+}
+
+function findHeader(
+  lines: readonly string[],
+  separators: readonly string[],
+  mappedNames: ReadonlySet<string>,
+): Header | undefined {
+  const isKnownColumn = (name: string): boolean =>
+    KNOWN_COLUMNS.has(name) || mappedNames.has(name) || mappedNames.has(splitCurrency(name)?.name ?? '');
+  let bestHeader: Header | undefined;
+  for (const [i, line] of lines.entries()) {
+    for (const separator of separators) {
+      const fields = csvFields(line, separator);
+      if (typeof fields === 'string') continue;
+      const knownColumnCount = fields.map(columnName).filter(isKnownColumn).length;
+      if (knownColumnCount > (bestHeader?.knownColumnCount ?? 0))
+        bestHeader = { separator, headerLine: i + 1, knownColumnCount, looksLikeData: fields.some(isFigure) };
+    }
+  }
+  return bestHeader;
+}
+
+function isFigure(cell: string): boolean {
+  return /^[\s\d.,/:+()$€£-]*\d[\s\d.,/:+()$€£-]*$/.test(cell);
+}
+
+/**
+ * Detects the layout of a file without a recognized header. Picks the separator that splits the most lines into the
+ * same number of columns.
+ */
+function headerlessLayout(
+  lines: readonly string[],
+  first: number,
+  separators: readonly string[],
+  names: string[] | undefined,
+): TableLayout {
+  // A comma may also be a decimal mark, so the other separators win a tie.
+  const candidates = [...separators].reverse().flatMap((separator) => {
+    const rows = lines
+      .map((line) => csvFields(line, separator))
+      .map((cells) => (typeof cells === 'string' ? [] : cells));
+    const widths = [...new Set(rows.map(({ length }) => length))].filter((width) => width >= (names?.length ?? 2));
+    return widths.map((width) => ({
+      separator,
+      rows,
+      width,
+      count: rows.filter(({ length }) => length === width).length,
+    }));
+  });
+  const [bestHeader] = candidates.sort((a, b) => b.count - a.count);
+  if (!bestHeader) throw new UsageError(`import: no line of the file has ${names?.length ?? 'several'} columns`);
+  const { separator, rows, width } = bestHeader;
+  const start = rows.findIndex((cells, i) => i >= first && (cells.length === width || cells.some(isFigure)));
+  // Column numbers can also be used with a file whose header has no recognized names.
+  const hasHeader = !/\d/.test(lines[start] ?? '') && /\d/.test(lines[start + 1] ?? '');
+  if (hasHeader && names === undefined) return { separator, headerLine: start + 1 };
+  const columnNames = Array.from({ length: width }, (_, i) => names?.[i] ?? String(i + 1));
+  return { separator, headerLine: start + 1, names: columnNames };
+}

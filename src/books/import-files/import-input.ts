@@ -1,0 +1,177 @@
+/** Opens the input file of an import and detects its format. */
+import { createReadStream, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { type Readable } from 'node:stream';
+import { exportColumnsOf, type ExportOmissions, writeExportAsJson } from './sources/export-reader';
+import { UsageError } from '../../errors/command-errors';
+import { type ImportProfile, profileForBankFile, rejectTableOptions, withFlags } from './profiles/import-profile';
+import { type RecordForm } from './input-records';
+import { type ImportFormat } from './row-reader';
+import {
+  BANK_TABLE_HEADER,
+  BANK_TABLE_PROFILE,
+  type BankFormat,
+  bankFormatOf,
+  writeBankTable,
+} from './sources/bank/bank-table';
+import { StatedPeriods } from './sources/bank/stated-periods';
+import { tableOptions } from './formats/table-layout';
+import { type TableOptions } from './formats/table-options';
+import { detectEncoding, headOf, openAsUtf8 } from './formats/text-encoding';
+import { messageOf } from '../../platform/error-text';
+
+export interface ImportInput {
+  readonly stream: Readable;
+  /** Size of the input, or 0 if unknown. */
+  readonly bytes: number;
+}
+
+/** A file that can be read several times. */
+export interface ImportFile {
+  readonly format: ImportFormat;
+  readonly records: RecordForm;
+  readonly table: TableOptions | undefined;
+  readonly hasExactIds?: boolean;
+  /** Set only for the ledger's own exports. */
+  readonly omissions?: ExportOmissions;
+  /** Set only for CAMT.053, MT940 and OFX. */
+  readonly periods?: StatedPeriods;
+  open(): ImportInput;
+}
+
+export interface ProfileAndFlags {
+  /** The profile named by `--profile`. */
+  readonly baseProfile: ImportProfile;
+  readonly flags: ImportProfile;
+}
+
+export interface DetectOptions {
+  /** Whether the file was converted from a workbook sheet. */
+  readonly isSheet: boolean;
+  /** The value of `--format`. */
+  readonly format: string | undefined;
+  /** The value of `--controls`. */
+  readonly withControls?: boolean;
+  /** Directory for temporary files. */
+  readonly folder: string;
+  readonly signal: AbortSignal;
+}
+
+export async function detectFileFormat(
+  path: string,
+  overrides: ProfileAndFlags,
+  form: DetectOptions,
+): Promise<ImportFile> {
+  const { isSheet } = form;
+  const profile = withFlags(overrides.baseProfile, overrides.flags);
+  const bytes = sizeOf(path);
+  const encoding = await detectEncoding(path, profile.encoding);
+  const head = isSheet ? withRowsAsLines(await headOf(path, encoding)) : await headOf(path, encoding);
+  const hasMacLines = head.includes('\r') && !head.includes('\n');
+  const text = hasMacLines ? head.replaceAll('\r', '\n') : head;
+  const open = (): ImportInput => ({ stream: openAsUtf8(path, encoding, hasMacLines), bytes });
+  const bankFormat = form.format === undefined ? bankFormatOf(text) : undefined;
+  if (bankFormat !== undefined) return prepareBankFile(bankFormat, open, overrides, form);
+  const exportColumns = exportColumnsOf(text);
+  // If any parsing options are given, an export is treated like any other table.
+  if (exportColumns && Object.keys(profile).every((key) => EXPORT_COMPATIBLE_OPTIONS.includes(key)))
+    return prepareExportFile(exportColumns, open, form);
+  const format = formatOf(head, form.format);
+  if (format === 'ndjson') rejectTableOptions(profile);
+  if (format === 'ndjson') return { format, records: jsonFormOf(head), table: undefined, open };
+  if (form.format === undefined) rejectUnsupportedFormats(text);
+  // The refused rows of a bank file must be importable with the same options as the original file.
+  const isRefusedBankRows =
+    /^\ufeff?line,result,message,/.test(text) && text.split('\n', 1)[0]?.includes(BANK_TABLE_HEADER);
+  const table = isRefusedBankRows
+    ? tableOptions(text, profileForBankFile(BANK_TABLE_PROFILE, overrides.baseProfile, overrides.flags), true)
+    : tableOptions(text, profile, false);
+  return { format, records: isSheet ? 'sheet' : 'lines', table, open };
+}
+
+/** Options that don't affect how the CSV output of `ledger transfers` or `ledger account list` is parsed. */
+const EXPORT_COMPATIBLE_OPTIONS = ['kind', 'ledger', 'encoding', 'ignore-columns'];
+
+async function prepareExportFile(
+  columns: readonly string[],
+  open: () => ImportInput,
+  form: DetectOptions,
+): Promise<ImportFile> {
+  const path = join(form.folder, 'export');
+  const omissions = await writeExportAsJson(columns, () => open().stream, path, form);
+  const bytes = sizeOf(path);
+  const openJson = (): ImportInput => ({ stream: createReadStream(path), bytes });
+  return { format: 'ndjson', records: 'lines', table: undefined, hasExactIds: true, omissions, open: openJson };
+}
+
+async function prepareBankFile(
+  format: BankFormat,
+  open: () => ImportInput,
+  { baseProfile, flags }: ProfileAndFlags,
+  { folder, signal }: DetectOptions,
+): Promise<ImportFile> {
+  const profile = profileForBankFile(BANK_TABLE_PROFILE, baseProfile, flags);
+  const table = tableOptions(BANK_TABLE_HEADER, profile, true);
+  if (!table.statement) {
+    const advice = 'add --own-account NAME, the account that it belongs to, and --set counter_account=NAME';
+    throw new UsageError(`import: the file is a statement in ${format}; ${advice}`);
+  }
+  const path = join(folder, 'statement');
+  const isDirectionDecided = [flags.map, flags.set, baseProfile.set].some(
+    (fields) => fields?.['direction'] !== undefined,
+  );
+  const checksSums = profile['ignore-balances'] !== true;
+  const periods = new StatedPeriods();
+  await writeBankTable(format, open().stream, path, { checksSums, isDirectionDecided, periods, signal });
+  const bytes = sizeOf(path);
+  return {
+    format: 'csv',
+    records: 'numbered',
+    table,
+    periods,
+    open: () => ({ stream: createReadStream(path), bytes }),
+  };
+}
+
+function rejectUnsupportedFormats(head: string): void {
+  const advice = 'export CSV, .xlsx, CAMT.053, MT940 or OFX instead';
+  if (/^\ufeff?\s*!(?:Type|Account|Option)\b/i.test(head)) throw new UsageError(`import: the file is QIF; ${advice}`);
+  if (/^\ufeff?\s*<(?:\?xml|!doctype|html|table|Document)/i.test(head)) {
+    throw new UsageError(`import: the file is XML or HTML, but not a bank statement; ${advice}`);
+  }
+}
+
+/** Replaces line breaks inside quoted cells, so that line n corresponds to row n of the sheet. */
+function withRowsAsLines(csv: string): string {
+  return csv.replace(/"[^"]*"/g, (text) => text.replaceAll('\n', ' '));
+}
+
+function sizeOf(file: string): number {
+  try {
+    const stats = statSync(file);
+    if (!stats.isDirectory()) return stats.size;
+  } catch (error) {
+    throw new UsageError(`import: ${messageOf(error)}`);
+  }
+  throw new UsageError(`import: ${file} is a folder`);
+}
+
+/**
+ * Detects the format from the start of the file, unless `--format` is given. No CSV header starts with a brace or a
+ * bracket.
+ */
+function formatOf(head: string, requested: string | undefined): ImportFormat {
+  return requested === 'csv' || (requested === undefined && !/^\ufeff?\s*[{[]/.test(head)) ? 'csv' : 'ndjson';
+}
+
+/**
+ * Detects the form of a JSON input. NDJSON has one object per line, so a broken line does not affect the other lines.
+ * Any other input is an array or a sequence of multi-line objects.
+ */
+function jsonFormOf(head: string): RecordForm {
+  const [first = ''] = head
+    .replace(/^\ufeff/, '')
+    .trimStart()
+    .split('\n', 1);
+  return first.startsWith('{') && first.trimEnd().endsWith('}') ? 'lines' : 'documents';
+}

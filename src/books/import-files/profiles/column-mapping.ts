@@ -1,0 +1,427 @@
+/** Maps the columns of a file to fields, and decides which rows are imported. */
+import { unescapeFormula } from '../../../text/spreadsheet-text';
+import { UsageError } from '../../../errors/command-errors';
+import { type Columns, RowError } from '../row-values';
+
+/** Normalizes a column name. For example, `From Account` and `from-account` both become `from_account`. */
+export function columnName(text: string): string {
+  return text
+    .normalize('NFKC')
+    .trim()
+    .toLowerCase()
+    .replace(/[\s-]+/g, '_');
+}
+
+/**
+ * The rules given by `--map`, `--set`, `--only` and `--skip`. Field and column names are normalized by `columnName`.
+ */
+export interface MappingRules {
+  /** Candidate columns for each field. The first one that exists in the file is used. */
+  readonly map: ReadonlyMap<string, readonly string[]>;
+  /**
+   * Fields of `map` that may be missing from the file. A profile marks such a field by ending the field's column list
+   * with an empty name.
+   */
+  readonly optional: ReadonlySet<string>;
+  /** The value of each field when no column provides a value. `{Column}` is replaced by the value of that column. */
+  readonly set: ReadonlyMap<string, string>;
+  /**
+   * Required values, keyed by column or field name. A row is imported only if each listed column holds one of that
+   * column's required values.
+   */
+  readonly only: ReadonlyMap<string, readonly string[]>;
+  /**
+   * Excluded values, keyed by column or field name. A row is skipped if a listed column holds one of that column's
+   * excluded values.
+   */
+  readonly skip: ReadonlyMap<string, readonly string[]>;
+  readonly ignoresColumns: boolean;
+  /** The columns that `--unused` declares to be irrelevant. A file need not have them. */
+  readonly unused: readonly string[];
+}
+
+/**
+ * If several columns match one of these fields, the import does not guess, because a wrong choice would move wrong
+ * amounts.
+ */
+const NEVER_GUESSED_FIELDS = new Set(['amount', 'debit', 'credit', 'fee', 'net', 'currency']);
+/**
+ * Fields that hold money. The column name of such a field may include a currency, as in `Amount (EUR)` or
+ * `Betrag in €`.
+ */
+const MONEY_FIELDS = new Set(['amount', 'debit', 'credit', 'balance', 'owed']);
+const CURRENCY_SUFFIX_PATTERN = /^(.+?)(?:_(?:in_|en_)?|_?[([])([a-z]{3}|[$€£¥]|euros?)[)\]]?$/;
+export const CURRENCIES: ReadonlySet<string> = new Set(Intl.supportedValuesOf('currency'));
+const OCCURRENCE_PATTERN = / \(occurrence (\d+)\)$/;
+/**
+ * Columns that are prepended to a row in the file of refused rows. They are prepended again each time the row is
+ * refused.
+ */
+export const REFUSED_ROW_COLUMNS = ['line', 'result', 'message'];
+
+/**
+ * Appends the occurrence number to a message. The id of a statement row depends on how many identical rows precede it,
+ * so the file of refused rows must preserve that number.
+ */
+export function withOccurrence(message: string, occurrence = 1): string {
+  return occurrence === 1 ? message : `${message} (occurrence ${occurrence})`;
+}
+
+/** The fields and filters that read a column. */
+export interface ColumnUse {
+  readonly column: string;
+  readonly usedAs: readonly string[];
+}
+
+/** Completes a message about a file with the columns that may be what is missing. */
+export function describeUnused(uses: readonly ColumnUse[]): string {
+  const titles = uses.flatMap(({ column, usedAs }) => (usedAs.length === 0 ? column : []));
+  return titles.length === 0 ? 'all columns are used' : `these columns are not used: ${titles.join(', ')}`;
+}
+
+interface Condition {
+  readonly column: number;
+  readonly texts: readonly RegExp[];
+  /** True if matching rows are included, false if they are excluded. */
+  readonly isIncluded: boolean;
+}
+
+/** A template is a list of literal strings and column indexes. Each index is replaced by the value of that column. */
+type Template = readonly (string | number)[];
+
+/**
+ * The mapping rules applied to the header of one file. The constructor throws a UsageError if the rules don't match the
+ * header.
+ */
+export class HeaderMapping {
+  private readonly names: readonly string[];
+  /** Index of the file's first original column, after any columns prepended to refused rows. */
+  private readonly firstColumn: number;
+  private readonly sources: { readonly field: string; readonly column: number }[] = [];
+  private readonly templates: { readonly field: string; readonly column: number; readonly parts: Template }[] = [];
+  private readonly conditions: readonly Condition[];
+  private readonly unnamedColumns: readonly number[];
+  private readonly declaredUnused: ReadonlySet<number>;
+  /** The currency named in the header of the amount column, if any. */
+  currency: string | undefined;
+
+  /** @param implicitColumns fields that are mapped automatically to a column of the same name */
+  constructor(
+    private readonly given: readonly string[],
+    private readonly implicitColumns: Columns,
+    private readonly rules: MappingRules,
+  ) {
+    this.names = given.map(columnName);
+    let firstColumn = 0;
+    while (REFUSED_ROW_COLUMNS.every((name, i) => this.names[firstColumn + i] === name))
+      firstColumn += REFUSED_ROW_COLUMNS.length;
+    this.firstColumn = firstColumn;
+    for (const [field, columns] of rules.map) this.addSource(field, columns);
+    for (const [field, text] of rules.set) this.addTemplate(field, text);
+    this.conditions = [
+      ...this.conditionsOf('--only', rules.only, true),
+      ...this.conditionsOf('--skip', rules.skip, false),
+    ];
+    this.declaredUnused = new Set(rules.unused.map((name) => this.indexOf(name)));
+    this.addImplicitSources();
+    this.requireUnused();
+    this.unnamedColumns = rules.ignoresColumns ? [] : [...this.names.keys()].filter((i) => this.names[i] === '');
+  }
+
+  get width(): number {
+    return this.given.length;
+  }
+
+  get isRefusedRowsFile(): boolean {
+    return this.firstColumn > 0;
+  }
+
+  /** Returns whether a column or a `--set` value provides this field. */
+  has(field: string): boolean {
+    return this.columnOf(field) !== undefined || (this.rules.set.get(field) ?? '') !== '';
+  }
+
+  /** Returns whether the field is provided, or was deliberately disabled with an empty `--set` value. */
+  isDecided(field: string): boolean {
+    return this.has(field) || this.isSet(field);
+  }
+
+  isSet(field: string): boolean {
+    return this.rules.set.has(field);
+  }
+
+  /** Returns the column of a field if it was taken only because the file lacks the profile's first choice. */
+  fallbackColumnOf(field: string): { readonly index: number; readonly title: string } | undefined {
+    const [index, first = field] = [this.columnOf(field), this.rules.map.get(field)?.[0]];
+    return index === undefined || index === this.indexOf(first) ? undefined : { index, title: this.titleOf(index) };
+  }
+
+  /** Returns the file's other columns that the rules would have taken for a field, had its column been missing. */
+  rivalColumnsOf(field: string): number[] {
+    const columns = (this.rules.map.get(field) ?? []).map((name) => this.indexOf(name));
+    return columns.filter((column) => column >= 0 && column !== this.columnOf(field));
+  }
+
+  columnUses(): ColumnUse[] {
+    return [...this.names.keys()].slice(this.firstColumn).map((index) => ({
+      column: this.titleOf(index),
+      usedAs: [
+        ...this.sources.flatMap(({ field, column }) => (column === index ? field : [])),
+        ...this.templates.flatMap(({ field, parts }) => (parts.includes(index) ? field : [])),
+        ...(this.conditions.some(({ column }) => column === index) ? ['filter'] : []),
+      ],
+    }));
+  }
+
+  cellOf(field: string, cells: readonly string[]): string | undefined {
+    return cells[this.columnOf(field) ?? -1];
+  }
+
+  /** Returns whether `--only` or `--skip` filters on the column of this field. */
+  isFiltered(field: string): boolean {
+    return this.conditions.some(({ column }) => column === this.columnOf(field));
+  }
+
+  /** Returns whether a filter on the column of this field excludes the row. */
+  isExcludedBy(field: string, cells: readonly string[]): boolean {
+    return this.conditions.some(
+      (condition) => condition.column === this.columnOf(field) && !meetsCondition(condition, cells),
+    );
+  }
+
+  /** Returns the columns that are not mapped to a field, used by `--skip` or named by `--unused`. */
+  unusedColumns(): { readonly index: number; readonly title: string }[] {
+    // The column that names the counter account (for example a type column) still counts as unused, because that column
+    // may also indicate the direction of the payment.
+    const used = this.sources.filter(({ field }) => field !== 'counter_account');
+    const usedColumns = new Set(
+      [...used, ...this.conditions.filter(({ isIncluded }) => !isIncluded)].map(({ column }) => column),
+    );
+    return [...this.names.keys()]
+      .filter((index) => index >= this.firstColumn && !usedColumns.has(index) && !this.declaredUnused.has(index))
+      .map((index) => ({ index, title: this.titleOf(index) }));
+  }
+
+  /** Returns the cells of a row, except those of the given fields. */
+  cellsExcept(fields: readonly string[], cells: readonly string[]): string[] {
+    const columns = fields.map((field) => this.columnOf(field));
+    return cells.filter((_, column) => column >= this.firstColumn && !columns.includes(column));
+  }
+
+  /** Returns the 1-based number by which users refer to a column. */
+  numberOf(index: number): number {
+    return index - this.firstColumn + 1;
+  }
+
+  /** For a refused row, returns its occurrence number among the identical rows of the original statement. */
+  occurrenceIn(cells: readonly string[]): number | undefined {
+    return this.firstColumn === 0
+      ? undefined
+      : Number(OCCURRENCE_PATTERN.exec(cells[this.firstColumn - 1] ?? '')?.[1] ?? 1);
+  }
+
+  /** For a refused row, returns its line number in the original file. */
+  lineIn(cells: readonly string[]): number | undefined {
+    const text = this.firstColumn === 0 ? '' : (cells[this.firstColumn - REFUSED_ROW_COLUMNS.length] ?? '');
+    return /^\d{1,15}$/.test(text) ? Number(text) : undefined;
+  }
+
+  /**
+   * Returns whether the row passes `--only` and `--skip`. A row that is too short to have the filtered column passes,
+   * so that the row is reported as an error.
+   */
+  accepts(cells: readonly string[]): boolean {
+    return this.conditions.every((condition) => meetsCondition(condition, cells));
+  }
+
+  /** Returns the cells of the given fields exactly as they appear in the file. */
+  rawEntriesOf(cells: readonly string[], fields: ReadonlyMap<string, unknown>): [string, string][] {
+    const entries: [string, string][] = [];
+    for (const { field, column } of this.sources) if (fields.has(field)) entries.push([field, cells[column] ?? '']);
+    return entries;
+  }
+
+  /** Returns the fields of a row as pairs of name and value. */
+  entriesOf(cells: readonly string[]): [string, string][] {
+    const entries: [string, string][] = [];
+    for (const { field, column } of this.sources) entries.push([field, textOf(cells, column)]);
+    for (const { field, column, parts } of this.templates) {
+      if ((cells[column] ?? '').trim() === '') entries.push([field, fillTemplate(parts, cells)]);
+    }
+    return entries;
+  }
+
+  /** Throws a row error if the columns of the row don't match the header. */
+  checkShape(cells: readonly string[]): void {
+    if (cells.length < this.width || !isBlank(cells.slice(this.width))) {
+      throw new RowError(`the row has ${cells.length} fields, the header ${this.width}`);
+    }
+    const unnamedColumn = this.unnamedColumns.find((column) => (cells[column] ?? '').trim() !== '');
+    if (unnamedColumn !== undefined) throw new RowError(`column ${unnamedColumn + 1} has no name`);
+  }
+
+  private requireUnused(): void {
+    const used = this.columnUses().find(
+      ({ usedAs }, i) => usedAs.length > 0 && this.declaredUnused.has(this.firstColumn + i),
+    );
+    if (!used) return;
+    const advice = 'map that field to another column, or leave it out with --set FIELD=';
+    throw new UsageError(
+      `import: --unused names the column ${used.column}, which is used as ${used.usedAs[0]}; ${advice}`,
+    );
+  }
+
+  private titleOf(index: number): string {
+    return this.given[index]?.trim() || String(this.numberOf(index));
+  }
+
+  private columnOf(field: string): number | undefined {
+    return this.sources.find((source) => source.field === field)?.column;
+  }
+
+  private addSource(field: string, columns: readonly string[]): void {
+    let presentColumns = [...new Set(columns)].filter((name) => this.indexOf(name) >= 0);
+    if (presentColumns.length === 0 && MONEY_FIELDS.has(field)) {
+      presentColumns = this.names.filter((name) => columns.includes(splitCurrency(name)?.name ?? ''));
+    }
+    const [first] = presentColumns;
+    if (first === undefined) {
+      if (this.rules.optional.has(field)) return;
+      throw new UsageError(
+        `import: the file has no column ${columns.join(' or ')} for ${field}; ${this.describeColumns()}`,
+      );
+    }
+    if (presentColumns.length > 1 && NEVER_GUESSED_FIELDS.has(field)) {
+      const names = presentColumns.map((name) => this.given[this.indexOf(name)]?.trim()).join(' or ');
+      throw new UsageError(`import: ${field} could be in column ${names}: say which with --map ${field}=COLUMN`);
+    }
+    if (['amount', 'debit', 'credit'].includes(field)) this.currency ??= splitCurrency(first)?.currency;
+    // Some banks have two currency columns with the same name, one after the balance and one after the amount. Use the
+    // column after the amount.
+    const columnAfterAmount = (this.columnOf('amount') ?? -2) + 1;
+    const isAfterAmount = field === 'currency' && this.names[columnAfterAmount] === first;
+    this.sources.push({ field, column: isAfterAmount ? columnAfterAmount : this.uniqueIndexOf(first) });
+  }
+
+  private addTemplate(field: string, text: string): void {
+    if (text === '') return;
+    const column = this.columnOf(field) ?? -1;
+    const parts = text
+      .split(/\{([^{}]*)\}/)
+      .map((part, i) => (i % 2 === 0 ? part : this.columnOfPlaceholder(field, part)));
+    this.templates.push({ field, column, parts });
+  }
+
+  /** Resolves a placeholder such as `{Type|Description}` to the first of these columns that exists in the file. */
+  private columnOfPlaceholder(field: string, text: string): number {
+    const name = text
+      .split('|')
+      .map(columnName)
+      .find((candidate) => this.indexOf(candidate) >= 0);
+    if (name !== undefined) return this.uniqueIndexOf(name);
+    throw new UsageError(`import: the file has no column ${text} for ${field}; ${this.describeColumns()}`);
+  }
+
+  private conditionsOf(option: string, rules: MappingRules['only'], isIncluded: boolean): Condition[] {
+    return [...rules].map(([name, texts]) => {
+      const fieldColumn = this.columnOf(name);
+      if (this.indexOf(name) < 0 && fieldColumn === undefined) {
+        throw new UsageError(`import: the file has no column ${name} for ${option}; ${this.describeColumns()}`);
+      }
+      const column = this.indexOf(name) < 0 ? (fieldColumn ?? 0) : this.uniqueIndexOf(name);
+      return { column, texts: texts.map(patternOf), isIncluded };
+    });
+  }
+
+  private addImplicitSources(): void {
+    const { map, set, ignoresColumns } = this.rules;
+    const used = new Set([...this.sources, ...this.conditions].map(({ column }) => column));
+    for (const { parts } of this.templates) for (const part of parts) if (typeof part === 'number') used.add(part);
+    for (const [column, name] of this.names.entries()) {
+      if (column < this.firstColumn || name === '' || this.declaredUnused.has(column)) continue;
+      // Columns mapped to debit or credit take precedence over a column that just happens to be called Amount.
+      if (name === 'amount' && (this.has('debit') || this.has('credit'))) continue;
+      if (this.implicitColumns.has(name) && !map.has(name) && !set.has(name)) {
+        if (this.names.indexOf(name, this.firstColumn) !== column) {
+          throw new UsageError('import: a column name appears in the header twice');
+        }
+        this.sources.push({ field: name, column });
+      } else if (!used.has(column) && !ignoresColumns) {
+        const columnNames = [...this.implicitColumns.keys()].join(', ');
+        const problem = `import: ${JSON.stringify(this.given[column])} in the header is not a known column`;
+        throw new UsageError(
+          `${problem}; the known columns are ${columnNames}. Use --map from=COLUMN to map a column to a field, or --ignore-columns to skip unknown columns`,
+        );
+      }
+    }
+  }
+
+  /**
+   * Returns the index of a column that is given by name or by 1-based position. Returns -1 if there is no such column.
+   * A number prefixed with `#` is always a position.
+   */
+  private indexOf(name: string): number {
+    const namedIndex = this.names.indexOf(name, this.firstColumn);
+    if (namedIndex >= 0 || !/^#?[1-9]\d*$/.test(name)) return namedIndex;
+    const index = this.firstColumn + Number(name.replace('#', '')) - 1;
+    return index < this.width ? index : -1;
+  }
+
+  private uniqueIndexOf(name: string): number {
+    const at = this.indexOf(name);
+    if (this.names.lastIndexOf(name) <= at) return at;
+    throw new UsageError(`import: the header has the column ${this.given[at]?.trim()} twice; name it by its number`);
+  }
+
+  private describeColumns(): string {
+    const names = this.given.slice(this.firstColumn).map((name) => name.trim());
+    return `it has ${names.filter((name) => name !== '').join(', ')}`;
+  }
+}
+
+export function isBlank(cells: readonly string[]): boolean {
+  return cells.every((cell) => cell.trim() === '');
+}
+
+/**
+ * Splits a column name such as `amount_(eur)` into the bare name and the currency.
+ * @param name a name normalized by `columnName`
+ */
+export function splitCurrency(name: string): { readonly name: string; readonly currency: string } | undefined {
+  const [, bare, given = ''] = CURRENCY_SUFFIX_PATTERN.exec(name) ?? [];
+  const currency = given.startsWith('euro') ? 'EUR' : given.toUpperCase();
+  return bare !== undefined && (currency.length === 1 || CURRENCIES.has(currency))
+    ? { name: bare, currency }
+    : undefined;
+}
+
+function meetsCondition({ column, texts, isIncluded }: Condition, cells: readonly string[]): boolean {
+  if (column >= cells.length) return true;
+  const text = textOf(cells, column).trim();
+  return texts.some((pattern) => pattern.test(text)) === isIncluded;
+}
+
+function textOf(cells: readonly string[], column: number): string {
+  const text = cells[column] ?? '';
+  return text.startsWith("'") ? unescapeFormula(text) : text;
+}
+
+/** Fills in a template. Returns an empty string if every column in the template is empty. */
+function fillTemplate(parts: Template, cells: readonly string[]): string {
+  const isEmpty =
+    parts.length > 1 && parts.every((part) => typeof part === 'string' || textOf(cells, part).trim() === '');
+  if (isEmpty) return '';
+  return parts
+    .map((part) => (typeof part === 'string' ? part : textOf(cells, part).trim()))
+    .join('')
+    .trim();
+}
+
+/** Returns a case-insensitive pattern that matches the whole text, with `*` as a wildcard. */
+export function patternOf(text: string): RegExp {
+  const escaped = text
+    .trim()
+    .split('*')
+    .map((part) => part.replace(/[\\^$.|?+()[\]{}]/g, '\\$&'));
+  return new RegExp(`^${escaped.join('.*')}$`, 'isu');
+}

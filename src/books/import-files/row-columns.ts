@@ -1,0 +1,196 @@
+/** Defines the columns of an import and how their values are parsed. Column names match the fields of the HTTP API. */
+import { readTime } from '../../text/time-text';
+import { readFreeze, readLock, readSpendingLimits } from './control-values';
+import { type Columns, readJsonValue, RowError, readText, type ValueReader, readTrimmedText } from './row-values';
+import { type TableOptions } from './formats/table-options';
+import { TRANSFER_ATTRIBUTES } from '../../ledger/commands/transfer-attributes';
+import { areWithinLimits, type Labels } from '../../ledger/labels/labels';
+
+export type ImportKind = 'accounts' | 'transfers';
+
+const TRANSFER_KINDS: readonly unknown[] = ['plain', 'pending', 'post', 'void', 'adjust'];
+const BASE64_PATTERN = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
+const MAX_U64 = 2n ** 64n - 1n;
+
+function readAmount(value: unknown): string {
+  if (typeof value === 'number') throw new RowError('must be a string, such as "0.50"');
+  return readText(value);
+}
+
+/**
+ * Matches a whole number. It also accepts `17.0`, because data frame libraries write integers that way if any cell in
+ * the column is empty.
+ */
+const WHOLE_NUMBER_PATTERN = /^ *(\d{1,20})(?:\.0+)? *$/;
+
+function readInteger(value: unknown): number {
+  const digits = typeof value === 'string' ? WHOLE_NUMBER_PATTERN.exec(value)?.[1] : undefined;
+  const number = digits === undefined ? value : Number(digits);
+  if (typeof number === 'number' && Number.isSafeInteger(number) && number >= 0) return number;
+  throw new RowError('must be a whole number');
+}
+
+function readCode(value: unknown): number {
+  const number = readInteger(value);
+  if (number < 2 ** 32) return number;
+  throw new RowError('must be below 2^32');
+}
+
+function readUint64(value: unknown): bigint {
+  const digits = typeof value === 'string' ? WHOLE_NUMBER_PATTERN.exec(value)?.[1] : undefined;
+  const number = BigInt(digits ?? readInteger(value));
+  if (number <= MAX_U64) return number;
+  throw new RowError('must be below 2^64');
+}
+
+function readBase64(value: unknown): Buffer {
+  if (typeof value === 'string' && BASE64_PATTERN.test(value)) return Buffer.from(value, 'base64');
+  throw new RowError('must be base64');
+}
+
+function readBoolean(value: unknown): boolean {
+  const text = typeof value === 'string' ? value.trim().toLowerCase() : value;
+  if (text === true || text === 'true') return true;
+  if (text === false || text === 'false') return false;
+  throw new RowError('must be true or false');
+}
+
+function readTimeValue(value: unknown): number {
+  const micros = readTime(typeof value === 'number' ? String(readInteger(value)) : readText(value));
+  if (typeof micros === 'number') return micros;
+  throw new RowError(`says ${micros}`);
+}
+
+function readKind(value: unknown): string {
+  if (TRANSFER_KINDS.includes(value)) return value as string;
+  throw new RowError(`must be ${TRANSFER_KINDS.join(', ')}`);
+}
+
+function readLimit(value: unknown): string | null {
+  const cellText = readText(value).trim();
+  return cellText.toLowerCase() === 'none' ? null : cellText;
+}
+
+/** Parses labels, given as an object or as the JSON text of an object. */
+function readLabels(value: unknown): unknown {
+  const rule = 'must be a JSON object of at most 32 texts and 2 KiB';
+  const object = readJsonValue(value, rule);
+  const isObject = typeof object === 'object' && object !== null && !Array.isArray(object);
+  if (!isObject || !Object.values(object).every((text) => typeof text === 'string')) throw new RowError(rule);
+  if (!areWithinLimits(object as Labels)) throw new RowError(rule);
+  return object;
+}
+
+const SHARED_COLUMNS = [
+  ['user_data', ['userData', readUint64]],
+  ['metadata', ['metadata', readBase64]],
+  ['metadata_text', ['metadata', (value: unknown) => Buffer.from(readText(value), 'utf8')]],
+] as const;
+
+export const TRANSFER_COLUMNS: Columns = new Map<string, readonly [string, ValueReader]>([
+  ['id', ['id', readTrimmedText]],
+  ['request_id', ['id', readTrimmedText]],
+  ['from', ['debitAccount', readText]],
+  ['to', ['creditAccount', readText]],
+  // JSON numbers are floating-point, so amounts must be strings.
+  ['amount', ['amount', readAmount]],
+  ['ledger', ['ledger', readTrimmedText]],
+  ['kind', ['kind', readKind]],
+  ['pending_id', ['pendingId', readTrimmedText]],
+  ['timeout_ms', ['timeoutMs', readInteger]],
+  ['balancing', ['balancing', readBoolean]],
+  ['keep_rest', ['keepRest', readBoolean]],
+  ['reverses', ['reverses', readTrimmedText]],
+  ['transaction', ['transaction', readTrimmedText]],
+  ['code', ['code', readCode]],
+  ...SHARED_COLUMNS,
+  ...TRANSFER_ATTRIBUTES.map(({ name, key }) => [name, [key, readTimeValue]] as const),
+]);
+
+export const ACCOUNT_COLUMNS: Columns = new Map<string, readonly [string, ValueReader]>([
+  ['name', ['name', readText]],
+  ['ledger', ['ledger', readTrimmedText]],
+  ['min_balance', ['minBalance', readLimit]],
+  // An empty value already means that there is no upper limit, so `none` needs no special handling.
+  ['max_balance', ['maxBalance', readText]],
+  ...SHARED_COLUMNS,
+  ['imported_time', ['importedTime', readTimeValue]],
+]);
+
+/**
+ * The columns of JSON input. Only JSON input and the ledger's own exports can set labels and controls, because in tables
+ * from other systems, columns with these names hold something else.
+ */
+export const JSON_COLUMNS: Readonly<Record<ImportKind, Columns>> = {
+  accounts: new Map([
+    ...ACCOUNT_COLUMNS,
+    ['labels', ['labels', readLabels]],
+    ['closed', ['closed', readBoolean]],
+    ['locked', ['lock', readLock]],
+    ['frozen', ['frozen', readFreeze]],
+    ['spending_limits', ['spendingLimits', readSpendingLimits]],
+  ]),
+  transfers: new Map([...TRANSFER_COLUMNS, ['labels', ['labels', readLabels]], ['force', ['force', readBoolean]]]),
+};
+
+/**
+ * Parses named values, omitting empty values. Throws RowError.
+ * @param table the amount and date formats, if the input is CSV
+ */
+export function readValues(
+  columns: Columns,
+  entries: Iterable<readonly [string, unknown]>,
+  line: number,
+  table: TableOptions | undefined,
+): Record<string, unknown> {
+  const input: Record<string, unknown> = {};
+  for (const [name, value] of entries) {
+    if (value === '' || value === null || value === undefined) continue;
+    if (table && typeof value === 'string' && value.trim() === '') continue;
+    const column = columns.get(name);
+    if (!column) throw new RowError(`${JSON.stringify(name)} is not a known column`);
+    if (table && typeof value === 'string' && CELL_ERROR_PATTERN.test(value)) {
+      throw new RowError(`${name} is ${value}, a spreadsheet error`);
+    }
+    const [field, read] = column;
+    if (field in input) throw new RowError(`${name}: another column already sets this field`);
+    try {
+      if (table && typeof value === 'string' && (read === readTimeValue || MONEY_COLUMNS.has(name))) {
+        readFormatted(input, field, value, line, table);
+      } else input[field] = read(value);
+    } catch (error) {
+      throw error instanceof RowError ? new RowError(`${name} ${error.message}`) : error;
+    }
+  }
+  return input;
+}
+
+/** Matches the error values that a spreadsheet displays and saves when a formula fails. */
+const CELL_ERROR_PATTERN = /^#(?:N\/A|REF!|VALUE!|DIV\/0!|NAME\?|NUM!|NULL!|SPILL!|CALC!)$/;
+const MONEY_COLUMNS = new Set(['amount', 'min_balance', 'max_balance']);
+
+function readFormatted(
+  input: Record<string, unknown>,
+  field: string,
+  value: string,
+  line: number,
+  table: TableOptions,
+): void {
+  const { amounts, dates, isLearning } = table;
+  if (field.endsWith('Time')) {
+    if (isLearning) return dates.learn(value, line);
+    const micros = dates.read(value);
+    if (typeof micros === 'string') throw new RowError(`says ${micros}`);
+    input[field] = micros;
+    return;
+  }
+  const isLimit = field.endsWith('Balance');
+  if (field === 'minBalance' && readLimit(value) === null) {
+    input[field] = null;
+    return;
+  }
+  if (isLearning) return amounts.learn(value, line);
+  const { text: amount, currency } = isLimit ? amounts.readSigned(value) : amounts.read(value);
+  input[field] = amount;
+  if (currency !== undefined && !isLimit) input['amountCurrency'] = currency;
+}

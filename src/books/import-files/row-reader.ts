@@ -1,0 +1,244 @@
+import { isUtf8 } from 'node:buffer';
+import { UsageError } from '../../errors/command-errors';
+import { type AmountOwner } from './formats/amount-format';
+import { type ColumnUse, type HeaderMapping, isBlank, REFUSED_ROW_COLUMNS } from './profiles/column-mapping';
+import { csvFields } from './formats/csv-fields';
+import { lineId } from './ids/derived-ids';
+import { headerOf, MAPPED_COLUMNS } from './formats/file-header';
+import { type ImportRow, type ImportedAccountFields, type NamedTransfer, type VerbatimIds } from './import-row';
+import { type InputRecord, type RecordForm } from './input-records';
+import { definedFields } from '../../platform/values';
+import { ACCOUNT_COLUMNS, type ImportKind, JSON_COLUMNS, readValues } from './row-columns';
+import { ledgerOf } from './row-ledger';
+import { RowError } from './row-values';
+import { type EarlierMatcher, type StatementObserver, StatementReader } from './statement/statement-reader';
+import { type TableOptions } from './formats/table-options';
+import { hasTotalLabel, type TotalRow } from './formats/table-totals';
+import { ID_COLUMNS, extractVerbatimIds } from './ids/verbatim-ids';
+
+export type ImportFormat = 'csv' | 'ndjson';
+
+export interface ReaderOptions {
+  readonly format: ImportFormat;
+  /** How the input is split into records (default: by lines). */
+  readonly records?: RecordForm;
+  /** If undefined, rows are accounts if they have a `name`, and transfers otherwise. */
+  readonly kind: ImportKind | undefined;
+  /** Ledger for rows that don't specify one. */
+  readonly ledger: string | undefined;
+  /** Namespace for deriving an id for each row that has no id. Without a namespace, such rows are refused. */
+  readonly namespace: string | undefined;
+  /** Whether the ids were exported from a ledger. If so, surrounding whitespace is part of the id. */
+  readonly hasExactIds?: boolean;
+  /** Table options, for CSV input only. */
+  readonly table?: TableOptions;
+  /** Rows of the statement that an earlier import sent with ids derived from their line numbers. */
+  readonly earlier?: { matcher(): EarlierMatcher };
+}
+
+/** Observers for the parts of the file that are not imported, such as balances and totals. */
+export interface ReaderObservers {
+  readonly statement?: StatementObserver | undefined;
+  readonly total?: (row: TotalRow) => void;
+}
+
+const BYTE_ORDER_MARK = '\ufeff';
+/** Parses records into rows. The header record of a CSV file produces no row. */
+export class RowReader {
+  private header: HeaderMapping | undefined;
+  private detectedKind: ImportKind | undefined;
+
+  private statement: StatementReader | undefined;
+  /** The lines above the header of a statement. */
+  private readonly titles: { readonly cells: readonly string[]; readonly line: number }[] = [];
+  private hasRows = false;
+
+  constructor(
+    private readonly options: ReaderOptions,
+    private readonly observers: ReaderObservers = {},
+  ) {
+    this.detectedKind = options.kind;
+  }
+
+  /** The kind of rows being imported. Defaults to transfers until it has been detected. */
+  get kind(): ImportKind {
+    return this.detectedKind ?? 'transfers';
+  }
+
+  /** Number of columns in the table, or 0 before the header has been read. */
+  get width(): number {
+    return this.header?.width ?? 0;
+  }
+
+  get isRefusedRowsFile(): boolean {
+    return this.header?.isRefusedRowsFile === true;
+  }
+
+  /** Empty unless the user's file is a table. */
+  columnUses(): ColumnUse[] {
+    return (!this.options.table?.statement?.isBankFile && (this.statement ?? this.header)?.columnUses()) || [];
+  }
+
+  has(field: string): boolean {
+    return this.header?.has(field) === true;
+  }
+
+  /** Number of rows that the mapping excluded or that move no money. */
+  skipped = 0;
+
+  /** The raw header, kept for writing the file of refused rows. */
+  headerBytes: Buffer | undefined;
+
+  /**
+   * Parses a record into a row. Returns undefined if the record is not a row, such as the header or an empty line.
+   * Throws a UsageError if the header is invalid.
+   */
+  read(record: InputRecord): ImportRow | undefined {
+    const { bytes, line } = record;
+    if (bytes.length === 0) return undefined;
+    if (!isUtf8(bytes)) return { record, line, parseError: 'the row is not UTF-8', transaction: undefined };
+    const decoded = bytes.toString('utf8');
+    const text = line === 1 && decoded.startsWith(BYTE_ORDER_MARK) ? decoded.slice(1) : decoded;
+    try {
+      if (this.options.format === 'csv') return this.readCsv(record, text);
+      return this.readJson(record, parseJson(text));
+    } catch (error) {
+      if (error instanceof RowError) return { record, line, parseError: error.message, transaction: undefined };
+      throw error;
+    }
+  }
+
+  /**
+   * Parses a JSON value into a row.
+   * @param line the row's original line number, if it comes from a file of refused rows
+   */
+  private readJson(record: InputRecord, value: unknown, line = record.line): ImportRow | undefined {
+    if (typeof value !== 'object' || value === null || Array.isArray(value)) {
+      throw new RowError('the row is not a JSON object');
+    }
+    const { line: rawValue, row } = value as Readonly<Record<string, unknown>>;
+    const isRefused =
+      typeof rawValue === 'number' && row !== undefined && REFUSED_ROW_COLUMNS.every((name) => name in value);
+    if (isRefused) return this.readJson(record, typeof row === 'string' ? parseJson(row) : row, rawValue);
+    const entries = Object.entries(value);
+    return this.rowOf(record, line, entries, extractVerbatimIds(entries));
+  }
+
+  private readCsv(record: InputRecord, text: string): ImportRow | undefined {
+    const { layout, hasQuotes = true } = this.options.table ?? {};
+    const { separator = ',', headerLine = 1, names } = layout ?? {};
+    const fields = hasQuotes ? csvFields(text, separator) : text.split(separator);
+    if (!this.header && record.line < headerLine) {
+      if (typeof fields !== 'string') this.titles.push({ cells: fields, line: record.line });
+      return undefined;
+    }
+    if (!this.header && names === undefined) {
+      if (typeof fields === 'string') throw new UsageError(`import: the header has ${fields}`);
+      this.readHeader(fields, text);
+      return undefined;
+    }
+    const header = this.header ?? this.readHeader(names ?? [], (names ?? []).join(separator));
+    if (typeof fields === 'string') throw new RowError(`the row has ${fields}`);
+    if (isBlank(fields)) return undefined;
+    const row = this.statement ? this.statement.read(record, fields) : this.tableRow(header, record, fields);
+    // The balance rows of a bank file don't count as skipped, because the user does not think of them as rows.
+    if (!row && (header.cellOf('row_type', fields) ?? 'payment') === 'payment') this.skipped++;
+    return row;
+  }
+
+  private readHeader(names: readonly string[], text: string): HeaderMapping {
+    const { table, ledger, namespace, earlier } = this.options;
+    const { kind, header } = headerOf(names, this.options);
+    this.detectedKind = kind;
+    this.headerBytes = Buffer.from(text, 'utf8');
+    if (table?.statement && kind === 'transfers') {
+      const observer = this.observers.statement;
+      const options = { table, rules: table.statement, ledger, namespace, observer, earlier: earlier?.matcher() };
+      this.statement = new StatementReader(header, options);
+      for (const { cells, line } of this.titles) this.statement.title(cells, line);
+    }
+    return (this.header = header);
+  }
+
+  private tableRow(header: HeaderMapping, record: InputRecord, cells: readonly string[]): ImportRow | undefined {
+    if (!header.accepts(cells)) return undefined;
+    if (this.hasRows && hasTotalLabel(cells) && this.options.table?.dataLines?.has(record.line) !== true) {
+      const entries = header.entriesOf(cells);
+      if (!['from', 'to'].every((field) => header.cellOf(field, cells)?.trim())) {
+        this.observers.total?.({ line: record.line, entries });
+        return undefined;
+      }
+    }
+    this.hasRows = true;
+    header.checkShape(cells);
+    const verbatim = extractVerbatimIds(header.rawEntriesOf(cells, ID_COLUMNS));
+    return this.rowOf(record, header.lineIn(cells) ?? record.line, header.entriesOf(cells), verbatim);
+  }
+
+  private rowOf(
+    record: InputRecord,
+    line: number,
+    entries: readonly (readonly [string, unknown])[],
+    verbatim: VerbatimIds | undefined,
+  ): ImportRow {
+    this.detectedKind ??= entries.some(([name]) => name === 'name') ? 'accounts' : 'transfers';
+    const { table } = this.options;
+    const rawValue = entries.find(([name]) => name === 'transaction')?.[1] ?? '';
+    const transaction = typeof rawValue === 'string' ? rawValue.trim() : undefined;
+    try {
+      const columns = !table ? JSON_COLUMNS[this.kind] : this.kind === 'transfers' ? MAPPED_COLUMNS : ACCOUNT_COLUMNS;
+      const values = readValues(columns, entries, record.line, table);
+      if (table?.isLearning) table.amounts.noteOwner(record.line, ownerOf(values, this.options.ledger));
+      if (this.kind === 'accounts') return { record, line, ...this.accountOf(values), transaction: '' };
+      const row = { record, line, transfer: this.transferOf(values, line), transaction };
+      if (!verbatim) return row;
+      if (this.options.hasExactIds !== true) return { ...row, verbatim };
+      const { transaction: exactTransaction = transaction, ...ids } = verbatim;
+      return { ...row, transfer: { ...row.transfer, ...ids }, transaction: exactTransaction };
+    } catch (error) {
+      if (error instanceof RowError) return { record, line, parseError: error.message, transaction };
+      throw error;
+    }
+  }
+
+  private accountOf({
+    frozen,
+    closed,
+    lock,
+    ...values
+  }: Record<string, unknown>): Pick<ImportRow, 'account' | 'controls'> {
+    if (values['name'] === undefined) throw new RowError('name is missing');
+    const account = { ledger: this.options.ledger ?? 'USD', ...values } as unknown as ImportedAccountFields;
+    const controls = definedFields({ frozen, closed, lock }) as NonNullable<ImportRow['controls']>;
+    return Object.keys(controls).length === 0 ? { account } : { account, controls };
+  }
+
+  private transferOf(values: Record<string, unknown>, line: number): NamedTransfer {
+    const { namespace } = this.options;
+    delete values['transaction'];
+    const ledger = ledgerOf(values, this.options.ledger);
+    if (values['id'] === undefined) {
+      if (namespace === undefined) throw new RowError('id is missing; --derive-ids makes ids from the line numbers');
+      values['id'] = lineId(namespace, line);
+    }
+    if (ledger !== undefined) values['ledger'] = ledger;
+    return values as unknown as NamedTransfer;
+  }
+}
+
+function ownerOf(values: Readonly<Record<string, unknown>>, ledger: string | undefined): AmountOwner {
+  const texts = values as Readonly<Record<string, string | undefined>>;
+  return {
+    account: texts['debitAccount'],
+    ledger: texts['ledger'] ?? texts['currency'] ?? ledger,
+    transfer: texts['pendingId'] ?? texts['reverses'],
+  };
+}
+
+function parseJson(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    throw new RowError('the row is not JSON');
+  }
+}

@@ -1,0 +1,175 @@
+/**
+ * Converts the CSV output of `ledger transfers` or `ledger account list` to NDJSON for the import. The format of these
+ * files is known, so the heuristics that the import uses for other systems' tables (decimal marks, totals, quotes) must
+ * not be applied.
+ */
+import { createHash } from 'node:crypto';
+import { createWriteStream } from 'node:fs';
+import { type Readable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import { unescapeFormula } from '../../../text/spreadsheet-text';
+import { calendarMicros } from '../../../text/time-text';
+import { csvFields } from '../formats/csv-fields';
+import { type InputRecord, RecordSplitter, splitRecords } from '../input-records';
+import { UsageError } from '../../../errors/command-errors';
+import { EXPORT_HEADERS, TRANSFER_EXPORT_COLUMNS } from './export-columns';
+import { type CountedPeriod, ExportSpending } from './export-spending';
+import { type ExportRow as Row, ExportTransactions } from './export-transactions';
+
+const ACCOUNT_FIELDS = ['ledger', 'min_balance', 'max_balance', 'user_data', 'metadata', 'imported_time', 'labels'];
+const CONTROL_FIELDS = ['closed', 'frozen', 'spending_limits', 'locked'];
+/** Columns to import. The excluded columns describe the transfer's outcome in the source ledger. */
+const TRANSFER_FIELDS = TRANSFER_EXPORT_COLUMNS.filter(
+  (name) => !['offset', 'time', 'result', 'balancing_limit', 'after_expiry', 'spending_used'].includes(name),
+);
+const IN_TRANSIT_PATTERN = /^in-transit:\d+:\d+:[\w.-]+(:\d+)?$/;
+const MAX_DEADLINES = 5_000_000;
+
+/** When a hold expires in the source. The lines are those of the converted file. */
+export interface HoldDeadline {
+  readonly expiresAt: number;
+  /** The row that sets the timeout. */
+  readonly line: number;
+  /** The last row that needs the hold to be open. */
+  lastLine: number;
+}
+
+/** What the converted rows of an export leave out. */
+export interface ExportOmissions {
+  /** The number of accounts whose controls are not set. */
+  controls: number;
+  /** The deadlines by the ids of their holds. */
+  readonly deadlines: Map<string, HoldDeadline>;
+  /** The periods of spending limits that are partly used, by the names of their accounts. */
+  readonly spending: ReadonlyMap<string, readonly CountedPeriod[]>;
+  /** Whether the file has spending limits, and comes from a version that does not export their usage. */
+  lacksUsage: boolean;
+}
+
+/** @returns the export's columns if the text starts with the header of an export, otherwise undefined */
+export function exportColumnsOf(head: string): readonly string[] | undefined {
+  const header = /^\ufeff?([^\r\n]*)/.exec(head)?.[1];
+  return EXPORT_HEADERS.find((columns) => columns.join(',') === header);
+}
+
+/**
+ * Writes the export to `path` as NDJSON. Except within interleaved transactions, every row keeps its line number, so that
+ * errors refer to the right line. Freezes and other controls would refuse the old transfers, so they need `withControls`.
+ */
+export async function writeExportAsJson(
+  columns: readonly string[],
+  open: () => Readable,
+  path: string,
+  { signal, withControls = false }: { readonly signal: AbortSignal; readonly withControls?: boolean },
+): Promise<ExportOmissions> {
+  const write = async (transactions: ExportTransactions): Promise<ExportOmissions> => {
+    const converter = new ExportConverter(columns, withControls, transactions);
+    async function* convert(parts: AsyncIterable<Buffer>): AsyncGenerator<string> {
+      for await (const records of splitRecords(parts, new RecordSplitter(true))) yield converter.convert(records);
+    }
+    await pipeline(open(), convert, createWriteStream(path), { signal });
+    return { ...converter.omissions, spending: converter.spending.finish() };
+  };
+  const firstPass = new ExportTransactions();
+  const omissions = await write(firstPass);
+  return firstPass.interleaved.size === 0 ? omissions : write(new ExportTransactions(firstPass.interleaved));
+}
+
+class ExportConverter {
+  readonly omissions: Omit<ExportOmissions, 'spending'> = { controls: 0, deadlines: new Map(), lacksUsage: false };
+  readonly spending = new ExportSpending();
+  private line = 1;
+  private time = '';
+
+  constructor(
+    private readonly columns: readonly string[],
+    private readonly withControls: boolean,
+    private readonly transactions: ExportTransactions,
+  ) {}
+
+  convert(records: readonly InputRecord[]): string {
+    let text = '';
+    for (const record of records) {
+      if (record.line === 1 || record.bytes.length === 0) continue;
+      const row = this.rowOf(record);
+      if (row['spending_used']) this.spending.addUsage(row['from'] ?? '', row['spending_used'], record.line);
+      const item = this.columns[0] === 'account' ? this.accountOf(row) : this.transferOf(row, record.line);
+      if (!item) continue;
+      const emptyLines = Math.max(0, record.line - this.transactions.waitingRows - this.line);
+      text += '\n'.repeat(emptyLines);
+      this.line += emptyLines;
+      for (const { time = '', ...due } of this.transactions.add(item, record.line)) {
+        this.noteDeadline(due, time);
+        this.spending.addRow(due, this.line, time);
+        text += `${JSON.stringify(due)}\n`;
+        this.line++;
+      }
+    }
+    return text;
+  }
+
+  private noteDeadline({ id = '', pending_id: hold = id, timeout_ms: timeout }: Row, time: string): void {
+    const {
+      line,
+      omissions: { deadlines },
+    } = this;
+    const [start, earlier] = [Number(timeout) > 0 ? calendarMicros(time) : undefined, deadlines.get(hold)];
+    if (start !== undefined) deadlines.set(hold, { expiresAt: start + Number(timeout) * 1000, line, lastLine: line });
+    else if (earlier) earlier.lastLine = line;
+    if (deadlines.size > MAX_DEADLINES)
+      throw new UsageError(`import: the export has more than ${MAX_DEADLINES} open holds; restore a backup instead`);
+  }
+
+  private rowOf({ bytes, line }: InputRecord): Row {
+    const cells = csvFields(bytes.toString('utf8'));
+    if (typeof cells === 'string' || cells.length !== this.columns.length) {
+      const problem = typeof cells === 'string' ? cells : `${cells.length} fields, the header ${this.columns.length}`;
+      throw new UsageError(`import: line ${line} of the export has ${problem}; nothing was done`);
+    }
+    return Object.fromEntries(this.columns.map((name, i) => [name, unescapeFormula(cells[i] ?? '')]));
+  }
+
+  /** Converts a row to an account. Returns undefined for in-transit accounts, because each cluster opens its own. */
+  private accountOf(row: Row): Row | undefined {
+    const { account: name = '' } = row;
+    if (IN_TRANSIT_PATTERN.test(name)) return undefined;
+    const controls = pickNonEmpty({ ...row, closed: row['closed']?.replace(/^false$/i, '') ?? '' }, CONTROL_FIELDS);
+    const hasControls = Object.keys(controls).length > 0;
+    this.omissions.lacksUsage ||= !('locked' in row) && /day|week|month/.test(row['spending_limits'] ?? '');
+    if (this.withControls) return hasControls ? { name, ...pickNonEmpty(row, ['ledger']), ...controls } : undefined;
+    if (hasControls) this.omissions.controls++;
+    return { name, ...pickNonEmpty(row, ACCOUNT_FIELDS) };
+  }
+
+  /** Converts a row to a transfer. Returns undefined if the transfer was refused in the source ledger. */
+  private transferOf(row: Row, line: number): Row | undefined {
+    const { kind, pending_id: hold = '', result = '', time = '' } = row;
+    if (result === '') throw new UsageError(`import: line ${line} of the export has no result; write ok there`);
+    if (result !== 'ok') return undefined;
+    if (time !== '' && time < this.time) {
+      const advice = 'export it again without --newest-first and --by effective';
+      throw new UsageError(`import: line ${line} of the export is older than the line before it; ${advice}`);
+    }
+    this.time = time || this.time;
+    // The copy gets a new timestamp, so only its effective time can keep it on its day.
+    const date = { effective_time: row['effective_time'] || time };
+    if (kind === 'expiry') return { id: expiryId(hold), kind: 'void', pending_id: hold, ...date };
+    // If an adjustment only set a timeout and that timeout no longer applies, the exported row has neither an amount
+    // nor a timeout.
+    if (kind === 'adjust' && !row['amount'] && !row['timeout_ms']) return undefined;
+    const fields = { ...row, ...date, kind: kind === 'reversal' ? 'plain' : (kind ?? '') };
+    return { ...pickNonEmpty(fields, TRANSFER_FIELDS), time };
+  }
+}
+
+function pickNonEmpty(row: Row, names: readonly string[]): Row {
+  return Object.fromEntries(Object.entries(row).filter(([name, text]) => text !== '' && names.includes(name)));
+}
+
+/**
+ * Derives an id for the void that is imported in place of an expiry. An expiry has no id of its own. The derived id
+ * depends only on the hold, so it is the same in every import.
+ */
+function expiryId(hold: string): string {
+  return `expiry-${createHash('sha256').update(hold).digest('hex').slice(0, 32)}`;
+}

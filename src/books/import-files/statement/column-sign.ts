@@ -1,0 +1,49 @@
+/** Detects whether a debit, credit or fee column writes its normal amounts as 5.00 or as -5.00. */
+import { UsageError } from '../../../errors/command-errors';
+
+export const SIGNS = ['plus', 'minus'] as const;
+export type Sign = (typeof SIGNS)[number];
+
+export class ColumnSign {
+  /** The first line with each sign. */
+  private readonly lineBySign = new Map<Sign, number>();
+
+  /** @param sign the value of `--charges` or `--credits` */
+  constructor(
+    private readonly field: 'debit' | 'credit' | 'fee',
+    private sign: Sign | undefined,
+  ) {}
+
+  learn(sign: Sign | undefined, line: number): void {
+    if (sign !== undefined && !this.lineBySign.has(sign)) this.lineBySign.set(sign, line);
+  }
+
+  /** Chooses the sign. Throws a UsageError if it is unclear which amounts are refunds. */
+  decide(): void {
+    if (this.sign !== undefined) return;
+    const minusLine = this.lineBySign.get('minus');
+    const plusLine = this.lineBySign.get('plus');
+    if (this.field === 'credit') {
+      this.sign = 'plus';
+      if (minusLine === undefined || plusLine !== undefined) return;
+      const advice = 'add --credits minus if that money came in, or --credits plus if it was taken back';
+      throw new UsageError(`import: every credit has a minus, as in line ${minusLine}: ${advice}`);
+    }
+    if (minusLine !== undefined && plusLine !== undefined) {
+      const problem = `the ${this.field} has a minus in line ${minusLine} and none in line ${plusLine}`;
+      const netAdvice = this.field === 'fee' ? ', or name the column of the net amount with --map net=COLUMN' : '';
+      throw new UsageError(
+        `import: ${problem}: add --charges minus or plus, the sign of money that was taken${netAdvice}`,
+      );
+    }
+    this.sign = minusLine === undefined ? 'plus' : 'minus';
+  }
+
+  /**
+   * Returns whether an amount with this sign is a refund. A refund moves money the opposite way: in a debit column, for
+   * example, a refund is a credit.
+   */
+  isRefund(isNegative: boolean): boolean {
+    return isNegative !== (this.sign === 'minus');
+  }
+}

@@ -1,0 +1,369 @@
+/** Converts the rows of a statement, whose amounts are relative to the statement's own account, into transfers. */
+import { type Decimal } from 'decimal.js';
+import { type ColumnUse, type HeaderMapping } from '../profiles/column-mapping';
+import { lineId } from '../ids/derived-ids';
+import { MAPPED_COLUMNS } from '../formats/file-header';
+import { type ImportRow, type NamedTransfer } from '../import-row';
+import { type InputRecord } from '../input-records';
+import { readValues } from '../row-columns';
+import { ledgerOf } from '../row-ledger';
+import { entryReferenceOf } from '../sources/bank/bank-table';
+import { RowError } from '../row-values';
+import { type StatementRules, type TableOptions } from '../formats/table-options';
+import { type RowAmounts } from './row-amounts';
+import { isBooked, isInBalance } from './row-status';
+import { type FieldTexts, INTERPRETED_FIELDS, MONEY_FIELDS, NON_REFERENCE_FIELDS } from './statement-fields';
+import { ContentIds } from './statement-ids';
+import { labelOf, type SummaryKind } from './summary-labels';
+import { balanceOfRow, soleFigure, summaryKindOf, type SummaryRow, type TableRow, totalsOfRow } from './summary-rows';
+import { derivedId } from '../../../ledger/commands/derived-id';
+import { formatId, normaliseId } from '../../../ledger/commands/identifiers';
+import { PARTY_LABEL, partyColumn, partyName, REFERENCE_LABEL } from './party';
+
+const MAX_METADATA_BYTES = 1024;
+/**
+ * Maximum number of accounts in a statement. This limits memory use, because the reader keeps a running balance for
+ * each account.
+ */
+const MAX_ACCOUNTS = 200_000;
+
+/** A row with an amount, whether it is imported or not. */
+export interface StatementEntry extends RowAmounts {
+  readonly line: number;
+  /** Account key. Rows with the same key share a running balance. */
+  readonly account: string;
+  readonly ownAccount: string;
+  readonly texts: FieldTexts;
+  readonly balance: Decimal | undefined;
+  /** Whether the balances and totals in the file include this row. */
+  readonly isCounted: boolean;
+  /**
+   * Why the row is not imported. Either the bank has not booked the row, or the user excluded the row by its status or
+   * by another column.
+   */
+  readonly omission: 'unbooked' | 'by-status' | 'by-filter' | undefined;
+}
+
+/** Receives the entries and summary rows of a statement, in order. */
+export interface StatementObserver {
+  entry(entry: StatementEntry): void;
+  summary(summary: SummaryRow): void;
+  /** If true, the pass exists only for this observer, so the reader skips building transfers. */
+  readonly isObserveOnly?: boolean;
+}
+
+export interface StatementReaderOptions {
+  readonly table: TableOptions;
+  readonly rules: StatementRules;
+  readonly ledger: string | undefined;
+  readonly namespace: string | undefined;
+  readonly observer: StatementObserver | undefined;
+  readonly earlier: EarlierMatcher | undefined;
+}
+
+export interface EarlierMatcher {
+  /**
+   * Returns the id under which the row was imported, or undefined if the row was not imported.
+   * @param requiresSameLine whether the line number must match too. This is needed for a file of refused rows, because
+   *   such a file lacks the other identical rows of the original.
+   */
+  idOf(transfer: Partial<NamedTransfer>, line: number, requiresSameLine: boolean): string | undefined;
+}
+
+export class StatementReader {
+  private readonly ids = new ContentIds();
+  private readonly balances = new Map<string, Decimal>();
+  private readonly hasBalances: boolean;
+  private readonly partyColumn: number | undefined;
+  private hasStoredParty = false;
+  private lastLocalTime = 0;
+
+  constructor(
+    private readonly header: HeaderMapping,
+    private readonly options: StatementReaderOptions,
+  ) {
+    this.hasBalances = header.has('balance') || header.has('owed');
+    this.partyColumn = this.hasBalances || options.rules.isBankFile ? undefined : partyColumn(header);
+    if (options.table.isLearning) options.rules.survey.begin(header, options.ledger);
+  }
+
+  /** How the rows so far have used each column. */
+  columnUses(): ColumnUse[] {
+    const party = this.hasStoredParty ? this.header.numberOf(this.partyColumn!) - 1 : -1;
+    return this.header
+      .columnUses()
+      .map((use, i) => (i === party ? { ...use, usedAs: [...use.usedAs, `label ${PARTY_LABEL}`] } : use));
+  }
+
+  /** Reads a line above the header, where some banks put balances and totals. */
+  title(cells: readonly string[], line: number): void {
+    const { rules, table, observer } = this.options;
+    const kind = cells.map(labelOf).find((label) => label !== undefined)?.kind;
+    if (kind === undefined || !['opening', 'closing', 'total-in', 'total-out'].includes(kind)) return;
+    const figure = table.isLearning ? undefined : rules.amounts.number(soleFigure(cells));
+    if (figure === undefined) return;
+    const balance = this.header.has('owed') ? figure.negated() : figure;
+    observer?.summary({ line, kind, account: undefined, balance, totals: { amount: figure }, looksLikePayment: false });
+  }
+
+  /**
+   * Parses a statement row. Returns undefined if the row is not a payment, is excluded, or moves no money. Throws
+   * RowError.
+   */
+  read(record: InputRecord, cells: readonly string[]): ImportRow | undefined {
+    const { header } = this;
+    const { table } = this.options;
+    const entries = header.entriesOf(cells).filter(([, text]) => text.trim() !== '');
+    const texts = new Map(entries.map(([field, text]) => [field, text.trim()]));
+    const row = { cells, texts, isFull: cells.length >= header.width };
+    const kind = summaryKindOf(row, header.has('effective_time') && (table.isLearning || table.dates.hasDates));
+    const isIncluded = header.accepts(cells);
+    if (kind !== undefined) {
+      if (isIncluded || texts.has('row_type')) this.summary(kind, row, record.line);
+      return undefined;
+    }
+    if (isIncluded) header.checkShape(cells);
+    if (table.isLearning) return isIncluded ? this.learn(row, record.line) : undefined;
+    const entry = isIncluded ? this.entryOf(row, record.line) : this.filteredEntry(row, record.line);
+    if (this.options.observer?.isObserveOnly) return undefined;
+    if (!entry || entry.omission || (entry.gross.isZero() && entry.fee.isZero())) return undefined;
+    const uninterpretedEntries = entries.filter(([field]) => !INTERPRETED_FIELDS.has(field));
+    return this.rowOf(record, cells, entry, readValues(MAPPED_COLUMNS, uninterpretedEntries, record.line, table));
+  }
+
+  private learn({ cells, texts }: TableRow, line: number): undefined {
+    const { table, rules, ledger } = this.options;
+    rules.amounts.learn(texts, line);
+    rules.survey.learn(cells, texts, line);
+    for (const field of ['effective_time', 'imported_time']) table.dates.learn(texts.get(field) ?? '', line);
+    table.amounts.noteOwner(line, { account: texts.get('own_account'), ledger: ledger ?? texts.get('currency') });
+  }
+
+  private summary(kind: SummaryKind, row: TableRow, line: number): void {
+    const { table, rules, observer } = this.options;
+    const { texts } = row;
+    if (table.isLearning) {
+      for (const field of [...MONEY_FIELDS, 'balance']) rules.amounts.learnFigure(texts.get(field), line);
+      if (kind === 'balance') rules.survey.learnBalanceRow(row.cells, line);
+      return;
+    }
+    const isBalance = kind === 'opening' || kind === 'closing' || kind === 'balance';
+    const balance = isBalance ? balanceOfRow(row, rules.amounts, rules.directions) : undefined;
+    const totals = totalsOfRow(row, rules.amounts);
+    const account = texts.has('own_account') ? accountKey(texts) : undefined;
+    if (kind === 'opening' && balance && account !== undefined) this.setBalance(account, balance);
+    const hasAmount = Object.values(totals).some((figure) => !figure.isZero());
+    const looksLikePayment = hasAmount && /^\d/.test(texts.get('effective_time') ?? '');
+    const included = this.header.accepts(row.cells) ? texts : undefined;
+    observer?.summary({ line, kind, account, balance, totals, looksLikePayment, texts: included });
+  }
+
+  /**
+   * Parses a row that `--only` or `--skip` excludes, and ignores any errors in the row. If an unreadable row affects
+   * the balance, the balance check will fail.
+   */
+  private filteredEntry(row: TableRow, line: number): StatementEntry | undefined {
+    try {
+      return this.entryOf(row, line, this.header.isExcludedBy('status', row.cells) ? 'by-status' : 'by-filter');
+    } catch (error) {
+      if (error instanceof RowError) return undefined;
+      throw error;
+    }
+  }
+
+  private entryOf({ texts }: TableRow, line: number, filter?: 'by-status' | 'by-filter'): StatementEntry {
+    const { rules, observer } = this.options;
+    const ownAccount = texts.get('own_account');
+    if (ownAccount === undefined) throw new RowError('own_account is missing');
+    if (this.header.has('direction') && !texts.has('direction') && !texts.has('debit') && !texts.has('credit')) {
+      texts = rules.directions.isUserDefined('')
+        ? new Map([...texts, ['direction', '']])
+        : this.requireSignedAmount(texts);
+    }
+    const amounts = rules.amounts.read(texts);
+    const balance = rules.amounts.balance(texts);
+    const account = accountKey(texts);
+    const before = this.balances.get(account);
+    const evidence = { texts, net: amounts.net, balance, before, hasBalances: this.hasBalances };
+    const word = texts.get('status') ?? '';
+    const omission = filter ?? (rules.statuses.meaningOf(word) === 'skip' ? 'by-status' : undefined);
+    const isSelectedByFilter =
+      omission === undefined && this.header.isFiltered('status') && !texts.has('balance_impact');
+    const booked = isSelectedByFilter || isBooked(evidence, rules.statuses);
+    const isCounted = omission
+      ? (isInBalance(evidence) ?? (omission === 'by-filter' && booked === true))
+      : booked !== false;
+    const balanceAfter = balance ?? (isCounted ? before?.plus(amounts.net) : before);
+    if (balanceAfter) this.setBalance(account, balanceAfter);
+    const reason = omission ?? (isCounted ? undefined : 'unbooked');
+    // Copy the amounts field by field, because object spread would make a large import several times slower.
+    const { gross, fee, net, currency } = amounts;
+    const entry: StatementEntry = {
+      gross,
+      fee,
+      net,
+      currency,
+      line,
+      account,
+      ownAccount,
+      texts,
+      balance,
+      isCounted,
+      omission: reason,
+    };
+    observer?.entry(entry);
+    if (booked !== undefined || omission) return entry;
+    const advice = `add --status '${word}=take' or --status '${word}=skip'`;
+    throw new RowError(`the status is ${word}, and no balance shows whether such a row counts; ${advice}`);
+  }
+
+  /**
+   * Handles a row whose direction column is empty. Only a negative or zero amount is then unambiguous, so a positive
+   * amount throws RowError.
+   */
+  private requireSignedAmount(texts: FieldTexts): FieldTexts {
+    if (this.options.rules.amounts.number(texts.get('amount'))?.gt(0) !== true) return texts;
+    throw new RowError('the direction is empty; add --direction =in or --direction =out');
+  }
+
+  private setBalance(account: string, balance: Decimal): void {
+    if (this.balances.size >= MAX_ACCOUNTS && !this.balances.has(account)) {
+      throw new RowError(`the file has balances of more than ${MAX_ACCOUNTS} accounts; split it`);
+    }
+    this.balances.set(account, balance);
+  }
+
+  private rowOf(
+    record: InputRecord,
+    cells: readonly string[],
+    entry: StatementEntry,
+    values: Record<string, unknown>,
+  ): ImportRow {
+    const { header } = this;
+    const { texts, ownAccount, gross } = entry;
+    const line = header.lineIn(cells) ?? record.line;
+    const ledger = this.resolveLedger(values, entry);
+    const payment = movement(gross, ownAccount, texts, 'counter_account');
+    const fee = movement(entry.fee.negated(), ownAccount, texts, 'fee_account');
+    if (values['metadata'] && texts.has('metadata_text'))
+      values['metadata'] = truncateMetadata(values['metadata'] as Buffer);
+    const transfer = Object.assign(
+      values,
+      payment ?? fee,
+      ledger === undefined ? {} : { ledger },
+    ) as unknown as NamedTransfer;
+    const hasBankId = values['id'] !== undefined;
+    const { id, occurrence, key, hasContentId = false } = this.idOf(transfer, entry, cells, line);
+    values['id'] = id;
+    const party = hasContentId && this.partyColumn !== undefined ? partyName(cells[this.partyColumn]) : '';
+    if (party !== '') values['labels'] = { ...transfer.labels, [PARTY_LABEL]: party };
+    this.hasStoredParty ||= party !== '';
+    const reference =
+      hasContentId && this.options.rules.isBankFile && !texts.has('reference')
+        ? partyName(entryReferenceOf(cells))
+        : '';
+    if (reference !== '') values['labels'] = { [REFERENCE_LABEL]: reference };
+    const textCells = (): string[] => header.cellsExcept(NON_REFERENCE_FIELDS, cells);
+    const origin = {
+      ownAccount,
+      textCells,
+      occurrence,
+      hasContentId,
+      hasBankId,
+      contentKey: hasContentId ? key : undefined,
+    };
+    const transaction = texts.get('transaction') ?? '';
+    if (!payment || !fee) return { record, line, transfer, transaction, origin };
+    return { record, line, transfer, fee: feeOf(transfer, fee), transaction: transaction || id, origin };
+  }
+
+  private resolveLedger(values: Record<string, unknown>, { currency }: StatementEntry): string | undefined {
+    const { ledger, rules } = this.options;
+    if (currency !== undefined) values['amountCurrency'] = currency;
+    // A bank file or a column header may name a currency although the ledger code, such as "household", is not a
+    // currency. Ignore the currency in that case.
+    const isCurrency = ledger === undefined || /^[A-Z]{3}$/.test(ledger);
+    if (rules.isBankFile && !isCurrency) delete values['currency'];
+    if (isCurrency && !this.header.isDecided('currency')) values['currency'] = this.header.currency;
+    return ledgerOf(values, ledger);
+  }
+
+  private idOf(
+    transfer: Partial<NamedTransfer>,
+    { texts, ownAccount, gross, balance }: StatementEntry,
+    cells: readonly string[],
+    line: number,
+  ): { readonly id: string; readonly occurrence?: number; readonly key?: string; readonly hasContentId?: boolean } {
+    const { table, rules, namespace, earlier } = this.options;
+    const date = texts.get('effective_time');
+    if (date === undefined && balance === undefined && this.header.has('effective_time') && table.dates.hasDates) {
+      throw new RowError("the row has no date: give it one, or add --skip 'effective_time=' if it is not a payment");
+    }
+    if (transfer.id !== undefined) return { id: transfer.id };
+    if (!rules.isBankFile) {
+      if (namespace === undefined) throw new RowError('id is missing; --derive-ids makes ids');
+      // Use line-based ids if there are no dates, because May's and June's rent would otherwise look identical. Also
+      // use line-based ids for files with transactions, because the rows of a transaction belong together.
+      if (!table.dates.hasDates || !this.header.has('effective_time') || this.header.has('transaction')) {
+        return { id: lineId(namespace, line) };
+      }
+    }
+    if (date !== undefined) this.lastLocalTime = table.dates.localTime(date);
+    const text = texts.get('reference') ?? texts.get('metadata_text') ?? '';
+    const content = {
+      account: ownAccount.normalize('NFC'),
+      localTime: this.lastLocalTime,
+      amount: gross.toFixed(),
+      text,
+    };
+    const { id: contentId, occurrence, key } = this.ids.next(content, this.header.occurrenceIn(cells));
+    const id = earlier?.idOf(transfer, line, this.header.isRefusedRowsFile);
+    return { id: id ?? contentId, occurrence, key, hasContentId: id === undefined };
+  }
+}
+
+function accountKey(texts: FieldTexts): string {
+  const number = texts.get('bank_account');
+  const ownAccount = texts.get('own_account') ?? '';
+  return number === undefined ? ownAccount : `${ownAccount}\n${number}\n${texts.get('currency') ?? ''}`;
+}
+
+type Movement = Required<Pick<NamedTransfer, 'debitAccount' | 'creditAccount' | 'amount'>>;
+
+/**
+ * Returns the accounts and the amount of a transfer, or undefined if the amount is zero.
+ * @param amount the amount that the statement's own account receives
+ */
+function movement(amount: Decimal, ownAccount: string, texts: FieldTexts, field: string): Movement | undefined {
+  if (amount.isZero()) return undefined;
+  const counterAccount = texts.get(field);
+  if (counterAccount === undefined) throw new RowError(`${field} is missing`);
+  const [debitAccount, creditAccount] = amount.isNegative()
+    ? [ownAccount, counterAccount]
+    : [counterAccount, ownAccount];
+  return { debitAccount, creditAccount, amount: amount.abs().toFixed() };
+}
+
+/**
+ * Builds the fee transfer. Its id is derived from the payment's id, so that importing the row again does not charge the
+ * fee twice.
+ */
+export function feeOf(payment: NamedTransfer, fee: Omit<NamedTransfer, 'id'>): NamedTransfer {
+  const { id, ledger, effectiveTime, importedTime } = payment;
+  // The fee is the second transfer of the row's transaction. An invalid id is refused when the row is sent.
+  const feeId = formatId(derivedId(normaliseId(id) ?? { kind: 'text', text: id }, 1));
+  return {
+    ...fee,
+    id: feeId,
+    ...(ledger === undefined ? {} : { ledger }),
+    ...(effectiveTime === undefined ? {} : { effectiveTime }),
+    ...(importedTime === undefined ? {} : { importedTime }),
+  };
+}
+
+/** Truncates UTF-8 text to the metadata limit, at a character boundary. */
+function truncateMetadata(text: Buffer): Buffer {
+  let end = MAX_METADATA_BYTES;
+  while (((text[end] ?? 0) & 0xc0) === 0x80) end--;
+  return text.subarray(0, end);
+}

@@ -1,0 +1,139 @@
+/**
+ * The passes over a statement after the first pass. They determine the statement's columns and row order, and check its
+ * sums.
+ */
+import { join } from 'node:path';
+import { UsageError } from '../../../errors/command-errors';
+import { FileCheck } from '../file-check';
+import { type FilePasses } from '../file-passes';
+import { type ColumnUse, describeUnused } from '../profiles/column-mapping';
+import { type ImportProfile } from '../profiles/import-profile';
+import { RowReader } from '../row-reader';
+import { type ScannedFile } from '../scanned-file';
+import { withReversedRows } from '../sources/reversed-rows';
+import { ValidationErrors } from '../validation-errors';
+import { type SurveyResult } from './column-survey';
+import { type HeldBalances, settleOrder } from './order-tie';
+import { RowOrder } from './row-order';
+import { StatementAudit } from './statement-audit';
+
+interface StatementContext {
+  readonly profile: ImportProfile;
+  /** Directory for temporary files. */
+  readonly folder: string;
+  readonly isRefusedRowsFile: boolean;
+  readonly heldBalances?: HeldBalances;
+}
+
+/** The statement, read and checked in one of the two orders. */
+interface Reading {
+  readonly isReversed: boolean;
+  readonly passes: FilePasses;
+  readonly errors: ValidationErrors;
+  readonly check: FileCheck;
+  readonly audit: StatementAudit;
+}
+
+/** Scans a statement. Throws a UsageError if the meaning of a column is ambiguous. */
+export async function scanStatement(first: FilePasses, context: StatementContext): Promise<ScannedFile> {
+  const { profile } = context;
+  const { table } = first.reader;
+  if (!table?.statement) throw new Error('The file is not a statement.');
+  table.statement.amounts.decide();
+  const survey = table.statement.survey.finish();
+  const { inferredColumns, surveyedColumns } = survey;
+  if (profile.direction && !inferredColumns.has('direction') && !table.mapping.map.has('direction')) {
+    throw new UsageError(
+      'import: it is not clear which column has the words of --direction; add --map direction=COLUMN',
+    );
+  }
+  const { statuses } = table.statement;
+  const { isReversed, passes, errors, check, audit } = await readUnambiguously(survey, (inferred) => {
+    const columns = [...inferred].map(([field, number]) => [field, [`#${number}`]] as const);
+    const resolvedTable = { ...table, mapping: { ...table.mapping, map: new Map([...table.mapping.map, ...columns]) } };
+    const resolved = first.with({ ...first.file, table: resolvedTable });
+    return readInOrder(resolved, new RowOrder(table.dates, statuses), context);
+  });
+  if (check.columnUses.some(({ usedAs }) => usedAs.length === 0)) errors.hint = describeUnused(check.columnUses);
+  const notes = [
+    ...unusedColumnNotes(
+      surveyedColumns.flatMap((number) => check.columnUses[number - 1] ?? []),
+      profile,
+    ),
+    ...(isReversed ? ['the newest row comes first, so the rows are imported from the last to the first'] : []),
+    ...audit.notes,
+  ];
+  const { figures, idleAccounts } = audit;
+  return { passes, skipped: check.skipped, check, errors, notes, figures, idleAccounts };
+}
+
+/**
+ * Reads the statement with the inferred columns, or without a doubtful column of directions if the balances prove that
+ * reading instead. Throws a UsageError for an ambiguity that the balances don't resolve.
+ */
+async function readUnambiguously(
+  { inferredColumns, ambiguities, directionDoubt }: SurveyResult,
+  readWith: (columns: SurveyResult['inferredColumns']) => Promise<Reading>,
+): Promise<Reading> {
+  const doubts = directionDoubt ? [directionDoubt] : [];
+  let reading = await readWith(inferredColumns);
+  if (reading.audit.findUnresolved(doubts))
+    reading = await readWith(new Map([...inferredColumns].filter(([field]) => field !== 'direction')));
+  const unresolved = reading.audit.findUnresolved([...doubts, ...ambiguities]);
+  if (unresolved) throw new UsageError(`import: line ${unresolved.lines[0]}: ${unresolved.message}`);
+  return reading;
+}
+
+/** Returns a warning that names the unused columns. Throws a UsageError instead with `--strict`. */
+function unusedColumnNotes(uses: readonly ColumnUse[], { strict }: ImportProfile): string[] {
+  const unused = uses.find(({ usedAs }) => usedAs.length === 0);
+  if (!unused) return [];
+  const advice = `map each to a field, or confirm that it does not matter, as with --unused '${unused.column}'`;
+  if (strict) throw new UsageError(`import: --strict: ${describeUnused(uses)}; ${advice}`);
+  return [`warning: ${describeUnused(uses)}; ${advice}`];
+}
+
+async function readInOrder(passes: FilePasses, rowOrder: RowOrder, context: StatementContext): Promise<Reading> {
+  const { profile, isRefusedRowsFile, heldBalances } = context;
+  if (isRefusedRowsFile) return read(passes, false, context);
+  if (profile.order !== undefined) return read(passes, profile.order === 'newest-first', context);
+  const reader = new RowReader(passes.reader, { statement: rowOrder });
+  for await (const records of passes.records()) for (const record of records) reader.read(record);
+  // Never reverse a file with transactions: a retried transaction must have its rows in the same order.
+  if (reader.has('transaction')) return read(passes, false, context);
+  const usual = await read(passes, rowOrder.isNewestFirst, context);
+  if (profile['ignore-balances'] === true) return usual;
+  if (rowOrder.isContradicted) {
+    // In the order of the dates, the mismatches show that the sign is wrong.
+    if (!usual.audit.addsUp) return read(passes, !usual.isReversed, context);
+    if (!usual.audit.hasStatedBalances) throw contradictedOrderError(usual);
+  }
+  if (!rowOrder.isTied) return usual;
+  return settleOrder(usual, await read(passes, !usual.isReversed, context), heldBalances);
+}
+
+function contradictedOrderError({ isReversed, check }: Reading): UsageError {
+  const order = isReversed ? 'newest' : 'oldest';
+  const balance = check.columnUses.find(({ usedAs }) => usedAs.includes('balance'))?.column;
+  const signAdvice =
+    balance === undefined
+      ? '--map balance=COLUMN if the column has what you own'
+      : `--map owed=COLUMN if column ${balance} has what you owe`;
+  return new UsageError(
+    `import: the balances add up only if the ${order} row comes first, but the dates say the opposite: add ${signAdvice}, ` +
+      `--map debit=COLUMN --charges plus if amounts without a minus went out, or --order ${order}-first if the dates are out of order`,
+  );
+}
+
+async function read(inFileOrder: FilePasses, isReversed: boolean, context: StatementContext): Promise<Reading> {
+  const { profile, folder, isRefusedRowsFile } = context;
+  const passes = isReversed
+    ? inFileOrder.with(await withReversedRows(inFileOrder.file, inFileOrder.records(), join(folder, 'reversed')))
+    : inFileOrder;
+  const errors = new ValidationErrors();
+  const check = new FileCheck(passes.reader, errors);
+  const audit = new StatementAudit(errors, profile['ignore-balances'] !== true && !isRefusedRowsFile);
+  await check.read(passes.records(), false, audit);
+  audit.finish();
+  return { isReversed, passes, errors, check, audit };
+}

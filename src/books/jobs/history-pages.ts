@@ -1,0 +1,70 @@
+/**
+ * Reads the history for a job. Failed queries are retried here, because the job's caller cannot repeat a single query.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { readTransferPage } from '../../service/history/history-answers';
+import { NodeError } from '../../errors/node-error';
+import { DEFAULT_LIMITS } from '../../group/limits';
+import { type Consistency } from '../../group/node-port';
+import { type PastTransfer } from '../../partitions/history';
+import { type Ledger } from '../../partitions/ledger';
+import { checkTransferQuery, type TransferListRequest } from '../../service/history/history-queries';
+import { type JobContext } from './job';
+
+const TEMPORARY_REASONS: ReadonlySet<string> = new Set(['PROJECTION_BEHIND', 'HISTORY_BUSY']);
+const RETRY_PAUSE_MS = 200;
+const MAX_RETRY_DURATION_MS = 60_000;
+
+const NO_FILTER = {
+  account: '',
+  side: '',
+  ids: [],
+  ledger: '',
+  kinds: [],
+  results: [],
+  codes: [],
+  minAmount: '',
+  maxAmount: '',
+  newestFirst: false,
+  fromOffset: undefined,
+  toOffset: undefined,
+  fromTime: undefined,
+  toTime: undefined,
+  pageSize: DEFAULT_LIMITS.pageItems,
+};
+
+export type PageFilter = Partial<
+  Pick<TransferListRequest, 'fromTime' | 'toTime' | 'labels' | 'newestFirst' | 'pageSize' | 'reconciled' | 'labelsAt'>
+>;
+
+/** Repeats a query while the projection is behind or busy. */
+export async function withRetries<T>({ signal, access }: JobContext, query: () => Promise<T>): Promise<T> {
+  const deadline = performance.now() + MAX_RETRY_DURATION_MS;
+  for (;;) {
+    signal.throwIfAborted();
+    access.revalidate();
+    try {
+      return await query();
+    } catch (error) {
+      const isTemporary = error instanceof NodeError && TEMPORARY_REASONS.has(error.reason);
+      if (!isTemporary || performance.now() > deadline) throw error;
+    }
+    await sleep(RETRY_PAUSE_MS);
+  }
+}
+
+/** Yields the successful transfers page by page, ordered by effective time. All pages reflect the same ledger state. */
+export async function* transferPages(
+  ledger: Ledger,
+  filter: PageFilter & ({ account: string } | { ledger: string }),
+  consistency: Consistency,
+  context: JobContext,
+): AsyncGenerator<readonly PastTransfer[]> {
+  let pageToken = '';
+  do {
+    const query = checkTransferQuery(ledger, { ...NO_FILTER, ...filter, by: 'effective', pageToken }, DEFAULT_LIMITS);
+    const page = await withRetries(context, () => readTransferPage(ledger, query, () => consistency, context));
+    yield page.answer.transfers;
+    pageToken = page.nextPageToken;
+  } while (pageToken !== '');
+}
