@@ -10,7 +10,7 @@
 import { z } from 'zod';
 import { OUTCOME_ROW_BYTES } from '../ledger/records/outcome-row';
 import { type SeenOffset } from '../ledger/codecs/seen-offsets';
-import { readExpandedRows } from '../group/storage/plain-outcomes';
+import { readExpandedRows } from '../group/storage/derivable-outcomes';
 import { type StoredEntry } from '../group/storage/stored-entries';
 import { type BatchHeader, readHeader, verifyBatch } from '../log/batch';
 import { boundaryAfter, continuityViolation } from '../log/continuity';

@@ -42,8 +42,8 @@ class RecentSteps {
     if (outcome.replayed) return;
     if (command.kind === 'lock_rows') this.hasLocks = command.keys.length > 0;
     if ((committedRound(command, outcome)?.time ?? 0) >= this.limit) this.undecided.set(offset, { time });
-    // No decision follows a start that was refused, and a plain transfer has the time of its start.
-    if (command.kind !== 'start_crossing' || command.isPlain || outcome.result !== ResultCode.TRANSFER_UNDER_WAY)
+    // No decision follows a start that was refused, and a three-step transfer has the time of its start.
+    if (command.kind !== 'start_crossing' || command.isThreeStep || outcome.result !== ResultCode.TRANSFER_UNDER_WAY)
       return;
     const { multiPayer } = command;
     this.undecided.set(offset, { time, proposal: multiPayer?.proposal });

@@ -13,7 +13,7 @@ import { type MetadataCommand, isMetadataCommand } from './metadata/metadata-rul
 import { ClaimRules } from './participant/claim-rules';
 import { DeliveryRules } from './participant/delivery-rules';
 import { ExpirySteps } from './participant/expiry-steps';
-import { PlainTransferSteps } from './participant/plain-transfer-steps';
+import { ThreeStepTransfers } from './participant/three-step-transfers';
 import { commitRound, lockRows } from './participant/round-rules';
 import { SideRules } from './participant/side-rules';
 import { type ApplyContext } from './rules/apply-context';
@@ -29,7 +29,7 @@ export class RuleSet {
   readonly legacy: LegacyRules;
   readonly gate: Gate;
   readonly claims: ClaimRules;
-  readonly plainSteps: PlainTransferSteps;
+  readonly threeStepTransfers: ThreeStepTransfers;
   readonly expirySteps: ExpirySteps;
   readonly deliveries: DeliveryRules;
 
@@ -43,7 +43,7 @@ export class RuleSet {
     this.legacy = new LegacyRules(tables);
     this.gate = new Gate(tables, new InFlightReader(tables));
     this.claims = new ClaimRules(tables, transfers);
-    this.plainSteps = new PlainTransferSteps(tables, posting, side, this.gate);
+    this.threeStepTransfers = new ThreeStepTransfers(tables, posting, side, this.gate);
     this.expirySteps = new ExpirySteps(tables, transfers.holds, this.gate);
     this.deliveries = new DeliveryRules(tables, side, (command) => !isMetadataCommand(command) && this.apply(command));
   }
@@ -65,11 +65,11 @@ export class RuleSet {
 
   /** Like `apply`, for a step whose transfer is still encoded. */
   applyStep(step: EncodedStep): boolean {
-    const { context, plainSteps } = this;
-    if (this.isCurrent && step.kind === 'start_crossing' && step.isPlain === true)
-      return plainSteps.start(step, context);
+    const { context, threeStepTransfers } = this;
+    if (this.isCurrent && step.kind === 'start_crossing' && step.isThreeStep === true)
+      return threeStepTransfers.start(step, context);
     if (this.isCurrent && step.kind === 'reserve_crossing' && step.time !== undefined)
-      return plainSteps.reserve(step, step.time, context);
+      return threeStepTransfers.reserve(step, step.time, context);
     return this.legacy.crossTransfers.apply(step, context);
   }
 }
@@ -116,8 +116,10 @@ const RULES: { readonly [C in Exclude<Command, MetadataCommand> as C['kind']]: R
   apply_round: (command, { deliveries }, context) => deliveries.begin(command, context),
   decide_crossing: (command, rules, context) => {
     const open = rules.tables.crossTransfers.openAt(command.start);
-    const isPlain = open !== undefined && open.kind !== 'expiry' && followsCurrentRules(rules.tables, open);
-    return isPlain ? rules.plainSteps.decide(open, command.result, context) : legacyStep(command, rules, context);
+    const isThreeStep = open !== undefined && open.kind !== 'expiry' && followsCurrentRules(rules.tables, open);
+    return isThreeStep
+      ? rules.threeStepTransfers.decide(open, command.result, context)
+      : legacyStep(command, rules, context);
   },
   resolve_crossing: (command, rules, context) =>
     rules.isCurrent && command.transfer === undefined

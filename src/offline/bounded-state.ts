@@ -4,7 +4,7 @@ import { removeUnusedChecksums } from '../row-store/block-checksums';
 import { IdStore, type IdStoreOptions } from '../row-store/id-store';
 import { WantedIds } from '../row-store/wanted-ids';
 import { IdCollector } from '../ledger/id-collector';
-import { chunksOf } from '../group/storage/plain-outcomes';
+import { chunksOf } from '../group/storage/derivable-outcomes';
 import { BatchKind } from '../log/batch';
 import type { FileSystem } from '../platform/files';
 import { collectGarbage } from '../platform/tuning/collect-garbage';

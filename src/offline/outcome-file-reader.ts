@@ -1,5 +1,5 @@
 import { type FileSystem, type RandomAccessFile, undefinedIfMissing } from '../platform/files';
-import { readExpandedRows } from '../group/storage/plain-outcomes';
+import { readExpandedRows } from '../group/storage/derivable-outcomes';
 import { readHeader } from '../log/batch';
 import { OUTCOMES_SUFFIX } from '../log/segment-files';
 import { OUTCOME_ROW_BYTES } from '../ledger/records/outcome-row';

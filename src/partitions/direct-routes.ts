@@ -9,7 +9,7 @@ import { decodeTransfer } from '../ledger/codecs/transfer-codec';
 import { type AccountFields, IdKind, TransferFields } from '../ledger/codecs/transfer-fields';
 import { WireReader, WireWriter } from '../ledger/codecs/wire';
 import { word } from '../ledger/codecs/words';
-import { isPlainTransfer } from '../ledger/participant/plain-transfer-steps';
+import { isThreeStepTransfer } from '../ledger/participant/three-step-transfers';
 import { partitionOfEncodedName, type Placement } from '../placement/account-placement';
 import { type WantedId } from './id-claims';
 import { HOME_PARTITION_BYTE_AT } from '../ledger/commands/id-placement';
@@ -128,7 +128,7 @@ export class DirectRoutes {
 }
 
 function isSimple(fields: TransferFields): boolean {
-  return fields.id.kind === IdKind.UUID && isPlainTransfer(fields);
+  return fields.id.kind === IdKind.UUID && isThreeStepTransfer(fields);
 }
 
 function crossTransferOf(fields: TransferFields, index: number): DirectCrossTransfer {

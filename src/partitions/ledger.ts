@@ -27,7 +27,7 @@ import { type WriteWindow } from './write-window';
 
 /**
  * The number of requests that a node has routed, by the way they were decided: by one partition, by one partition after
- * a claim of an id, as a plain transfer between two partitions, or by the coordinator.
+ * a claim of an id, as a three-step transfer between two partitions, or by the coordinator.
  */
 export type PathCounts = Record<'local' | 'claimed' | 'plain' | 'coordinated', number>;
 

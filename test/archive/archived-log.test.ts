@@ -8,7 +8,7 @@ import { withOutcomes } from '../../src/archive/log-object';
 import { type ArchiveLocation, describeLocation, parseArchiveUrl } from '../../src/archive/store/archive-url';
 import { LIST_PAGE_SIZE } from '../../src/archive/store/object-store';
 import { Keyring } from '../../src/discovery/keyring';
-import { rowsToStore } from '../../src/group/storage/plain-outcomes';
+import { rowsToStore } from '../../src/group/storage/derivable-outcomes';
 import { INITIAL_BOUNDARY } from '../../src/log/continuity';
 import { RandomHistory } from '../projection/random-history';
 import { MemoryStore } from './memory-store';

@@ -75,7 +75,13 @@ async function pay(from: number, n: number): Promise<ResultCode> {
     async () => {
       const leader = [...drivers.keys()].find((name) => leads(name, from));
       if (leader === undefined) return undefined;
-      const begun = await write(leader, from, { kind: 'start_crossing', transfer: payment, from, to, isPlain: true });
+      const begun = await write(leader, from, {
+        kind: 'start_crossing',
+        transfer: payment,
+        from,
+        to,
+        isThreeStep: true,
+      });
       const answer = await drivers.get(leader)?.[from]?.complete(begun, TIMEOUT_MS);
       const [row] = decodeRows(answer?.outcomes ?? Buffer.alloc(0));
       return row === undefined || row.result >= ResultCode.TRANSFER_UNDER_WAY ? undefined : row;

@@ -82,12 +82,12 @@ describe('the rules themselves', () => {
     expect(partitions.groups.map(({ reader }) => reader.account(RESERVED))).toEqual(new Array(4).fill(undefined));
   });
 
-  test('refuse to open a reserved name for the payee of a plain transfer', async () => {
+  test('refuse to open a reserved name for the payee of a three-step transfer', async () => {
     await start();
     await partitions.submit(openAccount('m', { ledger: 'SEK' }));
     const transfer = pay('x', 'm', RESERVED, '1', 'SEK') as TransferCommand;
     expect(
-      await write(0, 'records', [{ kind: 'start_crossing', transfer, from: 0, to: 1, isPlain: true }]),
+      await write(0, 'records', [{ kind: 'start_crossing', transfer, from: 0, to: 1, isThreeStep: true }]),
     ).not.toContain('ok');
     expect(partitions.groups[1]!.reader.account(RESERVED)).toBeUndefined();
   });

@@ -81,7 +81,7 @@ test("a hold can be posted while its creation is on the way to the payee's parti
   expect([await posted, await partitions.balances('a', 'c')]).toEqual([['ok'], ['9800/300/0', '10200/0/300']]);
 });
 
-test("the token of a repeated plain transfer covers the payee's partition", async () => {
+test("the token of a repeated three-step transfer covers the payee's partition", async () => {
   const submit = async () => {
     const { outcomes, token } = await partitions.ledger.submit([pay('x', 'd', 'c')], {
       subject: '',
@@ -95,7 +95,7 @@ test("the token of a repeated plain transfer covers the payee's partition", asyn
   expect(again.index).toBeGreaterThanOrEqual(first.index!);
 });
 
-test("a repeated plain transfer is not acknowledged before its round has reached the payee's partition", async () => {
+test("a repeated three-step transfer is not acknowledged before its round has reached the payee's partition", async () => {
   const commit = partitions.holdBack(0, 'commit_round');
   const locking = partitions.results(...linked(uuidForPartition(1), pay(uuidForPartition(1), 'd', 'b')));
   await commit.arrived;

@@ -29,7 +29,7 @@ async function decide(...commands: Command[]): Promise<string[]> {
   return decodeRows(outcomes).map(nameOf);
 }
 
-test('a retry joins its plain transfer in flight without a round', async () => {
+test('a retry joins its three-step transfer in flight without a round', async () => {
   const payment = pay(uuidForPartition(1), 'd', 'c');
   const credit = partitions.holdBack(2, 'reserve_crossing');
   const first = partitions.results(payment);
@@ -40,7 +40,7 @@ test('a retry joins its plain transfer in flight without a round', async () => {
   expect([await first, decodeRows(outcomes).map(nameOf)]).toEqual([['ok'], ['transfer_under_way again']]);
 });
 
-test('a close waits for the plain transfers in flight', async () => {
+test('a close waits for the three-step transfers in flight', async () => {
   const credit = partitions.holdBack(2, 'reserve_crossing');
   const paid = partitions.results(pay(uuidForPartition(1), 'd', 'c'));
   await credit.arrived;

@@ -3,7 +3,7 @@ import { CopyRows } from '../../src/projection/rows/copy-rows';
 import { type Quantity } from '../../src/projection/rows/exact-sum';
 import { CachedAccount } from '../../src/projection/rows/cached-account';
 import { writeNumeric } from '../../src/projection/rows/numeric-wire';
-import { PlainTransferRows } from '../../src/projection/rows/plain-transfer-rows';
+import { RowsWithoutHolds } from '../../src/projection/rows/rows-without-holds';
 import { check } from '../ledger/random-runs';
 
 const FILE = 'projection/copy-rows.test.ts';
@@ -99,7 +99,7 @@ describe('rows of usual transfers', () => {
         (pair, four, amount, scale, tag, data) => {
           const payer = accountOf(pair[0], scale, four[0], four[1]);
           const payee = accountOf(pair[1], scale, four[2], four[3]);
-          const fast = new PlainTransferRows(data !== undefined);
+          const fast = new RowsWithoutHolds(data !== undefined);
           const slow = new CopyRows(data === undefined ? FIELDS : FIELDS + 1);
           for (let i = 0; i < 3; i++) {
             fast.add({ source, at: 7, amount, code: tag, userData: data ?? 0 }, place, payer, payee);

@@ -1,5 +1,5 @@
 /** Calls the handlers of the gRPC API directly, without a socket or a real timer. */
-import { SendGroup } from '../../src/api/grpc/groups/send-group';
+import { SendCombiner } from '../../src/api/grpc/combined-calls/send-combiner';
 import { GrpcApi, requireDecoded } from '../../src/api/grpc/grpc-api';
 import { unaryLedgerMethods } from '../../src/api/grpc/ledger-service';
 import { NodeError } from '../../src/errors/node-error';
@@ -44,7 +44,7 @@ export function apiOf(ledger: Ledger, defer: (task: () => void) => void): GrpcAp
 
 /** Handles sends as one group of a BatchCalls message. A send that takes longer than the others gets a promise. */
 export function sendTogether(ledger: Ledger, requests: readonly object[]): Promise<Answer[]> {
-  const [group, access] = [new SendGroup(apiOf(ledger, setImmediate)), fullAccess()];
+  const [group, access] = [new SendCombiner(apiOf(ledger, setImmediate)), fullAccess()];
   const sends = requests.map((request) => group.decode(CLIENT.Send.requestSerialize(request), access)!);
   const budget = { stepMs: 60_000, graceMs: Infinity };
   return group.handle(sends, { caller: ANONYMOUS, access, quotaOwner: '', budget, receivedAt: performance.now() });

@@ -2,7 +2,7 @@
 import { EventEmitter } from 'node:events';
 import { Metadata } from '@grpc/grpc-js';
 import { type GrpcApi } from '../../src/api/grpc/grpc-api';
-import { submitBatches, withPlainBatches } from '../../src/api/grpc/streams/submit-batches';
+import { submitBatches, withTranscodedBatches } from '../../src/api/grpc/streams/submit-batches';
 import { PACKED_ROW_BYTES, writePackedRow } from '../../src/ledger/codecs/packed-rows';
 import { TransferFlag } from '../../src/ledger/codecs/transfer-fields';
 import { parseUuid } from '../../src/ledger/commands/identifiers';
@@ -14,7 +14,7 @@ import { type CallContext } from '../../src/service/call-context';
 import { type Answer } from '../support/service-calls';
 
 const CLIENT = clientDefinition('ledger.v1.Ledger').SubmitBatches;
-const SERVER = withPlainBatches(serverDefinition('ledger.v1.Ledger'))['SubmitBatches']!;
+const SERVER = withTranscodedBatches(serverDefinition('ledger.v1.Ledger'))['SubmitBatches']!;
 const ROW_FIELDS = /^(id|(debit|credit)_account|amount|user_data|code|kind|balancing)$/;
 
 /** Resolves to an answer like that of CreateTransfers, also for packed rows. */

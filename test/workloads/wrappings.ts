@@ -1,7 +1,7 @@
 /** The ways to make one request. None of them may change its decision. */
-import { FailedCall, type GroupHandler } from '../../src/api/grpc/groups/call-group';
-import { SendGroup } from '../../src/api/grpc/groups/send-group';
-import { TransferGroup } from '../../src/api/grpc/groups/transfer-group';
+import { FailedCall, type CallCombiner } from '../../src/api/grpc/combined-calls/call-combiner';
+import { SendCombiner } from '../../src/api/grpc/combined-calls/send-combiner';
+import { TransferCombiner } from '../../src/api/grpc/combined-calls/transfer-combiner';
 import { clientDefinition, serverDefinition } from '../../src/proto/load';
 import { type Access } from '../../src/security/access';
 import { hasId } from '../partitions/races/kinds';
@@ -63,7 +63,8 @@ function amongNeighbours({ method, request }: Call, key: string): object[] {
 /** Handles the call behind another one, as BatchCalls does. */
 async function inGroup(call: Call, attempt: Attempt): Promise<string> {
   const [{ method }, { stage, access, key }] = [call, attempt];
-  const group: GroupHandler<any, any> = method === 'Send' ? new SendGroup(stage.api) : new TransferGroup(stage.api);
+  const group: CallCombiner<any, any> =
+    method === 'Send' ? new SendCombiner(stage.api) : new TransferCombiner(stage.api);
   const [from, to] = Object.values(BYSTANDERS[0]!).map((account) => [{ account }]);
   const neighbour = method === 'Send' ? { id: key, amount: '1', from, to } : { transfers: [NEIGHBOURS[method]!(key)] };
   const messages = [neighbour, call.request].map((request) => CLIENT[method]!.requestSerialize(request));

@@ -2,7 +2,7 @@
  * `ledger.v1.Ledger.BatchCalls`: many unary calls on one stream, without the cost of an HTTP/2 stream for each. Each
  * call runs its method's handler and has its own permissions, quotas, deadline and result. Results are sent as soon as
  * they are ready, so a slow call does not delay the others. Only writes wait for earlier ones, to reach the log in
- * order. Consecutive similar calls may be handled together as a group; see groups/call-group.ts.
+ * order. Consecutive similar calls may be handled together; see combined-calls/call-combiner.ts.
  */
 import { type ServerDuplexStream } from '@grpc/grpc-js';
 import { isOverloaded, tooLateError } from '../../errors/node-error';
@@ -25,7 +25,12 @@ import { type Lease, SMALL_MESSAGE_BYTES } from '../../service/limits/lease';
 import { truncateEcho } from '../../service/text/echoed-text';
 import { type Turn } from '../../service/write-queue';
 import { ledgerLanes } from './write-lanes';
-import { FailedCall, type GroupHandler, MAX_GROUP_CALLS, MAX_GROUPED_REQUEST_BYTES } from './groups/call-group';
+import {
+  FailedCall,
+  type CallCombiner,
+  MAX_COMBINED_CALLS,
+  MAX_COMBINED_REQUEST_BYTES,
+} from './combined-calls/call-combiner';
 import { DuplexSession } from './calls/duplex-session';
 import { heapBytesOf } from './calls/request-reader';
 import { type ArrivedCall, RETRY_WAIT_MS, RetryOrder } from './calls/retry-order';
@@ -81,8 +86,8 @@ interface ActiveCall {
    * memory.
    */
   request: unknown;
-  /** Whether the method's group handler has decoded the request. */
-  readonly isDecodedByGroupHandler: boolean;
+  /** Whether the method's combiner has decoded the request. */
+  readonly isDecodedByCombiner: boolean;
   readonly lease: Lease | undefined;
 }
 
@@ -156,11 +161,12 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
   private startCalls(calls: readonly ArrivedCall[], keepsPlaces = true): void {
     const sharedContext = this.api.contextOf(this.call, this.api.stepBudget(this.call));
     const now = this.api.time.now();
-    // Calls that are local to different partitions cannot affect each other, so their groups are open at the same time.
-    const groups = new Map<number | undefined, ActiveCall[]>();
-    const runGroups = (): void => {
-      for (const group of groups.values()) void this.runCalls(group, sharedContext);
-      groups.clear();
+    // Calls that are local to different partitions cannot affect each other, so their combinations are open at the same
+    // time.
+    const combinations = new Map<number | undefined, ActiveCall[]>();
+    const runCombinations = (): void => {
+      for (const combination of combinations.values()) void this.runCalls(combination, sharedContext);
+      combinations.clear();
     };
     let isBehindRefusal = false;
     let cheapRefusals = 0;
@@ -177,15 +183,15 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
       }
       const activeCall = this.open(arrived, sharedContext.access);
       if (activeCall === undefined) continue;
-      const partition = this.groupHandlerOf(activeCall.method)?.partitionOf?.(activeCall.request);
-      const group = groups.get(partition);
-      if (group && this.canJoinGroup(group, activeCall)) group.push(activeCall);
+      const partition = this.combinerOf(activeCall.method)?.partitionOf?.(activeCall.request);
+      const combination = combinations.get(partition);
+      if (combination && this.canCombine(combination, activeCall)) combination.push(activeCall);
       else {
-        if (group || partition === undefined || groups.has(undefined)) runGroups();
-        groups.set(partition, [activeCall]);
+        if (combination || partition === undefined || combinations.has(undefined)) runCombinations();
+        combinations.set(partition, [activeCall]);
       }
     }
-    runGroups();
+    runCombinations();
     if (cheapRefusals > 0 && cheapRefusals === calls.length) this.api.intake.noteRefusal();
   }
 
@@ -282,10 +288,10 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
     try {
       if (!method) throw notBatchableError(path);
       lease = this.lease?.openCall(isRateCounted);
-      const groupRequest = mayBeGrouped(call) ? this.groupHandlerOf(method)?.decode?.(call.request, access) : undefined;
-      const request = groupRequest ?? method.decode(call.request);
+      const combinedRequest = mayBeCombined(call) ? this.combinerOf(method)?.decode?.(call.request, access) : undefined;
+      const request = combinedRequest ?? method.decode(call.request);
       lease?.claim(call.request.length + heapBytesOf(request));
-      return { arrived, call, method, request, isDecodedByGroupHandler: groupRequest !== undefined, lease };
+      return { arrived, call, method, request, isDecodedByCombiner: combinedRequest !== undefined, lease };
     } catch (error) {
       lease?.close();
       this.addFailure(call, error, method?.shortName ?? 'BatchCalls');
@@ -293,14 +299,14 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
     }
   }
 
-  private canJoinGroup(group: readonly ActiveCall[], next: ActiveCall): boolean {
-    const first = group[0]!;
-    if (next.method !== first.method || group.length === MAX_GROUP_CALLS) return false;
-    const handler = this.groupHandlerOf(first.method);
+  private canCombine(combination: readonly ActiveCall[], next: ActiveCall): boolean {
+    const first = combination[0]!;
+    if (next.method !== first.method || combination.length === MAX_COMBINED_CALLS) return false;
+    const handler = this.combinerOf(first.method);
     return (
       handler !== undefined &&
-      isGroupable(first) &&
-      isGroupable(next) &&
+      isCombinable(first) &&
+      isCombinable(next) &&
       canShareDeadline(
         first.call.timeout_ms + (first.arrived.arrivedAt - next.arrived.arrivedAt),
         next.call.timeout_ms,
@@ -309,11 +315,11 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
     );
   }
 
-  private groupHandlerOf({ shortName }: BatchedMethod): GroupHandler<unknown, unknown> | undefined {
-    return this.api.groupHandlers.get(shortName);
+  private combinerOf({ shortName }: BatchedMethod): CallCombiner<unknown, unknown> | undefined {
+    return this.api.combiners.get(shortName);
   }
 
-  /** Runs a single call or a group, and queues the results. Never rejects. */
+  /** Runs a single call or a combination, and queues the results. Never rejects. */
   private async runCalls(calls: readonly ActiveCall[], sharedContext: CallContext): Promise<void> {
     const first = calls[0]!;
     let responses: readonly unknown[];
@@ -327,13 +333,13 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
     const turn = this.turnOf(first);
     this.runningCallCount += calls.length;
     try {
-      const isAlone = calls.length === 1 && !first.isDecodedByGroupHandler;
-      // The responses of grouped calls are small, so only a single call is charged for its response.
+      const isAlone = calls.length === 1 && !first.isDecodedByCombiner;
+      // The responses of combined calls are small, so only a single call is charged for its response.
       if (isAlone && first.lease) memory = new CallMemory(first.lease, first.method.isUnaryRead);
       budget = callBudget(this.api.time, allowed, timeline, memory);
       const context = this.contextOf(first.method, budget, sharedContext, turn);
       ({ access } = context);
-      responses = isAlone ? [await this.handleAlone(first, context)] : await this.handleGroup(calls, context);
+      responses = isAlone ? [await this.handleAlone(first, context)] : await this.handleCombined(calls, context);
     } catch (error) {
       responses = calls.map(() => new FailedCall(error));
     }
@@ -350,7 +356,7 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
     memory?.close();
   }
 
-  /** Returns the turn of a write. The calls of a group have the same lanes. */
+  /** Returns the turn of a write. The calls of a combination have the same lanes. */
   private turnOf({ method, request }: ActiveCall): Turn | undefined {
     if (method.isUnaryRead || request instanceof MalformedRequest) return undefined;
     if (method.shortName === 'Produce') return this.takeTurn(() => new Set([(request as ProduceRequest).stream]));
@@ -396,8 +402,8 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
     );
   }
 
-  private handleGroup(calls: readonly ActiveCall[], context: CallContext): Promise<readonly unknown[]> {
-    return this.groupHandlerOf(calls[0]!.method)!.handle(calls.map(takeRequest), context);
+  private handleCombined(calls: readonly ActiveCall[], context: CallContext): Promise<readonly unknown[]> {
+    return this.combinerOf(calls[0]!.method)!.handle(calls.map(takeRequest), context);
   }
 
   private handleAlone(activeCall: ActiveCall, context: CallContext): unknown {
@@ -462,12 +468,12 @@ function takeRequest(activeCall: ActiveCall): unknown {
   return request;
 }
 
-function mayBeGrouped({ traceparent, request }: BatchedCall): boolean {
-  return traceparent === '' && request.length <= MAX_GROUPED_REQUEST_BYTES;
+function mayBeCombined({ traceparent, request }: BatchedCall): boolean {
+  return traceparent === '' && request.length <= MAX_COMBINED_REQUEST_BYTES;
 }
 
-function isGroupable({ call, request }: ActiveCall): boolean {
-  return mayBeGrouped(call) && !(request instanceof MalformedRequest);
+function isCombinable({ call, request }: ActiveCall): boolean {
+  return mayBeCombined(call) && !(request instanceof MalformedRequest);
 }
 
 function waitingBytesOf({ call }: ArrivedCall): number {

@@ -15,9 +15,9 @@ import { portOfAccount, readAt } from '../../service/ledger/reads';
 import { sagasOf } from '../../service/ledger/sagas';
 import { checkCount, submitItems } from '../../service/ledger/submit-items';
 import { type TransferBatch, transferBatch } from '../../service/ledger/transfer-batch';
-import { balanceGroup } from './groups/balance-group';
-import { SendGroup } from './groups/send-group';
-import { TransferGroup } from './groups/transfer-group';
+import { balanceCombiner } from './combined-calls/balance-combiner';
+import { SendCombiner } from './combined-calls/send-combiner';
+import { TransferCombiner } from './combined-calls/transfer-combiner';
 import { batchCalls } from './batch-calls';
 import { type GrpcApi, type UnaryHandlers } from './grpc-api';
 import { dryRunToWire } from './dry-run-codec';
@@ -44,9 +44,9 @@ import { accountUpdateItems } from '../../service/ledger/account-updates';
 import { remainingWorkMs } from '../../service/deadline';
 
 export function ledgerService(api: GrpcApi): UntypedServiceImplementation {
-  api.groupHandlers.set('CreateTransfers', new TransferGroup(api));
-  api.groupHandlers.set('Send', new SendGroup(api));
-  api.groupHandlers.set('GetBalance', balanceGroup(api.node.ledger));
+  api.combiners.set('CreateTransfers', new TransferCombiner(api));
+  api.combiners.set('Send', new SendCombiner(api));
+  api.combiners.set('GetBalance', balanceCombiner(api.node.ledger));
   return {
     ...unaryLedgerMethods(api),
     DryRunStream: dryRunStream(api),

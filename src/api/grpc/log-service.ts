@@ -7,23 +7,23 @@ import { type Budget, remainingTimeoutMs, remainingWorkMs, withTimeout } from '.
 import { invalid } from '../../service/errors';
 import { catchUp } from '../../service/ledger/reads';
 import { offsetOutOfRange } from '../../service/streams/log-range';
-import { FailedCall } from './groups/call-group';
+import { FailedCall } from './combined-calls/call-combiner';
 import { consumeStream } from './streams/consume-stream';
 import { type GrpcApi, type UnaryHandlers } from './grpc-api';
 import { joinConsumer } from './streams/join-consumer';
-import { ProduceGroup } from './groups/produce-group';
+import { ProduceCombiner } from './combined-calls/produce-combiner';
 import { produceStream } from './streams/produce-stream';
 import { offsetOf, recordToWire } from './record-codec';
 import { streamCalls } from './stream-calls';
 import { webhookCalls } from './webhook-calls';
 
 export function logService(api: GrpcApi): UntypedServiceImplementation {
-  const produceGroup = new ProduceGroup(api);
-  api.groupHandlers.set('Produce', produceGroup);
+  const produceCombiner = new ProduceCombiner(api);
+  api.combiners.set('Produce', produceCombiner);
   return {
     ...api.unaryMethods({
       async Produce(request, context) {
-        const [response] = await produceGroup.handle([request], context);
+        const [response] = await produceCombiner.handle([request], context);
         if (response instanceof FailedCall) throw response.error;
         return response!;
       },

@@ -20,7 +20,7 @@ import { eventsService } from './events-service';
 import { GrpcApi } from './grpc-api';
 import { withDryRunsAsBytes } from './dry-run-codec';
 import { Health } from './health';
-import { withPlainBatches } from './streams/submit-batches';
+import { withTranscodedBatches } from './streams/submit-batches';
 import { ledgerService } from './ledger-service';
 import { logService } from './log-service';
 import { addReflection } from './reflection';
@@ -76,7 +76,7 @@ export function createGrpcServer(node: Backend, options: GrpcServerOptions): Grp
   const { server } = services;
   const health = new Health(api);
   services.add(serverDefinition('log.v1.Log'), logService(api));
-  services.add(withPlainBatches(withDryRunsAsBytes(serverDefinition('ledger.v1.Ledger'))), ledgerService(api));
+  services.add(withTranscodedBatches(withDryRunsAsBytes(serverDefinition('ledger.v1.Ledger'))), ledgerService(api));
   services.add(serverDefinition('ledger.v1.Accounting'), accountingService(api));
   services.add(serverDefinition('ledger.v1.Events'), eventsService(api));
   services.add(serverDefinition('cluster.v1.Cluster'), clusterService(api));

@@ -10,7 +10,7 @@ import {
   type SendRequest,
   type SubmitBatchRequest,
 } from '../../proto/generated/ledger-v1';
-import { PlainTransfers } from '../../service/ledger/plain-transfers';
+import { TranscodedTransfers } from '../../service/ledger/transcoded-transfers';
 import { CheckedSend } from '../../service/transactions/send';
 import { type Lanes, ONLY_PARTITION } from '../../service/write-queue';
 
@@ -29,7 +29,7 @@ export function ledgerLanes(ledger: Ledger, request: unknown): Lanes {
   };
   try {
     if (request instanceof CheckedSend) lanes.add(request.partition ?? 0);
-    else if (request instanceof PlainTransfers) request.everyUse((_, name) => add(name));
+    else if (request instanceof TranscodedTransfers) request.everyUse((_, name) => add(name));
     else for (const account of accountsOf(request as DecodedRequest)) add(account);
   } catch (error) {
     // The node does not know yet how accounts are placed. The write itself waits for that.

@@ -7,7 +7,7 @@ import { firstCorruptOutcome, isOutcomeRowSet, OUTCOME_ROW_BYTES } from '../../l
 import type { FetchedBatch } from '../../log/fetched-batches';
 import type { EventLog } from '../../platform/environment';
 import { firstForeignOutcome } from './foreign-outcomes';
-import { chunksOf, readExpandedRows } from './plain-outcomes';
+import { chunksOf, readExpandedRows } from './derivable-outcomes';
 
 /** An outcome on this node's disk is corrupt or missing. */
 export class OutcomeDamageError extends Error {

@@ -3,7 +3,7 @@ import { LogDamageError, LogRangeError } from '../../log/log-errors';
 import type { LogStore } from '../../log/log-store';
 import type { OutcomeStore } from '../../log/outcomes';
 import type { FetchSource } from '../../log/fetched-batches';
-import { readPlainRows, rowsToStore, type StoredRows } from './plain-outcomes';
+import { readDerivableRows, rowsToStore, type StoredRows } from './derivable-outcomes';
 
 /** An applied entry with its outcomes in their compact form. */
 export interface StoredEntry {
@@ -19,16 +19,16 @@ interface StoredEntrySources {
 }
 
 /**
- * Reads about `maxBytes` of applied entries. The outcomes of plain packed transfers stay in their compact form, because
- * expanding them would account for a third of the cost of archiving.
+ * Reads about `maxBytes` of applied entries. The outcomes of derivable packed transfers stay in their compact form,
+ * because expanding them would account for a third of the cost of archiving.
  */
 export async function readStoredEntries(
   sources: StoredEntrySources,
   fromIndex: number,
   maxBytes: number,
 ): Promise<readonly StoredEntry[]> {
-  const plainEntries = await leadingPlainEntries(sources, fromIndex, maxBytes);
-  if (plainEntries.length > 0) return plainEntries;
+  const derivableEntries = await leadingDerivableEntries(sources, fromIndex, maxBytes);
+  if (derivableEntries.length > 0) return derivableEntries;
   const { batches } = await sources.feed.fetch(fromIndex, maxBytes);
   return batches.map(({ batch, outcomes }) => ({ batch, runs: rowsToStore(batch, outcomes) }));
 }
@@ -37,7 +37,7 @@ export async function readStoredEntries(
  * Reads consecutive entries as long as their outcomes are all in compact form. An entry that is not applied yet has no
  * outcomes, so it is never returned.
  */
-async function leadingPlainEntries(
+async function leadingDerivableEntries(
   { log, outcomes }: StoredEntrySources,
   fromIndex: number,
   maxBytes: number,
@@ -45,7 +45,8 @@ async function leadingPlainEntries(
   const storedEntries: StoredEntry[] = [];
   try {
     for (const batch of await log.read(fromIndex, maxBytes)) {
-      const runs = readHeader(batch).count > 0 && (await readPlainRows(batch, (offset) => outcomes.read(offset, 1)));
+      const runs =
+        readHeader(batch).count > 0 && (await readDerivableRows(batch, (offset) => outcomes.read(offset, 1)));
       if (!runs) break;
       storedEntries.push({ batch, runs });
     }

@@ -47,7 +47,7 @@ export function encodeCommands(commands: readonly (Command | EncodedStep)[]): Bu
  */
 export function writeEncodedStart(body: WireWriter, transfer: Buffer, from: number, to: number): void {
   const start = body.beginRecord();
-  writeCommand(body, { kind: 'start_crossing', transfer, from, to, isPlain: true });
+  writeCommand(body, { kind: 'start_crossing', transfer, from, to, isThreeStep: true });
   body.endRecord(start);
 }
 

@@ -18,7 +18,7 @@ import {
   validatedField,
 } from './message-codec';
 import { isResultCode } from '../commands/result-codes';
-import { type Delivery, type Effect, type MovedId } from '../commands/round-commands';
+import { type Delivery, type DecidedEffect, type MovedId } from '../commands/round-commands';
 
 const INTEGER = /^(-?\d{1,38})?$/;
 
@@ -46,7 +46,7 @@ const signedAmount = convertedField(
 const amount = validatedField(signedAmount, (value) => value >= 0n);
 const balances = validatedField(text, (stored) => BALANCES.test(stored));
 
-const EFFECT_CODEC = recordCodec<Effect>(RoundEffectField, {
+const EFFECT_CODEC = recordCodec<DecidedEffect>(RoundEffectField, {
   result: validatedField(uint, isResultCode),
   isStored: storedIn(RoundEffectField.STORED, bool),
   hasDebit: bool,

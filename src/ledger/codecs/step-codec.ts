@@ -39,7 +39,7 @@ import {
   text,
 } from './message-codec';
 import { MessageFields } from './message-fields';
-import { decodePlainReservation, decodePlainStart } from './plain-step-codec';
+import { decodeThreeStepReservation, decodeThreeStepStart } from './three-step-codec';
 import { ResultCode, isResultCode } from '../commands/result-codes';
 import {
   type Writable,
@@ -95,7 +95,7 @@ export function writeCrossTransferCommand(
     if (command.multiPayer?.proposal) out.message(Start.PROPOSAL, PROPOSAL_CODEC.encode(command.multiPayer.proposal));
     if (command.transactionDigest) out.bytes(Start.TRANSACTION_DIGEST, command.transactionDigest);
     out.uint(Start.PAYEE_REFUSAL, command.payeeRefusal ?? 0);
-    out.bool(Start.PLAIN, command.isPlain === true);
+    out.bool(Start.PLAIN, command.isThreeStep === true);
     out.uint(Start.START, command.start ?? 0);
     out.bool(Start.IS_TENTATIVE, command.isTentative === true);
     writeAllowance(out, command);
@@ -145,10 +145,10 @@ export function decodeEncodedStep(
   end: number,
 ): EncodedStep | undefined {
   const isStart = field === LogRecordField.START_CROSSING;
-  const plainStep = isStart
-    ? decodePlainStart(bytes, start, end)
-    : Buffer.isBuffer(bytes) && decodePlainReservation(bytes, start, end);
-  if (plainStep) return plainStep;
+  const decodedStep = isStart
+    ? decodeThreeStepStart(bytes, start, end)
+    : Buffer.isBuffer(bytes) && decodeThreeStepReservation(bytes, start, end);
+  if (decodedStep) return decodedStep;
   const { step: message } = scratch;
   if (isStart)
     return message.read(bytes, start, end, WIRE_TYPES.StartCrossing) ? decodeStartCrossTransfer(message) : undefined;
@@ -198,7 +198,7 @@ function decodeStartCrossTransfer(message: MessageFields): Encoded<StartCrossTra
   if (multiPayer === 'malformed' || !isDigestValid || !isResultCode(payeeRefusal)) return undefined;
   const command: Writable<Encoded<StartCrossTransferCommand>> = { kind: 'start_crossing', transfer, from, to };
   if (reversed !== 0) command.reversed = reversed;
-  if (message.number(Start.PLAIN) !== 0) command.isPlain = true;
+  if (message.number(Start.PLAIN) !== 0) command.isThreeStep = true;
   if (message.number(Start.START) !== 0) command.start = message.number(Start.START);
   if (multiPayer) command.multiPayer = multiPayer;
   if (transactionDigest.length > 0) command.transactionDigest = transactionDigest;

@@ -383,8 +383,8 @@ export interface StartCrossTransferCommand {
   /** The partitions of the payer and of the payee. */
   readonly from: number;
   readonly to: number;
-  /** Set if the record starts a plain transfer under rules version 5; see participant/plain-transfer-steps.ts. */
-  readonly isPlain?: boolean | undefined;
+  /** Set if the record starts a three-step transfer under rules version 5; see participant/three-step-transfers.ts. */
+  readonly isThreeStep?: boolean | undefined;
   /** Set if the coordinator has decided the transfer. This number identifies it in place of the record's offset. */
   readonly start?: number | undefined;
   /** For a reversal: the offset in partition `to` at which the reversed transfer started. */

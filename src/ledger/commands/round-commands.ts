@@ -38,7 +38,7 @@ export interface ApplyRoundCommand {
   readonly number: number;
   /** The time of the round in microseconds, or 0 for the time of the batch. */
   readonly time: number;
-  readonly effects: readonly Effect[];
+  readonly effects: readonly DecidedEffect[];
   /** The ids that this partition owned and that the round has used elsewhere. */
   readonly movedIds: readonly MovedId[];
   /**
@@ -55,7 +55,7 @@ export interface MovedId {
 }
 
 /** What the rules have decided about one record. Amounts are in minor units. */
-export interface Effect {
+export interface DecidedEffect {
   readonly result: ResultCode;
   /** Whether the transfer uses up its id. */
   readonly isStored: boolean;

@@ -13,7 +13,7 @@ import { MONEY_FLOWS_VERSION } from '../commands/versions';
  */
 export function isValidStep(step: EncodedStep, fields: TransferFields, rulesVersion: number): boolean {
   const { from, to } = step;
-  if ((step.kind === 'start_crossing' ? (step.isPlain ?? step.start) : step.time) !== undefined) return false;
+  if ((step.kind === 'start_crossing' ? (step.isThreeStep ?? step.start) : step.time) !== undefined) return false;
   // Both accounts must be given by name, because handles are local to a partition.
   const hasNames = fields.debit.hasName && fields.credit.hasName;
   const isLocal = step.kind === 'start_crossing' && step.isLocal === true;

@@ -6,7 +6,7 @@ import { type AccountRef } from '../commands/commands';
 import { accessOf } from '../commands/definitions';
 import { formatAccountRef, formatId } from '../commands/identifiers';
 import { ResultCode } from '../commands/result-codes';
-import { type Delivery, type Effect } from '../commands/round-commands';
+import { type Delivery, type DecidedEffect } from '../commands/round-commands';
 import { invariant } from '../invariant';
 import { kindOf, movesMoney } from '../tables/cross-transfer-table';
 import { type LedgerTable } from '../tables/ledger-table';
@@ -51,7 +51,7 @@ export function changesOf(delivery: Delivery, ledgers: LedgerTable): DeliveredCh
   const [header, ...records] = iterateChunks(chunks).flatMap(({ body }) => decodeCommands(body));
   invariant(header?.kind === 'apply_round', 'A delivery must begin with its effects.');
   for (const [i, record] of records.entries()) {
-    const effect = header.effects[i] as Effect;
+    const effect = header.effects[i] as DecidedEffect;
     const command = ('transfer' in record ? record.transfer : undefined) ?? record;
     const access = accessOf([command]);
     for (const id of allIdsOf(access)) changes.ids.add(formatId(id));

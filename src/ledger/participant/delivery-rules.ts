@@ -9,7 +9,7 @@ import {
 import { OutcomeFlag } from '../records/outcome-row';
 import { LogRecordField } from '../../proto/generated/fields-v1';
 import { ResultCode } from '../commands/result-codes';
-import { type ApplyRoundCommand, type Effect, FIRST_DECIDED_START } from '../commands/round-commands';
+import { type ApplyRoundCommand, type DecidedEffect, FIRST_DECIDED_START } from '../commands/round-commands';
 import { decodeEncodedStep } from '../codecs/step-codec';
 import { encodeTransfer } from '../codecs/transfer-command-codec';
 import { type IdFields, RESOLVING_FLAGS, TransferFlag, idFieldsOf } from '../codecs/transfer-fields';
@@ -44,7 +44,7 @@ const DELIVERED_COMMANDS: ReadonlySet<Command['kind']> = new Set<Command['kind']
  * fit the state means lost data or a bug. The whole delivery is then undone, and the partition keeps its locks.
  */
 export class DeliveryRules {
-  private effects: readonly Effect[] = [];
+  private effects: readonly DecidedEffect[] = [];
   private next = 0;
   private time = 0;
   private number = 0;
@@ -104,7 +104,7 @@ export class DeliveryRules {
 
   /** Applies the next record. Under older rules, returns false if the record is malformed or does not fit the state. */
   apply(range: CommandRange, bytes: Buffer, context: ApplyContext): boolean {
-    const effect = this.effects[this.next++] as Effect;
+    const effect = this.effects[this.next++] as DecidedEffect;
     if (!this.isSkipped) {
       const { undo } = this;
       const isApplied = this.applyRecord(effect, range, bytes, context);
@@ -140,7 +140,7 @@ export class DeliveryRules {
     }
   }
 
-  private applyRecord(effect: Effect, range: CommandRange, bytes: Buffer, context: ApplyContext): boolean {
+  private applyRecord(effect: DecidedEffect, range: CommandRange, bytes: Buffer, context: ApplyContext): boolean {
     const { field, start, end } = range;
     context.setTime(this.time);
     if (field === LogRecordField.TRANSFER)
@@ -163,7 +163,7 @@ export class DeliveryRules {
 
   /** @param step set if the payee is in another partition */
   private applyPayer(
-    effect: Effect,
+    effect: DecidedEffect,
     step: Encoded<StartCrossTransferCommand> | undefined,
     context: ApplyContext,
   ): boolean {
@@ -235,7 +235,7 @@ export class DeliveryRules {
   }
 
   private applyArrival(
-    effect: Effect,
+    effect: DecidedEffect,
     { transfer, from, to, start }: Encoded<ReserveCrossTransferCommand>,
     context: ApplyContext,
   ): boolean {
@@ -250,7 +250,7 @@ export class DeliveryRules {
   }
 
   private applyHoldChange(
-    effect: Effect,
+    effect: DecidedEffect,
     { transfer, from, start, hold }: ResolveCrossTransferCommand,
     context: ApplyContext,
   ): boolean {
@@ -275,7 +275,7 @@ export class DeliveryRules {
 
   private storeNotes(
     { words }: IdFields,
-    { transactionNote, splitNote }: Effect,
+    { transactionNote, splitNote }: DecidedEffect,
     { offset, time }: ApplyContext,
   ): void {
     const { notes } = this.tables;

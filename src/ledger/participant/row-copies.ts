@@ -129,7 +129,7 @@ export function copyTransfer(tables: Tables, row: number): TransferCopy {
     command: storedCommand(tables, row, extras),
     result,
     hasDebit: debit !== 0,
-    // A plain transfer has the in-transit account even if its payee was not found.
+    // A three-step transfer has the in-transit account even if its payee was not found.
     hasCredit: credit !== 0 && result !== ResultCode.CREDIT_ACCOUNT_NOT_FOUND,
     ledger: debit !== 0 && credit !== 0 ? accounts.ledgerOf(debit) : extras.ledgerNumber,
     amount,

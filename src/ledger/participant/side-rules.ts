@@ -1,7 +1,7 @@
 import { NAME_MAX_BYTES, TEXT_ID_MAX_BYTES } from '../commands/identifiers';
 import { writeOriginKey } from '../commands/origin-key';
 import { ResultCode } from '../commands/result-codes';
-import { type Effect } from '../commands/round-commands';
+import { type DecidedEffect } from '../commands/round-commands';
 import { withTextId } from '../codecs/text-id-transfer';
 import { decodeTransfer } from '../codecs/transfer-codec';
 import { type AccountFields, AmountForm, IdKind, TransferFields, TransferFlag } from '../codecs/transfer-fields';
@@ -101,4 +101,7 @@ export class SideRules extends TransferRules {
   }
 }
 
-export type Decision = Pick<Effect, 'hasDebit' | 'hasCredit' | 'ledger' | 'amount' | 'moved' | 'detail' | 'balances'>;
+export type Decision = Pick<
+  DecidedEffect,
+  'hasDebit' | 'hasCredit' | 'ledger' | 'amount' | 'moved' | 'detail' | 'balances'
+>;

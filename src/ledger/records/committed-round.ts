@@ -4,7 +4,7 @@ import { invariant } from '../invariant';
 import { type Command, decodeCommand, decodeCommands } from '../codecs/command-codec';
 import { type OutcomeRow } from './outcome-row';
 import { ResultCode } from '../commands/result-codes';
-import { type ApplyRoundCommand, type Delivery, type Effect } from '../commands/round-commands';
+import { type ApplyRoundCommand, type Delivery, type DecidedEffect } from '../commands/round-commands';
 
 export interface CommittedRound {
   /** The time of all its requests, in microseconds. */
@@ -14,7 +14,7 @@ export interface CommittedRound {
 
 export interface RoundRecord {
   readonly command: Command;
-  readonly effect: Effect;
+  readonly effect: DecidedEffect;
   readonly subject: string;
   readonly position: number;
 }
@@ -36,7 +36,7 @@ export function recordsOfRound({ deliveries }: CommittedRound): RoundRecord[] {
     return iterateChunks(delivery.chunks)
       .flatMap(({ body, subject }) => decodeCommands(body).map((command) => ({ command, subject })))
       .slice(1)
-      .map((record, i) => ({ effect: effects[i] as Effect, position: positions[i] ?? 0, ...record }));
+      .map((record, i) => ({ effect: effects[i] as DecidedEffect, position: positions[i] ?? 0, ...record }));
   });
   return records.sort((a, b) => a.position - b.position);
 }

@@ -54,7 +54,7 @@ export const OutcomeFlag = {
   RELEASES: 0x80,
   /**
    * Means that this row represents all transfers of its chunk. The flag is used only on disk, in the row of the chunk's
-   * first transfer. See group/storage/plain-outcomes.ts.
+   * first transfer. See group/storage/derivable-outcomes.ts.
    */
   FOR_CHUNK: 0x100,
   /** The record changed a hold that stays open. */
@@ -88,7 +88,7 @@ export const OutcomeFlag = {
  * The first 32 bits of the most common row: a successful record that involves no hold, no new account and no retry.
  * Code that searches for other rows needs to read only this word of each row.
  */
-export const PLAIN_OK_WORD = ((OutcomeFlag.ROW_IS_SET << 16) | ResultCode.OK) >>> 0;
+export const FRESH_OK_WORD = ((OutcomeFlag.ROW_IS_SET << 16) | ResultCode.OK) >>> 0;
 
 /** The effect of a record on a hold. `posted_part`: the posted amount differs from the hold's. */
 export type HoldEffect = 'none' | 'held' | 'posted' | 'posted_part' | 'released';

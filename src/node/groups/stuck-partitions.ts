@@ -15,7 +15,9 @@ interface Steps {
   failedAt: number;
 }
 
-/** Finds the partitions in which the rounds of the coordinator or plain cross-partition transfers make no progress. */
+/**
+ * Finds the partitions in which the rounds of the coordinator or three-step cross-partition transfers make no progress.
+ */
 export class StuckPartitions {
   private readonly steps = new Map<number, Steps>();
   private readonly locks = new Map<number, { readonly version: string; readonly since: number }>();

@@ -140,7 +140,7 @@ export class OldCrossTransfers {
     // If a step puts nothing on hold, the step changes an existing hold. The payee has already accepted that hold. A
     // step that increases a local hold has checked the payee itself.
     const isAccepted = outcome.effect !== 'held' || command.isLocal === true;
-    const time = command.isPlain ? outcome.timestamp : undefined;
+    const time = command.isThreeStep ? outcome.timestamp : undefined;
     const undecided = { transfer, subject, time, send, isAccepted, isReplayed: false, started: proposal && outcome };
     this.undecided.set(key, undecided);
     if (proposal && this.proposals.has(originKey(proposal.partition, proposal.start)))

@@ -4,7 +4,7 @@ import { type CommittedRound, committedRound } from '../../ledger/records/commit
 import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../../ledger/records/outcome-row';
 import { PACKED_ROW_BYTES } from '../../ledger/codecs/packed-rows';
 import { ResultCode } from '../../ledger/commands/result-codes';
-import { type Effect } from '../../ledger/commands/round-commands';
+import { type DecidedEffect } from '../../ledger/commands/round-commands';
 import { readSeenOffsets, type SeenOffset } from '../../ledger/codecs/seen-offsets';
 import { type SplitCommand } from '../../ledger/commands/split-command';
 import { decidedRecord } from '../../ledger/splits/leg-records';
@@ -26,7 +26,7 @@ export interface OldRecord {
   /** If the record is the first leg of a send: all records of that send. */
   readonly send: readonly SplitCommand[] | undefined;
   /** Set if the record is part of a delivery. */
-  readonly effect: Effect | undefined;
+  readonly effect: DecidedEffect | undefined;
 }
 
 export interface OldRound extends CommittedRound {
@@ -139,7 +139,7 @@ export class OldPartition {
 
 function recordsOf(chunks: readonly Chunk[], outcomes: Buffer): OldRecord[] {
   const records: OldRecord[] = [];
-  let effects: Effect[] = [];
+  let effects: DecidedEffect[] = [];
   for (const chunk of chunks) {
     const { type, subject, width } = chunk;
     for (let i = 0; i < chunk.count; i++) {

@@ -165,7 +165,7 @@ export class TransferPlacer {
       ledger.submit(request, home);
       return true;
     }
-    if (succeeds && !home && this.placePlainTransfer(first, commands[0] as AnyTransfer, time)) return true;
+    if (succeeds && !home && this.placeThreeStepTransfer(first, commands[0] as AnyTransfer, time)) return true;
     const mayDiffer = !succeeds && (isReordered || !transfers.every((transfer) => this.isRepeatable(transfer)));
     const differs = (outcome: Outcome, i: number): boolean =>
       !('result' in outcome) || outcome.result !== transfers[i]?.outcome.result;
@@ -273,8 +273,10 @@ export class TransferPlacer {
     return true;
   }
 
-  /** Writes the three steps of a plain payment, which cost far less than a round. Returns false for other requests. */
-  private placePlainTransfer(old: DecidedTransfer, transfer: AnyTransfer, time: number): boolean {
+  /**
+   * Writes the records of a three-step transfer, which cost far less than a round. Returns false for other requests.
+   */
+  private placeThreeStepTransfer(old: DecidedTransfer, transfer: AnyTransfer, time: number): boolean {
     const { outcome, subject } = old;
     if (
       transfer.kind !== 'transfer' ||
@@ -295,7 +297,7 @@ export class TransferPlacer {
         if (row.result !== ResultCode.TRANSFER_UNDER_WAY) assertSameOutcome(old, row);
       });
     this.ledger.claims.add([transfer]);
-    const start = add(payer, { kind: 'start_crossing', transfer, from, to, isPlain: true });
+    const start = add(payer, { kind: 'start_crossing', transfer, from, to, isThreeStep: true });
     const money = { ledger: ledger.code, scale: ledger.scale, amount: outcome.amount };
     add(payee, {
       kind: 'reserve_crossing',

@@ -1,7 +1,7 @@
 import { encodeCommand } from '../../ledger/codecs/command-codec';
 import { type Command, type EncodedStep } from '../../ledger/commands/commands';
 import { ResultCode } from '../../ledger/commands/result-codes';
-import { type Effect, type MovedId } from '../../ledger/commands/round-commands';
+import { type DecidedEffect, type MovedId } from '../../ledger/commands/round-commands';
 import { CHUNK_HEADER_BYTES, RecordType, SUBJECT_MAX_BYTES, encodeValues, withSubject } from '../../log/chunk';
 
 /** The position of a record in the delivery to a partition. The `apply_round` record has the index 0. */
@@ -11,7 +11,7 @@ export interface Place {
 }
 
 interface Part {
-  readonly effects: Effect[];
+  readonly effects: DecidedEffect[];
   readonly records: { readonly bytes: Buffer; readonly subject: string }[];
   readonly movedIds: MovedId[];
   readonly positions: number[];
@@ -20,7 +20,7 @@ interface Part {
 const NO_BYTES = Buffer.alloc(0);
 
 /** The effect of a record that its partition applies by the ordinary rule. */
-export const NO_EFFECT: Effect = {
+export const NO_EFFECT: DecidedEffect = {
   result: ResultCode.OK,
   isStored: false,
   hasDebit: false,
@@ -45,7 +45,7 @@ export class Deliveries {
   private count = 0;
   private readonly parts = new Map<number, Part>();
 
-  add(partition: number, record: Command | EncodedStep, effect: Effect, subject: string): Place {
+  add(partition: number, record: Command | EncodedStep, effect: DecidedEffect, subject: string): Place {
     const { effects, records, positions } = this.partOf(partition);
     const bytes = encodeCommand(record);
     const amountBytes =

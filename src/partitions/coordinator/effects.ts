@@ -10,7 +10,7 @@ import {
 import { type TransferId, mapKeyOf } from '../../ledger/commands/identifiers';
 import { type OutcomeRow } from '../../ledger/records/outcome-row';
 import { ResultCode } from '../../ledger/commands/result-codes';
-import { type Effect, type MovedId } from '../../ledger/commands/round-commands';
+import { type DecidedEffect, type MovedId } from '../../ledger/commands/round-commands';
 import { type SplitCommand } from '../../ledger/commands/split-command';
 import { encodeTransfer, withParties } from '../../ledger/codecs/transfer-command-codec';
 import { idFieldsOf } from '../../ledger/codecs/transfer-fields';
@@ -152,7 +152,7 @@ export class RoundEffects {
   }
 
   /** Reads a transfer's effect from its outcome and its stored row, and fills in what the transfer has inherited. */
-  private describe(command: Transfer, outcome: OutcomeRow): { transfer: Transfer; effect: Effect } {
+  private describe(command: Transfer, outcome: OutcomeRow): { transfer: Transfer; effect: DecidedEffect } {
     const { holds, transfers } = this.evaluation.tables;
     const { result, debitHandle, creditHandle, amount: moved, effect: onHold } = outcome;
     const row = this.nextRow;
@@ -180,7 +180,7 @@ export class RoundEffects {
     return { transfer: { ...command, debit, credit, inheritedLabels }, effect };
   }
 
-  private addSides({ command, outcome }: Decided, effect: Effect, from: number, subject: string): void {
+  private addSides({ command, outcome }: Decided, effect: DecidedEffect, from: number, subject: string): void {
     const { deliveries } = this;
     const to = effect.hasCredit && effect.ledger !== 0 ? (this.partitionOf(command.credit) as number) : from;
     const succeeds = effect.result === ResultCode.OK;
@@ -251,7 +251,12 @@ export class RoundEffects {
   }
 
   /** Adds the notes of the request's transaction to its first effect, if the request has used up the id. */
-  private withNotes(effect: Effect, request: Resolution, first: OutcomeRow, partitions: readonly number[]): Effect {
+  private withNotes(
+    effect: DecidedEffect,
+    request: Resolution,
+    first: OutcomeRow,
+    partitions: readonly number[],
+  ): DecidedEffect {
     const { tables } = this.evaluation;
     const { transaction } = request.access;
     if (transaction === undefined) return effect;

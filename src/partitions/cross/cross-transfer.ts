@@ -1,4 +1,6 @@
-/** The types that the driver of plain transfers shares. docs/internals/cross-partition.md describes the protocol. */
+/**
+ * The types that the driver of three-step transfers shares. docs/internals/cross-partition.md describes the protocol.
+ */
 import { type Committed, type GroupPosition, type WriteTrace } from '../../group/node-port';
 import { type Deadline } from '../../platform/deadline';
 

@@ -8,7 +8,7 @@ import { decodeOutcomeRow } from '../../ledger/records/outcome-row';
 import { ResultCode, resultName } from '../../ledger/commands/result-codes';
 import { type CrossTransferState, type CrossTransferView } from '../../ledger/cross-transfer-views';
 import { changesExistingHold } from '../../ledger/tables/cross-transfer-table';
-import { AMOUNT_AT, type TransferReference, endsHold, makeOutcomeFinal } from '../cross/plain-steps';
+import { AMOUNT_AT, type TransferReference, endsHold, makeOutcomeFinal } from '../cross/three-step-records';
 
 /** Whether the transfer changes a hold that did not cross partitions. It then needs no step for the payee. */
 export function changesLocalHold({ kind, holdStart }: Pick<CrossTransferState, 'kind' | 'holdStart'>): boolean {

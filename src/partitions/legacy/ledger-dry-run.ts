@@ -6,7 +6,7 @@ import { ResultCode } from '../../ledger/commands/result-codes';
 import { type CrossTransferView } from '../../ledger/cross-transfer-views';
 import { encodeValues, RecordType } from '../../log/chunk';
 import { writeFinalOutcome } from '../cross/cross-transfer-driver';
-import { type TransferReference, settlesAtOnce } from '../cross/plain-steps';
+import { type TransferReference, settlesAtOnce } from '../cross/three-step-records';
 import { type DryRunPartition } from '../dry-run-partition';
 import { unitsOf } from '../requests';
 import { changesLocalHold, finalOutcomeOf, SettlementError, settlementOf } from './cross-transfer-steps';

@@ -10,7 +10,7 @@ import { type CrossTransferView } from '../../ledger/cross-transfer-views';
 import { kindOf, type MultiPayerInfo, usesExistingHold } from '../../ledger/tables/cross-transfer-table';
 import { mapKeyOf } from '../../ledger/commands/identifiers';
 import { type ProposalFields } from '../../ledger/legacy/proposal-table';
-import { type TransferReference, reservationOf } from '../cross/plain-steps';
+import { type TransferReference, reservationOf } from '../cross/three-step-records';
 import { checkDeferredConditions } from './condition-checks';
 import { type AppliedRecord } from '../cross/cross-transfer-batcher';
 import { hasResult, isOpen } from './multi-payer-results';

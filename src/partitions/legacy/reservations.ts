@@ -8,7 +8,7 @@ import { type Condition } from '../../ledger/commands/conditions';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { type CrossTransferView } from '../../ledger/cross-transfer-views';
 import { movesMoney } from '../../ledger/tables/cross-transfer-table';
-import { type TransferReference, endsHold, reservationOf } from '../cross/plain-steps';
+import { type TransferReference, endsHold, reservationOf } from '../cross/three-step-records';
 import { checkDeferredConditions } from './condition-checks';
 import { changesLocalHold } from './cross-transfer-steps';
 import { type Failure, type StepSequence, submitSteps } from './step-sequence';

@@ -5,7 +5,7 @@ import { mapKeyOf } from '../../ledger/commands/identifiers';
 import { decodeOutcomeRow, OutcomeFlag } from '../../ledger/records/outcome-row';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { type CrossTransferKind, kindOf, usesExistingHold } from '../../ledger/tables/cross-transfer-table';
-import { AMOUNT_AT } from '../cross/plain-steps';
+import { AMOUNT_AT } from '../cross/three-step-records';
 import { nameOf } from './reservations';
 
 /** The part of a transfer that later transfers in the transaction can still post, void, adjust or reverse. */

@@ -14,7 +14,7 @@ export interface AccountSettings extends Limits {
 }
 
 /** The amounts that one record moves, puts on hold and releases, in minor units. */
-export interface Effect {
+export interface RecordAmounts {
   readonly moved: Quantity;
   readonly held: Quantity;
   readonly released: Quantity;
@@ -65,12 +65,12 @@ export class CachedAccount {
     this.recordChange(offset);
   }
 
-  applyDebit({ moved, held, released }: Effect, offset: number): void {
+  applyDebit({ moved, held, released }: RecordAmounts, offset: number): void {
     this.pay(moved, offset);
     this.debitsPending = minus(plus(this.debitsPending, held), released);
   }
 
-  applyCredit({ moved, held, released }: Effect, offset: number): void {
+  applyCredit({ moved, held, released }: RecordAmounts, offset: number): void {
     this.receive(moved, offset);
     this.creditsPending = minus(plus(this.creditsPending, held), released);
   }

@@ -1,5 +1,5 @@
 import { CopyRows } from './copy-rows';
-import { PlainTransferRows } from './plain-transfer-rows';
+import { RowsWithoutHolds } from './rows-without-holds';
 import { TRANSFER_ATTRIBUTES } from '../../ledger/commands/transfer-attributes';
 
 /** New rows of one table. */
@@ -21,7 +21,7 @@ export const TRANSFERS_TABLE = 'ledger.transfers';
  * The columns written for a typical transfer; all other columns keep their defaults. If a transfer has user data, the
  * user data column goes between this list and the next list.
  */
-const PLAIN_TRANSFER_COLUMNS = [
+const COLUMNS_WITHOUT_HOLDS = [
   'partition',
   'log_offset',
   'time',
@@ -33,7 +33,7 @@ const PLAIN_TRANSFER_COLUMNS = [
   'amount_moved',
   'code',
 ] as const;
-const PLAIN_TOTAL_COLUMNS = ['payer_debits', 'payer_credits', 'payee_debits', 'payee_credits'] as const;
+const TOTALS_WITHOUT_HOLDS = ['payer_debits', 'payer_credits', 'payee_debits', 'payee_credits'] as const;
 
 export const COLUMNS = {
   ledgers: [
@@ -113,8 +113,8 @@ export const COLUMNS = {
     'force',
     'labels',
   ],
-  plain: [...PLAIN_TRANSFER_COLUMNS, ...PLAIN_TOTAL_COLUMNS],
-  plainWithUserData: [...PLAIN_TRANSFER_COLUMNS, 'user_data', ...PLAIN_TOTAL_COLUMNS],
+  withoutHolds: [...COLUMNS_WITHOUT_HOLDS, ...TOTALS_WITHOUT_HOLDS],
+  withoutHoldsWithUserData: [...COLUMNS_WITHOUT_HOLDS, 'user_data', ...TOTALS_WITHOUT_HOLDS],
   holds: [
     'partition',
     'number',
@@ -179,22 +179,22 @@ type TableName = keyof typeof COLUMNS;
 class NewTransfers {
   readonly general = rowsOf('transfers');
   /** Successful plain transfers between accounts that have nothing on hold. */
-  readonly plain = new PlainTransferRows(false);
+  readonly withoutHolds = new RowsWithoutHolds(false);
   /**
-   * Like `plain`, but with user data. Postgres checks `numeric(20, 0)` slowly, so rows whose user data is zero omit the
-   * column and get its default value.
+   * Like `withoutHolds`, but with user data. Postgres checks `numeric(20, 0)` slowly, so rows whose user data is zero
+   * omit the column and get its default value.
    */
-  readonly plainWithUserData = new PlainTransferRows(true);
+  readonly withoutHoldsWithUserData = new RowsWithoutHolds(true);
 
   get count(): number {
-    return this.general.count + this.plain.count + this.plainWithUserData.count;
+    return this.general.count + this.withoutHolds.count + this.withoutHoldsWithUserData.count;
   }
 
   tables(isPastBoundary: boolean): readonly TransferTableRows[] {
-    const { general, plain, plainWithUserData } = this;
+    const { general, withoutHolds, withoutHoldsWithUserData } = this;
     const kinds = [
-      tableOf('plain', plain),
-      tableOf('plainWithUserData', plainWithUserData),
+      tableOf('withoutHolds', withoutHolds),
+      tableOf('withoutHoldsWithUserData', withoutHoldsWithUserData),
       tableOf('transfers', general),
     ];
     return kinds.map((kind) => ({ ...kind, table: TRANSFERS_TABLE, isPastBoundary }));

@@ -7,7 +7,7 @@ import {
   type TransferCommand,
 } from '../../ledger/codecs/command-codec';
 import { formatAccountRef, formatId, formatUuid } from '../../ledger/commands/identifiers';
-import { PLAIN_OK_WORD, type OutcomeRow } from '../../ledger/records/outcome-row';
+import { FRESH_OK_WORD, type OutcomeRow } from '../../ledger/records/outcome-row';
 import { burnsId, ResultCode, resultName } from '../../ledger/commands/result-codes';
 import { TransferFlag } from '../../ledger/codecs/transfer-fields';
 import { type AccountRows } from './account-rows';
@@ -17,12 +17,12 @@ import { type CopyRows } from './copy-rows';
 import { type DatedTotals } from './dated-totals';
 import { type GroupTotals } from './group-totals';
 import { toQuantity } from './exact-sum';
-import { type Effect, type CachedAccount, type Limits } from './cached-account';
+import { type RecordAmounts, type CachedAccount, type Limits } from './cached-account';
 import { type AccountCache } from './account-cache';
 import { type CachedLedger, type LedgerCache } from './ledger-cache';
 import { type RecordContext } from './record-context';
 import { type NewRows } from './table-rows';
-import { type PlainTransfer } from './plain-transfer-rows';
+import { type PlainTransfer } from './rows-without-holds';
 import { TRANSFER_ATTRIBUTES } from '../../ledger/commands/transfer-attributes';
 import { type ChangedLabels } from './changed-labels';
 
@@ -174,7 +174,7 @@ export class TransferRows {
    */
   tryAddPacked(source: Buffer, from: number, outcomes: Buffer, at: number, context: RecordContext): boolean {
     const amountHigh = readWord(outcomes, at + 36);
-    if (readWord(outcomes, at) !== PLAIN_OK_WORD || readWord(source, from + 60) !== 0) return false;
+    if (readWord(outcomes, at) !== FRESH_OK_WORD || readWord(source, from + 60) !== 0) return false;
     if ((readWord(outcomes, at + 40) | readWord(outcomes, at + 44)) !== 0 || amountHigh >= SAFE_INTEGER_HIGH_WORD_LIMIT)
       return false;
     const { accounts, changed, groups } = this.dependencies;
@@ -192,8 +192,8 @@ export class TransferRows {
     const transfer = { source, at: from, amount, code, userData };
     if (!hasNoHolds(payer) || !hasNoHolds(payee))
       this.addPackedWithPendingTotals(rows.general, transfer, context, payer, payee);
-    else if (userData === 0) rows.plain.add(transfer, context, payer, payee);
-    else rows.plainWithUserData.add(transfer, context, payer, payee);
+    else if (userData === 0) rows.withoutHolds.add(transfer, context, payer, payee);
+    else rows.withoutHoldsWithUserData.add(transfer, context, payer, payee);
     return true;
   }
 
@@ -267,7 +267,7 @@ export class TransferRows {
     return handle === 0 ? undefined : this.dependencies.accounts.get(handle);
   }
 
-  private effectOf(outcome: OutcomeRow): Effect {
+  private effectOf(outcome: OutcomeRow): RecordAmounts {
     const amount = toQuantity(outcome.amount);
     switch (outcome.effect) {
       case 'held':
@@ -284,7 +284,7 @@ export class TransferRows {
   }
 
   private applyEffect(
-    effect: Effect,
+    effect: RecordAmounts,
     payer: CachedAccount | undefined,
     payee: CachedAccount | undefined,
     context: RecordContext,
@@ -415,7 +415,7 @@ interface OptionalColumns {
   readonly payee: CachedAccount | undefined;
   readonly ledger: CachedLedger | undefined;
   readonly requested: RequestedAmount;
-  readonly effect: Effect;
+  readonly effect: RecordAmounts;
   /** The hold's number, or 0 if there is no hold. */
   readonly hold: number;
   /** Microseconds since the Unix epoch. */

@@ -1,7 +1,7 @@
 import { CallError } from './call-error';
 import { MAX_U32 } from './frame';
-import { WireReader } from './wire-reader';
-import { truncateText, WireWriter } from './wire-writer';
+import { BodyReader } from './body-reader';
+import { truncateText, BodyWriter } from './body-writer';
 
 /** Length of the prefix before the body of each request. */
 export const REQUEST_PREFIX_BYTES = 16;
@@ -29,7 +29,7 @@ export function encodeRequestPrefix(callId: number, method: number, timeoutMs: n
 }
 
 export function decodeRequest(bytes: Buffer): CallRequest {
-  const reader = new WireReader(bytes);
+  const reader = new BodyReader(bytes);
   const callId = reader.u32('call id');
   const method = reader.u16('method');
   reader.u16('reserved');
@@ -45,7 +45,7 @@ export function encodeResponsePrefix(callId: number): Buffer {
 }
 
 export function decodeResponse(bytes: Buffer): { readonly callId: number; readonly body: Buffer } {
-  const reader = new WireReader(bytes);
+  const reader = new BodyReader(bytes);
   const callId = reader.u32('call id');
   reader.u32('reserved');
   return { callId, body: reader.view(reader.remaining, 'body') };
@@ -54,7 +54,7 @@ export function decodeResponse(bytes: Buffer): { readonly callId: number; readon
 /** Encodes an error response. Long strings are truncated, so that every error can be sent. */
 export function encodeFailure(callId: number, error: CallError): Buffer {
   const details = Object.entries(error.details).slice(0, MAX_DETAILS);
-  const writer = new WireWriter()
+  const writer = new BodyWriter()
     .u32(callId)
     .text(truncateText(error.code, MAX_NAME_BYTES), MAX_NAME_BYTES, 'The code')
     .text(truncateText(error.reason, MAX_NAME_BYTES), MAX_NAME_BYTES, 'The reason')
@@ -68,7 +68,7 @@ export function encodeFailure(callId: number, error: CallError): Buffer {
 }
 
 export function decodeFailure(bytes: Buffer): { readonly callId: number; readonly error: CallError } {
-  const reader = new WireReader(bytes);
+  const reader = new BodyReader(bytes);
   const callId = reader.u32('call id');
   const code = reader.text(MAX_NAME_BYTES, 'code');
   const reason = reader.text(MAX_NAME_BYTES, 'reason');

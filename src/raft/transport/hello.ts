@@ -1,8 +1,8 @@
 import { CLUSTER_NAME_RULE, isClusterName, type ClusterIdentity } from '../../platform/cluster-identity';
 import { isNodeId } from '../core/membership/configuration';
 import { WireFormatError } from './wire-format-error';
-import { WireReader } from './wire-reader';
-import { truncateText, WireWriter } from './wire-writer';
+import { BodyReader } from './body-reader';
+import { truncateText, BodyWriter } from './body-writer';
 
 /** Version of the peer protocol. A peer with another version is refused, with a message that names both versions. */
 const PROTOCOL_VERSION = 1;
@@ -67,7 +67,7 @@ function parseWireName(onWire: string): Pick<Identity, 'nodeName' | 'clusterName
 
 /** Encodes the body of HELLO and HELLO_OK. */
 export function encodeHello(hello: Hello): Buffer {
-  return new WireWriter()
+  return new BodyWriter()
     .u32(MAGIC)
     .u16(PROTOCOL_VERSION)
     .u16(CHANNELS.indexOf(hello.channel))
@@ -82,7 +82,7 @@ export function encodeHello(hello: Hello): Buffer {
  * version.
  */
 export function decodeHello(body: Buffer): Hello {
-  const reader = new WireReader(body);
+  const reader = new BodyReader(body);
   if (reader.u32('magic') !== MAGIC) throw new WireFormatError('malformed', 'this is not a hello frame from a peer');
   const version = reader.u16('protocol version');
   if (version !== PROTOCOL_VERSION) {
@@ -110,13 +110,13 @@ export function decodeHello(body: Buffer): Hello {
 
 /** Encodes the body of REFUSED. A reason that is too long is truncated. */
 export function encodeRefusal(reason: string): Buffer {
-  return new WireWriter()
+  return new BodyWriter()
     .text(truncateText(reason, MAX_REASON_BYTES), MAX_REASON_BYTES, 'The reason of a refusal')
     .finish();
 }
 
 export function decodeRefusal(body: Buffer): string {
-  const reader = new WireReader(body);
+  const reader = new BodyReader(body);
   const reason = reader.text(MAX_REASON_BYTES, 'reason');
   reader.end('a refusal');
   return reason;

@@ -7,7 +7,7 @@
 import { NodeError } from '../../errors/node-error';
 import { type Command } from '../../ledger/commands/commands';
 import { type TransferId } from '../../ledger/commands/identifiers';
-import { PLAIN_OK_WORD, OUTCOME_ROW_BYTES, OUTCOME_ROW_WORDS, type OutcomeRow } from '../../ledger/records/outcome-row';
+import { FRESH_OK_WORD, OUTCOME_ROW_BYTES, OUTCOME_ROW_WORDS, type OutcomeRow } from '../../ledger/records/outcome-row';
 import { PACKED_ROW_BYTES, readPackedRow } from '../../ledger/codecs/packed-rows';
 import { ResultCode, resultCodeByName, resultInfo } from '../../ledger/commands/result-codes';
 import { wordsOf } from '../../ledger/codecs/words';
@@ -93,7 +93,7 @@ export function concealRows(
   const words = wordsOf(outcomes, outcomes.length);
   const found: Disclosure[] = [];
   for (let at = 0; at < words.length / OUTCOME_ROW_WORDS; at++) {
-    if (words[at * OUTCOME_ROW_WORDS] === PLAIN_OK_WORD || !SAME_ID_RESULTS.has(outcomes[at * OUTCOME_ROW_BYTES]))
+    if (words[at * OUTCOME_ROW_WORDS] === FRESH_OK_WORD || !SAME_ID_RESULTS.has(outcomes[at * OUTCOME_ROW_BYTES]))
       continue;
     const id = { kind: 'uuid', bytes: Buffer.from(readPackedRow(rows, at * PACKED_ROW_BYTES).id) } as const;
     found.push({ at, id, replacement: ResultCode.EXISTS_WITH_DIFFERENT_DEBIT_ACCOUNT });

@@ -14,7 +14,7 @@ import { type Committed } from '../../group/node-port';
 import {
   authorizeCalls,
   authorizeWrites,
-  type LedgerState,
+  type AuthorizationState,
   type Writes,
 } from '../../security/permissions/write-authorization';
 import { type CommandResults, type Outcome, type Ledger } from '../../partitions/ledger';
@@ -199,8 +199,12 @@ export function writesOfItems(items: Items): Writes {
  * Returns the state in which authorization looks up the accounts of a write.
  * @param names returns all accounts of the write, if they are known. The state then waits for no other partitions
  */
-export function knownState(ledger: Ledger, budget: Budget, names?: () => readonly string[] | undefined): LedgerState {
-  const readCurrent: LedgerState['readCurrent'] = async (read) => {
+export function knownState(
+  ledger: Ledger,
+  budget: Budget,
+  names?: () => readonly string[] | undefined,
+): AuthorizationState {
+  const readCurrent: AuthorizationState['readCurrent'] = async (read) => {
     const known = names?.();
     return (await readAt(known ? ledger.ofSettings(known) : ledger, { level: 'LINEARIZABLE' }, budget, read)).value;
   };

@@ -26,7 +26,7 @@ import { labelsOf } from './label-items';
 const message = new MessageFields();
 
 /**
- * Converts the labels and conditions of one request for `PlainTransferReader`. A method returns false if the request
+ * Converts the labels and conditions of one request for `TransferTranscoder`. A method returns false if the request
  * has to be declined.
  */
 export class TransferLists {

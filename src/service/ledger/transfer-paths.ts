@@ -5,7 +5,7 @@ import { PACKED_ROW_BYTES } from '../../ledger/codecs/packed-rows';
 import { wordsOf } from '../../ledger/codecs/words';
 import { type Command } from '../../ledger/commands/commands';
 import { burnsId, ResultCode } from '../../ledger/commands/result-codes';
-import { PLAIN_OK_WORD, OUTCOME_ROW_BYTES, OUTCOME_ROW_WORDS, OutcomeFlag } from '../../ledger/records/outcome-row';
+import { FRESH_OK_WORD, OUTCOME_ROW_BYTES, OUTCOME_ROW_WORDS, OutcomeFlag } from '../../ledger/records/outcome-row';
 import { type GrowthRefusals } from '../../partitions/growth-check';
 import { type Ledger, type PackedResult, type RecordResults } from '../../partitions/ledger';
 import { transferAt } from '../../partitions/packed-rows';
@@ -14,7 +14,7 @@ import { allowsExistingAccount, authorizeRows } from '../../security/permissions
 import { RefusedError } from '../../security/refused';
 import { type CallContext } from '../call-context';
 import { concealOutcomes, concealRows, mayDisclose } from './foreign-results';
-import { type PlainTransfers } from './plain-transfers';
+import { type TranscodedTransfers } from './transcoded-transfers';
 import { countIdConsumingRefusals } from './refusal-quota';
 import { asksForBalances, withReturnedBalances } from './returned-balances';
 import {
@@ -30,7 +30,7 @@ import {
 } from './submit-items';
 import { type CountCall, type WritePath, writeOptions } from './write-sequence';
 
-export type PlainResults = Omit<RecordResults, 'outcomes'> & Pick<SubmittedItems, 'outcomes'>;
+export type TranscodedResults = Omit<RecordResults, 'outcomes'> & Pick<SubmittedItems, 'outcomes'>;
 
 export class CommandsPath extends ItemsPath {
   override respond(results: CallResult<SubmittedItems>[], count: CountCall): CallResult<SubmittedItems>[] {
@@ -54,23 +54,28 @@ export class CommandsPath extends ItemsPath {
 }
 
 /** Whether the grants certainly permit the transfers. */
-export function permitsPlain({ partitionCount, reader }: Ledger, plain: PlainTransfers, grants: Grants): boolean {
-  if (grants.allowsAll('transfer') && (!plain.hasConditions || grants.allowsAll('read'))) return true;
+export function permitsTranscoded(
+  { partitionCount, reader }: Ledger,
+  transcoded: TranscodedTransfers,
+  grants: Grants,
+): boolean {
+  if (grants.allowsAll('transfer') && (!transcoded.hasConditions || grants.allowsAll('read'))) return true;
   // With several partitions, the accounts may have to be fetched from other nodes.
   return (
-    partitionCount === 1 && plain.everyUse((operation, name) => allowsExistingAccount(grants, reader, operation, name))
+    partitionCount === 1 &&
+    transcoded.everyUse((operation, name) => allowsExistingAccount(grants, reader, operation, name))
   );
 }
 
 /** The transcoded transfers of several requests, which become one chunk. */
-export class PlainPath implements WritePath<RecordResults, PlainResults> {
+export class TranscodedPath implements WritePath<RecordResults, TranscodedResults> {
   readonly isEncoded = true;
-  /** The grants for which `permitsPlain` has held. */
+  /** The grants for which `permitsTranscoded` has held. */
   private readonly checkedGrants: Grants;
 
   constructor(
     private readonly target: WriteTarget,
-    private readonly requests: readonly PlainTransfers[],
+    private readonly requests: readonly TranscodedTransfers[],
     private readonly context: CallContext,
   ) {
     this.checkedGrants = context.access.grants;
@@ -84,7 +89,7 @@ export class PlainPath implements WritePath<RecordResults, PlainResults> {
     const { grants } = this.context.access;
     if (
       grants === this.checkedGrants ||
-      this.requests.every((plain) => permitsPlain(this.target.ledger, plain, grants))
+      this.requests.every((transcoded) => permitsTranscoded(this.target.ledger, transcoded, grants))
     )
       return;
     throw new RefusedError('POLICY_CHANGED', 'The policy changed during the call. Ask again.');
@@ -104,7 +109,7 @@ export class PlainPath implements WritePath<RecordResults, PlainResults> {
     );
   }
 
-  respond(results: RecordResults, count: CountCall): PlainResults | Promise<PlainResults> {
+  respond(results: RecordResults, count: CountCall): TranscodedResults | Promise<TranscodedResults> {
     const { context } = this;
     context.budget.timeline?.noteOutcomes(results.outcomes);
     this.requests.forEach((_, i) => count(i === 0 ? countIdConsumingRefusals(results.outcomes) : 0));
@@ -164,7 +169,7 @@ function countIdConsumingRows(outcomes: Buffer): number {
   const words = wordsOf(outcomes, outcomes.length);
   let count = 0;
   for (let row = 0; row < words.length / OUTCOME_ROW_WORDS; row++) {
-    if (words[row * OUTCOME_ROW_WORDS] === PLAIN_OK_WORD) continue;
+    if (words[row * OUTCOME_ROW_WORDS] === FRESH_OK_WORD) continue;
     const at = row * OUTCOME_ROW_BYTES;
     const result: ResultCode = outcomes.readUInt8(at);
     if (result === ResultCode.OK || (outcomes.readUInt16LE(at + 2) & OutcomeFlag.REPLAYED) !== 0) continue;

@@ -38,7 +38,7 @@ export async function recordRounds(): Promise<void> {
   await call('LabelTransfer', { id: 'plain', labels });
   await partitions.expireAfter(120_000);
   await partitions.untilIdle();
-  // The snapshots have an open plain transfer, locks, and a delivery that has not arrived.
+  // The snapshots have an open three-step transfer, locks, and a delivery that has not arrived.
   const [reservation, delivery] = [partitions.holdBack(3, 'reserve_crossing'), partitions.holdBack(2, 'apply_round')];
   const unfinished = [
     partitions.submit(pay('open', 'a', 'b')),

@@ -32,7 +32,7 @@ function reach(moment, records) {
   process.kill(process.pid, 'SIGKILL');
 }
 
-/** The records of a delivery have the same kinds as the steps of a plain transfer, but are no such steps. */
+/** The records of a delivery have the same kinds as the steps of a three-step transfer, but are no such steps. */
 function stepsOf(commands) {
   const steps = [];
   for (let i = 0; i < commands.length; i += 1 + (commands[i]?.effects?.length ?? 0))

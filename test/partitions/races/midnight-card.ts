@@ -28,7 +28,7 @@ export class MidnightCard {
     };
   }
 
-  /** Takes turns between local transfers, plain cross-partition transfers and rounds. */
+  /** Takes turns between local transfers, three-step cross-partition transfers and rounds. */
   payment(): Call {
     const number = this.payments++;
     const [id, shop] = [`${this.name}-${number}`, this.accounts[1 + (number % 4)]];

@@ -10,7 +10,7 @@ import {
   authorizeDryRun,
   authorizeRows,
   authorizeWrites,
-  type LedgerState,
+  type AuthorizationState,
   type Writes,
 } from '../../../src/security/permissions/write-authorization';
 import { RefusedError } from '../../../src/security/refused';
@@ -194,7 +194,7 @@ function accessWith(permissions: readonly string[]): Access {
 }
 
 /** A node that has the given state until it catches up. */
-function nodeAt({ state: { reader } }: LedgerUnderTest): LedgerState {
+function nodeAt({ state: { reader } }: LedgerUnderTest): AuthorizationState {
   const lookUp = async <T>(read: (reader: LedgerReader) => T): Promise<T> => read(reader);
   return {
     lookUp,
@@ -268,7 +268,7 @@ describe.each(Object.entries(NEEDS))('%s', (kind, needs) => {
         return keys;
       };
       const fetched: unknown[] = [];
-      const node: LedgerState = { ...nodeAt(current), prefetch: (touch) => void fetched.push(...keysOf(touch)) };
+      const node: AuthorizationState = { ...nodeAt(current), prefetch: (touch) => void fetched.push(...keysOf(touch)) };
       const names = needed.map((one) => one.split(' ')[1]!).filter((name) => NAMES.includes(name));
       await authorizeWrites(accessWith(needed), writesOf(commands), node);
       expect(fetched.splice(0)).toEqual(expect.arrayContaining(names));

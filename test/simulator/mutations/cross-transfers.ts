@@ -1,6 +1,6 @@
 import type { Mutation } from './mutation';
 
-const PLAIN = 'src/ledger/participant/plain-transfer-steps.ts';
+const THREE_STEP = 'src/ledger/participant/three-step-transfers.ts';
 const EXPIRY = 'src/ledger/participant/expiry-steps.ts';
 const ROUTING = 'src/partitions/routing.ts';
 const STEPS = 'docs/internals/cross-partition.md';
@@ -53,7 +53,7 @@ const BUGS: readonly Mutation[] = [
     breaks: 'The payee gets a cent more than the payer pays.',
     edits: [
       {
-        file: 'src/partitions/cross/plain-steps.ts',
+        file: 'src/partitions/cross/three-step-records.ts',
         original: `scale,
     amount,`,
         replacement: `scale, amount: amount + 1n,`,
@@ -90,7 +90,7 @@ const BUGS: readonly Mutation[] = [
     breaks: "The payee's partition acknowledges a payment without posting it.",
     edits: [
       {
-        file: PLAIN,
+        file: THREE_STEP,
         original: `side.executeSide(context);
     else context.write(`,
         replacement: `context.writeResult(result);
@@ -104,7 +104,7 @@ const BUGS: readonly Mutation[] = [
     breaks: "The payee's partition forgets a payment before the payer's partition knows of it.",
     edits: [
       {
-        file: PLAIN,
+        file: THREE_STEP,
         original: `      transfer: NO_BYTES,
     });`,
         replacement: `transfer: NO_BYTES });
@@ -143,7 +143,7 @@ const BUGS: readonly Mutation[] = [
     breaks: 'The state of an open transfer has a value that is not in the log.',
     edits: [
       {
-        file: PLAIN,
+        file: THREE_STEP,
         original: `time: context.time,`,
         replacement: `time: context.time + (globalThis.starts = (globalThis.starts ?? 0) + 1),`,
       },

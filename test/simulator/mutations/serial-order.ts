@@ -67,7 +67,7 @@ export const SERIAL_ORDER_MUTATIONS: readonly Mutation[] = [
     breaks: 'The two sides of a transfer have different times, so a close can fall between them.',
     races: ['--kinds', 'plain,close-period'],
     edits: [
-      { file: 'src/ledger/participant/plain-transfer-steps.ts', original: `context.setTime(time);`, replacement: `` },
+      { file: 'src/ledger/participant/three-step-transfers.ts', original: `context.setTime(time);`, replacement: `` },
     ],
   },
   {

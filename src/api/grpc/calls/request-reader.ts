@@ -8,7 +8,7 @@ import { gunzipSync, inflateSync } from 'node:zlib';
 import { status } from '@grpc/grpc-js';
 import { type ApiError } from '../../../service/errors';
 import { CheckedSend } from '../../../service/transactions/send';
-import { PlainTransfers } from '../../../service/ledger/plain-transfers';
+import { TranscodedTransfers } from '../../../service/ledger/transcoded-transfers';
 import {
   BufferShare,
   ITEM_BYTES,
@@ -274,7 +274,7 @@ export class RequestReader {
 /** Estimates the heap size of a decoded request from the lengths of its lists, and of the lists in their items. */
 export function heapBytesOf(request: unknown): number {
   if (typeof request !== 'object' || request === null || Buffer.isBuffer(request)) return 0;
-  if (request instanceof PlainTransfers)
+  if (request instanceof TranscodedTransfers)
     return REQUEST_OVERHEAD_BYTES + request.count * ITEM_BYTES + request.listItems * NESTED_ITEM_BYTES;
   if (request instanceof CheckedSend) return REQUEST_OVERHEAD_BYTES + request.count * ITEM_BYTES;
   let bytes = REQUEST_OVERHEAD_BYTES;

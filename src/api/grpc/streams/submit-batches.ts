@@ -3,7 +3,7 @@
  * the log as the bytes that were received. A failed batch gets an error response, and the stream goes on.
  */
 import { type ServerDuplexStream, type ServiceDefinition } from '@grpc/grpc-js';
-import { PLAIN_OK_WORD, OUTCOME_ROW_BYTES, OUTCOME_ROW_WORDS, OutcomeFlag } from '../../../ledger/records/outcome-row';
+import { FRESH_OK_WORD, OUTCOME_ROW_BYTES, OUTCOME_ROW_WORDS, OutcomeFlag } from '../../../ledger/records/outcome-row';
 import { PACKED_ROW_BYTES, findRowWithoutTimestamp, validateRows } from '../../../ledger/codecs/packed-rows';
 import { wordsOf } from '../../../ledger/codecs/words';
 import { TransferFlag } from '../../../ledger/codecs/transfer-fields';
@@ -19,7 +19,7 @@ import { type OversizedRequest } from '../../../proto/oversized';
 import { type CallContext } from '../../../service/call-context';
 import { failureOfCall, remainingWorkMs, withoutDeadline } from '../../../service/deadline';
 import { type ApiError, errorForResult, invalid, refusalInfo } from '../../../service/errors';
-import { PlainTransferReader, PlainTransfers } from '../../../service/ledger/plain-transfers';
+import { TransferTranscoder, TranscodedTransfers } from '../../../service/ledger/transcoded-transfers';
 import { checkBytes } from '../../../service/ledger/submit-items';
 import { transferBatch } from '../../../service/ledger/transfer-batch';
 import { ledgerLanes } from '../write-lanes';
@@ -32,22 +32,22 @@ import { undecodedRequestError } from '../calls/undecoded-request';
 const ROW_FLAGS_OFFSET = 60;
 
 type Response = SubmitBatchResponse<Int64>;
-type Request = SubmitBatchRequest | PlainTransfers;
+type Request = SubmitBatchRequest | TranscodedTransfers;
 type Call = ServerDuplexStream<Request, Response>;
 
 const decodeBatch = clientDefinition('ledger.v1.Ledger').SubmitBatches.requestDeserialize;
 
 /**
  * Returns a copy of the ledger's service definition. The copy decodes a batch that has only plain transfers into a
- * `PlainTransfers` object.
+ * `TranscodedTransfers` object.
  */
-export function withPlainBatches(definition: ServiceDefinition): ServiceDefinition {
+export function withTranscodedBatches(definition: ServiceDefinition): ServiceDefinition {
   const { SubmitBatches } = definition;
   if (!SubmitBatches) throw new Error('The .proto files define no SubmitBatches.');
-  const reader = new PlainTransferReader({ transfers: 3, sequence: 1 });
+  const reader = new TransferTranscoder({ transfers: 3, sequence: 1 });
   const requestDeserialize = (bytes: Buffer): unknown => {
-    const plainTransfers = reader.read(bytes);
-    return plainTransfers?.transaction === '' ? plainTransfers : SubmitBatches.requestDeserialize(bytes);
+    const transcoded = reader.read(bytes);
+    return transcoded?.transaction === '' ? transcoded : SubmitBatches.requestDeserialize(bytes);
   };
   return { ...definition, SubmitBatches: { ...SubmitBatches, requestDeserialize } };
 }
@@ -61,21 +61,21 @@ class BatchSession extends DuplexSession<Request, Response> {
   private readonly responses: Promise<Response>[] = [];
 
   protected enqueue(request: Request): void {
-    if (request instanceof PlainTransfers) this.enqueuePlain(request);
+    if (request instanceof TranscodedTransfers) this.enqueueTranscoded(request);
     else this.enqueueDecoded(request);
   }
 
-  private enqueuePlain(plainTransfers: PlainTransfers): void {
+  private enqueueTranscoded(transcoded: TranscodedTransfers): void {
     const { api, call } = this;
-    const { count, request, sequence } = plainTransfers;
+    const { count, request, sequence } = transcoded;
     const canUseFastPath =
-      count <= api.limits.batchItems && api.batches.maySubmitPlain(plainTransfers, api.accessOf(call));
+      count <= api.limits.batchItems && api.batches.maySubmitTranscoded(transcoded, api.accessOf(call));
     if (!canUseFastPath) {
       this.enqueueDecoded(decodeBatch(request) as SubmitBatchRequest);
       return;
     }
-    const submission = this.observe(plainTransfers, undefined, (context) =>
-      api.batches.submitPlain([plainTransfers], context),
+    const submission = this.observe(transcoded, undefined, (context) =>
+      api.batches.submitTranscoded([transcoded], context),
     );
     this.responses.push(
       submission.then(
@@ -237,7 +237,7 @@ function classifyRows(outcomes: Buffer): { refused: RowResult<Int64>[]; repeats:
   const repeats: RowResult<Int64>[] = [];
   const words = wordsOf(outcomes, outcomes.length);
   for (let row = 0; row < words.length / OUTCOME_ROW_WORDS; row++) {
-    if (words[row * OUTCOME_ROW_WORDS] === PLAIN_OK_WORD) continue;
+    if (words[row * OUTCOME_ROW_WORDS] === FRESH_OK_WORD) continue;
     const at = row * OUTCOME_ROW_BYTES;
     const result = outcomes.readUInt8(at);
     const replayed = (outcomes.readUInt16LE(at + 2) & OutcomeFlag.REPLAYED) !== 0;

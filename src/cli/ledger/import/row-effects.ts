@@ -16,7 +16,7 @@ export interface Payment {
   readonly plainPayer: string | undefined;
 }
 
-export type Effect = { readonly row: ImportRow; readonly ids: readonly string[] } & (
+export type RowEffect = { readonly row: ImportRow; readonly ids: readonly string[] } & (
   | Payment
   // No limit refuses a post or a void, and neither takes room from an account.
   | { readonly kind: 'settlement' }
@@ -30,7 +30,7 @@ export async function effectsOf(
   client: LedgerClient,
   rows: readonly ImportRow[],
   isHistory: boolean,
-): Promise<Effect[]> {
+): Promise<RowEffect[]> {
   const effects = rows.map((row) => effectOf(row, isHistory));
   const originalIds = [...new Set(effects.flatMap(({ kind, ids }) => (kind === 'unknown' ? ids.slice(1) : [])))];
   if (originalIds.length === 0) return effects;
@@ -46,7 +46,7 @@ export async function effectsOf(
   return effects.map((one) => (one.kind === 'unknown' ? effectOf(one.row, isHistory, originals.get(one.ids[1])) : one));
 }
 
-function effectOf(row: ImportRow, isHistory: boolean, original: Original = {}): Effect {
+function effectOf(row: ImportRow, isHistory: boolean, original: Original = {}): RowEffect {
   if (!row.transfer) return { row, ids: [], kind: 'none' };
   const { id, pendingId, reverses, kind, force } = row.transfer;
   const ids = [id, pendingId, reverses].flatMap((one) => (one === undefined ? [] : canonicalId(one)));

@@ -8,9 +8,9 @@ import { splitResult } from '../../../service/transactions/run-transaction';
 import { CheckedSend, knownSend, localSend } from '../../../service/transactions/send';
 import { decidedToWire } from '../transaction-calls';
 import { type GrpcApi } from '../grpc-api';
-import { type CallAnswer, type GroupHandler, mapSettledCalls } from './call-group';
+import { type CallAnswer, type CallCombiner, mapSettledCalls } from './call-combiner';
 
-export class SendGroup implements GroupHandler<CheckedSend, TransactionResponseOut> {
+export class SendCombiner implements CallCombiner<CheckedSend, TransactionResponseOut> {
   private readonly method = serverDefinition('ledger.v1.Ledger').Send!;
 
   constructor(private readonly api: GrpcApi) {}

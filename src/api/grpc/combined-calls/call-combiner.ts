@@ -1,6 +1,7 @@
 /**
- * A group is a run of consecutive calls in a BatchCalls message that one handler answers together. The calls share one
- * permission check for the method, one timer, and one wait for the leader. Each call still has its own result.
+ * A combination is a run of consecutive calls in a BatchCalls message that one handler answers together. The calls
+ * share one permission check for the method, one timer, and one wait for the leader. Each call still has its own
+ * result.
  */
 import { type Limits } from '../../../group/limits';
 import { type Access } from '../../../security/access';
@@ -9,38 +10,38 @@ import { type CallResult } from '../../../service/ledger/submit-items';
 import { type EncodedRequest } from '../../../service/ledger/transfer-writes';
 
 /**
- * Size limits of a group. They ensure that the group's records fit in one chunk, and that handling the group blocks the
- * event loop only briefly.
+ * Size limits of a combination. They ensure that the combination's records fit in one chunk, and that handling the
+ * combination blocks the event loop only briefly.
  */
-export const MAX_GROUP_CALLS = 256;
-export const MAX_GROUPED_REQUEST_BYTES = 1024;
+export const MAX_COMBINED_CALLS = 256;
+export const MAX_COMBINED_REQUEST_BYTES = 1024;
 
 /**
- * Only small writes are grouped, so that a full group stays within the batch limits and no call fails because of the
- * others.
+ * Only small writes are combined, so that a full combination stays within the batch limits and no call fails because of
+ * the others.
  */
 export function isSmallWrite({ count, records }: EncodedRequest, limits: Limits): boolean {
-  return count * MAX_GROUP_CALLS <= limits.batchItems && records.length * MAX_GROUP_CALLS <= limits.batchBytes;
+  return count * MAX_COMBINED_CALLS <= limits.batchItems && records.length * MAX_COMBINED_CALLS <= limits.batchBytes;
 }
 
-/** The error of one call in a group. */
+/** The error of one call in a combination. */
 export class FailedCall {
   constructor(readonly error: unknown) {}
 }
 
-/** A promise stands for a call that is answered later than the rest of its group. */
+/** A promise stands for a call that is answered later than the rest of its combination. */
 export type CallAnswer<Response> = Response | FailedCall | Promise<Response | FailedCall>;
 
-export interface GroupHandler<Request, Response> {
+export interface CallCombiner<Request, Response> {
   /**
    * An optional custom decoder. Every request decoded here is passed to `handle`, even if the request ends up alone in
-   * its group. Returns undefined if the request should be decoded in the usual way.
+   * its combination. Returns undefined if the request should be decoded in the usual way.
    * @param access the permissions of the stream
    */
   decode?(bytes: Buffer, access: Access): Request | undefined;
-  /** Returns the one of several partitions that the request is local to. Each partition has its own groups. */
+  /** Returns the one of several partitions that the request is local to. Each partition has its own combinations. */
   partitionOf?(request: Request): number | undefined;
-  /** Whether `next` may be in the group that begins with `first`. */
+  /** Whether `next` may be in the combination that begins with `first`. */
   canJoin(first: Request, next: Request): boolean;
   /**
    * Resolves to one result for each request. A Buffer is a response that is already encoded. If the promise rejects,

@@ -28,7 +28,7 @@ export interface PlainTransfer {
  * Encodes plain transfers between accounts that have nothing on hold. Such transfers make up nearly all rows of most
  * ledgers. Each row is written in one call, which is three times as fast as writing the row field by field.
  */
-export class PlainTransferRows extends CopyRows {
+export class RowsWithoutHolds extends CopyRows {
   /** @param hasUserData whether the rows have a column for user data after `code` */
   constructor(private readonly hasUserData: boolean) {
     super(hasUserData ? FIELD_COUNT + 1 : FIELD_COUNT);

@@ -1,10 +1,10 @@
 /**
- * Compact storage of outcomes. A packed transfer is called plain if it succeeds exactly as submitted and both accounts
- * belong to the same ledger. Most packed transfers are plain, and their outcomes can be derived from the log. If all
- * transfers of a large chunk are plain, only the first outcome row is stored, with the flag FOR_CHUNK.
+ * Compact storage of outcomes. A packed transfer is called derivable if it succeeds exactly as submitted and both
+ * accounts belong to the same ledger. Most packed transfers are derivable, so their outcomes follow from the log. If
+ * all transfers of a large chunk are derivable, only the first outcome row is stored, with the flag FOR_CHUNK.
  */
 import {
-  PLAIN_OK_WORD,
+  FRESH_OK_WORD,
   firstCorruptOutcome,
   isOutcomeRowSet,
   OUTCOME_ROW_BYTES,
@@ -55,7 +55,7 @@ export function rowsToStore(batch: Buffer, rows: Buffer): readonly StoredRows[] 
   for (const chunk of packedChunks(batch)) {
     const at = (chunk.offset - baseOffset) * OUTCOME_ROW_BYTES;
     const end = at + chunk.count * OUTCOME_ROW_BYTES;
-    if (!isPlain(chunk, rows.subarray(at, end))) continue;
+    if (!isDerivable(chunk, rows.subarray(at, end))) continue;
     storeRowsBefore(at);
     storedRuns.push({ offset: chunk.offset, rows: chunkSummaryRow(rows.subarray(at, end), chunk.offset) });
     handledBytes = end;
@@ -86,7 +86,7 @@ export async function readExpandedRows(
         from === chunk.offset ? rows.subarray(at, at + OUTCOME_ROW_BYTES) : await read(chunk.offset, 1);
       // Leave a corrupt row as it is, so that the caller reports it.
       if (!isChunkSummaryRow(summaryRow) || firstCorruptOutcome(summaryRow, chunk.offset) >= 0) continue;
-      const reconstructedRows = plainRows(chunk, summaryRow);
+      const reconstructedRows = derivedRows(chunk, summaryRow);
       reconstructedRows.copy(
         rows,
         at,
@@ -98,8 +98,10 @@ export async function readExpandedRows(
   return rows;
 }
 
-/** Returns the stored rows of a batch if all its records are in plain chunks. Returns undefined for any other batch. */
-export async function readPlainRows(
+/**
+ * Returns the stored rows of a batch if all its records are in derivable chunks. Returns undefined for any other batch.
+ */
+export async function readDerivableRows(
   batch: Buffer,
   readRow: (offset: number) => Promise<Buffer>,
 ): Promise<readonly StoredRows[] | undefined> {
@@ -140,15 +142,15 @@ export function chunksOf(batch: Buffer): readonly Chunk[] {
 }
 
 /**
- * Whether `plainRows` would reproduce all of these rows. A transfer with flags is never plain, since flags can change
- * its amount.
+ * Whether `derivedRows` would reproduce all of these rows. A transfer with flags is never derivable, since flags can
+ * change its amount.
  */
-function isPlain({ count, body }: PackedChunk, rows: Buffer): boolean {
+function isDerivable({ count, body }: PackedChunk, rows: Buffer): boolean {
   const words = wordsOf(rows, rows.length);
   const ledger = word(words, 1);
   for (let i = 0; i < count; i++) {
     const at = i * OUTCOME_ROW_WORDS;
-    if (words[at] !== PLAIN_OK_WORD || words[at + 1] !== ledger) return false;
+    if (words[at] !== FRESH_OK_WORD || words[at + 1] !== ledger) return false;
     if (body.readUInt32LE(i * PACKED_ROW_BYTES + FLAGS_AT) !== 0) return false;
   }
   return true;
@@ -167,10 +169,10 @@ function chunkSummaryRow(rows: Buffer, offset: number): Buffer {
 }
 
 /**
- * Reconstructs the outcome rows of a plain chunk.
+ * Reconstructs the outcome rows of a derivable chunk.
  * @param summaryRow the single row that is stored for the chunk
  */
-function plainRows({ offset, count, body }: PackedChunk, summaryRow: Buffer): Buffer {
+function derivedRows({ offset, count, body }: PackedChunk, summaryRow: Buffer): Buffer {
   const summaryRowWords = wordsOf(summaryRow, OUTCOME_ROW_BYTES);
   const packedWords = wordsOf(body, body.length);
   const rows = Buffer.alloc(count * OUTCOME_ROW_BYTES);
@@ -178,7 +180,7 @@ function plainRows({ offset, count, body }: PackedChunk, summaryRow: Buffer): Bu
   for (let i = 0; i < count; i++) {
     const at = i * OUTCOME_ROW_WORDS;
     const from = i * PACKED_ROW_WORDS;
-    words[at] = PLAIN_OK_WORD;
+    words[at] = FRESH_OK_WORD;
     words[at + 1] = word(summaryRowWords, 1);
     words[at + 2] = word(packedWords, from + 4);
     words[at + 4] = word(packedWords, from + 6);

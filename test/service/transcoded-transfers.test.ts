@@ -7,13 +7,13 @@ import { encodeRecords, encodeValues, RecordType } from '../../src/log/chunk';
 import { type CreateTransfersRequest, type TransferOut } from '../../src/proto/generated/ledger-v1';
 import { serverDefinition } from '../../src/proto/load';
 import { ItemError } from '../../src/service/ledger/item-error';
-import { PlainTransferReader } from '../../src/service/ledger/plain-transfers';
+import { TransferTranscoder } from '../../src/service/ledger/transcoded-transfers';
 import { transferBatch } from '../../src/service/ledger/transfer-batch';
 import { SingleNodePort } from '../support/single-node-port';
 import { formatAccountRef } from '../../src/ledger/commands/identifiers';
 
 const method = serverDefinition('ledger.v1.Ledger')['CreateTransfers']!;
-const reader = new PlainTransferReader({ transfers: 1, sequence: 0 });
+const reader = new TransferTranscoder({ transfers: 1, sequence: 0 });
 const { reader: emptyState } = new SingleNodePort();
 const UUID = '0190a1b2-C3D4-7e5f-8a6b-7c8d9e0f1a2b';
 
@@ -92,18 +92,20 @@ const request = fc
 
 /** Returns whether the direct path accepted the request. */
 function compare(bytes: Buffer): boolean {
-  const plain = reader.read(bytes);
-  if (plain === undefined) return false;
+  const transcoded = reader.read(bytes);
+  if (transcoded === undefined) return false;
   const { transfers } = method.requestDeserialize(bytes) as CreateTransfersRequest;
   const { commands, groups } = transferBatch(transfers, emptyState);
   const records = commands.flatMap((command) => (command instanceof ItemError ? [] : [encodeCommand(command)]));
-  expect(encodeRecords(RecordType.Ledger, [plain.records], plain.count)).toEqual(
+  expect(encodeRecords(RecordType.Ledger, [transcoded.records], transcoded.count)).toEqual(
     encodeValues(RecordType.Ledger, records),
   );
-  expect(groups.map((group) => group.id)).toEqual(plain.transaction === '' ? [] : [plain.transaction]);
-  expect(plain.places).toBe(Math.max(...transfers.map((one) => /\.(\d*[1-9])/.exec(one.amount)?.[1]?.length ?? 0)));
+  expect(groups.map((group) => group.id)).toEqual(transcoded.transaction === '' ? [] : [transcoded.transaction]);
+  expect(transcoded.places).toBe(
+    Math.max(...transfers.map((one) => /\.(\d*[1-9])/.exec(one.amount)?.[1]?.length ?? 0)),
+  );
   const uses: string[] = [];
-  plain.everyUse((operation, account) => uses.push(`${operation} ${account}`) > 0);
+  transcoded.everyUse((operation, account) => uses.push(`${operation} ${account}`) > 0);
   expect(uses).toEqual(
     (commands as TransferCommand[]).flatMap(({ debit, credit, conditions = [] }) => [
       `debit ${formatAccountRef(debit)}`,

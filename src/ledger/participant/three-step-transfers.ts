@@ -23,7 +23,7 @@ type Reservation = Encoded<ReserveCrossTransferCommand>;
 const NO_BYTES = Buffer.alloc(0);
 
 /** Whether a transfer can take the three steps below. Its result then depends on each of its accounts separately. */
-export function isPlainTransfer(fields: TransferFields): boolean {
+export function isThreeStepTransfer(fields: TransferFields): boolean {
   const { flags, transactionSize, conditions, debit, credit } = fields;
   return (
     (flags & ~TransferFlag.PENDING) === 0 &&
@@ -38,10 +38,10 @@ export function isPlainTransfer(fields: TransferFields): boolean {
 }
 
 /**
- * The three steps of a plain cross-partition transfer (docs/internals/cross-partition.md). Each step can be repeated.
+ * The steps of a three-step cross-partition transfer (docs/internals/cross-partition.md). Each step can be repeated.
  * A step that returns false is malformed, and has changed and written nothing.
  */
-export class PlainTransferSteps {
+export class ThreeStepTransfers {
   constructor(
     private readonly tables: Tables,
     private readonly posting: Posting,
@@ -54,7 +54,7 @@ export class PlainTransferSteps {
     const { gate, side } = this;
     const { fields } = side;
     const { from, to, transfer } = command;
-    if (from === to || Math.max(from, to) >= PARTITION_LIMIT || !side.decode(transfer) || !isPlainTransfer(fields))
+    if (from === to || Math.max(from, to) >= PARTITION_LIMIT || !side.decode(transfer) || !isThreeStepTransfer(fields))
       return false;
     const isAdmitted = gate.admitsTransfer(fields) && this.tables.rounds.refusedDelivery === 0;
     const idResult = side.checkId(fields, context.time);
@@ -135,7 +135,7 @@ export class PlainTransferSteps {
     const { crossTransfers, subjects } = this.tables;
     const { from, to, start, oldest, amount } = command;
     if (!isValidOrigin(command) || to >= PARTITION_LIMIT || amount <= 0n || amount > MAX_MINOR) return false;
-    if (!side.decodeIncoming(command.transfer, from, start) || !isPlainTransfer(side.fields)) return false;
+    if (!side.decodeIncoming(command.transfer, from, start) || !isThreeStepTransfer(side.fields)) return false;
     crossTransfers.finishBefore(from, oldest);
     const earlier = crossTransfers.incomingAt(from, start);
     if (earlier !== undefined || crossTransfers.isFinished(from, start)) {

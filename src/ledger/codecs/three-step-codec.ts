@@ -13,7 +13,7 @@ const AMOUNT_BYTES = 16;
 const reader = new CanonicalReader();
 const ranges = { transfer: new ByteRange(), amount: new ByteRange() };
 
-export function decodePlainStart(
+export function decodeThreeStepStart(
   bytes: Uint8Array,
   at: number,
   end: number,
@@ -29,7 +29,7 @@ export function decodePlainStart(
     transfer: copyOf(bytes, range.start, range.start + range.length),
     from,
     to,
-    isPlain: true,
+    isThreeStep: true,
   };
 }
 
@@ -37,7 +37,7 @@ export function decodePlainStart(
  * These commands have a hidden class of their own, in which offsets are doubles from the beginning. `decodeDecision`
  * explains why.
  */
-class PlainReservation {
+class ThreeStepReservation {
   readonly kind = 'reserve_crossing';
   readonly settles = true;
   from!: number;
@@ -53,13 +53,13 @@ class PlainReservation {
 }
 
 /** The result refers to `bytes`, which must not change while the result is in use. */
-export function decodePlainReservation(
+export function decodeThreeStepReservation(
   bytes: Buffer,
   at: number,
   end: number,
 ): Encoded<ReserveCrossTransferCommand> | undefined {
   reader.reset(bytes, at, end);
-  const command = new PlainReservation();
+  const command = new ThreeStepReservation();
   command.from = reader.number(Reserve.FROM);
   command.start = reader.number(Reserve.START);
   command.oldest = reader.number(Reserve.OLDEST);

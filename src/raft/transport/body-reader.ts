@@ -7,7 +7,7 @@ import { WireFormatError } from './wire-format-error';
 const strictUtf8 = new TextDecoder('utf-8', { fatal: true });
 
 /** Reads the fields of a body. Throws WireFormatError if the body ends too early. Integers are little-endian. */
-export class WireReader {
+export class BodyReader {
   constructor(
     readonly bytes: Buffer,
     public at = 0,

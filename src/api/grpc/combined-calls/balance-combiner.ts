@@ -7,12 +7,12 @@ import {
 import { type Ledger } from '../../../partitions/ledger';
 import { readableAccount } from '../../../service/ledger/readable';
 import { readAt } from '../../../service/ledger/reads';
-import { FailedCall, type GroupHandler, mapCalls } from './call-group';
+import { FailedCall, type CallCombiner, mapCalls } from './call-combiner';
 import { balanceToWire, decodeConsistency } from '../ledger-codec';
 
-export function balanceGroup(ledger: Ledger): GroupHandler<GetBalanceRequest, GetBalanceResponseOut> {
+export function balanceCombiner(ledger: Ledger): CallCombiner<GetBalanceRequest, GetBalanceResponseOut> {
   return {
-    // Reads are grouped only if the ledger has a single partition. With several partitions, one slow partition would
+    // Reads are combined only if the ledger has a single partition. With several partitions, one slow partition would
     // delay the reads of the other partitions.
     canJoin: (first, next) =>
       first.at === null &&

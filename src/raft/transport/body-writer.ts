@@ -1,5 +1,5 @@
-/** Writes the fields of a small body; the counterpart of WireReader. */
-export class WireWriter {
+/** Writes the fields of a small body; the counterpart of BodyReader. */
+export class BodyWriter {
   private readonly parts: Buffer[] = [];
 
   u16(value: number): this {

@@ -17,7 +17,7 @@ import { encodePackedRows } from '../support/record-bytes';
 import { SeededRandom } from '../support/seeded-random';
 import { testSeed } from '../support/test-seed';
 
-const SEED = testSeed('LEDGER_PLAIN_OUTCOMES_SEED');
+const SEED = testSeed('LEDGER_DERIVABLE_OUTCOMES_SEED');
 const NEWEST = RULES_VERSIONS.length;
 const DIR = '/log';
 
@@ -65,7 +65,7 @@ class Node {
   }
 }
 
-/** Generates batches of chunks in which most packed transfers are plain. */
+/** Generates batches of chunks in which most packed transfers are derivable. */
 class BatchGenerator {
   private readonly chain = new BatchChain();
   private next = 1;
@@ -92,7 +92,7 @@ class BatchGenerator {
     return this.batch(chunks, count);
   }
 
-  plain(count: number): Buffer {
+  derivable(count: number): Buffer {
     return this.batch([this.packed(count, 0)], count);
   }
 
@@ -110,7 +110,7 @@ class BatchGenerator {
     return encodeValues(kind === 0 ? RecordType.Value : RecordType.Ledger, values);
   }
 
-  /** @param invalidRows number of transfers that are not plain */
+  /** @param invalidRows number of transfers that are not derivable */
   private packed(records: number, invalidRows: number): Buffer {
     const inEuro = this.random.chance(0.2);
     const rows = Array.from({ length: records }, () => {
@@ -191,31 +191,31 @@ test('stored outcomes survive segment changes, restarts and torn writes', async 
   expect(rowsIn(stored)).toBeLessThan(0.8 * rowsIn(Buffer.concat(applied.map(({ rows }) => rows))));
 }, 60_000);
 
-describe('a chunk of plain transfers', () => {
+describe('a chunk of derivable transfers', () => {
   const COUNT = 1_000;
 
-  async function withPlain(rules?: number) {
+  async function withDerivable(rules?: number) {
     const life = new BatchGenerator(new SeededRandom(1));
     const node = await Node.start(undefined, rules);
     node.take(life.begin());
-    const { batch, rows } = node.take(life.plain(COUNT));
+    const { batch, rows } = node.take(life.derivable(COUNT));
     await node.outcomes.sync();
     const { baseOffset } = readHeader(batch);
     return { node, batch, rows, baseOffset };
   }
 
   test('is stored as one row', async () => {
-    const { node, baseOffset } = await withPlain();
+    const { node, baseOffset } = await withDerivable();
     expect(rowsIn(await node.outcomes.read(baseOffset, COUNT))).toBe(1);
   });
 
   test('has all its rows as long as an older program may have to read them', async () => {
-    const { node, rows, baseOffset } = await withPlain(2);
+    const { node, rows, baseOffset } = await withDerivable(2);
     expect(await node.outcomes.read(baseOffset, COUNT)).toEqual(rows);
   });
 
   test('is damaged or missing if that row is, and can be fetched from a peer', async () => {
-    const { node, batch, rows, baseOffset } = await withPlain();
+    const { node, batch, rows, baseOffset } = await withDerivable();
     const file = node.files.inode(node.outcomes.placeOf(baseOffset)!.file);
     const { position } = node.outcomes.placeOf(baseOffset)!;
     for (let byte = 0; byte < OUTCOME_ROW_BYTES; byte++) {

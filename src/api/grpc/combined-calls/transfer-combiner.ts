@@ -2,38 +2,38 @@
 import { type CreateTransfersRequest, type CreateTransfersResponseOut } from '../../../proto/generated/ledger-v1';
 import { type Access } from '../../../security/access';
 import { type CallContext } from '../../../service/call-context';
-import { PlainTransferReader, PlainTransfers } from '../../../service/ledger/plain-transfers';
+import { TransferTranscoder, TranscodedTransfers } from '../../../service/ledger/transcoded-transfers';
 import { transferBatch } from '../../../service/ledger/transfer-batch';
 import { type GrpcApi } from '../grpc-api';
 import { transactionResult, transferResult } from '../ledger-codec';
-import { type CallAnswer, type GroupHandler, isSmallWrite, mapSettledCalls } from './call-group';
+import { type CallAnswer, type CallCombiner, isSmallWrite, mapSettledCalls } from './call-combiner';
 
-type Request = PlainTransfers | CreateTransfersRequest;
+type Request = TranscodedTransfers | CreateTransfersRequest;
 type Result = CallAnswer<CreateTransfersResponseOut>;
 
-export class TransferGroup implements GroupHandler<Request, CreateTransfersResponseOut> {
-  private readonly reader = new PlainTransferReader({ transfers: 1, sequence: 0 });
+export class TransferCombiner implements CallCombiner<Request, CreateTransfersResponseOut> {
+  private readonly reader = new TransferTranscoder({ transfers: 1, sequence: 0 });
 
   constructor(private readonly api: GrpcApi) {}
 
-  decode(bytes: Buffer, access: Access): PlainTransfers | undefined {
+  decode(bytes: Buffer, access: Access): TranscodedTransfers | undefined {
     const { limits, node, transfers } = this.api;
-    // With several partitions, a partition that is slow or down would hold up the other calls of the group.
-    const plainTransfers = node.ledger.partitionCount === 1 ? this.reader.read(bytes) : undefined;
-    return plainTransfers && transfers.maySubmitPlain(plainTransfers, access) && isSmallWrite(plainTransfers, limits)
-      ? plainTransfers
+    // With several partitions, a partition that is slow or down would hold up the other combined calls.
+    const transcoded = node.ledger.partitionCount === 1 ? this.reader.read(bytes) : undefined;
+    return transcoded && transfers.maySubmitTranscoded(transcoded, access) && isSmallWrite(transcoded, limits)
+      ? transcoded
       : undefined;
   }
 
   canJoin(first: Request, next: Request): boolean {
-    if (first instanceof PlainTransfers || next instanceof PlainTransfers)
-      return first instanceof PlainTransfers && next instanceof PlainTransfers;
+    if (first instanceof TranscodedTransfers || next instanceof TranscodedTransfers)
+      return first instanceof TranscodedTransfers && next instanceof TranscodedTransfers;
     return this.api.transfers.canSubmitTogether && this.hasValidCount(first) && this.hasValidCount(next);
   }
 
   handle(requests: readonly Request[], context: CallContext): Promise<Result[]> {
-    return requests[0] instanceof PlainTransfers
-      ? this.handleEncoded(requests as readonly PlainTransfers[], context)
+    return requests[0] instanceof TranscodedTransfers
+      ? this.handleEncoded(requests as readonly TranscodedTransfers[], context)
       : this.handleDecoded(requests as readonly CreateTransfersRequest[], context);
   }
 
@@ -55,8 +55,8 @@ export class TransferGroup implements GroupHandler<Request, CreateTransfersRespo
     );
   }
 
-  private async handleEncoded(requests: readonly PlainTransfers[], context: CallContext): Promise<Result[]> {
-    const { outcomes, token, baseOffset } = await this.api.transfers.submitPlain(requests, context);
+  private async handleEncoded(requests: readonly TranscodedTransfers[], context: CallContext): Promise<Result[]> {
+    const { outcomes, token, baseOffset } = await this.api.transfers.submitTranscoded(requests, context);
     let end = 0;
     return requests.map(({ count, transaction }) => {
       const requestOutcomes = outcomes.slice(end, (end += count));

@@ -1,14 +1,14 @@
-/** Handles Produce calls, either singly or as a group. All records of a group go to the same partition. */
+/** Handles Produce calls, either singly or as a combination. All records of a combination go to the same partition. */
 import { type ProducedRecord } from '../../../log/produced-record';
 import { type ProduceRequest, type ProduceResponseOut } from '../../../proto/generated/log-v1';
 import { streamObject } from '../../../security/permissions/objects';
 import { type CallContext } from '../../../service/call-context';
 import { AppendCombiner } from '../../../service/streams/append-combiner';
-import { FailedCall, type GroupHandler, mapCalls } from './call-group';
+import { FailedCall, type CallCombiner, mapCalls } from './call-combiner';
 import { type GrpcApi } from '../grpc-api';
 import { destinationOf, producedRecord, produceResponse } from '../record-codec';
 
-export class ProduceGroup implements GroupHandler<ProduceRequest, ProduceResponseOut> {
+export class ProduceCombiner implements CallCombiner<ProduceRequest, ProduceResponseOut> {
   private readonly appendCombiner: AppendCombiner;
 
   constructor(private readonly api: GrpcApi) {

@@ -1,5 +1,5 @@
 /**
- * Rewrites a request for plain transfers, which move money at once between named accounts, into log records without
+ * Transcodes a request for plain transfers, which move money at once between named accounts, into log records without
  * creating a message object and a command for each transfer. If anything is unusual or invalid, the whole request is
  * declined here and handled by `transferBatch` instead. A test with random requests checks that both paths produce the
  * same records.
@@ -47,7 +47,7 @@ const NO_RECORDS: Buffer = Buffer.alloc(0);
 /**
  * The transfers of one request. Either all of them belong to the same transaction, or none belongs to a transaction.
  */
-export class PlainTransfers {
+export class TranscodedTransfers {
   count = 0;
   /** The log records, each preceded by its length. */
   records = NO_RECORDS;
@@ -95,7 +95,7 @@ export interface RequestLayout {
   readonly sequence: number;
 }
 
-export class PlainTransferReader {
+export class TransferTranscoder {
   private readonly requestReader = new WireReader();
   private readonly reader = new WireReader();
   private readonly decimal = new DecimalBytes();
@@ -111,56 +111,57 @@ export class PlainTransferReader {
   constructor(private readonly layout: RequestLayout) {}
 
   /** Converts a request to log records. Returns undefined unless the request is valid and has only plain transfers. */
-  read(request: Buffer): PlainTransfers | undefined {
+  read(request: Buffer): TranscodedTransfers | undefined {
     const { requestReader } = this;
-    const plain = new PlainTransfers(request);
+    const transcoded = new TranscodedTransfers(request);
     this.lists = undefined;
-    if (!this.readEnvelope(plain)) return undefined;
-    const out = new WireWriter(request.length + plain.count * RECORD_OVERHEAD_BYTES);
+    if (!this.readEnvelope(transcoded)) return undefined;
+    const out = new WireWriter(request.length + transcoded.count * RECORD_OVERHEAD_BYTES);
     requestReader.reset(request, 0, request.length);
     for (let index = 0; requestReader.next();) {
       if (requestReader.field !== this.layout.transfers) continue;
       const record = out.beginRecord();
       const command = out.beginNested(LogRecordField.TRANSFER);
-      if (!this.writeTransfer(out, plain, index++)) return undefined;
+      if (!this.writeTransfer(out, transcoded, index++)) return undefined;
       out.endNested(command);
       out.endRecord(record);
     }
-    plain.records = out.finish();
-    return plain;
+    transcoded.records = out.finish();
+    return transcoded;
   }
 
-  private readEnvelope(plain: PlainTransfers): boolean {
+  private readEnvelope(transcoded: TranscodedTransfers): boolean {
     const { layout, requestReader } = this;
-    requestReader.reset(plain.request, 0, plain.request.length);
+    requestReader.reset(transcoded.request, 0, transcoded.request.length);
     while (requestReader.next()) {
-      if (requestReader.field === layout.transfers && requestReader.type === WireType.BYTES) plain.count++;
+      if (requestReader.field === layout.transfers && requestReader.type === WireType.BYTES) transcoded.count++;
       else if (requestReader.field === layout.sequence && requestReader.type === WireType.VARINT)
-        plain.sequence = requestReader.value;
+        transcoded.sequence = requestReader.value;
       else return false;
     }
     return (
       !requestReader.malformed &&
-      plain.count > 0 &&
-      plain.count <= MAX_LIST_ITEMS &&
-      Number.isSafeInteger(plain.sequence)
+      transcoded.count > 0 &&
+      transcoded.count <= MAX_LIST_ITEMS &&
+      Number.isSafeInteger(transcoded.sequence)
     );
   }
 
-  private writeTransfer(out: WireWriter, plain: PlainTransfers, index: number): boolean {
+  private writeTransfer(out: WireWriter, transcoded: TranscodedTransfers, index: number): boolean {
     const { requestReader, reader } = this;
-    reader.reset(plain.request, requestReader.start, requestReader.start + requestReader.length);
+    reader.reset(transcoded.request, requestReader.start, requestReader.start + requestReader.length);
     let presentFields = 0;
     // Accept the fields only in ascending order, because they are copied into the record in the order in which they are
     // read. Protobuf libraries write fields in this order.
     for (let previousField = 0; reader.next();) {
       if (reader.field >= TransferField.LABELS) {
-        if (!this.addListItem(plain, index)) return false;
+        if (!this.addListItem(transcoded, index)) return false;
         continue;
       }
       if (reader.field <= previousField) return false;
       previousField = reader.field;
-      const isWritten = reader.type === WireType.BYTES ? this.writeBytes(out, plain, index) : this.writeNumber(out);
+      const isWritten =
+        reader.type === WireType.BYTES ? this.writeBytes(out, transcoded, index) : this.writeNumber(out);
       if (!isWritten) return false;
       presentFields |= 1 << reader.field;
     }
@@ -168,18 +169,21 @@ export class PlainTransferReader {
     return (
       !reader.malformed &&
       (presentFields & REQUIRED_FIELDS_MASK) === REQUIRED_FIELDS_MASK &&
-      isTransactionMember === (plain.transaction !== '') &&
-      (this.lists?.write(out, index, isTransactionMember ? plain.count : 0) ?? true)
+      isTransactionMember === (transcoded.transaction !== '') &&
+      (this.lists?.write(out, index, isTransactionMember ? transcoded.count : 0) ?? true)
     );
   }
 
-  private addListItem(plain: PlainTransfers, index: number): boolean {
+  private addListItem(transcoded: TranscodedTransfers, index: number): boolean {
     const { reader } = this;
-    plain.listItems++;
-    plain.hasConditions ||= reader.field !== TransferField.LABELS;
-    if (reader.type !== WireType.BYTES || (plain.count + plain.listItems) * MAX_FIELDS_PER_ITEM > MAX_WIRE_FIELDS)
+    transcoded.listItems++;
+    transcoded.hasConditions ||= reader.field !== TransferField.LABELS;
+    if (
+      reader.type !== WireType.BYTES ||
+      (transcoded.count + transcoded.listItems) * MAX_FIELDS_PER_ITEM > MAX_WIRE_FIELDS
+    )
       return false;
-    return (this.lists ??= new TransferLists(plain.request)).add(reader, index);
+    return (this.lists ??= new TransferLists(transcoded.request)).add(reader, index);
   }
 
   private writeNumber(out: WireWriter): boolean {
@@ -191,7 +195,7 @@ export class PlainTransferReader {
     return true;
   }
 
-  private writeBytes(out: WireWriter, plain: PlainTransfers, index: number): boolean {
+  private writeBytes(out: WireWriter, transcoded: TranscodedTransfers, index: number): boolean {
     const { debit } = this;
     const { bytes, field, start, length } = this.reader;
     switch (field) {
@@ -204,14 +208,14 @@ export class PlainTransferReader {
       case TransferField.CREDIT_ACCOUNT:
         return !this.currentBytesEqual(debit) && this.writeName(out, Field.CREDIT_ACCOUNT);
       case TransferField.AMOUNT:
-        return this.writeAmount(out, plain);
+        return this.writeAmount(out, transcoded);
       case TransferField.LEDGER:
         return this.writeText(out, Field.LEDGER, NAME_MAX_BYTES) && isLedgerCode(textOf(bytes, start, start + length));
       case TransferField.METADATA:
         out.range(Field.METADATA, bytes, start, length);
         return length <= METADATA_MAX_BYTES;
       default:
-        return field === TransferField.GROUP && this.writeMembership(out, plain, index);
+        return field === TransferField.GROUP && this.writeMembership(out, transcoded, index);
     }
   }
 
@@ -267,7 +271,7 @@ export class PlainTransferReader {
   /**
    * Copies the amount. Returns false if the amount is invalid, or if it could be too large for a ledger of some scale.
    */
-  private writeAmount(out: WireWriter, plain: PlainTransfers): boolean {
+  private writeAmount(out: WireWriter, transcoded: TranscodedTransfers): boolean {
     const { decimal } = this;
     const { bytes, start, length } = this.reader;
     const isValid =
@@ -275,22 +279,22 @@ export class PlainTransferReader {
       decimal.scan(bytes, start, length) &&
       decimal.checkAtAnyScale() === ResultCode.OK;
     if (!isValid) return false;
-    plain.places = Math.max(plain.places, decimal.fractionDigits);
+    transcoded.places = Math.max(transcoded.places, decimal.fractionDigits);
     out.range(Field.AMOUNT, bytes, decimal.normalisedStart, decimal.normalisedEnd - decimal.normalisedStart);
     return true;
   }
 
-  private writeMembership(out: WireWriter, plain: PlainTransfers, index: number): boolean {
+  private writeMembership(out: WireWriter, transcoded: TranscodedTransfers, index: number): boolean {
     const { group } = this;
     const { bytes, start, length } = this.reader;
-    if (index > 0 && (plain.transaction === '' || !this.currentBytesEqual(group))) return false;
+    if (index > 0 && (transcoded.transaction === '' || !this.currentBytesEqual(group))) return false;
     if (!this.writeId(out, Field.GROUP_ID, Field.GROUP_TEXT_ID)) return false;
     out.uint(Field.GROUP_INDEX, index);
-    out.uint(Field.GROUP_SIZE, plain.count);
+    out.uint(Field.GROUP_SIZE, transcoded.count);
     if (index > 0) return true;
     group.start = start;
     group.length = length;
-    plain.transaction = readUuidBytes(bytes, start, length, this.uuid)
+    transcoded.transaction = readUuidBytes(bytes, start, length, this.uuid)
       ? formatUuid(this.uuid)
       : formatId(normaliseId(textOf(bytes, start, start + length))!);
     return true;

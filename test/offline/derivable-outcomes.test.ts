@@ -16,7 +16,8 @@ const TRANSFERS = 400;
 const files = new NodeFiles();
 
 /**
- * Creates the directory of a stopped node whose log has two chunks of plain transfers, one of them before the snapshot.
+ * Creates the directory of a stopped node whose log has two chunks of derivable transfers, one of them before the
+ * snapshot.
  */
 async function directory(): Promise<string> {
   const dataDir = join(scratchFolder(), 'node');
@@ -37,7 +38,7 @@ async function findingsIn(dataDir: string): Promise<Finding[]> {
   return findings.filter(({ kind }) => kind === 'damage');
 }
 
-test('tools show, back up and check the outcomes of plain transfers, which have no rows of their own', async () => {
+test('tools show, back up and check the outcomes of derivable transfers, which have no rows of their own', async () => {
   const dataDir = await directory();
   expect(await findingsIn(dataDir)).toEqual([]);
   const shown: unknown[] = [];

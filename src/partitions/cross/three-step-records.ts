@@ -1,4 +1,4 @@
-/** Builds the second record and the final outcome of a plain cross-partition transfer that has started. */
+/** Builds the second record and the final outcome of a three-step cross-partition transfer that has started. */
 import { u128ToBytes } from '../../ledger/commands/amounts';
 import {
   type Encoded,
