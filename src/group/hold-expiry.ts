@@ -1,6 +1,7 @@
 import { encodeCommand } from '../ledger/codecs/command-codec';
 import type { LedgerReader } from '../ledger/reader';
 import { encodeValues, RecordType } from '../log/chunk';
+import { MAX_BATCH_ITEMS } from '../platform/batch-limit';
 import { EntryKind } from '../raft/core';
 import type { EventLog } from '../platform/environment';
 import { ReplicaError } from '../raft/replica/errors';
@@ -22,8 +23,6 @@ interface HoldExpiryOptions {
 /** Minimum timer delay, so that holds that expire close together are released in one batch. */
 const BATCH_WINDOW_MS = 100;
 const POLL_INTERVAL_MS = 1_000;
-/** Maximum number of holds in one batch. Client batches have the same limit by default. */
-const MAX_HOLDS_PER_BATCH = 8190;
 const DEADLINE_MS = 10_000;
 const EXPIRE_HOLD_RECORD = encodeCommand({ kind: 'expire_hold' });
 
@@ -34,7 +33,7 @@ export function expiryRecords(
 ): { readonly chunk: Buffer; readonly count: number } | undefined {
   const nextExpiryTime = reader.nextExpiry();
   if (nextExpiryTime === undefined || nextExpiryTime > nowMicros) return undefined;
-  const count = reader.countExpiredHolds(nowMicros, MAX_HOLDS_PER_BATCH);
+  const count = reader.countExpiredHolds(nowMicros, MAX_BATCH_ITEMS);
   const records = Array.from({ length: count }, () => EXPIRE_HOLD_RECORD);
   return { chunk: encodeValues(RecordType.Ledger, records), count };
 }

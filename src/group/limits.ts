@@ -1,3 +1,5 @@
+import { MAX_BATCH_ITEMS } from '../platform/batch-limit';
+
 /** Limits of the gRPC and HTTP APIs. When a request exceeds a limit, the error says which limit it exceeded. */
 export interface Limits {
   /** Maximum size of one produced record in bytes. */
@@ -30,7 +32,7 @@ export interface Limits {
 
 export const DEFAULT_LIMITS: Limits = {
   recordBytes: 1024 * 1024,
-  batchItems: 8190,
+  batchItems: MAX_BATCH_ITEMS,
   batchBytes: 1024 * 1024,
   messageBytes: 4 * 1024 * 1024,
   bodyBytes: 1024 * 1024,

@@ -15,6 +15,9 @@ import { copyInto, rarelyCountedBuffer } from '../platform/tuning/rarely-counted
 
 export const CHUNK_HEADER_BYTES = 16;
 
+/** Size of the length prefix of each record in a chunk of width 0. */
+export const RECORD_LENGTH_BYTES = 4;
+
 /** Width of the ledger's packed rows. */
 export const LEDGER_ROW_BYTES = 64;
 
@@ -31,7 +34,6 @@ export const RecordType = {
 export const SUBJECT_MAX_BYTES = 255;
 
 const ALIGNMENT = 8;
-const LENGTH_BYTES = 4;
 const MAX_TYPE = 0xff;
 
 export class ChunkFormatError extends Error {
@@ -80,10 +82,10 @@ export class Chunk {
       this.cursorAt = 0;
     }
     while (this.cursorOrdinal < ordinal) {
-      this.cursorAt += LENGTH_BYTES + this.body.readUInt32LE(this.cursorAt);
+      this.cursorAt += RECORD_LENGTH_BYTES + this.body.readUInt32LE(this.cursorAt);
       this.cursorOrdinal += 1;
     }
-    const start = this.cursorAt + LENGTH_BYTES;
+    const start = this.cursorAt + RECORD_LENGTH_BYTES;
     return this.body.subarray(start, start + this.body.readUInt32LE(this.cursorAt));
   }
 }
@@ -92,12 +94,12 @@ export class Chunk {
 export function encodeValues(type: number, values: readonly Buffer[]): Buffer {
   if (values.length === 0) throw new RangeError('A chunk holds at least one record, but none was given.');
   let bodyLength = 0;
-  for (const value of values) bodyLength += LENGTH_BYTES + value.length;
+  for (const value of values) bodyLength += RECORD_LENGTH_BYTES + value.length;
   const chunk = allocateChunk(type, values.length, bodyLength, 0);
   let at = CHUNK_HEADER_BYTES;
   for (const value of values) {
     chunk.writeUInt32LE(value.length, at);
-    at += LENGTH_BYTES;
+    at += RECORD_LENGTH_BYTES;
     chunk.set(value, at);
     at += value.length;
   }
@@ -227,10 +229,10 @@ function chunkAt(payload: Buffer, at: number): Chunk {
 function checkLengths(body: Buffer, count: number, chunkAt: number): void {
   let at = 0;
   for (let i = 0; i < count; i++) {
-    if (at + LENGTH_BYTES > body.length) {
+    if (at + RECORD_LENGTH_BYTES > body.length) {
       throw new ChunkFormatError(chunkAt, `it states ${count} records, but its body ends within record ${i}.`);
     }
-    at += LENGTH_BYTES + body.readUInt32LE(at);
+    at += RECORD_LENGTH_BYTES + body.readUInt32LE(at);
   }
   if (at !== body.length) {
     throw new ChunkFormatError(chunkAt, `its ${count} records take ${at} bytes, but its body has ${body.length}.`);

@@ -10,11 +10,11 @@ import { type AccountFields, IdKind, TransferFields } from '../ledger/codecs/tra
 import { WireReader, WireWriter } from '../ledger/codecs/wire';
 import { word } from '../ledger/codecs/words';
 import { isThreeStepTransfer } from '../ledger/participant/three-step-transfers';
+import { RECORD_LENGTH_BYTES } from '../log/chunk';
 import { partitionOfEncodedName, type Placement } from '../placement/account-placement';
 import { type WantedId } from './id-claims';
 import { HOME_PARTITION_BYTE_AT } from '../ledger/commands/id-placement';
 
-const LENGTH_BYTES = 4;
 const UUID_BYTES = 16;
 /** The id is the first field of an encoded transfer, so only its tag and length precede it. */
 const ID_AT = 2;
@@ -63,7 +63,7 @@ export class DirectRoutes {
   static of(records: Buffer, placement: Placement): DirectRoutes | undefined {
     const routes = new DirectRoutes(records, placement);
     for (let at = 0; at < records.length;) {
-      const end = at + LENGTH_BYTES + records.readUInt32LE(at);
+      const end = at + RECORD_LENGTH_BYTES + records.readUInt32LE(at);
       if (!routes.add(at, end)) return undefined;
       at = end;
     }
@@ -87,7 +87,7 @@ export class DirectRoutes {
   private add(at: number, end: number): boolean {
     const { records, uncopied } = this;
     const { range, reader, fields } = scratch;
-    range.find(records, at + LENGTH_BYTES, end);
+    range.find(records, at + RECORD_LENGTH_BYTES, end);
     if (!decodeTransfer(reader, fields, records, range.start, range.end) || !isSimple(fields)) return false;
     const [from, to] = [this.partitionOf(fields.debit), this.partitionOf(fields.credit)];
     // The upper bits are dropped, because a Set is faster with small integers.

@@ -2,6 +2,7 @@
  * Size limits for request fields. A field that is not listed here gets the default limit, so new fields are limited
  * too.
  */
+import { MAX_BATCH_ITEMS } from '../platform/batch-limit';
 
 /** Default size limit of a string or bytes field. It is larger than any valid name, id, token or URL. */
 export const MAX_TEXT_BYTES = 4096;
@@ -9,7 +10,7 @@ export const MAX_TEXT_BYTES = 4096;
 /**
  * Maximum number of items in any list, equal to the maximum batch size. Calls with a lower limit check it themselves.
  */
-export const MAX_LIST_ITEMS = 8190;
+export const MAX_LIST_ITEMS = MAX_BATCH_ITEMS;
 
 /**
  * Maximum number of fields, known or unknown, in one encoded request. It bounds the lists of all items together. The

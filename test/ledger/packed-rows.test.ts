@@ -1,7 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { MAX_MINOR } from '../../src/ledger/commands/amounts';
-import { MAX_ROWS, readPackedRow, validateRows, writePackedRow } from '../../src/ledger/codecs/packed-rows';
+import { readPackedRow, validateRows, writePackedRow } from '../../src/ledger/codecs/packed-rows';
+import { MAX_BATCH_ITEMS } from '../../src/platform/batch-limit';
 import { packed } from './ledger-under-test';
 import { encodePackedRows } from '../support/record-bytes';
 
@@ -58,8 +59,8 @@ describe('the validation of a packed batch', () => {
 
   test('accepts a valid batch of up to 8,190 rows', () => {
     expect(validateRows(encodePackedRows([good, packed(2, 2, 1, MAX_MINOR)]))).toBeUndefined();
-    expect(validateRows(encodePackedRows(new Array(MAX_ROWS).fill(good)))).toBeUndefined();
-    expect(validateRows(encodePackedRows(new Array(MAX_ROWS + 1).fill(good)))).toEqual({
+    expect(validateRows(encodePackedRows(new Array(MAX_BATCH_ITEMS).fill(good)))).toBeUndefined();
+    expect(validateRows(encodePackedRows(new Array(MAX_BATCH_ITEMS + 1).fill(good)))).toEqual({
       row: undefined,
       error: 'batch_too_large',
     });

@@ -1,9 +1,10 @@
+import { MAX_BATCH_ITEMS } from '../../platform/batch-limit';
 import { type LoadResult } from './closed-loop';
 import { type Counters } from '../metrics-text';
 import { type IdKind } from './row-maker';
 import { Workload, type WorkloadOptions } from './workload';
 
-const ROWS_PER_BATCH = 8190;
+const ROWS_PER_BATCH = MAX_BATCH_ITEMS;
 /** Number of concurrent callers in the initial warm-up. */
 const WARM_UP_IN_FLIGHT = 16;
 

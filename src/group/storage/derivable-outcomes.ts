@@ -12,7 +12,7 @@ import {
   OutcomeFlag,
   writeOutcomeChecksums,
 } from '../../ledger/records/outcome-row';
-import { PACKED_ROW_BYTES, PACKED_ROW_WORDS } from '../../ledger/codecs/packed-rows';
+import { PACKED_ROW_BYTES, PACKED_ROW_WORDS, PACKED_FLAGS_AT } from '../../ledger/codecs/packed-rows';
 import { highWord, lowWord, word, wordsOf } from '../../ledger/codecs/words';
 import { BatchKind, payloadOf, readHeader } from '../../log/batch';
 import { type Chunk, chunksIfValid, RecordType } from '../../log/chunk';
@@ -23,8 +23,6 @@ import { firstForeignOutcome } from './foreign-outcomes';
  * with the rows of the next chunk than to make a separate write.
  */
 const MIN_ROWS = 256;
-/** Byte offset of the flags in a packed row. */
-const FLAGS_AT = 60;
 
 /** Outcome rows as they are stored. */
 export interface StoredRows {
@@ -151,7 +149,7 @@ function isDerivable({ count, body }: PackedChunk, rows: Buffer): boolean {
   for (let i = 0; i < count; i++) {
     const at = i * OUTCOME_ROW_WORDS;
     if (words[at] !== FRESH_OK_WORD || words[at + 1] !== ledger) return false;
-    if (body.readUInt32LE(i * PACKED_ROW_BYTES + FLAGS_AT) !== 0) return false;
+    if (body.readUInt32LE(i * PACKED_ROW_BYTES + PACKED_FLAGS_AT) !== 0) return false;
   }
   return true;
 }

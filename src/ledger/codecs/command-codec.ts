@@ -3,6 +3,7 @@
  * command and without an outcome. An unknown field makes a command malformed. If a field occurs twice, the last value
  * wins.
  */
+import { RECORD_LENGTH_BYTES } from '../../log/chunk';
 import { invariant } from '../invariant';
 import { type Command, type EncodedStep } from '../commands/commands';
 import { definitionOf, definitionOfField } from '../commands/definitions';
@@ -28,7 +29,6 @@ function writeCommand(record: WireWriter, command: Command | EncodedStep): void 
 
 /** The typical size of an encoded command. Most commands are transfers of about this size. */
 const USUAL_RECORD_BYTES = 128;
-const RECORD_LENGTH_BYTES = 4;
 
 /** Encodes the body of a chunk of type 1 and width 0, in which each record is preceded by its length. */
 export function encodeCommands(commands: readonly (Command | EncodedStep)[]): Buffer {

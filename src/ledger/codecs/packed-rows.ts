@@ -6,6 +6,7 @@
  * 32 u128 amount, minor units                         48 u64 user data      56 u32 code   60 u32 flags
  * ```
  */
+import { MAX_BATCH_ITEMS } from '../../platform/batch-limit';
 import { MAX_MINOR, u128FromBytes } from '../commands/amounts';
 import type { TransferCommand } from '../commands/commands';
 import { hasTimestamp } from '../commands/id-time';
@@ -15,8 +16,8 @@ import { toBigInt128, word, wordsOf } from './words';
 
 export const PACKED_ROW_BYTES = 64;
 export const PACKED_ROW_WORDS = 16;
-/** Maximum number of rows in a batch. */
-export const MAX_ROWS = 8190;
+/** Byte offset of the flags in a row. */
+export const PACKED_FLAGS_AT = 60;
 
 /** The flags allowed in a row. Posts and voids are excluded, because a row has no field for the pending id. */
 const PACKED_FLAGS = TransferFlag.PENDING | TransferFlag.BALANCING;
@@ -57,7 +58,7 @@ export function writePackedRow(rows: Buffer, at: number, transfer: PackedTransfe
   rows.writeBigUInt64LE(transfer.amount >> 64n, at + 40);
   rows.writeBigUInt64LE(transfer.userData, at + 48);
   rows.writeUInt32LE(transfer.code, at + 56);
-  rows.writeUInt32LE(transfer.flags, at + 60);
+  rows.writeUInt32LE(transfer.flags, at + PACKED_FLAGS_AT);
 }
 
 /** Reads the row at `at`. Handles of 2^53 or more are rounded to the nearest double; no account has such a handle. */
@@ -69,7 +70,7 @@ export function readPackedRow(rows: Buffer, at = 0): PackedTransfer {
     amount: u128FromBytes(rows, at + 32),
     userData: rows.readBigUInt64LE(at + 48),
     code: rows.readUInt32LE(at + 56),
-    flags: rows.readUInt32LE(at + 60),
+    flags: rows.readUInt32LE(at + PACKED_FLAGS_AT),
   };
 }
 
@@ -100,7 +101,7 @@ export function validateRows(rows: Buffer): PackedRowError | undefined {
   if (rows.length === 0 || rows.length % PACKED_ROW_BYTES !== 0)
     return { row: undefined, error: 'rows_length_invalid' };
   const count = rows.length / PACKED_ROW_BYTES;
-  if (count > MAX_ROWS) return { row: undefined, error: 'batch_too_large' };
+  if (count > MAX_BATCH_ITEMS) return { row: undefined, error: 'batch_too_large' };
   const words = wordsOf(rows, rows.length);
   for (let row = 0; row < count; row++) {
     const error = validateRow(words, row * PACKED_ROW_WORDS);

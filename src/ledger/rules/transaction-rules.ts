@@ -1,3 +1,4 @@
+import { RECORD_LENGTH_BYTES } from '../../log/chunk';
 import { CommandRange, LogRecordField } from '../codecs/command-codec';
 import { transferUsesControls } from '../commands/controls';
 import { OutcomeFlag } from '../records/outcome-row';
@@ -13,7 +14,6 @@ import { type TransferRules } from './transfer-rules';
 import { TransactionContent } from './transaction-content';
 import { CONTROLS_VERSION, MONEY_FLOWS_VERSION } from '../commands/versions';
 
-const LENGTH_BYTES = 4;
 /**
  * The number of transfers per transaction that are kept in decoded form. Any further transfers are decoded each time
  * they are needed.
@@ -96,7 +96,7 @@ export class TransactionRules<Transfers extends TransferRules = TransferRules> {
     content.begin();
     let size = 1;
     for (let i = 0, next = at; i < size; i++) {
-      const start = next + LENGTH_BYTES;
+      const start = next + RECORD_LENGTH_BYTES;
       next = start + body.readUInt32LE(next);
       this.range.find(body, start, next);
       if (this.range.field !== LogRecordField.TRANSFER) return 0;

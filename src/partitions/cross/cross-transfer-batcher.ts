@@ -2,7 +2,7 @@ import { encodeCommands } from '../../ledger/codecs/command-codec';
 import { type Command, type EncodedStep } from '../../ledger/commands/commands';
 import { OUTCOME_ROW_BYTES } from '../../ledger/records/outcome-row';
 import { type SeenOffset, withSeenOffsets } from '../../ledger/codecs/seen-offsets';
-import { encodeRecords, RecordType } from '../../log/chunk';
+import { encodeRecords, RecordType, RECORD_LENGTH_BYTES } from '../../log/chunk';
 import { type WriteTrace } from '../../group/node-port';
 import { type CrossTransferPartition } from './cross-transfer';
 import { type Timeouts } from '../../platform/timers';
@@ -47,7 +47,6 @@ export interface SeenPartitions {
   recordSeen(partition: SeenOffset): void;
 }
 
-const LENGTH_BYTES = 4;
 const MAX_RECORDS = 1_000;
 const MAX_BYTES = 256 << 10;
 const DEADLINE_MS = 5_000;
@@ -141,9 +140,9 @@ export class CrossTransferBatcher {
     const bodies = chunk.map(({ body }) => body);
     const first = bodies[0] as Buffer;
     if (this.partitions === undefined) return encodeRecords(RecordType.Ledger, bodies, count);
-    const firstEnd = LENGTH_BYTES + first.readUInt32LE(0);
-    const record = withSeenOffsets(first.subarray(LENGTH_BYTES, firstEnd), this.partitions.seen());
-    const length = Buffer.alloc(LENGTH_BYTES);
+    const firstEnd = RECORD_LENGTH_BYTES + first.readUInt32LE(0);
+    const record = withSeenOffsets(first.subarray(RECORD_LENGTH_BYTES, firstEnd), this.partitions.seen());
+    const length = Buffer.alloc(RECORD_LENGTH_BYTES);
     length.writeUInt32LE(record.length);
     return encodeRecords(RecordType.Ledger, [length, record, first.subarray(firstEnd), ...bodies.slice(1)], count);
   }

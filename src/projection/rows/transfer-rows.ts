@@ -1,3 +1,4 @@
+import { PACKED_FLAGS_AT } from '../../ledger/codecs/packed-rows';
 import { readWord } from '../../ledger/codecs/words';
 import { minorFromText } from '../../ledger/commands/amounts';
 import {
@@ -174,7 +175,7 @@ export class TransferRows {
    */
   tryAddPacked(source: Buffer, from: number, outcomes: Buffer, at: number, context: RecordContext): boolean {
     const amountHigh = readWord(outcomes, at + 36);
-    if (readWord(outcomes, at) !== FRESH_OK_WORD || readWord(source, from + 60) !== 0) return false;
+    if (readWord(outcomes, at) !== FRESH_OK_WORD || readWord(source, from + PACKED_FLAGS_AT) !== 0) return false;
     if ((readWord(outcomes, at + 40) | readWord(outcomes, at + 44)) !== 0 || amountHigh >= SAFE_INTEGER_HIGH_WORD_LIMIT)
       return false;
     const { accounts, changed, groups } = this.dependencies;

@@ -4,6 +4,7 @@
  * declined here and handled by `transferBatch` instead. A test with random requests checks that both paths produce the
  * same records.
  */
+import { RECORD_LENGTH_BYTES } from '../../log/chunk';
 import { LogRecordField, TransferCommandField as Field, TransferField } from '../../proto/generated/fields-v1';
 import { MAX_DIGITS, MAX_SCALE } from '../../ledger/commands/amounts';
 import { DecimalBytes } from '../../ledger/codecs/decimal-bytes';
@@ -39,7 +40,6 @@ const MIN_UUID_LENGTH = 32;
 const RECORD_OVERHEAD_BYTES = 16;
 /** The most fields that a transfer has without its lists, or that an item of a list has, including its own tag. */
 const MAX_FIELDS_PER_ITEM = 10;
-const LENGTH_BYTES = 4;
 const recordReader = new WireReader();
 const RESERVED_PREFIX = Buffer.from(IN_TRANSIT_PREFIX);
 const NO_RECORDS: Buffer = Buffer.alloc(0);
@@ -72,7 +72,7 @@ export class TranscodedTransfers {
     const { records } = this;
     const reader = recordReader;
     for (let at = 0; at < records.length; at = reader.at) {
-      reader.reset(records, at + LENGTH_BYTES, records.length);
+      reader.reset(records, at + RECORD_LENGTH_BYTES, records.length);
       reader.next();
       for (reader.reset(records, reader.start, reader.at); reader.next();) {
         const { field, start, at: end } = reader;

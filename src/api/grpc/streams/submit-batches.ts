@@ -4,7 +4,12 @@
  */
 import { type ServerDuplexStream, type ServiceDefinition } from '@grpc/grpc-js';
 import { FRESH_OK_WORD, OUTCOME_ROW_BYTES, OUTCOME_ROW_WORDS, OutcomeFlag } from '../../../ledger/records/outcome-row';
-import { PACKED_ROW_BYTES, findRowWithoutTimestamp, validateRows } from '../../../ledger/codecs/packed-rows';
+import {
+  PACKED_ROW_BYTES,
+  findRowWithoutTimestamp,
+  validateRows,
+  PACKED_FLAGS_AT,
+} from '../../../ledger/codecs/packed-rows';
 import { wordsOf } from '../../../ledger/codecs/words';
 import { TransferFlag } from '../../../ledger/codecs/transfer-fields';
 import {
@@ -27,9 +32,6 @@ import { type GrpcApi } from '../grpc-api';
 import { DuplexSession } from '../calls/duplex-session';
 import { transferResult } from '../ledger-codec';
 import { undecodedRequestError } from '../calls/undecoded-request';
-
-/** Byte offset of the flags in a packed row. */
-const ROW_FLAGS_OFFSET = 60;
 
 type Response = SubmitBatchResponse<Int64>;
 type Request = SubmitBatchRequest | TranscodedTransfers;
@@ -252,7 +254,7 @@ function classifyRows(outcomes: Buffer): { refused: RowResult<Int64>[]; repeats:
 function balancingTransferAmounts(rows: Buffer, outcomes: Buffer): RowAmount[] {
   const amounts: RowAmount[] = [];
   for (let at = 0, row = 0; at < rows.length; at += PACKED_ROW_BYTES, row++) {
-    if ((rows[at + ROW_FLAGS_OFFSET]! & TransferFlag.BALANCING) === 0) continue;
+    if ((rows[at + PACKED_FLAGS_AT]! & TransferFlag.BALANCING) === 0) continue;
     const outcomeStart = OUTCOME_ROW_BYTES * row;
     if (outcomes.readUInt8(outcomeStart) !== 0) continue;
     amounts.push({ row, amount: Buffer.from(outcomes.subarray(outcomeStart + 32, outcomeStart + 48)) });

@@ -1,6 +1,7 @@
 /** The subcommands of `account` that change existing accounts. */
 import { type Command } from 'commander';
 import { type AccountChange, type LedgerClient, LedgerError } from '../../../client';
+import { MAX_BATCH_ITEMS } from '../../../platform/batch-limit';
 import { definedFields } from '../../../platform/values';
 import { type LimitOptions, limitOrNone, collectRepeated } from '../arguments';
 import { oneOf, type Session } from '../session';
@@ -105,7 +106,7 @@ function addLimitsCommand(account: Command, session: () => Session): void {
 }
 
 async function updateAccounts(session: Session, names: readonly string[], update: AccountChange): Promise<void> {
-  if (names.length > 8190) throw new UsageError('account: at most 8190 accounts at once');
+  if (names.length > MAX_BATCH_ITEMS) throw new UsageError(`account: at most ${MAX_BATCH_ITEMS} accounts at once`);
   const changes = names.map((account) => ({ account, ...update }));
   const { frozen } = update;
   const results = await session.withClient(async (client) => {

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { type Readable } from 'node:stream';
+import { MAX_BATCH_ITEMS } from '../../../platform/batch-limit';
 import { UsageError } from '../terminal';
 import { type InputRecord } from '../../../books/import-files/input-records';
 import { type ImportRow } from '../../../books/import-files/import-row';
@@ -10,7 +11,7 @@ import { recordsOf } from '../../../books/import-files/sources/record-source';
  * Limits of one chunk. The server accepts 8,190 items per batch. The limit on input text is chosen so that a chunk fits
  * in one message.
  */
-const MAX_ROWS = 8190;
+const MAX_ROWS = MAX_BATCH_ITEMS;
 const MAX_BYTES = 512 * 1024;
 
 /** A single row, or the rows of one transaction. */

@@ -8,6 +8,7 @@ import {
   type ReadPosition,
   whyUnsendable,
 } from '../../../client';
+import { MAX_BATCH_ITEMS } from '../../../platform/batch-limit';
 import { canonicalId } from './known-ids';
 import { type RowUnit } from './input-chunks';
 import { transfersOf, type ImportRow } from '../../../books/import-files/import-row';
@@ -21,7 +22,7 @@ import {
 } from './row-sender';
 
 /** Limits of one request, with the size estimated from the text. The server accepts 8,190 items and 1 MiB. */
-const MAX_ITEMS = 8190;
+const MAX_ITEMS = MAX_BATCH_ITEMS;
 const MAX_BYTES = 640 * 1024;
 
 /** The units sent in one dry-run request. */

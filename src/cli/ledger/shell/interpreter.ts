@@ -1,11 +1,11 @@
 /** Executes the statements of the shell and tracks its open transaction. */
 import { type TransferInput } from '../../../client';
+import { MAX_BATCH_ITEMS } from '../../../platform/batch-limit';
 import { UsageError } from '../terminal';
 import { transferJson } from '../transaction-text';
 import { type Statement } from './statement-reader';
 import { transferOfLine } from './transaction-lines';
 
-const MAX_TRANSFERS = 8_190;
 const HELP = `Type any \`ledger\` command without the program name, such as: balance Alice
 Or type a read-only SQL statement, such as: SELECT * FROM account_balances;
 To apply several transfers atomically, type begin, the transfers, and commit. rollback discards them.
@@ -113,8 +113,8 @@ export class Interpreter {
 
   private async add(words: readonly string[], transaction: TransferInput[] | 'aborted'): Promise<void> {
     if (transaction === 'aborted') throw new UsageError('this line is ignored');
-    if (transaction.length >= MAX_TRANSFERS)
-      throw new UsageError(`a transaction has at most ${MAX_TRANSFERS} transfers`);
+    if (transaction.length >= MAX_BATCH_ITEMS)
+      throw new UsageError(`a transaction has at most ${MAX_BATCH_ITEMS} transfers`);
     transaction.push(await transferOfLine(words));
   }
 
