@@ -1,13 +1,11 @@
 /** Clients with default settings make far more calls than a new cluster can answer in time. */
 import { LedgerClient, LedgerError } from '../../src/client';
-import { CallBatcher } from '../../src/client/batching/call-batcher';
 import { withDefaultReplicas } from './lasting-faults';
 import { environmentIn } from './library-client';
 import { Simulation } from './simulation';
 import { SECOND } from './virtual-time';
 
 const USUAL_IN_FLIGHT = 256;
-const originalCall = Reflect.get(CallBatcher.prototype, 'call');
 
 /** Computing takes no virtual time, so a narrow link limits these nodes to some hundred orders per second. */
 async function slowCluster(partitions: number): Promise<Simulation> {
@@ -57,21 +55,6 @@ async function order(client: LedgerClient, n: number, shops: number, offsets: nu
   }
 }
 
-/** Collects the clients of which an attempt has run out of time. Only refusals keep the order (docs/limits.md). */
-function watchTimeouts(clientCount: number): Set<number> {
-  const clients = new Set<number>();
-  CallBatcher.prototype.call = function (method, bytes, ...timing) {
-    const attempt = Reflect.apply(originalCall, this, [method, bytes, ...timing]);
-    attempt.catch(({ reason }: LedgerError) => {
-      if (reason !== 'OVERLOADED') clients.add(Number(/order-(\d+)/.exec(bytes.toString('latin1'))?.[1]) % clientCount);
-    });
-    return attempt;
-  };
-  return clients;
-}
-
-afterEach(() => void (CallBatcher.prototype.call = originalCall));
-
 async function finish<T>(sim: Simulation, work: Promise<T>): Promise<T> {
   let isDone = false;
   const settled = Promise.allSettled([work]).then(() => (isDone = true));
@@ -110,7 +93,6 @@ test.each([
     );
     const [{ elections }, calls] = [sim.groups[0]!.raft, factor * USUAL_IN_FLIGHT];
 
-    const timedOut = watchTimeouts(clientCount);
     const offsets: number[] = [];
     const endings = await finish(
       sim,
@@ -123,9 +105,7 @@ test.each([
     expect(unknown).toBeLessThan(calls / 100);
     expect(done).toBeGreaterThanOrEqual(Math.min(calls, 2_000 / partitions));
     expect(count('repeated')).toBeLessThan(done / 5);
-    const ordered = [...clients.keys()].filter((client) => clientCount === 1 || !timedOut.has(client));
-    expect(ordered.length).toBeGreaterThanOrEqual(via === 'the leader' ? clientCount / 2 : 0);
-    const overtaken = ordered.flatMap((client) =>
+    const overtaken = clients.flatMap((_, client) =>
       offsets.filter((__, n) => n % clientCount === client).filter((offset, i, own) => offset > (own[i + 1] ?? offset)),
     );
     // The simulated network reorders forwarded calls, which a connection does not.

@@ -386,6 +386,7 @@ export class Caller {
     const catchingUp = new Set<string>();
     let hasTriedNewToken = false;
     let overload: LedgerError | undefined;
+    let refusedBy: ServerConnection | undefined;
     for (let tries = 0; ; tries++) {
       let failedAttempt = tries === 0 ? first : undefined;
       if (failedAttempt === undefined) {
@@ -393,7 +394,7 @@ export class Caller {
         this.throwIfEnded(plan);
         if (remainingMs < minAttemptMs(plan, tries > 0 && !outcome.isUnknown))
           throw timeoutError(timeoutMs, outcome.isUnknown, errorToReport);
-        const server = this.serverFor(plan, tries, excludedAddresses);
+        const server = this.serverFor(plan, tries, excludedAddresses, refusedBy);
         const attemptMs = this.attemptMs(plan, remainingMs, timeouts.get(server.address));
         try {
           const answer = await unlessAborted(this.tryOnce(plan, server, attemptMs, attempt), signal);
@@ -427,7 +428,8 @@ export class Caller {
         if (haveTriedAllServers && catchingUp.size === 0) throw lastError;
         if (isNewlyExcluded) continue;
       }
-      if (lastError.reason === 'OVERLOADED') overload = lastError;
+      refusedBy = lastError.reason === 'OVERLOADED' ? connection : undefined;
+      if (refusedBy) overload = lastError;
       if (plan.kind !== 'read' && OVERLOAD_REASONS.has(lastError.reason)) this.writeWindow.adapt(true);
       await unlessAborted(this.prepareRetry(connection, lastError, tries, deadline), signal);
       if (overload && !outcome.isUnknown && this.isTooLate(plan, deadline)) throw overload;
@@ -465,7 +467,16 @@ export class Caller {
     return Math.min(remainingMs, Math.max(busyMs, attemptTimeoutMs * 2 ** timeouts));
   }
 
-  private serverFor(plan: CallPlan, tries: number, excludedAddresses: ReadonlySet<string>): ServerConnection {
+  /** @param refusedBy the server that has just answered OVERLOADED, which keeps a write's place in the order */
+  private serverFor(
+    plan: CallPlan,
+    tries: number,
+    excludedAddresses: ReadonlySet<string>,
+    refusedBy: ServerConnection | undefined,
+  ): ServerConnection {
+    // Another call's timeout makes the client ask who leads. Until it knows, a detour would overtake earlier writes.
+    if (plan.target === 'leader' && refusedBy?.isReady)
+      return this.options.directory.leader(plan.partition) ?? refusedBy;
     return plan.target === 'leader' || tries === 0
       ? this.preferredServer(plan)
       : this.serverForRetriedRead(excludedAddresses);
