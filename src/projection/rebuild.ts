@@ -3,6 +3,7 @@
  * end. On a server, the tables themselves stay, because other people's objects depend on them.
  */
 import { mkdir, rename, rm } from 'node:fs/promises';
+import { DatabaseError } from 'pg';
 import { type Checkpoint, type ProjectorIdentity, readCheckpoint, tryLock } from './checkpoint';
 import { type Database, FULL_SCAN_TIMEOUT_MS, type ProjectionTarget, type Queries } from './database';
 import { EmbeddedDatabase } from './embedded/embedded-database';
@@ -20,6 +21,10 @@ import { ReferencedRowsError } from './schema/users-references';
 import { createUnionViews, schemaOf } from './schema/union-schema';
 import { type PartitionLogs } from './source';
 import { type ChangeSet } from './rows/change-set';
+
+const TOO_MANY_LOCKS_MESSAGE =
+  'Postgres has no room to lock all parts of the table of transfers. Raise its setting max_locks_per_transaction, ' +
+  'restart it, and rebuild again.';
 
 interface RebuildOptions {
   readonly identity: Omit<ProjectorIdentity, 'group'>;
@@ -109,6 +114,8 @@ async function rebuildServer(options: RebuildOptions, url: string): Promise<Rebu
   } catch (error) {
     if (error instanceof ReferencedRowsError && hasNewerRows)
       throw new RebuildRefusedError(`${NEWER_ROWS_MESSAGE} If none has: ${error.message}`, { cause: error });
+    if (error instanceof DatabaseError && error.hint?.includes('max_locks_per_transaction'))
+      throw new RebuildRefusedError(TOO_MANY_LOCKS_MESSAGE, { cause: error });
     const isRefusal = error instanceof ReferencedRowsError || error instanceof ShadowInUseError;
     throw isRefusal ? new RebuildRefusedError(error.message, { cause: error }) : error;
   } finally {

@@ -183,20 +183,25 @@ describe.each(KINDS)('a projection into %s', (kind) => {
       MINUTES,
     );
 
+    /** Small fetches let a rebuild make a part for every two batches or so. */
+    function growForManyParts(batches: number): void {
+      const whole = history.fetch.bind(history);
+      history.fetch = (from) => whole(from, 1_000);
+      history.grow(batches);
+    }
+
+    async function expectNoScratchSchema(): Promise<void> {
+      const schemas = `SELECT nspname FROM pg_namespace WHERE nspname LIKE 'ledger%'`;
+      expect((await withDatabase((database) => database.query(schemas))).rows).toEqual([{ nspname: 'ledger' }]);
+    }
+
     test(
-      'is rebuilt with more parts than a transaction can lock, however long the statistics take',
+      'is rebuilt with a hundred parts and the default number of locks, however long the statistics take',
       async () => {
-        const whole = history.fetch.bind(history);
-        history.fetch = (from) => whole(from, 1_000);
-        history.grow(170);
-        const locks = (value: string) =>
-          withDatabase((database) => database.query(`ALTER SYSTEM SET max_locks_per_transaction = ${value}`));
+        growForManyParts(190);
         const script = jest.spyOn(PostgresDatabase.prototype, 'script');
         // Without old rows, the small parts are made in the live schema.
         await place.empty();
-        // This is enough to read all parts with their indexes, but not to drop them.
-        await locks('16');
-        await place.server?.restart();
         try {
           await rebuildIt(CLUSTER, 8);
           const parts = `SELECT count(*) FROM pg_inherits WHERE inhparent = 'ledger.transfers'::regclass`;
@@ -205,15 +210,34 @@ describe.each(KINDS)('a projection into %s', (kind) => {
           expect(await differences()).toEqual([]);
           // This rebuild has to compare all those parts.
           await rebuildIt();
-          const schemas = `SELECT nspname FROM pg_namespace WHERE nspname LIKE 'ledger%'`;
-          expect((await withDatabase((database) => database.query(schemas))).rows).toEqual([{ nspname: 'ledger' }]);
+          await expectNoScratchSchema();
           const statistics = script.mock.calls.filter(([sql]) => sql.includes('ANALYZE'));
           expect(statistics.length).toBeGreaterThan(0);
           for (const [, timeoutMs] of statistics) expect(timeoutMs).toBe(FULL_SCAN_TIMEOUT_MS);
         } finally {
           script.mockRestore();
-          await locks('DEFAULT');
+        }
+        expect(await differences()).toEqual([]);
+      },
+      MINUTES,
+    );
+
+    test(
+      'names the setting to raise if a transaction cannot lock all parts, and can still drop them',
+      async () => {
+        // Postgres also keeps locks in its spare memory, so the parts need about five times the configured number.
+        growForManyParts(300);
+        const setLocks = async (value: string) => {
+          await withDatabase((database) => database.query(`ALTER SYSTEM SET max_locks_per_transaction = ${value}`));
           await place.server?.restart();
+        };
+        await setLocks('10');
+        try {
+          await expect(rebuildIt(CLUSTER, 8)).rejects.toThrow('Raise its setting max_locks_per_transaction');
+          await rebuildIt();
+          await expectNoScratchSchema();
+        } finally {
+          await setLocks('DEFAULT');
         }
         expect(await differences()).toEqual([]);
       },
