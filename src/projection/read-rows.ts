@@ -107,6 +107,10 @@ class RollbackWithResult extends Error {
   }
 }
 
+/** Undoes the settings of the connection that would change the meaning of a user's statement. */
+const USER_SETTINGS_SQL = `SET LOCAL row_security = on;
+  SET LOCAL standard_conforming_strings TO DEFAULT; SET LOCAL array_nulls TO DEFAULT`;
+
 async function executeRead(
   transaction: Transaction,
   { sql, parameters, maxRows, timeoutMs, positions, isUserStatement }: ReadRequest,
@@ -118,7 +122,7 @@ async function executeRead(
   if (isOnServer) await transaction.query(`SET LOCAL statement_timeout = ${Math.max(1, Math.ceil(timeoutMs))}`);
   await transaction.query('SET LOCAL search_path = ledger, pg_catalog');
   const checkpoint = await readCheckpoints(transaction, positions);
-  if (isUserStatement && isOnServer) await transaction.query('SET LOCAL row_security = on');
+  if (isUserStatement && isOnServer) await transaction.script(USER_SETTINGS_SQL);
   if (signal.aborted) throw readCancelledError();
   if (performance.now() >= deadline) throw readTimeoutError(timeoutMs);
   const cursor = NON_CURSOR_STATEMENT.test(sql) ? undefined : CURSOR_NAME;

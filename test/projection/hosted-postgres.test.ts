@@ -4,6 +4,7 @@ import { ServerHistory } from '../../src/projection/history/server-history';
 import { CHECKPOINT_QUERY } from '../../src/projection/history/query-range';
 import { PostgresDatabase } from '../../src/projection/postgres/postgres-database';
 import { ServerReadService } from '../../src/projection/read-service';
+import { partRanges } from '../../src/projection/rows/transfer-parts';
 import { ProjectionSession } from '../../src/projection/session';
 import { type TestPostgres } from '../support/postgres';
 import { makeTestDatabase, type TestDatabase } from './databases';
@@ -102,6 +103,47 @@ describe('an externally managed Postgres', () => {
       } finally {
         await admin.query('ALTER ROLE postgres RESET ALL');
       }
+    },
+    MINUTES,
+  );
+
+  test(
+    "may parse literals in the old ways, which apply only to users' statements",
+    async () => {
+      await admin.query('ALTER ROLE postgres SET standard_conforming_strings = off');
+      await admin.query('ALTER ROLE postgres SET array_nulls = off');
+      const service = new ServerReadService(server.url);
+      try {
+        const running = new RunningProjector(place, history);
+        await running.reaches(history.lastIndex);
+        await running.stop();
+        const sql = String.raw`SELECT '\x41' AS escape, ('{NULL}'::text[])[1] AS element`;
+        await withDatabase(async (database) => {
+          // A restarted projector continues after the parts that it finds.
+          expect((await partRanges(database))[0]?.end).toBeGreaterThan(0);
+          expect((await database.query(sql)).rows).toEqual([{ escape: '\\x41', element: null }]);
+        });
+        const request = { sql, parameters: [], maxRows: 1, timeoutMs: 60_000, isUserStatement: true };
+        expect((await service.read(request)).rows).toEqual([['A', 'NULL']]);
+      } finally {
+        await service.close();
+        await admin.query('ALTER ROLE postgres RESET ALL');
+      }
+    },
+    MINUTES,
+  );
+
+  test.each(['on', 'off'])(
+    'gives daily balances to a reader whose literals have standard_conforming_strings %s',
+    async (setting) => {
+      const running = new RunningProjector(place, history);
+      await running.reaches(history.lastIndex);
+      await running.stop();
+      const name = 'fees_5%\\net';
+      await admin.query('UPDATE ledger.accounts SET name = $1 WHERE handle = 1', [name]);
+      await admin.query(`SET standard_conforming_strings = ${setting}`);
+      const sql = `SELECT FROM ledger.daily_balances($1, '2024-05-01', '2024-05-03', 'UTC', 'posting')`;
+      expect((await admin.query(sql, [name])).rowCount).toBe(2);
     },
     MINUTES,
   );

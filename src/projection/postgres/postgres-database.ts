@@ -36,6 +36,9 @@ const SETTINGS: Settings = {
   lock_timeout: '0',
   // A statement fails if a policy applies to it. Otherwise hidden rows would give wrong balances and seals.
   row_security: 'off',
+  // These two decide what a backslash in a string and a NULL in an array mean.
+  standard_conforming_strings: 'on',
+  array_nulls: 'on',
   idle_in_transaction_session_timeout: '60s',
 };
 /** Transaction timeout settings, each with the first server version that supports it. */

@@ -86,7 +86,7 @@ BEGIN
   EXECUTE 'SELECT array_agg(a.name), array_agg(a.ledger) FROM ledger.accounts a
             WHERE a.name LIKE $1 AND cardinality(string_to_array(a.name, '':'')) = $2 AND NOT ($3 AND starts_with(a.name, ''in-transit:''))'
     INTO names, codes
-    USING (SELECT string_agg(CASE WHEN s = '*' THEN '_%' ELSE regexp_replace(s, '([\\\\%_])', '\\\\\\1', 'g') END, ':' ORDER BY n)
+    USING (SELECT string_agg(CASE WHEN s = '*' THEN '_%' ELSE regexp_replace(s, $re$([\\\\%_])$re$, $re$\\\\\\1$re$, 'g') END, ':' ORDER BY n)
              FROM unnest(segments) WITH ORDINALITY u (s, n)),
           cardinality(segments), '*' = ANY (segments) AND to_regnamespace('ledger_1') IS NOT NULL;
   RETURN QUERY
