@@ -96,8 +96,15 @@ function chooseLog(group: number, ends: readonly LogEnd[], report: OnFinding): L
     // Every acknowledged entry is on at least two of the three replicas, so one of any two intact logs contains it.
     if (intact.length < 2) refuse(log, `may have had the newest log of group ${group}`, lost.finding, newest);
   }
-  // No directory has more of this log, so a refusal would save nothing.
   const finding = newest.lost[0]?.finding;
+  if (finding && group === FIRST_GROUP && newest.index === 0 && !newest.damage) {
+    throw new StartupError(
+      `${finding.file} has lost all its entries, so the result would be empty. Put the files back, add the directory of ` +
+        'another node with --partitions-from, or restore a backup',
+      1,
+    );
+  }
+  // No directory has more of this log, so a refusal would save nothing.
   if (finding) report({ ...finding, kind: 'note', what: `${finding.what} Acknowledged writes may be lost.` });
   const summaryOf = (log: LogEnd): SurvivingLog => ({
     dataDir: log.dataDir,

@@ -11,7 +11,7 @@ import { OutcomeFileReader } from './outcome-file-reader';
 import { ReadOnlyFiles } from './read-only-files';
 import { Replay, type ReplayResult } from './replay';
 import { auditSnapshot, type VerifiedSnapshot, listSnapshotFiles, type SnapshotFileInfo } from './snapshot-audit';
-import { auditStable, groupsWithLog, type StableRecords } from './stable-audit';
+import { auditStable, type StableRecords } from './stable-audit';
 
 interface VerifyOptions {
   /** The caller must hold the lock on this directory: see withDirectoryLock. */
@@ -75,8 +75,8 @@ export async function verifyDirectory(options: VerifyOptions): Promise<VerifyRep
     new GroupVerifier({ ...options, onFinding: report }, group, seals).run();
   const first = await verify(FIRST_GROUP);
   const groups: GroupReport[] = [];
-  for (const group of await groupsWithLog(files, dataDir, first.stable.groups)) {
-    if (group !== FIRST_GROUP) groups.push((await verify(group)).report);
+  for (const group of first.stable.groups) {
+    if (group !== FIRST_GROUP && (await belongsHere(files, dataDir, group))) groups.push((await verify(group)).report);
   }
   seals.check(
     join(groupFolder(dataDir, FIRST_GROUP), 'log'),
@@ -96,6 +96,19 @@ export async function verifyDirectory(options: VerifyOptions): Promise<VerifyRep
     ...(groups.length > 0 && { groups }),
     ...(elsewhere.length > 0 && { elsewhere }),
   };
+}
+
+/**
+ * Whether the directory has this group's log, or should have it. A group that has moved away leaves intact votes, an
+ * empty snapshot pointer and no folders. It also leaves the recorded end of its log, which is therefore no sign of a loss.
+ */
+async function belongsHere(files: FileSystem, dataDir: string, group: number): Promise<boolean> {
+  const folder = groupFolder(dataDir, group);
+  if (await files.exists(join(folder, 'log'))) return true;
+  // The findings are reported when the group is verified.
+  const { vote, pointer } = await auditStable(files, dataDir, group, () => undefined);
+  if (vote?.kind === 'doubtful' || (pointer?.configuration.servers.length ?? 0) > 0) return true;
+  return files.exists(join(folder, 'snapshots'));
 }
 
 interface GroupResult {
@@ -190,8 +203,10 @@ class GroupVerifier {
   }
 
   /** Reports a missing log as damage, unless the node was stopped during its first start. */
-  private reportNoLog(file: string, { identity, pointer }: StableRecords): void {
-    const isNew = identity?.clusterId === '' || pointer === undefined || pointer.index === 0;
+  private reportNoLog(file: string, { identity, pointer, vote }: StableRecords): void {
+    // A group creates its log before it enters its first term.
+    const hasTerm = vote?.kind === 'ok' && vote.hardState.term > 0;
+    const isNew = identity?.clusterId === '' || (!hasTerm && (pointer?.index ?? 0) === 0);
     const description = 'The log has no segments.';
     this.report({ kind: isNew ? 'note' : 'damage', file, position: 0, what: description });
   }
