@@ -247,6 +247,26 @@ describe.each([1, 4])('with %i partitions', (count) => {
     expect((await open.take(post)).slice(0, 2)).toEqual(['ok', 'ok']);
   });
 
+  test.each([
+    [7, { amount: '10' }, 'pending_transfer_expired', '100/0/0'],
+    [7, { amount: '30', divide: 'in_order' }, 'ok', '100/0/0'],
+    [6, { amount: '10' }, 'ok', '73/0/0'],
+  ])(
+    'under rules %i, a post after the late capture %j of one expired hold is %s',
+    async (rules, part, result, paid) => {
+      shop = await Shop.open(count, rules);
+      await shop.openAccounts(['gift card', 'card', 'shop'], { no_min_balance: true });
+      const kind = TransferKind.PENDING;
+      const expiring = transferOf(['gift card', 'shop', 30], { kind, timeout_ms: TIMEOUT_MS });
+      await shop.pay([expiring, transferOf(['card', 'shop', 70], { kind })], 'order');
+      await shop.expireAfter(2 * TIMEOUT_MS);
+      expect(await shop.follow('Post', 'order', { ...part, force: true, keep_rest: true })).toBe('ok');
+      expect(await shop.follow('Post', 'order')).toBe(result);
+      expect(await shop.follow('Post', 'order', { force: true })).toBe(result === 'ok' ? POSTED : 'ok');
+      expect(await shop.balances('shop')).toEqual([paid]);
+    },
+  );
+
   test('a forced post of a hold that rules version 5 has refused keeps its refusal', async () => {
     shop = await Shop.open(count, 5);
     await shop.openAccounts(['card', 'scheme']);

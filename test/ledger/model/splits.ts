@@ -191,6 +191,9 @@ function legsOfFollowUp(facts: Facts, request: SplitRequest, order: FollowUp, ti
   if (!hasRules6 && isForcedPost && isLate.includes(true) && states.some(([, why]) => why.endsWith('already_posted')))
     return 'pending_transfer_already_posted';
   if (sum(left) === 0n) return states[0]![1];
+  const hasExpiredRest = (hold?: ModelHold): boolean =>
+    hold?.status === 'posted' && !hold.hasFinalPost && !hold.isUsedUp && (hold.capturedLate ?? 0n) < hold.amount;
+  if (hasRules7 && action === 'post' && !isForcedPost && holds.some(hasExpiredRest)) return 'pending_transfer_expired';
   const amount = request.amount === undefined ? sum(left) : minorIn(stored[0]!.ledger!, request.amount);
   const numbers = [...new Set(targets.map(({ leg }) => leg))].sort((a, b) => a - b);
   const originals = numbers.map((number) => {
