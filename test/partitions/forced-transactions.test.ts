@@ -56,6 +56,8 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
       ['a cancelled hold is not charged', [cancel(1)], [{}], [60, 0]],
       ['nor one that a list has cancelled', [cancel(1, {}, 'list')], [{}], [60, 0]],
       ['nor with an amount', [cancel(1)], [{ amount: '70' }], [70, 0]],
+      ['nor by a second clearing', [cancel(1)], [{ amount: '50' }, { amount: '10' }], [60, 0]],
+      ['a hold that was posted by its id is not charged', [change(0, TransferKind.POST)], [{ amount: '40' }], [60, 40]],
       ['a hold that expired earlier counts', [expireFirst], [{}], [60, 40]],
       ['an adjustment counts', [change(1, TransferKind.ADJUST, { amount: '20' })], [{ amount: '40' }], [30, 10]],
       ['the order continues', [post({ amount: '50', keep_rest, divide })], [{ amount: '50', divide }], [60, 40]],
@@ -103,6 +105,12 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
       'one hold was cleared late',
       [expireFirst, change(0, TransferKind.POST, { force, amount: '50' }), post({ force })],
       [50, 40],
+    ],
+    ['a cancelled hold pays no tip', [cancel(1), post({}), post({ force, amount: '10' })], [70, 0]],
+    [
+      'a hold that the final post released takes part',
+      [post({ amount: '20', divide }), post({ force, amount: '10' })],
+      [26, 4],
     ],
     ['only a rounding remainder is open', [post({ amount: '99', keep_rest }), post({ force, amount: '21' })], [72, 48]],
   ])('%s', async (_, steps, expected) => {

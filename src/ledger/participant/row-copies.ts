@@ -11,7 +11,7 @@ import { decodeLabels } from '../labels/labels-codec';
 import { type Sharing, sharingOf } from '../locks/conflicts';
 import { ColdWord, HotWord } from '../tables/account-table';
 import { endedUnderOldRules, furtherPostsOf, hasPostAfterEnd, statusOfHold } from '../tables/hold-status';
-import { type HoldStatus, type VoidScope } from '../tables/hold-table';
+import { type HoldStatus, type EndScope } from '../tables/hold-table';
 import { NoteKind, noteKey } from '../tables/note-table';
 import { type PagedRows } from '../containers/paged-rows';
 import { type KeyedUsage } from '../tables/spending-table';
@@ -68,8 +68,8 @@ export interface HoldCopy {
   /** See `HoldTable.isUsedUp` and `hasPostAfterEnd`. Older releases omit them. */
   readonly isUsedUp?: boolean;
   readonly hasPostAfterEnd?: boolean;
-  /** See `VoidScope` and `FurtherPosts`. Older releases omit them. */
-  readonly voidScope?: VoidScope;
+  /** See `EndScope` and `FurtherPosts`. Older releases omit them. */
+  readonly endScope?: EndScope;
   readonly captured?: bigint;
   readonly lateRest?: bigint | undefined;
   /** The number of the payment in SpendingTable, or 0, and its rows. */
@@ -150,7 +150,7 @@ export function copyTransfer(tables: Tables, row: number): TransferCopy {
             furtherPosts: posts.count,
             captured: posts.captured,
             lateRest: posts.lateRest,
-            voidScope: holds.voidScope(number),
+            endScope: holds.endScope(number),
             isUsedUp: holds.isUsedUp(number),
             hasPostAfterEnd: hasPostAfterEnd(tables, number, row),
             payment,

@@ -45,10 +45,10 @@ export const HoldStatus = { PENDING: 0, POSTED: 1, VOIDED: 2, EXPIRED: 3 } as co
 export type HoldStatus = (typeof HoldStatus)[keyof typeof HoldStatus];
 /** A flag beside the status POSTED or VOIDED; see `isUsedUp`. */
 const USED_UP = 0x100;
-/** Flags beside the status VOIDED: whether the request named the hold, or its whole transaction. Rules version 7 added them. */
-export const VoidScope = { UNKNOWN: 0, HOLD: 0x200, TRANSACTION: 0x400 } as const;
-export type VoidScope = (typeof VoidScope)[keyof typeof VoidScope];
-const VOID_SCOPE = VoidScope.HOLD | VoidScope.TRANSACTION;
+/** Flags beside POSTED or VOIDED: whether the request named the hold, or its whole transaction. Rules version 7 added them. */
+export const EndScope = { UNKNOWN: 0, HOLD: 0x200, TRANSACTION: 0x400 } as const;
+export type EndScope = (typeof EndScope)[keyof typeof EndScope];
+const END_SCOPE = EndScope.HOLD | EndScope.TRANSACTION;
 
 /**
  * The holds of pending transfers, numbered 1, 2, 3 … in the order of creation. A row no longer changes once its hold
@@ -158,7 +158,7 @@ export class HoldTable {
   }
 
   status(hold: number): HoldStatus {
-    return (this.wordOf(hold, Word.STATUS) & ~(USED_UP | VOID_SCOPE)) as HoldStatus;
+    return (this.wordOf(hold, Word.STATUS) & ~(USED_UP | END_SCOPE)) as HoldStatus;
   }
 
   /** Whether a post or void with `keep_rest` has ended the hold, under rules version 7 or later. */
@@ -172,12 +172,12 @@ export class HoldTable {
     page[this.start + Word.STATUS] = (page[this.start + Word.STATUS] as number) | USED_UP;
   }
 
-  voidScope(hold: number): VoidScope {
-    return (this.wordOf(hold, Word.STATUS) & VOID_SCOPE) as VoidScope;
+  endScope(hold: number): EndScope {
+    return (this.wordOf(hold, Word.STATUS) & END_SCOPE) as EndScope;
   }
 
   /** Call this after `resolve`. */
-  setVoidScope(hold: number, scope: VoidScope): void {
+  setEndScope(hold: number, scope: EndScope): void {
     const page = this.writablePageOf(hold);
     page[this.start + Word.STATUS] = (page[this.start + Word.STATUS] as number) | scope;
   }

@@ -145,6 +145,8 @@ export interface ModelHold {
   isUsedUp?: boolean;
   /** Whether a request for its whole transaction has voided the hold, under rules version 7. */
   isVoidedWithAll?: boolean;
+  /** The id of the transfer that ended the hold under rules version 7, unless its request was for the whole transaction. */
+  endedAloneBy?: string;
   /** Whether any post lacked `keep_rest`, or ended the hold under older rules. */
   hasFinalPost?: boolean;
   /** What posts have moved under rules version 7 while the hold stayed open, and after its end. */

@@ -321,7 +321,7 @@ export class Model {
     else if (staysOpen && hasRules7) hold.captured = (hold.captured ?? 0n) + amount;
   }
 
-  private changeHold({ kind, keepRest, timeoutMs }: Content, hold: ModelHold, outcome: ModelOutcome): bigint {
+  private changeHold({ id, kind, keepRest, timeoutMs }: Content, hold: ModelHold, outcome: ModelOutcome): bigint {
     const { amount } = outcome;
     const before = hold.amount;
     const rest = kind === 'adjust' ? amount : keepRest && amount < before ? before - amount : 0n;
@@ -333,6 +333,7 @@ export class Model {
       Object.assign(hold, {
         status: kind === 'post' ? 'posted' : 'voided',
         isUsedUp: keepRest && this.rulesVersion >= 7,
+        endedAloneBy: this.rulesVersion >= 7 ? id : undefined,
       });
     if (timeoutMs !== 0) hold.expiresAt = this.time + timeoutMs * 1000;
     outcome.hold = hold.number;
@@ -375,9 +376,11 @@ export class Model {
       const outcomes = this.group({ id, index: 0, size: transfers.length }, transfers);
       if (groups.has(keyOf(id))) splits.set(keyOf(id), { ...asked, result: transfers });
       if (!known && this.rulesVersion >= 7 && outcomes[0]!.result === 'ok')
-        for (const leg of transfers)
-          if (leg.kind === 'refer' && leg.action === 'void' && !leg.amount)
-            this.facts.holdOf.get(keyOf(leg.to))!.isVoidedWithAll = true;
+        for (const leg of transfers) {
+          const hold = leg.kind === 'refer' ? this.facts.holdOf.get(keyOf(leg.to)) : undefined;
+          if (leg.kind === 'refer' && leg.action === 'void' && !leg.amount) hold!.isVoidedWithAll = true;
+          if (hold?.endedAloneBy === keyOf(leg.id)) delete hold.endedAloneBy;
+        }
       return outcomes;
     }
     let result = typeof transfers === 'string' ? transfers : 'ok';

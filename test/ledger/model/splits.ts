@@ -140,11 +140,15 @@ function leftOf(facts: Facts, action: FollowUp['action'], { id }: Target, time: 
 /** What a forced post divides under rules version 7. */
 function forcedBasis(holds: (ModelHold | undefined)[], firstHeld: bigint[], hasEnded: boolean, hasAmount: boolean) {
   const all = holds.filter((hold) => hold !== undefined);
-  if (hasEnded && all.some((hold) => (hasAmount ? hold.hasFinalPost : hold.isSettled)))
-    return { left: firstHeld, isExcess: true };
   const isVoidedAlone = (hold: ModelHold) => hold.status === 'voided' && !hold.isVoidedWithAll;
-  const counts = (hold?: ModelHold) =>
-    hold && !hold.hasFinalPost && (!isVoidedAlone(hold) || hold.isUsedUp || all.every(isVoidedAlone));
+  const isCancelled = (hold: ModelHold) => isVoidedAlone(hold) && !hold.isUsedUp && !all.every(isVoidedAlone);
+  const isApart = (hold: ModelHold) => hold.endedAloneBy && (hold.status === 'posted' || isCancelled(hold));
+  if (hasEnded && all.some((hold) => (hasAmount ? hold.hasFinalPost && !isApart(hold) : hold.isSettled)))
+    return {
+      left: holds.map((hold, i) => (hold?.endedAloneBy && isCancelled(hold) ? 0n : firstHeld[i]!)),
+      isExcess: true,
+    };
+  const counts = (hold?: ModelHold) => hold && !hold.hasFinalPost && !isCancelled(hold);
   const each = (amountOf: (hold: ModelHold, i: number) => bigint) =>
     holds.map((hold, i) => (counts(hold) ? amountOf(hold!, i) : 0n));
   const left = each(({ isUsedUp, amount, capturedLate = 0n }) =>
@@ -159,7 +163,8 @@ function forcedBasis(holds: (ModelHold | undefined)[], firstHeld: bigint[], hasE
   if (sum(left) > 0n)
     return { left, reserved: sum(reserved) < sum(first) && reserved.every(isNear) ? first : reserved, isExcess: false };
   const isExcess = all.some((hold) => hold.status === 'posted' || hold.isSettled);
-  return { left: each((hold, i) => (hasAmount ? firstHeld[i]! : hold.amount)), isExcess };
+  if (!hasAmount) return { left: each((hold) => hold.amount), isExcess };
+  return { left: holds.map((hold, i) => (hold && !isCancelled(hold) ? firstHeld[i]! : 0n)), isExcess };
 }
 
 function legsOfFollowUp(facts: Facts, request: SplitRequest, order: FollowUp, time: number): Leg[] | string {
