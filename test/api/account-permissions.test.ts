@@ -553,6 +553,36 @@ test('changing an account shows its balance only with the permission to read it'
   expect((await close()).body.balance.posted).toBe('1.00');
 });
 
+test('a caller who may not read an account gets back only the labels and data that it sent', async () => {
+  const write = async (who: 'shop' | 'root', method: string, path: string, body: object): Promise<unknown[]> => {
+    const { labels, metadata, user_data } = (await get(path, who, { method, body: JSON.stringify(body) })).body;
+    return [labels, metadata, user_data];
+  };
+  granted.change(await Policy.read(`${POLICY}p, shop, *, open`));
+  const opening = { name: 'bob', labels: { tier: '1' }, metadata: 'aGk=', user_data: '7' };
+  await write('root', 'POST', '/accounts', opening);
+  await write('root', 'PATCH', '/accounts/bob', { labels: { tier: '2', risk: 'high' } });
+  expect(await write('shop', 'POST', '/accounts', opening)).toEqual([{ tier: '1' }, 'aGk=', '7']);
+  const change = { labels: { seen: 'yes', tier: null } };
+  expect(await write('shop', 'PATCH', '/accounts/bob', change)).toEqual([{ seen: 'yes' }, '', '0']);
+  expect(await write('root', 'PATCH', '/accounts/bob', change)).toEqual([{ risk: 'high', seen: 'yes' }, 'aGk=', '7']);
+});
+
+test.each(['*', 'debit/USD/*'])(
+  'a refused dry run names no account to a caller with transfer on %s',
+  async (object) => {
+    const transfers = [pay('paid', 'bank', 'alice', { group: 'order' })];
+    await root(LEDGER.CreateTransfers, { transfers });
+    const dryRun = () =>
+      get('/transactions/order/reverse', 'shop', { method: 'POST', body: '{"id": "r", "dry_run": true}' });
+    const policy = `${POLICY}p, shop, ${object}, transfer`;
+    granted.change(await Policy.read(policy));
+    expect((await dryRun()).body).toEqual({ code: 'not_permitted', message: expect.not.stringMatching(/bank|alice/) });
+    granted.change(await Policy.read(`${policy}\np, shop, account/USD/*, read`));
+    expect((await dryRun()).body.result).toBe('ok');
+  },
+);
+
 test('a payment opens a new account unless the policy gives its name to another caller', async () => {
   await root(LEDGER.CreateLedgers, {
     ledgers: [{ code: 'PTS', scale: 0, auto_open: true, default_no_min_balance: true }],

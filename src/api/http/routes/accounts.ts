@@ -4,6 +4,7 @@ import { type OpenAccountCommand, type UpdateAccountCommand } from '../../../led
 import { FREEZES } from '../../../ledger/commands/freezes';
 import { normaliseName } from '../../../ledger/commands/identifiers';
 import { ResultCode, resultInfo } from '../../../ledger/commands/result-codes';
+import { withChange } from '../../../ledger/labels/labels';
 import { type Ledger } from '../../../partitions/ledger';
 import { LimitChange } from '../../../proto/generated/ledger-v1';
 import { OPEN_ACCOUNTS, READ_ACCOUNTS, READ_LIST } from '../../../security/permissions/call-permissions';
@@ -287,14 +288,20 @@ async function writeAccount(
     return stateOf(reader, account);
   });
   const status = command.kind === 'open_account' ? 201 : 200;
-  // The response to a repeated opening or to an update includes the balance only if the caller may read the account.
-  const showsBalance = (status === 201 && !outcome.replayed) || context.access.mayRead(accountRead.value.account);
+  // The response to a repeated opening or to an update is complete only if the caller may read the account.
+  const showsAll = (status === 201 && !outcome.replayed) || context.access.mayRead(accountRead.value.account);
   const json = {
     ...ACCOUNT_VIEW.json(accountRead.value),
-    ...(!showsBalance && withoutUsage(accountRead.value)),
+    ...(!showsAll && { ...withoutUsage(accountRead.value), ...sentDataOf(command) }),
     ...accountRead.position,
   };
   return ok(json, status, replayHeaders(outcome.replayed));
+}
+
+/** A repeated opening succeeds only with the stored metadata and user data, so its caller knows them already. */
+function sentDataOf(command: OpenAccountCommand | UpdateAccountCommand): Pick<Json<typeof AccountSchema>, 'labels'> {
+  const labels = withChange({}, command.labels ?? {});
+  return { labels, ...(command.kind === 'update_account' && { metadata: '', user_data: '0' }) };
 }
 
 function withoutUsage({
