@@ -108,6 +108,8 @@ export interface PastTransfersQuery extends CallerQuery {
    */
   readonly minAmount?: string;
   readonly maxAmount?: string;
+  /** In the list of an account, exempts from these bounds each refusal that has the id of its transaction. */
+  readonly keepsRefusedSends?: boolean;
   /** Determines the order of the list and the meaning of `fromTime` and `toTime`. */
   readonly by: TimeBasis;
   /** Lists the newest transfers first. The balance shown for each transfer is the same in both orders. */
@@ -302,6 +304,8 @@ export interface PastTransfer extends Omit<TransferView, StoredOnlyFields> {
   readonly changedHold?: PastHold;
   /** Set for a forced post whose hold had already been released by its expiry. */
   readonly afterExpiry?: true;
+  /** With several partitions, set for a row that may be a refused send: the partition that `offset` refers to. */
+  readonly logPartition?: number;
   readonly entry?: StatementEntry;
   /** Set in a grouped list, where the transfer stands for its transaction: whom the account paid, or was paid by. */
   readonly otherAccounts?: readonly string[];

@@ -106,8 +106,9 @@ const RARE_FILTERS_SQL = `
        ($11::text IS NULL OR t.ledger = $11::text)
    AND ($12::text IS NULL OR ${KIND_SQL} = ANY (ARRAY(SELECT jsonb_array_elements_text($12::text::jsonb))))
    AND ($14::text IS NULL OR t.code = ANY (ARRAY(SELECT jsonb_array_elements_text($14::text::jsonb)::bigint)))
-   AND ($15::text IS NULL OR ${AMOUNT_SQL} >= $15::text::numeric)
-   AND ($16::text IS NULL OR ${AMOUNT_SQL} <= $16::text::numeric)
+   AND (($15::text IS NULL OR ${AMOUNT_SQL} >= $15::text::numeric)
+          AND ($16::text IS NULL OR ${AMOUNT_SQL} <= $16::text::numeric)
+        OR $24::text::boolean AND t.id = t.group_id AND t.result <> 'ok')
    AND ($19::text IS NULL OR t.id = ANY (ARRAY(SELECT jsonb_array_elements_text($19::text::jsonb))))
    AND ($20::text IS NULL OR ${HAS_MATCH_SQL} = $21::text::boolean AND (t.amount_moved <> 0 OR ${IS_OPEN_HOLD_SQL}))`;
 
@@ -433,6 +434,7 @@ export async function readWindow(
     query.reconciled ? String(query.reconciled.isMatched) : null,
     numberParameter(query.labelsAt?.[group]),
     query.scope && scopeParameter(query.scope),
+    String(query.keepsRefusedSends === true),
   ];
   const statement = cachedStatementOf(scan, query);
   const parameters = statement.sources.map((source) => values[source] ?? null);

@@ -18,7 +18,11 @@ export function readablePart(event: EventMessage, grants: Grants): EventMessage 
     (leg.result !== 'credit_account_not_found' && mayRead(leg.ledger, leg.credit_account));
   const balances = event.balances.filter((balance: EventBalance) => mayRead(balance.ledger, balance.account));
   if (transaction) {
-    const transfers = transaction.transfers.filter(mayReadLeg);
+    // Only a request that was refused as a whole has an attempt with several payers. Its one transfer has the total.
+    const hidesTotal = refusal?.attempts.some((attempt) => attempt.from.length > 1 && !hasWholeSide(attempt, mayRead));
+    const transfers = transaction.transfers
+      .filter(mayReadLeg)
+      .map((leg) => (hidesTotal ? { ...leg, amount: '' } : leg));
     const attempts = refusal?.attempts.flatMap((attempt) => readableAttempt(attempt, mayRead) ?? []) ?? [];
     if (transfers.length + attempts.length === 0) return undefined;
     // The labels of a refused transaction are those of the transfer that failed.
@@ -37,16 +41,20 @@ export function readablePart(event: EventMessage, grants: Grants): EventMessage 
   return isReadable ? { ...event, balances } : undefined;
 }
 
+function hasWholeSide({ from, to, ledger }: Attempt, mayRead: MayRead): boolean {
+  return [from, to].some((side) => side.every((name) => mayRead(ledger, name)));
+}
+
 /** An account sees the other side, but not who shares its own side. A payee of a share must not learn the total. */
-function readableAttempt({ from, to, ledger, amount }: Attempt, mayRead: MayRead): Attempt | undefined {
+function readableAttempt(attempt: Attempt, mayRead: MayRead): Attempt | undefined {
+  const { from, to, ledger, amount } = attempt;
   const payers = from.filter((name) => mayRead(ledger, name));
   const payees = to.filter((name) => mayRead(ledger, name));
   if (payers.length + payees.length === 0) return undefined;
-  const hasWholeSide = payers.length === from.length || payees.length === to.length;
   return {
     from: payees.length > 0 ? from : payers,
     to: payers.length > 0 ? to : payees,
     ledger,
-    amount: hasWholeSide ? amount : '',
+    amount: hasWholeSide(attempt, mayRead) ? amount : '',
   };
 }

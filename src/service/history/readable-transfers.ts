@@ -12,6 +12,7 @@ import {
   type ReadScope,
 } from '../../partitions/history';
 import { type HistoryPageToken } from './history-page-token';
+import { mayBeRefusedSend, mayListRefusals } from './send-totals';
 
 /** Number of rows fetched from the projection per query. */
 const WINDOW_ROWS = 1_000;
@@ -33,6 +34,8 @@ export interface ReadableScan {
   readonly scope: ReadScope | undefined;
   /** Resolves to whether the caller may read each of the transfers. */
   readonly readable: (transfers: readonly PastTransfer[]) => Promise<readonly boolean[]>;
+  /** Hides the amount of a refused send if necessary. The filters see only what is left. */
+  readonly withReadableTotal: (transfer: PastTransfer) => Promise<PastTransfer>;
   /** Checked between windows. If it returns true, time is running out and the page ends early. */
   readonly isLate: () => boolean;
 }
@@ -49,8 +52,9 @@ export async function readableTransfers(query: PastTransfersQuery, scan: Readabl
   for (;;) {
     const { answer, placeAfter } = await scan.read(unfilteredQuery);
     const readableFlags = await scan.readable(answer.transfers);
-    for (const [index, transfer] of answer.transfers.entries()) {
+    for (const [index, row] of answer.transfers.entries()) {
       if (readableFlags[index] !== true) continue;
+      const transfer = mayBeRefusedSend(row) && mayListRefusals(query) ? await scan.withReadableTotal(row) : row;
       const isMatch = matchesFilters(transfer, query);
       const isFull = transfers.length >= query.limit || bytes >= MAX_PAGE_BYTES;
       if (lastReadable && ((isMatch && isFull) || scanned >= MAX_SCANNED_ROWS)) return endAt(lastReadable);
@@ -73,7 +77,7 @@ export async function readableTransfers(query: PastTransfersQuery, scan: Readabl
  * Whether a transfer matches the query. It applies the same filters as FILTERS in
  * projection/history/transfer-windows.ts.
  */
-function matchesFilters(transfer: PastTransfer, query: PastTransfersQuery): boolean {
+export function matchesFilters(transfer: PastTransfer, query: PastTransfersQuery): boolean {
   const { ledger, kinds, results, codes, minAmount, maxAmount } = query;
   const { balancing, result, hold, moved } = transfer;
   const amount = balancing && result === 'ok' ? (hold?.amount ?? moved) : transfer.amount;
