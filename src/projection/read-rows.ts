@@ -67,7 +67,7 @@ export function readCancelledError(): ReadRefusedError {
   return new ReadRefusedError('late', 'The statement was cancelled because its caller no longer waits for it.');
 }
 
-interface ReadLimits {
+export interface ReadLimits {
   /**
    * The time, on the `performance.now()` clock, at which the statement is cancelled. Aborting `signal` also cancels the
    * statement.

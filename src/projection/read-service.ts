@@ -1,7 +1,15 @@
 import { type Database } from './database';
 import { yieldToEventLoop } from '../platform/waiting';
+import { type PostgresDatabase } from './postgres/postgres-database';
 import { NoFreeConnectionError, PostgresPool, type ReadKind } from './postgres/postgres-pool';
-import { readCancelledError, type ReadResult, ReadRefusedError, type ReadRequest, readRows } from './read-rows';
+import {
+  readCancelledError,
+  type ReadLimits,
+  type ReadResult,
+  ReadRefusedError,
+  type ReadRequest,
+  readRows,
+} from './read-rows';
 import { SlotQueue } from '../platform/slot-queue';
 
 /** Maximum number of statements that run on a server at once. */
@@ -36,7 +44,7 @@ export class ServerReadService implements ReadService {
     signal.addEventListener('abort', endWait);
     try {
       return await this.enqueue(signal, () =>
-        this.pool.use(USER_STATEMENTS, (database) => readRows(database, request, limits), wait.signal),
+        this.pool.use(USER_STATEMENTS, (database) => readAndUnlock(database, request, limits), wait.signal),
       );
     } catch (error) {
       if (!(error instanceof NoFreeConnectionError)) throw error;
@@ -88,4 +96,19 @@ function createReadQueue(
     abandoned: readCancelledError,
   });
   return (signal, read) => (signal.aborted ? Promise.reject(readCancelledError()) : slots.run(() => signal, read));
+}
+
+/** A rollback does not release the advisory locks of a session, which would stay on the shared connection. */
+async function readAndUnlock(
+  database: PostgresDatabase,
+  request: ReadRequest,
+  limits: ReadLimits,
+): Promise<ReadResult> {
+  try {
+    return await readRows(database, request, limits);
+  } finally {
+    // Behind a pooler, the next statement may run in the session of another program.
+    if (request.isUserStatement && !database.isPooled && !database.isLost)
+      await database.query('SELECT pg_advisory_unlock_all()');
+  }
 }

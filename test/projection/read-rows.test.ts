@@ -53,6 +53,17 @@ describe.each(KINDS)('reading the rows of a projection into %s', (kind) => {
     expect((await read('SELECT 1 WHERE false')).rows).toEqual([]);
   });
 
+  if (kind === 'postgres') {
+    test("releases the advisory locks of a user's statement, also if it fails", async () => {
+      const locks = `SELECT objid FROM pg_locks WHERE locktype = 'advisory' AND objid = 4242`;
+      await read('SELECT pg_advisory_lock(4242)', { isUserStatement: true });
+      expect((await read(locks)).rows).toEqual([]);
+      const failing = 'SELECT 1 / (1 - pg_try_advisory_lock(4242)::integer)';
+      await expect(read(failing, { isUserStatement: true })).rejects.toThrow('division by zero');
+      expect((await read(locks)).rows).toEqual([]);
+    });
+  }
+
   test('returns the requested number of rows, and reports that there are more', async () => {
     const { rows, isTruncated } = await read('SELECT n FROM generate_series(1, 50) n', { maxRows: 7 });
     expect(rows.flat()).toEqual(['1', '2', '3', '4', '5', '6', '7']);
