@@ -207,7 +207,9 @@ describe('the end of the log, at a clean stop', () => {
     const member = await DamagedMember.make(batches);
     await (await member.open()).close();
     member.truncateSegment(member.segments().at(-1)!, 512);
-    await expect(member.open('nobody')).rejects.toThrow(/\.log from byte \d+ on: entries \d+ to \d+/);
+    await expect(member.open('nobody')).rejects.toThrow(
+      /\.log from byte \d+ on: the entries after entry \d+ are missing/,
+    );
   });
 });
 

@@ -72,6 +72,18 @@ test('a member does not trust the end from a clean stop, because it may have run
   expect(await lossAtStart(kit.files)).toEqual({ index: END_OF_TERM, term: TERM });
 });
 
+test('a shortened segment is not blamed on a full disk', async () => {
+  const files = await killed(await running());
+  const segment = (await files.list(LOG)).filter((name) => name.endsWith('.log')).at(-1);
+  const file = await files.open(`${LOG}/${segment}`, 'update');
+  await file.truncate(512);
+  await file.close();
+  const kit = await StorageKit.open(files);
+  await kit.close();
+  expect(kit.storage.log.recovery.torn).toMatchObject({ bytes: 0 });
+  expect(JSON.stringify(kit.events)).toContain('the last segment of the log is shorter than it was');
+});
+
 test('a single node needs no log if it stopped cleanly at its snapshot', async () => {
   const kit = await running(30);
   await kit.close();

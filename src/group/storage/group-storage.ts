@@ -142,7 +142,7 @@ export class GroupStorage {
     ids.beginMerging();
     const configurations = await readConfigurations(log, snapshotMeta.index, rules, config.dataDir);
     const mayHaveLost = await recovery.possibleLoss(log);
-    if (mayHaveLost && options.peers?.alone()) throw lostEntriesError(log, mayHaveLost, data.groupFolder(group));
+    if (mayHaveLost && options.peers?.alone()) throw lostEntriesError(log, data.groupFolder(group));
     return new GroupStorage(
       options,
       log,
@@ -215,7 +215,9 @@ export class GroupStorage {
 
 function logRecoveryResult(log: SegmentedLog, { events }: GroupStorageOptions): void {
   const { torn } = log.recovery;
-  if (torn) {
+  if (torn?.bytes === 0) {
+    events.warn({ ...torn }, 'the last segment of the log is shorter than it was');
+  } else if (torn) {
     const copyText = torn.keptAs ? 'a copy of its bytes was saved' : 'there was no space to save a copy';
     events.warn({ ...torn }, `a torn tail was cut off the log; ${copyText}`);
   }
@@ -307,10 +309,11 @@ function startupErrorOf(error: unknown, dataDir: string): unknown {
   return new StartupError(`${dataDir}: ${error.message}`, 1, { cause: error });
 }
 
-function lostEntriesError(log: SegmentedLog, lost: LogPosition, folder: string): StartupError {
+/** The message names no last entry, because a loss mark is only an upper bound. */
+function lostEntriesError(log: SegmentedLog, folder: string): StartupError {
   const path = log.segmentViews().at(-1)?.path ?? folder;
   return new StartupError(
-    `${path} from byte ${log.recovery.torn?.position ?? 0} on: entries ${log.lastIndex + 1} to ${lost.index} are missing. ` +
+    `${path} from byte ${log.recovery.torn?.position ?? 0} on: the entries after entry ${log.lastIndex} are missing. ` +
       'They may have been acknowledged, and this node knows no other member that could have them. ' +
       'Restore the data directory from a backup, or start the node with --start-join-addrs if there are other members',
     1,
