@@ -103,7 +103,7 @@ export class DirectorySource implements BackupSource {
     const summary = await summarizeLog(files, group, segments, report, end);
     const logIsBehindSnapshot = snapshot && snapshot.meta.index > summary.last.index;
     const log = logIsBehindSnapshot ? emptyLogAtSnapshot(snapshot) : summary;
-    assertLogIsComplete(dataDir, log, snapshot, end);
+    assertLogIsComplete(dataDir, group, log, snapshot, end);
     const header = buildBackupHeader(
       identity,
       group,
@@ -238,6 +238,7 @@ function emptyLogAtSnapshot({ meta }: VerifiedSnapshot): LogSummary {
 
 function assertLogIsComplete(
   dataDir: string,
+  group: number,
   { before, last }: LogSummary,
   snapshot: VerifiedSnapshot | undefined,
   end: number,
@@ -247,8 +248,12 @@ function assertLogIsComplete(
     throw new StartupError(`${description}. Use the directory of another node`, 1);
   }
   if (before.index === 0 || (snapshot && snapshot.meta.index >= before.index)) return;
-  const description = `${dataDir}: the log begins with entry ${before.index + 1}, and no readable snapshot covers what comes before it`;
-  throw new StartupError(description, 1);
+  const limit = end === Infinity ? '' : ` without going past entry ${end}, where the log must end`;
+  throw new StartupError(
+    `${dataDir}: the log of group ${group} begins with entry ${before.index + 1}, and no readable snapshot covers what ` +
+      `comes before it${limit}. Use the directory of another node instead, or restore a backup`,
+    1,
+  );
 }
 
 function buildBackupHeader(

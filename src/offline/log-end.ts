@@ -23,6 +23,10 @@ export interface LogEnd extends LogPosition {
   readonly damage: Finding | undefined;
   /** The signs that entries after the readable end are missing. A certain one comes first. */
   readonly lost: readonly LostEnd[];
+  /** Whether the node joined the group after its creation, and has nothing of it. */
+  readonly awaitsCopy: boolean;
+  /** Whether the log is trimmed, and no readable snapshot covers the trimmed entries. */
+  readonly lacksSnapshot: boolean;
 }
 
 export async function readLogEnd(files: FileSystem, dataDir: string, group: number): Promise<LogEnd> {
@@ -44,7 +48,25 @@ export async function readLogEnd(files: FileSystem, dataDir: string, group: numb
   // The findings of the stable store are reported when the group is read.
   const stable = await auditStable(files, dataDir, group, () => undefined);
   tailDamage ??= await checkLastSegment(files, logFolder, segments.at(-1));
-  return { dataDir, term: last.term, index: last.index, damage, lost: lostEnds(last, stable, tailDamage, logFolder) };
+  return {
+    dataDir,
+    term: last.term,
+    index: last.index,
+    damage,
+    lost: lostEnds(last, stable, tailDamage, logFolder),
+    awaitsCopy: last.index === 0 && !damage && (stable.pointer?.configuration.servers.length ?? 0) === 0,
+    lacksSnapshot: !(await isCovered(files, folder, group, (segments[0]?.firstIndex ?? 1) - 1)),
+  };
+}
+
+/** Whether a readable snapshot covers the entries up to `index`. */
+async function isCovered(files: FileSystem, folder: string, group: number, index: number): Promise<boolean> {
+  if (index === 0) return true;
+  for (const file of await listSnapshotFiles(files, join(folder, 'snapshots'))) {
+    if (file.index < index) continue;
+    if (await auditSnapshot(files, file, { clusterId: undefined, group }, () => undefined)) return true;
+  }
+  return false;
 }
 
 /** Segments get their full size before they are used, so no crash leaves a shorter file. */

@@ -7,7 +7,7 @@ import { FIRST_GROUP } from '../node/data/data-directory';
 import { isAtLeastAsUpToDate, type LogPosition } from '../raft/core';
 import type { Finding, OnFinding } from './finding';
 import { type LogEnd, readLogEnd } from './log-end';
-import { auditStable, groupsWithLog } from './stable-audit';
+import { auditStable, belongsHere, groupsWithLog } from './stable-audit';
 
 /** The end of a group's log in one directory. */
 export interface SurvivingLog {
@@ -38,46 +38,61 @@ export async function chooseLogs(
   report: OnFinding,
 ): Promise<readonly LogChoice[]> {
   const { identity } = await auditStable(files, dataDir, FIRST_GROUP, () => undefined);
-  const directoriesByGroup = new Map([[FIRST_GROUP, [dataDir]]]);
-  const knownGroups = new Map<string, readonly number[]>();
-  for (const directory of [dataDir, ...otherDirs]) {
+  const groupsWithData = new Set<number>();
+  const logs = new Map<number, LogEnd[]>();
+  const formerLogs = new Map<number, LogEnd[]>();
+  for (const directory of new Set([dataDir, ...otherDirs])) {
     // Findings are ignored here, because they are reported when a group is read.
     const stable = await auditStable(files, directory, FIRST_GROUP, () => undefined);
     if (stable.identity?.clusterId !== identity?.clusterId)
       throw new StartupError(`${directory} does not belong to the same cluster as ${dataDir}`, 1);
-    knownGroups.set(directory, stable.groups);
-    for (const group of await groupsWithLog(files, directory, stable.groups))
-      directoriesByGroup.set(group, [...new Set([...(directoriesByGroup.get(group) ?? []), directory])]);
+    const present = [FIRST_GROUP, ...(await groupsWithLog(files, directory, stable.groups))];
+    for (const group of new Set([FIRST_GROUP, ...stable.groups])) {
+      const log = await readLogEnd(files, directory, group);
+      const target = present.includes(group) || (await belongsHere(files, directory, group)) ? logs : formerLogs;
+      target.set(group, [...(target.get(group) ?? []), log]);
+      if (present.includes(group) && !log.awaitsCopy) groupsWithData.add(group);
+    }
   }
-  const missingPartitions = Array.from({ length: identity?.partitions ?? 0 }, (_, group) => group).filter(
-    (group) => !directoriesByGroup.has(group),
-  );
+  const partitions = Array.from({ length: Math.max(1, identity?.partitions ?? 0) }, (_, group) => group);
+  const missingPartitions = partitions.filter((group) => !groupsWithData.has(group));
   if (missingPartitions.length > 0) {
     const description = `these partitions of the ledger are not in ${[dataDir, ...otherDirs].join(' or ')}: ${missingPartitions.join(', ')}`;
     throw new StartupError(`${description}. Add the directories of nodes that hold them, with --partitions-from`, 1);
   }
-  const choices: LogChoice[] = [];
-  for (const [group, directories] of [...directoriesByGroup].sort(([a], [b]) => a - b)) {
-    const logs: LogEnd[] = [];
-    for (const [directory, groups] of knownGroups) {
-      const hasLog = directories.includes(directory);
-      const log = hasLog || groups.includes(group) ? await readLogEnd(files, directory, group) : undefined;
-      // A log that is gone has moved to another node, unless the stable store still knows its end.
-      if (log && (hasLog || log.lost[0]?.isCertain)) logs.push(log);
-    }
-    choices.push(chooseLog(group, logs, report));
-  }
-  return choices;
+  return [...groupsWithData]
+    .sort((a, b) => a - b)
+    .map((group) => {
+      const choice = chooseLog(group, partitions.includes(group), logs.get(group)!, report);
+      reportNewerFormerLogs(choice, formerLogs.get(group) ?? [], report);
+      return choice;
+    });
 }
 
-function chooseLog(group: number, ends: readonly LogEnd[], report: OnFinding): LogChoice {
+/** A node that has handed a group over is not damaged, but its recorded end can show that the chosen log is old. */
+function reportNewerFormerLogs({ group, chosen }: LogChoice, formerLogs: readonly LogEnd[], report: OnFinding): void {
+  for (const { end, isCertain, finding } of formerLogs.flatMap(({ lost }) => lost)) {
+    if (!isCertain || isAtLeastAsUpToDate(chosen, end)) continue;
+    const what =
+      `Group ${group} moved to other nodes after entry ${end.index} of term ${end.term}, and the log in ` +
+      `${chosen.dataDir} is older. Acknowledged writes may be lost.`;
+    report({ ...finding, kind: 'note', what });
+  }
+}
+
+function chooseLog(group: number, isLedger: boolean, ends: readonly LogEnd[], report: OnFinding): LogChoice {
   const isDamaged = ({ damage, lost }: LogEnd): boolean => damage !== undefined || lost.length > 0;
   const logs = [...ends].sort(
     (a, b) =>
-      b.term - a.term || b.index - a.index || Number(!!a.damage) - Number(!!b.damage) || a.lost.length - b.lost.length,
+      b.term - a.term ||
+      b.index - a.index ||
+      Number(a.awaitsCopy) - Number(b.awaitsCopy) ||
+      Number(!!a.damage) - Number(!!b.damage) ||
+      Number(a.lacksSnapshot) - Number(b.lacksSnapshot) ||
+      a.lost.length - b.lost.length,
   );
   const [newest, ...older] = logs as [LogEnd, ...LogEnd[]];
-  const intact = logs.filter((log) => !isDamaged(log));
+  const intact = logs.filter((log) => !isDamaged(log) && !log.awaitsCopy);
   const refuse = ({ dataDir }: LogEnd, claim: string, { file, position, what }: Finding, fallback: LogEnd): never => {
     throw new StartupError(
       `${dataDir} ${claim}, but ${file} is damaged at byte ${position}: ${what} The log in ${fallback.dataDir} ends with ` +
@@ -97,7 +112,7 @@ function chooseLog(group: number, ends: readonly LogEnd[], report: OnFinding): L
     if (intact.length < 2) refuse(log, `may have had the newest log of group ${group}`, lost.finding, newest);
   }
   const finding = newest.lost[0]?.finding;
-  if (finding && group === FIRST_GROUP && newest.index === 0 && !newest.damage) {
+  if (finding && isLedger && newest.index === 0 && !newest.damage) {
     throw new StartupError(
       `${finding.file} has lost all its entries, so the result would be empty. Put the files back, add the directory of ` +
         'another node with --partitions-from, or restore a backup',

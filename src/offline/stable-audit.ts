@@ -167,3 +167,16 @@ export async function groupsWithLog(
   for (const group of groups) if (await files.exists(join(groupFolder(dataDir, group), 'log'))) groupsFound.push(group);
   return groupsFound;
 }
+
+/**
+ * Whether the directory has this group's log, or should have it. A group that has moved away leaves intact votes, an
+ * empty snapshot pointer and no folders. It also leaves the recorded end of its log, which is therefore no sign of a loss.
+ */
+export async function belongsHere(files: FileSystem, dataDir: string, group: number): Promise<boolean> {
+  const folder = groupFolder(dataDir, group);
+  if (await files.exists(join(folder, 'log'))) return true;
+  // The findings are reported when the group is read.
+  const { vote, pointer } = await auditStable(files, dataDir, group, () => undefined);
+  if (vote?.kind === 'doubtful' || (pointer?.configuration.servers.length ?? 0) > 0) return true;
+  return files.exists(join(folder, 'snapshots'));
+}

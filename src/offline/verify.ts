@@ -11,7 +11,7 @@ import { OutcomeFileReader } from './outcome-file-reader';
 import { ReadOnlyFiles } from './read-only-files';
 import { Replay, type ReplayResult } from './replay';
 import { auditSnapshot, type VerifiedSnapshot, listSnapshotFiles, type SnapshotFileInfo } from './snapshot-audit';
-import { auditStable, type StableRecords } from './stable-audit';
+import { auditStable, belongsHere, type StableRecords } from './stable-audit';
 
 interface VerifyOptions {
   /** The caller must hold the lock on this directory: see withDirectoryLock. */
@@ -96,19 +96,6 @@ export async function verifyDirectory(options: VerifyOptions): Promise<VerifyRep
     ...(groups.length > 0 && { groups }),
     ...(elsewhere.length > 0 && { elsewhere }),
   };
-}
-
-/**
- * Whether the directory has this group's log, or should have it. A group that has moved away leaves intact votes, an
- * empty snapshot pointer and no folders. It also leaves the recorded end of its log, which is therefore no sign of a loss.
- */
-async function belongsHere(files: FileSystem, dataDir: string, group: number): Promise<boolean> {
-  const folder = groupFolder(dataDir, group);
-  if (await files.exists(join(folder, 'log'))) return true;
-  // The findings are reported when the group is verified.
-  const { vote, pointer } = await auditStable(files, dataDir, group, () => undefined);
-  if (vote?.kind === 'doubtful' || (pointer?.configuration.servers.length ?? 0) > 0) return true;
-  return files.exists(join(folder, 'snapshots'));
 }
 
 interface GroupResult {
@@ -267,7 +254,7 @@ class GroupVerifier {
       this.report({ kind: 'damage', file, position: 0, what: description, fromIndex: end + 1, toIndex: logEnd.index });
     }
     if (!loss) return;
-    const description = `This node may have lost acknowledged entries up to ${loss.index}, and has not got them back from a leader yet.`;
+    const description = `This node may have lost acknowledged entries after entry ${end}, and has not got them back from a leader yet.`;
     this.report({ kind: 'note', file, position: 0, what: description });
   }
 

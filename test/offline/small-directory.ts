@@ -20,10 +20,10 @@ export const RECORDS = BATCHES.reduce((sum, { count = 0 }) => sum + count, 0);
  * Creates a real data directory of one stopped node out of three, with several log segments, outcomes, and a snapshot
  * in the middle of the log.
  */
-export async function smallDirectory(dataDir: string, batches = BATCHES): Promise<void> {
+export async function smallDirectory(dataDir: string, batches = BATCHES, partitions = 1): Promise<void> {
   const files = new NodeFiles();
   const stable = await LevelStableStore.open({ dataDir, files });
-  await stable.initialise({ clusterId: CLUSTER, nodeName: nameOf(1), nodeId: idOf(1), createdAt: 1, partitions: 1 });
+  await stable.initialise({ clusterId: CLUSTER, nodeName: nameOf(1), nodeId: idOf(1), createdAt: 1, partitions });
   await stable.createGroup(0);
   const configuration = configurationOf([1, 2, 3]);
   await stable.saveSnapshot(0, { index: 0, term: 0, file: '', configuration });
