@@ -387,6 +387,23 @@ describe("the id of another tenant's transfer", () => {
     expect([balance.posted, balance.debits_pending]).toEqual(['1.00', '1.00']);
   });
 
+  test.each([
+    ['a reversal', 'reverses', 't2', {}],
+    ['a post', 'pending_id', 'held', { kind: 2 }],
+    ['a void', 'pending_id', 'held', { kind: 3 }],
+    ['an adjustment', 'pending_id', 'held', { kind: 5, amount: '2.00' }],
+  ])('counts as unknown for %s that names only its payer', async (_, field, foreignId, more) => {
+    const refusalFor = (id: string): Promise<string> =>
+      refusal(LEDGER.CreateTransfers, { transfers: [{ id: 'x', debit_account: 'shop:1', [field]: id, ...more }] });
+    expect(await refusalFor(foreignId)).toBe(await refusalFor('none'));
+  });
+
+  test("supplies the payee if it paid one of the caller's accounts", async () => {
+    const transfers = ['shop:2', 'shop:1'].map((name) => ({ id: name, reverses: 't1', debit_account: name }));
+    const results = resultsOf(await shop(LEDGER.CreateTransfers, { transfers }));
+    expect(results).toEqual(['reversed_transfer_has_different_accounts', 'ok']);
+  });
+
   test('does not reveal the kind of that transfer unless the caller may read it', async () => {
     const named = { debit_account: 'shop:1', credit_account: 'shop:2' };
     const transfers = [

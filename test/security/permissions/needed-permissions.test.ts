@@ -97,7 +97,7 @@ const NEEDS: Record<string, Need[]> = {
   ],
   references: [
     ...referring,
-    [[changed(POST, { debit: { name: 'c' } })], 'debit c', 'credit b'],
+    [[pay('a', 'c'), changed(POST, { debit: { name: 'c' } })], ...AB, 'credit c', 'debit c'],
     [[changed(POST, { credit: { name: 'c' } })], 'debit a', 'credit c'],
     [[POST, reversal({ id: 's', to: 'r' })], ...AB, 'debit b', 'credit a'],
     [[pay('a', 'b'), pay('a', 'c'), reversal({ id: 's', to: 'new' })], ...AB, 'credit c', 'debit b', 'credit a'],
