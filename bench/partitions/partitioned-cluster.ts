@@ -1,9 +1,10 @@
 /** A cluster with accounts in every partition, and a load of transfers or orders within and across its partitions. */
 import { existsSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { ClusterProcess } from '../../src/bench/cluster-process';
 import { type LoadResult, runClosedLoop } from '../../src/bench/load/closed-loop';
 import { waitForPlacement } from '../../src/bench/spread-cluster';
-import { LedgerClient, partitionOfKey, type SendInput } from '../../src/client';
+import { LedgerClient, LedgerError, partitionOfKey, type SendInput } from '../../src/client';
 import { expectOk } from '../load/client-calls';
 import { bytesWrittenBy, cpuSecondsOf } from '../process-usage';
 
@@ -38,6 +39,7 @@ export interface MixResult extends LoadResult {
 }
 
 const SPREAD_TIMEOUT_MS = 600_000;
+const MAX_REFUSALS = 20;
 const BUYERS_PER_SHOP = 50;
 const OPEN_BATCH_SIZE = 1_000;
 const MICROS_PER_SECOND = 1_000_000;
@@ -93,7 +95,12 @@ export class PartitionedCluster {
       return expectOk('transfer', (await this.client.transfer({ debitAccount, creditAccount, amount: '0.01' })).result);
     };
     const before = this.usage();
-    const result = await runClosedLoop({ inFlight, seconds, signal, call });
+    const result = await runClosedLoop({
+      inFlight,
+      seconds,
+      signal,
+      call: (n) => repeatWhileOverloaded(() => call(n)),
+    });
     const after = this.usage();
     this.transfers += result.items;
     const nodes = after.map(({ cpuMicros, diskBytes }, i) => ({
@@ -127,6 +134,18 @@ export class PartitionedCluster {
       cpuMicros: existsSync('/proc') ? cpuSecondsOf(pid) * MICROS_PER_SECOND : Number.NaN,
       diskBytes: bytesWrittenBy(pid) ?? Number.NaN,
     }));
+  }
+}
+
+/** Many cold nodes on a few cores refuse part of the load. Such a call did nothing, so an application would repeat it. */
+async function repeatWhileOverloaded(call: () => Promise<number>): Promise<number> {
+  for (let refusals = 0; ; refusals++) {
+    try {
+      return await call();
+    } catch (error) {
+      if (!(error instanceof LedgerError) || error.reason !== 'OVERLOADED' || refusals === MAX_REFUSALS) throw error;
+      await sleep(error.retryAfterMs);
+    }
   }
 }
 
