@@ -129,7 +129,7 @@ function addCommands(program: Command, actionFor: ActionFactory): void {
     .action(actionFor(largeState));
   program
     .command('partitions')
-    .description('what partitions cost, compared with one partition on three nodes; takes about six minutes')
+    .description('what partitions cost, compared with one partition on three nodes; takes about ten minutes')
     .option('--partitions <n>', 'partitions on three nodes', '4')
     .option('--wide <n>', 'nodes and partitions of a larger cluster; 0 leaves it out', '6')
     .option('--transfers', 'send single transfers instead of orders with placement keys')

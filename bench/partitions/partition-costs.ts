@@ -189,7 +189,9 @@ async function alternate(loads: readonly Load[], rounds: Rounds): Promise<Result
       (seconds: number) =>
         cluster.run(mix, roundFactor * seconds, rounds.signal),
   );
-  return runAlternating(runs, rounds);
+  const results = await runAlternating(runs, rounds);
+  for (const cluster of new Set(loads.map(([one]) => one))) sayResult(cluster.repetitions);
+  return results;
 }
 
 /** Runs the load for at least one round, and until the cluster is warm. */

@@ -39,13 +39,21 @@ export interface MixResult extends LoadResult {
 }
 
 const SPREAD_TIMEOUT_MS = 600_000;
-const MAX_REFUSALS = 20;
+const MAX_REPEATS = 20;
+const REPEATED_ENDINGS = new Set([
+  'OVERLOADED',
+  'DEADLINE',
+  'OUTCOME_UNKNOWN',
+  'transfer_under_way',
+  'partition_unavailable',
+]);
 const BUYERS_PER_SHOP = 50;
 const OPEN_BATCH_SIZE = 1_000;
 const MICROS_PER_SECOND = 1_000_000;
 
 export class PartitionedCluster {
   private transfers = 0;
+  private readonly repeated = new Map<string, number>();
 
   private constructor(
     private readonly cluster: ClusterProcess,
@@ -85,22 +93,19 @@ export class PartitionedCluster {
   }
 
   async run({ crossShare, inFlight }: Mix, seconds: number, signal: AbortSignal): Promise<MixResult> {
-    const call = async (n: number): Promise<number> => {
+    const call = (n: number): Promise<number> => {
       const [debitAccount, creditAccount] = accountsOfCall(this.accounts, crossShare, n);
-      if (this.hasOrders)
-        return expectOk(
-          'send',
-          (await this.client.send(this.orderOf(this.transfers + n, debitAccount, creditAccount))).result,
-        );
-      return expectOk('transfer', (await this.client.transfer({ debitAccount, creditAccount, amount: '0.01' })).result);
+      if (this.hasOrders) {
+        const order = this.orderOf(this.transfers + n, debitAccount, creditAccount);
+        return this.untilDecided('send', () => this.client.send(order));
+      }
+      const transfer = { debitAccount, creditAccount, amount: '0.01' };
+      return this.untilDecided('transfer', (id) =>
+        this.client.transfer(id === undefined ? transfer : { ...transfer, id }),
+      );
     };
     const before = this.usage();
-    const result = await runClosedLoop({
-      inFlight,
-      seconds,
-      signal,
-      call: (n) => repeatWhileOverloaded(() => call(n)),
-    });
+    const result = await runClosedLoop({ inFlight, seconds, signal, call });
     const after = this.usage();
     this.transfers += result.items;
     const nodes = after.map(({ cpuMicros, diskBytes }, i) => ({
@@ -108,6 +113,33 @@ export class PartitionedCluster {
       diskBytes: (diskBytes - before[i]!.diskBytes) / result.items,
     }));
     return { ...result, nodes };
+  }
+
+  /** Many nodes on a few cores cannot answer every call in time. Like an application, this repeats those with their ids. */
+  private async untilDecided(
+    name: string,
+    call: (id: string | undefined) => Promise<{ id: string; result: string }>,
+  ): Promise<number> {
+    let id: string | undefined;
+    for (let repeats = 0; repeats <= MAX_REPEATS; repeats++) {
+      let ending: string;
+      try {
+        ({ id, result: ending } = await call(id));
+        if (!REPEATED_ENDINGS.has(ending)) return expectOk(name, ending);
+      } catch (error) {
+        if (!(error instanceof LedgerError) || !REPEATED_ENDINGS.has(error.reason)) throw error;
+        [id, ending] = [error.id ?? id, error.reason];
+        await sleep(error.retryAfterMs);
+      }
+      this.repeated.set(ending, (this.repeated.get(ending) ?? 0) + 1);
+    }
+    throw new Error(`The ${name} ${id} was still not decided after ${MAX_REPEATS} repetitions.`);
+  }
+
+  /** Says how many calls had to be repeated since the cluster's start, and why. */
+  get repetitions(): string {
+    const counts = [...this.repeated].map(([ending, count]) => `${count.toLocaleString('en')} after ${ending}`);
+    return `Repetitions among ${this.transfers.toLocaleString('en')} calls: ${counts.join(', ') || 'none'}.`;
   }
 
   /** The order of examples/marketplace. It pays another shop's seller only if that shop is in another partition. */
@@ -134,18 +166,6 @@ export class PartitionedCluster {
       cpuMicros: existsSync('/proc') ? cpuSecondsOf(pid) * MICROS_PER_SECOND : Number.NaN,
       diskBytes: bytesWrittenBy(pid) ?? Number.NaN,
     }));
-  }
-}
-
-/** Many cold nodes on a few cores refuse part of the load. Such a call did nothing, so an application would repeat it. */
-async function repeatWhileOverloaded(call: () => Promise<number>): Promise<number> {
-  for (let refusals = 0; ; refusals++) {
-    try {
-      return await call();
-    } catch (error) {
-      if (!(error instanceof LedgerError) || error.reason !== 'OVERLOADED' || refusals === MAX_REFUSALS) throw error;
-      await sleep(error.retryAfterMs);
-    }
   }
 }
 
