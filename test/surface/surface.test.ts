@@ -78,8 +78,8 @@ describe('a running node', () => {
   });
 
   test('reports the same error first for a request with several errors', async () => {
-    // The requests are made from the released operations, so a new field does not change them.
-    expectReleasedFacts('http-errors', await httpErrorFacts(url, releasedFacts('openapi')));
+    // The requests are made from a fixed list of operations, so a later release's fields do not change them.
+    expectReleasedFacts('http-errors', await httpErrorFacts(url, releasedFacts('http-error-operations')));
   });
 
   test('keeps its metrics', async () => {
