@@ -3,8 +3,8 @@ import { type Timeouts, waitAtMostOn } from '../platform/timers';
 
 /** With less than either of these waiting, a delay comes from a fault or a pause, and holding writes back would not help. */
 export const LONG_BACKLOG = { writes: 4, bytes: 128 << 10 };
-/** This many writes are a long backlog however small they are. Retries arrive like that, because each has its own delay. */
-const MANY_WRITES = 128;
+/** One ordinary client has this many in flight. More are a long backlog even if they are small, as single retries are. */
+const ORDINARY_WRITES = 256;
 /** A write is handed over once the backlog takes at most this part of its time. Until then it can still be refused. */
 export const BACKLOG_FRACTION = 1 / 4;
 /** Refusals shorten the backlog, but the calls that remain are still nearly late, and the refused ones come back. */
@@ -105,6 +105,6 @@ export class Backlog {
 
   private get isLong(): boolean {
     const { count, size } = this.meter;
-    return count >= MANY_WRITES || (count >= LONG_BACKLOG.writes && size >= LONG_BACKLOG.bytes);
+    return count > ORDINARY_WRITES || (count >= LONG_BACKLOG.writes && size >= LONG_BACKLOG.bytes);
   }
 }

@@ -21,6 +21,12 @@ test.each([
   expect([backlog.isTooLate(within(1)), backlog.waitForRoom(within(1))]).toEqual([false, undefined]);
 });
 
+test('more small writes than one ordinary client sends are a long backlog', () => {
+  add(257, 100);
+  now = 1_000;
+  expect(backlog.isTooLate(within(1))).toBe(true);
+});
+
 test('behind a long backlog, only the writes that would be late are refused', () => {
   const ends = add(4, LONG_BACKLOG.bytes);
   now = 1_000;
