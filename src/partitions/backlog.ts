@@ -3,7 +3,7 @@ import { type Timeouts, waitAtMostOn } from '../platform/timers';
 
 /** With less than either of these waiting, a delay comes from a fault or a pause, and holding writes back would not help. */
 export const LONG_BACKLOG = { writes: 4, bytes: 128 << 10 };
-/** One ordinary client has this many in flight. More are a long backlog even if they are small, as single retries are. */
+/** An ordinary client has this many writes in flight. More writes form a long backlog even if each is small. */
 const ORDINARY_WRITES = 256;
 /** A write is handed over once the backlog takes at most this part of its time. Until then it can still be refused. */
 export const BACKLOG_FRACTION = 1 / 4;

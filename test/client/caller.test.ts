@@ -148,3 +148,14 @@ test.each([
   );
   expect([await answer.catch((error: unknown) => (error as LedgerError).reason), tries]).toEqual([ending, attempts]);
 });
+
+test('a write that was refused for overload returns to that server while the leader is unknown', async () => {
+  await directory.refresh();
+  await Promise.all(directory.connections().map((connection) => connection.untilReady(60_000)));
+  jest.spyOn(directory, 'leader').mockReturnValue(undefined);
+  const addresses: string[] = [];
+  await caller.call({ target: 'leader', kind: 'idempotent', timeoutMs: 5_000 }, async ({ address }) => {
+    if (addresses.push(address) < 3) throw new ErrorOfCalls('RESOURCE_EXHAUSTED', 'OVERLOADED', 'The queue is full.');
+  });
+  expect(addresses).toEqual(Array(3).fill(addresses[0]));
+});

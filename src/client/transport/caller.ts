@@ -474,7 +474,7 @@ export class Caller {
     excludedAddresses: ReadonlySet<string>,
     refusedBy: ServerConnection | undefined,
   ): ServerConnection {
-    // Another call's timeout makes the client ask who leads. Until it knows, a detour would overtake earlier writes.
+    // While the leader is unknown, a retry through another server could overtake earlier writes.
     if (plan.target === 'leader' && refusedBy?.isReady)
       return this.options.directory.leader(plan.partition) ?? refusedBy;
     return plan.target === 'leader' || tries === 0
