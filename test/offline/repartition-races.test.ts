@@ -22,7 +22,7 @@ import { type Command } from '../../src/ledger/commands/commands';
 import { allowancesOf } from '../../src/ledger/spending/allowances';
 import { UTC } from '../../src/ledger/spending/calendar';
 import { ControlHistory } from '../ledger/controls/control-history';
-import { createLedger, linked, openAccount, pending, transfer, uuid, voids } from '../ledger/ledger-under-test';
+import { createLedger, linked, openAccount, pending, post, transfer, uuid, voids } from '../ledger/ledger-under-test';
 import { recordsOf, sendOf } from '../ledger/money-flows/flow-drawer';
 
 const SEED = testSeed('LEDGER_SEED') % 100_000;
@@ -206,45 +206,49 @@ test.each([undefined, 1])(
   },
 );
 
-test.each([
+describe.each([
   [1, 4],
   [4, 1],
-])(
-  'from %i to %i partitions and back, a cancelled hold stays apart from the void of its transaction',
-  async (from, to) => {
+])('from %i to %i partitions and back', (from, to) => {
+  const idOf = (text: string) => ({ kind: 'text', text }) as const;
+  const targets = ['b', 'c'].map((credit, leg) => ({ id: idOf(credit), leg, debit: `for ${credit}`, credit }));
+  const whole = (action: 'post' | 'void', amount?: string, inOrder = false) =>
+    recordsOf({
+      ...sendOf('a', 'b', '1'),
+      id: idOf(`${action} ${amount}`),
+      amount,
+      labels: { step: action },
+      force: action === 'post' || undefined,
+      order: { action, transaction: idOf('order'), targets, keepRest: false, inOrder },
+    });
+  const [cancel, clear] = [[voids({ id: 'cancel', to: 'b' })], [{ ...post({ id: 'clear', to: 'b' }), force: true }]];
+
+  test.each([
+    ['a void of one hold', [cancel, whole('void')], [1000n]],
+    ['a post of one hold', [clear, whole('void')], [1000n]],
+    ['a late post of one hold', [whole('void'), clear], [1000n]],
+    ['a post that released one hold', [whole('post', '20', true)], [400n, 600n]],
+    ['a late post that took from one hold', [whole('void'), whole('post', '20', true)], [400n, 600n]],
+  ])('a forced post of a transaction is divided in the same way after %s', async (_, steps, amounts) => {
     const world = new World(newPartitions({ partitions: from }), Date.UTC(2026, 0) * 1000);
     const submit = (commands: Command[]) => world.run(world.ledger.submit(commands, { subject: '', timeoutMs: 8_000 }));
-    const idOf = (text: string) => ({ kind: 'text', text }) as const;
-    const targets = ['b', 'c'].map((credit, leg) => ({ id: idOf(credit), leg, debit: 'a', credit }));
-    const whole = (action: 'post' | 'void') =>
-      recordsOf({
-        ...sendOf('a', 'b', '1'),
-        id: idOf(action),
-        amount: undefined,
-        labels: { step: action },
-        force: action === 'post' || undefined,
-        order: { action, transaction: idOf('order'), targets, keepRest: false },
-      });
     await submit([createLedger('USD')]);
-    await submit([openAccount('a', { min: 'none' }), openAccount('b'), openAccount('c')]);
-    await submit(
-      linked(
-        'order',
-        pending({ id: 'b', from: 'a', to: 'b', amount: '40' }),
-        pending({ id: 'c', from: 'a', to: 'c', amount: '60' }),
-      ),
+    await submit(targets.flatMap(({ debit, credit }) => [openAccount(debit, { min: 'none' }), openAccount(credit)]));
+    const holds = targets.map(({ debit, credit, leg }) =>
+      pending({ id: credit, from: debit, to: credit, amount: leg ? '60' : '40' }),
     );
-    await submit([voids({ id: 'cancel', to: 'b' })]);
-    await submit(whole('void'));
+    for (const step of [linked('order', ...holds), ...steps]) await submit(step);
+    const expected = targets.map((__, i) =>
+      amounts[i] ? { result: ResultCode.OK, amount: amounts[i] } : { result: ResultCode.RECORD_UNUSED },
+    );
     let logs = logsOf(world.partitions);
     for (const count of [to, from]) {
       const { ledger } = await repartitioned(logs, count);
-      expect(ledger.tryOut(whole('post'), ledger.time)).toMatchObject([
-        { result: ResultCode.OK, amount: 6000n },
-        { result: ResultCode.RECORD_UNUSED },
-      ]);
-      expect(ledger.tryOut(whole('void'), ledger.time)[0]).toMatchObject({ result: ResultCode.OK, replayed: true });
+      expect(ledger.tryOut(whole('post', '10'), ledger.time)).toMatchObject(expected);
+      for (const step of steps)
+        expect(ledger.tryOut(step, ledger.time)[0]).toMatchObject({ result: ResultCode.OK, replayed: true });
       logs = await Promise.all(ledger.partitions.map(logOf));
     }
-  },
-);
+    expect((await submit(whole('post', '10'))).outcomes).toMatchObject(expected);
+  });
+});

@@ -3859,7 +3859,8 @@ type TransferCommand struct {
 	UserData    uint64 `protobuf:"varint,11,opt,name=user_data,json=userData,proto3" json:"user_data,omitempty"`
 	Metadata    []byte `protobuf:"bytes,12,opt,name=metadata,proto3" json:"metadata,omitempty"`
 	// Bit flags: 1 for pending, 2 for post, 4 for void, 16 for adjust, of which at most one is set; 8 for balancing, and
-	// 32 for a post or void that leaves the rest on hold.
+	// 32 for a post or void that leaves the rest on hold. `ledger-node repartition` adds 2^30 to a post or void that it
+	// has copied from a request for a whole transaction.
 	Flags uint32 `protobuf:"varint,13,opt,name=flags,proto3" json:"flags,omitempty"`
 	// For a pending transfer or an adjustment: the hold expires this many milliseconds after the record's timestamp. 0
 	// means that it never expires, or that the adjustment leaves the timeout as it is.

@@ -8,6 +8,9 @@ import { joinWords, SAFE_INTEGER_HIGH_WORD_LIMIT } from './words';
 
 export { Field };
 
+/** Encodes `isLeg`. It is a flag and not a field, because released clients refuse unknown fields when they check a proof. */
+export const LEG_FLAG = 0x4000_0000;
+
 /** The highest field number that the bit masks below cover. */
 const LAST_FIELD = Field.GROUP_SIZE;
 /** Bit n is set if field n is a VARINT. All others are BYTES. */
@@ -74,6 +77,10 @@ export function decodeTransfer(
       presentFields |= 1 << field;
       if (!readBytesField(fields, reader)) return false;
     }
+  }
+  if ((fields.flags & LEG_FLAG) !== 0 && fields.pending.isGiven) {
+    fields.flags -= LEG_FLAG;
+    fields.isLeg = true;
   }
   return (
     !reader.malformed &&

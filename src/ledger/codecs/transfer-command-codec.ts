@@ -13,7 +13,7 @@ import { decodeConditions, encodeConditions } from '../commands/conditions';
 import { type TransferId } from '../commands/identifiers';
 import { copyOf } from './message-fields';
 import { TRANSFER_ATTRIBUTES, withAttributes } from '../commands/transfer-attributes';
-import { Field, decodeTransfer } from './transfer-codec';
+import { Field, decodeTransfer, LEG_FLAG } from './transfer-codec';
 import { type AccountFields, AmountForm, type IdFields, IdKind, TransferFields, TransferFlag } from './transfer-fields';
 import { WireReader, WireWriter } from './wire';
 import { toBigInt128, toBigInt64, word } from './words';
@@ -48,7 +48,7 @@ export function writeTransfer(out: WireWriter, command: TransferCommand | Referr
   if (command.kind === 'refer' && command.action === 'reverse')
     id(out, Field.REVERSES, Field.REVERSES_TEXT_ID, command.to);
   else {
-    out.uint(Field.FLAGS, command.kind === 'refer' ? flagsOfAction(command.action, command.keepRest) : command.flags);
+    out.uint(Field.FLAGS, command.kind === 'refer' ? flagsOfReference(command) : command.flags);
     out.uint(Field.TIMEOUT_MS, command.timeoutMs ?? 0);
     if (command.kind === 'refer') id(out, Field.PENDING_ID, Field.PENDING_TEXT_ID, command.to);
   }
@@ -64,6 +64,10 @@ export function writeTransfer(out: WireWriter, command: TransferCommand | Referr
   out.bool(Field.FORCE, command.force === true);
   out.bool(Field.RETURN_BALANCES, command.returnBalances === true);
   if (command.force) out.uint(Field.UNFORCED_SIDES, command.unforcedSides ?? 0);
+}
+
+function flagsOfReference({ action, keepRest, isLeg }: ReferringCommand): number {
+  return flagsOfAction(action, keepRest) | (isLeg ? LEG_FLAG : 0);
 }
 
 export function flagsOfAction(action: ReferringCommand['action'], keepRest = false): number {
@@ -126,6 +130,7 @@ export function commandOfFields(fields: TransferFields): TransferCommand | Refer
       metadata,
     };
     if ((flags & TransferFlag.KEEP_REST) !== 0) command.keepRest = true;
+    if (fields.isLeg) command.isLeg = true;
     if (action === 'adjust' && timeout !== 0) command.timeoutMs = timeout;
     return withOptionalFields(command, fields);
   }

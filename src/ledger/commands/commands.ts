@@ -168,6 +168,8 @@ export interface ReferringCommand extends CommonFields {
   readonly amount: AmountSpec | undefined;
   /** For a post or a void with an amount: whether the rest stays on hold. */
   readonly keepRest?: boolean | undefined;
+  /** Set by `repartition` on a post or void that it has copied from a request for a whole transaction. */
+  readonly isLeg?: boolean | undefined;
   /** For an adjustment: milliseconds from its timestamp until the hold expires. */
   readonly timeoutMs?: number | undefined;
 }

@@ -9,7 +9,7 @@ import {
 } from '../../ledger/commands/commands';
 import { usesControls } from '../../ledger/commands/controls';
 import { accessOf } from '../../ledger/commands/definitions';
-import { formatAccountRef, formatId, normaliseId, type TransferId } from '../../ledger/commands/identifiers';
+import { formatAccountRef, formatId, type TransferId } from '../../ledger/commands/identifiers';
 import { type OutcomeRow } from '../../ledger/records/outcome-row';
 import { burnsId, ResultCode, resultName } from '../../ledger/commands/result-codes';
 import { type WantedId } from '../../partitions/id-claims';
@@ -22,9 +22,8 @@ import { StartupError } from '../../platform/startup-error';
 import { placeInOwnPeriod } from './late-debits';
 import { type NewLedger } from './new-ledger';
 import { type NewPartition } from './new-partition';
-import { type SplitCommand, type SplitRequest } from '../../ledger/commands/split-command';
+import { type SplitCommand } from '../../ledger/commands/split-command';
 import { UNCAPTURED_AMOUNTS_VERSION } from '../../ledger/commands/versions';
-import { NO_PARTS } from '../../ledger/transfer-parts';
 import { legTransfer } from '../../ledger/splits/split';
 import { derivedId } from '../../ledger/commands/derived-id';
 import { BatchKind } from '../../log/batch';
@@ -91,7 +90,7 @@ export class TransferPlacer {
   private placeDecided(transfers: Transfers): void {
     const [first] = transfers;
     if (this.placeSend(transfers)) return;
-    if (this.placeWholeVoid(transfers) || this.placeWhole(transfers, this.isReordered)) {
+    if (this.placeWhole(this.withScope(transfers), this.isReordered)) {
       if (first.splitNote && first.command.group) this.ledger.keepSplitNote(first.command.group.id, first.splitNote);
       return;
     }
@@ -230,47 +229,13 @@ export class TransferPlacer {
     return true;
   }
 
-  /**
-   * Places the void of a whole transaction as a split, if some of its holds had ended before. As separate voids, the legs
-   * would count as cancelled for a later forced post. Returns false for other requests.
-   */
-  private placeWholeVoid(legs: Transfers): boolean {
-    const { ledger, oldReader } = this;
-    const [{ command: first, outcome, splitNote, subject, time = ledger.time }] = legs;
-    if (!splitNote || !first.group || outcome.result !== ResultCode.OK) return false;
-    if (ledger.reader.rulesVersion() < UNCAPTURED_AMOUNTS_VERSION) return false;
-    const targets = legs.flatMap((one, leg) => {
-      const [{ command }, [debit = '', credit = '']] = [one, this.namesOf(one)];
-      return command.kind === 'refer' && command.action === 'void' && !command.amount
-        ? [{ id: command.to, leg, debit, credit }]
-        : [];
-    });
-    if (!targets[0] || targets.length < legs.length) return false;
-    const transaction = normaliseId(oldReader.transferById(targets[0].id, NO_PARTS)?.group ?? '');
-    if (!transaction || oldReader.transactionById(transaction, NO_PARTS)?.size === legs.length) return false;
-    const { group, code, userData, metadata, effectiveTime, labels, force } = first;
-    const request: SplitRequest = {
-      id: group.id,
-      order: { action: 'void', transaction, targets, keepRest: false },
-      amount: undefined,
-      ledger: first.ledger,
-      code,
-      userData,
-      metadata,
-      effectiveTime,
-      labels,
-      force,
-      conditions: [],
-    };
-    const commands = legs.map(({ command: { id } }, index): SplitCommand => ({
-      kind: 'split',
-      id,
-      index,
-      size: legs.length,
-      request: index === 0 ? request : undefined,
-    }));
-    ledger.submit({ commands, subject, time, check: checkOf(legs) });
-    return true;
+  /** Marks the posts and voids of a request for a whole transaction. A later forced post depends on that scope. */
+  private withScope(transfers: Transfers): Transfers {
+    const [{ outcome, splitNote }] = transfers;
+    if (!(outcome.leg ?? splitNote) || this.ledger.reader.rulesVersion() < UNCAPTURED_AMOUNTS_VERSION) return transfers;
+    const mark = (one: DecidedTransfer): DecidedTransfer =>
+      one.command.kind === 'refer' ? { ...one, command: { ...one.command, isLeg: true } } : one;
+    return [mark(transfers[0]), ...transfers.slice(1).map(mark)];
   }
 
   /**
