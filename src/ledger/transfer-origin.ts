@@ -5,7 +5,7 @@ import { allLabels } from './labels/labels-codec';
 import { type PastLabels, labelsOfTransferAt } from './labels/stored-labels';
 import { HoldStatus } from './tables/hold-table';
 import { type Tables } from './tables/tables';
-import { HOLD_DECREASE_DETAIL, LATE_POST_DETAIL, type TransferExtras } from './tables/transfer-extras';
+import { HOLD_DECREASE_DETAIL, isLatePost, type TransferExtras } from './tables/transfer-extras';
 
 export interface TransferOrigin {
   /** Its own and its inherited labels, without later changes. */
@@ -31,6 +31,6 @@ export function originOf(tables: Tables, row: number, extras: TransferExtras, la
   }
   if ((flags & TransferFlag.ADJUST) !== 0)
     return { ...origin, [extras.detail === HOLD_DECREASE_DETAIL ? 'released' : 'held']: extras.moved };
-  if (extras.detail === LATE_POST_DETAIL) return origin;
+  if (isLatePost(extras.detail)) return origin;
   return { ...origin, released: holds.resolver(hold) === row ? holds.amount(hold) : transfers.amount(row) };
 }

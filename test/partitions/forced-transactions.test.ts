@@ -87,6 +87,23 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
       await hold(partitions);
       expect(await take(...before, ...end, ...posts.map((fields) => post({ force, ...fields })))).toEqual(expected);
     });
+
+    test.each([
+      ['in full', [{}], ['40'], [60, 40]],
+      ['for less', [{ amount: '50' }], ['40'], [50, 40]],
+      ['twice', [{ amount: '50' }, { amount: '10' }], ['40'], [60, 40]],
+      ['in parts', [{ amount: '50', keep_rest }, { amount: '5' }, { amount: '1', keep_rest }], ['40'], [56, 40]],
+      ['before an excess', [{}], ['50'], [60, 50]],
+      ['before a clearing and a tip', [{}], ['40', '10'], [66, 44]],
+    ])('a hold that is posted by its id %s pays as if it had been open', async (__, own, amounts, expected) => {
+      const ownPosts = own.map((fields) => change(0, TransferKind.POST, { force, ...fields }));
+      const clearings = amounts.map((amount) => post({ force, amount }));
+      await hold(partitions);
+      expect(await take(...end, ...ownPosts, ...clearings)).toEqual(expected);
+      await shop.finish();
+      await hold(partitions);
+      expect(await take(...ownPosts, ...end, ...clearings)).toEqual(expected);
+    });
   });
 
   test.each([

@@ -22,7 +22,7 @@ import { HoldStatus } from '../tables/hold-table';
 import { findIncomingTransfer } from '../tables/incoming-transfer';
 import { NoteKind, noteKey } from '../tables/note-table';
 import { type Tables } from '../tables/tables';
-import { LATE_POST_DETAIL, UNHELD_POST_DETAIL } from '../tables/transfer-extras';
+import { isLatePost, isUnheldPost } from '../tables/transfer-extras';
 import { encodeMember } from '../transaction-views';
 import { WHOLE_DELIVERIES_VERSION } from '../commands/versions';
 import { DeliveryUndo } from './delivery-undo';
@@ -213,7 +213,7 @@ export class DeliveryRules {
         ? findIncomingTransfer(transfers, step.to, step.reversed ?? 0, Buffer.from(fields.canonical(reference)))
         : transfers.find(transfers.hashOf(reference.words, 0), source, reference);
     if (row >= 0 && transfers.result(row) === 0) plan.referenced = row;
-    if (plan.detail === UNHELD_POST_DETAIL) return true;
+    if (isUnheldPost(plan.detail)) return true;
     if (row < 0) return false;
     if (!fields.reverses.isGiven) return this.planHold(transfers.hold(row));
     reversals.link(row, plan);
@@ -223,7 +223,7 @@ export class DeliveryRules {
   private planHold(hold: number): boolean {
     const { holds } = this.tables;
     const { fields, plan } = this.side;
-    const expected = plan.detail === LATE_POST_DETAIL ? HoldStatus.EXPIRED : HoldStatus.PENDING;
+    const expected = isLatePost(plan.detail) ? HoldStatus.EXPIRED : HoldStatus.PENDING;
     if (hold === 0 || holds.status(hold) !== expected) return false;
     plan.hold = hold;
     plan.debit = holds.debit(hold);
@@ -241,7 +241,7 @@ export class DeliveryRules {
   ): boolean {
     const { side } = this;
     if (!side.decodeIncoming(transfer, from, start)) return false;
-    if ((side.fields.flags & RESOLVING_FLAGS) !== 0 && effect.detail !== UNHELD_POST_DETAIL) return false;
+    if ((side.fields.flags & RESOLVING_FLAGS) !== 0 && !isUnheldPost(effect.detail)) return false;
     side.planDecided(effect);
     side.plan.amount.set(side.plan.moved);
     if (!side.planRemote(to, { isDebit: true, partition: from, start }, context)) return false;

@@ -72,6 +72,7 @@ export interface HoldCopy {
   readonly endScope?: EndScope;
   readonly captured?: bigint;
   readonly lateRest?: bigint | undefined;
+  readonly isPostedAlone?: boolean | undefined;
   /** The number of the payment in SpendingTable, or 0, and its rows. */
   readonly payment: number;
   readonly spending: readonly KeyedUsage[];
@@ -150,6 +151,7 @@ export function copyTransfer(tables: Tables, row: number): TransferCopy {
             furtherPosts: posts.count,
             captured: posts.captured,
             lateRest: posts.lateRest,
+            isPostedAlone: posts.isPostedAlone,
             endScope: holds.endScope(number),
             isUsedUp: holds.isUsedUp(number),
             hasPostAfterEnd: hasPostAfterEnd(tables, number, row),

@@ -17,8 +17,8 @@ import {
   RefKind,
   REMOTE_LOCATION_BYTES,
   TransferExtras,
-  LATE_POST_DETAIL,
-  UNHELD_POST_DETAIL,
+  isLatePost,
+  isUnheldPost,
 } from '../tables/transfer-extras';
 import { Row, RowFlag } from '../tables/transfer-row';
 import { type ApplyContext } from './apply-context';
@@ -135,7 +135,7 @@ export class RepeatRules {
     const kind = transfers.transferFlags(row);
     if ((kind & RESOLVING_FLAGS) === 0) return (kind & TransferFlag.PENDING) === 0 ? 0 : OutcomeFlag.HOLDS;
     const { detail, hold } = transfers.readExtras(row, this.original);
-    if (detail === LATE_POST_DETAIL || detail === UNHELD_POST_DETAIL) return 0;
+    if (isLatePost(detail) || isUnheldPost(detail)) return 0;
     const keepsHoldFlag = holds.resolver(hold) === row ? 0 : OutcomeFlag.KEEPS_HOLD;
     if ((kind & TransferFlag.POST) === 0) {
       return (

@@ -18,13 +18,7 @@ import { compare128, copy128, fromBigInt128, isZero128, toBigInt128 } from '../c
 import { ACCOUNT_CREDITS_FROZEN, ACCOUNT_DEBITS_FROZEN } from '../tables/account-table';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type Tables } from '../tables/tables';
-import {
-  HOLD_DECREASE_DETAIL,
-  storeExtras,
-  TransferExtras,
-  LATE_POST_DETAIL,
-  UNHELD_POST_DETAIL,
-} from '../tables/transfer-extras';
+import { HOLD_DECREASE_DETAIL, storeExtras, TransferExtras, isLatePost, isUnheldPost } from '../tables/transfer-extras';
 import { Row, ROW_TRANSFER_FLAGS_SHIFT, RowFlag } from '../tables/transfer-row';
 import { type AccountRules } from './account-rules';
 import { type ApplyContext } from './apply-context';
@@ -338,8 +332,8 @@ export class TransferRules {
       if (fields.transactionSize === 0) tables.queueExpiry(plan.hold);
       return OutcomeFlag.HOLDS;
     }
-    if (plan.detail === LATE_POST_DETAIL && plan.hold !== 0) holds.linkLatePost(row, fields, plan);
-    else if (plan.detail === UNHELD_POST_DETAIL) holds.linkUnheldPost(row, fields, plan);
+    if (isLatePost(plan.detail) && plan.hold !== 0) holds.linkLatePost(row, fields, plan);
+    else if (isUnheldPost(plan.detail)) holds.linkUnheldPost(row, fields, plan);
     else if ((fields.flags & RESOLVING_FLAGS) !== 0) {
       const flags = holds.apply(row, fields, plan, context);
       if (fields.timeout !== 0 && fields.transactionSize === 0) tables.queueExpiry(plan.hold);

@@ -28,7 +28,12 @@ export interface FurtherPosts {
   readonly captured: bigint;
   /** From rules version 7 on: what the posts after the hold's end have left uncaptured, if all of them had `keep_rest`. */
   readonly lateRest?: bigint | undefined;
+  /** From rules version 7 on: whether the first post without `keep_rest` followed the end, and named only this hold. */
+  readonly isPostedAlone?: boolean | undefined;
 }
+
+/** Stands in the place of `lateRest`, which such a post makes undefined. */
+const POSTED_ALONE = 'alone';
 
 /** @param pending the row of the pending transfer */
 export function furtherPostsOf({ notes }: Tables, pending: number): FurtherPosts {
@@ -38,12 +43,14 @@ export function furtherPostsOf({ notes }: Tables, pending: number): FurtherPosts
     count: Number(count),
     newest: Number(newest),
     captured: BigInt(captured),
-    lateRest: lateRest === undefined ? undefined : BigInt(lateRest),
+    lateRest: lateRest === undefined || lateRest === POSTED_ALONE ? undefined : BigInt(lateRest),
+    isPostedAlone: lateRest === POSTED_ALONE,
   };
 }
 
 export function storeFurtherPosts({ notes }: Tables, pending: number, posts: FurtherPosts): void {
-  const { count, newest, captured, lateRest } = posts;
+  const { count, newest, captured } = posts;
+  const lateRest = posts.isPostedAlone ? POSTED_ALONE : posts.lateRest;
   const amounts = lateRest !== undefined ? [captured, lateRest] : captured > 0n ? [captured] : [];
   notes.add(NoteKind.FURTHER_POSTS, noteKey(pending), Buffer.from([count, newest, ...amounts].join(' ')));
 }

@@ -22,7 +22,7 @@ import { legTransfer } from '../../ledger/splits/split';
 import { placedSplitNote } from '../../ledger/splits/split-note';
 import { type LedgerEntry } from '../../ledger/tables/ledger-table';
 import { NoteKind } from '../../ledger/tables/note-table';
-import { TransferExtras, UNHELD_POST_DETAIL } from '../../ledger/tables/transfer-extras';
+import { TransferExtras, isUnheldPost } from '../../ledger/tables/transfer-extras';
 import { type Placement, partitionOfAccount } from '../../placement/account-placement';
 import { idKey } from '../requests';
 import { OutcomeAt } from './answers';
@@ -186,9 +186,7 @@ export class RoundEffects {
     const succeeds = effect.result === ResultCode.OK;
     // Older rules gave two sides even to some transfers within one partition, and what refers to those needs two as well.
     const referenced =
-      succeeds && command.kind === 'refer' && effect.detail !== UNHELD_POST_DETAIL
-        ? this.startOf(command.to)
-        : undefined;
+      succeeds && command.kind === 'refer' && !isUnheldPost(effect.detail) ? this.startOf(command.to) : undefined;
     if (from === to && referenced === undefined) {
       const place = deliveries.add(from, command, effect, subject);
       return this.remember(outcome, place, place);

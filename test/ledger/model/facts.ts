@@ -147,6 +147,8 @@ export interface ModelHold {
   isVoidedWithAll?: boolean;
   /** The id of the transfer that ended the hold under rules version 7, unless its request was for the whole transaction. */
   endedAloneBy?: string;
+  /** The same for its first post without `keep_rest`, if that followed the end. */
+  postedAloneBy?: string;
   /** Whether any post lacked `keep_rest`, or ended the hold under older rules. */
   hasFinalPost?: boolean;
   /** What posts have moved under rules version 7 while the hold stayed open, and after its end. */

@@ -311,16 +311,17 @@ export class Model {
     return this.answer('ok');
   }
 
-  /** Changes or ends a hold, and returns the amount that is moved. */
-  private notePost(hold: ModelHold, keepsRest: boolean, amount: bigint): void {
+  private notePost(hold: ModelHold, { id, keepRest: keepsRest }: Content, amount: bigint): void {
     const [isLate, hasRules7] = [hold.status !== 'pending', this.rulesVersion >= 7];
     const staysOpen = !isLate && keepsRest && amount < hold.amount;
+    if (isLate && hasRules7 && !keepsRest && !hold.hasFinalPost) hold.postedAloneBy = id;
     hold.hasFinalPost ||= !keepsRest || (!staysOpen && !hasRules7);
     hold.isSettled = isLate || hold.hasFinalPost;
     if (isLate) hold.capturedLate = (hold.capturedLate ?? 0n) + amount;
     else if (staysOpen && hasRules7) hold.captured = (hold.captured ?? 0n) + amount;
   }
 
+  /** Changes or ends a hold, and returns the amount that is moved. */
   private changeHold({ id, kind, keepRest, timeoutMs }: Content, hold: ModelHold, outcome: ModelOutcome): bigint {
     const { amount } = outcome;
     const before = hold.amount;
@@ -380,6 +381,7 @@ export class Model {
           const hold = leg.kind === 'refer' ? this.facts.holdOf.get(keyOf(leg.to)) : undefined;
           if (leg.kind === 'refer' && leg.action === 'void' && !leg.amount) hold!.isVoidedWithAll = true;
           if (hold?.endedAloneBy === keyOf(leg.id)) delete hold.endedAloneBy;
+          if (hold?.postedAloneBy === keyOf(leg.id)) delete hold.postedAloneBy;
         }
       return outcomes;
     }
@@ -403,7 +405,7 @@ export class Model {
     const outcome = this.answer('ok', amount);
     let moved = amount;
     const posted = content.kind === 'post' ? this.facts.holdOf.get(content.to) : undefined;
-    if (posted) this.notePost(posted, content.keepRest, amount);
+    if (posted) this.notePost(posted, content, amount);
     const payment = paymentOf(debit, content.id, content.transaction);
     if (hold?.status !== 'pending') spend(debit, payment, 0n, amount, this.time);
     if (content.kind === 'pending') {

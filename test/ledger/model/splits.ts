@@ -142,7 +142,8 @@ function forcedBasis(holds: (ModelHold | undefined)[], firstHeld: bigint[], hasE
   const all = holds.filter((hold) => hold !== undefined);
   const isVoidedAlone = (hold: ModelHold) => hold.status === 'voided' && !hold.isVoidedWithAll;
   const isCancelled = (hold: ModelHold) => isVoidedAlone(hold) && !hold.isUsedUp && !all.every(isVoidedAlone);
-  const isApart = (hold: ModelHold) => hold.endedAloneBy && (hold.status === 'posted' || isCancelled(hold));
+  const isApart = (hold: ModelHold) =>
+    hold.postedAloneBy ?? (hold.endedAloneBy && (hold.status === 'posted' || isCancelled(hold)));
   if (hasEnded && all.some((hold) => (hasAmount ? hold.hasFinalPost && !isApart(hold) : hold.isSettled)))
     return {
       left: holds.map((hold, i) => (hold?.endedAloneBy && isCancelled(hold) ? 0n : firstHeld[i]!)),
