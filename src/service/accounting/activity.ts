@@ -5,7 +5,9 @@ import { groupBy, compareText } from '../../platform/values';
 import { parseMinorUnits } from '../../projection/history/number-parsing';
 import { type CallContext } from '../call-context';
 import { remainingTimeoutMs, remainingWorkMs, withTimeout } from '../deadline';
+import { concealedName } from '../history/concealed-results';
 import { queryEveryPartition } from '../history/every-partition';
+import { canSeeAllTransfers } from '../ledger/foreign-results';
 import { readAt } from '../ledger/reads';
 import { existingLedger } from './ledger-lookup';
 import { authorizeNames } from './readable-names';
@@ -51,7 +53,8 @@ export async function readActivity(
   );
   const refusals = sortedGroups(
     rows.filter(({ result }) => result !== 'ok'),
-    ({ result }) => result,
+    // The counts do not say which refusals concerned a foreign transfer.
+    ({ result }) => (canSeeAllTransfers(access) ? result : concealedName(result)),
   );
   return {
     days: days.map(([day, own]) => ({ day, transfers: countOf(own), amount: amountOf(own) })),

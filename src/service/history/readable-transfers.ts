@@ -32,8 +32,8 @@ export interface ReadableScan {
   readonly read: (query: PastTransfersQuery) => Promise<TransferWindow>;
   /** Lets the projection skip other callers' transfers. Undefined if the policy's model cannot provide it. */
   readonly scope: ReadScope | undefined;
-  /** Resolves to whether the caller may read each of the transfers. */
-  readonly readable: (transfers: readonly PastTransfer[]) => Promise<readonly boolean[]>;
+  /** Resolves to each transfer with the result that the caller may see, or to undefined if it may not read the transfer. */
+  readonly readable: (transfers: readonly PastTransfer[]) => Promise<readonly (PastTransfer | undefined)[]>;
   /** Hides the amount of a refused send if necessary. The filters see only what is left. */
   readonly withReadableTotal: (transfer: PastTransfer) => Promise<PastTransfer>;
   /** Checked between windows. If it returns true, time is running out and the page ends early. */
@@ -51,9 +51,9 @@ export async function readableTransfers(query: PastTransfersQuery, scan: Readabl
   const endAt = ({ asOf, place }: HistoryPageToken): PastTransfersResult => ({ asOf, transfers, next: place });
   for (;;) {
     const { answer, placeAfter } = await scan.read(unfilteredQuery);
-    const readableFlags = await scan.readable(answer.transfers);
-    for (const [index, row] of answer.transfers.entries()) {
-      if (readableFlags[index] !== true) continue;
+    const readableRows = await scan.readable(answer.transfers);
+    for (const [index, row] of readableRows.entries()) {
+      if (row === undefined) continue;
       const transfer = mayBeRefusedSend(row) && mayListRefusals(query) ? await scan.withReadableTotal(row) : row;
       const isMatch = matchesFilters(transfer, query);
       const isFull = transfers.length >= query.limit || bytes >= MAX_PAGE_BYTES;

@@ -38,6 +38,20 @@ export function mayDisclose(result: ResultCode): boolean {
   return result !== ResultCode.OK && (SAME_ID_RESULTS.has(result) || REFERENCE_RESULT_REPLACEMENTS.has(result));
 }
 
+/** How a result is concealed if it concerns a foreign transfer. */
+export interface Concealment {
+  /** Whether the result concerns the referenced transfer, rather than the one with the command's own id. */
+  readonly isOfReference: boolean;
+  readonly replacement: ResultCode;
+}
+
+export function concealmentOf(result: ResultCode | undefined): Concealment | undefined {
+  const replacement = REFERENCE_RESULT_REPLACEMENTS.get(result);
+  if (replacement !== undefined) return { isOfReference: true, replacement };
+  if (!SAME_ID_RESULTS.has(result)) return undefined;
+  return { isOfReference: false, replacement: ResultCode.EXISTS_WITH_DIFFERENT_DEBIT_ACCOUNT };
+}
+
 /** A result that reveals information about the transfer with this id. */
 interface Disclosure {
   /** Index of the item in the call. */
@@ -106,7 +120,7 @@ export function concealRows(
   });
 }
 
-function canSeeAllTransfers({ grants }: Access): boolean {
+export function canSeeAllTransfers({ grants }: Access): boolean {
   return grants.allowsAll('read') || grants.allowsAll('transfer');
 }
 
@@ -117,11 +131,11 @@ function findDisclosures(items: readonly (Command | ItemError)[], outcomes: read
     const item = items[at];
     if (result === ResultCode.OK || item instanceof ItemError) return;
     if (item?.kind !== 'transfer' && item?.kind !== 'refer') return;
-    const replacement = REFERENCE_RESULT_REPLACEMENTS.get(result);
-    if (item.kind === 'refer' && replacement !== undefined) found.push({ at, id: item.to, replacement });
-    else if (SAME_ID_RESULTS.has(result)) {
-      found.push({ at, id: item.id, replacement: ResultCode.EXISTS_WITH_DIFFERENT_DEBIT_ACCOUNT });
-    }
+    const concealment = concealmentOf(result);
+    if (!concealment) return;
+    const { isOfReference, replacement } = concealment;
+    if (!isOfReference) found.push({ at, id: item.id, replacement });
+    else if (item.kind === 'refer') found.push({ at, id: item.to, replacement });
   });
   return found;
 }
@@ -152,7 +166,7 @@ async function filterForeign(
 }
 
 /** Whether the caller may read or debit an account of the transfer. Undefined if the reader has no such transfer. */
-function isCallersTransfer(reader: LedgerReader, access: Access, id: TransferId): boolean | undefined {
+export function isCallersTransfer(reader: LedgerReader, access: Access, id: TransferId): boolean | undefined {
   const { grants } = access;
   try {
     const view = reader.transferById(id, NO_PARTS);
