@@ -57,7 +57,8 @@ export async function applyWrites(
         applied.labelled++;
       } catch (error) {
         if (!concernsOneTransfer(error)) throw error;
-        applied.refused.push({ line, result: error.reason.toLowerCase(), message: error.message });
+        const message = error.reason === 'LABELS_TOO_LARGE' ? noRoomMessage(transfer, error) : error.message;
+        applied.refused.push({ line, result: error.reason.toLowerCase(), message });
       }
     };
     if (writes.some((write) => 'transfer' in write)) await target.confirmLock?.();
@@ -74,6 +75,13 @@ export async function applyWrites(
   }
   applied.refused.sort((a, b) => a.line - b.line);
   return applied;
+}
+
+function noRoomMessage(transfer: string, limitError: Error): string {
+  return (
+    `The transfer ${JSON.stringify(transfer)} has no room for the match, which takes up to 3 labels. ` +
+    `${limitError.message} Remove some of its labels, or ask its sender to do so, and reconcile again.`
+  );
 }
 
 /** A retry can arrive at another change for the same transfer, so each change has a key of its own. */
