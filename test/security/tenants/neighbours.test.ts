@@ -1,0 +1,171 @@
+/** What one tenant's ids, names and labels mean for another tenant, and what a lock leaves to a tenant. */
+import { start, type TestPostgres } from '../../support/postgres';
+import { TenantCluster } from './tenant-cluster';
+
+const POLICY = [
+  'p, a, account/USD/a:*, open',
+  ...['debit', 'credit'].map((side) => `p, e, ${side}/E/*, transfer`),
+  ...['read', 'force'].map((action) => `p, e, account/E/*, ${action}`),
+];
+const POST = 'pending_transfer_has_different_accounts';
+const REVERSAL = 'reversed_transfer_has_different_accounts';
+const SAME_ID = 'exists_with_different_debit_account';
+const REFUSALS = [
+  { id: 'x-post-plain', path: 'transfers/x-plain/post', result: POST },
+  { id: 'x-post-hold', path: 'transfers/x-hold/post', result: POST },
+  { id: 'x-reverse-plain', path: 'transfers/x-plain/reverse', result: REVERSAL },
+  { id: 'x-reverse-hold', path: 'transfers/x-hold/reverse', result: REVERSAL },
+  { id: 'x-plain', path: 'transfers', result: SAME_ID },
+  { id: 'x-hold', path: 'transfers', result: SAME_ID },
+  { id: 'post-own', path: 'transfers/own/post', result: 'pending_transfer_not_pending' },
+];
+const HIDDEN = ['pending_transfer_not_pending', 'reversed_transfer_not_posted', 'exists_with_different_flags'];
+
+const resultsOf = (rows: any[]): object => Object.fromEntries(rows.map(({ id, result }) => [id, result]));
+
+let postgres: TestPostgres;
+let cluster: TenantCluster;
+
+async function ask(who: string, path: string, body?: object | string, method = 'POST'): Promise<any> {
+  const response = await fetch(`http://${cluster.leader.addresses.http}/api/v1/${path}`, {
+    headers: { authorization: `Bearer ${cluster.keys[who]}` },
+    ...(body !== undefined && { method, body: typeof body === 'string' ? body : JSON.stringify(body) }),
+  });
+  return response.json();
+}
+
+async function pay(who: string, transfer: object): Promise<void> {
+  expect(await ask(who, 'transfers', { amount: '1', ...transfer })).toMatchObject({ result: 'ok' });
+}
+
+function testForeignIds(): void {
+  beforeAll(async () => {
+    await pay('b', { id: 'x-plain', from: 'b:1', to: 'b:2' });
+    await pay('b', { id: 'x-hold', from: 'b:1', to: 'b:2', kind: 'pending' });
+    await pay('e', { id: 'own', from: 'e:1', to: 'e:2' });
+    for (const { id, path, result } of REFUSALS)
+      expect(await ask('e', path, { id, from: 'e:1', to: 'e:2', amount: '1' })).toMatchObject({ code: result });
+  });
+
+  test.each(['', '&account=e:1', '&account=e:2'])('lists%s show and filter by the answers', async (scope) => {
+    const list = (filter: string): Promise<any> => ask('e', `transfers?result=${filter}${scope}`);
+    const { transfers } = await list('refused');
+    expect(resultsOf(transfers)).toEqual(resultsOf(REFUSALS));
+    for (const result of [POST, REVERSAL, SAME_ID, ...HIDDEN]) {
+      const expected = REFUSALS.filter((refusal) => refusal.result === result);
+      expect(resultsOf((await list(result)).transfers)).toEqual(resultsOf(expected));
+    }
+    const shapeOf = (id: string): string =>
+      JSON.stringify({
+        ...transfers.find((row: any) => row.id === id),
+        offset: 0,
+        timestamp: 0,
+        effective_time: 0,
+      }).replace(/"x-[\w-]+"/g, 'id');
+    for (const id of ['x', 'x-post', 'x-reverse']) expect(shapeOf(`${id}-plain`)).toBe(shapeOf(`${id}-hold`));
+    const hasNextPage = async (id: string): Promise<boolean> =>
+      Boolean((await list(`pending_transfer_not_pending&page_size=1&id=post-own&id=${id}`)).next_page_token);
+    expect(await hasNextPage('x-post-plain')).toBe(await hasNextPage('x-post-hold'));
+  });
+
+  test('searches and the activity conceal the results, except from a caller who may read everything', async () => {
+    expect(resultsOf((await ask('e', 'search?q=x-')).transfers)).toEqual(resultsOf(REFUSALS.slice(0, -1)));
+    const counted = async (who: string): Promise<string[]> =>
+      (await ask(who, 'ledgers/E/activity?from=2020-01-01')).refusals.map(({ result }: any) => result).sort();
+    expect(await counted('e')).toEqual([SAME_ID, POST, REVERSAL]);
+    expect(await counted('root')).toEqual(expect.arrayContaining(HIDDEN));
+    const { transfers } = await ask('root', 'transfers?result=refused');
+    expect(transfers.map(({ result }: any) => result)).toEqual(expect.arrayContaining(HIDDEN));
+  });
+}
+
+function testTakenNames(): void {
+  const sendOf = (id: string, from: string[], to: object[] = [{ account: 'e:2' }]): any => ({
+    id,
+    return_balances: true,
+    send: { amount: '1', ledger: 'E', from: from.map((account) => ({ account })), to },
+  });
+  const unusedPayee = [
+    { account: 'e:2', amount: '1' },
+    { account: 'payee', share: 'remaining' },
+  ];
+
+  test.each([
+    ['first', sendOf('s1', ['first', 'e:1'])],
+    ['last', sendOf('s2', ['e:1', 'last'])],
+    ['payee', sendOf('s3', ['e:1'], unusedPayee)],
+    ['forced', { ...sendOf('s4', ['e:1', 'forced']), force: true }],
+  ])('only a retry may use the name "%s"', async (name: string, request: any) => {
+    const first = await ask('e', 'transactions', request);
+    expect(first).toMatchObject({ result: 'ok' });
+    expect(await ask('root', 'accounts', { name, min_balance: null })).toMatchObject({ ledger: 'USD' });
+    const transfers = first.transfers.map(({ id, amount_moved }: any) => ({ id, amount_moved }));
+    const retry = await ask('e', 'transactions', request);
+    expect(retry).toMatchObject({ result: 'ok', transfers, balances: first.balances });
+    const overGrpc = { id: request.id, force: request.force, ...request.send };
+    expect(await cluster.as('e').must('Send', overGrpc)).toMatchObject({ result: { result: 'ok', replayed: true } });
+    expect(await ask('e', 'transactions', { ...request, id: 'new' })).toMatchObject({ code: 'not_permitted' });
+    expect(await ask('a', 'transactions', request)).toMatchObject({ code: 'not_permitted' });
+    for (const changed of [sendOf(request.id, [name]), sendOf(request.id, ['e:1'], [{ account: name }])]) {
+      expect(await ask('e', 'transactions', changed)).toMatchObject({ code: 'exists_with_different_transfers' });
+      const answer = await cluster.as('e').must('Send', { id: changed.id, ...changed.send });
+      expect(answer.result.result).toBe('exists_with_different_transfers');
+    }
+    expect((await ask('root', `transfers?result=any&account=${name}`)).transfers).toEqual([]);
+  });
+
+  test("another ledger's send cannot be repeated", async () => {
+    const request = sendOf('of-b', ['b:1'], [{ account: 'b:2' }]);
+    const original = { ...request, send: { ...request.send, ledger: 'USD' } };
+    expect(await ask('b', 'transactions', original)).toMatchObject({ result: 'ok' });
+    for (const copy of [request, original])
+      expect(await ask('e', 'transactions', copy)).toMatchObject({ code: 'not_permitted' });
+  });
+}
+
+describe.each([1, 4])('with %i partitions', (partitions) => {
+  beforeAll(async () => {
+    postgres = await start();
+    cluster = new TenantCluster({ partitions, databaseUrl: postgres.url });
+    await cluster.start();
+    cluster.keys['e'] = (await cluster.root.must('CreateAccessKey', { name: 'e' })).key;
+    await cluster.setPolicy(POLICY);
+    await ask('root', 'ledgers', { code: 'E', scale: 2, auto_open: true });
+    for (const name of ['a:1', 'a:2', 'b:1', 'b:2', 'b:3', 'e:1', 'e:2'])
+      await ask('root', 'accounts', { name, ledger: name.startsWith('e') ? 'E' : 'USD', min_balance: null });
+    await cluster.leader.until('the projection', 120_000, async () => 'transfers' in (await ask('root', 'transfers')));
+  }, 600_000);
+
+  afterAll(async () => {
+    await cluster?.close();
+    await postgres?.stop();
+  });
+
+  describe('refusals that concern a foreign id', testForeignIds);
+  describe('after another ledger has taken a name that a send left unused', testTakenNames);
+
+  test("a payer's labels prevent only one match, and the answer says what to do", async () => {
+    const labels = Object.fromEntries(Array.from({ length: 32 }, (_, i) => [`k${i}`, 'v']));
+    const payment = { from: 'a:1', to: 'b:3', effective_time: '2025-11-03' };
+    await pay('a', { ...payment, id: 'INV-1001', amount: '33', labels });
+    await pay('a', { ...payment, id: 'INV-1002', amount: '44' });
+    const statement = 'Date,Description,Amount\n2025-11-04,INV-1001,33.00\n2025-11-04,INV-1002,44.00\n';
+    const reconcile = (): Promise<any> => ask('b', 'accounts/b:3/reconcile?money_in=credit&apply=true', statement);
+    const message = expect.stringMatching(/"INV-1001" has no room.*32 labels.*Remove some/);
+    expect((await reconcile()).refused).toEqual([{ line: 2, result: 'labels_too_large', message }]);
+    expect((await ask('b', 'transfers/INV-1002')).labels).toHaveProperty('reconciled:b:3');
+    await ask('a', 'transfers/INV-1001', { labels: { k0: null, k1: null, k2: null } }, 'PATCH');
+    expect((await reconcile()).refused).toEqual([]);
+    expect((await ask('b', 'transfers/INV-1001')).labels).toHaveProperty('reconciled:b:3');
+  });
+
+  test('a locked freeze survives when the tenant closes and reopens the account', async () => {
+    const update = (who: string, change: object): Promise<any> => ask(who, 'accounts/a:2', change, 'PATCH');
+    const charge = { id: 'charge', from: 'a:2', to: 'b:1', amount: '1', force: true };
+    await update('root', { frozen: 'debits', locked: true });
+    expect(await update('a', { closed: true })).toMatchObject({ closed: true });
+    expect(await ask('root', 'transfers', charge)).toMatchObject({ code: 'debit_account_closed' });
+    expect(await update('a', { closed: false })).toMatchObject({ frozen: 'debits', freeze_locked: true });
+    await pay('root', { ...charge, id: 'charge-again' });
+  });
+});
