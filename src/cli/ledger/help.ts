@@ -2,10 +2,10 @@ import { type HelpLayout } from '../grouped-help';
 
 export const LEDGER_HELP: HelpLayout = {
   examples: [
-    'ledger create-ledger EUR --auto-open',
-    'ledger account open bank --ledger EUR --min-balance none',
-    'ledger transfer bank alice 25.00 --ledger EUR --id top-up-1',
-    'ledger balance alice',
+    'ledger create-ledger NZD --auto-open',
+    'ledger account open till --ledger NZD --min-balance none',
+    'ledger transfer till wallet:1 25.00 --ledger NZD --id cash-in-1',
+    'ledger balance wallet:1',
   ],
   sections: {
     'Open accounts and move money': [

@@ -63,7 +63,12 @@ describe('hold, post, void, lookup', () => {
       exitCode: 1,
       stderr: matching(/^ledger: pending_transfer_already_voided/),
     });
-    expect(await run('lookup nothing')).toMatchObject({ exitCode: 1, stderr: matching('transfer_not_found') });
+    expect(await run('lookup nothing')).toMatchObject({
+      exitCode: 1,
+      stderr: matching(/transfer_not_found.* No transaction has this id either/),
+    });
+    await run('send 9999999 --from Bob --to Alice --id too-much');
+    expect((await run('lookup too-much')).stdout).toMatch(/insufficient_funds.*made no transfers/s);
   });
 });
 

@@ -234,6 +234,7 @@ export function printTransaction({ output }: Session, { position, ...transaction
       ['time', timeText(transactionView.timestamp)],
     ]);
     output.line('');
+    if (transfers.length === 0) return output.line('This transaction made no transfers.');
   }
   output.list(
     {},

@@ -30,11 +30,12 @@ async function find(client: LedgerClient, id: string, options: GetTransferOption
     if (!hasReason(transferError, ['TRANSFER_NOT_FOUND']) || options.pageToken !== undefined) throw transferError;
     return client.getTransaction(id, options).catch((error: unknown) => {
       // Scripts recognise an unknown id by `transfer_not_found`, also on a cluster that cannot look up transactions.
+      if (hasReason(error, ['TRANSACTION_NOT_FOUND'])) transferError.message += ' No transaction has this id either.';
       throw hasReason(error, ['TRANSACTION_NOT_FOUND', 'UNIMPLEMENTED']) ? transferError : error;
     });
   }
 }
 
-function hasReason(error: unknown, reasons: readonly string[]): boolean {
+function hasReason(error: unknown, reasons: readonly string[]): error is LedgerError {
   return error instanceof LedgerError && reasons.includes(error.reason);
 }
