@@ -21,7 +21,7 @@ describe('docs/configuration.md', () => {
   });
 
   test('marks exactly the refused flags as refused', () => {
-    const refused = /^## Refused today$([\s\S]*?)^## /m.exec(CONFIGURATION)?.[1] ?? '';
+    const refused = /^## Unsupported flags$([\s\S]*?)^## /m.exec(CONFIGURATION)?.[1] ?? '';
     for (const { name, notImplemented: notBuilt } of OPTIONS) {
       expect([name, rowOf(name, refused) !== undefined]).toEqual([name, notBuilt !== undefined]);
     }
