@@ -241,5 +241,5 @@ describe('lookup of a transaction', () => {
 test('the examples in the help work', async () => {
   const examples = [...(await run('--help')).stdout.matchAll(/^ {2}ledger (.*)/gm)];
   for (const [, args] of examples) expect(await run(args!)).toMatchObject({ exitCode: 0 });
-  expect(await runJson('balance alice')).toMatchObject({ posted: '25.00' });
+  expect(await runJson('balance wallet:1')).toMatchObject({ posted: '25.00' });
 });
