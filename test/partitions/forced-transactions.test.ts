@@ -135,6 +135,40 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
     expect(await take(...steps)).toEqual(expected);
   });
 
+  describe.each([false, true])('if a void of one hold names all that is left: %s', (hasAmount) => {
+    const all = (i: number, amount: string) => cancel(i, hasAmount ? { amount, keep_rest } : {});
+    const clear = (amount: string, fields = {}) => post({ force, amount, ...fields });
+
+    test.each([
+      ['it pays no tip', [all(0, '60'), post({}), clear('30')], [0, 70]],
+      ['nor as the last payer', [all(1, '40'), post({}), clear('30', { divide })], [90, 0]],
+      [
+        'nor after a capture',
+        [change(0, TransferKind.POST, { amount: '20', keep_rest }), all(0, '40'), clear('70')],
+        [20, 70],
+      ],
+      [
+        'it is no rounding error',
+        [all(0, '60'), cancel(1, { amount: '39', keep_rest }), expireAll, clear('100')],
+        [0, 100],
+      ],
+      ['it counts once all are voided', [all(0, '60'), cancel(1), post({ force })], [60, 40]],
+      [
+        'it is cleared once',
+        [all(0, '60'), all(1, '40'), change(0, TransferKind.POST, { force }), clear('40')],
+        [60, 40],
+      ],
+      [
+        'it counts if nothing else was left',
+        [() => shop.follow('Void', 'order', { amount: '40', divide }), all(0, '60'), clear('30')],
+        [30, 0],
+      ],
+    ])('%s', async (_, steps, expected) => {
+      await hold(partitions);
+      expect(await take(...steps)).toEqual(expected);
+    });
+  });
+
   test('nothing is left once all but a cancelled hold is captured', async () => {
     await hold(partitions);
     await take(cancel(1), post({ amount: '60', keep_rest }));

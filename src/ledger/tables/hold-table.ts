@@ -161,7 +161,7 @@ export class HoldTable {
     return (this.wordOf(hold, Word.STATUS) & ~(USED_UP | END_SCOPE)) as HoldStatus;
   }
 
-  /** Whether a post or void with `keep_rest` has ended the hold, under rules version 7 or later. */
+  /** Whether a post with `keep_rest`, or a partial void of its transaction, has ended the hold, from rules version 7 on. */
   isUsedUp(hold: number): boolean {
     return (this.wordOf(hold, Word.STATUS) & USED_UP) !== 0;
   }

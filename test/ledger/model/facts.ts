@@ -141,7 +141,7 @@ export interface ModelHold {
   status: 'pending' | 'posted' | 'voided' | 'expired';
   /** Whether a post without `keep_rest` has ended the hold, or any post has followed its end. */
   isSettled: boolean;
-  /** Whether a post or void with `keep_rest` has ended the hold. */
+  /** Whether a post with `keep_rest`, or a partial void of its transaction, has ended the hold. */
   isUsedUp?: boolean;
   /** Whether a request for its whole transaction has voided the hold, under rules version 7. */
   isVoidedWithAll?: boolean;

@@ -333,7 +333,7 @@ export class Model {
     else
       Object.assign(hold, {
         status: kind === 'post' ? 'posted' : 'voided',
-        isUsedUp: keepRest && this.rulesVersion >= 7,
+        isUsedUp: kind === 'post' && keepRest && this.rulesVersion >= 7,
         endedAloneBy: this.rulesVersion >= 7 ? id : undefined,
       });
     if (timeoutMs !== 0) hold.expiresAt = this.time + timeoutMs * 1000;
@@ -380,7 +380,10 @@ export class Model {
         for (const leg of transfers) {
           const hold = leg.kind === 'refer' ? this.facts.holdOf.get(keyOf(leg.to)) : undefined;
           if (leg.kind === 'refer' && leg.action === 'void' && !leg.amount) hold!.isVoidedWithAll = true;
-          if (hold?.endedAloneBy === keyOf(leg.id)) delete hold.endedAloneBy;
+          if (leg.kind === 'refer' && hold?.endedAloneBy === keyOf(leg.id)) {
+            delete hold.endedAloneBy;
+            hold.isUsedUp = leg.keepRest === true;
+          }
           if (hold?.postedAloneBy === keyOf(leg.id)) delete hold.postedAloneBy;
         }
       return outcomes;
