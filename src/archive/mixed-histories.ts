@@ -11,8 +11,11 @@ import { dependentEntry, type PartitionEnd } from '../partitions/consistent-cut'
 import { returnObjectError } from './archive-error';
 import { type ArchivedGroup, consistentEnds, endsBeforeTime, findEndBeforeTime, timeText } from './restore-point';
 
+/** A step of a transfer follows the one that it depends on within this time, unless a partition is unavailable. */
+const MAX_STEP_MICROS = 30_000_000;
+
 export interface MixedHistories {
-  /** Whether a restore without a limit would keep records that depend on each other across the two histories. */
+  /** Whether a restore without a limit would keep records that depend on each other across a restart. */
   readonly isUnsafe: boolean;
   readonly description: string;
 }
@@ -29,6 +32,7 @@ export async function findMixedHistories(partitions: readonly ArchivedGroup[]): 
     try {
       const restart = await restartAfter(sorted.slice(count), stopped.at(-1)!.head.completeUntil);
       if (restart) found = describe(stopped, await hasDependencyAcross(partitions, stopped, restart));
+      else if (await hasLateDependency(partitions, stopped)) found = describeLateDependency(stopped);
     } catch (error) {
       // A restore that starts from a later snapshot does not need the lost object.
       const description = `The histories of the partitions could not be compared: ${returnObjectError(error).message}`;
@@ -64,6 +68,26 @@ async function electionBefore({ log, head }: ArchivedGroup, index: number, time:
     if (header.time <= time && header.kind !== BatchKind.NoOp && header.kind !== BatchKind.Configuration) break;
   }
   return undefined;
+}
+
+/**
+ * A node that is resumed from an image of its memory needs no election. Its new records then seem to depend on records
+ * that the stopped partitions archived long before. If those merely lagged, the cut would leave such records out.
+ */
+async function hasLateDependency(
+  partitions: readonly ArchivedGroup[],
+  stopped: readonly ArchivedGroup[],
+): Promise<boolean> {
+  const time = stopped.at(-1)!.head.completeUntil + MAX_STEP_MICROS;
+  const continued = new Map<ArchivedGroup, PartitionEnd>();
+  for (const group of partitions) {
+    if (stopped.includes(group) || group.head.last.time < time) continue;
+    // With a long --archive-interval, a healthy partition can be far behind, but not by several uploads.
+    const key = (await group.log.heads.usedKeys()).at(-1);
+    const olderHead = key === undefined ? undefined : await group.log.heads.find(key);
+    if (olderHead && olderHead.completeUntil >= time) continued.set(group, await findEndBeforeTime(group, time));
+  }
+  return continued.size > 0 && hasDependencyAcross(partitions, stopped, continued);
 }
 
 async function hasDependencyAcross(
@@ -110,4 +134,14 @@ function describe(stopped: readonly ArchivedGroup[], isUnsafe: boolean): MixedHi
     `Restoring all of it ${risk}. To get the earlier history, restore with --until ${timeText(head.completeUntil)}. ` +
     'To keep the later one, give the cluster that has it another --archive-url.';
   return { isUnsafe, description };
+}
+
+/** A transfer that has waited for a partition looks the same, so a restore only warns. */
+function describeLateDependency(stopped: readonly ArchivedGroup[]): MixedHistories {
+  const { log, head } = stopped[0]!;
+  const description =
+    `${log.archive.url}${log.clusterId}/ may mix two histories: archiving stopped in partition ${log.group}, and much ` +
+    'later records of other partitions are linked to earlier ones. If a node was resumed from an image of its memory, ' +
+    `restoring all of it could create or lose money, so restore with --until ${timeText(head.completeUntil)}.`;
+  return { isUnsafe: false, description };
 }

@@ -15,8 +15,7 @@ import { findSpanBefore, type Span } from './archived-history';
 import { ArchivedLog, type Extent, streamGroupsOf } from './archived-log';
 import { ArchivedSnapshots, isInRange } from './archived-snapshots';
 import { type LogObjectName } from './log-object';
-import { findMixedHistories } from './mixed-histories';
-import { requireHead } from './restore-source';
+import { planRestore, requireHead } from './restore-source';
 
 export interface ArchivedGroupReport {
   readonly group: number;
@@ -34,6 +33,8 @@ export interface ArchiveObserver {
   readonly onDamage: (description: string) => void;
   /** Reports a limit of the archive that is not damage. */
   readonly onNote?: (description: string) => void;
+  /** Reports that the partitions may have different histories, although a restore would accept them. */
+  readonly onDoubt?: (description: string) => void;
   readonly onProgress: (done: number, total: number, description: string) => void;
 }
 
@@ -44,29 +45,28 @@ export async function verifyArchive(
 ): Promise<readonly ArchivedGroupReport[]> {
   const groups = new Set([0, ...(await archive.groups(clusterId))]);
   const reports: ArchivedGroupReport[] = [];
-  const partitions: ArchivedLog[] = [];
-  let partitionCount = 0;
+  const damage = new Set<string>();
+  const onDamage = (description: string): void => {
+    damage.add(description);
+    observer.onDamage(description);
+  };
   for (const group of groups) {
     const log = new ArchivedLog(archive, clusterId, group);
-    const verifier = new GroupVerifier(log, observer);
+    const verifier = new GroupVerifier(log, { ...observer, onDamage });
     reports.push(await verifier.run());
-    if (group === 0) partitionCount = verifier.head?.partitions ?? 0;
-    if (verifier.head && group < partitionCount) partitions.push(log);
     // Check every partition, so that a partition is reported even if its whole folder is missing.
     for (let partition = 0; partition < (verifier.head?.partitions ?? 0); partition++) groups.add(partition);
     for (const stream of verifier.head ? streamGroupsOf(verifier.head) : []) groups.add(stream);
   }
-  if (partitionCount > 1 && partitions.length === partitionCount) await verifyOneHistory(partitions, observer);
+  if (damage.size === 0) await verifyRestorePlan(archive, clusterId, observer);
   return reports.sort((a, b) => a.group - b.group);
 }
 
-async function verifyOneHistory(partitions: ArchivedLog[], observer: ArchiveObserver): Promise<void> {
-  // The heads are read again, all at once, because a running cluster has moved on during the check.
-  const mixed = await findMixedHistories(
-    await Promise.all(partitions.sort((a, b) => a.group - b.group).map(requireHead)),
-  );
-  if (mixed?.isUnsafe) observer.onDamage(mixed.description);
-  else if (mixed) observer.onNote?.(mixed.description);
+/** Intact groups may still not fit together. The check is the restore's own, so that the two cannot disagree. */
+async function verifyRestorePlan(archive: Archive, clusterId: string, observer: ArchiveObserver): Promise<void> {
+  const plan = await planRestore(archive, clusterId, undefined).catch(returnObjectError);
+  if (isObjectError(plan)) observer.onDamage(plan.message);
+  else if (plan.historyWarning !== undefined) observer.onDoubt?.(plan.historyWarning);
 }
 
 class GroupVerifier {

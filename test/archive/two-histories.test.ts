@@ -1,5 +1,8 @@
 /** A cluster starts from a disk image, after its archive has received later entries of partition 1. */
+import { Archive } from '../../src/archive/archive';
 import { planRestore } from '../../src/archive/restore-source';
+import { printArchiveCheck } from '../../src/cli/offline/archive-verify';
+import { type Printer } from '../../src/cli/offline/printer';
 import { withSeenOffsets } from '../../src/ledger/codecs/seen-offsets';
 import { BatchKind } from '../../src/log/batch';
 import { encodeValues, RecordType } from '../../src/log/chunk';
@@ -7,6 +10,16 @@ import { type NextBatch } from '../support/batch-chain';
 import { ArchivingNode, INTERVAL_MS, ScriptedGroup } from './archiving-node';
 
 const RESTART = { term: 2, time: 1_000_000 };
+const CLEAN = [true, 'clean'];
+const UNCERTAIN = [false, 'UNCERTAIN: it may mix two histories'];
+
+/** Returns whether `verify --from` succeeds, and its last line. */
+async function verdictOn({ archive }: ArchivingNode): Promise<[boolean, string | undefined]> {
+  jest.spyOn(Archive, 'open').mockResolvedValueOnce(archive);
+  const lines: string[] = [];
+  const printer = { print: (_: unknown, text: string) => lines.push(...text.split('\n')), progress: () => undefined };
+  return [await printArchiveCheck('/archive', {}, printer as unknown as Printer), lines.at(-1)];
+}
 
 function dependingOn(partition: number, nextOffset: number): NextBatch {
   const record = withSeenOffsets(Buffer.alloc(0), [{ partition, nextOffset }]);
@@ -91,4 +104,28 @@ test.each([
   const node = await continuedInPartition0({}, newEntry);
   const { historyWarning } = await planRestore(node.archive, node.clusterId, undefined);
   expect([await node.damage(), historyWarning !== undefined]).toEqual([[], hasWarning]);
+  expect(await verdictOn(node)).toEqual(hasWarning ? UNCERTAIN : CLEAN);
+});
+
+test.each([
+  ['archived records of a stopped partition', 3, 3, UNCERTAIN],
+  ['records that the cut leaves out', 100, 3, CLEAN],
+  ['a partition whose next upload is not due yet', 3, 0, CLEAN],
+])('without an election, a much later record depends on %s', async (_, offset, uploads, verdict) => {
+  const node = await continuedInPartition0({}, { ...dependingOn(1, offset), term: 1, time: 60_000_000 });
+  await node.pass(INTERVAL_MS, uploads);
+  expect(await verdictOn(node)).toEqual(verdict);
+});
+
+test('verify fails like a restore if the consistent cut precedes the only snapshot of a partition', async () => {
+  const groups = [new ScriptedGroup(0), new ScriptedGroup(1)];
+  groups[1]!.append(2);
+  groups[1]!.append(1, dependingOn(0, 100));
+  groups[1]!.takeSnapshot();
+  groups[1]!.firstIndex = 3;
+  const node = new ArchivingNode(groups, undefined, undefined, false, 2);
+  await node.pass(INTERVAL_MS, 3);
+  const message = 'has no state to start from';
+  await expect(planRestore(node.archive, node.clusterId, undefined)).rejects.toThrow(message);
+  expect(await node.damage()).toEqual([expect.stringContaining(message)]);
 });

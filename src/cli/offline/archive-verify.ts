@@ -6,31 +6,35 @@ import { FIRST_STREAM_GROUP } from '../../ledger/metadata/catalog-table';
 import { type ArchiveOptions, withArchive } from './archive-options';
 import type { Printer } from './printer';
 
-/** Checks an archive and prints the result. Resolves to true if it is intact. */
+/** Checks an archive and prints the result. Resolves to true if it is clean. */
 export function printArchiveCheck(from: string, options: ArchiveOptions, printer: Printer): Promise<boolean> {
   return withArchive('--from', from, options, async (archive) => {
     const clusterId = await chooseCluster(archive, options.cluster);
     const damage = new Set<string>();
     const notes: string[] = [];
+    const doubts: string[] = [];
     const groups = await verifyArchive(archive, clusterId, {
       onDamage: (description) => {
         if (!damage.has(description)) printer.print({ type: 'damage', what: description }, `damage: ${description}`);
         damage.add(description);
       },
       onNote: (description) => notes.push(description),
+      onDoubt: (description) => doubts.push(description),
       onProgress: printer.progress,
     }).catch((cause: unknown) => {
       if (!(cause instanceof ArchiveUnavailableError)) throw cause;
       throw new ArchiveUnavailableError(`${cause.message} The check is incomplete; run it again.`, { cause });
     });
-    const isClean = damage.size === 0;
-    const range = isClean ? restorableRange(groups) : undefined;
+    notes.push(...doubts);
+    const isClean = damage.size === 0 && doubts.length === 0;
+    const failure = damage.size > 0 ? `DAMAGED: ${damage.size} faults` : 'UNCERTAIN: it may mix two histories';
+    const range = damage.size === 0 ? restorableRange(groups) : undefined;
     const lines = [
       `cluster ${clusterId} in ${archive.url}`,
       ...groups.map(groupLine),
       ...notes.map((note) => `note: ${note}`),
       ...(range ? [`it can be restored to any time from ${range.from} until ${range.until}`] : []),
-      isClean ? 'clean' : `DAMAGED: ${damage.size} faults`,
+      isClean ? 'clean' : failure,
     ];
     printer.print(
       { type: 'summary', clean: isClean, damaged: damage.size, clusterId, ...range, groups, notes },
