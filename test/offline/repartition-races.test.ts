@@ -252,3 +252,47 @@ describe.each([
     expect((await submit(whole('post', '10'))).outcomes).toMatchObject(expected);
   });
 });
+
+test.each([
+  [1, 4],
+  [4, 1],
+])('from %i to %i partitions and back, transactions that moved nothing keep their answers', async (from, to) => {
+  const world = new World(newPartitions({ partitions: from }), Date.UTC(2026, 0) * 1000);
+  const submit = (commands: Command[]) => world.run(world.ledger.submit(commands, { subject: '', timeoutMs: 8_000 }));
+  const idOf = (text: string) => ({ kind: 'text', text }) as const;
+  await submit([createLedger('USD')]);
+  await submit([openAccount('a', { min: 'none' }), openAccount('b'), openAccount('c'), openAccount('empty')]);
+  await submit(linked('order', transfer({ id: 'paid', from: 'a', to: 'b', amount: '10' })));
+  await submit([transfer({ id: 'spent', from: 'b', to: 'a', amount: '10' })]);
+  const targets = [{ id: idOf('paid'), leg: 0, debit: 'b', credit: 'a' }];
+  const refund = { action: 'reverse', transaction: idOf('order'), targets, keepRest: false } as const;
+  const short = sendOf('empty', 'c', '5');
+  const destinations = ['b', 'c'].map((account) => ({ account, amount: undefined, share: '1/2' }));
+  const all = { ...short, amount: undefined, order: { ...short.order, destinations } };
+  const conditions = [
+    { account: 'c', test: 'available_gte', value: '0', number: 1 },
+    { account: 'empty', test: 'available_gte', value: '1', number: 2 },
+  ] as const;
+  const failed = { result: ResultCode.CONDITION_FAILED, condition: 2 };
+  const cases = [
+    [{ ...all, id: idOf('nothing') }, { result: ResultCode.OK }],
+    [{ ...short, id: idOf('short') }, { result: ResultCode.INSUFFICIENT_FUNDS }],
+    [{ ...short, id: idOf('refund'), order: refund }, { result: ResultCode.INSUFFICIENT_FUNDS }],
+    [{ ...all, id: idOf('nothing-if'), conditions }, failed],
+    [{ ...sendOf('a', 'c', '5'), id: idOf('send-if'), conditions }, failed],
+  ] as const;
+  for (const [request, answer] of cases) expect((await submit(recordsOf(request))).outcomes[0]).toMatchObject(answer);
+  for (const name of ['b', 'empty']) await submit([transfer({ id: name, from: 'a', to: name, amount: '100' })]);
+  await world.settle();
+  let logs = logsOf(world.partitions);
+  for (const count of [to, from]) {
+    const { ledger } = await repartitioned(logs, count);
+    expect(cases.map(([{ id }]) => ledger.reader.transactionById(id)?.result)).toEqual(
+      cases.map(([, { result }]) => result),
+    );
+    expect(cases.map(([request]) => ledger.tryOut(recordsOf(request), ledger.time)[0])).toMatchObject(
+      cases.map(([, answer]) => ({ ...answer, replayed: true })),
+    );
+    logs = await Promise.all(ledger.partitions.map(logOf));
+  }
+});

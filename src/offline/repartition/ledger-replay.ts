@@ -6,6 +6,7 @@ import { type TransferId } from '../../ledger/commands/identifiers';
 import { type OutcomeRow } from '../../ledger/records/outcome-row';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { type RoundCommand } from '../../ledger/commands/round-commands';
+import { COORDINATOR_VERSION } from '../../ledger/commands/versions';
 import { FIRST_STREAM_GROUP } from '../../ledger/metadata/catalog-table';
 import { kindOf, movesMoney } from '../../ledger/tables/cross-transfer-table';
 import { BatchKind } from '../../log/batch';
@@ -137,6 +138,7 @@ export class LedgerReplay {
       debitHandle: 0,
       creditHandle: 0,
       ledgerNumber: effect.ledger,
+      condition: effect.result === ResultCode.CONDITION_FAILED ? effect.detail : undefined,
     };
     if (command.kind === 'transfer' || command.kind === 'refer') {
       const splitNote = effect.splitNote.length > 0 ? effect.splitNote : undefined;
@@ -194,11 +196,12 @@ export class LedgerReplay {
       if (opened !== undefined) this.autoOpenAccount(opened);
       if (transfer) this.addTransfer(transfer);
     } else if (command.kind === 'transfer' || command.kind === 'refer') {
-      const isFollowUp = outcome.leg && !record.send && outcome.result === ResultCode.OK && command.group?.index === 0;
+      const isFollowUp = outcome.leg && !record.send && command.group?.index === 0;
       const splitNote = isFollowUp ? this.splitNoteOf(partition, command.group.id) : undefined;
       this.addTransfer({ command, outcome, subject, send: record.send, splitNote });
     } else if (command.kind === 'split') {
-      this.transfers.placeWithoutLegs(command, outcome, subject);
+      const isFinal = this.old.length === 1 || (this.old[partition]?.rulesVersion ?? 0) >= COORDINATOR_VERSION;
+      this.transfers.placeWithoutLegs(command, outcome, subject, isFinal);
     } else if (outcome.result === ResultCode.OK && !outcome.replayed) {
       if (command.kind === 'expire_hold') return this.replayExpiry(partition, outcome);
       // Commands that concern the whole ledger are replayed from partition 0 only, because the other partitions just

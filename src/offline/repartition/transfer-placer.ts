@@ -7,6 +7,7 @@ import {
   type ReferringCommand,
   type TransferCommand,
 } from '../../ledger/commands/commands';
+import { type Condition } from '../../ledger/commands/conditions';
 import { usesControls } from '../../ledger/commands/controls';
 import { accessOf } from '../../ledger/commands/definitions';
 import { formatAccountRef, formatId, type TransferId } from '../../ledger/commands/identifiers';
@@ -22,9 +23,9 @@ import { StartupError } from '../../platform/startup-error';
 import { placeInOwnPeriod } from './late-debits';
 import { type NewLedger } from './new-ledger';
 import { type NewPartition } from './new-partition';
-import { type SplitCommand } from '../../ledger/commands/split-command';
+import { type SplitCommand, type SplitRequest } from '../../ledger/commands/split-command';
 import { UNCAPTURED_AMOUNTS_VERSION } from '../../ledger/commands/versions';
-import { legTransfer } from '../../ledger/splits/split';
+import { legTransfer, payersOf } from '../../ledger/splits/split';
 import { derivedId } from '../../ledger/commands/derived-id';
 import { BatchKind } from '../../log/batch';
 
@@ -33,7 +34,15 @@ export type AnyTransfer = TransferCommand | ReferringCommand;
 /** The handles are only needed for accounts that the command does not name. */
 export type OldOutcome = Pick<
   OutcomeRow,
-  'result' | 'replayed' | 'amount' | 'amountMoved' | 'debitHandle' | 'creditHandle' | 'ledgerNumber' | 'leg'
+  | 'result'
+  | 'replayed'
+  | 'amount'
+  | 'amountMoved'
+  | 'debitHandle'
+  | 'creditHandle'
+  | 'ledgerNumber'
+  | 'leg'
+  | 'condition'
 >;
 
 export interface DecidedTransfer {
@@ -110,14 +119,40 @@ export class TransferPlacer {
   }
 
   /**
-   * Replays a send that had nothing to move or was refused as a whole, so that a retry does not turn into a payment.
+   * Replays a split that had nothing to move or was refused as a whole. If it would now end differently, its id is used
+   * up instead, so that a retry does not turn into a payment.
+   * @param isFinal false under older rules, which let another partition accept a later attempt with the same id
    */
-  placeWithoutLegs({ id, request }: SplitCommand, { result, replayed }: OldOutcome, subject: string): void {
-    if (request?.order.action !== 'send' || replayed || (result !== ResultCode.OK && !burnsId(result))) return;
-    const [source] = request.order.sources;
+  placeWithoutLegs(head: SplitCommand, { result, replayed }: OldOutcome, subject: string, isFinal = true): void {
+    const { id, request } = head;
+    if (!request || replayed || (result !== ResultCode.OK && !burnsId(result))) return;
+    if (!isFinal && request.order.action !== 'send') return;
+    if (isFinal && this.repeatWithoutLegs(head, request, result, subject)) return;
+    const [payer] = payersOf(request.order);
     this.changedRefusals++;
-    this.burnId(id, source && { name: source.account }, subject);
+    this.burnId(id, payer === undefined ? undefined : { name: payer }, subject);
     this.noteDissolved(request.id, subject);
+  }
+
+  /** Returns false, and writes nothing, if the split would get legs or another result. */
+  private repeatWithoutLegs(head: SplitCommand, request: SplitRequest, result: ResultCode, subject: string): boolean {
+    const { ledger } = this;
+    const conditions = result === ResultCode.CONDITION_FAILED ? request.conditions : [];
+    // A round logs only the first record. The others stay unused, so their ids do not matter.
+    const commands = Array.from({ length: head.size }, (_, index): SplitCommand =>
+      index === 0
+        ? { ...head, request: { ...request, conditions } }
+        : { kind: 'split', id: derivedId(request.id, index), index, size: head.size, request: undefined },
+    );
+    const isSame = (outcome: Outcome, index: number): boolean =>
+      index > 0 || ('result' in outcome && outcome.result === result && !outcome.leg && !outcome.replayed);
+    if (!ledger.tryOut(commands, ledger.time).every(isSame)) return false;
+    const check = (outcome: Outcome, index: number): void => {
+      if (isSame(outcome, index)) return;
+      throw new StartupError(`transaction ${formatId(request.id)} would have another result in the new partitions`, 1);
+    };
+    ledger.submit({ commands, subject, time: ledger.time, check });
+    return true;
   }
 
   /** The id is copied, because it refers to a whole batch of the old log. */
@@ -199,15 +234,21 @@ export class TransferPlacer {
   }
 
   /**
-   * Places a successful send as a send, so that its retry is recognized. Returns false, and writes nothing, if it would
-   * get other legs.
+   * Places a send as a send, so that its retry is recognized. Returns false, and writes nothing, if it would
+   * get other legs or results.
    */
   private placeSend(legs: Transfers): boolean {
     const { ledger } = this;
     const [{ send: [head, ...others] = [], subject }, { time }] = [legs[0], ledger];
-    if (!head?.request || legs.some(({ outcome }) => outcome.result !== ResultCode.OK)) return false;
-    // The conditions held at the time, and a retry is not compared with them.
-    const request = { ...head.request, conditions: [], partitions: undefined };
+    if (!head?.request) return false;
+    const isRefused = legs.some(({ outcome }) => outcome.result !== ResultCode.OK);
+    // Conditions that held at the time are dropped, and a retry is not compared with them.
+    const hasFailedCondition = legs.some(({ outcome }) => outcome.result === ResultCode.CONDITION_FAILED);
+    const request = {
+      ...head.request,
+      conditions: hasFailedCondition ? head.request.conditions : [],
+      partitions: undefined,
+    };
     const commands = [{ ...head, request }, ...others];
     // The legs depend on the balances of the sources, and so on the order of the transfers.
     const isSameLeg = (outcome: Outcome, index: number): boolean => {
@@ -216,15 +257,16 @@ export class TransferPlacer {
       if (!old || !leg) return !old && !leg;
       const { debit, credit, amount } = legTransfer(request, leg, { id: old.id, index, size: legs.length });
       return (
-        result === ResultCode.OK && isDeepStrictEqual([debit, credit, amount], [old.debit, old.credit, old.amount])
+        result === legs[index]?.outcome.result &&
+        isDeepStrictEqual([debit, credit, amount], [old.debit, old.credit, old.amount])
       );
     };
-    const mayDiffer = this.isReordered || commands.length > MAX_SMALL_TRANSACTION;
+    const mayDiffer = isRefused || this.isReordered || commands.length > MAX_SMALL_TRANSACTION;
     if (mayDiffer && !ledger.tryOut(commands, time).every(isSameLeg)) return false;
     const home = this.homeOf(accessOf(commands).accounts.map(({ account }) => this.nameOf(account, 0)));
     ledger.submit(
       { commands, subject, time, check: checkOf(legs) },
-      home && ledger.canBuffer(home, time) ? home : undefined,
+      home && !isRefused && ledger.canBuffer(home, time) ? home : undefined,
     );
     return true;
   }
@@ -336,7 +378,8 @@ export class TransferPlacer {
       ...command,
       debit: withNames(command.debit, outcome.debitHandle),
       credit: withNames(command.credit, outcome.creditHandle),
-      conditions: outcome.result === ResultCode.OK ? undefined : command.conditions,
+      conditions:
+        outcome.result === ResultCode.OK ? undefined : (command.conditions ?? failingConditions(command, outcome)),
     } as AnyTransfer;
   }
 
@@ -348,6 +391,12 @@ export class TransferPlacer {
     if (ref && 'name' in ref) return ref.name;
     return handle === 0 ? undefined : this.oldReader.accountByHandle(handle)?.name;
   }
+}
+
+/** The legs of a split are logged without its conditions, so one that no account meets stands in for the failed one. */
+function failingConditions({ debit }: AnyTransfer, { result, condition }: OldOutcome): Condition[] | undefined {
+  if (result !== ResultCode.CONDITION_FAILED || !condition || !debit || !('name' in debit)) return undefined;
+  return [{ account: debit.name, test: 'version', value: String(Number.MAX_SAFE_INTEGER), number: condition }];
 }
 
 export function assertNotReserved(name: string): void {
