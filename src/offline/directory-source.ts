@@ -18,7 +18,7 @@ import { OutcomeFileReader } from './outcome-file-reader';
 import { ReadOnlyFiles } from './read-only-files';
 import { auditSnapshot, type VerifiedSnapshot, listSnapshotFiles } from './snapshot-audit';
 import { chooseLogs, type LogChoice } from './partition-directories';
-import { findConsistentEnds } from './ledger-ends';
+import { findUsableLogs } from './usable-logs';
 import { auditStable, firstConfiguration, type StableRecords } from './stable-audit';
 
 const PART_BYTES = 1024 * 1024;
@@ -70,11 +70,11 @@ export class DirectorySource implements BackupSource {
       for (const finding of findings) report(finding);
       throw new StartupError(`${dataDir} does not belong to a cluster, so there is nothing to back up`, 1);
     }
-    const choices = await chooseLogs(files, dataDir, otherDirs, report);
-    for (const [group, end] of lastAllowed) report(await describeCut(files, choices, group, end));
-    const partitions = choices.slice(0, identity.partitions).map(({ chosen }) => chosen.dataDir);
-    const consistentEnds = await findConsistentEnds(files, partitions, report, lastAllowed);
-    const ends = new Map([...lastAllowed, ...consistentEnds.entries()]);
+    const newest = await chooseLogs(files, dataDir, otherDirs, report);
+    for (const [group, end] of lastAllowed) report(await describeCut(files, newest, group, end));
+    const usable = await findUsableLogs(files, newest.slice(0, identity.partitions), report, lastAllowed);
+    const choices = [...usable.choices, ...newest.slice(identity.partitions)];
+    const ends = new Map([...lastAllowed, ...usable.ends.entries()]);
     const [first, ...rest] = choices.map(({ group, chosen }): GroupLocation => [group, chosen.dataDir]);
     const source = await DirectorySource.openGroup(files, identity, [first!, ...rest], ends, report);
     source.choices = choices;

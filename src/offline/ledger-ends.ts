@@ -2,7 +2,13 @@ import { join } from 'node:path';
 import type { FileSystem } from '../platform/files';
 import { StartupError } from '../platform/startup-error';
 import type { SeenOffset } from '../ledger/codecs/seen-offsets';
-import { consistentCut, dependentEntry, type DependentEntry, type PartitionLog } from '../partitions/consistent-cut';
+import {
+  consistentCut,
+  dependentEntry,
+  type DependentEntry,
+  type PartitionEnd,
+  type PartitionLog,
+} from '../partitions/consistent-cut';
 import { groupFolder } from '../raft/stable/group-folders';
 import type { OnFinding } from './finding';
 import { auditLog, listSegments } from './log-audit';
@@ -26,7 +32,7 @@ interface TrackedLog extends PartitionLog {
  * another.
  * @param dataDirs the directory of each partition
  * @param lastAllowed the entry after which the log of a group is cut off in any case
- * @returns the index of the last entry to include for each partition; empty if there is only one partition
+ * @returns the end of each partition; empty if there is only one partition
  * @throws StartupError if the cut would lie before the tracked entries
  */
 export async function findConsistentEnds(
@@ -34,7 +40,7 @@ export async function findConsistentEnds(
   dataDirs: readonly string[],
   report: OnFinding,
   lastAllowed: ReadonlyMap<number, number>,
-): Promise<readonly number[]> {
+): Promise<readonly PartitionEnd[]> {
   if (dataDirs.length <= 1) return [];
   const logs: TrackedLog[] = [];
   for (const [group, dataDir] of dataDirs.entries())
@@ -52,7 +58,7 @@ export async function findConsistentEnds(
     const description = `Entries ${lastIndex + 1} to ${last} of partition ${group} are left out: they depend on entries that this node does not have.`;
     report({ kind: 'note', file: join(groupFolder(dataDir, group), 'log'), position: 0, what: description });
   }
-  return ends.map(({ lastIndex }) => lastIndex);
+  return ends;
 }
 
 /** Reads the end of a partition's log and its dependencies. Damage is reported later, when the log is copied. */

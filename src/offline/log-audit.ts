@@ -14,6 +14,7 @@ import { INITIAL_BOUNDARY } from '../log/continuity';
 import { RESET_MARKER_FILE } from '../log/segment-files';
 import { decodeSegmentHeader, firstIndexOf, SEGMENT_HEADER_BYTES, type SegmentHeader } from '../log/segment-header';
 import { recordedLoss } from '../log/lost-entries';
+import { END_OF_TERM } from '../raft/core';
 import type { Finding } from './finding';
 import { type AuditedBatch, SegmentAudit } from './segment-audit';
 
@@ -47,7 +48,8 @@ export async function listSegments(files: FileSystem, directory: string): Promis
   const findings: Finding[] = [];
   const lostIndex = recordedLoss(names);
   if (lostIndex !== undefined) {
-    const description = `An earlier start cut off entries up to ${lostIndex} that may have been acknowledged, and the node has not got them back from a leader yet.`;
+    const limit = lostIndex === END_OF_TERM ? '' : ` up to ${lostIndex}`;
+    const description = `An earlier start cut off entries${limit} that may have been acknowledged, and the node has not got them back from a leader yet.`;
     findings.push({ kind: 'note', file: directory, position: 0, what: description });
   }
   if (names.includes(RESET_MARKER_FILE)) {

@@ -7,7 +7,7 @@ import { groupFolder } from '../raft/stable/group-folders';
 import type { Finding } from './finding';
 import { auditLog, listSegments, type SegmentFileInfo } from './log-audit';
 import { auditSnapshot, listSnapshotFiles } from './snapshot-audit';
-import { auditStable, type StableRecords } from './stable-audit';
+import { auditStable, isReceivingAgain, type StableRecords } from './stable-audit';
 
 interface LostEnd {
   readonly end: LogPosition;
@@ -25,6 +25,8 @@ export interface LogEnd extends LogPosition {
   readonly lost: readonly LostEnd[];
   /** Whether the node joined the group after its creation, and has nothing of it. */
   readonly awaitsCopy: boolean;
+  /** Whether the group is moving back to the node, so that `lost` concerns an earlier copy. */
+  readonly isReceivingAgain: boolean;
   /** Whether the log is trimmed, and no readable snapshot covers the trimmed entries. */
   readonly lacksSnapshot: boolean;
 }
@@ -55,18 +57,33 @@ export async function readLogEnd(files: FileSystem, dataDir: string, group: numb
     damage,
     lost: lostEnds(last, stable, tailDamage, logFolder),
     awaitsCopy: last.index === 0 && !damage && (stable.pointer?.configuration.servers.length ?? 0) === 0,
-    lacksSnapshot: !(await isCovered(files, folder, group, (segments[0]?.firstIndex ?? 1) - 1)),
+    isReceivingAgain: await isReceivingAgain(files, dataDir, group, stable),
+    lacksSnapshot: (await findEarliestEnd(files, dataDir, group)) === undefined,
   };
 }
 
-/** Whether a readable snapshot covers the entries up to `index`. */
-async function isCovered(files: FileSystem, folder: string, group: number, index: number): Promise<boolean> {
-  if (index === 0) return true;
+/** The first entry after which a log can be cut, and the offsets in other partitions that it needs even then. */
+interface EarliestEnd {
+  readonly index: number;
+  readonly dependencies: ReadonlyMap<number, number>;
+}
+
+/** Returns undefined if no readable snapshot covers the trimmed entries. */
+export async function findEarliestEnd(
+  files: FileSystem,
+  dataDir: string,
+  group: number,
+): Promise<EarliestEnd | undefined> {
+  const folder = groupFolder(dataDir, group);
+  const { segments } = await listSegments(files, join(folder, 'log'));
+  const index = (segments[0]?.firstIndex ?? 1) - 1;
+  if (index === 0) return { index, dependencies: new Map() };
   for (const file of await listSnapshotFiles(files, join(folder, 'snapshots'))) {
     if (file.index < index) continue;
-    if (await auditSnapshot(files, file, { clusterId: undefined, group }, () => undefined)) return true;
+    const snapshot = await auditSnapshot(files, file, { clusterId: undefined, group }, () => undefined);
+    if (snapshot) return { index: file.index, dependencies: snapshot.dependencies };
   }
-  return false;
+  return undefined;
 }
 
 /** Segments get their full size before they are used, so no crash leaves a shorter file. */

@@ -4,7 +4,7 @@
 import type { FileSystem } from '../platform/files';
 import { StartupError } from '../platform/startup-error';
 import { FIRST_GROUP } from '../node/data/data-directory';
-import { isAtLeastAsUpToDate, type LogPosition } from '../raft/core';
+import { END_OF_TERM, isAtLeastAsUpToDate, type LogPosition } from '../raft/core';
 import type { Finding, OnFinding } from './finding';
 import { type LogEnd, readLogEnd } from './log-end';
 import { auditStable, belongsHere, groupsWithLog } from './stable-audit';
@@ -81,7 +81,8 @@ function reportNewerFormerLogs({ group, chosen }: LogChoice, formerLogs: readonl
 }
 
 function chooseLog(group: number, isLedger: boolean, ends: readonly LogEnd[], report: OnFinding): LogChoice {
-  const isDamaged = ({ damage, lost }: LogEnd): boolean => damage !== undefined || lost.length > 0;
+  const isDamaged = (log: LogEnd): boolean =>
+    log.damage !== undefined || (log.lost.length > 0 && !log.isReceivingAgain);
   const logs = [...ends].sort(
     (a, b) =>
       b.term - a.term ||
@@ -92,7 +93,7 @@ function chooseLog(group: number, isLedger: boolean, ends: readonly LogEnd[], re
       a.lost.length - b.lost.length,
   );
   const [newest, ...older] = logs as [LogEnd, ...LogEnd[]];
-  const intact = logs.filter((log) => !isDamaged(log) && !log.awaitsCopy);
+  const intact = logs.filter((log) => !isDamaged(log) && !log.awaitsCopy && !log.isReceivingAgain);
   const refuse = ({ dataDir }: LogEnd, claim: string, { file, position, what }: Finding, fallback: LogEnd): never => {
     throw new StartupError(
       `${dataDir} ${claim}, but ${file} is damaged at byte ${position}: ${what} The log in ${fallback.dataDir} ends with ` +
@@ -107,6 +108,14 @@ function chooseLog(group: number, isLedger: boolean, ends: readonly LogEnd[], re
   for (const log of older) {
     const lost = log.lost.find(({ end }) => !isAtLeastAsUpToDate(newest, end));
     if (!lost) continue;
+    // A mark with an index names entries that are known to exist, so it is still a reason to refuse.
+    if (!isDamaged(log) && log.lost.some(({ end }) => end.index === END_OF_TERM)) {
+      const what =
+        `This node is receiving group ${group} again, and its earlier copy may have been newer than the log in ` +
+        `${newest.dataDir}. Acknowledged writes may be lost.`;
+      if (lost.isCertain || intact.length < 2) report({ ...lost.finding, kind: 'note', what });
+      continue;
+    }
     if (lost.isCertain) refuse(log, hasNewest(lost.end), lost.finding, newest);
     // Every acknowledged entry is on at least two of the three replicas, so one of any two intact logs contains it.
     if (intact.length < 2) refuse(log, `may have had the newest log of group ${group}`, lost.finding, newest);

@@ -25,6 +25,8 @@ export interface VerifiedSnapshot {
   readonly stateHash: string;
   /** Root of the Merkle tree over the log entries that produced the state. */
   readonly logTreeRoot: string;
+  /** The next offset that the state has seen in each other partition. Rules before version 4 do not record it. */
+  readonly dependencies: ReadonlyMap<number, number>;
 }
 
 interface SnapshotOwnerId {
@@ -86,7 +88,8 @@ class SnapshotVerifier {
       try {
         await machine.restore(this.trackedChunks(reader), meta);
         if (!into) machine.assertInvariants();
-        return { meta, stateHash: machine.hash(), logTreeRoot: machine.logTreeRoot };
+        const dependencies = new Map(machine.reader.inFlight.dependencies);
+        return { meta, stateHash: machine.hash(), logTreeRoot: machine.logTreeRoot, dependencies };
       } finally {
         if (!into) await machine.close();
       }

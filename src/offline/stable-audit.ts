@@ -7,7 +7,7 @@ import { copyFile, mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { type FileSystem, listIfExists, readFileStart } from '../platform/files';
-import type { Configuration, LogPosition } from '../raft/core';
+import { type Configuration, END_OF_TERM, isAtLeastAsUpToDate, type LogPosition } from '../raft/core';
 import {
   LevelStableStore,
   type NodeIdentity,
@@ -18,6 +18,8 @@ import {
 import { groupFolder } from '../raft/stable/group-folders';
 import { decodeSlot, SLOT_BYTES } from '../raft/stable/vote-slot';
 import { NodeFiles } from '../platform/node-files';
+import { recordedLoss } from '../log/lost-entries';
+import { FIRST_GROUP } from '../node/data/data-directory';
 import type { OnFinding } from './finding';
 import { auditLevel } from '../raft/stable/level-audit';
 
@@ -179,4 +181,21 @@ export async function belongsHere(files: FileSystem, dataDir: string, group: num
   const { vote, pointer } = await auditStable(files, dataDir, group, () => undefined);
   if (vote?.kind === 'doubtful' || (pointer?.configuration.servers.length ?? 0) > 0) return true;
   return files.exists(join(folder, 'snapshots'));
+}
+
+/**
+ * Whether the node has opened the group with nothing but its old votes, and has not caught up yet. That happens when a
+ * group moves back. The recorded end and the loss mark then describe the earlier copy, and not the present files.
+ */
+export async function isReceivingAgain(
+  files: FileSystem,
+  dataDir: string,
+  group: number,
+  { loss, logEnd, pointer }: StableRecords,
+): Promise<boolean> {
+  if (group === FIRST_GROUP || !loss || pointer?.configuration.servers.length !== 0) return false;
+  // The leader may have narrowed the mark to its commit index. A shortened log gets its recorded end as the mark.
+  if (loss.index !== END_OF_TERM && (!logEnd || isAtLeastAsUpToDate(logEnd, loss))) return false;
+  // A quarantine clears the configuration too, but leaves a marker.
+  return recordedLoss(await listIfExists(files, join(groupFolder(dataDir, group), 'log'))) === undefined;
 }

@@ -11,7 +11,7 @@ import { OutcomeFileReader } from './outcome-file-reader';
 import { ReadOnlyFiles } from './read-only-files';
 import { Replay, type ReplayResult } from './replay';
 import { auditSnapshot, type VerifiedSnapshot, listSnapshotFiles, type SnapshotFileInfo } from './snapshot-audit';
-import { auditStable, belongsHere, type StableRecords } from './stable-audit';
+import { auditStable, belongsHere, isReceivingAgain, type StableRecords } from './stable-audit';
 
 interface VerifyOptions {
   /** The caller must hold the lock on this directory: see withDirectoryLock. */
@@ -139,13 +139,18 @@ class GroupVerifier {
     this.start = boundedState;
     const snapshots = await this.snapshots(snapshotFiles, stable);
     this.checkPointer(stable, snapshotFiles, join(folder, 'snapshots'));
-    if (segments.length === 0 && stable.groups.includes(group)) this.reportNoLog(join(folder, 'log'), stable);
+    const isReceiving = await isReceivingAgain(this.files, dataDir, group, stable);
+    if (segments.length === 0 && !isReceiving && stable.groups.includes(group))
+      this.reportNoLog(join(folder, 'log'), stable);
     const logCommitIndex = await findCommitIndex({ files: this.files, group, segments });
     const committed = Math.max(snapshots.at(-1)?.meta.index ?? 0, logCommitIndex);
     const { catalog, ...replayed } = await this.verifyLog(segments, snapshots, committed);
     await boundedState?.removeTemporaryFiles();
     this.checkBeginning(snapshots, segments);
-    this.checkEnd(join(folder, 'log'), stable, snapshots);
+    if (isReceiving) {
+      const what = `This node is receiving group ${group} again, and its copy is not complete yet.`;
+      this.report({ kind: 'note', file: join(folder, 'log'), position: 0, what });
+    } else this.checkEnd(join(folder, 'log'), stable, snapshots);
     const { batches, records, firstIndex, lastIndex } = this;
     const counts = { segments: segments.length, snapshots: snapshots.length, batches, records };
     return { report: { group, ...counts, firstIndex, lastIndex, committed, replayed }, stable, catalog };

@@ -1,10 +1,11 @@
-import { readdirSync, rmSync } from 'node:fs';
+import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { GroupStorage } from '../../src/group/storage/group-storage';
 import { DirectorySource } from '../../src/offline/directory-source';
 import { chooseLogs } from '../../src/offline/partition-directories';
+import { verifyDirectory } from '../../src/offline/verify';
 import { NodeFiles } from '../../src/platform/node-files';
-import { EMPTY_CONFIGURATION } from '../../src/raft/core';
+import { EMPTY_CONFIGURATION, END_OF_TERM } from '../../src/raft/core';
 import { LevelStableStore } from '../../src/raft/stable';
 import { refusedRecords } from '../group/storage-crash-kit';
 import { CLUSTER, idOf } from '../node/membership/members';
@@ -74,4 +75,52 @@ test('of two equal logs, the one that lacks its snapshot is passed over', async 
   rmSync(join(lacking, 'groups/0/snapshots'), { recursive: true });
   expect((await chooseLogs(files, lacking, [whole], ignore))[0]?.chosen.dataDir).toBe(whole);
   await expect(DirectorySource.open(files, lacking, ignore)).rejects.toThrow(/log of group 0 begins .* another node/);
+});
+
+describe('a node that was killed while a partition moved back to it', () => {
+  /** The earlier copy ended with entry 3. */
+  async function receiver(entries: number, lossIndex: number): Promise<string> {
+    const dataDir = await replica(entries);
+    const stable = await LevelStableStore.open({ dataDir, files });
+    await stable.saveLogEnd(1, { index: 3, term: 1 });
+    await stable.saveLossMark(1, { index: lossIndex, term: 1 });
+    await stable.close();
+    return dataDir;
+  }
+
+  async function verify(dataDir: string): Promise<{ clean: boolean; text: string }> {
+    const lines: string[] = [];
+    const { clean } = await verifyDirectory({
+      dataDir,
+      files,
+      onFinding: ({ what }) => lines.push(what),
+      onProgress: ignore,
+    });
+    return { clean, text: lines.join(' ') };
+  }
+
+  test.each([
+    [0, END_OF_TERM],
+    [2, END_OF_TERM],
+    [2, 4],
+  ])('is not damaged with %i entries and the loss mark %i', async (entries, lossIndex) => {
+    const [dataDir, holder] = [await receiver(entries, lossIndex), await replica(4)];
+    expect(await verify(dataDir)).toEqual({ clean: true, text: expect.stringContaining('receiving group 1 again') });
+    const [, choice] = await chooseLogs(files, dataDir, [holder], ignore);
+    expect(choice).toMatchObject({ chosen: { dataDir: holder }, others: [{ isDamaged: false }] });
+  });
+
+  test('still shows that another log is old', async () => {
+    const [old, notes] = [await replica(2), [] as string[]];
+    await chooseLogs(files, await receiver(0, END_OF_TERM), [old], ({ what }) => notes.push(what));
+    expect(notes).toEqual([expect.stringContaining('Acknowledged writes may be lost')]);
+    await expect(chooseLogs(files, await receiver(1, 4), [old], ignore)).rejects.toThrow('has the newest log');
+  });
+
+  test('differs from one whose log is shortened or quarantined', async () => {
+    expect((await verify(await receiver(2, 3))).clean).toBe(false);
+    const dataDir = await receiver(0, END_OF_TERM);
+    writeFileSync(join(dataDir, `groups/1/log/0000${END_OF_TERM}.lost`), '');
+    expect(await verify(dataDir)).toEqual({ clean: false, text: expect.not.stringContaining(String(END_OF_TERM)) });
+  });
 });

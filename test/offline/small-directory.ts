@@ -20,35 +20,52 @@ export const RECORDS = BATCHES.reduce((sum, { count = 0 }) => sum + count, 0);
  * Creates a real data directory of one stopped node out of three, with several log segments, outcomes, and a snapshot
  * in the middle of the log.
  */
-export async function smallDirectory(dataDir: string, batches = BATCHES, partitions = 1): Promise<void> {
+export async function smallDirectory(
+  dataDir: string,
+  batches = BATCHES,
+  partitions = 1,
+  snapshotIndex = 4,
+): Promise<void> {
   const files = new NodeFiles();
   const stable = await LevelStableStore.open({ dataDir, files });
   await stable.initialise({ clusterId: CLUSTER, nodeName: nameOf(1), nodeId: idOf(1), createdAt: 1, partitions });
-  await stable.createGroup(0);
+  await stable.close();
+  await addGroup(dataDir, 0, batches, snapshotIndex);
+}
+
+export async function addGroup(
+  dataDir: string,
+  group: number,
+  batches: readonly NextBatch[],
+  snapshotIndex = 4,
+): Promise<void> {
+  const files = new NodeFiles();
+  const stable = await LevelStableStore.open({ dataDir, files });
+  await stable.createGroup(group);
   const configuration = configurationOf([1, 2, 3]);
-  await stable.saveSnapshot(0, { index: 0, term: 0, file: '', configuration });
+  await stable.saveSnapshot(group, { index: 0, term: 0, file: '', configuration });
   const storage = await GroupStorage.open({
-    group: 0,
+    group,
     config: { dataDir, segmentBytes: 4_096, snapshotBytes: Number.MAX_SAFE_INTEGER, retentionBytes: undefined },
     data: {
       files,
       stable,
       clusterId: CLUSTER,
       nodeId: idOf(1),
-      groupFolder: (group) => join(dataDir, 'groups', String(group)),
+      groupFolder: () => join(dataDir, 'groups', String(group)),
     },
     events: recordedEvents(),
     fatal: (error) => {
       throw error;
     },
   });
-  await stable.saveHardState(0, { term: 1, vote: idOf(1) });
+  await stable.saveHardState(group, { term: 1, vote: idOf(1) });
   storage.snapshotter.attach({
     configurationAt: () => configuration,
     pauseApplying: () => undefined,
     stateReplaced: () => undefined,
   });
-  const chain = new BatchChain();
+  const chain = new BatchChain(undefined, group);
   for (const [at, next] of batches.entries()) {
     const batch = chain.next(next);
     storage.log.append(batch);
@@ -57,7 +74,7 @@ export async function smallDirectory(dataDir: string, batches = BATCHES, partiti
     await storage.machine.prepare(batch, header);
     storage.machine.apply(batch, header);
     storage.snapshotter.applied(header, batch.length);
-    if (at === 3) await storage.snapshotter.take();
+    if (at + 1 === snapshotIndex) await storage.snapshotter.take();
   }
   await storage.close();
   await stable.close();

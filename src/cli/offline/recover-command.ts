@@ -89,6 +89,8 @@ function describeChoice({ group, chosen, others }: LogChoice): string {
 function compare(other: SurvivingLog, chosen: SurvivingLog): string {
   if (other.isDamaged) return `is damaged, and can be read up to ${endOf(other)}.`;
   if (other.term < chosen.term) return `ends in an older term, with ${endOf(other)}.`;
+  if (other.term > chosen.term || other.index > chosen.index)
+    return `ends with ${endOf(other)}, but cannot be cut back to match the other partitions.`;
   return other.index < chosen.index ? `ends earlier, with ${endOf(other)}.` : 'ends with the same entry.';
 }
 
