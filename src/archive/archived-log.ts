@@ -2,7 +2,7 @@ import { boundaryAfter, continuityViolation } from '../log/continuity';
 import { type LogBoundary } from '../log/log-store';
 import { errorText } from '../platform/error-text';
 import { type Archive } from './archive';
-import { type ArchiveError } from './archive-error';
+import { type ArchiveError, HistoryMismatchError } from './archive-error';
 import { ArchivedHeads, type Head } from './archived-heads';
 import {
   type ArchivedEntry,
@@ -142,7 +142,8 @@ export class ArchivedLog {
   /** Returns the error for a local log that has another history than this one. */
   mismatch(problem: string): ArchiveError {
     const advice = 'If this cluster was started from a copy of its disks, give it another --archive-url';
-    return this.archive.error(this.heads.copyKey, `does not match this node's log: ${problem}. ${advice}`);
+    const head = this.archive.url + this.heads.copyKey;
+    return new HistoryMismatchError(`${head} does not match this node's log: ${problem}. ${advice}.`);
   }
 
   /** Returns the error for a missing object, with as much of the object's name as is known. */

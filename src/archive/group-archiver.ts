@@ -6,9 +6,11 @@ import { ArchiveAuditor } from './archive-auditor';
 import { type Head } from './archived-heads';
 import { type ArchivedLog } from './archived-log';
 import { GroupUploader, LOG_OBJECT_BYTES, type Uploader } from './group-uploader';
+import { type HistoryCheck } from './history-check';
 
 export interface GroupArchiverOptions {
   readonly uploader: Uploader;
+  readonly history: Pick<HistoryCheck, 'assertNoneDiffers'>;
   readonly intervalMs: number;
   /** Whether this node deletes old log segments. If so, the node must know how much of the log is archived. */
   readonly hasRetention: boolean;
@@ -176,6 +178,9 @@ export class GroupArchiver {
   }
 
   private async uploadAppliedEntries(head: Head | undefined, completeUntil: number): Promise<void> {
+    // The other writer is usually a former leader. It can also be this node, before it was set back to an image of its memory.
+    if (this.group.id < FIRST_STREAM_GROUP && this.log.heads.isFromOtherWriter(head))
+      await this.options.history.assertNoneDiffers();
     for await (const index of this.uploader.uploadLog(head, this.group.replica.appliedIndex, completeUntil)) {
       this.archivedIndex = index;
     }

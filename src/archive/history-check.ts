@@ -3,7 +3,7 @@ import { readHeader } from '../log/batch';
 import { type LogBoundary } from '../log/log-store';
 import { ReplicaError } from '../raft/replica/errors';
 import { type PeerAnswers } from './archive-guard';
-import { isObjectError, returnObjectError } from './archive-error';
+import { HistoryMismatchError, isObjectError, returnObjectError } from './archive-error';
 import { type ArchivedLog } from './archived-log';
 
 export interface HistoryCheckOptions {
@@ -25,6 +25,7 @@ export class HistoryCheck {
   readonly matching = new Set<number>();
   /** Partitions on other nodes that are taken on trust, so that a half-upgraded cluster keeps archiving. */
   private readonly trusted = new Set<number>();
+  private recheck: Promise<void> | undefined;
 
   constructor(private readonly options: HistoryCheckOptions) {}
 
@@ -50,6 +51,20 @@ export class HistoryCheck {
       if (failures.has(group)) throw failures.get(group);
       if (hasUncheckedPeer && !groups.has(group)) this.trusted.add(group);
     }
+  }
+
+  /** Compares this node's partitions again, and rejects if one differs. Concurrent calls share one comparison. */
+  assertNoneDiffers(): Promise<void> {
+    if (this.options.logs.length === 1) return Promise.resolve();
+    return (this.recheck ??= this.compareLocalPartitions().finally(() => (this.recheck = undefined)));
+  }
+
+  private async compareLocalPartitions(): Promise<void> {
+    const { groups, logs } = this.options;
+    const partitions = [...groups()].filter(({ id }) => id < logs.length);
+    // A partition's own jobs report any other failure, which must not stop the uploads of the rest.
+    for (const result of await Promise.allSettled(partitions.map((group) => isContinued(logs[group.id]!, group))))
+      if (result.status === 'rejected' && result.reason instanceof HistoryMismatchError) throw result.reason;
   }
 }
 

@@ -11,7 +11,7 @@ import { ArchivingNode, INTERVAL_MS, ScriptedGroup } from './archiving-node';
 
 const RESTART = { term: 2, time: 1_000_000 };
 const CLEAN = [true, 'clean'];
-const UNCERTAIN = [false, 'UNCERTAIN: it may mix two histories'];
+const UNCERTAIN = [true, 'UNCERTAIN: it may mix two histories'];
 
 /** Returns whether `verify --from` succeeds, and its last line. */
 async function verdictOn({ archive }: ArchivingNode): Promise<[boolean, string | undefined]> {
@@ -60,6 +60,22 @@ test.each([{ matchingPartitions: [1] }, { hasUncheckedPeer: true }])(
     expect([node.archiver.status().state, node.archivedIndex()]).toEqual(['running', 1]);
   },
 );
+
+test.each([true, false])('a running node finds later heads; its partition 1 differs: %s', async (differs) => {
+  const resumed = await original();
+  const groups = [new ScriptedGroup(0), new ScriptedGroup(1)];
+  for (const count of [2, 1, 1]) groups[1]!.append(count);
+  groups[0]!.replica.logMicros = () => 5_000_000;
+  await new ArchivingNode(groups, resumed.store, undefined, false, 2).pass(INTERVAL_MS, 3);
+  resumed.groups[1]!.append(1, differs ? { count: 3 } : {});
+  resumed.groups[1]!.replica.isLeader = false;
+  resumed.group.append(1, dependingOn(1, 9));
+  await resumed.pass(INTERVAL_MS, 2);
+  expect(resumed.archiver.status().state).toContain(differs ? '/1/head does not match' : 'running');
+  await resumed.archiver.beginStop();
+  await resumed.archiver.stop();
+  expect((await resumed.log.heads.newest())?.last.index).toBe(differs ? 1 : 2);
+});
 
 async function continuedInPartition0(
   oldEntry: NextBatch,

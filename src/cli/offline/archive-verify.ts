@@ -6,7 +6,7 @@ import { FIRST_STREAM_GROUP } from '../../ledger/metadata/catalog-table';
 import { type ArchiveOptions, withArchive } from './archive-options';
 import type { Printer } from './printer';
 
-/** Checks an archive and prints the result. Resolves to true if it is clean. */
+/** Checks an archive and prints the result. Resolves to true if it is intact. */
 export function printArchiveCheck(from: string, options: ArchiveOptions, printer: Printer): Promise<boolean> {
   return withArchive('--from', from, options, async (archive) => {
     const clusterId = await chooseCluster(archive, options.cluster);
@@ -40,7 +40,8 @@ export function printArchiveCheck(from: string, options: ArchiveOptions, printer
       { type: 'summary', clean: isClean, damaged: damage.size, clusterId, ...range, groups, notes },
       lines.join('\n'),
     );
-    return isClean;
+    // A healthy archive can be uncertain just after an election, which must not fail a scheduled check.
+    return damage.size === 0;
   });
 }
 
