@@ -169,6 +169,20 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
     });
   });
 
+  test.each([
+    ['PostTransaction', { id: 'try', transaction: 'order', force, dry_run: true }],
+    [
+      'DryRun',
+      { transfers: [0, 1].map((i) => ({ id: `try ${i}`, kind: TransferKind.POST, pending_id: `hold ${i}`, force })) },
+    ],
+  ])('a dry run with %s waits until an expiry has reached the payee', async (method, request) => {
+    await hold(partitions);
+    await expireAll();
+    const answer = await shop.call(method, request);
+    expect(await received()).toEqual([0, 0]);
+    expect(JSON.stringify(answer)).toContain('"posted":"60"');
+  });
+
   test('nothing is left once all but a cancelled hold is captured', async () => {
     await hold(partitions);
     await take(cancel(1), post({ amount: '60', keep_rest }));

@@ -1,4 +1,5 @@
 /** Evaluates account openings and transfers against this node's state without committing them. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { type Command } from '../../ledger/commands/commands';
 import { type LedgerReader } from '../../ledger/reader';
 import { type Access } from '../../security/access';
@@ -18,11 +19,15 @@ import { concealDryRunOutcomes } from './foreign-results';
 import { type ItemError } from './item-error';
 import { type Limits } from '../../group/limits';
 import { type Consistency } from '../../group/node-port';
-import { readAt } from './reads';
+import { type Read, readAt } from './reads';
 import { checkRules, missingFeature } from './require-rules';
 import { loadTimeZonesOf } from './spending-items';
 import { checkCount, writesOfItems, mergeOutcomes } from './submit-items';
 import { type Ledger } from '../../partitions/ledger';
+import { DryRunConflictError } from '../../partitions/ledger-dry-run';
+import { type Budget, remainingWorkMs } from '../deadline';
+
+const CONFLICT_PAUSES_MS = [50, 100, 200, 400, 800, 1_600];
 
 /**
  * Evaluates at most one batch of items. That takes no longer than applying a real batch, so it is safe on the main
@@ -37,10 +42,28 @@ export async function dryRun(
 ): Promise<DryRunResult> {
   checkCount(items.accounts.length + items.transfers.length, limits, 'transfers');
   await loadTimeZonesOf(items.accounts);
-  const { value, position } = await readAt(ledger, consistency, budget, (reader) =>
+  const { value, position } = await readDryRun(ledger, consistency, budget, (reader) =>
     evaluate(ledger, limits, items, reader, access),
   );
   return { ...value, position };
+}
+
+/** Like `readAt`, but starts again if the dry run meets something in flight, for which the real request would wait too. */
+export async function readDryRun<T>(
+  ledger: Ledger,
+  consistency: Consistency,
+  budget: Budget,
+  run: (reader: LedgerReader) => T,
+): Promise<Read<T>> {
+  for (const pauseMs of CONFLICT_PAUSES_MS) {
+    try {
+      return await readAt(ledger, consistency, budget, run);
+    } catch (error) {
+      if (!(error instanceof DryRunConflictError) || remainingWorkMs(budget) < 2 * pauseMs) throw error;
+    }
+    await sleep(pauseMs);
+  }
+  return readAt(ledger, consistency, budget, run);
 }
 
 /** Evaluates the items within one turn of the event loop, so that the state matches the reported position. */
