@@ -6,8 +6,8 @@ export class ArchiveError extends Error {
 /** Thrown if an object is encrypted and no key was given. */
 export class MissingKeyError extends ArchiveError {}
 
-/** Thrown if a group's archived log has another history than this node's log. */
-export class HistoryMismatchError extends ArchiveError {}
+/** Thrown if no node can tell yet whether the cluster continues the archived log of a partition. */
+export class UnknownHistoryError extends ArchiveError {}
 
 /** Thrown if a request to the store fails. That says nothing about the objects, so it must never count as damage. */
 export class ArchiveUnavailableError extends ArchiveError {}

@@ -14,10 +14,6 @@ export interface PeerAnswers {
   readonly isMajority: boolean;
   /** Whether one of them may write to the archive with this id. */
   readonly hasWriterOf: (id: string) => boolean;
-  /** The partitions that have passed the `HistoryCheck` of one of them. */
-  readonly matchingPartitions?: readonly number[];
-  /** Whether one of them makes no such check, because it has an older release or does not use this archive. */
-  readonly hasUncheckedPeer?: boolean;
 }
 
 export interface ArchiveGuardOptions {

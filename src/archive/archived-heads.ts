@@ -43,7 +43,6 @@ export class ArchivedHeads {
   /** The newest of the immutable heads that this instance has read or written. */
   private known: { readonly key: string; readonly head: Head } | undefined;
   private lastSeenCopy: Head | undefined;
-  private lastWritten: Head | undefined;
 
   constructor(
     private readonly archive: Archive,
@@ -55,11 +54,6 @@ export class ArchivedHeads {
 
   get isCopyStale(): boolean {
     return newerOf(this.lastSeenCopy, this.known?.head) !== this.lastSeenCopy;
-  }
-
-  /** Whether a head is newer than all that this instance has written. */
-  isFromOtherWriter(head: Head | undefined): boolean {
-    return newerOf(this.lastWritten, head) !== this.lastWritten;
   }
 
   /** Returns the newest intact head, or undefined if there is no head. Rejects if all the heads are unusable. */
@@ -96,7 +90,6 @@ export class ArchivedHeads {
     const key = `${this.folder}${sortKeyOf(head)}-${randomBytes(4).toString('hex')}`;
     const bytes = await this.archive.write(key, [encodeHead(head)]);
     this.known = { key, head };
-    this.lastWritten = head;
     return bytes;
   }
 

@@ -2,7 +2,7 @@ import { boundaryAfter, continuityViolation } from '../log/continuity';
 import { type LogBoundary } from '../log/log-store';
 import { errorText } from '../platform/error-text';
 import { type Archive } from './archive';
-import { type ArchiveError, HistoryMismatchError } from './archive-error';
+import { ArchiveError } from './archive-error';
 import { ArchivedHeads, type Head } from './archived-heads';
 import {
   type ArchivedEntry,
@@ -141,9 +141,9 @@ export class ArchivedLog {
 
   /** Returns the error for a local log that has another history than this one. */
   mismatch(problem: string): ArchiveError {
-    const advice = 'If this cluster was started from a copy of its disks, give it another --archive-url';
+    const advice = 'If this cluster was started from a copy of its disks or its memory, give it another --archive-url';
     const head = this.archive.url + this.heads.copyKey;
-    return new HistoryMismatchError(`${head} does not match this node's log: ${problem}. ${advice}.`);
+    return new ArchiveError(`${head} does not match this node's log: ${problem}. ${advice}.`);
   }
 
   /** Returns the error for a missing object, with as much of the object's name as is known. */

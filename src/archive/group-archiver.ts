@@ -10,7 +10,7 @@ import { type HistoryCheck } from './history-check';
 
 export interface GroupArchiverOptions {
   readonly uploader: Uploader;
-  readonly history: Pick<HistoryCheck, 'assertNoneDiffers'>;
+  readonly history: Pick<HistoryCheck, 'limitFor' | 'isPaused'>;
   readonly intervalMs: number;
   /** Whether this node deletes old log segments. If so, the node must know how much of the log is archived. */
   readonly hasRetention: boolean;
@@ -100,7 +100,7 @@ export class GroupArchiver {
 
   /** Returns the jobs that are due. Call this about once a second. */
   dueJobs(): readonly ArchiveJob[] {
-    const { intervalMs, hasRetention, now } = this.options;
+    const { intervalMs, hasRetention, history, now } = this.options;
     const { id, log, snapshots } = this.group;
     if (!this.isLeader || !this.isBehind) this.upToDateAt = now();
     if (!this.isLeader) {
@@ -120,11 +120,12 @@ export class GroupArchiver {
     // Entries that a snapshot covers are archived promptly. A member that joins from the snapshot never receives these
     // entries, and the members that do have the entries could leave the group.
     const isBeforeSnapshot = this.archivedIndex < (snapshots.newest?.meta.index ?? 0);
+    const isDueEarly = (hasFullObject || isBeforeSnapshot) && !history.isPaused(id);
     const hasSnapshot = this.archivedIndex > 0 && this.uploader.hasNewSnapshot;
     // An upload shows that the archive has this cluster's history, which must be certain before anything is replaced.
     const mayAudit = this.uploadedAt > -Infinity || (id >= FIRST_STREAM_GROUP && !this.isBehind);
     return [
-      ...(isIntervalOver || hasFullObject || isBeforeSnapshot ? (['log'] as const) : []),
+      ...(isIntervalOver || isDueEarly ? (['log'] as const) : []),
       ...(hasSnapshot ? (['snapshot'] as const) : []),
       ...(this.log.heads.isCopyStale && now() - this.copiedAt >= COPY_PAUSE_MS ? (['copy'] as const) : []),
       ...(mayAudit && this.auditor.isDue && now() - this.auditedAt >= intervalMs ? (['audit'] as const) : []),
@@ -145,14 +146,36 @@ export class GroupArchiver {
       this.checkedAt = startedAt;
       return;
     }
+    await this.uploadLog(startedAt - this.options.intervalMs / 2);
+  }
+
+  /** Like a `log` job, but leaves no acknowledged write for the next job. */
+  async uploadAll(): Promise<void> {
+    await this.options.uploader.assertPresent();
+    await this.uploadLog(Infinity);
+  }
+
+  /**
+   * @param recent if a history check has begun since this time, the upload ends where that check ends, and the next upload
+   * is due that much earlier. In this way, the partitions of a node come to share one check in each interval.
+   */
+  private async uploadLog(recent: number): Promise<void> {
     const { replica, log } = this.group;
+    const startedAt = this.options.now();
     const head = await this.log.heads.recent();
     const [time, { bytes }] = [replica.logMicros(), log.stats()];
     // After this barrier, this node has applied every entry that the head covers, and every write acknowledged before
     // `time`.
     await replica.linearizable(BARRIER_TIMEOUT_MS);
-    await this.uploadAppliedEntries(head, time);
-    this.uploadedAt = this.upToDateAt = startedAt;
+    const { appliedIndex } = replica;
+    const limit = await this.options.history.limitFor(
+      this.group,
+      (check) =>
+        check.index >= appliedIndex || (check.startedAt >= recent && check.index > (head?.last.index ?? Infinity)),
+    );
+    const isComplete = limit.index >= appliedIndex;
+    await this.uploadEntries(head, limit.index, isComplete ? time : 0);
+    this.uploadedAt = this.upToDateAt = isComplete ? startedAt : limit.startedAt;
     this.logBytesAtLastUpload = bytes;
   }
 
@@ -163,8 +186,13 @@ export class GroupArchiver {
   async flush(): Promise<void> {
     await this.options.uploader.assertPresent();
     const head = await this.log.heads.recent();
-    if (head && head.last.index >= this.group.replica.appliedIndex) this.archivedIndex = head.last.index;
-    else await this.uploadAppliedEntries(head, 0);
+    const { appliedIndex } = this.group.replica;
+    if (head && head.last.index >= appliedIndex) {
+      this.archivedIndex = head.last.index;
+      return;
+    }
+    const limit = await this.options.history.limitFor(this.group, ({ index }) => index >= appliedIndex);
+    await this.uploadEntries(head, limit.index, 0);
   }
 
   private async copyHead(): Promise<void> {
@@ -177,11 +205,8 @@ export class GroupArchiver {
     uploader.onStored(await this.log.heads.writeCopy().finally(() => (this.copiedAt = now())));
   }
 
-  private async uploadAppliedEntries(head: Head | undefined, completeUntil: number): Promise<void> {
-    // The other writer is usually a former leader. It can also be this node, before it was set back to an image of its memory.
-    if (this.group.id < FIRST_STREAM_GROUP && this.log.heads.isFromOtherWriter(head))
-      await this.options.history.assertNoneDiffers();
-    for await (const index of this.uploader.uploadLog(head, this.group.replica.appliedIndex, completeUntil)) {
+  private async uploadEntries(head: Head | undefined, lastIndex: number, completeUntil: number): Promise<void> {
+    for await (const index of this.uploader.uploadLog(head, lastIndex, completeUntil)) {
       this.archivedIndex = index;
     }
   }

@@ -50,7 +50,8 @@ export class GroupUploader {
   private snapshotIndex = 0;
   /** Index of an archived snapshot that has lost an object. */
   private brokenIndex: number | undefined;
-  private hasSeenHead = false;
+  /** The archive is known to have this node's history up to this entry. */
+  private uploadedIndex = 0;
   private readonly archivedAttachments = new Set<string>();
 
   constructor(
@@ -65,7 +66,9 @@ export class GroupUploader {
     return this.snapshotIndex;
   }
 
+  /** A snapshot waits for its log entries, because nothing else shows that it belongs to the archived history. */
   get hasNewSnapshot(): boolean {
+    if ((this.source.snapshots.newest?.meta.index ?? 0) > this.uploadedIndex) return false;
     if (this.brokenIndex !== undefined) return true;
     const regularIndex = this.snapshotIndex > 0 ? this.source.regularSnapshotIndex?.() : undefined;
     return (regularIndex ?? this.source.snapshots.newest?.meta.index ?? 0) > this.snapshotIndex;
@@ -86,7 +89,7 @@ export class GroupUploader {
     if (head) await this.assertSameHistory(head, lastIndex);
     else this.forgetSnapshots();
     let next = head ? head.last.index + 1 : await this.source.firstAvailableIndex();
-    if (!head && this.hasSeenHead && next > 1) {
+    if (!head && this.uploadedIndex > 0 && next > 1) {
       const advice = 'Put the folder back, or begin a new archive with another --archive-url';
       throw this.log.archive.error(this.log.folder, `is gone, and the nodes have dropped a part of its log. ${advice}`);
     }
@@ -97,16 +100,17 @@ export class GroupUploader {
       next = head.last.index + 1;
       const newCompleteUntil = Math.max(head.completeUntil, head.last.time, next > lastIndex ? completeUntil : 0);
       const snapshotIndex = Math.max(head.snapshotIndex, this.snapshotIndex);
+      const { time } = head.last;
       head = {
         ...head,
         clusterName: this.uploader.clusterName,
         completeUntil: newCompleteUntil,
         snapshotIndex,
-        ...(next > lastIndex && { streams }),
+        ...(next > lastIndex && { streams: streams.filter(({ createdAt }) => createdAt <= time) }),
       };
       this.uploader.onStored(await this.log.heads.write(head));
       await this.uploader.assertPresent();
-      this.hasSeenHead = true;
+      this.uploadedIndex = head.last.index;
       yield head.last.index;
     } while (next <= lastIndex);
   }
@@ -116,7 +120,7 @@ export class GroupUploader {
     const { snapshots } = this.source;
     await this.readNewestManifest();
     const newest = this.hasNewSnapshot ? await snapshots.newestValid() : undefined;
-    if (!newest) return;
+    if (!newest || newest.meta.index > this.uploadedIndex) return;
     const reader = await snapshots.read(newest.meta.index);
     try {
       const { index, term, nextOffset, time, hash, attachments: needed = [] } = reader.meta;
@@ -170,7 +174,9 @@ export class GroupUploader {
   /** Returns what an object that begins with the entry at `index` must continue. */
   private async endBefore(index: number): Promise<Partial<Head>> {
     await this.uploader.assertPresent();
-    if (index === (await this.log.heads.recent())?.first.index) return {};
+    const head = await this.log.heads.recent();
+    if (head && head.last.index > this.uploadedIndex) await this.assertSameHistory(head, head.last.index);
+    if (index === head?.first.index) return {};
     const { earlierDependencies, entries } = await this.log.load(await this.log.objectWith(index - 1));
     const earlier = entries.filter(({ header }) => header.index < index);
     const seen = earlier.flatMap(({ batch }) => this.dependenciesOf(batch));

@@ -1,101 +1,190 @@
 import { type GroupRuntime } from '../group/group-runtime';
 import { readHeader } from '../log/batch';
-import { type LogBoundary } from '../log/log-store';
 import { ReplicaError } from '../raft/replica/errors';
-import { type PeerAnswers } from './archive-guard';
-import { HistoryMismatchError, isObjectError, returnObjectError } from './archive-error';
+import { isObjectError, returnObjectError, UnknownHistoryError } from './archive-error';
 import { type ArchivedLog } from './archived-log';
+import { type LogObjectName } from './log-object';
+
+/** The last archived entry of a ledger partition. The hash is hexadecimal. */
+export interface ArchivedEnd {
+  readonly partition: number;
+  readonly index: number;
+  readonly hash: string;
+}
+
+export interface PeerComparison {
+  /** The partitions whose archived end a peer has applied. */
+  readonly matchingPartitions: readonly number[];
+  /** Whether a peer makes no comparison, because it has an older release. */
+  readonly hasUncheckedPeer: boolean;
+}
 
 export interface HistoryCheckOptions {
   /** The archived logs of all ledger partitions. */
   readonly logs: readonly ArchivedLog[];
   /** The groups that are open on this node. */
   readonly groups: () => Iterable<GroupRuntime>;
-  readonly askPeers: () => Promise<Pick<PeerAnswers, 'matchingPartitions' | 'hasUncheckedPeer'>>;
+  readonly askPeers: (ends: readonly ArchivedEnd[]) => Promise<PeerComparison>;
+  /** A monotonic clock, in milliseconds. */
+  readonly now: () => number;
+}
+
+/** A comparison that began at `startedAt` allows the upload of a group's entries up to `index`. */
+export interface UploadLimit {
+  readonly index: number;
+  readonly startedAt: number;
 }
 
 const BARRIER_TIMEOUT_MS = 2_000;
+/** Listing a folder takes longer as it grows, so early uploads pause for this multiple of a comparison's duration. */
+const PAUSE_FACTOR = 10;
 
 /**
- * Confirms that the cluster continues the archived log of every ledger partition, before a node uploads anything. After
- * a start from an old disk image, the partitions that were idle since the image still continue their archived logs. If
- * they uploaded, a restore would combine their new history with the old history of the others.
+ * Confirms that the cluster continues the archived log of every ledger partition. After it was set back to an image, the
+ * partitions that were idle since the image still continue their archived logs. If they uploaded, a restore would combine
+ * their new history with the old history of the others.
+ *
+ * An image of memory can resume anywhere, even between a comparison and its upload. A comparison therefore covers only
+ * the entries that were applied before it began. Either those precede the image and belong to both histories, or the
+ * comparison has seen everything that the first history uploaded. It must use listings, because a resumed node can
+ * overwrite the copy of a head.
  */
 export class HistoryCheck {
-  readonly matching = new Set<number>();
-  /** Partitions on other nodes that are taken on trust, so that a half-upgraded cluster keeps archiving. */
-  private readonly trusted = new Set<number>();
-  private recheck: Promise<void> | undefined;
+  hasPassed = false;
+  /** For each partition, the index up to which the archive is known to have this cluster's history. */
+  private readonly confirmed = new Map<number, number>();
+  private limits = new Map<number, UploadLimit>();
+  private running: Promise<void> | undefined;
+  private pausedUntil = -Infinity;
 
   constructor(private readonly options: HistoryCheckOptions) {}
 
-  get pending(): readonly ArchivedLog[] {
-    return this.options.logs.filter(({ group }) => !this.matching.has(group) && !this.trusted.has(group));
+  get isRunning(): boolean {
+    return this.running !== undefined;
   }
 
-  /** Compares the pending partitions. Rejects if one differs or cannot be read. One without a leader stays pending. */
-  async run(): Promise<void> {
-    if (this.pending.length === 0) return;
-    const groups = new Map(Array.from(this.options.groups(), (group) => [group.id, group] as const));
-    const failures = new Map<number, unknown>();
-    const compare = async (log: ArchivedLog): Promise<void> => {
-      if (await isContinued(log, groups.get(log.group))) this.matching.add(log.group);
-    };
-    await Promise.all(
-      this.pending.map((log) => compare(log).catch((error: unknown) => failures.set(log.group, error))),
-    );
-    if (this.pending.length === 0) return;
-    const { matchingPartitions = [], hasUncheckedPeer = false } = await this.options.askPeers();
-    for (const partition of matchingPartitions) this.matching.add(partition);
-    for (const { group } of this.pending) {
-      if (failures.has(group)) throw failures.get(group);
-      if (hasUncheckedPeer && !groups.has(group)) this.trusted.add(group);
+  /** Whether an upload before the end of the interval should wait. */
+  isPaused(group: number): boolean {
+    return this.appliesTo(group) && this.options.now() < this.pausedUntil;
+  }
+
+  /** Compares all partitions, or joins the comparison in flight. Rejects unless all are known to match. */
+  run(): Promise<void> {
+    return (this.running ??= this.compare().finally(() => (this.running = undefined)));
+  }
+
+  /**
+   * Returns how far a group may upload. Rejects like `run`.
+   * @param isEnough must accept the limit of any comparison that begins after this call
+   */
+  async limitFor({ id, replica }: GroupRuntime, isEnough: (limit: UploadLimit) => boolean): Promise<UploadLimit> {
+    if (!this.appliesTo(id)) return { index: replica.appliedIndex, startedAt: this.options.now() };
+    // The first comparison may have begun before this call.
+    for (let comparisons = 0; ; comparisons++) {
+      const limit = this.limits.get(id);
+      if (limit && isEnough(limit)) return limit;
+      if (comparisons === 2) throw new UnknownHistoryError(`Partition ${id} was closed during its upload.`);
+      await this.run();
     }
   }
 
-  /** Compares this node's partitions again, and rejects if one differs. Concurrent calls share one comparison. */
-  assertNoneDiffers(): Promise<void> {
-    if (this.options.logs.length === 1) return Promise.resolve();
-    return (this.recheck ??= this.compareLocalPartitions().finally(() => (this.recheck = undefined)));
+  /** Answers a peer: returns the partitions whose archived end this node has applied. */
+  async matchingPartitions(ends: readonly ArchivedEnd[]): Promise<number[]> {
+    const matches = async (end: ArchivedEnd): Promise<number[]> => {
+      const group = this.groupOf(end.partition);
+      return group && (await appliedHash(group, end.index)) === end.hash ? [end.partition] : [];
+    };
+    // The peer reports a partition that no node confirms, and this node's own comparison reports the cause.
+    const results = await Promise.allSettled(ends.map(matches));
+    return results.flatMap((result) => (result.status === 'fulfilled' ? result.value : []));
   }
 
-  private async compareLocalPartitions(): Promise<void> {
-    const { groups, logs } = this.options;
-    const partitions = [...groups()].filter(({ id }) => id < logs.length);
-    // A partition's own jobs report any other failure, which must not stop the uploads of the rest.
-    for (const result of await Promise.allSettled(partitions.map((group) => isContinued(logs[group.id]!, group))))
-      if (result.status === 'rejected' && result.reason instanceof HistoryMismatchError) throw result.reason;
+  /** The hash chain is enough for a stream or a single partition, because no other log depends on it. */
+  private appliesTo(group: number): boolean {
+    const { length } = this.options.logs;
+    return length > 1 && group < length;
+  }
+
+  private groupOf(partition: number): GroupRuntime | undefined {
+    for (const group of this.options.groups()) if (group.id === partition) return group;
+    return undefined;
+  }
+
+  private async compare(): Promise<void> {
+    const { logs, groups, now } = this.options;
+    const startedAt = now();
+    const limits = new Map(Array.from(groups(), ({ id, replica }) => [id, { index: replica.appliedIndex, startedAt }]));
+    try {
+      const ends = await Promise.all(logs.map((log) => endAfter(log, this.confirmed.get(log.group))));
+      this.pausedUntil = now() + PAUSE_FACTOR * (now() - startedAt);
+      await this.confirm(ends.filter((end) => end !== undefined));
+    } catch (error) {
+      this.limits.clear();
+      throw error;
+    }
+    this.limits = limits;
+    this.hasPassed = true;
+  }
+
+  private async confirm(ends: readonly ArchivedEnd[]): Promise<void> {
+    const applied = await this.matchingPartitions(ends);
+    const others = ends.filter(({ partition }) => !applied.includes(partition));
+    const peers = others.length > 0 ? await this.options.askPeers(others) : undefined;
+    const matching = [...applied, ...(peers?.matchingPartitions ?? [])];
+    for (const { partition, index } of ends) if (matching.includes(partition)) this.confirmed.set(partition, index);
+    let unknown: ArchivedLog | undefined;
+    const compare = async (end: ArchivedEnd): Promise<void> => {
+      const [log, group] = [this.options.logs[end.partition]!, this.groupOf(end.partition)];
+      // A partition on other nodes is taken on trust while the cluster is half upgraded, so that it keeps archiving.
+      if (!(group ? await isContinued(log, group, end) : peers?.hasUncheckedPeer)) unknown ??= log;
+    };
+    await Promise.all(ends.filter(({ partition }) => !matching.includes(partition)).map(compare));
+    if (!unknown) return;
+    throw new UnknownHistoryError(
+      `The ledger is not uploaded until partition ${unknown.group} is known to match ${unknown.archive.url}. Start the ` +
+        'nodes that have this partition, and see what they report.',
+    );
   }
 }
 
 /** Returns false if this node cannot tell yet. Rejects with ArchiveError if the histories differ. */
-async function isContinued(log: ArchivedLog, group: GroupRuntime | undefined): Promise<boolean> {
-  const last = await lastArchivedEntry(log);
-  if (!last) return true;
-  if (!group) return false;
+async function isContinued(log: ArchivedLog, group: GroupRuntime, end: ArchivedEnd): Promise<boolean> {
   try {
-    if (group.replica.appliedIndex < last.index) await group.replica.linearizable(BARRIER_TIMEOUT_MS);
+    if (group.replica.appliedIndex < end.index) await group.replica.linearizable(BARRIER_TIMEOUT_MS);
   } catch (error) {
     if (error instanceof ReplicaError) return false;
     throw error;
   }
   const { appliedIndex } = group.replica;
-  if (appliedIndex < last.index) throw log.mismatch(`it ends with entry ${last.index}, this log with ${appliedIndex}`);
-  // Retention may have deleted the last archived entry, but not the one after it.
-  const [entry] = await group.storedEntries(Math.min(last.index + 1, appliedIndex), 1);
-  if (!entry) return false;
-  const { index, hash, previousHash } = readHeader(entry.batch);
-  if (!last.hash.equals(index === last.index ? hash : previousHash)) throw log.mismatch('its last entry differs');
-  return true;
+  if (appliedIndex < end.index) throw log.mismatch(`it ends with entry ${end.index}, this log with ${appliedIndex}`);
+  const hash = await appliedHash(group, end.index);
+  if (hash !== undefined && hash !== end.hash) throw log.mismatch('its last entry differs');
+  return hash !== undefined;
 }
 
-/** An intact object beyond the head counts, because a restore would use it. */
-async function lastArchivedEntry(log: ArchivedLog): Promise<Pick<LogBoundary, 'index' | 'hash'> | undefined> {
-  let last: Pick<LogBoundary, 'index' | 'hash'> | undefined = (await log.heads.newest())?.last;
-  if (!last) return undefined;
-  for await (const name of log.objects(last.index + 1)) {
+async function appliedHash(group: GroupRuntime, index: number): Promise<string | undefined> {
+  const { appliedIndex } = group.replica;
+  if (appliedIndex < index) return undefined;
+  // Retention may have deleted the last archived entry, but not the one after it.
+  const [entry] = await group.storedEntries(Math.min(index + 1, appliedIndex), 1);
+  const header = entry && readHeader(entry.batch);
+  return (header?.index === index ? header.hash : header?.previousHash)?.toString('hex');
+}
+
+/**
+ * Returns the last archived entry, unless it is confirmed already. An intact object beyond the head counts, because a
+ * restore would use it.
+ */
+async function endAfter(log: ArchivedLog, confirmedIndex = 0): Promise<ArchivedEnd | undefined> {
+  let last: { readonly index: number; readonly hash: Buffer } | undefined = (await log.heads.recent())?.last;
+  const names: LogObjectName[] = [];
+  for await (const name of log.objects(Math.max(last?.index ?? 0, confirmedIndex) + 1)) names.push(name);
+  for (const name of names.reverse()) {
     const object = await log.load(name).catch(returnObjectError);
-    if (!isObjectError(object)) last = object.entries.at(-1)!.header;
+    if (isObjectError(object)) continue;
+    last = object.entries.at(-1)!.header;
+    break;
   }
-  return last;
+  if (!last || last.index <= confirmedIndex) return undefined;
+  return { partition: log.group, index: last.index, hash: last.hash.toString('hex') };
 }

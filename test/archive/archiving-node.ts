@@ -118,7 +118,7 @@ export class ArchivingNode {
       hasRetention,
       events: this.events,
       owner: { clusterName: '', nodeName: 'a', nodeId: 'a', partitions },
-      askPeers: async () => this.peerAnswers,
+      askPeers: async () => ({ matchingPartitions: [], hasUncheckedPeer: false, ...this.peerAnswers }),
       groups: () => groups as unknown as GroupRuntime[],
       scheduler: { every },
     });
