@@ -1,0 +1,73 @@
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { waitForPlacement } from '../../src/bench/spread-cluster';
+import { LedgerClient } from '../../src/client';
+import { runCommand } from '../cli/node-command';
+import { ClusterProcess, STEADY } from '../support/cluster-process';
+import { eventually } from '../support/until';
+import { restoreInto, TIMEOUT_MS, withNode } from './restored-node';
+
+const ACCOUNTS = Array.from({ length: 12 }, (_, i) => `account-${i}`);
+const folder = mkdtempSync(join(tmpdir(), 'ledger-archive-'));
+const archive = join(folder, 'archive');
+
+let cluster: ClusterProcess | undefined;
+let client: LedgerClient;
+
+afterAll(async () => {
+  await client?.close();
+  await cluster?.close();
+  rmSync(folder, { recursive: true, force: true });
+});
+
+async function payAndArchive(round: number): Promise<void> {
+  const payments = ACCOUNTS.map((debitAccount, i) => ({
+    id: `payment ${round} ${i}`,
+    debitAccount,
+    creditAccount: ACCOUNTS[(i + round) % ACCOUNTS.length]!,
+    amount: `${2 ** i}`,
+  }));
+  await eventually('the payments', async () =>
+    (await client.transfers(payments)).every(({ result }) => result === 'ok'),
+  );
+  const groups = (await client.status()).flatMap(({ status }) => status?.groups ?? []);
+  const isArchived = async (): Promise<boolean> => {
+    const { stdout } = await runCommand(['verify', '--from', archive, '--json']);
+    const archived = JSON.parse(stdout.trim().split('\n').at(-1)!).groups as { lastIndex: number }[];
+    return groups.every(({ group, appliedIndex }) => archived[group]!.lastIndex >= appliedIndex);
+  };
+  await eventually('the uploads', isArchived, TIMEOUT_MS);
+}
+
+async function balancesOf(source: LedgerClient): Promise<unknown[]> {
+  return Promise.all(ACCOUNTS.map(async (account) => (await source.balance(account)).posted));
+}
+
+test('nodes confirm the partitions that they lack with their peers, also while one peer is down', async () => {
+  mkdirSync(archive);
+  const flags = [
+    '--partitions',
+    '5',
+    '--partition-replicas',
+    '3',
+    '--archive-url',
+    archive,
+    '--archive-interval',
+    '1s',
+  ];
+  cluster = await ClusterProcess.start({ nodes: 4, flags: [...flags, ...STEADY] });
+  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS });
+  await waitForPlacement(client, 4, TIMEOUT_MS);
+  await client.createLedgers([{ code: 'EUR', scale: 2 }]);
+  await client.openAccounts(ACCOUNTS.map((name) => ({ name, ledger: 'EUR', minBalance: null })));
+  await payAndArchive(1);
+  await cluster.kill9(3);
+  await payAndArchive(2);
+  await payAndArchive(3);
+  await restoreInto(folder, 'restored', ['--from', archive]);
+  await cluster.restart(3);
+  await withNode(folder, 'restored', ['--database-url', 'off'], async (restored) => {
+    expect(await balancesOf(restored)).toEqual(await balancesOf(client));
+  });
+});
