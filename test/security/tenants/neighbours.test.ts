@@ -79,12 +79,13 @@ function testForeignIds(): void {
   });
 }
 
+const sendOf = (id: string, from: string[], to: object[] = [{ account: 'e:2' }]): any => ({
+  id,
+  return_balances: true,
+  send: { amount: '1', ledger: 'E', from: from.map((account) => ({ account })), to },
+});
+
 function testTakenNames(): void {
-  const sendOf = (id: string, from: string[], to: object[] = [{ account: 'e:2' }]): any => ({
-    id,
-    return_balances: true,
-    send: { amount: '1', ledger: 'E', from: from.map((account) => ({ account })), to },
-  });
   const unusedPayee = [
     { account: 'e:2', amount: '1' },
     { account: 'payee', share: 'remaining' },
@@ -106,18 +107,55 @@ function testTakenNames(): void {
     expect(await cluster.as('e').must('Send', overGrpc)).toMatchObject({ result: { result: 'ok', replayed: true } });
     expect(await ask('e', 'transactions', { ...request, id: 'new' })).toMatchObject({ code: 'not_permitted' });
     expect(await ask('a', 'transactions', request)).toMatchObject({ code: 'not_permitted' });
-    for (const changed of [sendOf(request.id, [name]), sendOf(request.id, ['e:1'], [{ account: name }])]) {
+    for (const changed of [
+      sendOf(request.id, [name, 'e:1'], [{ account: 'e:3' }]),
+      sendOf(request.id, ['e:1'], [{ account: name }]),
+    ]) {
       expect(await ask('e', 'transactions', changed)).toMatchObject({ code: 'exists_with_different_transfers' });
       const answer = await cluster.as('e').must('Send', { id: changed.id, ...changed.send });
       expect(answer.result.result).toBe('exists_with_different_transfers');
     }
     expect((await ask('root', `transfers?result=any&account=${name}`)).transfers).toEqual([]);
+    const { events } = await ask('root', `events?account=${name}`);
+    expect(events.map(({ type }: any) => type)).toEqual(['account.opened']);
   });
 
-  test("another ledger's send cannot be repeated", async () => {
-    const request = sendOf('of-b', ['b:1'], [{ account: 'b:2' }]);
+  test.each(['1', 'all'])('a send of %s from empty accounts keeps its answer', async (amount) => {
+    const [empty, name] = [`empty-${amount}`, `taken-${amount}`];
+    await ask('root', 'accounts', { name: empty, ledger: 'E' });
+    const request = sendOf(name, [empty, name]);
+    request.send.amount = amount;
+    const answer = async (): Promise<object> => {
+      const { code, result, transfers, balances } = await ask('e', 'transactions', request);
+      return { result: code ?? result, transfers, balances };
+    };
+    const first = await answer();
+    expect(first).toMatchObject({ result: amount === 'all' ? 'ok' : 'insufficient_funds' });
+    await ask('root', 'accounts', { name });
+    await pay('root', { id: `fill-${amount}`, from: 'b:1', to: name });
+    expect(await answer()).toEqual(first);
+  });
+}
+
+function testForeignSends(): void {
+  test("a taken name does not reveal the result of another caller's send", async () => {
+    await ask('root', 'accounts', { name: 'poor', ledger: 'E' });
+    expect(await ask('root', 'transactions', sendOf('paid', ['e:1']))).toMatchObject({ result: 'ok' });
+    expect(await ask('root', 'transactions', sendOf('unpaid', ['poor']))).toMatchObject({ code: 'insufficient_funds' });
+    for (const id of ['paid', 'unpaid'])
+      expect(await ask('e', 'transactions', sendOf(id, ['b:1', 'e:1']))).toMatchObject({
+        code: 'exists_with_different_transfers',
+      });
+  });
+
+  test.each([
+    ['b:1', { result: 'ok' }],
+    ['b:empty', { code: 'insufficient_funds' }],
+  ])("another ledger's send from %s cannot be repeated", async (name, answer) => {
+    await ask('root', 'accounts', { name: 'b:empty', min_balance: '0' });
+    const request = sendOf(`of-${name}`, [name], [{ account: 'b:2' }]);
     const original = { ...request, send: { ...request.send, ledger: 'USD' } };
-    expect(await ask('b', 'transactions', original)).toMatchObject({ result: 'ok' });
+    expect(await ask('b', 'transactions', original)).toMatchObject(answer);
     for (const copy of [request, original])
       expect(await ask('e', 'transactions', copy)).toMatchObject({ code: 'not_permitted' });
   });
@@ -143,6 +181,7 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
 
   describe('refusals that concern a foreign id', testForeignIds);
   describe('after another ledger has taken a name that a send left unused', testTakenNames);
+  describe('the sends of other callers', testForeignSends);
 
   test("a payer's labels prevent only one match, and the answer says what to do", async () => {
     const labels = Object.fromEntries(Array.from({ length: 32 }, (_, i) => [`k${i}`, 'v']));
