@@ -23,6 +23,8 @@ const HEAD_SCHEMA = z.object({
   streams: z
     .array(z.object({ firstGroup: COUNT_SCHEMA, partitions: COUNT_SCHEMA, createdAt: COUNT_SCHEMA }))
     .default([]),
+  /** Whether a `HistoryCheck` covers the archived entries. An older release drops this field. */
+  isHistoryChecked: z.boolean().optional(),
 });
 
 /** A head records how far a group's log is archived. */

@@ -1,7 +1,7 @@
 import { type GroupRuntime } from '../group/group-runtime';
 import { FIRST_STREAM_GROUP } from '../ledger/metadata/catalog-table';
 import { type EventLog } from '../platform/environment';
-import { sleep } from '../platform/waiting';
+import { raceAbort, sleep } from '../platform/waiting';
 import { ArchiveAuditor } from './archive-auditor';
 import { type Head } from './archived-heads';
 import { type ArchivedLog } from './archived-log';
@@ -10,7 +10,9 @@ import { type HistoryCheck } from './history-check';
 
 export interface GroupArchiverOptions {
   readonly uploader: Uploader;
-  readonly history: Pick<HistoryCheck, 'limitFor' | 'isPaused'>;
+  readonly history: Pick<HistoryCheck, 'limitFor' | 'isPaused' | 'addConfirmed'>;
+  /** Ends the wait for a majority, which would keep a stopping node from uploading what it has applied. */
+  readonly barrierSignal: AbortSignal;
   readonly intervalMs: number;
   /** Whether this node deletes old log segments. If so, the node must know how much of the log is archived. */
   readonly hasRetention: boolean;
@@ -46,6 +48,7 @@ export class GroupArchiver {
   private checkedAt = -Infinity;
   /** The log's byte counter at the last upload. */
   private logBytesAtLastUpload = 0;
+  private hasLed = false;
 
   constructor(
     readonly group: GroupRuntime,
@@ -86,6 +89,19 @@ export class GroupArchiver {
     return this.group.replica.isLeader && this.group.quarantine.reason === undefined;
   }
 
+  /**
+   * A leader steps down when its peers stop first, so leadership cannot decide who makes the last upload. There can be
+   * thousands of streams, so only a node that may have acknowledged their writes looks at them.
+   */
+  get uploadsAtStop(): boolean {
+    const { id, quarantine } = this.group;
+    return quarantine.reason === undefined && (id < FIRST_STREAM_GROUP || this.hasLed || this.isLeader);
+  }
+
+  recordLeadership(): void {
+    this.hasLed ||= this.isLeader;
+  }
+
   get isBehind(): boolean {
     return this.group.replica.appliedIndex > this.archivedIndex;
   }
@@ -102,6 +118,7 @@ export class GroupArchiver {
   dueJobs(): readonly ArchiveJob[] {
     const { intervalMs, hasRetention, history, now } = this.options;
     const { id, log, snapshots } = this.group;
+    this.recordLeadership();
     if (!this.isLeader || !this.isBehind) this.upToDateAt = now();
     if (!this.isLeader) {
       this.uploadedAt = -Infinity;
@@ -166,7 +183,11 @@ export class GroupArchiver {
     const [time, { bytes }] = [replica.logMicros(), log.stats()];
     // After this barrier, this node has applied every entry that the head covers, and every write acknowledged before
     // `time`.
-    await replica.linearizable(BARRIER_TIMEOUT_MS);
+    await raceAbort(
+      replica.linearizable(BARRIER_TIMEOUT_MS),
+      this.options.barrierSignal,
+      () => new Error('The node is stopping, and no majority has confirmed its leadership.'),
+    );
     const { appliedIndex } = replica;
     const limit = await this.options.history.limitFor(
       this.group,
@@ -186,6 +207,8 @@ export class GroupArchiver {
   async flush(): Promise<void> {
     await this.options.uploader.assertPresent();
     const head = await this.log.heads.recent();
+    // Only a leader begins an archive, because a follower may lack older entries that the leader has.
+    if (!head && !this.hasLed) return;
     const { appliedIndex } = this.group.replica;
     if (head && head.last.index >= appliedIndex) {
       this.archivedIndex = head.last.index;
@@ -208,6 +231,7 @@ export class GroupArchiver {
   private async uploadEntries(head: Head | undefined, lastIndex: number, completeUntil: number): Promise<void> {
     for await (const index of this.uploader.uploadLog(head, lastIndex, completeUntil)) {
       this.archivedIndex = index;
+      this.options.history.addConfirmed(this.group.id, index);
     }
   }
 }

@@ -106,6 +106,7 @@ export class GroupUploader {
         clusterName: this.uploader.clusterName,
         completeUntil: newCompleteUntil,
         snapshotIndex,
+        ...(head.partitions > 1 && { isHistoryChecked: true }),
         ...(next > lastIndex && { streams: streams.filter(({ createdAt }) => createdAt <= time) }),
       };
       this.uploader.onStored(await this.log.heads.write(head));

@@ -25,6 +25,8 @@ export interface HistoryCheckOptions {
   /** The groups that are open on this node. */
   readonly groups: () => Iterable<GroupRuntime>;
   readonly askPeers: (ends: readonly ArchivedEnd[]) => Promise<PeerComparison>;
+  /** Makes the peers call `addConfirmed` with the index of each partition. */
+  readonly tellPeers: (confirmedIndexes: readonly number[]) => Promise<unknown>;
   /** A monotonic clock, in milliseconds. */
   readonly now: () => number;
 }
@@ -99,6 +101,17 @@ export class HistoryCheck {
     return results.flatMap((result) => (result.status === 'fulfilled' ? result.value : []));
   }
 
+  /** Records that a node of this cluster has uploaded or compared a partition up to `index`. */
+  addConfirmed(partition: number, index: number): void {
+    if (this.appliesTo(partition)) this.confirmed.set(partition, Math.max(index, this.confirmed.get(partition) ?? 0));
+  }
+
+  /** Call this after the last upload, because the nodes that stop later may have nobody left to ask about it. */
+  async tellPeers(): Promise<void> {
+    const { logs, tellPeers } = this.options;
+    if (this.confirmed.size > 0) await tellPeers(logs.map(({ group }) => this.confirmed.get(group) ?? 0));
+  }
+
   /** The hash chain is enough for a stream or a single partition, because no other log depends on it. */
   private appliesTo(group: number): boolean {
     const { length } = this.options.logs;
@@ -128,17 +141,19 @@ export class HistoryCheck {
 
   private async confirm(ends: readonly ArchivedEnd[]): Promise<void> {
     const applied = await this.matchingPartitions(ends);
-    const others = ends.filter(({ partition }) => !applied.includes(partition));
+    // A peer may have confirmed an end and stopped while the archive was being read.
+    const isOpen = ({ partition, index }: ArchivedEnd): boolean => index > (this.confirmed.get(partition) ?? 0);
+    const others = ends.filter((end) => !applied.includes(end.partition) && isOpen(end));
     const peers = others.length > 0 ? await this.options.askPeers(others) : undefined;
     const matching = [...applied, ...(peers?.matchingPartitions ?? [])];
-    for (const { partition, index } of ends) if (matching.includes(partition)) this.confirmed.set(partition, index);
+    for (const { partition, index } of ends) if (matching.includes(partition)) this.addConfirmed(partition, index);
     let unknown: ArchivedLog | undefined;
     const compare = async (end: ArchivedEnd): Promise<void> => {
       const [log, group] = [this.options.logs[end.partition]!, this.groupOf(end.partition)];
       // A partition on other nodes is taken on trust while the cluster is half upgraded, so that it keeps archiving.
       if (!(group ? await isContinued(log, group, end) : peers?.hasUncheckedPeer)) unknown ??= log;
     };
-    await Promise.all(ends.filter(({ partition }) => !matching.includes(partition)).map(compare));
+    await Promise.all(others.filter((end) => !matching.includes(end.partition) && isOpen(end)).map(compare));
     if (!unknown) return;
     throw new UnknownHistoryError(
       `The ledger is not uploaded until partition ${unknown.group} is known to match ${unknown.archive.url}. Start the ` +

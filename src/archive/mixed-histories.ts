@@ -25,6 +25,8 @@ type Restart = ReadonlyMap<ArchivedGroup, PartitionEnd>;
 
 /** Returns undefined if nothing points to two histories. Rejects with ArchiveError. */
 export async function findMixedHistories(partitions: readonly ArchivedGroup[]): Promise<MixedHistories | undefined> {
+  // The signs below also appear when nodes stop one after another, so they count only without better evidence.
+  if (partitions.every(({ head }) => head.isHistoryChecked)) return undefined;
   const sorted = [...partitions].sort((a, b) => a.head.completeUntil - b.head.completeUntil);
   let found: MixedHistories | undefined;
   for (let count = 1; count < sorted.length && !found?.isUnsafe; count++) {

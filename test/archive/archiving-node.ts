@@ -27,7 +27,12 @@ export class ScriptedGroup {
   openReaders = 0;
   readonly quarantine: { reason?: string } = {};
   readonly machine = { reader: { catalog: { streams: () => [] } } };
-  readonly replica = { isLeader: true, appliedIndex: 0, logMicros: () => this.end.time + 500, linearizable: jest.fn() };
+  readonly replica = {
+    isLeader: true,
+    appliedIndex: 0,
+    logMicros: () => this.end.time + 500,
+    linearizable: jest.fn(async (): Promise<void> => undefined),
+  };
   readonly log = {
     stats: () => ({ bytes: this.batches.reduce((sum, { length }) => sum + length, 0) }),
     segmentViews: () => this.batches.map((_, i) => ({ lastIndex: i + 1 })),
@@ -84,6 +89,7 @@ export class ArchivingNode {
   readonly archiver: NodeArchiver;
   readonly group: ScriptedGroup;
   peerAnswers: { matchingPartitions?: number[]; hasUncheckedPeer?: boolean } = {};
+  readonly tellPeers = jest.fn(async (_confirmedIndexes: readonly number[]) => undefined);
   private time = 1_000_000;
   private tick: (() => void) | undefined;
 
@@ -119,6 +125,7 @@ export class ArchivingNode {
       events: this.events,
       owner: { clusterName: '', nodeName: 'a', nodeId: 'a', partitions },
       askPeers: async () => ({ matchingPartitions: [], hasUncheckedPeer: false, ...this.peerAnswers }),
+      tellPeers: this.tellPeers,
       groups: () => groups as unknown as GroupRuntime[],
       scheduler: { every },
     });

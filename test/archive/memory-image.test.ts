@@ -109,7 +109,7 @@ test.each([1, 2])('with %i partitions, the second history adds no snapshot and f
 test('busy partitions share one comparison in each interval, and a stop uploads the rest', async () => {
   const node = await running(16);
   // Every partition gets an entry whenever any of them is about to upload.
-  const appendToAll = (): void => node.groups.forEach((group) => group.append(1));
+  const appendToAll = async (): Promise<void> => node.groups.forEach((group) => group.append(1));
   for (const { replica } of node.groups) replica.linearizable.mockImplementation(appendToAll);
   const run = jest.spyOn(node.archiver.history, 'run');
   await node.pass(INTERVAL_MS, 4);

@@ -21,7 +21,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-async function payAndArchive(round: number): Promise<void> {
+async function pay(round: number): Promise<void> {
   const payments = ACCOUNTS.map((debitAccount, i) => ({
     id: `payment ${round} ${i}`,
     debitAccount,
@@ -31,6 +31,10 @@ async function payAndArchive(round: number): Promise<void> {
   await eventually('the payments', async () =>
     (await client.transfers(payments)).every(({ result }) => result === 'ok'),
   );
+}
+
+async function payAndArchive(round: number): Promise<void> {
+  await pay(round);
   const groups = (await client.status()).flatMap(({ status }) => status?.groups ?? []);
   const isArchived = async (): Promise<boolean> => {
     const { stdout } = await runCommand(['verify', '--from', archive, '--json']);
@@ -44,7 +48,7 @@ async function balancesOf(source: LedgerClient): Promise<unknown[]> {
   return Promise.all(ACCOUNTS.map(async (account) => (await source.balance(account)).posted));
 }
 
-test('nodes confirm the partitions that they lack with their peers, also while one peer is down', async () => {
+test('nodes confirm the partitions that they lack with their peers, also while peers are down or stopping', async () => {
   mkdirSync(archive);
   const flags = [
     '--partitions',
@@ -65,9 +69,12 @@ test('nodes confirm the partitions that they lack with their peers, also while o
   await cluster.kill9(3);
   await payAndArchive(2);
   await payAndArchive(3);
-  await restoreInto(folder, 'restored', ['--from', archive]);
   await cluster.restart(3);
+  await pay(4);
+  const balances = await balancesOf(client);
+  for (const node of cluster.nodes) await node.stop();
+  await restoreInto(folder, 'restored', ['--from', archive]);
   await withNode(folder, 'restored', ['--database-url', 'off'], async (restored) => {
-    expect(await balancesOf(restored)).toEqual(await balancesOf(client));
+    expect(await balancesOf(restored)).toEqual(balances);
   });
 });

@@ -1,5 +1,6 @@
 /** A cluster starts from a disk image, after its archive has received later entries of partition 1. */
 import { Archive } from '../../src/archive/archive';
+import { ArchivedHeads } from '../../src/archive/archived-heads';
 import { planRestore } from '../../src/archive/restore-source';
 import { printArchiveCheck } from '../../src/cli/offline/archive-verify';
 import { type Printer } from '../../src/cli/offline/printer';
@@ -12,6 +13,15 @@ import { ArchivingNode, INTERVAL_MS, ScriptedGroup } from './archiving-node';
 const RESTART = { term: 2, time: 1_000_000 };
 const CLEAN = [true, 'clean'];
 const UNCERTAIN = [true, 'UNCERTAIN: it may mix two histories'];
+
+// Only an older release leaves two histories, and its heads do not say that they were checked.
+beforeEach(() => {
+  const { write } = ArchivedHeads.prototype;
+  jest.spyOn(ArchivedHeads.prototype, 'write').mockImplementation(function (this: ArchivedHeads, head) {
+    return write.call(this, { ...head, isHistoryChecked: undefined });
+  });
+});
+afterEach(() => jest.restoreAllMocks());
 
 /** Returns whether `verify --from` succeeds, and its last line. */
 async function verdictOn({ archive }: ArchivingNode): Promise<[boolean, string | undefined]> {
@@ -106,6 +116,11 @@ test.each([
   expect(await node.damage()).toEqual([expect.stringMatching(message)]);
   await expect(planRestore(node.archive, node.clusterId, undefined)).rejects.toThrow(message);
   expect((await planRestore(node.archive, node.clusterId, { time: 4_500 }))[0].end.nextOffset).toBe(2);
+});
+
+test('an election is no sign of a second history if every upload was checked', async () => {
+  jest.restoreAllMocks();
+  expect(await verdictOn(await continuedInPartition0({}, dependingOn(1, 3)))).toEqual(CLEAN);
 });
 
 test('an election that was archived before the other partition stopped is no sign of a second history', async () => {

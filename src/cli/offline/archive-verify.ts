@@ -33,7 +33,7 @@ export function printArchiveCheck(from: string, options: ArchiveOptions, printer
       `cluster ${clusterId} in ${archive.url}`,
       ...groups.map(groupLine),
       ...notes.map((note) => `note: ${note}`),
-      ...(range ? [`it can be restored to any time from ${range.from} until ${range.until}`] : []),
+      ...(range ? [rangeLine(range)] : []),
       isClean ? 'clean' : failure,
     ];
     printer.print(
@@ -43,6 +43,13 @@ export function printArchiveCheck(from: string, options: ArchiveOptions, printer
     // A healthy archive can be uncertain just after an election, which must not fail a scheduled check.
     return damage.size === 0;
   });
+}
+
+/** In a young archive, one partition can end before another begins. */
+function rangeLine({ from, until }: Record<'from' | 'until', string>): string {
+  return from <= until
+    ? `it can be restored to any time from ${from} until ${until}`
+    : 'no time is archived in all partitions yet, so it can be restored only without --until';
 }
 
 function restorableRange(groups: readonly ArchivedGroupReport[]): Record<'from' | 'until', string> {
