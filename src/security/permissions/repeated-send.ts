@@ -1,22 +1,28 @@
 import { NodeError } from '../../errors/node-error';
+import { ResultCode } from '../../ledger/commands/result-codes';
 import { type LedgerReader } from '../../ledger/reader';
 import { type SplitRequest } from '../../ledger/splits/split';
 import { NO_PARTS } from '../../ledger/transfer-parts';
+import { accountObject } from './objects';
 import { type Grants } from './permissions';
 
 /**
- * Whether a transaction has used the send's id, so that the send moves no money. That transaction may be another tenant's,
- * so its result must not matter here. The send must name a source of the caller, because a copy of another tenant's
- * request would otherwise get that tenant's answer.
+ * Whether a transaction with the request's id has made transfers, all of which the caller may make in the request's ledger.
+ * The request then moves no money, and its answer reveals nothing about another tenant. A transaction without transfers
+ * does not count, because the ledger stores nothing that shows whose it is.
  */
-export function mayRepeatOwnSend({ id, ledger, order }: SplitRequest, grants: Grants, reader: LedgerReader): boolean {
-  const isOwn = (name: string): boolean => {
-    const account = reader.account(name);
-    return account?.ledger.code === ledger && grants.allowsAccount('debit', account);
-  };
-  if (order.action !== 'send' || !order.sources.some(({ account }) => isOwn(account))) return false;
+export function mayRepeatOwnSend({ id, ledger }: SplitRequest, grants: Grants, reader: LedgerReader): boolean {
+  const allows = (side: 'debit' | 'credit', name: string): boolean =>
+    grants.allows('transfer', accountObject(side, ledger, name));
   try {
-    return reader.transactionById(id, NO_PARTS) !== undefined;
+    const stored = reader.transactionById(id, NO_PARTS);
+    if (stored?.result !== ResultCode.OK || stored.members.length === 0) return false;
+    return stored.members.every(
+      ({ transfer }) =>
+        transfer.ledger?.code === ledger &&
+        allows('debit', transfer.debitAccount) &&
+        allows('credit', transfer.creditAccount),
+    );
   } catch (error) {
     if (error instanceof NodeError && error.reason === 'ID_AMBIGUOUS') return false;
     throw error;

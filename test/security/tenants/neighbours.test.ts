@@ -4,6 +4,7 @@ import { TenantCluster } from './tenant-cluster';
 
 const POLICY = [
   'p, a, account/USD/a:*, open',
+  ...['debit', 'credit'].map((side) => `p, a, ${side}/F/a:*, transfer`),
   ...['debit', 'credit'].map((side) => `p, e, ${side}/E/*, transfer`),
   ...['read', 'force'].map((action) => `p, e, account/E/*, ${action}`),
 ];
@@ -107,10 +108,7 @@ function testTakenNames(): void {
     expect(await cluster.as('e').must('Send', overGrpc)).toMatchObject({ result: { result: 'ok', replayed: true } });
     expect(await ask('e', 'transactions', { ...request, id: 'new' })).toMatchObject({ code: 'not_permitted' });
     expect(await ask('a', 'transactions', request)).toMatchObject({ code: 'not_permitted' });
-    for (const changed of [
-      sendOf(request.id, [name, 'e:1'], [{ account: 'e:3' }]),
-      sendOf(request.id, ['e:1'], [{ account: name }]),
-    ]) {
+    for (const changed of [sendOf(request.id, [name]), sendOf(request.id, ['e:1'], [{ account: name }])]) {
       expect(await ask('e', 'transactions', changed)).toMatchObject({ code: 'exists_with_different_transfers' });
       const answer = await cluster.as('e').must('Send', { id: changed.id, ...changed.send });
       expect(answer.result.result).toBe('exists_with_different_transfers');
@@ -119,33 +117,28 @@ function testTakenNames(): void {
     const { events } = await ask('root', `events?account=${name}`);
     expect(events.map(({ type }: any) => type)).toEqual(['account.opened']);
   });
-
-  test.each(['1', 'all'])('a send of %s from empty accounts keeps its answer', async (amount) => {
-    const [empty, name] = [`empty-${amount}`, `taken-${amount}`];
-    await ask('root', 'accounts', { name: empty, ledger: 'E' });
-    const request = sendOf(name, [empty, name]);
-    request.send.amount = amount;
-    const answer = async (): Promise<object> => {
-      const { code, result, transfers, balances } = await ask('e', 'transactions', request);
-      return { result: code ?? result, transfers, balances };
-    };
-    const first = await answer();
-    expect(first).toMatchObject({ result: amount === 'all' ? 'ok' : 'insufficient_funds' });
-    await ask('root', 'accounts', { name });
-    await pay('root', { id: `fill-${amount}`, from: 'b:1', to: name });
-    expect(await answer()).toEqual(first);
-  });
 }
 
 function testForeignSends(): void {
-  test("a taken name does not reveal the result of another caller's send", async () => {
-    await ask('root', 'accounts', { name: 'poor', ledger: 'E' });
-    expect(await ask('root', 'transactions', sendOf('paid', ['e:1']))).toMatchObject({ result: 'ok' });
-    expect(await ask('root', 'transactions', sendOf('unpaid', ['poor']))).toMatchObject({ code: 'insufficient_funds' });
-    for (const id of ['paid', 'unpaid'])
-      expect(await ask('e', 'transactions', sendOf(id, ['b:1', 'e:1']))).toMatchObject({
-        code: 'exists_with_different_transfers',
-      });
+  beforeAll(async () => {
+    await ask('root', 'ledgers', { code: 'F', scale: 2, auto_open: true });
+    for (const name of ['f:1', 'a:f1', 'a:f2']) await ask('root', 'accounts', { name, ledger: 'F', min_balance: null });
+    for (const name of ['f:2', 'f:empty']) await ask('root', 'accounts', { name, ledger: 'F' });
+  });
+
+  test.each([
+    ['1', 'f:1', { result: 'ok' }],
+    ['2', 'f:empty', { code: 'insufficient_funds' }],
+    ['all', 'f:empty', { result: 'ok' }],
+  ])('a taken name reveals nothing about a send of %s from %s', async (amount, payer, answer) => {
+    const [id, unused, taken] = [`probed-${amount}`, `unused-${amount}`, `a:taken-${amount}`];
+    const send = (who: string, ledger: string, from: string[], to: string): Promise<any> =>
+      ask(who, 'transactions', { id, send: { ...sendOf(id, from, [{ account: to }]).send, amount, ledger } });
+    expect(await send('root', 'F', [payer, unused], 'f:2')).toMatchObject(answer);
+    for (const name of [unused, taken]) await ask('root', 'accounts', { name, ledger: 'E' });
+    // The first caller shares the send's ledger, and the second one owns a name in the send.
+    expect(await send('a', 'F', [taken, 'a:f1'], 'a:f2')).toMatchObject({ code: 'not_permitted' });
+    expect(await send('e', 'E', [payer, unused], 'f:2')).toMatchObject({ code: 'not_permitted' });
   });
 
   test.each([
