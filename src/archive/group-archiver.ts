@@ -91,11 +91,18 @@ export class GroupArchiver {
 
   /**
    * A leader steps down when its peers stop first, so leadership cannot decide who makes the last upload. There can be
-   * thousands of streams, so only a node that may have acknowledged their writes looks at them.
+   * thousands of streams, so a node leaves a stream that it has never led to that stream's leader.
    */
   get uploadsAtStop(): boolean {
-    const { id, quarantine } = this.group;
-    return quarantine.reason === undefined && (id < FIRST_STREAM_GROUP || this.hasLed || this.isLeader);
+    const { id, quarantine, replica } = this.group;
+    if (quarantine.reason !== undefined) return false;
+    return id < FIRST_STREAM_GROUP || this.hasLed || this.isLeader || replica.leaderId === '';
+  }
+
+  /** Without a leader, for example after a restart, entries that this node has not applied may have been acknowledged. */
+  get lastIndexToArchive(): number {
+    const { replica, log } = this.group;
+    return replica.leaderId === '' ? log.lastIndex : replica.appliedIndex;
   }
 
   recordLeadership(): void {

@@ -20,6 +20,27 @@ test('a leader that has stepped down uploads its partition and its stream', asyn
   expect([await node.damage(), node.events.warn.mock.calls]).toEqual([[], []]);
 });
 
+test.each([0, FIRST_STREAM_GROUP])('a node without a leader warns of unapplied entries in group %i', async (id) => {
+  const groups = [new ScriptedGroup(), new ScriptedGroup(FIRST_STREAM_GROUP)];
+  const leader = new ArchivingNode(groups);
+  await leader.pass(INTERVAL_MS, 2);
+  const group = groups.find((one) => one.id === id)!;
+  Object.assign(group.replica, { isLeader: false, leaderId: '' });
+  Object.assign(group.log, { lastIndex: 2 });
+  const node = new ArchivingNode(groups, leader.store);
+  await node.pass(INTERVAL_MS);
+  await stop(node);
+  expect(node.events.warn).toHaveBeenCalledWith({}, expect.stringContaining('not archived yet'));
+});
+
+test('a node whose state has diverged uploads nothing', async () => {
+  const node = await ArchivingNode.withHistory();
+  node.group.append(2);
+  node.group.quarantine.reason = 'diverged';
+  await stop(node);
+  expect((await node.log.extent())?.last.index).toBe(13);
+});
+
 test('an upload that waits for a majority does not hold back the last one', async () => {
   const node = await ArchivingNode.withHistory();
   node.group.append(2);
