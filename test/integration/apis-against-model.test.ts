@@ -13,6 +13,8 @@ const CALLS = Number(process.env['API_MODEL_CALLS'] ?? testSize(150, 250));
 const LEDGER_NODE = resolve(__dirname, '../../dist/cli/ledger-node.js');
 const SEED = testSeed('API_MODEL_SEED');
 const REPEAT = `To repeat: API_MODEL_SEED=${SEED} API_MODEL_CALLS=${CALLS} npm test -- test/integration/apis-against-model`;
+const CONNECTIONS = ['call', 'batch', 'rows', 'payment', 'transaction', 'command', 'account'];
+const RESULTS = ['ok', 'replayed', 'insufficient_funds', 'linked_transfer_failed'];
 
 describe.each([
   ['1 partition', 1, false],
@@ -46,17 +48,16 @@ describe.each([
 
   test('random transfers through every API of three nodes match the model', async () => {
     const history = new ApiHistory(cluster, SEED, partitions);
+    const missing = (): string[] => [...CONNECTIONS, ...RESULTS].filter((what) => !history.tally.has(what));
     try {
-      await history.run(CALLS);
+      await history.run(CALLS, () => missing().length === 0);
+      expect(missing()).toEqual([]);
       await expectEverywhere(history);
     } catch (error) {
       throw new Error(`${error instanceof Error ? error.message : String(error)}\n${REPEAT}`, { cause: error });
     } finally {
       history.apis.close();
     }
-    const connections = ['call', 'batch', 'rows', 'payment', 'transaction', 'command', 'account'];
-    const results = ['ok', 'replayed', 'insufficient_funds', 'linked_transfer_failed'];
-    expect([...connections, ...results].filter((what) => !history.tally.has(what))).toEqual([]);
   });
 
   test('the projection of that history agrees with the log', async () => {

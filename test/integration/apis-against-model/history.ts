@@ -46,10 +46,11 @@ export class ApiHistory {
     this.apis = new Apis(cluster, this.draw, (name) => this.handles.get(name) ?? 0);
   }
 
-  async run(calls: number): Promise<void> {
+  /** Some seeds miss a rare result, so the history continues for up to 500 more calls until it is complete. */
+  async run(calls: number, isComplete: () => boolean): Promise<void> {
     await start(this);
     await openSome(this);
-    for (let call = 0; call < calls; call++) {
+    for (let call = 0; call < calls + (isComplete() ? 0 : 500); call++) {
       if (this.draw.below(12) === 0) await changeAccount(this);
       else await this.transfers(call);
       if (call % 10 === 0) this.rememberPast();
