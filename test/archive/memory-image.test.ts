@@ -119,3 +119,16 @@ test('busy partitions share one comparison in each interval, and a stop uploads 
   await node.archiver.stop();
   for (const { id, end } of node.groups) expect(await archivedEnd(node, id)).toBe(end.index);
 });
+
+test('an early upload waits after a slow listing', async () => {
+  const node = await running();
+  const list = node.store.list.bind(node.store);
+  jest.spyOn(node.store, 'list').mockImplementationOnce((...args) => node.pass(500).then(() => list(...args)));
+  await node.archiver.history.run();
+  node.group.append(1);
+  node.group.takeSnapshot();
+  await node.pass(4_000);
+  expect(await archivedEnd(node)).toBe(1);
+  await node.pass(1_000);
+  expect(await archivedEnd(node)).toBe(2);
+});
