@@ -14,6 +14,7 @@ import {
   parseLogObjectName,
 } from './log-object';
 import { LIST_PAGE_SIZE } from './store/object-store';
+import { UploadIntents } from './upload-intents';
 
 /** What a head says, together with the log objects that were stored after it. */
 export interface Extent extends Omit<Head, 'last' | 'needed'> {
@@ -38,6 +39,7 @@ export function streamGroupsOf({ streams }: Extent, before = Infinity): number[]
 export class ArchivedLog {
   readonly folder: string;
   readonly heads: ArchivedHeads;
+  readonly intents: UploadIntents;
   private readonly logFolder: string;
 
   constructor(
@@ -47,6 +49,7 @@ export class ArchivedLog {
   ) {
     this.folder = `${clusterId}/${group}/`;
     this.heads = new ArchivedHeads(archive, this.folder);
+    this.intents = new UploadIntents(archive, this.folder);
     this.logFolder = `${this.folder}log/`;
   }
 

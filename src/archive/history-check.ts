@@ -1,15 +1,20 @@
 import { type GroupRuntime } from '../group/group-runtime';
 import { readHeader } from '../log/batch';
 import { ReplicaError } from '../raft/replica/errors';
-import { isObjectError, returnObjectError, UnknownHistoryError } from './archive-error';
+import { type ArchiveError, isObjectError, returnObjectError, UnknownHistoryError } from './archive-error';
 import { type ArchivedLog } from './archived-log';
 import { type LogObjectName } from './log-object';
 
-/** The last archived entry of a ledger partition. The hash is hexadecimal. */
+/** The last entry of a ledger partition that is archived, or that an intent announces. The hash is hexadecimal. */
 export interface ArchivedEnd {
   readonly partition: number;
   readonly index: number;
   readonly hash: string;
+}
+
+interface EndToConfirm extends ArchivedEnd {
+  /** Undefined if the entry is archived. */
+  readonly intentKey?: string;
 }
 
 export interface PeerComparison {
@@ -27,6 +32,8 @@ export interface HistoryCheckOptions {
   readonly askPeers: (ends: readonly ArchivedEnd[]) => Promise<PeerComparison>;
   /** Makes the peers call `addConfirmed` with the index of each partition. */
   readonly tellPeers: (confirmedIndexes: readonly number[]) => Promise<unknown>;
+  /** Called with the size of each stored object. */
+  readonly onStored: (bytes: number) => void;
   /** A monotonic clock, in milliseconds. */
   readonly now: () => number;
 }
@@ -50,12 +57,22 @@ const PAUSE_FACTOR = 10;
  * the entries that were applied before it began. Either those precede the image and belong to both histories, or the
  * comparison has seen everything that the first history uploaded. It must use listings, because a resumed node can
  * overwrite the copy of a head.
+ *
+ * A copy that runs beside the original could pass its comparison at the same moment, and upload another partition. So a
+ * node stores an intent for what it will upload, and only then lists and compares the intents of all partitions. Of two
+ * histories, the one that stores its intent last must see the other's, and uploads nothing. The archived logs are compared
+ * first, so that a copy that starts later leaves no intent that would stop the original.
  */
 export class HistoryCheck {
   hasPassed = false;
   /** For each partition, the index up to which the archive is known to have this cluster's history. */
   private readonly confirmed = new Map<number, number>();
   private limits = new Map<number, UploadLimit>();
+  /** The groups that wait in `limitFor`. */
+  private readonly waiting = new Set<GroupRuntime>();
+  /** The keys of the intents beyond the confirmed indexes that are known to have this cluster's history. */
+  private readonly matchingIntents = new Set<string>();
+  private hasUnconfirmedIntents = false;
   private running: Promise<void> | undefined;
   private pausedUntil = -Infinity;
 
@@ -79,14 +96,16 @@ export class HistoryCheck {
    * Returns how far a group may upload. Rejects like `run`.
    * @param isEnough must accept the limit of any comparison that begins after this call
    */
-  async limitFor({ id, replica }: GroupRuntime, isEnough: (limit: UploadLimit) => boolean): Promise<UploadLimit> {
+  async limitFor(group: GroupRuntime, isEnough: (limit: UploadLimit) => boolean): Promise<UploadLimit> {
+    const { id, replica } = group;
     if (!this.appliesTo(id)) return { index: replica.appliedIndex, startedAt: this.options.now() };
     // The first comparison may have begun before this call.
     for (let comparisons = 0; ; comparisons++) {
       const limit = this.limits.get(id);
       if (limit && isEnough(limit)) return limit;
       if (comparisons === 2) throw new UnknownHistoryError(`Partition ${id} was closed during its upload.`);
-      await this.run();
+      this.waiting.add(group);
+      await this.run().finally(() => this.waiting.delete(group));
     }
   }
 
@@ -112,10 +131,9 @@ export class HistoryCheck {
     if (this.confirmed.size > 0) await tellPeers(logs.map(({ group }) => this.confirmed.get(group) ?? 0));
   }
 
-  /** The hash chain is enough for a stream or a single partition, because no other log depends on it. */
+  /** The hash chain is enough for a stream, because it has no money and no other log depends on it. */
   private appliesTo(group: number): boolean {
-    const { length } = this.options.logs;
-    return length > 1 && group < length;
+    return group < this.options.logs.length;
   }
 
   private groupOf(partition: number): GroupRuntime | undefined {
@@ -124,13 +142,20 @@ export class HistoryCheck {
   }
 
   private async compare(): Promise<void> {
-    const { logs, groups, now } = this.options;
+    const { logs, now } = this.options;
     const startedAt = now();
-    const limits = new Map(Array.from(groups(), ({ id, replica }) => [id, { index: replica.appliedIndex, startedAt }]));
+    const limits = new Map(
+      this.uploadingGroups().map(({ id, replica }) => [id, { index: replica.appliedIndex, startedAt }]),
+    );
     try {
       const ends = await Promise.all(logs.map((log) => endAfter(log, this.confirmed.get(log.group))));
       this.pausedUntil = now() + PAUSE_FACTOR * (now() - startedAt);
       await this.confirm(ends.filter((end) => end !== undefined));
+      // Otherwise every retry would store more intents.
+      if (this.hasUnconfirmedIntents) await this.confirmIntents();
+      const unarchived = [...limits].filter(([id, { index }]) => index > (this.confirmed.get(id) ?? 0));
+      await Promise.all(unarchived.map(([id, { index }]) => this.storeIntent(id, index)));
+      if (unarchived.length > 0) await this.confirmIntents();
     } catch (error) {
       this.limits.clear();
       throw error;
@@ -139,16 +164,56 @@ export class HistoryCheck {
     this.hasPassed = true;
   }
 
-  private async confirm(ends: readonly ArchivedEnd[]): Promise<void> {
+  /** A follower uploads only when the node stops, and all its partitions then share one comparison. */
+  private uploadingGroups(): GroupRuntime[] {
+    const hasFollower = [...this.waiting].some(({ replica }) => !replica.isLeader);
+    return [...this.options.groups()].filter(
+      ({ id, replica }) => this.appliesTo(id) && (hasFollower || replica.isLeader),
+    );
+  }
+
+  private async storeIntent(partition: number, index: number): Promise<void> {
+    const group = this.groupOf(partition);
+    const hash = group && (await appliedHash(group, index));
+    if (hash === undefined)
+      throw new UnknownHistoryError(`This node cannot read entry ${index} of partition ${partition} yet.`);
+    const { key, bytes } = await this.options.logs[partition]!.intents.write({ index, hash });
+    this.matchingIntents.add(key);
+    this.options.onStored(bytes);
+  }
+
+  private async confirmIntents(): Promise<void> {
+    this.hasUnconfirmedIntents = true;
+    const obsoleteKeys = new Set(this.matchingIntents);
+    const newIntentsOf = async ({ group: partition, intents }: ArchivedLog): Promise<EndToConfirm[]> => {
+      const ends: EndToConfirm[] = [];
+      for await (const intentKey of intents.keysAfter(this.confirmed.get(partition) ?? 0)) {
+        obsoleteKeys.delete(intentKey);
+        if (!this.matchingIntents.has(intentKey))
+          ends.push({ ...(await intents.read(intentKey)), partition, intentKey });
+      }
+      return ends;
+    };
+    const lists = await Promise.all(this.options.logs.map(newIntentsOf));
+    for (const key of obsoleteKeys) this.matchingIntents.delete(key);
+    // Peers answer with partition numbers, so a question can have only one entry of each partition.
+    while (lists.some(({ length }) => length > 0)) await this.confirm(lists.flatMap((ends) => ends.pop() ?? []));
+    this.hasUnconfirmedIntents = false;
+  }
+
+  private async confirm(ends: readonly EndToConfirm[]): Promise<void> {
     const applied = await this.matchingPartitions(ends);
     // A peer may have confirmed an end and stopped while the archive was being read.
     const isOpen = ({ partition, index }: ArchivedEnd): boolean => index > (this.confirmed.get(partition) ?? 0);
     const others = ends.filter((end) => !applied.includes(end.partition) && isOpen(end));
     const peers = others.length > 0 ? await this.options.askPeers(others) : undefined;
     const matching = [...applied, ...(peers?.matchingPartitions ?? [])];
-    for (const { partition, index } of ends) if (matching.includes(partition)) this.addConfirmed(partition, index);
+    for (const { partition, index, intentKey } of ends.filter((end) => matching.includes(end.partition))) {
+      if (intentKey === undefined) this.addConfirmed(partition, index);
+      else this.matchingIntents.add(intentKey);
+    }
     let unknown: ArchivedLog | undefined;
-    const compare = async (end: ArchivedEnd): Promise<void> => {
+    const compare = async (end: EndToConfirm): Promise<void> => {
       const [log, group] = [this.options.logs[end.partition]!, this.groupOf(end.partition)];
       // A partition on other nodes is taken on trust while the cluster is half upgraded, so that it keeps archiving.
       if (!(group ? await isContinued(log, group, end) : peers?.hasUncheckedPeer)) unknown ??= log;
@@ -163,7 +228,9 @@ export class HistoryCheck {
 }
 
 /** Returns false if this node cannot tell yet. Rejects with ArchiveError if the histories differ. */
-async function isContinued(log: ArchivedLog, group: GroupRuntime, end: ArchivedEnd): Promise<boolean> {
+async function isContinued(log: ArchivedLog, group: GroupRuntime, end: EndToConfirm): Promise<boolean> {
+  const mismatch = (problem: string): ArchiveError =>
+    end.intentKey === undefined ? log.mismatch(problem) : log.intents.mismatch(end.intentKey);
   try {
     if (group.replica.appliedIndex < end.index) await group.replica.linearizable(BARRIER_TIMEOUT_MS);
   } catch (error) {
@@ -171,9 +238,9 @@ async function isContinued(log: ArchivedLog, group: GroupRuntime, end: ArchivedE
     throw error;
   }
   const { appliedIndex } = group.replica;
-  if (appliedIndex < end.index) throw log.mismatch(`it ends with entry ${end.index}, this log with ${appliedIndex}`);
+  if (appliedIndex < end.index) throw mismatch(`it ends with entry ${end.index}, this log with ${appliedIndex}`);
   const hash = await appliedHash(group, end.index);
-  if (hash !== undefined && hash !== end.hash) throw log.mismatch('its last entry differs');
+  if (hash !== undefined && hash !== end.hash) throw mismatch('its last entry differs');
   return hash !== undefined;
 }
 

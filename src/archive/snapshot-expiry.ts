@@ -61,5 +61,8 @@ export async function expire({ log, before, range, snapshots }: ExpiryPlan): Pro
   const store = new ArchivedSnapshots(log);
   if (range) await store.markExpired(range);
   for (const manifest of snapshots) await store.delete(manifest);
+  // The intent of the last upload stays, because a copy of the cluster may have listed the log before that upload.
+  const archivedIndex = await log.heads.indexAt(before, Number.MAX_SAFE_INTEGER);
+  for await (const key of log.intents.keysBefore(archivedIndex)) await log.archive.store.delete(key);
   for await (const key of log.heads.supersededKeys(before)) await log.archive.store.delete(key);
 }

@@ -68,7 +68,7 @@ test('a comparison that was in flight in the image covers no later entries', asy
   const resumed = new Promise<void>((resolve) => (resume = resolve));
   const spy = jest.spyOn(node.store, 'list').mockImplementation(async (folder, after) => {
     const names = await list(folder, after);
-    if (folder.endsWith('/log/')) await resumed;
+    if (folder.endsWith('/intents/')) await resumed;
     return names;
   });
   node.group.append(1);

@@ -1,0 +1,64 @@
+import { createHash, randomBytes } from 'node:crypto';
+import { z } from 'zod';
+import { type Archive } from './archive';
+import { ArchiveError, returnObjectError } from './archive-error';
+import { COUNT_SCHEMA, paddedIndex } from './log-object';
+
+const INTENT_SCHEMA = z.object({ index: COUNT_SCHEMA, hash: z.string() });
+
+/** The last entry that a node is about to upload. The hash is hexadecimal. */
+export type UploadIntent = z.output<typeof INTENT_SCHEMA>;
+
+const NAME_PATTERN = /^\d{16}-[0-9a-f]{16}$/;
+
+/** The intents of one ledger partition. Only `HistoryCheck` reads them. All methods reject with ArchiveError. */
+export class UploadIntents {
+  private readonly folder: string;
+
+  constructor(
+    private readonly archive: Archive,
+    groupFolder: string,
+  ) {
+    this.folder = `${groupFolder}intents/`;
+  }
+
+  /** Stores an intent, and returns the key and the size of the object. */
+  async write({ index, hash }: UploadIntent): Promise<{ readonly key: string; readonly bytes: number }> {
+    // Copies of one process may generate the same random bytes, and must not overwrite each other's intents.
+    const suffix = createHash('sha256').update(hash).update(randomBytes(16)).digest('hex').slice(0, 16);
+    const key = `${this.folder}${paddedIndex(index)}-${suffix}`;
+    const bytes = await this.archive.write(key, [Buffer.from(JSON.stringify({ index, hash }))]);
+    return { key, bytes };
+  }
+
+  async read(key: string): Promise<UploadIntent> {
+    try {
+      return this.archive.parseJson(key, await this.archive.read(key), INTENT_SCHEMA);
+    } catch (cause) {
+      const advice = 'If no copy of this cluster is running, delete this object.';
+      throw new ArchiveError(`${returnObjectError(cause).message} ${advice}`, { cause });
+    }
+  }
+
+  async *keysAfter(index: number): AsyncGenerator<string, void, undefined> {
+    for await (const name of this.archive.names(this.folder, paddedIndex(index + 1))) {
+      if (NAME_PATTERN.test(name)) yield this.folder + name;
+    }
+  }
+
+  async *keysBefore(index: number): AsyncGenerator<string, void, undefined> {
+    for await (const key of this.keysAfter(0)) {
+      if (key >= this.folder + paddedIndex(index)) return;
+      yield key;
+    }
+  }
+
+  /** Returns the error for an intent from another history. */
+  mismatch(key: string): ArchiveError {
+    return this.archive.error(
+      key,
+      "does not match this node's log: a copy of this cluster has begun to upload other entries. Stop that copy and " +
+        'delete this object, or give this cluster another --archive-url',
+    );
+  }
+}
