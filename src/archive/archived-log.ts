@@ -144,7 +144,9 @@ export class ArchivedLog {
 
   /** Returns the error for a local log that has another history than this one. */
   mismatch(problem: string): ArchiveError {
-    const advice = 'If this cluster was started from a copy of its disks or its memory, give it another --archive-url';
+    const advice =
+      'This cluster was set back to an image, or a copy of it has written to the archive. To keep this cluster, ' +
+      'give it another --archive-url';
     const head = this.archive.url + this.heads.copyKey;
     return new ArchiveError(`${head} does not match this node's log: ${problem}. ${advice}.`);
   }

@@ -35,7 +35,8 @@ export class UploadIntents {
     try {
       return this.archive.parseJson(key, await this.archive.read(key), INTENT_SCHEMA);
     } catch (cause) {
-      const advice = 'If no copy of this cluster is running, delete this object.';
+      const advice =
+        'If no copy of this cluster has ever run, delete this object. Otherwise use another --archive-url.';
       throw new ArchiveError(`${returnObjectError(cause).message} ${advice}`, { cause });
     }
   }
@@ -57,8 +58,8 @@ export class UploadIntents {
   mismatch(key: string): ArchiveError {
     return this.archive.error(
       key,
-      "does not match this node's log: a copy of this cluster has begun to upload other entries. Stop that copy and " +
-        'delete this object, or give this cluster another --archive-url',
+      "does not match this node's log: another copy of this cluster has begun to upload other entries. Give this " +
+        'cluster another --archive-url. Do not delete the object, because that upload may still arrive',
     );
   }
 }

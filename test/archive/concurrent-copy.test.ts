@@ -71,7 +71,7 @@ test.each([
   },
 );
 
-test('if both have stopped, the original continues once the named object is deleted', async () => {
+test('if both have stopped, they say what to do, and their retries store no more intents', async () => {
   const [original, copy] = await twoCopies();
   original.group.append(1);
   copy.groups[1]!.append(1);
@@ -81,9 +81,7 @@ test('if both have stopped, the original continues once the named object is dele
   const intents = original.keys(/intents/);
   await original.pass(INTERVAL_MS, 3);
   expect([await archivedEnds(original), original.keys(/intents/)]).toEqual([[1, 1], intents]);
-  original.store.objects.delete(/memory\/(\S+) does not match/.exec(stateOf(original))![1]!);
-  await original.pass(INTERVAL_MS);
-  expect([await archivedEnds(original), stateOf(original)]).toEqual([[2, 1], 'running']);
+  for (const node of [original, copy]) expect(stateOf(node)).toMatch(/intents.*another --archive-url. Do not delete/);
 });
 
 test('a copy that comes too late does not stop the original', async () => {
@@ -94,6 +92,7 @@ test('a copy that comes too late does not stop the original', async () => {
     for (const node of [original, copy]) await node.pass(INTERVAL_MS);
   }
   expect([await archivedEnds(original), stateOf(original)]).toEqual([[3, 1], 'running']);
+  expect(stateOf(copy)).toContain('or a copy of it has written to the archive');
 });
 
 test('a damaged intent is not ignored', async () => {
