@@ -7,7 +7,7 @@ import { SCRUB_PROGRESS_FILE, ScrubProgressFile } from '../log/repair/scrub-prog
 import { DiskSpace, reserveBytesFor, type WatchedDisk } from '../platform/disk-space';
 import { FIRST_STREAM_GROUP } from '../ledger/metadata/catalog-table';
 import type { LogBoundary } from '../log/log-store';
-import type { FetchedBatch } from '../log/fetched-batches';
+import { type FetchedBatch, TrimmedLogError } from '../log/fetched-batches';
 import type { AttachmentStore, SnapshotStore } from '../raft/snapshot';
 import type { SegmentedLog } from '../log/segmented-log';
 import type { NodeId, Server } from '../raft/core';
@@ -387,8 +387,9 @@ export class GroupRuntime {
       return await this.peerRecords.batches(fromIndex, maxBytes);
     } catch (error) {
       const archivedBatches = (await this.archive?.history.batches(fromIndex, maxBytes)) ?? [];
-      if (archivedBatches.length === 0) throw error;
-      return archivedBatches;
+      if (archivedBatches.length > 0) return archivedBatches;
+      if (fromIndex >= this.log.firstIndex || !(error instanceof Error)) throw error;
+      throw new TrimmedLogError(error.message, startOf(this.log));
     }
   }
 

@@ -2,6 +2,8 @@ import { type BatchHeader, NO_HASH } from './batch';
 import { LogContinuityError } from './log-errors';
 import type { LogBoundary } from './log-store';
 
+type LogPlace = Pick<LogBoundary, 'index' | 'nextOffset' | 'time'>;
+
 /** The boundary before the very first entry of a log. */
 export const INITIAL_BOUNDARY: LogBoundary = { index: 0, term: 0, nextOffset: 0, hash: NO_HASH, time: 0 };
 
@@ -30,6 +32,14 @@ export function continuityViolation(end: LogBoundary, header: BatchHeader, group
   if (header.time <= end.time) return `its time ${header.time} is not after the time ${end.time} before it`;
   if (!header.previousHash.equals(end.hash)) return 'it does not contain the hash of the previous batch';
   return undefined;
+}
+
+/**
+ * Whether only Raft's own entries, such as those of elections, lie between two boundaries. They have no records, and
+ * each advances log time by exactly one microsecond, whereas proposed entries have the time of the leader's clock.
+ */
+export function hasOnlyRaftEntries(from: LogPlace, to: LogPlace): boolean {
+  return to.index > from.index && to.nextOffset === from.nextOffset && to.time - from.time === to.index - from.index;
 }
 
 /**

@@ -1,4 +1,5 @@
 /** Committed batches with their outcomes, as the projection, the archive and peers fetch them. */
+import type { LogBoundary } from './log-store';
 
 export interface FetchedBatch {
   /** The sealed batch, exactly as it is stored in the log. */
@@ -22,4 +23,14 @@ export interface FetchSource {
    * yet, waits for a while (a long poll). Rejects if neither this node nor a peer has the batches.
    */
   fetch(fromIndex: number, maxBytes: number): Promise<FetchResult>;
+}
+
+/** The requested batches precede the local log, which begins after `logStart`, and could not be read elsewhere. */
+export class TrimmedLogError extends Error {
+  constructor(
+    message: string,
+    readonly logStart: LogBoundary,
+  ) {
+    super(message);
+  }
 }

@@ -13,6 +13,7 @@ import { ReadRefusedError, type ReadResult, type ReadFailure, type ReadRequest }
 import type { EventLog } from '../platform/environment';
 import { maintenanceTimers } from '../platform/maintenance-timers';
 import { StartupError } from '../platform/startup-error';
+import { UNREAD_RETENTION_FACTOR } from '../raft/replica/unread-log';
 import { CatchUpForecast } from './catch-up-forecast';
 import { StallClock } from './stall-clock';
 import type { NodeConfig } from './config/node-config';
@@ -33,6 +34,8 @@ const STALL_SAMPLE_INTERVAL_MS = 2_000;
 const FORECAST_MARGIN = 1.5;
 /** A shorter time without progress may be one large transaction. */
 const MIN_STALL_MS = 15_000;
+/** The longest time after the node's start for which the projection's unread entries do not expire. */
+const START_GRACE_MS = 600_000;
 const STALE_HINT = ' To read the rows that it has now, use the consistency level stale (HTTP: consistency=stale).';
 const SQL_STALE_HINT = ' To read the rows that it has now, use the consistency level stale, and no token.';
 
@@ -53,14 +56,14 @@ export function retentionWarning({
   if (archive) return undefined;
   if (database.kind !== 'embedded' || (retentionBytes === undefined && retentionAge === undefined)) return undefined;
   return (
-    'the embedded database is made again from the log after a crash, and with --retention-bytes or --retention-age the log may ' +
-    'not go back so far: use a Postgres server (--database-url), which keeps its rows, or an archive (--archive-url)'
+    'with --retention-bytes or --retention-age, the embedded database becomes the only copy of older history. It survives a crash, ' +
+    'but cannot be rebuilt if it is damaged: use an archive (--archive-url), or a Postgres server with backups (--database-url)'
   );
 }
 
 /** Retains the whole log until the projection is running and reports its position. */
 export function expectProjection({ database }: NodeConfig, { unread }: Pick<GroupRuntime, 'unread'>): void {
-  if (database.kind !== 'off') unread.setReader('projection', () => 1);
+  if (database.kind !== 'off') unread.setReader('projection', () => 1, { isStarting: () => true });
 }
 
 interface ProjectedGroup extends Pick<GroupRuntime, 'id' | 'unread' | 'projectionFeed'> {
@@ -111,6 +114,7 @@ export class NodeProjection {
   private readonly retainedGroups = new Map<number, ProjectedGroup>();
   private readonly stallClocks: readonly StallClock[];
   private readonly forecasts: readonly CatchUpForecast[];
+  private readonly startedAt = performance.now();
   private stopSampling: (() => void) | undefined;
   private readonly lastLoggedStatus = new Map<number, string>();
 
@@ -283,10 +287,25 @@ export class NodeProjection {
     const group = this.parts.group(partition);
     if (!group) throw new Error(`Partition ${partition} of the ledger is not open on this node yet.`);
     if (group !== this.retainedGroups.get(partition)) {
-      group.unread.setReader('projection', () => this.statusOf(partition).checkpointIndex + 1);
+      const { database, archive } = this.parts.config;
+      const needsLogAfterCrash = database.kind === 'embedded' && !archive;
+      group.unread.setReader('projection', () => this.statusOf(partition).checkpointIndex + 1, {
+        isStarting: () => this.isStarting(partition),
+        release: (lastIndex) =>
+          needsLogAfterCrash ? this.processOf(partition).savedRows.release(partition, lastIndex) : lastIndex,
+      });
     }
     this.retainedGroups.set(partition, group);
     return group;
+  }
+
+  /** Entries also age while the node is down, so they could expire before the projection has had a chance to read them. */
+  private isStarting(partition: number): boolean {
+    const { retentionAge = 0 } = this.parts.config;
+    const pausedMs = Math.min(UNREAD_RETENTION_FACTOR * retentionAge, START_GRACE_MS);
+    return (
+      performance.now() - this.startedAt < (this.statusOf(partition).state === 'paused' ? pausedMs : START_GRACE_MS)
+    );
   }
 
   private logFields(partition: number): { readonly partition?: number } {

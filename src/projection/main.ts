@@ -82,7 +82,11 @@ async function main(): Promise<void> {
       pool = new PostgresPool(target.url, config.readConnections);
       service = new ServerReadService(pool);
     } else {
-      const sharedDatabase = new DatabaseMultiplexer(() => EmbeddedDatabase.open(target.dir, link));
+      const sharedDatabase = new DatabaseMultiplexer(async () => {
+        const database = await EmbeddedDatabase.open(target.dir, link);
+        link.saveRows = () => database.saveRows();
+        return database;
+      });
       connect = () => sharedDatabase.connect();
       service = new EmbeddedReadService(() => sharedDatabase.current);
     }

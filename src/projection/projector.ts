@@ -4,7 +4,7 @@ import { type ProjectorIdentity, type StoredCheckpoint } from './checkpoint';
 import { type Database, DatabaseBrokenError } from './database';
 import { sleep } from '../platform/waiting';
 import { type ChangeSetSupplier, ProjectionSession, type SessionOptions } from './session';
-import { type FetchResult, type FetchSource } from '../log/fetched-batches';
+import { type FetchResult, type FetchSource, TrimmedLogError } from '../log/fetched-batches';
 import { type ProjectionStatus, STANDBY_REASON } from './source';
 import { type ChangeSet } from './rows/change-set';
 import { messageOf } from '../platform/error-text';
@@ -86,6 +86,8 @@ export class Projector {
     if (!session) return;
     try {
       await this.projectLog(session, signal);
+    } catch (error) {
+      if (!(error instanceof TrimmedLogError && (await session.skipRaftEntries(error.logStart)))) throw error;
     } finally {
       await session.close();
     }

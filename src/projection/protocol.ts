@@ -9,6 +9,7 @@ import { type ProjectionTarget } from './database';
 import { type HistoryRefusalReason } from './history/history-service';
 import { type ReadResult, type ReadFailure, type ReadRequest } from './read-rows';
 import { type FetchResult } from '../log/fetched-batches';
+import { type LogBoundary } from '../log/log-store';
 import { type ProjectionStatus } from './source';
 
 export interface ProjectionConfig extends ProjectorIdentity {
@@ -34,7 +35,14 @@ export type ToChild =
    */
   | ({ readonly type: 'configure' } & ProjectionConfig)
   | ({ readonly type: 'fetched'; readonly request: number } & FetchResult)
-  | { readonly type: 'fetchFailed'; readonly request: number; readonly message: string }
+  | {
+      readonly type: 'fetchFailed';
+      readonly request: number;
+      readonly message: string;
+      readonly logStart?: LogBoundary | undefined;
+    }
+  /** Asks the embedded Postgres to make its committed rows survive a crash. The answer is `rowsSaved`. */
+  | { readonly type: 'saveRows' }
   /**
    * A user's statement. The process refuses the statement if too many statements are waiting. See {@link Cancellations}
    * for cancelling.
@@ -67,6 +75,7 @@ export type FromChild =
     }
   | ({ readonly type: 'readDone'; readonly number: number } & ReadResult)
   | { readonly type: 'readFailed'; readonly number: number; readonly reason: ReadFailure; readonly message: string }
+  | { readonly type: 'rowsSaved'; readonly isSaved: boolean }
   /** Sent on every status change, and every few seconds as a heartbeat. */
   | { readonly type: 'status'; readonly group: number; readonly status: ProjectionStatus }
   /** The result of a history query as JSON, which is cheaper for the node to decode than a structured clone. */

@@ -22,6 +22,8 @@ import { appliedVersion, migrate, REQUIRED_SCHEMA_VERSION } from './schema/migra
 import { areTransfersWatched, setReplicaIdentities } from './schema/replication';
 import { PartIndexer } from './rows/part-indexer';
 import { sleep, yieldToEventLoop } from '../platform/waiting';
+import { hasOnlyRaftEntries } from '../log/continuity';
+import { type LogBoundary } from '../log/log-store';
 import { type FetchedBatch, type FetchSource } from '../log/fetched-batches';
 import { type TransferPart, TransferParts } from './rows/transfer-parts';
 import { type ProjectionCaches, ChangeSet, type TransactionEnd } from './rows/change-set';
@@ -383,6 +385,21 @@ export class ProjectionSession {
     await advanceCheckpoint(transaction, this.group, this.epoch, this.written, to);
     await writeChangeSet(transaction, changeSet, this.group, loadingPart);
     this.written = to;
+  }
+
+  /**
+   * Moves the checkpoint to the start of the log, and returns true, if the deleted entries between them had nothing to
+   * project. Their times, which must match to the microsecond, show in place of the hashes that the rows belong to this
+   * log. Close the session afterwards.
+   */
+  async skipRaftEntries(logStart: LogBoundary): Promise<boolean> {
+    const from = await readCheckpoint(this.database, this.group);
+    if (!from) return false;
+    if (!hasOnlyRaftEntries({ index: from.index, nextOffset: from.offset + 1, time: from.batchTime }, logStart))
+      return false;
+    const to = { index: logStart.index, offset: from.offset, hash: logStart.hash, batchTime: logStart.time };
+    await this.database.transaction((transaction) => advanceCheckpoint(transaction, this.group, this.epoch, from, to));
+    return true;
   }
 
   async close(): Promise<void> {

@@ -1,4 +1,5 @@
 import { StorageMaintenance } from '../../src/group/storage/storage-maintenance';
+import { BatchKind } from '../../src/log/batch';
 import { AgeRetention } from '../../src/raft/replica/age-retention';
 import { formatted, StorageKit, type StorageFlags } from './storage-kit';
 
@@ -168,6 +169,40 @@ describe('retention by age', () => {
     release();
     await clock.pass(MINUTE);
     expect(log.firstIndex).toBe(6);
+    await maintenance.stop();
+    await kit.close();
+  });
+
+  test.each([
+    ['an election', BatchKind.NoOp, 1, Infinity],
+    ['an unread system entry', BatchKind.System, 1_000, 5],
+  ])('%s is dropped only with a later record', async (_, kind, micros, readFrom) => {
+    const { kit, clock, maintenance, write } = await keep({ retentionAge: HOUR });
+    const { log, unread } = kit.storage;
+    await write(4);
+    unread.setReader('projection', () => readFrom);
+    await clock.pass(5 * HOUR);
+    kit.append({ kind, count: 0, payload: Buffer.alloc(0), time: log.lastTime + micros });
+    await kit.commit();
+    await clock.pass(5 * HOUR);
+    expect(log.firstIndex).toBe(5);
+    await write(1);
+    await clock.pass(5 * HOUR);
+    expect(log.firstIndex).toBe(7);
+    await maintenance.stop();
+    await kit.close();
+  });
+
+  test('expired entries wait for a reader that is starting, and for its release', async () => {
+    const { kit, clock, maintenance, write } = await keep({ retentionAge: HOUR });
+    const firstIndexes: number[] = [];
+    await write(4);
+    for (const delays of [{ isStarting: () => true }, { release: () => 3 }, {}]) {
+      kit.storage.unread.setReader('projection', () => 1, delays);
+      await clock.pass(5 * HOUR);
+      firstIndexes.push(kit.storage.log.firstIndex);
+    }
+    expect(firstIndexes).toEqual([1, 1, 5]);
     await maintenance.stop();
     await kit.close();
   });

@@ -1,4 +1,7 @@
 import { formatMinor } from '../../src/ledger/commands/amounts';
+import { BatchKind, readHeader } from '../../src/log/batch';
+import { boundaryAfter } from '../../src/log/continuity';
+import { TrimmedLogError } from '../../src/log/fetched-batches';
 import { KINDS, makeWarmTestDatabase, type TestDatabase } from './databases';
 import { expectEffectiveBalances } from './expected-balances';
 import { expectRowsToEqualState } from './expected-rows';
@@ -55,6 +58,26 @@ describe.each(KINDS)('the projection into %s', (kind) => {
   }, MINUTES);
 
   afterAll(() => place.remove(), MINUTES);
+
+  test(
+    'continues after a deleted election, but not after any other gap',
+    async () => {
+      const history = new RandomHistory(SEED);
+      history.grow(5);
+      await catchUp(history);
+      const end = () => boundaryAfter(readHeader(history.batches.at(-1)!.batch));
+      history.append(BatchKind.NoOp, [], 0, end().time + 1);
+      const start = end();
+      history.grow(3);
+      const starts = [{ ...start, nextOffset: start.nextOffset + 1 }, { ...start, time: start.time + 1 }, start];
+      const fetch = history.fetch.bind(history);
+      history.fetch = (from, bytes) =>
+        from > start.index ? fetch(from, bytes) : Promise.reject(new TrimmedLogError('trimmed', starts.shift()!));
+      await catchUp(history);
+      expect([starts, await expectState(history)]).toEqual([[], history.lastIndex]);
+    },
+    MINUTES,
+  );
 
   test(
     `equals the state, also when stopped and started on the way (${REPEAT})`,

@@ -77,6 +77,7 @@ export class EmbeddedDatabase implements Database {
   private sinceCheckpoint = { startedAt: performance.now(), workMs: 0 };
   private plans: EmbeddedPlans | undefined;
   private hasFailedCheckpoint = false;
+  private isClosedCleanly = false;
   private idleTimer: NodeJS.Timeout | undefined;
   readonly query: Queries['query'] = (sql, parameters) => this.inTurn((runner) => runner.query(sql, parameters));
   readonly table: Queries['table'] = (sql, parameters) => this.inTurn((runner) => runner.table(sql, parameters));
@@ -119,6 +120,15 @@ export class EmbeddedDatabase implements Database {
       this.sinceCheckpoint.workMs += performance.now() - startedAt;
       await this.planCheckpoint();
       return result;
+    });
+  }
+
+  /** Makes the committed rows survive a crash, and resolves to whether that has succeeded. */
+  saveRows(): Promise<boolean> {
+    return this.inTurn(async () => {
+      if (this.pglite.closed) return this.isClosedCleanly;
+      if (this.sinceCheckpoint.workMs > 0) await this.saveCheckpoint();
+      return this.breakingError === undefined;
     });
   }
 
@@ -184,8 +194,9 @@ export class EmbeddedDatabase implements Database {
       if (this.hasFailedCheckpoint) return this.folder.release();
       if (this.breakingError) return this.folder.leaveDirty();
       await this.pglite.close();
-      if (isShutDown(this.folder.dataDir)) this.folder.closeCleanly();
-      else this.folder.release();
+      if (!isShutDown(this.folder.dataDir)) return this.folder.release();
+      this.folder.closeCleanly();
+      this.isClosedCleanly = true;
     });
   }
 

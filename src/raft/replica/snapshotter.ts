@@ -82,6 +82,7 @@ export class Snapshotter {
   private stopped = false;
   private olderSnapshotsCheck: Promise<void> = Promise.resolve();
   private logHoldCount = 0;
+  private isTrimPostponed = false;
   private disabledReason: string | undefined;
 
   constructor(private readonly options: SnapshotterOptions) {
@@ -169,6 +170,7 @@ export class Snapshotter {
    */
   runMaintenance(): void {
     if (this.snapshotInProgress || this.stopped || this.disabledReason) return;
+    if (this.isTrimPostponed) this.resumeTrimming();
     if (this.retry) this.retry.left -= 1;
     if (this.retry ? this.retry.left <= 0 : this.couldFreeSpace()) this.takeInBackground();
     else if (this.isIntermediateDue()) this.takeInBackground(this.save());
@@ -405,7 +407,19 @@ export class Snapshotter {
   private async trimLog(oldest = 0): Promise<void> {
     if (this.logHoldCount > 0) return;
     const lastIndexToDrop = this.lastDroppableIndex(oldest);
-    if (lastIndexToDrop > 0) await this.options.log.truncatePrefix(lastIndexToDrop);
+    // A full disk stops all writes, and leaves a reader no room to save its state.
+    const released = this.isDiskFull
+      ? lastIndexToDrop
+      : (this.options.unread?.release(lastIndexToDrop) ?? lastIndexToDrop);
+    this.isTrimPostponed = released < lastIndexToDrop;
+    if (released > 0) await this.options.log.truncatePrefix(released);
+  }
+
+  private resumeTrimming(): void {
+    const { store, events } = this.options;
+    this.trimLog(store.list()[0]?.meta.index).catch((error: unknown) =>
+      events.warn({ err: error }, 'old segments were not dropped; trying again after the next snapshot'),
+    );
   }
 
   /**

@@ -1,10 +1,18 @@
+/** How a reader can postpone retention for a limited time. */
+export interface ReaderDelays {
+  /** Whether the reader has had no chance to read since the node started. Its unread entries do not expire meanwhile. */
+  readonly isStarting?: () => boolean;
+  /** Returns the last of the entries up to `lastIndex` that the reader would not need again after a crash. */
+  readonly release?: (lastIndex: number) => number;
+}
+
 /**
  * Tracks the part of the log that readers still need. A reader is this node's projection, a named consumer, or a peer
  * that was sent a snapshot. Retention keeps this part longer, but only up to UNREAD_RETENTION_FACTOR times the usual
  * limit, so that a slow reader cannot fill the disk.
  */
 export class UnreadLog {
-  private readonly readers = new Map<string, () => number | undefined>();
+  private readonly readers = new Map<string, ReaderDelays & { readonly from: () => number | undefined }>();
   private archivedIndex = (): number => Infinity;
 
   /** Makes retention keep every entry until that entry is archived, no matter how large the log grows. */
@@ -21,14 +29,29 @@ export class UnreadLog {
    * Adds a reader, or replaces the reader that has the same name.
    * @param from returns the index of the first entry that the reader still needs, or undefined to unregister the reader
    */
-  setReader(reader: string, from: () => number | undefined): void {
-    this.readers.set(reader, from);
+  setReader(reader: string, from: () => number | undefined, delays: ReaderDelays = {}): void {
+    this.readers.set(reader, { from, ...delays });
+  }
+
+  /** Whether a reader that is still starting needs an entry at or below `lastIndex`. */
+  isAwaited(lastIndex: number): boolean {
+    return [...this.readers.values()].some(
+      ({ from, isStarting }) => isStarting?.() && (from() ?? Infinity) <= lastIndex,
+    );
+  }
+
+  /** Returns how far the entries up to `lastIndex` may be dropped now. Ask again soon for the rest. */
+  release(lastIndex: number): number {
+    return Math.min(
+      lastIndex,
+      ...Array.from(this.readers.values(), ({ release }) => release?.(lastIndex) ?? lastIndex),
+    );
   }
 
   /** Whether a reader still needs an entry at or below `lastIndex`. */
   has(lastIndex: number): boolean {
     let isUnread = false;
-    for (const [reader, from] of this.readers) {
+    for (const [reader, { from }] of this.readers) {
       const index = from();
       if (index === undefined) this.readers.delete(reader);
       else if (index <= lastIndex) isUnread = true;

@@ -139,6 +139,22 @@ describe('Snapshotter', () => {
       expect(group.machine.state).toEqual(entries(300));
     });
 
+    test('but only as far as a reader has released it, and the rest without another snapshot', async () => {
+      await open({ retentionBytes: 10_000 });
+      let saved = 50;
+      group.unread.setReader('projection', () => Infinity, { release: (index) => Math.min(index, saved) });
+      for (const count of [200, 100]) {
+        await group.write(count);
+        await group.snapshotter.take();
+      }
+      expect(group.log.firstIndex).toBeGreaterThan(1);
+      expect(group.log.firstIndex).toBeLessThanOrEqual(51);
+      saved = 300;
+      group.snapshotter.runMaintenance();
+      await group.log.sync();
+      expect(group.log.firstIndex).toBeGreaterThan(100);
+    });
+
     test('but keeps entries that a reader still needs, up to four times the limit', async () => {
       await open({ retentionBytes: 10_000 });
       let read = 1;
