@@ -4,6 +4,7 @@
 import { CURRENCIES, describeUnused, type HeaderMapping } from '../profiles/column-mapping';
 import { ColumnShape } from './column-shape';
 import { type Sign } from './column-sign';
+import { isDirectionTitle } from './direction-titles';
 import { signOf } from './row-amounts';
 import { type FieldTexts } from './statement-fields';
 import { type Direction, foldText, OUTGOING_HINTS, type Status, type Vocabulary } from './words';
@@ -17,14 +18,6 @@ const DIRECTION_NAME_PATTERN = new RegExp(
     'deb[ie]t.*[ck]redit|[ck]redit.*deb[ie]t|soll.*haben|dare.*avere|cargo.*abono|indicator|^debit|^withdrawal',
 );
 const TYPE_NAME_PATTERN = /\btype\b|typ$|\btipo\b|art$|soort$|^(?:transaction|kind|nature|operation)$/;
-/** Further names under which letters such as C and D are directions. `Room type` or `Code` could mean anything. */
-const MARK_NAME_PATTERN = new RegExp(
-  '^\\P{L}*$|\\b(?:[dc][rb]?\\W*[dc][rb]?|[sd]\\W*h|h\\W*[sd])\\b|direction|richtung|vorzeichen|deb.*[ck]red|[ck]red.*deb|debe.*haber|haben.*soll|' +
-    '^(?:(?:trans\\w*|tra?n|txn?|trx|entry|posting|booking|payment|amount|movement|operation|record|buchungs?|umsatz|betrags?)\\W*)?' +
-    '(?:type?|art|soort|kind|nature|natureza|side|sign|flag|ind|kennzeichen|kz)\\W*$|' +
-    '^(?:transaction|operation|movement|(?:tipo|type)\\W+(?:d[eio]?\\W+)?(?:mov|opera|trans|lanc)\\w*|tipo)$',
-  'u',
-);
 /** Under these names, `Credit` and `Debit` may be kinds of cards or accounts. */
 const INSTRUMENT_NAME_PATTERN = /^(?:card|account|karten?|konto)\W*(?:type?|kind|art)?$|method|funding|tender/;
 /** Short words that are directions under any name, but only beside their usual counterparts. */
@@ -257,7 +250,7 @@ export class ColumnSurvey {
     const entries = [...words].filter(([, { signs }]) => signs.size > 0);
     const texts = entries.map(([text]) => text);
     const lines = entries.flatMap(([text, word]) => (this.isOutgoing(text) ? word.lines : []));
-    const isNamed = DIRECTION_NAME_PATTERN.test(name) || MARK_NAME_PATTERN.test(name);
+    const isNamed = DIRECTION_NAME_PATTERN.test(name) || isDirectionTitle(title);
     if (isNamed || lines.length === 0 || texts.some((text) => this.directions.isUserDefined(text))) return undefined;
     const values = [...new Set(texts.map((text) => foldText(text).replace('.', '')))].sort();
     const isDoubtful = (value: string): boolean =>

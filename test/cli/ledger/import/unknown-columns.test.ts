@@ -267,7 +267,7 @@ test.each([
 });
 
 test.each([
-  ...['Type', 'Transaction Type', 'D/C', 'Dr/Cr Flag', 'Tipo', ''].map((title) => [title, 'C', 'D']),
+  ...['Type', 'Transaction Type', 'D/C', 'Dr/Cr Flag', 'DRCRIND', 'Tipo', ''].map((title) => [title, 'C', 'D']),
   ...['S/H-Kennzeichen', 'Buchungsart'].map((title) => [title, 'H', 'S']),
   ['Code', 'CR', 'DR'],
   ['Zorp', '+', '-'],
