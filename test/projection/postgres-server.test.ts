@@ -7,6 +7,7 @@ import { expectRowsToEqualState } from './expected-rows';
 import { account, ledger, RandomHistory, uuid } from './random-history';
 import { CLUSTER, RunningProjector } from './running-projector';
 import { encodePackedRows } from '../support/record-bytes';
+import { until } from '../support/until';
 
 const MINUTES = 600_000;
 
@@ -144,6 +145,33 @@ describe('a projection into a Postgres server', () => {
         /the projection has come to offset \d+, 1000000 was asked for/,
       );
       await client.end();
+    },
+    MINUTES,
+  );
+
+  test.each(['BEGIN', `SET default_transaction_isolation = 'serializable'`])(
+    'lets a reader wait after %s, but not under a fixed snapshot',
+    async (start) => {
+      const client = new Client({ connectionString: server.url });
+      const observer = new Client({ connectionString: server.url });
+      await Promise.all([client.connect(), observer.connect()]);
+      await client.query(start);
+      const sleepers = `SELECT FROM pg_stat_activity WHERE wait_event = 'PgSleep'`;
+      for (const type of ['text', 'bigint']) {
+        const call = `CALL ledger.wait_for_offset($1::${type}, '2 minutes')`;
+        const token = encodeToken(CLUSTER, { group: 0, index: history.lastIndex + 1 });
+        const values = [type === 'text' ? token : history.state.nextOffset];
+        await observer.query('BEGIN ISOLATION LEVEL REPEATABLE READ');
+        await expect(observer.query(call, values)).rejects.toThrow('snapshot of this REPEATABLE READ transaction');
+        await observer.query('ROLLBACK');
+        const waiting = client.query(call, values);
+        await until('the reader waits', async () => (await observer.query(sleepers)).rowCount === 1);
+        const name = `${type} ${start.length}`;
+        history.appendCommands(account(name, 'USD', 'none'));
+        await waiting;
+        expect((await client.query('SELECT FROM ledger.accounts WHERE name = $1', [name])).rowCount).toBe(1);
+      }
+      await Promise.all([client.end(), observer.end()]);
     },
     MINUTES,
   );

@@ -1038,6 +1038,8 @@ CREATE OR REPLACE PROCEDURE ledger.wait_for_offset(IN token text, IN timeout int
  LANGUAGE plpgsql
 AS $procedure$
 DECLARE
+  may_commit boolean;
+  refusal text;
   give_up_at timestamptz := clock_timestamp() + timeout;
   bytes bytea;
   cluster text;
@@ -1078,8 +1080,8 @@ BEGIN
   END IF;
   FOR n IN 1..cardinality(partitions) LOOP
     IF partitions[n] IS NULL OR partitions[n] < 0 OR partitions[n] > 0 AND to_regnamespace(format('ledger_%s', partitions[n])) IS NULL THEN
-    RAISE EXCEPTION 'the ledger has no partition %', partitions[n] USING ERRCODE = 'invalid_parameter_value';
-  END IF;
+      RAISE EXCEPTION 'the ledger has no partition %', partitions[n] USING ERRCODE = 'invalid_parameter_value';
+    END IF;
   END LOOP;
   LOOP
     IF EXISTS (SELECT FROM ledger.checkpoint c WHERE left(c.cluster_id, 16) <> cluster) THEN
@@ -1095,7 +1097,24 @@ BEGIN
         USING ERRCODE = 'query_canceled', HINT = 'Try again later, or with a longer timeout.',
               DETAIL = format('This is in partition %s.', behind.partition);
     END IF;
-    COMMIT;
+    IF may_commit IS NULL THEN
+      BEGIN
+        EXECUTE 'DO $probe$ BEGIN COMMIT; END $probe$';
+      EXCEPTION WHEN invalid_transaction_termination THEN refusal := SQLERRM;
+      END;
+      BEGIN
+        COMMIT;
+      EXCEPTION WHEN invalid_transaction_termination THEN may_commit := SQLERRM <> refusal;
+      END;
+    END IF;
+    IF may_commit THEN
+      COMMIT;
+    ELSIF current_setting('transaction_isolation') IN ('repeatable read', 'serializable') THEN
+      RAISE EXCEPTION 'the write is not in the snapshot of this % transaction, and waiting cannot change that snapshot',
+          upper(current_setting('transaction_isolation'))
+        USING ERRCODE = 'invalid_transaction_termination',
+              HINT = 'Call wait_for_offset before the transaction begins, or use READ COMMITTED.';
+    END IF;
     PERFORM pg_sleep(0.01);
   END LOOP;
 END
@@ -1105,6 +1124,8 @@ CREATE OR REPLACE PROCEDURE ledger.wait_for_offset(IN wanted bigint, IN timeout 
  LANGUAGE plpgsql
 AS $procedure$
 DECLARE
+  may_commit boolean;
+  refusal text;
   give_up_at timestamptz := clock_timestamp() + timeout;
   reached bigint;
 BEGIN
@@ -1118,7 +1139,24 @@ BEGIN
       RAISE EXCEPTION 'the projection has come to offset %, % was asked for', coalesce(reached, -1), wanted
         USING ERRCODE = 'query_canceled', HINT = 'Try again later, or with a longer timeout.';
     END IF;
-    COMMIT;
+    IF may_commit IS NULL THEN
+      BEGIN
+        EXECUTE 'DO $probe$ BEGIN COMMIT; END $probe$';
+      EXCEPTION WHEN invalid_transaction_termination THEN refusal := SQLERRM;
+      END;
+      BEGIN
+        COMMIT;
+      EXCEPTION WHEN invalid_transaction_termination THEN may_commit := SQLERRM <> refusal;
+      END;
+    END IF;
+    IF may_commit THEN
+      COMMIT;
+    ELSIF current_setting('transaction_isolation') IN ('repeatable read', 'serializable') THEN
+      RAISE EXCEPTION 'the write is not in the snapshot of this % transaction, and waiting cannot change that snapshot',
+          upper(current_setting('transaction_isolation'))
+        USING ERRCODE = 'invalid_transaction_termination',
+              HINT = 'Call wait_for_offset before the transaction begins, or use READ COMMITTED.';
+    END IF;
     PERFORM pg_sleep(0.01);
   END LOOP;
 END

@@ -26,6 +26,7 @@ import { NAME_GROUPS_MIGRATION } from './migrations/name-groups';
 import { REFUSED_PARTIES_MIGRATION } from './migrations/refused-parties';
 import { SHIFTED_RECORDS_MIGRATION } from './migrations/shifted-records';
 import { STATEMENTS_MIGRATION } from './migrations/statements';
+import { WAITS_IN_TRANSACTIONS_MIGRATION } from './migrations/waits-in-transactions';
 
 interface SchemaStep {
   readonly name: string;
@@ -204,6 +205,7 @@ export function schemaSteps(persistence: Database['persistence']): readonly Sche
     { name: 'the accounts of refused requests', sql: REFUSED_PARTIES_MIGRATION },
     { name: 'one plan for all searches by label', sql: LABEL_SEARCH_PLAN_MIGRATION },
     { name: 'amounts of refused requests, and daily balances', sql: STATEMENTS_MIGRATION },
+    { name: 'waiting for a write inside a transaction', sql: WAITS_IN_TRANSACTIONS_MIGRATION },
   ];
   if (persistence === 'LOGGED') return steps;
   return steps.map(({ name, sql }) => ({ name, sql: withUnloggedTables(sql) }));
