@@ -15,6 +15,7 @@ import {
   type AccountChange,
   type AccountInput,
   type BalanceOptions,
+  type BatchTransfer,
   type ClientOptions,
   type Condition,
   type DryRunTransfer,
@@ -336,6 +337,14 @@ export const accountChanges = listOf(
       spendingLimits: (given) => (given === 'default' ? undefined : spendingLimits(given)),
     },
     { hints: { name: 'account' }, isReturned: isFieldOfReturnedAccount },
+  ),
+);
+
+export const batch = listOf(
+  objectOf<BatchTransfer>(
+    'a transfer',
+    { ...TRANSFER_FIELDS, transaction: text, transactionIf: conditions },
+    { ...TRANSFER_SHAPE_OPTIONS, required: ['id'] },
   ),
 );
 

@@ -7,7 +7,13 @@ import { type ReadPosition as WirePosition, type SignedHead as WireHead } from '
 import { clientDefinition } from '../proto/load';
 import { type Method } from './batching/call-batcher';
 import { type Lane } from './batching/write-lane';
-import { encodeTransaction, TRANSACTION_METHOD, transactionOutcome } from './batching/transaction-codec';
+import {
+  BATCH_METHOD,
+  encodeTransaction,
+  transferOutcomes,
+  TRANSACTION_METHOD,
+  transactionOutcome,
+} from './batching/transaction-codec';
 import { type Caller, type CallLimits } from './transport/caller';
 import { type UnaryMethod } from './transport/connection';
 import { dryRunRequest, dryRunOutcomes } from './dry-run';
@@ -47,6 +53,7 @@ import {
   type SagaOptions,
   type DryRunInput,
   type DryRunOutcome,
+  type BatchTransfer,
   type DryRunTransfer,
   type LabelChange,
   type ItemOutcome,
@@ -60,6 +67,7 @@ import {
   type ReadPosition,
   type Timed,
   type TransactionOutcome,
+  type TransferOutcome,
   type TransferPage,
   type TransferView,
   type HoldPage,
@@ -114,6 +122,18 @@ export class LedgerCalls {
         return transactionOutcome(response, id, ids);
       }),
     );
+  }
+
+  batch(transfers: readonly BatchTransfer[], options: Timed<CallOptions>): Promise<TransferOutcome[]> {
+    const ids = transfers.map(({ id }) => id);
+    return this.caller.untilAllDecided(options, async (plan) => {
+      const response = await this.caller.unary(plan, BATCH_METHOD, transfers);
+      this.seen.observe(response.token, response.offset);
+      return transferOutcomes(response, ids).map((outcome, i) => {
+        const balances = response.items[i]?.balances;
+        return balances ? { ...outcome, balances } : outcome;
+      });
+    });
   }
 
   send(id: string, input: SendInput, options: Timed<CallOptions>, partition: number | undefined): Promise<FlowOutcome> {

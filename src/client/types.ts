@@ -311,6 +311,11 @@ export interface DryRunTransfer extends TransferInput {
   readonly transactionIf?: readonly Condition[];
 }
 
+/** Consecutive transfers with the same `transaction` succeed or fail together. */
+export interface BatchTransfer extends DryRunTransfer {
+  readonly id: string;
+}
+
 /**
  * The outcomes that real calls would have. The one difference is that an item that would add a log record has offset -1
  * and timestamp 0.

@@ -2,7 +2,7 @@
 import { ProtobufFormatError, ProtobufReader } from '../../proto/codec/protobuf-reader';
 import { encodeWith } from '../../proto/codec/protobuf-writer';
 import { clientDefinition } from '../../proto/load';
-import { type DryRunTransfer, type TransactionOutcome } from '../types';
+import { type BatchTransfer, type DryRunTransfer, type TransactionOutcome, type TransferOutcome } from '../types';
 import { type BatchItem, newBatchItem, readItemResult, readTransferResult, writeMember } from './batch-codec';
 import { type Method } from './call-batcher';
 
@@ -18,7 +18,26 @@ export interface TransactionResponse {
 
 export const TRANSACTION_METHOD: Method<TransactionResponse> = {
   path: clientDefinition('ledger.v1.Ledger').CreateTransfers.path,
-  responseDeserialize: decodeResponse,
+  responseDeserialize: (bytes) => {
+    const response = decodeResponse(bytes);
+    if (response.result.result === '') throw new ProtobufFormatError('it has no result for the transaction');
+    return response;
+  },
+};
+
+/** A CreateTransfers call with any number of transfers and transactions. */
+export const BATCH_METHOD = {
+  path: TRANSACTION_METHOD.path,
+  requestSerialize: (transfers: readonly BatchTransfer[]): Buffer =>
+    encodeWith((writer) => {
+      for (const transfer of transfers) {
+        const start = writer.beginMessage(1);
+        writeMember(writer, transfer.id, transfer, transfer.transaction ?? '');
+        writer.endMessage(start);
+      }
+    }),
+  responseDeserialize: (bytes: Buffer): Pick<TransactionResponse, 'items' | 'token' | 'offset'> =>
+    decodeResponse(bytes),
 };
 
 /**
@@ -35,13 +54,11 @@ export function encodeTransaction(id: string, transfers: readonly DryRunTransfer
   });
 }
 
-export function transactionOutcome(
-  response: TransactionResponse,
-  id: string,
+export function transferOutcomes(
+  { items, token }: Pick<TransactionResponse, 'items' | 'token'>,
   ids: readonly string[],
-): TransactionOutcome {
-  const { token } = response;
-  const transfers = response.items.map((item, i) => {
+): TransferOutcome[] {
+  return items.map((item, i) => {
     const { result, message, offset, timestamp, replayed, amountMoved, amountHeld } = item;
     return {
       id: item.storedId ?? ids[i] ?? '',
@@ -55,6 +72,15 @@ export function transactionOutcome(
       token,
     };
   });
+}
+
+export function transactionOutcome(
+  response: TransactionResponse,
+  id: string,
+  ids: readonly string[],
+): TransactionOutcome {
+  const { token } = response;
+  const transfers = transferOutcomes(response, ids);
   const { result, message, offset, timestamp, replayed } = response.result;
   const failedIndex = response.failedIndex < 0 ? undefined : response.failedIndex;
   const outcome = { id, result, message, offset, timestamp, replayed, failed: failedIndex, transfers, token };
@@ -71,7 +97,6 @@ function decodeResponse(bytes: Buffer): TransactionResponse {
     else if (reader.field === 3) readGroupResult(reader, response);
     else reader.skip();
   }
-  if (response.result.result === '') throw new ProtobufFormatError('it has no result for the transaction');
   return response;
 }
 

@@ -8,34 +8,17 @@ import {
   type ReadPosition,
   whyUnsendable,
 } from '../../../client';
-import { MAX_BATCH_ITEMS } from '../../../platform/batch-limit';
-import { canonicalId } from './known-ids';
 import { type RowUnit } from './input-chunks';
-import { transfersOf, type ImportRow } from '../../../books/import-files/import-row';
+import { transfersOf } from '../../../books/import-files/import-row';
 import {
   linkedFailureResult,
   malformedResult,
   resultsByRow,
-  rowBytes,
+  partsOf,
+  countItems,
   type RowResult,
   type RowSink,
 } from './row-sender';
-
-/** Limits of one request, with the size estimated from the text. The server accepts 8,190 items and 1 MiB. */
-const MAX_ITEMS = MAX_BATCH_ITEMS;
-const MAX_BYTES = 640 * 1024;
-
-/** The units sent in one dry-run request. */
-interface Part {
-  readonly units: RowUnit[];
-  items: number;
-  bytes: number;
-  /**
-   * Ids of the transactions in this part. A real import sends each transaction in its own call, so an id must not
-   * appear twice in one dry-run request.
-   */
-  readonly transactions: Set<string>;
-}
 
 /**
  * The dry-run counterpart of RowSender, with the same results. Input that fits in one request runs against a node's
@@ -72,8 +55,8 @@ export class RowDryRunner implements RowSink {
     this.stream?.cancel();
   }
 
-  private async runPart(part: Part, isWholeInput: boolean): Promise<RowResult[]> {
-    const rows = part.units.flatMap((unit) => unit.rows);
+  private async runPart(part: readonly RowUnit[], isWholeInput: boolean): Promise<RowResult[]> {
+    const rows = part.flatMap((unit) => unit.rows);
     try {
       const { accounts, transfers } = await this.sendDryRun(itemsOf(part), isWholeInput);
       const outcomes = [...accounts, ...transfers];
@@ -84,7 +67,7 @@ export class RowDryRunner implements RowSink {
       }
       return resultsByRow(rows, outcomes);
     } catch (error) {
-      const isSingleTransaction = part.units.length === 1 && part.transactions.size === 1;
+      const isSingleTransaction = part.length === 1 && part[0]?.transaction !== '';
       if (!isSingleTransaction || !(error instanceof LedgerError) || error.code !== 'INVALID_ARGUMENT') throw error;
       const { message } = error;
       return rows.map((row) => ({ row, result: 'malformed_row', message, replayed: false }));
@@ -115,33 +98,7 @@ function localRefusals({ transaction, rows }: RowUnit): RowResult[] | undefined 
   return rows.map((row, i) => ({ row, result: 'malformed_row', message: reasons[i] ?? '', replayed: false }));
 }
 
-function partsOf(units: readonly RowUnit[]): Part[] {
-  const parts: Part[] = [];
-  let part: Part | undefined;
-  for (const unit of units) {
-    const bytes = unit.rows.reduce((sum, row) => sum + rowBytes(row), 0);
-    const items = countItems(unit.rows);
-    const transaction = canonicalId(unit.transaction);
-    const fits =
-      part !== undefined &&
-      part.items + items <= MAX_ITEMS &&
-      part.bytes + bytes <= MAX_BYTES &&
-      !part.transactions.has(transaction);
-    if (!part || !fits) parts.push((part = { units: [], items: 0, bytes: 0, transactions: new Set() }));
-    part.units.push(unit);
-    part.items += items;
-    part.bytes += bytes;
-    if (transaction !== '') part.transactions.add(transaction);
-  }
-  return parts;
-}
-
-/** Counts the accounts and transfers in the rows. A fee counts as a separate transfer. */
-function countItems(rows: readonly ImportRow[]): number {
-  return rows.reduce((count, { fee }) => count + (fee ? 2 : 1), 0);
-}
-
-function itemsOf({ units }: Part): DryRunInput {
+function itemsOf(units: readonly RowUnit[]): DryRunInput {
   return {
     accounts: units.flatMap(({ rows }) => rows.flatMap(({ account }) => (account ? [account] : []))),
     transfers: units.flatMap(({ transaction, rows }) =>

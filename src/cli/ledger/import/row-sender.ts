@@ -9,13 +9,14 @@ import {
   whyUnsendable,
 } from '../../../client';
 import { resultInfo } from '../../../ledger/commands/result-codes';
+import { MAX_BATCH_ITEMS } from '../../../platform/batch-limit';
 import { definedFields } from '../../../platform/values';
 import { UsageError } from '../terminal';
 import { type RowUnit } from './input-chunks';
 import { PackableRows } from './packable-rows';
 import { type Call, PartitionOrder } from './partition-order';
 import { type ImportRow, type NamedTransfer, transfersOf } from '../../../books/import-files/import-row';
-import { transferBytes } from './known-ids';
+import { canonicalId, labelBytes, transferBytes } from './known-ids';
 
 /** The outcome of one row. */
 export interface RowResult {
@@ -57,37 +58,46 @@ export class RowSender implements RowSink {
   async submit(units: readonly RowUnit[]): Promise<RowResult[]> {
     if (this.setsOnlyControls && units.some(({ rows }) => rows.some(({ transfer }) => transfer)))
       throw new UsageError('import --controls: the file has transfers, not accounts');
-    const results: RowResult[] = [];
-    let singleRows: ImportRow[] = [];
-    const flush = async (): Promise<void> => {
-      for (const part of partsOf(singleRows)) {
-        const answered = new Map<ImportRow, RowResult>();
-        for await (const call of this.order.callsOf(part))
-          for (const result of await this.sendStandaloneRows(call)) answered.set(result.row, result);
-        results.push(...part.map((row) => answered.get(row)!));
-      }
-      singleRows = [];
-    };
-    for (const unit of units) {
-      if (unit.transaction === '') singleRows.push(...unit.rows);
-      else {
-        await flush();
-        results.push(...(await this.sendTransaction(unit)));
-      }
-    }
-    await flush();
-    return results;
+    const answered = new Map<ImportRow, RowResult>();
+    for (const part of partsOf(units.filter(({ rows }) => rows.every(({ parseError }) => parseError === undefined))))
+      for await (const call of this.order.callsOf(part))
+        for (const result of await this.send(call)) answered.set(result.row, result);
+    const unsent = (row: ImportRow): RowResult =>
+      row.parseError === undefined ? linkedFailureResult(row) : malformedResult(row);
+    return units.flatMap(({ rows }) => rows.map((row) => answered.get(row) ?? unsent(row)));
   }
 
-  private async sendStandaloneRows({ rows, needsCoordinator }: Call): Promise<RowResult[]> {
-    const validRows = rows.filter(({ parseError }) => parseError === undefined);
-    const outcomes = await (needsCoordinator ? this.sendCoordinated(validRows) : this.sendValidRows(validRows));
-    let next = 0;
-    return rows.map((row) => (row.parseError === undefined ? (outcomes[next++] as RowResult) : malformedResult(row)));
+  private send(call: Call): Promise<RowResult[]> {
+    const { units, needsCoordinator } = call;
+    if (units.some(({ transaction }) => transaction !== ''))
+      return units.length === 1 ? this.sendTransaction(units[0]!) : this.sendBatch(call);
+    const rows = units.flatMap((unit) => unit.rows);
+    return needsCoordinator ? this.sendCoordinated(rows) : this.sendValidRows(rows);
+  }
+
+  /** If one row makes the whole call invalid or forbidden, the call is halved until that row is alone. */
+  private async sendBatch({ units, needsCoordinator }: Call): Promise<RowResult[]> {
+    const transfers = units.flatMap(({ transaction, rows }) => {
+      const placement = transaction === '' && needsCoordinator ? { returnBalances: true } : { transaction };
+      return rows
+        .flatMap((row) => transfersOf(withTimeLeft(row)))
+        .map((transfer) => Object.assign({}, transfer, placement));
+    });
+    try {
+      return resultsByRow(
+        units.flatMap(({ rows }) => rows),
+        await this.client.batch(transfers),
+      );
+    } catch (error) {
+      if (!(error instanceof LedgerError) || !['INVALID_ARGUMENT', 'PERMISSION_DENIED'].includes(error.code))
+        throw error;
+      const middle = units.length >> 1;
+      const first = await this.send({ units: units.slice(0, middle), needsCoordinator });
+      return first.concat(await this.send({ units: units.slice(middle), needsCoordinator }));
+    }
   }
 
   private async sendValidRows(rows: readonly ImportRow[]): Promise<RowResult[]> {
-    if (rows.length === 0) return [];
     const accounts = rows.flatMap(({ account }) => (account ? [account] : []));
     if (this.setsOnlyControls) return this.setControls(rows.map(okResult));
     if (accounts.length > 0) return this.setControls(await this.openAccounts(rows, accounts));
@@ -162,9 +172,6 @@ export class RowSender implements RowSink {
   }
 
   private async sendTransaction({ transaction, rows }: RowUnit): Promise<RowResult[]> {
-    if (rows.some(({ parseError }) => parseError !== undefined)) {
-      return rows.map((row) => (row.parseError === undefined ? linkedFailureResult(row) : malformedResult(row)));
-    }
     try {
       const outcome = await this.client.transaction({
         id: transaction,
@@ -197,25 +204,39 @@ export function rowBytes(row: ImportRow): number {
   // For a bank statement, the account names come from options and not from the row. The row's text would therefore
   // understate the size of its transfers.
   if (row.origin) return transfersOf(row).reduce((sum, transfer) => sum + transferBytes(transfer), 0);
-  const bytes = row.record.raw.length + ROW_OVERHEAD_BYTES + ZONE_BYTES * (row.account?.spendingLimits?.length ?? 0);
+  // Labels can come from options too.
+  const textBytes = row.record.raw.length + labelBytes((row.transfer ?? row.account)?.labels);
+  const bytes = textBytes + ROW_OVERHEAD_BYTES + ZONE_BYTES * (row.account?.spendingLimits?.length ?? 0);
   // A lock takes a change of its own.
   return row.controls?.lock ? 2 * bytes : bytes;
 }
 
-/** Splits rows into parts that each fit in one call. */
-function partsOf(rows: readonly ImportRow[]): ImportRow[][] {
-  const parts: ImportRow[][] = [];
-  let bytes = Infinity;
-  for (const row of rows) {
-    const size = rowBytes(row);
-    if (bytes + size > MAX_BYTES) {
+/** Splits units into parts that each fit in one call. The id of a transaction must not appear twice in a call. */
+export function partsOf(units: readonly RowUnit[]): RowUnit[][] {
+  const parts: RowUnit[][] = [];
+  const transactions = new Set<string>();
+  let partBytes = Infinity;
+  let partItems = 0;
+  for (const unit of units) {
+    const bytes = unit.rows.reduce((sum, row) => sum + rowBytes(row), 0);
+    const items = countItems(unit.rows);
+    const transaction = canonicalId(unit.transaction);
+    if (partBytes + bytes > MAX_BYTES || partItems + items > MAX_BATCH_ITEMS || transactions.has(transaction)) {
       parts.push([]);
-      bytes = 0;
+      transactions.clear();
+      partBytes = partItems = 0;
     }
-    bytes += size;
-    parts[parts.length - 1]?.push(row);
+    parts.at(-1)!.push(unit);
+    partBytes += bytes;
+    partItems += items;
+    if (transaction !== '') transactions.add(transaction);
   }
   return parts;
+}
+
+/** Counts the accounts and transfers in the rows. A fee counts as a separate transfer. */
+export function countItems(rows: readonly ImportRow[]): number {
+  return rows.reduce((count, { fee }) => count + (fee ? 2 : 1), 0);
 }
 
 /** Returns the timeout that ends at a time, or at once if that has passed. */

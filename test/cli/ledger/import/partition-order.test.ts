@@ -19,7 +19,7 @@ const pay = (id: string, debitAccount: string, creditAccount: string, amount = '
 
 /** The node has one partition, so the test decides in which order a call is applied. */
 function callsOf(
-  transfers: NamedTransfer[],
+  transfers: (NamedTransfer | NamedTransfer[])[],
   isHistory: boolean,
   rulesVersion = COORDINATOR_VERSION,
   count = 2,
@@ -30,7 +30,10 @@ function callsOf(
     describeStream: { value: async () => ({ partitions: groups }) },
   });
   return new PartitionOrder(client, isHistory).callsOf(
-    transfers.map((transfer, line) => ({ transfer, line }) as ImportRow),
+    transfers.map((legs, line) => ({
+      transaction: Array.isArray(legs) ? `of ${legs[0]!.id}` : '',
+      rows: [legs].flat().map((transfer) => ({ transfer, line }) as ImportRow),
+    })),
   );
 }
 
@@ -43,7 +46,7 @@ async function open(...limits: object[]): Promise<string[]> {
 /** A call that needs the coordinator has a negative size. */
 async function sizesOf(calls: AsyncGenerator<Call>): Promise<number[]> {
   const sizes: number[] = [];
-  for await (const { rows, needsCoordinator } of calls) sizes.push(needsCoordinator ? -rows.length : rows.length);
+  for await (const { units, needsCoordinator } of calls) sizes.push(needsCoordinator ? -units.length : units.length);
   return sizes;
 }
 
@@ -64,7 +67,7 @@ test(`random rows keep their results if each call is applied backwards (LEDGER_S
     });
     const [expected, actual] = [(await node.client.dryRun({ transfers })).transfers, [] as string[]];
     for await (const call of callsOf(transfers, round % 3 === 0)) {
-      const rows = call.rows.toReversed();
+      const rows = call.units.flatMap((unit) => unit.rows).toReversed();
       for (const [i, { result }] of (await node.client.transfers(rows.map(({ transfer }) => transfer!))).entries())
         actual[rows[i]!.line] = result;
     }
@@ -103,4 +106,28 @@ test('a call fills the room of its accounts and a round of the coordinator exact
   expect(await sizesOf(callsOf(rows(4, free, limited), false))).toEqual([2, 2]);
   expect(await sizesOf(callsOf([...rows(1, other, free), ...rows(500, free, other)], true))).toEqual([-500, 1]);
   expect(await sizesOf(callsOf([...rows(500, free, other), ...rows(1, other, free)], true))).toEqual([500, 1]);
+});
+
+test(`random transactions keep their results if each call is applied backwards (LEDGER_SEED=${SEED})`, async () => {
+  const random = new SeededRandom(SEED);
+  const itemsOf = (legs: NamedTransfer[]) => legs.map((leg) => ({ ...leg, transaction: `of ${legs[0]!.id}` }));
+  let largestCall = 0;
+  for (let round = 0; round < testSize(4, 100); round++) {
+    const names = await open({}, {}, { minBalance: '-6' }, { minBalance: '0', maxBalance: '6' });
+    const transactions = Array.from({ length: 16 }, (_, i) =>
+      [random.below(4), random.below(4)].map((from, leg) => ({
+        ...pay(`${round}-${i}-${leg}`, names[from]!, names[(from + 1 + random.below(3)) % 4]!, '2'),
+        force: random.chance(0.4),
+      })),
+    );
+    const { transfers: expected } = await node.client.dryRun({ transfers: transactions.flatMap(itemsOf) });
+    const actual = new Map<string, string>();
+    for await (const { units } of callsOf(transactions, false)) {
+      largestCall = Math.max(largestCall, units.length);
+      const items = units.toReversed().flatMap(({ rows }) => itemsOf(transactions[rows[0]!.line]!));
+      for (const { id, result } of await node.client.batch(items)) actual.set(id, result);
+    }
+    expect(expected.map(({ id }) => actual.get(id))).toEqual(expected.map(({ result }) => result));
+  }
+  expect(largestCall).toBeGreaterThan(1);
 });
