@@ -108,6 +108,10 @@ async function main(): Promise<void> {
   const program = buildProgram();
   await addCommands(program, process.argv.slice(2));
   useGroupedHelp(program, NODE_HELP);
+  program.hook('preAction', async (_, command) => {
+    if (command === program || process.geteuid?.() !== 0) return;
+    (await import('./offline/root-handover.js')).handOverAtExit(command.opts());
+  });
   program.action(async () => {
     const config = configOf(program);
     // Load the node's code lazily, so that it does not slow down usage errors and other commands. This uses require()

@@ -11,7 +11,7 @@ import { StartupError } from '../platform/startup-error';
 
 /** The working folder of `repartition`, which still exists while its result is restored. */
 export const REPARTITION_FOLDER = '.repartitioning';
-const KEPT_NAME = 'before-recovery';
+export const KEPT_NAME = 'before-recovery';
 /** The lock file, and the temporary files with which a process takes it. */
 const LOCK_FILE = /^lock(\.|$)/;
 /** A node starts only if this folder exists, so it is the first to leave and the last to arrive. */
