@@ -172,17 +172,30 @@ function addClientsCommand(program: Command, actionFor: ActionFactory): void {
 }
 
 function addArchiveCommand(program: Command, actionFor: ActionFactory): void {
-  const run = (options: { url?: string; rounds: string; transfers: string }, signal: AbortSignal): Promise<string> => {
+  const run = (
+    options: { url?: string; rounds: string; transfers: string; objects: string },
+    signal: AbortSignal,
+  ): Promise<string> => {
     const rounds = parseInteger('--rounds', options.rounds, 0, 100);
     const transfers = parseInteger('--transfers', options.transfers, 0, 50_000_000);
-    return measureArchive({ url: options.url, rounds, seconds: ARCHIVE_ROUND_SECONDS, transfers, signal, onStep });
+    const objects = parseInteger('--objects', options.objects, 0, 2_000_000);
+    return measureArchive({
+      url: options.url,
+      objects,
+      rounds,
+      seconds: ARCHIVE_ROUND_SECONDS,
+      transfers,
+      signal,
+      onStep,
+    });
   };
   program
     .command('archive')
-    .description('throughput of packed rows with and without an archive, and time and memory of a restore')
+    .description('throughput of packed rows with and without an archive, and the cost of a restore and a refill')
     .option('--url <url>', 'the archive (default: a temporary folder)')
     .option('--rounds <n>', 'rounds with and without an archive; 0 skips them', '6')
     .option('--transfers <n>', 'restore this many transfers, and ten times as many; 0 skips that', '1000000')
+    .option('--objects <n>', 'fill a projection from this many log objects; 0 skips that', '30000')
     .action(actionFor(run));
 }
 

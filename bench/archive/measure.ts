@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Rounds } from '../load/alternating-runs';
+import { measureRefill } from './refill';
 import { measureRestores } from './restore-growth';
 import { measureUploadCost } from './upload-cost';
 
@@ -10,6 +11,8 @@ interface ArchiveOptions extends Rounds {
   readonly url: string | undefined;
   /** Size of the smallest history that is restored. 0 skips the restores. */
   readonly transfers: number;
+  /** The number of log objects from which a projection is filled. 0 skips that. */
+  readonly objects: number;
   readonly onStep: (name: string) => void;
 }
 
@@ -22,6 +25,7 @@ export async function measureArchive(options: ArchiveOptions): Promise<string> {
       lines.push(...(await measureUploadCost(options.url ?? folder, options)));
     }
     if (options.transfers > 0) lines.push(...(await measureRestores(folder, options)));
+    if (options.objects > 0) lines.push(...(await measureRefill(folder, options)));
     return lines.join('\n');
   } finally {
     rmSync(folder, { recursive: true, force: true });

@@ -38,6 +38,8 @@ export interface ArchiveGuardOptions {
  * restored cluster does not inherit it. All methods reject with ArchiveError.
  */
 export class ArchiveGuard {
+  /** Whether this cluster is a copy that reads its older history from the original's archive. */
+  isReadOnly = false;
   private readonly identity: ArchiveIdentity;
   private admittedId: string | undefined;
   private watch: WriterWatch | undefined;
@@ -83,11 +85,12 @@ export class ArchiveGuard {
     }
   }
 
-  /** Returns the archive's id, or undefined while this node is watching, or waits for the leader to begin it. */
+  /** Returns the archive's id, or undefined while this node only reads or watches, or waits for the leader. */
   private async admit(): Promise<string | undefined> {
     const { archive, clusterId, clusterName, knownArchives, askPeers, leadsFirstGroup } = this.options;
-    if (isCopy(clusterId)) await this.assertOnlyCopies();
     let known = await knownArchives.at(archive.address);
+    this.isReadOnly = isCopy(clusterId) && (await this.belongsToOriginal(known));
+    if (this.isReadOnly) return this.assertPresent().then(() => undefined);
     const peers = known.id === undefined ? await askPeers() : undefined;
     if (peers?.ids[0] !== undefined) await knownArchives.save((known = { ...known, id: peers.ids[0] }));
     await this.assertPresent();
@@ -120,11 +123,12 @@ export class ArchiveGuard {
     );
   }
 
-  /** A copy may still read its older history from the original's archive. */
-  private async assertOnlyCopies(): Promise<void> {
+  /** Rejects if this copy was archived here before, because its operator then relies on that. */
+  private async belongsToOriginal(known: KnownArchive): Promise<boolean> {
     const { archive } = this.options;
     const owner = (await archive.clusters()).find((id) => !isCopy(id));
-    if (owner === undefined) return;
+    if (owner === undefined) return false;
+    if (known.id === undefined) return true;
     throw new ArchiveError(
       `${archive.url} belongs to cluster ${owner}. This cluster was restored with --copy, so it only reads from ` +
         'there. To archive it, give it another --archive-url.',

@@ -13,6 +13,7 @@ import { crc32 } from 'node:zlib';
 import { type z } from 'zod';
 import { type Keyring, NONCE_BYTES } from '../discovery/keyring';
 import { StartupError } from '../platform/startup-error';
+import { yieldToEventLoop } from '../platform/waiting';
 import { ArchiveError, MissingKeyError } from './archive-error';
 import { ArchiveKeys } from './archive-keys';
 import { type ArchiveLocation, describeLocation, isEndpoint } from './store/archive-url';
@@ -31,6 +32,8 @@ const FORMAT_VERSION = 1;
 const PREFACE_BYTES = 8;
 const CHECKSUM_BYTES = 4;
 const CLUSTER_ID_PATTERN = /^[0-9a-f]{32}$/;
+/** Most listings need only their first few names. */
+const FIRST_PAGE_SIZE = 8;
 const DEFAULT_REGION = 'us-east-1';
 
 /** Reads and writes the objects of an archive. All methods reject with ArchiveError. */
@@ -57,6 +60,14 @@ export class Archive {
     return new Archive(await openStore(location, environment), url, keys, url + server);
   }
 
+  /**
+   * In a folder, a listing takes longer as the archive grows, but other requests are free. In a bucket, every request
+   * costs money, and an overwritten object may leave a version behind.
+   */
+  get isFolder(): boolean {
+    return this.store.scan !== undefined;
+  }
+
   async clusters(): Promise<readonly string[]> {
     return (await this.store.folders('')).filter((name) => CLUSTER_ID_PATTERN.test(name));
   }
@@ -71,10 +82,19 @@ export class Archive {
 
   /** Yields the names in a folder that are greater than `after`, in ascending order. */
   async *names(folder: string, after = ''): AsyncGenerator<string, void, undefined> {
-    for (let lastListedName: string | undefined = after; lastListedName !== undefined;) {
-      const page: readonly string[] = await this.store.list(folder, lastListedName);
+    if (this.store.scan) {
+      let count = 0;
+      for (const name of await this.store.scan(folder, after)) {
+        yield name;
+        if (++count % LIST_PAGE_SIZE === 0) await yieldToEventLoop();
+      }
+      return;
+    }
+    let lastListedName: string | undefined = after;
+    for (let limit = FIRST_PAGE_SIZE; lastListedName !== undefined; limit = LIST_PAGE_SIZE) {
+      const page: readonly string[] = await this.store.list(folder, lastListedName, limit);
       yield* page;
-      lastListedName = page.length < LIST_PAGE_SIZE ? undefined : page.at(-1);
+      lastListedName = page.length < limit ? undefined : page.at(-1);
     }
   }
 

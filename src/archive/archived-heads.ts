@@ -36,8 +36,8 @@ const USED_HEADS = 3;
 
 /**
  * The heads of one group. Each is written once, under a name that sorts the newest head first, so a request that arrives
- * late cannot hide a newer head. The object `head` is a replaceable copy, which saves running nodes a listing. Older
- * releases read and write only that copy. All methods reject with ArchiveError.
+ * late cannot hide a newer head. The object `head` is a replaceable copy, which saves running nodes the listing of
+ * a folder. Older releases also use it in a bucket. All methods reject with ArchiveError.
  */
 export class ArchivedHeads {
   readonly copyKey: string;
@@ -58,6 +58,13 @@ export class ArchivedHeads {
     return newerOf(this.lastSeenCopy, this.known?.head) !== this.lastSeenCopy;
   }
 
+  /** Whether the copy lacks more than a later time. */
+  get isCopyBehind(): boolean {
+    const copy = this.lastSeenCopy;
+    const head = this.known?.head;
+    return this.isCopyStale && (copy?.last.index !== head?.last.index || copy?.snapshotIndex !== head?.snapshotIndex);
+  }
+
   /** Returns the newest intact head, or undefined if there is no head. Rejects if all the heads are unusable. */
   async newest(): Promise<Head | undefined> {
     const copy = await this.readCopy();
@@ -76,11 +83,17 @@ export class ArchivedHeads {
   }
 
   /**
-   * Like `newest`, but usually without a listing, so it may miss another node's latest head. A node that continues from
+   * Like `newest`, but cheaper, and in a folder it may miss another node's latest head. A node that continues from
    * an older head merely uploads some entries twice.
    */
   async recent(): Promise<Head | undefined> {
     const { known } = this;
+    if (known && !this.archive.isFolder) {
+      const [name] = await this.archive.store.list(this.folder, '', 1);
+      return name !== undefined && this.folder + name === known.key
+        ? newerOf(known.head, this.lastSeenCopy)
+        : this.newest();
+    }
     // The known head is looked up again, because the archive may have been replaced with an older copy of itself.
     if (!known || !(await this.archive.store.get(known.key))) return this.newest();
     const copy = await this.readCopy();

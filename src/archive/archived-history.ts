@@ -4,7 +4,8 @@ import { type FetchedBatch } from '../log/fetched-batches';
 import { type ArchiveError, isObjectError } from './archive-error';
 import { type Head } from './archived-heads';
 import { ArchivedLog } from './archived-log';
-import { type LogObject, type LogObjectName, withOutcomes } from './log-object';
+import { LogCursors } from './log-cursors';
+import { type ArchivedEntry, type LogObject, type LogObjectName, withOutcomes } from './log-object';
 
 /** The part of a group's history that one cluster has archived. */
 export interface Span {
@@ -14,6 +15,12 @@ export interface Span {
   readonly lastIndex: number;
 }
 
+interface OpenSpan extends Span {
+  readonly cursors: LogCursors;
+}
+
+/** A quiet ledger has one small object for each interval, so a read downloads up to this many more at once. */
+const READ_AHEAD_OBJECTS = 16;
 /** Maximum number of cached objects. Several are kept, because readers may be at different places in the history. */
 const MAX_CACHED_OBJECTS = 4;
 
@@ -44,7 +51,7 @@ export class ArchivedHistory {
   /** The archive has no record before this offset. The value is 0 until a read has found where the archive begins. */
   firstOffset = 0;
   /** The known spans, newest first. */
-  private readonly spans: Span[] = [];
+  private readonly spans: OpenSpan[] = [];
 
   /** @param localStart returns the boundary before the first entry that is on the local disk */
   constructor(
@@ -60,12 +67,11 @@ export class ArchivedHistory {
     const span = await this.findSpan(({ index }) => index <= fromIndex);
     if (!span) return [];
     const { log, lastIndex } = span;
-    const { entries } =
-      this.cache.find(log, (first, last) => first.index <= fromIndex && fromIndex <= last.index) ??
-      (await this.cache.load(log, await log.objectWith(fromIndex)));
+    const cached = this.cache.find(log, (first, last) => first.index <= fromIndex && fromIndex <= last.index);
+    const entries = cached?.entries ?? (await this.loadFrom(span, fromIndex, maxBytes));
     const foundBatches: FetchedBatch[] = [];
     let bytes = 0;
-    for (const entry of entries.slice(fromIndex - entries[0].header.index)) {
+    for (const entry of entries.slice(fromIndex - entries[0]!.header.index)) {
       if (entry.header.index > lastIndex || (bytes >= maxBytes && foundBatches.length > 0)) break;
       foundBatches.push(await withOutcomes(entry));
       bytes += entry.batch.length;
@@ -87,18 +93,47 @@ export class ArchivedHistory {
     );
     const { entries } = cachedObject ?? (await this.loadObjectAtOffset(span, offset));
     const header = entries.find((entry) => endsAfterOffset(entry.header))?.header;
-    if (!header || header.baseOffset > offset) throw span.log.missing(entries[0].header.index - 1, undefined);
-    return header.index;
+    if (header && header.baseOffset <= offset) return header.index;
+    span.cursors.forget();
+    throw span.log.missing(entries[0].header.index - 1, undefined);
   }
 
-  private async loadObjectAtOffset({ log, lastIndex: spanEnd }: Span, offset: number): Promise<LogObject> {
+  /** Returns the entries of the object that has `index`, and of as many later objects as probably fit into `maxBytes`. */
+  private async loadFrom(span: OpenSpan, index: number, maxBytes: number): Promise<readonly ArchivedEntry[]> {
+    const [name, ...following] = await span.cursors.fromIndex(index);
+    let entries: readonly ArchivedEntry[] = (await this.load(span, name)).entries;
+    const bytes = entries.reduce((sum, { batch }) => sum + batch.length, 0);
+    const count = Math.min(READ_AHEAD_OBJECTS, Math.max(0, Math.floor(maxBytes / bytes) - 1));
+    const bytesPerRecord = bytes / Math.max(1, name.nextOffset - entries[0]!.header.baseOffset);
+    const fitting = following
+      .slice(0, count)
+      .filter((next) => (next.nextOffset - name.nextOffset) * bytesPerRecord < maxBytes);
+    for (const read of await Promise.allSettled(fitting.map((next) => span.log.load(next)))) {
+      // The read that begins with this object reports a failure or a gap, and handles an overlap.
+      if (read.status === 'rejected' || read.value.entries[0].header.index !== name.firstIndex + entries.length) break;
+      entries = entries.concat(read.value.entries);
+    }
+    return entries;
+  }
+
+  private async load({ log, cursors }: OpenSpan, name: LogObjectName): Promise<LogObject> {
+    try {
+      return await this.cache.load(log, name);
+    } catch (error) {
+      if (isObjectError(error)) cursors.forget();
+      throw error;
+    }
+  }
+
+  private async loadObjectAtOffset(span: OpenSpan, offset: number): Promise<LogObject> {
+    const { log, cursors, lastIndex: spanEnd } = span;
     const lastIndex = Number.isFinite(spanEnd) ? spanEnd : this.localStart().index;
-    const name = await log.firstObject(lastIndex, ({ nextOffset }) => nextOffset > offset);
+    const name = await cursors.withOffset(offset, lastIndex);
     if (!name) throw log.archive.error(log.folder, `does not have the record at offset ${offset}`);
-    return this.cache.load(log, name);
+    return this.load(span, name);
   }
 
-  private async findSpan(beginsEarlyEnough: (first: Head['first']) => boolean): Promise<Span | undefined> {
+  private async findSpan(beginsEarlyEnough: (first: Head['first']) => boolean): Promise<OpenSpan | undefined> {
     for (let at = 0; ; at++) {
       const newerSpan = this.spans[at - 1];
       const span =
@@ -108,9 +143,9 @@ export class ArchivedHistory {
         if (newerSpan) this.firstOffset = newerSpan.first.offset;
         return undefined;
       }
-      this.spans[at] = span;
+      const openSpan = (this.spans[at] ??= { ...span, cursors: new LogCursors(span.log) });
       this.firstOffset = Math.min(this.firstOffset, span.first.offset);
-      if (beginsEarlyEnough(span.first)) return span;
+      if (beginsEarlyEnough(span.first)) return openSpan;
     }
   }
 

@@ -16,6 +16,8 @@ import {
 import { LIST_PAGE_SIZE } from './store/object-store';
 import { UploadIntents } from './upload-intents';
 
+const MAX_BACKWARD_NAMES = 50_000;
+
 /** What a head says, together with the log objects that were stored after it. */
 export interface Extent extends Omit<Head, 'last' | 'needed'> {
   /** The hash is known only if the head covers the last entry. */
@@ -78,11 +80,15 @@ export class ArchivedLog {
     }
   }
 
-  /** Binary search for the first object that satisfies a monotonic condition, one page of names at a time. */
+  /** Finds the first object that satisfies a monotonic condition. In a bucket, this is a binary search by pages. */
   async firstObject(
     lastIndex: number,
     satisfies: (name: LogObjectName) => boolean,
   ): Promise<LogObjectName | undefined> {
+    if (this.archive.isFolder) {
+      for await (const name of this.objects(0)) if (satisfies(name)) return name;
+      return undefined;
+    }
     let foundName: LogObjectName | undefined;
     for (let [low, high, from] = [0, lastIndex, 0]; low <= high; from = Math.floor((low + high) / 2)) {
       const names = await this.archive.store.list(this.logFolder, paddedIndex(from));
@@ -110,6 +116,27 @@ export class ArchivedLog {
       if (++listedCount === LIST_PAGE_SIZE) break;
     }
     throw this.missing(index, next ? next.firstIndex - 1 : lastIndex);
+  }
+
+  /**
+   * Like `objectWith`, for a caller that goes backwards through the log. Each listing reaches twice as far back as the
+   * one before it, up to a limit.
+   */
+  backwardFinder(lastIndex: number): (index: number) => Promise<LogObjectName> {
+    const names: LogObjectName[] = [];
+    let distance = 0;
+    return async (index) => {
+      while ((names.at(-1)?.firstIndex ?? 0) > index) names.pop();
+      if (names.length === 0) {
+        for await (const name of this.objects(Math.max(0, index - distance))) {
+          names.push(name);
+          if (name.lastIndex >= index) break;
+        }
+        if (names.length < MAX_BACKWARD_NAMES) distance = 2 * distance + 1;
+      }
+      const name = names.at(-1);
+      return name && name.firstIndex <= index && index <= name.lastIndex ? name : this.objectWith(index, lastIndex);
+    };
   }
 
   async load(name: LogObjectName): Promise<LogObject> {

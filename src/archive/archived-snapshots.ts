@@ -52,8 +52,11 @@ export class ArchivedSnapshots {
   }
 
   /** Like `indexes`, but includes the expired snapshots that are not completely deleted yet. */
-  async *storedIndexes(): AsyncGenerator<number, void, undefined> {
-    for await (const name of this.log.archive.names(`${this.log.folder}snapshots/`)) {
+  async *storedIndexes(after = 0): AsyncGenerator<number, void, undefined> {
+    for await (const name of this.log.archive.names(
+      `${this.log.folder}snapshots/`,
+      after > 0 ? paddedIndex(after) : '',
+    )) {
       if (/^\d{16}$/.test(name)) yield Number(name);
     }
   }
@@ -62,6 +65,13 @@ export class ArchivedSnapshots {
   async newest(lastIndex = Infinity): Promise<SnapshotManifest | undefined> {
     const index = await this.newestIndex(lastIndex);
     return index === undefined ? undefined : this.manifest(index);
+  }
+
+  /** Like `newestIndex`, but lists older snapshots only if the one at `knownIndex` is gone. The newest never expires. */
+  async newestIndexFrom(knownIndex: number): Promise<number | undefined> {
+    let newest: number | undefined;
+    if (knownIndex > 0) for await (const index of this.storedIndexes(knownIndex - 1)) newest = index;
+    return newest ?? this.newestIndex();
   }
 
   async newestIndex(lastIndex = Infinity): Promise<number | undefined> {

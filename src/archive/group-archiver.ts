@@ -1,6 +1,7 @@
 import { type GroupRuntime } from '../group/group-runtime';
 import { FIRST_STREAM_GROUP } from '../ledger/metadata/catalog-table';
 import { type EventLog } from '../platform/environment';
+import { errorText } from '../platform/error-text';
 import { raceAbort, sleep } from '../platform/waiting';
 import { ArchiveAuditor } from './archive-auditor';
 import { type Head } from './archived-heads';
@@ -30,6 +31,10 @@ export type ArchiveJob = 'log' | 'snapshot' | 'copy' | 'audit' | 'head';
 const BARRIER_TIMEOUT_MS = 10_000;
 /** Cloudflare R2 and Google Cloud Storage allow one write per second to a key. */
 const COPY_PAUSE_MS = 1_050;
+/** A bucket may keep every version of the copy, and allow only a few thousand. */
+const BUCKET_COPY_PAUSE_MS = 86_400_000;
+/** After `after` intervals without a new entry, a bucket is read only once in `pause` intervals. */
+export const QUIET_INTERVALS = { after: 4, pause: 20 };
 /** The intervals between two searches for missing objects. Streams wait longer, because there can be thousands. */
 const LISTING_PAUSES = { ledger: 10, stream: 2_880 };
 
@@ -45,10 +50,13 @@ export class GroupArchiver {
   private uploadedAt = -Infinity;
   /** The last time at which this node, or possibly another leader, wrote the copy of the head. */
   private copiedAt = -Infinity;
+  /** When the last successful job that read the head began. */
   private checkedAt = -Infinity;
   /** The log's byte counter at the last upload. */
   private logBytesAtLastUpload = 0;
   private hasLed = false;
+  private triedCopyAt = -Infinity;
+  private lastChange = { index: -1, at: 0 };
 
   constructor(
     readonly group: GroupRuntime,
@@ -70,6 +78,8 @@ export class GroupArchiver {
     this.upToDateAt = options.now();
     this.auditor = new ArchiveAuditor(log, this.uploader, {
       listingPauseMs: options.intervalMs * LISTING_PAUSES[group.id < FIRST_STREAM_GROUP ? 'ledger' : 'stream'],
+      maxListingPauseMs: options.intervalMs * LISTING_PAUSES.stream,
+      idleMs: () => this.idleMs,
       now: options.now,
       onHeadLost: () => void (this.archivedIndex = 0),
       onRepaired: (why) => options.events.warn({ group: group.id, why }, 'uploaded a lost part of the archive again'),
@@ -121,10 +131,33 @@ export class GroupArchiver {
     return this.isLeader && this.isBehind ? this.options.now() - this.upToDateAt : 0;
   }
 
+  /** Whether reading the archive would cost money and most likely show nothing new. */
+  get isQuiet(): boolean {
+    return !this.log.archive.isFolder && this.idleMs >= QUIET_INTERVALS.after * this.options.intervalMs;
+  }
+
+  private get idleMs(): number {
+    const { index, at } = this.lastChange;
+    return index === this.group.replica.appliedIndex ? this.options.now() - at : 0;
+  }
+
+  private get maySkipReads(): boolean {
+    const { intervalMs, now } = this.options;
+    return this.isQuiet && !this.isBehind && now() - this.checkedAt < QUIET_INTERVALS.pause * intervalMs;
+  }
+
+  private get isCopyDue(): boolean {
+    const { archive, heads } = this.log;
+    const now = this.options.now();
+    if (!heads.isCopyBehind || now - this.copiedAt < COPY_PAUSE_MS) return false;
+    return archive.isFolder || now - this.triedCopyAt >= BUCKET_COPY_PAUSE_MS;
+  }
+
   /** Returns the jobs that are due. Call this about once a second. */
   dueJobs(): readonly ArchiveJob[] {
     const { intervalMs, hasRetention, history, now } = this.options;
-    const { id, log, snapshots } = this.group;
+    const { id, log, replica, snapshots } = this.group;
+    if (replica.appliedIndex !== this.lastChange.index) this.lastChange = { index: replica.appliedIndex, at: now() };
     this.recordLeadership();
     if (!this.isLeader || !this.isBehind) this.upToDateAt = now();
     if (!this.isLeader) {
@@ -134,10 +167,12 @@ export class GroupArchiver {
       const mayTrim = hasRetention || id >= FIRST_STREAM_GROUP;
       const hasFullSegments = mayTrim && (log.segmentViews().at(-2)?.lastIndex ?? 0) > this.archivedIndex;
       // Group 0 is always checked, so that a follower reports a missing key before it becomes the leader.
-      return (hasFullSegments || id === 0) && now() - this.checkedAt >= intervalMs ? ['head'] : [];
+      return (hasFullSegments || id === 0) && now() - this.checkedAt >= intervalMs && !this.maySkipReads
+        ? ['head']
+        : [];
     }
     // A head is written even if a ledger partition is idle, because a restore must know that the partition's
-    // archived log is complete.
+    // archived log is complete, and a clone must see that the archive is in use.
     const isIntervalOver = now() - this.uploadedAt >= intervalMs && (this.isBehind || id < FIRST_STREAM_GROUP);
     // Under load, entries are uploaded while they are still in the log's cache.
     const hasFullObject = log.stats().bytes - this.logBytesAtLastUpload >= LOG_OBJECT_BYTES;
@@ -151,13 +186,14 @@ export class GroupArchiver {
     return [
       ...(isIntervalOver || isDueEarly ? (['log'] as const) : []),
       ...(hasSnapshot ? (['snapshot'] as const) : []),
-      ...(this.log.heads.isCopyStale && now() - this.copiedAt >= COPY_PAUSE_MS ? (['copy'] as const) : []),
+      ...(this.isCopyDue ? (['copy'] as const) : []),
       ...(mayAudit && this.auditor.isDue && now() - this.auditedAt >= intervalMs ? (['audit'] as const) : []),
     ];
   }
 
   async run(job: ArchiveJob): Promise<void> {
     if (job === 'copy') return this.copyHead();
+    if (job === 'log' && (await this.renewQuietHead())) return;
     await this.options.uploader.assertPresent();
     if (job === 'snapshot') return this.uploader.uploadSnapshot().then(() => this.auditor.onSnapshot());
     const startedAt = this.options.now();
@@ -187,14 +223,8 @@ export class GroupArchiver {
     const { replica, log } = this.group;
     const startedAt = this.options.now();
     const head = await this.log.heads.recent();
-    const [time, { bytes }] = [replica.logMicros(), log.stats()];
-    // After this barrier, this node has applied every entry that the head covers, and every write acknowledged before
-    // `time`.
-    await raceAbort(
-      replica.linearizable(BARRIER_TIMEOUT_MS),
-      this.options.barrierSignal,
-      () => new Error('The node is stopping, and no majority has confirmed its leadership.'),
-    );
+    const { bytes } = log.stats();
+    const time = await this.passBarrier();
     const { appliedIndex } = replica;
     const limit = await this.options.history.limitFor(
       this.group,
@@ -205,6 +235,31 @@ export class GroupArchiver {
     await this.uploadEntries(head, limit.index, isComplete ? time : 0);
     this.uploadedAt = this.upToDateAt = isComplete ? startedAt : limit.startedAt;
     this.logBytesAtLastUpload = bytes;
+    this.checkedAt = startedAt;
+  }
+
+  /** Returns false if an ordinary upload is needed. */
+  private async renewQuietHead(): Promise<boolean> {
+    const head = this.uploader.uploadedHead;
+    if (!head || !this.maySkipReads) return false;
+    const startedAt = this.options.now();
+    const time = await this.passBarrier();
+    if (head.last.index !== this.group.replica.appliedIndex) return false;
+    await this.uploader.renewHead(head, time);
+    this.uploadedAt = startedAt;
+    return true;
+  }
+
+  /** Afterwards, this node has applied every archived entry, and every write acknowledged before the returned log time. */
+  private async passBarrier(): Promise<number> {
+    const { replica } = this.group;
+    const time = replica.logMicros();
+    await raceAbort(
+      replica.linearizable(BARRIER_TIMEOUT_MS),
+      this.options.barrierSignal,
+      () => new Error('The node is stopping, and no majority has confirmed its leadership.'),
+    );
+    return time;
   }
 
   /**
@@ -226,13 +281,26 @@ export class GroupArchiver {
   }
 
   private async copyHead(): Promise<void> {
-    const { uploader, now } = this.options;
-    if (!this.log.heads.isCopyStale) return;
+    const { uploader, events, now } = this.options;
+    const { archive, heads, intents } = this.log;
+    if (!heads.isCopyStale) return;
     const pauseMs = this.copiedAt + COPY_PAUSE_MS - now();
     if (pauseMs > 0) await sleep(pauseMs, uploader.signal);
     uploader.signal.throwIfAborted();
     await uploader.assertPresent();
-    uploader.onStored(await this.log.heads.writeCopy().finally(() => (this.copiedAt = now())));
+    try {
+      uploader.onStored(await heads.writeCopy());
+    } catch (error) {
+      if (archive.isFolder || uploader.signal.aborted) throw error;
+      events.warn(
+        { group: this.group.id, why: errorText(error) },
+        'the copy of the head was not replaced; no restore needs it',
+      );
+    } finally {
+      this.copiedAt = this.triedCopyAt = now();
+    }
+    // Each upload lists the intents, so they must not pile up in a folder.
+    if (archive.isFolder && !this.options.barrierSignal.aborted) await intents.prune(this.archivedIndex);
   }
 
   private async uploadEntries(head: Head | undefined, lastIndex: number, completeUntil: number): Promise<void> {

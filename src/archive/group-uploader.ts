@@ -45,13 +45,13 @@ const READ_CHUNK_BYTES = 512 << 10;
  * nothing from the old one.
  */
 export class GroupUploader {
+  /** The head of this node's last upload. */
+  uploadedHead: Head | undefined;
   private readonly snapshots: ArchivedSnapshots;
   /** Index of the newest snapshot that is known to be archived. */
   private snapshotIndex = 0;
   /** Index of an archived snapshot that has lost an object. */
   private brokenIndex: number | undefined;
-  /** The archive is known to have this node's history up to this entry. */
-  private uploadedIndex = 0;
   private readonly archivedAttachments = new Set<string>();
 
   constructor(
@@ -60,6 +60,11 @@ export class GroupUploader {
     private readonly uploader: Uploader,
   ) {
     this.snapshots = new ArchivedSnapshots(log);
+  }
+
+  /** The archive is known to have this node's history up to this entry. */
+  private get uploadedIndex(): number {
+    return this.uploadedHead?.last.index ?? 0;
   }
 
   get archivedSnapshotIndex(): number {
@@ -111,9 +116,16 @@ export class GroupUploader {
       };
       this.uploader.onStored(await this.log.heads.write(head));
       await this.uploader.assertPresent();
-      this.uploadedIndex = head.last.index;
+      this.uploadedHead = head;
       yield head.last.index;
     } while (next <= lastIndex);
+  }
+
+  /** Records that the log has not grown since the last upload until the log time `completeUntil`, without any read. */
+  async renewHead(head: Head, completeUntil: number): Promise<void> {
+    const snapshotIndex = Math.max(head.snapshotIndex, this.snapshotIndex);
+    const renewed = { ...head, snapshotIndex, completeUntil: Math.max(head.completeUntil, completeUntil) };
+    this.uploader.onStored(await this.log.heads.write(renewed));
   }
 
   /** Uploads the newest snapshot, and any of its attachments that are not in the archive yet. */
@@ -190,7 +202,7 @@ export class GroupUploader {
 
   /** Learns what is archived. Rejects if the newest snapshot there is broken, and this node has none to replace it. */
   private async readNewestManifest(): Promise<void> {
-    const index = (await this.snapshots.newestIndex()) ?? 0;
+    const index = (await this.snapshots.newestIndexFrom(this.snapshotIndex)) ?? 0;
     const manifest = index > 0 ? await this.snapshots.manifest(index).catch(returnObjectError) : undefined;
     if (index < this.snapshotIndex) this.forgetSnapshots();
     this.snapshotIndex = index;

@@ -115,9 +115,10 @@ export async function consistentEnds(
   latestEnds: readonly PartitionEnd[],
 ): Promise<readonly PartitionEnd[]> {
   if (partitions.length === 1) return latestEnds;
+  const groups = partitions.map((group) => ({ ...group, find: group.log.backwardFinder(group.head.last.index) }));
   for (let ends: readonly PartitionEnd[] = latestEnds; ;) {
     const logs: PartitionLog[] = [];
-    for (const [partition, group] of partitions.entries()) logs.push(await lastDependents(group, partition, ends));
+    for (const [partition, group] of groups.entries()) logs.push(await lastDependents(group, partition, ends));
     const cut = consistentCut(logs);
     if (cut.every(({ lastIndex }, partition) => lastIndex === ends[partition]?.lastIndex)) return cut;
     ends = cut;
@@ -129,13 +130,13 @@ export async function consistentEnds(
  * is read, because each object records the dependencies of all earlier entries.
  */
 async function lastDependents(
-  { log, head }: ArchivedGroup,
+  { log, head, find }: ArchivedGroup & { readonly find: (index: number) => Promise<LogObjectName> },
   partition: number,
   ends: readonly PartitionEnd[],
 ): Promise<PartitionLog> {
   const end = ends[partition] as PartitionEnd;
   if (end.lastIndex < head.first.index) return { ...end, dependents: [] };
-  const { entries, earlierDependencies } = await log.load(await log.objectWith(end.lastIndex, head.last.index));
+  const { entries, earlierDependencies } = await log.load(await find(end.lastIndex));
   const isWithinEnds = (seen: SeenOffset): boolean => seen.nextOffset <= (ends[seen.partition]?.nextOffset ?? 0);
   if (earlierDependencies.every(isWithinEnds))
     return { ...end, dependents: entries.flatMap(({ batch }) => dependentEntry(batch) ?? []) };

@@ -10,6 +10,9 @@ const INTENT_SCHEMA = z.object({ index: COUNT_SCHEMA, hash: z.string() });
 export type UploadIntent = z.output<typeof INTENT_SCHEMA>;
 
 const NAME_PATTERN = /^\d{16}-[0-9a-f]{16}$/;
+/** So many intents of finished uploads stay that none can vanish between another node's listing and its comparison. */
+const KEPT_INTENTS = 64;
+const MAX_DELETIONS = 256;
 
 /** The intents of one ledger partition. Only `HistoryCheck` reads them. All methods reject with ArchiveError. */
 export class UploadIntents {
@@ -52,6 +55,13 @@ export class UploadIntents {
       if (key >= this.folder + paddedIndex(index)) return;
       yield key;
     }
+  }
+
+  /** Deletes some old intents. The later ones stop every other history that these would have stopped. */
+  async prune(archivedIndex: number): Promise<void> {
+    const keys: string[] = [];
+    for await (const key of this.keysBefore(archivedIndex)) if (keys.push(key) === MAX_DELETIONS + KEPT_INTENTS) break;
+    for (const key of keys.slice(0, -KEPT_INTENTS)) await this.archive.store.delete(key);
   }
 
   /** Returns the error for an intent from another history. */

@@ -90,7 +90,7 @@ const ARCHIVE_METRICS: readonly [name: string, help: string, read: (status: Arch
   [
     'ledger_archive_failing',
     '1 while the archive status of this node shows a failure.',
-    ({ state }) => Number(state !== 'running'),
+    ({ state }) => Number(state.startsWith('failing')),
   ],
   ['ledger_archive_failures_total', 'Failed attempts to archive.', ({ failures }) => failures],
 ];

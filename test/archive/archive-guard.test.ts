@@ -70,9 +70,11 @@ test("a copy writes nothing to the original's archive, but can have its own", as
   cpSync(OLD_ARCHIVE, subfolder('mount'), { recursive: true });
   const files = () => readdirSync(subfolder('mount'), { recursive: true });
   const [before, clusterId] = [files(), newCopyId()];
-  await expect(start('copy', { clusterId })).rejects.toThrow('restored with --copy');
+  expect(await start('copy', { clusterId })).toMatchObject({ isReadOnly: true, isAdmitted: false });
   expect(files()).toEqual(before);
   expect((await start('copy', { clusterId, archive: archiveAt('other') })).isAdmitted).toBe(true);
+  cpSync(OLD_ARCHIVE, subfolder('other'), { recursive: true });
+  await expect(start('copy', { clusterId, archive: archiveAt('other') })).rejects.toThrow('restored with --copy');
 });
 
 test('only a leader that has heard from a majority begins an archive', async () => {

@@ -24,7 +24,7 @@ test('a leader uploads once in each interval, and only an idle stream gets no ne
   await node.pass(INTERVAL_MS, 2);
   expect(IDS.map((id) => node.keys(new RegExp(`/${id}/heads/`)).length)).toEqual([6, 6, 4]);
   expect(node.group.replica.linearizable).toHaveBeenCalledTimes(6);
-  expect(await node.log.heads.find(node.log.heads.copyKey)).toMatchObject({ completeUntil: node.group.end.time + 500 });
+  expect(await node.log.heads.newest()).toMatchObject({ completeUntil: node.group.end.time + 500 });
   const stored = Buffer.concat(put.mock.calls.flatMap(([key, parts]) => (key.includes('identity') ? [] : parts)));
   expect(node.archiver.status()).toEqual({ state: 'running', lagMs: 0, storedBytes: stored.length, failures: 0 });
   expect([node.events.warn.mock.calls, node.events.info.mock.calls]).toEqual([[], []]);
@@ -67,10 +67,11 @@ test.each([false, true])(
     await node.pass(0);
     expect(node.groups.map((group) => node.archivedIndex(group))).toEqual([1, Number(hasRetention), 1]);
     get.mockClear();
+    const list = jest.spyOn(node.store, 'list');
     await node.pass(INTERVAL_MS - 1);
-    expect(get).not.toHaveBeenCalled();
+    expect([get.mock.calls, list.mock.calls]).toEqual([[], []]);
     await node.pass(1);
-    expect(get).toHaveBeenCalledWith(node.log.heads.copyKey);
+    expect(list).toHaveBeenCalledWith(`${node.log.folder}heads/`, '', 1);
     expect([put.mock.calls, node.archiver.status().lagMs]).toEqual([[], 0]);
   },
 );
@@ -97,7 +98,7 @@ test.each(['put', 'get', 'list'] as const)(
     const node = await ArchivingNode.withHistory();
     const requests = jest.spyOn(node.store, method).mockRejectedValue(OUTAGE);
     node.group.append(1);
-    await node.pass(WEEK_MS);
+    await node.pass(100 * INTERVAL_MS);
     const [{ failures }, warnings] = [node.archiver.status(), node.events.warn.mock.calls.length];
     expect([stateOf(node), warnings]).toEqual([`failing: ${OUTAGE.message}`, failures]);
     await node.pass(4_999);
@@ -124,6 +125,7 @@ test('a store that hangs and an archive that nobody begins are reported after th
   node.group.replica.isLeader = true;
   await node.pass(INTERVAL_MS);
   jest.spyOn(node.store, 'get').mockReturnValue(new Promise(() => undefined));
+  node.group.append(1);
   await node.pass(29_999, 2);
   expect(stateOf(node)).toBe('running');
   await node.pass(1);
@@ -181,7 +183,7 @@ test.each([
   node.group.snapshots.newest = undefined;
   node.group.attachments.checkChecksums.mockRejectedValue(new Error('The run is gone.'));
   for (const key of node.keys(pattern)) node.store.objects.delete(key);
-  await node.pass(10 * INTERVAL_MS, 2);
+  await node.pass(20 * INTERVAL_MS, 2);
   expect(stateOf(node)).toContain(advice);
   for (const [key, content] of objects) node.store.objects.set(key, content);
   node.group.attachments.checkChecksums.mockReset();

@@ -125,6 +125,7 @@ export class ArchivingNode {
       events: this.events,
       owner: { clusterName: '', nodeName: 'a', nodeId: 'a', partitions },
       askPeers: async () => ({ matchingPartitions: [], hasUncheckedPeer: false, ...this.peerAnswers }),
+      allStoreIntents: () => true,
       tellPeers: this.tellPeers,
       groups: () => groups as unknown as GroupRuntime[],
       scheduler: { every },

@@ -3,14 +3,14 @@ import { ArchivedLog } from '../../src/archive/archived-log';
 import { expire, planExpiry } from '../../src/archive/snapshot-expiry';
 import { yieldToEventLoop } from '../../src/platform/waiting';
 import { ArchivingNode, INTERVAL_MS, ScriptedGroup } from './archiving-node';
-import { MemoryStore } from './memory-store';
+import { MemoryFolder, MemoryStore } from './memory-store';
 
 /** Each node has its own connection to the store, so that a test can delay one of them. */
-async function twoCopies(partitions = 2): Promise<[ArchivingNode, ArchivingNode]> {
+async function twoCopies(partitions = 2, Store = MemoryStore): Promise<[ArchivingNode, ArchivingNode]> {
   const objects = new Map<string, Buffer>();
   const start = async (): Promise<ArchivingNode> => {
     const groups = Array.from({ length: partitions }, (_, id) => new ScriptedGroup(id));
-    const node = new ArchivingNode(groups, Object.assign(new MemoryStore(), { objects }), undefined, false, partitions);
+    const node = new ArchivingNode(groups, Object.assign(new Store(), { objects }), undefined, false, partitions);
     await node.pass(INTERVAL_MS, 2);
     return node;
   };
@@ -47,15 +47,16 @@ const isIntentListing = (method: string, key: string): boolean => method === 'li
 const isLogUpload = (method: string, key: string): boolean => method === 'put' && key.includes('/log/');
 
 test.each([
-  [2, 1],
-  [2, 0],
-  [1, 0],
+  [2, 1, MemoryStore],
+  [2, 0, MemoryStore],
+  [1, 0, MemoryStore],
+  [2, 1, MemoryFolder],
 ])(
-  'with %i partitions, at most one history is archived wherever the nodes pause (the copy writes to %i)',
-  async (partitions, id) => {
+  'with %i partitions, at most one history is archived wherever the nodes pause (the copy writes to %i of a %p)',
+  async (partitions, id, Store) => {
     const winners = new Set<string>();
     for (let pauses = 0; pauses < 12 * 12; pauses++) {
-      const nodes = await twoCopies(partitions);
+      const nodes = await twoCopies(partitions, Store);
       const oldKeys = nodes[0].keys(/\/log\//);
       nodes[0].group.append(1);
       nodes[1].groups[id]!.append(2, { count: 3 });
@@ -93,6 +94,33 @@ test('a copy that comes too late does not stop the original', async () => {
   }
   expect([await archivedEnds(original), stateOf(original)]).toEqual([[3, 1], 'running']);
   expect(stateOf(copy)).toContain('or a copy of it has written to the archive');
+});
+
+test.each([2, 3, 4])("another history's intent for entry %i is found among matching ones", async (otherIndex) => {
+  const [node] = await twoCopies();
+  for (const index of [2, 3, 4]) {
+    node.group.append(1);
+    await node.log.intents.write({ index, hash: index === otherIndex ? '00' : node.group.end.hash.toString('hex') });
+  }
+  await node.pass(INTERVAL_MS);
+  expect([await archivedEnds(node), stateOf(node)]).toEqual([[1, 1], expect.stringMatching(/intents.*does not match/)]);
+});
+
+test('the intents that stay in a folder stop a copy that sees no newer head, and it leaves none of its own', async () => {
+  const [original, copy] = await twoCopies(2, MemoryFolder);
+  const { copyKey } = copy.log.heads;
+  const oldHead = copy.store.objects.get(copyKey)!;
+  for (let round = 0; round < 70; round++) {
+    original.group.append(1);
+    await original.pass(INTERVAL_MS);
+  }
+  copy.store.objects.set(copyKey, oldHead);
+  const intents = original.keys(/intents/);
+  expect(intents.length).toBeLessThan(70);
+  copy.groups[1]!.append(1);
+  await copy.pass(INTERVAL_MS);
+  expect([await archivedEnds(copy), copy.keys(/intents/)]).toEqual([[71, 1], intents]);
+  expect(stateOf(copy)).toContain("does not match this node's log");
 });
 
 test('a damaged intent is not ignored', async () => {

@@ -189,6 +189,8 @@ test('a check reports each object of another history, although its checksum is r
     if (round < 3) other.group.takeSnapshot();
     await other.pass(INTERVAL_MS, 2);
   }
+  await other.log.heads.newest();
+  await other.log.heads.writeCopy();
   for (const key of node.keys(/log\/|snapshots\/|head$/)) {
     const content = node.store.objects.get(key)!;
     node.store.objects.set(key, other.store.objects.get(key)!);

@@ -13,12 +13,12 @@ export class MemoryStore implements ObjectStore {
     return this.objects.get(key);
   }
 
-  async list(folder: string, after: string): Promise<string[]> {
+  async list(folder: string, after: string, limit = LIST_PAGE_SIZE): Promise<string[]> {
     this.listings += 1;
     const keys = [...this.objects.keys()].filter((key) => key.startsWith(folder) && key > folder + after);
     return keys
       .sort()
-      .slice(0, LIST_PAGE_SIZE)
+      .slice(0, limit)
       .map((key) => key.slice(folder.length));
   }
 
@@ -34,4 +34,11 @@ export class MemoryStore implements ObjectStore {
   }
 
   close(): void {}
+}
+
+/** A store that the archive treats as a folder. */
+export class MemoryFolder extends MemoryStore {
+  scan(folder: string, after: string): Promise<string[]> {
+    return this.list(folder, after, Infinity);
+  }
 }

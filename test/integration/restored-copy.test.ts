@@ -81,15 +81,18 @@ test('a restore lists what the new cluster will contact, without credentials', a
 });
 
 test("a copy with the original's flags leaves its receiver, its database and its archive alone", async () => {
-  expect((await restore('copy', '--copy')).stdout).toMatch(/webhook "shop" .* is paused/);
+  const { stdout } = await restore('copy', '--copy');
+  expect(stdout).toContain(`--archive-url ${archive}`);
+  expect(stdout).toMatch(/webhook "shop" .* is paused/);
   const before = await originalsData();
   await withNode(folder, 'copy', flags, async (client, node) => {
     const run = (...words: string[]) => ledger(['--addr', node.addresses.rpc, '--timeout', '60s', 'webhook', ...words]);
     await pay(client, 'only-a-test');
     await until('both refusals', async () => {
       const { projection = '', archive = '' } = (await client.status())[0]?.status ?? {};
-      return projection.includes('--copy') && archive.includes('--copy');
+      return projection.includes('--copy') && archive === 'off';
     });
+    expect((await client.health()).problems.filter(({ check }) => check === 'archive')).toEqual([]);
     const refused = { reason: 'PAGE_TOKEN_INVALID', message: expect.stringContaining('restore') };
     await expect(client.listAccounts({ pageToken: pageTokens.accounts })).rejects.toMatchObject(refused);
     await expect(client.listTransfers({ pageToken: pageTokens.transfers })).rejects.toMatchObject(refused);

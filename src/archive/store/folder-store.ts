@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { constants, type Dirent } from 'node:fs';
-import { mkdir, open, opendir, readFile, rename, rm, unlink } from 'node:fs/promises';
+import { type FileHandle, mkdir, open, opendir, readFile, rename, rm, stat, unlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { reasonOf } from '../../platform/error-text';
 import { FileSystemError } from '../../platform/files';
@@ -8,8 +8,17 @@ import { dropBytes, NodeFiles, takeBytes } from '../../platform/node-files';
 import { DirectWrites } from '../../platform/tuning/direct-writes';
 import { ArchiveUnavailableError } from '../archive-error';
 import { LIST_PAGE_SIZE, type ObjectStore } from './object-store';
+import { SortedNames } from './sorted-names';
 
 const TEMPORARY_SUFFIX = '.tmp';
+
+/** Gives what root has created to the owner of its folder, because the nodes could not open it otherwise. */
+async function inheritOwner(file: FileHandle, path: string): Promise<void> {
+  if (process.geteuid?.() !== 0) return;
+  const { uid, gid } = await stat(dirname(path));
+  // A network file system may have mapped root to another user.
+  if (uid !== 0 && (await file.stat()).uid === 0) await file.chown(uid, gid);
+}
 
 /**
  * Stores objects as files in a folder that all nodes share. Operations run one at a time, because a network file system
@@ -43,14 +52,20 @@ export class FolderStore implements ObjectStore {
     return this.run(key, 'read', () => this.unlessMissing(readFile(join(this.root, key))));
   }
 
-  list(folder: string, after: string): Promise<readonly string[]> {
-    const isListed = (entry: Dirent): boolean =>
-      entry.isFile() && entry.name > after && !entry.name.endsWith(TEMPORARY_SUFFIX);
-    return this.firstNames(folder, isListed, LIST_PAGE_SIZE);
+  async list(folder: string, after: string, limit = LIST_PAGE_SIZE): Promise<readonly string[]> {
+    const names: string[] = [];
+    for (const name of await this.scan(folder, after)) if (names.push(name) === limit) break;
+    return names;
   }
 
-  folders(folder: string): Promise<readonly string[]> {
-    return this.firstNames(folder, (entry) => entry.isDirectory(), Infinity);
+  scan(folder: string, after: string): Promise<Iterable<string>> {
+    const isListed = (entry: Dirent): boolean =>
+      entry.isFile() && entry.name > after && !entry.name.endsWith(TEMPORARY_SUFFIX);
+    return this.readNames(folder, isListed);
+  }
+
+  async folders(folder: string): Promise<readonly string[]> {
+    return [...(await this.readNames(folder, (entry) => entry.isDirectory()))];
   }
 
   delete(key: string): Promise<void> {
@@ -67,6 +82,7 @@ export class FolderStore implements ObjectStore {
   private async writeDurably(path: string, parts: readonly Buffer[]): Promise<void> {
     const file = await open(path, 'wx', 0o600);
     try {
+      await inheritOwner(file, path);
       const position = await this.writeWholeBlocks(path, parts);
       const remainingParts = dropBytes(parts, position);
       const { bytesWritten } = await file.writev(remainingParts, position);
@@ -101,15 +117,12 @@ export class FolderStore implements ObjectStore {
     return this.directWrites.writeBlocks(takeBytes(parts, blocks.to), 0, write).finally(() => file.close());
   }
 
-  /** Reads the folder in pieces, because sorting a year's names at once would block the node for seconds. */
-  private firstNames(folder: string, isListed: (entry: Dirent) => boolean, limit: number): Promise<readonly string[]> {
+  private readNames(folder: string, isListed: (entry: Dirent) => boolean): Promise<SortedNames> {
     return this.run(folder, 'listed', async () => {
       const entries = await this.unlessMissing(opendir(join(this.root, folder), { bufferSize: LIST_PAGE_SIZE }));
-      const names: string[] = [];
-      for await (const entry of entries ?? []) {
-        if (isListed(entry) && names.push(entry.name) >= 2 * limit) names.sort().splice(limit);
-      }
-      return names.sort().slice(0, limit);
+      const names = new SortedNames();
+      for await (const entry of entries ?? []) if (isListed(entry)) names.add(entry.name);
+      return names;
     });
   }
 
@@ -121,6 +134,11 @@ export class FolderStore implements ObjectStore {
       // Another node may have just created the folder.
       if (error.code !== 'EEXIST') throw error;
     });
+    // A node that runs as root keeps its cluster's folder, whoever owns the mount point.
+    if (process.geteuid?.() === 0 && dirname(folder) !== '.') {
+      const created = await open(path, constants.O_DIRECTORY | constants.O_NOFOLLOW);
+      await inheritOwner(created, path).finally(() => created.close());
+    }
     await this.files.syncDirectory(dirname(path));
   }
 

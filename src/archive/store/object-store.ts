@@ -8,15 +8,17 @@ export interface ObjectStore {
   /** Reads an object. Resolves to undefined if there is no such object. */
   get(key: string): Promise<Buffer | undefined>;
   /**
-   * Lists the names of the objects directly in a folder, in ascending order. Returns at most {@link LIST_PAGE_SIZE}
-   * names.
+   * Lists the names of the objects directly in a folder, in ascending order. Returns at most `limit` names, which is
+   * {@link LIST_PAGE_SIZE} by default.
    * @param folder ends with a slash
    * @param after exclusive lower bound for the returned names
    */
-  list(folder: string, after: string): Promise<readonly string[]>;
+  list(folder: string, after: string, limit?: number): Promise<readonly string[]>;
+  /** Like `list`, without a limit. A store has this method if each of its listings must read the whole folder. */
+  scan?(folder: string, after: string): Promise<Iterable<string>>;
   /** Lists the names of all subfolders. The root folder is the empty string. */
   folders(folder: string): Promise<readonly string[]>;
-  /** Deletes an object, if it exists. Nodes never do this. */
+  /** Deletes an object, if it exists. Nodes never do this in a bucket. */
   delete(key: string): Promise<void>;
   /** Aborts the requests in flight. */
   close(): void;

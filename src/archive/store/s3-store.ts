@@ -118,13 +118,13 @@ export class S3Store implements ObjectStore {
     }
   }
 
-  async list(folder: string, after: string): Promise<readonly string[]> {
+  async list(folder: string, after: string, limit = LIST_PAGE_SIZE): Promise<readonly string[]> {
     const names: string[] = [];
-    for await (const page of this.pages(folder, after)) {
+    for await (const page of this.pages(folder, after, limit)) {
       names.push(...page.objects);
-      if (names.length >= LIST_PAGE_SIZE) break;
+      if (names.length >= limit) break;
     }
-    return names.slice(0, LIST_PAGE_SIZE);
+    return names.slice(0, limit);
   }
 
   async folders(folder: string): Promise<readonly string[]> {
@@ -144,9 +144,13 @@ export class S3Store implements ObjectStore {
     this.client.destroy();
   }
 
-  private async *pages(folder: string, after: string): AsyncGenerator<Record<'objects' | 'folders', string[]>> {
+  private async *pages(
+    folder: string,
+    after: string,
+    MaxKeys = LIST_PAGE_SIZE,
+  ): AsyncGenerator<Record<'objects' | 'folders', string[]>> {
     const { Bucket, Key: Prefix } = this.objectLocation(folder);
-    const query = { Bucket, Prefix, Delimiter: '/', StartAfter: after === '' ? undefined : Prefix + after };
+    const query = { Bucket, Prefix, MaxKeys, Delimiter: '/', StartAfter: after === '' ? undefined : Prefix + after };
     let ContinuationToken: string | undefined;
     do {
       const command = new ListObjectsV2Command({ ...query, ContinuationToken });
@@ -155,6 +159,8 @@ export class S3Store implements ObjectStore {
         // The SDK reads a proxy's page or an empty body as a listing without objects.
         if ((answer.IsTruncated ?? answer.Name ?? answer.Contents ?? answer.CommonPrefixes) === undefined)
           throw new Error('the answer is not a listing');
+        if (answer.Contents?.some(({ Key = '' }) => Key !== Prefix && Key < (query.StartAfter ?? '')))
+          throw new Error('the server ignores StartAfter, which the archive needs. Use another kind of bucket');
         return answer;
       });
       yield {

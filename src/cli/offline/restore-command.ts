@@ -28,10 +28,15 @@ async function restoreArchive(options: RestoreOptions): Promise<void> {
   const { dataDir } = options;
   const printer = new Printer(options);
   const { restored, lines, ...origin } = await restoreFromArchive(options, printer).finally(() => printer.end());
-  const advice = 'give every node the same --archive-url as before, because older history is read from there';
+  const advice = options.copy
+    ? 'give every node the same --archive-url as before, from which a copy only reads its older history, and an empty database'
+    : 'give every node the same --archive-url as before, because older history is read from there';
+  const keyFlag =
+    options.archiveKeyFile === undefined ? '' : ` --archive-key-file ${shellWord(options.archiveKeyFile)}`;
+  const flags = options.copy ? ` --archive-url ${shellWord(options.from)}${keyFlag}` : '';
   printer.print(
     { type: 'summary', dataDir, ...origin, ...restored },
-    [...lines, ...contactLines(restored), ...newClusterLines(restored, dataDir), advice].join('\n'),
+    [...lines, ...contactLines(restored), ...newClusterLines(restored, dataDir, flags), advice].join('\n'),
   );
 }
 
@@ -73,16 +78,20 @@ function contactLines({ clusterId, webhooks }: RestoreResult): string[] {
   ];
 }
 
-export function newClusterLines(restored: RestoreResult, dataDir: string): string[] {
+export function newClusterLines(restored: RestoreResult, dataDir: string, flags = ''): string[] {
   const { nodeName, clusterId, verified, wrongSeals = [] } = restored;
   return [
     `new cluster ${clusterId}, of which "${nodeName}" is the only voter`,
     `entries ${verified.firstIndex} to ${verified.lastIndex}, next offset ${verified.replayed.nextOffset}, state ${verified.replayed.stateHash}`,
     ...missingGroupLines(verified.elsewhere ?? []),
     ...wrongSeals.map((what) => `WRONG SEAL: ${what} It was kept; see "A wrong seal" in docs/offline.md.`),
-    `start it with: ledger-node --node-name ${nodeName} --data-dir ${dataDir}`,
+    `start it with: ledger-node --node-name ${nodeName} --data-dir ${shellWord(dataDir)}${flags}`,
     'then add others with --start-join-addrs, each on an empty directory',
   ];
+}
+
+function shellWord(text: string): string {
+  return /^[\w./:-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
 }
 
 /** Lists the groups that are missing from the backup. In a larger cluster, each node holds only some of the groups. */
