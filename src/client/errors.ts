@@ -1,5 +1,6 @@
 /** The client's errors, and the rules that decide whether a retry can help. */
 import { status, type ServiceError } from '@grpc/grpc-js';
+import { endingOfReason } from '../errors/endings';
 import { type ErrorInfo, type RpcStatus, statusOf } from '../proto/rpc-status';
 import { type ErrorReason } from './names';
 import { type TransferOutcome } from './types';
@@ -176,16 +177,9 @@ export function shouldReportDiskFull(error: LedgerError, remainingMs: number, ti
   return error.reason === 'DISK_FULL' && remainingMs - (error.retryAfterMs ?? 0) < timeoutMs / 4;
 }
 
-/** A write that fails with one of these codes may still have been applied. */
-const AMBIGUOUS_CODES: ReadonlySet<ErrorCode> = new Set([
-  ...(['CANCELLED', 'UNKNOWN', 'DEADLINE_EXCEEDED', 'ABORTED', 'INTERNAL', 'DATA_LOSS'] as const),
-]);
-
 /** Returns true if a write may have been applied despite this error. */
-export function mayHaveBeenApplied(error: LedgerError): boolean {
-  const { outcomeUnknown, reason, code } = error;
-  if (outcomeUnknown || AMBIGUOUS_CODES.has(code)) return true;
-  return reason === ClientReason.CONNECTION_LOST || reason === 'TRANSFER_UNDER_WAY';
+export function mayHaveBeenApplied({ reason, code }: LedgerError): boolean {
+  return endingOfReason(reason, code) === 'unknown';
 }
 
 /**

@@ -423,14 +423,24 @@ export class LedgerCalls {
   }
 
   private batchedWrite<Response>(
-    { signal, timeoutMs, attemptTimeoutMs, isUnderWay }: CallLimits,
+    { signal, timeoutMs, attemptTimeoutMs, isUnderWay, attempts }: CallLimits,
     method: Method<Response>,
     request: Buffer,
     partition: number | undefined,
     lane: Lane,
   ): Promise<Response> {
     return this.caller.batched(
-      { target: 'leader', partition, lane, kind: 'idempotent', timeoutMs, attemptTimeoutMs, isUnderWay, signal },
+      {
+        target: 'leader',
+        partition,
+        lane,
+        kind: 'idempotent',
+        timeoutMs,
+        attemptTimeoutMs,
+        isUnderWay,
+        attempts,
+        signal,
+      },
       method,
       request,
     );

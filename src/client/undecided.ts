@@ -2,6 +2,8 @@
  * A server that waits too long for another partition answers with a temporary result, long before the client's own
  * timeout. The client then repeats the write, as it does when a ledger with one partition has no leader.
  */
+import { isInconclusive } from '../errors/endings';
+
 export const IN_PROGRESS_RESULT = 'transfer_under_way';
 export const UNAVAILABLE_RESULT = 'partition_unavailable';
 
@@ -23,7 +25,8 @@ export function outcomeAfterRetry<Outcome extends { readonly result: string }>(
   earlier: Outcome,
   next: Outcome,
 ): Outcome {
-  return earlier.result === 'ok' || next.result === UNAVAILABLE_RESULT ? earlier : next;
+  if (earlier.result === UNAVAILABLE_RESULT) return next;
+  return earlier.result === 'ok' || isInconclusive(next.result) ? earlier : next;
 }
 
 /**

@@ -120,6 +120,16 @@ describe('a write that waits for a partition', () => {
     expect([...keys]).toEqual([expect.any(String)]);
   });
 
+  test('does not forget an unanswered attempt when a later one gets a response', async () => {
+    let tries = 0;
+    const outcome = caller.untilDecided({ timeoutMs: 100_000 }, (limits) =>
+      caller.call({ ...limits, target: 'leader', kind: 'idempotent' }, async (_, timeoutMs) =>
+        ++tries === 1 ? unanswered(timeoutMs) : { result: 'partition_unavailable' },
+      ),
+    );
+    await expect(outcome).rejects.toMatchObject({ outcomeUnknown: true });
+  });
+
   test('never reports that nothing was done once it has started', async () => {
     const responses = ['transfer_under_way', 'partition_unavailable'];
     expect(await writeWith(150_000, responses)).toEqual({ result: 'transfer_under_way' });

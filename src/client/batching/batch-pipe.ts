@@ -8,6 +8,7 @@ import { status } from '@grpc/grpc-js';
 import { type BatchResponse, type BatchFailure } from './batch-codec';
 import { BatchStream } from './batch-stream';
 import { WritePace } from './write-pace';
+import { Attempts } from '../attempts';
 import { type Directory } from '../transport/directory';
 import { type Timers } from '../environment';
 import {
@@ -17,10 +18,8 @@ import {
   isAuthError,
   shouldReportDiskFull,
   LedgerError,
-  mayHaveBeenApplied,
   timeoutError,
   retryStrategyOf,
-  unknownOutcome,
 } from '../errors';
 import { exponentialDelay } from '../../platform/exponential-delay';
 
@@ -51,10 +50,10 @@ export interface Batch {
   /** Deadline on the clock of `BatchPipeOptions.now`. */
   readonly deadline: number;
   readonly timeoutMs: number;
-  settle(response: BatchResponse): void;
+  settle(response: BatchResponse, attempts: Attempts): void;
   fail(error: LedgerError): void;
   /** If present, it is called instead of `fail` when a single item may have caused the refusal of the whole batch. */
-  divide?(mayHaveBeenApplied: boolean): void;
+  divide?(attempts: Attempts): void;
 }
 
 export interface BatchPipeOptions {
@@ -78,8 +77,7 @@ interface InFlightBatch {
   /** The stream that the batch was last sent on, or undefined while the batch is waiting to be sent. */
   stream: BatchStream | undefined;
   sentAt: number;
-  /** True if an earlier attempt may have succeeded even though no response arrived. */
-  unknown: boolean;
+  readonly attempts: Attempts;
   lastError: LedgerError | undefined;
   hasTriedNewToken?: boolean;
 }
@@ -113,7 +111,13 @@ export class BatchPipe {
 
   send(batch: Batch): void {
     if (this.capacity <= 0) throw new Error('Too many batches are in flight. Check for free capacity before sending.');
-    const entry: InFlightBatch = { batch, stream: undefined, sentAt: 0, unknown: false, lastError: undefined };
+    const entry: InFlightBatch = {
+      batch,
+      stream: undefined,
+      sentAt: 0,
+      attempts: new Attempts(),
+      lastError: undefined,
+    };
     this.inFlight.set(batch.sequence, entry);
     this.stopSweeping ??= this.options.timers.every(SWEEP_INTERVAL_MS, () => this.sweep());
     if (this.isRecovering && (this.stream === undefined || this.isBackingOff)) return;
@@ -148,15 +152,15 @@ export class BatchPipe {
     this.stream = undefined;
     for (const entry of [...this.inFlight.values()]) {
       entry.stream?.cancel();
-      entry.unknown ||= entry.stream?.hasSent === true;
+      entry.attempts.isInDoubt ||= entry.stream?.hasSent === true;
       this.giveUp(entry, closedError());
     }
   }
 
   /** Whether sending a batch would probably make its outcome unknown, because NO_LEADER would arrive too late. */
-  private shouldAwaitLeader({ batch, lastError, unknown }: InFlightBatch): boolean {
+  private shouldAwaitLeader({ batch, lastError, attempts }: InFlightBatch): boolean {
     const { directory, now } = this.options;
-    if (unknown || batch.deadline - now() >= NO_LEADER_REFUSAL_MS || !directory.isLeaderless) return false;
+    if (attempts.isInDoubt || batch.deadline - now() >= NO_LEADER_REFUSAL_MS || !directory.isLeaderless) return false;
     // With several partitions, the batch may need only those that have leaders.
     return directory.placement.partitions === 1 || lastError?.reason === 'NO_LEADER';
   }
@@ -192,7 +196,7 @@ export class BatchPipe {
       const error = toLedgerError(response.error, entry.stream?.connection.address);
       if (entry.batch.divide && CONTENT_ERROR_CODES.has(error.code)) {
         this.remove(entry);
-        entry.batch.divide(entry.unknown);
+        entry.batch.divide(entry.attempts);
       } else this.handleBatchError(entry, error);
       return;
     }
@@ -201,13 +205,13 @@ export class BatchPipe {
     this.pace.record(now - entry.sentAt, now);
     if (entry.stream) this.options.directory.answered(entry.stream.connection);
     this.remove(entry);
-    entry.batch.settle(response);
+    entry.batch.settle(response, entry.attempts);
   }
 
   /** Handles an error that applies to the whole batch: schedules a retry, or fails the batch if a retry cannot help. */
   private handleBatchError(entry: InFlightBatch, error: LedgerError): void {
     entry.lastError = error;
-    entry.unknown ||= mayHaveBeenApplied(error);
+    entry.attempts.noteFailure(error);
     const canRetry = this.prepareRetry(entry, error);
     const { deadline, timeoutMs } = entry.batch;
     if (!canRetry || shouldReportDiskFull(error, deadline - this.options.now(), timeoutMs)) this.giveUp(entry, error);
@@ -221,7 +225,7 @@ export class BatchPipe {
     const isRefused = isAuthError(error);
     if (!isRefused) this.options.directory.failed(stream.connection);
     for (const entry of affectedBatches) {
-      entry.unknown ||= stream.hasSent && !isRefused && error.reason !== ClientReason.NOT_CONNECTED;
+      entry.attempts.isInDoubt ||= stream.hasSent && !isRefused && error.reason !== ClientReason.NOT_CONNECTED;
       entry.lastError = error;
       if (!this.prepareRetry(entry, error)) this.giveUp(entry, error);
     }
@@ -264,9 +268,10 @@ export class BatchPipe {
     this.isRecovering = this.isBackingOff = false;
     this.followLeader();
     for (const entry of [...this.inFlight.values()]) {
-      const { batch, lastError, stream, unknown } = entry;
+      const { batch, lastError, stream, attempts } = entry;
       if (stream !== undefined || !this.inFlight.has(batch.sequence)) continue;
-      if (lastError?.reason === 'OVERLOADED' && !unknown && this.isTooLate(batch)) this.giveUp(entry, lastError);
+      if (lastError?.reason === 'OVERLOADED' && !attempts.isInDoubt && this.isTooLate(batch))
+        this.giveUp(entry, lastError);
       else this.transmit(entry);
     }
   }
@@ -276,8 +281,8 @@ export class BatchPipe {
     let oldest: InFlightBatch | undefined;
     for (const entry of [...this.inFlight.values()]) {
       if (entry.batch.deadline <= now) {
-        entry.unknown ||= entry.stream?.hasSent === true;
-        this.giveUp(entry, timeoutError(entry.batch.timeoutMs, entry.unknown, entry.lastError));
+        entry.attempts.isInDoubt ||= entry.stream?.hasSent === true;
+        this.giveUp(entry, timeoutError(entry.batch.timeoutMs, entry.attempts.isInDoubt, entry.lastError));
       } else if (entry.stream && (oldest === undefined || entry.sentAt < oldest.sentAt)) oldest = entry;
     }
     if (oldest && now - Math.max(oldest.sentAt, this.leaderCheckedAt) > STALL_TIMEOUT_MS) {
@@ -304,13 +309,9 @@ export class BatchPipe {
     );
   }
 
-  /**
-   * Fails the batch. If an earlier attempt may have succeeded, the outcome is reported as unknown, whatever the last
-   * error was.
-   */
   private giveUp(entry: InFlightBatch, error: LedgerError): void {
     this.remove(entry);
-    entry.batch.fail(entry.unknown ? unknownOutcome(error) : error);
+    entry.batch.fail(entry.attempts.conclude(error));
   }
 
   private remove(entry: InFlightBatch): void {

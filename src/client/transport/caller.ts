@@ -1,5 +1,6 @@
 /** Makes unary calls: chooses a server and retries until the call times out. */
 import { randomUUID } from 'node:crypto';
+import { Attempts } from '../attempts';
 import { CallBatcher, MAX_BATCH_CALLS, type Method } from '../batching/call-batcher';
 import { CallWindow } from '../batching/call-window';
 import { COMMON_LANE, type Lane, laneOf } from '../batching/write-lane';
@@ -14,13 +15,12 @@ import {
   closedError,
   shouldReportDiskFull,
   LedgerError,
-  mayHaveBeenApplied,
   overloadedError,
   timeoutError,
   retryStrategyOf,
-  unknownOutcome,
 } from '../errors';
 import { isUndecided, isUndecidedResponse, outcomeAfterRetry, UNAVAILABLE_RESULT } from '../undecided';
+import { endingOfResult } from '../../errors/endings';
 import { exponentialDelay } from '../../platform/exponential-delay';
 import { likelyPartition, type PartitionHints } from '../../ledger/commands/id-placement';
 
@@ -66,6 +66,8 @@ export interface CallLimits {
   readonly attemptTimeoutMs?: number | undefined;
   /** Set for the repetition of a write that is under way. Behind a long queue, its outcome would stay unknown. */
   readonly isUnderWay?: boolean | undefined;
+  /** Set if the call is one of several that repeat the same write. */
+  readonly attempts?: Attempts | undefined;
 }
 
 export interface CallPlan extends CallLimits {
@@ -233,12 +235,13 @@ export class Caller {
    * out. The caller gets that result only when there is no time for another full attempt.
    */
   untilDecided<Outcome extends WriteOutcome>(
-    limits: CallLimits,
+    { timeoutMs, signal }: CallLimits,
     write: (limits: CallLimits) => Promise<Outcome>,
   ): Promise<Outcome> {
-    const deadline = this.options.now() + limits.timeoutMs;
+    const deadline = this.options.now() + timeoutMs;
+    const limits = { timeoutMs, signal, attempts: new Attempts() };
     return write(limits).then((outcome) => {
-      if (!isUndecided(outcome.result)) return outcome;
+      if (outcome.result === 'ok') return outcome;
       const repeated = this.repeatUndecided(deadline, limits, async (next) => [await write(next)], [outcome]);
       return repeated.then(([last = outcome]) => last);
     });
@@ -249,20 +252,23 @@ export class Caller {
     { timeoutMs, signal }: CallLimits,
     write: (plan: CallPlan) => Promise<Outcome[]>,
   ): Promise<Outcome[]> {
-    const [deadline, key] = [this.options.now() + timeoutMs, randomUUID()];
-    const attempt = (limits: CallLimits): Promise<Outcome[]> =>
-      write({ ...limits, target: 'leader', kind: 'idempotent', key });
-    return this.repeatUndecided(deadline, { timeoutMs, signal }, attempt, await attempt({ timeoutMs, signal }));
+    const deadline = this.options.now() + timeoutMs;
+    const key = randomUUID();
+    const limits = { timeoutMs, signal, attempts: new Attempts() };
+    const attempt = (next: CallLimits): Promise<Outcome[]> =>
+      write({ ...next, target: 'leader', kind: 'idempotent', key });
+    return this.repeatUndecided(deadline, limits, attempt, await attempt(limits));
   }
 
   private async repeatUndecided<Outcome extends WriteOutcome>(
     deadline: number,
-    { signal }: CallLimits,
+    { signal, attempts }: CallLimits & { readonly attempts: Attempts },
     write: (limits: CallLimits) => Promise<Outcome[]>,
     first: Outcome[],
   ): Promise<Outcome[]> {
     const { attemptTimeoutMs, now, timers } = this.options;
     let outcomes = first;
+    let last = first;
     while (
       outcomes.some(({ result }) => isUndecided(result)) &&
       deadline - now() >= MIN_BACKOFF_MS + attemptTimeoutMs
@@ -270,17 +276,23 @@ export class Caller {
       const hasStarted = outcomes.some(({ result }) => result !== UNAVAILABLE_RESULT);
       try {
         await unlessAborted(sleep(timers, MIN_BACKOFF_MS), signal);
-        const next = await write({
+        last = await write({
           timeoutMs: deadline - now(),
           signal,
           attemptTimeoutMs: 2 * attemptTimeoutMs,
-          isUnderWay: hasStarted,
+          isUnderWay: hasStarted || attempts.isInDoubt,
+          attempts,
         });
-        outcomes = outcomes.map((earlier, i) => outcomeAfterRetry(earlier, next[i] ?? earlier));
+        outcomes = outcomes.map((earlier, i) => outcomeAfterRetry(earlier, last[i] ?? earlier));
       } catch (error) {
         // Once the write has started, a later attempt must not report that nothing was done.
-        throw hasStarted && error instanceof LedgerError ? unknownOutcome(error) : error;
+        attempts.isInDoubt ||= hasStarted;
+        throw error instanceof LedgerError ? attempts.conclude(error) : error;
       }
+    }
+    for (const [i, { result }] of outcomes.entries()) {
+      const error = endingOfResult(result) === 'not done' && attempts.conclude(last[i]?.result ?? result);
+      if (error) throw error;
     }
     return outcomes;
   }
@@ -358,12 +370,11 @@ export class Caller {
    * @param first the first attempt, if it has been made already
    */
   private async callUntil<T>(deadline: number, plan: CallPlan, attempt: Attempt<T>, first?: FailedAttempt): Promise<T> {
-    // If any attempt at a write may have succeeded, the outcome is unknown, whatever error a later attempt gets.
-    const outcome = { isUnknown: false };
+    const { attempts = new Attempts() } = plan;
     try {
-      return await this.retryLoop(deadline, plan, attempt, outcome, first);
+      return await this.retryLoop(deadline, plan, attempt, attempts, first);
     } catch (error) {
-      throw outcome.isUnknown && error instanceof LedgerError ? unknownOutcome(error) : error;
+      throw error instanceof LedgerError ? attempts.conclude(error) : error;
     }
   }
 
@@ -371,7 +382,7 @@ export class Caller {
     deadline: number,
     plan: CallPlan,
     attempt: Attempt<T>,
-    outcome: { isUnknown: boolean },
+    attempts: Attempts,
     first: FailedAttempt | undefined,
   ): Promise<T> {
     const { directory, now } = this.options;
@@ -392,8 +403,8 @@ export class Caller {
       if (failedAttempt === undefined) {
         const remainingMs = deadline - now();
         this.throwIfEnded(plan);
-        if (remainingMs < minAttemptMs(plan, tries > 0 && !outcome.isUnknown))
-          throw timeoutError(timeoutMs, outcome.isUnknown, errorToReport);
+        if (remainingMs < minAttemptMs(plan, tries > 0 && !attempts.isInDoubt))
+          throw timeoutError(timeoutMs, attempts.isInDoubt, errorToReport);
         const server = this.serverFor(plan, tries, excludedAddresses, refusedBy);
         const attemptMs = this.attemptMs(plan, remainingMs, timeouts.get(server.address));
         try {
@@ -408,12 +419,12 @@ export class Caller {
       if (!(lastError instanceof LedgerError)) throw lastError;
       // Keep an earlier server error if this attempt merely timed out, because that error is more informative.
       if (errorToReport === undefined || lastError.reason !== ClientReason.DEADLINE) errorToReport = lastError;
-      outcome.isUnknown ||= plan.kind !== 'read' && mayHaveBeenApplied(lastError);
+      if (plan.kind !== 'read') attempts.noteFailure(lastError);
       if (!hasTriedNewToken && connection.hasNewTokenAfter?.(lastError)) {
         hasTriedNewToken = true;
         continue;
       }
-      if (retryStrategyOf(lastError) === 'none' || (plan.kind === 'once' && outcome.isUnknown)) throw lastError;
+      if (retryStrategyOf(lastError) === 'none' || (plan.kind === 'once' && attempts.isInDoubt)) throw lastError;
       if (shouldReportDiskFull(lastError, deadline - now(), timeoutMs)) throw lastError;
       const isTooFarBehind = Number(lastError.details.catch_up_ms) > FORECAST_MARGIN * (deadline - now());
       if (isTooFarBehind) catchingUp.delete(connection.address);
@@ -432,7 +443,7 @@ export class Caller {
       if (refusedBy) overload = lastError;
       if (plan.kind !== 'read' && OVERLOAD_REASONS.has(lastError.reason)) this.writeWindow.adapt(true);
       await unlessAborted(this.prepareRetry(connection, lastError, tries, deadline), signal);
-      if (overload && !outcome.isUnknown && this.isTooLate(plan, deadline)) throw overload;
+      if (overload && !attempts.isInDoubt && this.isTooLate(plan, deadline)) throw overload;
     }
   }
 

@@ -222,9 +222,9 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
       'The client says that nothing happened when its last try was refused, although an earlier one had no answer.',
     edits: [
       {
-        file: 'src/client/batching/batch-pipe.ts',
-        original: `entry.unknown ||= mayHaveBeenApplied(error);`,
-        replacement: `entry.unknown = mayHaveBeenApplied(error);`,
+        file: 'src/client/attempts.ts',
+        original: `this.isInDoubt ||= mayHaveBeenApplied(error);`,
+        replacement: `this.isInDoubt = mayHaveBeenApplied(error);`,
       },
     ],
   },

@@ -1,0 +1,26 @@
+/** What each error reason and ledger result says about a write. */
+
+export type Ending = 'done' | 'not done' | 'unknown';
+
+/** An attempt that fails with one of these gRPC codes may have been applied, even if its reason is new to the client. */
+const AMBIGUOUS_CODES = new Set(['CANCELLED', 'UNKNOWN', 'DEADLINE_EXCEEDED', 'ABORTED', 'INTERNAL', 'DATA_LOSS']);
+const AMBIGUOUS_REASONS = new Set(['OUTCOME_UNKNOWN', 'CONNECTION_LOST', 'TRANSFER_UNDER_WAY']);
+const INCONCLUSIVE_RESULTS = new Set(['partition_unavailable', 'memory_full', 'id_expired']);
+
+/** Returns what an error says about the attempt that got it. */
+export function endingOfReason(reason: string, code: string | undefined): Ending {
+  // The period is closed, and only its seal is missing.
+  if (reason === 'SEAL_IN_PROGRESS') return 'done';
+  return AMBIGUOUS_REASONS.has(reason) || AMBIGUOUS_CODES.has(code ?? '') ? 'unknown' : 'not done';
+}
+
+/** Returns what a result says about the attempt that got it. */
+export function endingOfResult(result: string): Ending {
+  if (result === 'ok') return 'done';
+  return result === 'transfer_under_way' ? 'unknown' : 'not done';
+}
+
+/** Whether a refusal is given without finding out if the id was used, so that it says nothing about earlier attempts. */
+export function isInconclusive(result: string): boolean {
+  return INCONCLUSIVE_RESULTS.has(result);
+}
