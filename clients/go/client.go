@@ -37,6 +37,7 @@ type Client struct {
 	nodes                 *directory
 	seen                  seenPositions
 	readSlots, writeSlots *window
+	writes                acceptedWrites
 }
 
 // Connect returns a client once a node has answered. The context applies only to connecting.
@@ -71,8 +72,10 @@ func Connect(ctx context.Context, config Config) (*Client, error) {
 	return c, nil
 }
 
-// Close ends all calls and streams. Writes that are still in flight fail with [ReasonOutcomeUnknown].
+// Close refuses new writes, finishes earlier ones within their deadlines, and then ends all reads and streams. To end a
+// write sooner, cancel its context.
 func (c *Client) Close() {
+	c.writes.finish()
 	c.nodes.close()
 }
 

@@ -70,7 +70,7 @@ func TestChangesThatWaitForAPartitionAreRepeated(t *testing.T) {
 			&ledgerv1.OpenAccountsResponse{Results: []*ledgerv1.OpenAccountResult{{Result: items[0]}, {Result: items[1]}}},
 		} {
 			var got Reason
-			if err := undecided(plan{}, response); err != nil && err.isTemporary() {
+			if err := new(attempts).failureOf(itemResults(plan{}, response)); err != nil && err.isTemporary() {
 				got = err.Reason
 			}
 			if got != want {

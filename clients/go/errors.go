@@ -78,7 +78,15 @@ func (e *Error) GRPCStatus() *status.Status {
 	if e.status != nil {
 		return e.status
 	}
-	return status.New(e.Code, e.Error())
+	plain := status.New(e.Code, e.Error())
+	if e.Reason == ReasonOutcomeUnknown {
+		// A service that returns this error to its own caller must pass on the doubt and the id.
+		info := &errdetails.ErrorInfo{Reason: string(e.Reason), Metadata: map[string]string{"id": e.ID}}
+		if detailed, err := plain.WithDetails(info); err == nil {
+			return detailed
+		}
+	}
+	return plain
 }
 
 func (e *Error) mayHaveBeenApplied() bool {

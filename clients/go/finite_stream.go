@@ -10,6 +10,12 @@ import (
 // receiveAll passes the responses of a server stream to handle until the stream ends. It tries another node only before
 // the first response. Such a call can take minutes, so Config.Timeout limits only the search for a node.
 func receiveAll[T any](ctx context.Context, c *Client, kind callKind, open func(context.Context, *link) (grpc.ServerStreamingClient[T], error), handle func(*T) error) error {
+	if kind != read {
+		if !c.writes.accept() {
+			return closedError()
+		}
+		defer c.writes.end()
+	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	if kind == idempotent {

@@ -37,14 +37,6 @@ type plan struct {
 	id string
 }
 
-// attempts is what a call or a stream remembers of its failures.
-type attempts struct {
-	failures, timeouts int
-	hasRenewedToken    bool
-	mayHaveBeenApplied bool
-	avoid              []*link
-}
-
 // call is like invoke, but allocates the response.
 func call[T any, Response interface {
 	*T
@@ -60,6 +52,12 @@ func call[T any, Response interface {
 // invoke makes attempts until one succeeds, the error is permanent or the time is up.
 func (c *Client) invoke(ctx context.Context, p plan, request, response proto.Message) error {
 	var state attempts
+	if p.kind != read {
+		if !c.writes.accept() {
+			return state.finalError(closedError(), p.id)
+		}
+		defer c.writes.end()
+	}
 	last := c.retry(ctx, p, &state, request, response)
 	if last == nil {
 		if positioned, ok := response.(interface{ GetPosition() *ledgerv1.ReadPosition }); ok {
@@ -68,21 +66,6 @@ func (c *Client) invoke(ctx context.Context, p plan, request, response proto.Mes
 		return nil
 	}
 	return state.finalError(last, p.id)
-}
-
-// finalError returns what the caller gets after the last attempt has failed.
-func (state *attempts) finalError(last *Error, id string) *Error {
-	err := *last // Several calls may share the original.
-	if state.mayHaveBeenApplied {
-		// The last reason is not wrapped, because a caller who finds it would conclude that nothing was done.
-		err.Code, err.Reason, err.status = codes.Unavailable, ReasonOutcomeUnknown, nil
-		err.Message = "It is not known whether this was done. The last error, which applies only to its own attempt, was " + last.Error()
-		if id != "" {
-			err.Message += " Send it again with the id " + id + ": it is not done twice."
-		}
-	}
-	err.ID = id
-	return &err
 }
 
 func (c *Client) retry(ctx context.Context, p plan, state *attempts, request, response proto.Message) *Error {
@@ -128,7 +111,7 @@ func (c *Client) retry(ctx context.Context, p plan, state *attempts, request, re
 		}
 		l.expectAnswer(timeout)
 		if err = attempt(ctx, l, p, end, encoded, request, response); err == nil {
-			if err = undecided(p, response); err == nil {
+			if err = state.failureOf(itemResults(p, response)); err == nil {
 				if took := time.Since(start); p.kind != read && p.batched {
 					slots.record(took, took > c.config.AttemptTimeout/3)
 				}
@@ -141,8 +124,8 @@ func (c *Client) retry(ctx context.Context, p plan, state *attempts, request, re
 		if p.kind != read && (err.Reason == ReasonOverloaded || err.Reason == ReasonDeadline) {
 			slots.record(0, true)
 		}
-		if p.kind != read && err.mayHaveBeenApplied() {
-			state.mayHaveBeenApplied = true
+		if p.kind != read {
+			state.noteFailure(err)
 		}
 		if p.kind == once && state.mayHaveBeenApplied {
 			return err
@@ -231,46 +214,4 @@ func attempt(ctx context.Context, l *link, p plan, end time.Time, encoded []byte
 		return contextError(ctx.Err())
 	}
 	return fromGRPC(err)
-}
-
-// undecided turns the temporary result of a write that is waiting for another partition into a temporary error.
-func undecided(p plan, response proto.Message) *Error {
-	items := itemResults(p, response)
-	has := func(result Result) func(*ledgerv1.ItemResult) bool {
-		return func(item *ledgerv1.ItemResult) bool { return Result(item.GetResult()) == result }
-	}
-	if slices.ContainsFunc(items, has("")) {
-		return malformedAnswer("The server's answer has no result.")
-	}
-	if i := slices.IndexFunc(items, has(ResultTransferUnderWay)); i >= 0 {
-		return newError(codes.Unavailable, ReasonOutcomeUnknown, "%s", items[i].Message)
-	}
-	i := slices.IndexFunc(items, has(ResultPartitionUnavailable))
-	if i < 0 {
-		return nil
-	}
-	if slices.ContainsFunc(items, has("ok")) {
-		return newError(codes.Unavailable, ReasonOutcomeUnknown, "%s", items[i].Message)
-	}
-	return newError(codes.Unavailable, ReasonNoAnswer, "%s", items[i].Message)
-}
-
-// itemResults returns the results that decide whether a write is repeated.
-func itemResults(p plan, response proto.Message) []*ledgerv1.ItemResult {
-	switch r := response.(type) {
-	case *ledgerv1.CreateLedgersResponse:
-		return r.Results
-	case *ledgerv1.UpdateAccountsResponse:
-		return r.Results
-	case *ledgerv1.OpenAccountsResponse:
-		items := make([]*ledgerv1.ItemResult, len(r.Results))
-		for i, opened := range r.Results {
-			items[i] = opened.GetResult()
-		}
-		return items
-	}
-	if p.id == "" {
-		return nil
-	}
-	return []*ledgerv1.ItemResult{paymentResult(response)}
 }

@@ -54,6 +54,37 @@ func connectThroughGate(t *testing.T) (*ledger.Client, *sync.Mutex) {
 	return client, gate
 }
 
+// A watchedContext reports that a call has begun.
+type watchedContext struct {
+	context.Context
+	onUse func()
+}
+
+func (c watchedContext) Deadline() (time.Time, bool) {
+	c.onUse()
+	return c.Context.Deadline()
+}
+
+func TestCloseFinishesEarlierWrites(t *testing.T) {
+	client, _ := connectThroughGate(t)
+	payment := &ledger.Transfer{DebitAccount: "a", CreditAccount: "b", Amount: "1", Ledger: "USD"}
+	var begun, ended sync.WaitGroup
+	for range 300 {
+		begun.Add(1)
+		ended.Go(func() {
+			if _, err := client.Transfer(watchedContext{t.Context(), sync.OnceFunc(begun.Done)}, payment); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	begun.Wait()
+	client.Close()
+	ended.Wait()
+	if _, err := client.Transfer(t.Context(), payment); !errors.Is(err, ledger.ReasonClientClosed) {
+		t.Error(err)
+	}
+}
+
 func TestWithANode(t *testing.T) {
 	client, gate := connectThroughGate(t)
 

@@ -2,6 +2,7 @@
 import { status, type ServiceError } from '@grpc/grpc-js';
 import { endingOfReason } from '../errors/endings';
 import { type ErrorInfo, type RpcStatus, statusOf } from '../proto/rpc-status';
+import { fieldsInStack, keepInStack } from './stack-fields';
 import { type ErrorReason } from './names';
 import { type TransferOutcome } from './types';
 
@@ -38,6 +39,13 @@ export class LedgerError extends Error {
   readonly ids: readonly string[] | undefined;
   /** For `transfers()`: the outcome or error of each transfer, in order. */
   readonly outcomes: readonly (TransferOutcome | LedgerError)[] | undefined;
+  /**
+   * True if the write, or part of it, may have been applied. False if it was not applied and never will be.
+   *
+   * @example
+   * if (error instanceof LedgerError && error.outcomeUnknown) await client.transfer({ ...payment, id: error.id });
+   */
+  readonly outcomeUnknown: boolean;
 
   constructor(
     /** Canonical gRPC code. */
@@ -55,16 +63,35 @@ export class LedgerError extends Error {
     this.id = options.id;
     this.ids = options.ids;
     this.outcomes = options.outcomes;
+    this.outcomeUnknown = reason === 'OUTCOME_UNKNOWN';
+    keepInStack(this, { code, reason, id: options.id });
+  }
+
+  /** Also recognizes the errors of another copy of this package, which bundlers such as that of Next.js create. */
+  static override [Symbol.hasInstance](value: unknown): boolean {
+    if (Object.prototype.isPrototypeOf.call(this.prototype, value as object)) return true;
+    const { name, outcomeUnknown } = (value ?? {}) as Partial<LedgerError>;
+    return this === LedgerError && name === 'LedgerError' && typeof outcomeUnknown === 'boolean';
   }
 
   /**
-   * True if the write, or part of it, may have been applied. False if it was not applied and never will be.
+   * Restores an error that has passed through JSON, `postMessage` or `structuredClone`. The last two keep only its code,
+   * reason, message and id. Returns undefined for any other value.
    *
    * @example
-   * if (error instanceof LedgerError && error.outcomeUnknown) await client.transfer({ ...payment, id: error.id });
+   * const error = LedgerError.from(thrown);
    */
-  get outcomeUnknown(): boolean {
-    return this.reason === 'OUTCOME_UNKNOWN';
+  static from(value: unknown): LedgerError | undefined {
+    const copy = (value ?? {}) as Partial<LedgerError>;
+    const fields: Partial<LedgerError> = value instanceof LedgerError ? value : fieldsInStack(copy.stack);
+    if (fields.code === undefined || fields.reason === undefined) return undefined;
+    const outcomes = fields.outcomes?.map((outcome) => LedgerError.from(outcome) ?? outcome);
+    return new LedgerError(fields.code, fields.reason, copy.message ?? '', { ...fields, outcomes, cause: copy.cause });
+  }
+
+  /** Adds the message, which `JSON.stringify` omits from an error. */
+  toJSON(): object {
+    return { ...this, message: this.message };
   }
 }
 
@@ -143,6 +170,9 @@ function transportMessage(details: string): string {
 
 function transportReason(error: ServiceError): string | undefined {
   if (error.code === status.DEADLINE_EXCEEDED) return ClientReason.DEADLINE;
+  // grpc-js gives this code to a stream that was reset with ENHANCE_YOUR_CALM, which may have been processed.
+  if (error.code === status.RESOURCE_EXHAUSTED && error.details.startsWith('Bandwidth exhausted'))
+    return ClientReason.CONNECTION_LOST;
   if (!TRANSPORT_CODES.has(error.code)) return undefined;
   return NOTHING_SENT_PATTERN.test(error.details) ? ClientReason.NOT_CONNECTED : ClientReason.CONNECTION_LOST;
 }

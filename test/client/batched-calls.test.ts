@@ -207,15 +207,16 @@ test('a large value is sent as a unary call', async () => {
   expect(unaryMethods()).toEqual(['Produce']);
 });
 
-test('calls in flight get their results after the client is closed', async () => {
+test('calls in flight get their results before the client is closed', async () => {
   const { opened, open } = gate();
   const server = cluster.api(0);
   const before = server.writes;
   server.beforeWrite = () => opened;
   const produced = reasonOf(client.produce('last'));
   await eventually('the call to start', () => server.writes > before);
-  await client.close();
+  const closing = client.close();
   open();
+  await closing;
   expect(await produced).toBe('ok');
   expect(await reasonOf(client.produce('too late'))).toBe('CLIENT_CLOSED');
 });

@@ -21,9 +21,24 @@ const RESULTS: Readonly<Record<string, (result: Explanation) => boolean>> = {
 /** @returns the page with up-to-date tables */
 export function withTables(page: string): string {
   return page.replace(TABLES, (_all, start: string, of: string, end: string) => {
-    const tables = of === 'results' ? resultTables() : reasonTables();
+    const tables = { results: resultTables, reasons: reasonTables, endings: endingTables }[of]!();
     return `${start}\n${tables.join('\n')}\n${end}`;
   });
+}
+
+function endingTables(): string[] {
+  const namesOf = (wanted: string): string =>
+    explainedNames()
+      .map((name) => explain(name)!)
+      .filter(({ ending }) => ending === wanted)
+      .map(({ name, burnsId }) => `\`${burnsId === undefined ? name.toUpperCase() : name}\``)
+      .join(', ');
+  const rows = [
+    ['done', namesOf('done')],
+    ['unknown', `${namesOf('unknown')}, or no answer`],
+    ['not done', 'every other result and reason'],
+  ];
+  return [table('Endings', ['the attempt is', 'after'], rows)];
 }
 
 function resultTables(): string[] {

@@ -11,7 +11,7 @@ from decimal import Decimal
 from typing import cast
 
 from ledger_node import AsyncClient, CallFailed, Client, Condition, Destination, Source, SpendingLimit, Transfer
-from ledger_node._caller import _undecided
+from ledger_node._attempts import Attempts, item_results
 from ledger_node._consistency import SeenPositions
 from ledger_node._values import amount_text, milliseconds
 from ledger_node.proto import ledger_pb2 as pb
@@ -36,7 +36,7 @@ class ClientTest(unittest.TestCase):
             items = [pb.ItemResult(result=result) for result in results]
             opened = pb.OpenAccountsResponse(results=[pb.OpenAccountResult(result=item) for item in items])
             for response in (pb.CreateLedgersResponse(results=items), pb.UpdateAccountsResponse(results=items), opened):
-                error = _undecided(response, is_payment=False)
+                error = Attempts().failure_of(item_results(response, is_payment=False))
                 self.assertEqual(error.reason if error else None, reason)
 
     def test_floats_are_refused_wherever_an_amount_is_expected(self) -> None:

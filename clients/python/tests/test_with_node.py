@@ -44,6 +44,16 @@ def test_a_call_from_a_second_loop_sends_nothing(node: TemporaryNode) -> None:
     asyncio.run(main())
 
 
+def test_closing_finishes_earlier_writes(node: TemporaryNode) -> None:
+    async def main() -> None:
+        async with AsyncClient(node.address, timeout=60, attempt_timeout=60) as client:
+            payments = [asyncio.create_task(client.transfer("bank", "closing", 1, ledger="USD")) for _ in range(300)]
+        assert all(payment.result().id for payment in payments)
+
+    asyncio.run(main())
+    assert node.client.balance("closing").posted == 300
+
+
 def test_a_client_outlives_its_loop(node: TemporaryNode) -> None:
     client = AsyncClient(node.address, timeout=60)
     for _ in range(3):

@@ -94,7 +94,6 @@ export class BatchPipe {
   private failures = 0;
   private leaderCheckedAt = 0;
   private drainWaiters: (() => void)[] = [];
-  private capacityWaiters: (() => void)[] = [];
 
   constructor(private readonly options: BatchPipeOptions) {}
 
@@ -139,12 +138,6 @@ export class BatchPipe {
   drain(): Promise<void> {
     if (this.inFlight.size === 0) return Promise.resolve();
     return new Promise((resolve) => this.drainWaiters.push(resolve));
-  }
-
-  /** Resolves when there is capacity for another batch. */
-  waitForCapacity(): Promise<void> {
-    if (this.capacity > 0) return Promise.resolve();
-    return new Promise((resolve) => this.capacityWaiters.push(resolve));
   }
 
   close(): void {
@@ -321,7 +314,6 @@ export class BatchPipe {
       this.stopSweeping = undefined;
       for (const resolve of this.drainWaiters.splice(0)) resolve();
     }
-    for (const resolve of this.capacityWaiters.splice(0)) resolve();
     this.options.onCapacity();
   }
 }

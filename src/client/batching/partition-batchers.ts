@@ -44,7 +44,6 @@ export class PartitionBatchers {
   private readonly localBatchers = new Map<number, PartitionBatcher>();
   private readonly crossBatchers = new Map<number, PartitionBatcher>();
   private crossShare = 0;
-  private isClosing = false;
 
   constructor(private readonly options: PartitionBatchersOptions) {
     this.main = this.open(0, 'main');
@@ -68,7 +67,6 @@ export class PartitionBatchers {
   }
 
   async drain(): Promise<void> {
-    this.isClosing = true;
     await Promise.all(this.all().map(({ batcher }) => batcher.drain()));
   }
 
@@ -78,8 +76,7 @@ export class PartitionBatchers {
 
   private batcherFor(transfer: TransferInput): PartitionBatcher {
     const { directory } = this.options;
-    // While the client is closing, the main batcher is used, which then rejects the transfer.
-    if (!directory.hasPartitionLeaders || this.isClosing) return this.main;
+    if (!directory.hasPartitionLeaders) return this.main;
     const { placement } = directory;
     const partition = payerPartition(transfer, placement);
     if (partition === undefined) return this.main;

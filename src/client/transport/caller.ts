@@ -5,6 +5,7 @@ import { CallBatcher, MAX_BATCH_CALLS, type Method } from '../batching/call-batc
 import { CallWindow } from '../batching/call-window';
 import { COMMON_LANE, type Lane, laneOf } from '../batching/write-lane';
 import { WritePace } from '../batching/write-pace';
+import { AcceptedWrites } from './accepted-writes';
 import { type UnaryMethod } from './connection';
 import { NEWEST_REQUIRED_RULES, requiredRulesOf } from '../control-fields';
 import { type Directory, GET_SERVERS_METHOD } from './directory';
@@ -131,6 +132,7 @@ function minAttemptMs({ kind, timeoutMs }: CallPlan, wasRefused: boolean): numbe
 }
 
 export class Caller {
+  readonly writes = new AcceptedWrites();
   private closed = false;
   private readonly batchers = new WeakMap<ServerConnection, CallBatcher>();
   /** The server that receives the reads of this event loop iteration, and the number of reads assigned to it. */
@@ -148,7 +150,13 @@ export class Caller {
 
   /** Resolves to the first successful response, or rejects with a LedgerError. */
   call<T>(plan: CallPlan, attempt: Attempt<T>): Promise<T> {
-    return this.callUntil(this.options.now() + plan.timeoutMs, plan, attempt);
+    if (this.writes.refusesCalls) return Promise.reject(closedError());
+    return this.tracked(plan, this.callUntil(this.options.now() + plan.timeoutMs, plan, attempt));
+  }
+
+  /** A write that is repeated is tracked as a whole instead. */
+  private tracked<T>({ kind, attempts }: CallPlan, call: Promise<T>): Promise<T> {
+    return kind === 'read' || attempts ? call : this.writes.track(call);
   }
 
   /** Returns the partition that probably decides a request, or undefined if that is unknown. */
@@ -175,7 +183,7 @@ export class Caller {
   ifSupported<T>(limits: CallLimits, input: unknown, send: () => Promise<T>): Promise<T> {
     const { rulesVersion } = this.options.directory;
     if (rulesVersion >= NEWEST_REQUIRED_RULES || rulesVersion >= requiredRulesOf(input)) return send();
-    return this.confirmRules(limits, input).then(send);
+    return this.writes.track(this.confirmRules(limits, input).then(() => this.writes.resume(send)));
   }
 
   private async confirmRules({ signal, timeoutMs }: CallLimits, input: unknown): Promise<void> {
@@ -204,6 +212,11 @@ export class Caller {
    * @param request the encoded request. It is reused for every attempt, and takes less memory than a message object
    */
   batched<Response>(plan: CallPlan, method: Method<Response>, request: Buffer): Promise<Response> {
+    if (this.writes.refusesCalls) return Promise.reject(closedError());
+    return this.tracked(plan, this.startBatched(plan, method, request));
+  }
+
+  private startBatched<Response>(plan: CallPlan, method: Method<Response>, request: Buffer): Promise<Response> {
     const { directory, now } = this.options;
     const deadline = now() + plan.timeoutMs;
     const window = plan.kind === 'read' ? this.readWindow : this.writeWindow;
@@ -240,11 +253,12 @@ export class Caller {
   ): Promise<Outcome> {
     const deadline = this.options.now() + timeoutMs;
     const limits = { timeoutMs, signal, attempts: new Attempts() };
-    return write(limits).then((outcome) => {
+    const decided = write(limits).then((outcome) => {
       if (outcome.result === 'ok') return outcome;
       const repeated = this.repeatUndecided(deadline, limits, async (next) => [await write(next)], [outcome]);
       return repeated.then(([last = outcome]) => last);
     });
+    return this.writes.track(decided);
   }
 
   /** Like `untilDecided`, for a write with several items. Every attempt sends all of them, with one idempotency key. */
@@ -257,7 +271,7 @@ export class Caller {
     const limits = { timeoutMs, signal, attempts: new Attempts() };
     const attempt = (next: CallLimits): Promise<Outcome[]> =>
       write({ ...next, target: 'leader', kind: 'idempotent', key });
-    return this.repeatUndecided(deadline, limits, attempt, await attempt(limits));
+    return this.writes.track(attempt(limits).then((first) => this.repeatUndecided(deadline, limits, attempt, first)));
   }
 
   private async repeatUndecided<Outcome extends WriteOutcome>(
@@ -276,13 +290,15 @@ export class Caller {
       const hasStarted = outcomes.some(({ result }) => result !== UNAVAILABLE_RESULT);
       try {
         await unlessAborted(sleep(timers, MIN_BACKOFF_MS), signal);
-        last = await write({
-          timeoutMs: deadline - now(),
-          signal,
-          attemptTimeoutMs: 2 * attemptTimeoutMs,
-          isUnderWay: hasStarted || attempts.isInDoubt,
-          attempts,
-        });
+        last = await this.writes.resume(() =>
+          write({
+            timeoutMs: deadline - now(),
+            signal,
+            attemptTimeoutMs: 2 * attemptTimeoutMs,
+            isUnderWay: hasStarted || attempts.isInDoubt,
+            attempts,
+          }),
+        );
         outcomes = outcomes.map((earlier, i) => outcomeAfterRetry(earlier, last[i] ?? earlier));
       } catch (error) {
         // Once the write has started, a later attempt must not report that nothing was done.

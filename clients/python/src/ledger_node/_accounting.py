@@ -272,10 +272,11 @@ class AccountingCalls:
         whole = pb.ReconcileResponse()
         decides = bool(request.confirm or request.match or request.unmatch or request.book_lines)
         writes = decides or request.apply
-        async for part in self._caller.stream(
-            _ACCOUNTING + "Reconcile", request, pb.ReconcileResponse, "idempotent" if writes else "read", timeout
-        ):
-            whole.MergeFrom(part)
+        with self._caller.session.accepted(writes):
+            async for part in self._caller.stream(
+                _ACCOUNTING + "Reconcile", request, pb.ReconcileResponse, "idempotent" if writes else "read", timeout
+            ):
+                whole.MergeFrom(part)
         if decides and not whole.summary.HasField("applied"):
             raise too_old("the decisions")
         return whole

@@ -95,7 +95,7 @@ class AsyncClient(AccountCalls, MoneyCalls, HistoryCalls, EventCalls, Accounting
         return self._caller.stream(method, request, response_type, kind, timeout)
 
     async def close(self) -> None:
-        """Commits the positions of consumers and ends all streams. Writes in flight raise `OutcomeUnknown`."""
+        """Commits the positions of consumers, finishes earlier writes within their timeouts, and ends all streams."""
         try:
             await asyncio.gather(*(member.leave() for member in self._members))
         finally:

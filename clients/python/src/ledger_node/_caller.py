@@ -2,7 +2,7 @@
 
 import asyncio
 import math
-from collections.abc import AsyncGenerator, Callable, Sequence
+from collections.abc import AsyncGenerator, Callable
 from contextlib import aclosing
 from time import monotonic
 from typing import Literal, TypeVar
@@ -11,6 +11,7 @@ from google.protobuf.message import Message
 from grpc import StatusCode
 
 from . import _errors as errors
+from ._attempts import Attempts, item_results
 from ._consistency import SeenPositions
 from ._controls import NEWEST_REQUIRED_RULES, required_rules
 from ._directory import Directory, backoff
@@ -19,15 +20,7 @@ from ._ids import new_id
 from ._link import Link
 from ._session import Session
 from ._values import seconds
-from .proto.ledger_pb2 import (
-    CreateLedgersResponse,
-    CreateTransfersResponse,
-    ItemResult,
-    OpenAccountsResponse,
-    ReadPosition,
-    TransactionResponse,
-    UpdateAccountsResponse,
-)
+from .proto.ledger_pb2 import ReadPosition
 from .proto.log_pb2 import GetServersRequest, GetServersResponse
 
 T = TypeVar("T")
@@ -49,52 +42,6 @@ _MAX_BATCHED_BYTES = 64 << 10
 _MIN_ATTEMPT = 0.1
 
 
-class Attempts:
-    """What a call or a stream remembers of its failures."""
-
-    failures = 0
-    timeouts = 0
-    has_renewed_token = False
-    may_have_been_applied = False
-    was_accepted = False
-    avoid: tuple[Link, ...] = ()
-
-
-def payment_result(response: CreateTransfersResponse | TransactionResponse) -> ItemResult:
-    """Returns the overall result in the response to one transfer or transaction."""
-    if isinstance(response, TransactionResponse):
-        return response.result
-    return (response.groups or response.results)[0].result
-
-
-def _item_results(response: Message, is_payment: bool) -> Sequence[ItemResult]:
-    """Returns the results that decide whether a write is repeated."""
-    if isinstance(response, (CreateTransfersResponse, TransactionResponse)):
-        return [payment_result(response)] if is_payment else []
-    if isinstance(response, OpenAccountsResponse):
-        return [opened.result for opened in response.results]
-    return response.results if isinstance(response, (CreateLedgersResponse, UpdateAccountsResponse)) else []
-
-
-def _undecided(response: Message, is_payment: bool) -> CallFailed | None:
-    """Turns the temporary result of a write that is waiting for another partition into a temporary error."""
-    messages = {item.result: item.message for item in _item_results(response, is_payment)}
-    if "transfer_under_way" in messages:
-        return errors.unavailable("OUTCOME_UNKNOWN", messages["transfer_under_way"])
-    if "partition_unavailable" not in messages:
-        return None
-    message = messages["partition_unavailable"]
-    return errors.unavailable("OUTCOME_UNKNOWN" if "ok" in messages else "PARTITION_UNAVAILABLE", message)
-
-
-def _raise_if_unknown(error: Exception, may_have_been_applied: bool, id: str | None) -> None:
-    """Whatever has gone wrong, the caller must learn the id, and that a write may have been applied."""
-    if may_have_been_applied:
-        raise errors.outcome_unknown(error, id) from error
-    if isinstance(error, CallFailed):
-        error.id = id
-
-
 class Caller:
     def __init__(self, session: Session, timeout: float, attempt_timeout: float) -> None:
         self.session = session
@@ -112,6 +59,12 @@ class Caller:
         id: str | None = None,
     ) -> M:
         """Makes attempts until one succeeds, the error is permanent or the time is up. Only payments have an `id`."""
+        with self.session.accepted(kind != "read", id):
+            return await self._retry(method, request, response_type, kind, timeout, id)
+
+    async def _retry(
+        self, method: str, request: Message, response_type: type[M], kind: Kind, timeout: float | None, id: str | None
+    ) -> M:
         encoded, decode, state = request.SerializeToString(), response_type.FromString, Attempts()
         allowed = self.timeout if timeout is None else seconds(timeout)
         deadline = monotonic() + allowed
@@ -146,13 +99,14 @@ class Caller:
                     answer = await self._unary(link, method, encoded, end, key)
                 if isinstance(answer, bytes):
                     response = decode(answer)
-                    if not is_write or (error := _undecided(response, id is not None)) is None:
+                    if not is_write or (error := state.failure_of(item_results(response, id is not None))) is None:
                         if is_write and method in _BATCHED:
                             slots.record(took := monotonic() - now, took > self._attempt_timeout / 3)
                         return self._observed(response)
                 elif errors.blames_node(error := answer):
                     self._blame(directory, link, now, end)
-                state.may_have_been_applied |= is_write and errors.may_have_been_applied(error)
+                if is_write:
+                    state.note_failure(error)
                 is_unanswered, is_delayed = False, is_delayed or error.reason == "OVERLOADED"
                 if is_write and error.reason in ("OVERLOADED", "DEADLINE"):
                     slots.record(0, True)
@@ -165,8 +119,8 @@ class Caller:
                 cancellation.add_note(errors.unknown_advice(id))
             raise
         except Exception as last:
-            _raise_if_unknown(last, is_unanswered or state.may_have_been_applied, id)
-            raise
+            state.may_have_been_applied |= is_unanswered
+            state.conclude(last, id)
         finally:
             if held:
                 held.leave(lane)
@@ -192,7 +146,8 @@ class Caller:
                         yield self._observed(decode(answer))
                     return
                 except CallFailed as error:
-                    state.may_have_been_applied |= is_write and errors.may_have_been_applied(error)
+                    if is_write:
+                        state.note_failure(error)
                     if state.was_accepted or (kind == "once" and state.may_have_been_applied):
                         raise
                     directory.probe_all()
@@ -201,8 +156,7 @@ class Caller:
                     if stream:
                         stream.cancel()
         except Exception as last:
-            _raise_if_unknown(last, state.may_have_been_applied, None)
-            raise
+            state.conclude(last, None)
 
     async def resume(self, session: Callable[[Link, Attempts], AsyncGenerator[T, None]]) -> AsyncGenerator[T, None]:
         """Runs `session` on one node after another, until it returns or the client is closed.

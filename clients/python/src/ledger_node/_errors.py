@@ -31,6 +31,9 @@ class Refused(LedgerError):
     """The position of the refused item in a transaction or list."""
     replayed: bool
 
+    def __post_init__(self) -> None:
+        self.args = self.result, self.message, self.id, self.index, self.replayed
+
     def __str__(self) -> str:
         return f"{self.result}: {self.message} ({self.id})"
 
@@ -48,6 +51,12 @@ class CallFailed(LedgerError):
     from_server: bool = False
     id: str | None = None
     """The id of the transfer or transaction, even if the client generated it. Resending with it is safe."""
+
+    def __post_init__(self) -> None:
+        # Task queues such as Celery store `args` as JSON, and pass them to the class again.
+        self.code = StatusCode.__members__.get(str(self.code), self.code)
+        details = dict(self.details)
+        self.args = self.code.name, self.reason, self.message, details, self.retry_after, self.from_server, self.id
 
     def __str__(self) -> str:
         return f"{self.reason}: {self.message}"

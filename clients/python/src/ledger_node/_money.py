@@ -5,7 +5,8 @@ from datetime import timedelta
 from typing import Unpack
 
 from ._arguments import names_wrong_arguments
-from ._caller import LEDGER, Caller, payment_result
+from ._attempts import payment_result
+from ._caller import LEDGER, Caller
 from ._errors import require_ok
 from ._ids import Id, derived_ids, id_or_new, id_text
 from ._inputs import (

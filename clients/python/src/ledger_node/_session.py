@@ -4,18 +4,23 @@ import asyncio
 import os
 import threading
 import weakref
-from collections.abc import Callable
-from contextlib import suppress
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
+from dataclasses import replace
 
 from ._directory import Directory
 from ._errors import client_closed
 from ._placement import Placement
 from ._process import require_poller, require_threads
 
+_CLOSE_POLL_SECONDS = 0.01
+
 
 class Session:
     def __init__(self, new_directory: Callable[[str | None], Directory], cluster_id: str | None) -> None:
         self.is_closed = False
+        self._is_closing = False
+        self._writes: set[object] = set()
         self._new_directory = new_directory
         self._directory = new_directory(cluster_id)
         self._lock = threading.Lock()
@@ -38,12 +43,37 @@ class Session:
     def _is_connected(self) -> bool:
         return bool(self._loop and not (self._loop.is_closed() or self._directory.is_closed))
 
+    @contextmanager
+    def accepted(self, is_write: bool, id: str | None = None) -> Iterator[None]:
+        """Encloses a call. `close` waits for the writes that have begun, and refuses new ones."""
+        write = object()
+        if is_write:
+            if self._is_closing:
+                raise replace(client_closed(), id=id)
+            self._writes.add(write)
+        try:
+            yield
+        finally:
+            self._writes.discard(write)
+
     async def close(self) -> None:
-        self.is_closed = True
-        self._release()
+        try:
+            # Tasks that were created before this call have not begun their writes yet.
+            await asyncio.sleep(0)
+            self._is_closing = True
+            await self._finish_writes()
+        finally:
+            self.is_closed = True
+            self._release()
         if self._closer and self._loop is asyncio.get_running_loop():
             require_poller()
             await asyncio.wait([self._closer])
+
+    async def _finish_writes(self) -> None:
+        # The writes may run on another loop, which rules out an asyncio.Event.
+        while self._writes and self._loop and self._loop.is_running():
+            require_poller()
+            await asyncio.sleep(_CLOSE_POLL_SECONDS)
 
     def _move_to(self, loop: asyncio.AbstractEventLoop) -> None:
         if self.is_closed:

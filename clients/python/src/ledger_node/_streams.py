@@ -9,7 +9,8 @@ from typing import Literal
 from grpc import StatusCode
 
 from ._arguments import names_wrong_arguments
-from ._caller import LOG, Attempts, Caller, Kind
+from ._attempts import Attempts
+from ._caller import LOG, Caller, Kind
 from ._errors import CallFailed, too_old
 from ._link import Link
 from ._member import Member

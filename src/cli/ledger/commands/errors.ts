@@ -24,6 +24,7 @@ function printExplanation(session: Session, name: string): void {
     ['burns the id', burnsId === undefined ? undefined : burnsId ? 'yes' : 'no'],
     ['gRPC', grpc],
     ['HTTP', http],
+    ['a write is', explanation.ending],
   ]);
 }
 

@@ -6,6 +6,7 @@ import {
   VALIDATION_ERRORS,
 } from '../../../ledger/commands/result-codes';
 import { reasonByName, reasonNames } from '../../../errors/catalogue';
+import { type Ending, endingOfReason, endingOfResult } from '../../../errors/endings';
 
 export interface Explanation {
   /** Name in lower snake case. The `reason` of a gRPC error is the same name in upper case. */
@@ -19,6 +20,8 @@ export interface Explanation {
    * result.
    */
   readonly burnsId: boolean | undefined;
+  /** What this answer says about the attempt at a write that got it. */
+  readonly ending: Ending;
   readonly meaning: string;
   readonly advice: string;
 }
@@ -32,7 +35,15 @@ export function explain(name: string): Explanation | undefined {
   const result = resultInfoByName(lowerCaseName);
   if (result) return explainResult(result);
   const reason = reasonByName(name.toUpperCase());
-  return reason && { name: lowerCaseName, http: undefined, burnsId: undefined, ...reason };
+  return (
+    reason && {
+      name: lowerCaseName,
+      http: undefined,
+      burnsId: undefined,
+      ending: endingOfReason(name.toUpperCase(), reason.grpc),
+      ...reason,
+    }
+  );
 }
 
 /** Returns every name that `explain` knows, starting with the ledger results. */
@@ -46,12 +57,13 @@ export function explainedNames(): string[] {
 function explainResult(info: ResultInfo): Explanation {
   const { name, grpc, http, burns, message } = info;
   const meaning = name === 'ok' ? 'The request was applied and is durable on a majority of the nodes.' : message;
-  return { name, grpc, http, burnsId: burns, meaning, advice: adviceFor(info) };
+  return { name, grpc, http, burnsId: burns, ending: endingOfResult(name), meaning, advice: adviceFor(info) };
 }
 
 function adviceFor({ name, grpc, burns }: ResultInfo): string {
   if (name === 'ok')
     return 'No action is needed. If `replayed` is set, an earlier request with this id had already been applied.';
+  if (endingOfResult(name) === 'unknown') return 'Send it again with the same id: it is not done twice.';
   if (burns) return 'This id is spent: every retry with it gets the same refusal. Correct the cause and use a new id.';
   if (name === 'id_expired') return 'Look up the transfer. If it was never applied, send it with a new id.';
   if (grpc === 'ALREADY_EXISTS') return 'Use a new id or name. Look up the existing one to see what it was used for.';

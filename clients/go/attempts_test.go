@@ -1,0 +1,66 @@
+package ledger
+
+import (
+	"encoding/json"
+	"errors"
+	"os"
+	"strings"
+	"testing"
+
+	"google.golang.org/genproto/googleapis/rpc/code"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"ledger-node/clients/go/ledgerv1"
+)
+
+// endingOf takes results, and errors as a code and a reason.
+func endingOf(answers []string) string {
+	var state attempts
+	var last *Error
+	for _, answer := range answers {
+		if name, reason, isError := strings.Cut(answer, " "); isError {
+			last = newError(codes.Code(code.Code_value[name]), Reason(reason), "")
+		} else if last = state.failureOf([]*ledgerv1.ItemResult{{Result: answer}}); last == nil {
+			if answer == "ok" {
+				return "done"
+			}
+			return "not done"
+		}
+		state.noteFailure(last)
+	}
+	if errors.Is(state.finalError(last, "rent"), ReasonOutcomeUnknown) {
+		return "unknown"
+	}
+	return "not done"
+}
+
+func TestSharedTableOfEndings(t *testing.T) {
+	var table map[string][][]string
+	text, err := os.ReadFile("../../test/languages/endings.json")
+	if err = errors.Join(err, json.Unmarshal(text, &table)); err != nil {
+		t.Fatal(err)
+	}
+	for expected, rows := range table {
+		for _, answers := range rows {
+			if ending := endingOf(answers); ending != expected {
+				t.Errorf("%v ends as %s instead of %s", answers, ending, expected)
+			}
+		}
+	}
+}
+
+func TestDoubtSurvivesJSONAndGRPC(t *testing.T) {
+	original := (&attempts{mayHaveBeenApplied: true}).finalError(overloadedError(), "rent")
+	var stored *Error
+	text, err := json.Marshal(original)
+	if err = errors.Join(err, json.Unmarshal(text, &stored)); err != nil {
+		t.Fatal(err)
+	}
+	if !errors.Is(stored, ReasonOutcomeUnknown) || stored.ID != "rent" {
+		t.Errorf("JSON gives %#v", stored)
+	}
+	if sent := fromGRPC(status.Convert(original).Err()); sent.Reason != ReasonOutcomeUnknown || sent.Details["id"] != "rent" {
+		t.Errorf("gRPC gives %#v", sent)
+	}
+}

@@ -1,0 +1,80 @@
+"""Turns the attempts at a call into its ending. All clients follow the table in test/languages/endings.json."""
+
+from collections.abc import Sequence
+from dataclasses import replace
+from typing import NoReturn
+
+from google.protobuf.message import Message
+from grpc import StatusCode
+
+from . import _errors as errors
+from ._errors import CallFailed
+from ._link import Link
+from .proto.ledger_pb2 import (
+    CreateLedgersResponse,
+    CreateTransfersResponse,
+    ItemResult,
+    OpenAccountsResponse,
+    TransactionResponse,
+    UpdateAccountsResponse,
+)
+
+# These refusals are given without finding out if the id was used, so they say nothing about earlier attempts.
+_INCONCLUSIVE = "memory_full", "id_expired"
+
+
+class Attempts:
+    """What a call or a stream remembers of its failures."""
+
+    failures = 0
+    timeouts = 0
+    has_renewed_token = False
+    may_have_been_applied = False
+    was_accepted = False
+    avoid: tuple[Link, ...] = ()
+
+    def note_failure(self, error: CallFailed) -> None:
+        self.may_have_been_applied |= errors.may_have_been_applied(error)
+
+    def failure_of(self, results: Sequence[ItemResult]) -> CallFailed | None:
+        """Returns None if the results of an attempt decide the write."""
+        for item in results:
+            if self.may_have_been_applied and item.result in _INCONCLUSIVE:
+                return CallFailed(StatusCode.FAILED_PRECONDITION, "OUTCOME_UNKNOWN", f"An attempt got {item.result}.")
+        return _undecided(results)
+
+    def conclude(self, last: Exception, id: str | None) -> NoReturn:
+        """Whatever has gone wrong, the caller must learn the id, and that a write may have been applied."""
+        if self.may_have_been_applied:
+            raise errors.outcome_unknown(last, id) from last
+        if isinstance(last, CallFailed):
+            # Several calls may share the original.
+            raise replace(last, id=id) from last.__cause__
+        raise last
+
+
+def payment_result(response: CreateTransfersResponse | TransactionResponse) -> ItemResult:
+    """Returns the overall result in the response to one transfer or transaction."""
+    if isinstance(response, TransactionResponse):
+        return response.result
+    return (response.groups or response.results)[0].result
+
+
+def item_results(response: Message, is_payment: bool) -> Sequence[ItemResult]:
+    """Returns the results that decide whether a write is repeated."""
+    if isinstance(response, (CreateTransfersResponse, TransactionResponse)):
+        return [payment_result(response)] if is_payment else []
+    if isinstance(response, OpenAccountsResponse):
+        return [opened.result for opened in response.results]
+    return response.results if isinstance(response, (CreateLedgersResponse, UpdateAccountsResponse)) else []
+
+
+def _undecided(results: Sequence[ItemResult]) -> CallFailed | None:
+    """Turns the temporary result of a write that is waiting for another partition into a temporary error."""
+    messages = {item.result: item.message for item in results}
+    if "transfer_under_way" in messages:
+        return errors.unavailable("OUTCOME_UNKNOWN", messages["transfer_under_way"])
+    if "partition_unavailable" not in messages:
+        return None
+    message = messages["partition_unavailable"]
+    return errors.unavailable("OUTCOME_UNKNOWN" if "ok" in messages else "PARTITION_UNAVAILABLE", message)

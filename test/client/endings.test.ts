@@ -1,0 +1,125 @@
+/** Runs the table of attempts that all clients share through each kind of write, with scripted responses. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { status } from '@grpc/grpc-js';
+import { LedgerClient, LedgerError, packTransfers } from '../../src/client';
+import { BatchPipe } from '../../src/client/batching/batch-pipe';
+import { BatchStream } from '../../src/client/batching/batch-stream';
+import { CallBatcher } from '../../src/client/batching/call-batcher';
+import { systemEnvironment } from '../../src/client/environment';
+import { type ErrorCode } from '../../src/client/errors';
+import { endingOfResult } from '../../src/errors/endings';
+import { resultCodeByName, resultName } from '../../src/ledger/commands/result-codes';
+import { InMemoryCluster } from './in-memory-cluster';
+
+const TABLE: Record<string, string[][]> = JSON.parse(
+  readFileSync(join(__dirname, '../languages/endings.json'), 'utf8'),
+);
+const TIMEOUT_MS = 600_000;
+const PAYMENT = { debitAccount: 'a', creditAccount: 'b', amount: '1', ledger: 'USD' };
+const row = () => packTransfers([{ debitHandle: 1n, creditHandle: 2n, amountMinor: 1n }]);
+const WRITES: Record<string, () => Promise<{ result: string }>> = {
+  transfer: () => client.transfer(PAYMENT),
+  transaction: () => client.transaction({ transfers: [PAYMENT] }),
+  rows: async () => ({ result: resultName((await client.submitRows(row())).refused[0]?.result ?? 0) }),
+};
+
+let cluster: InMemoryCluster;
+let client: LedgerClient;
+let skippedMs = 0;
+
+beforeEach(async () => {
+  cluster = await InMemoryCluster.start(1);
+  const environment = { ...systemEnvironment, now: () => performance.now() + skippedMs, random: () => 0 };
+  client = await LedgerClient.connectIn(environment, {
+    addresses: cluster.addresses,
+    timeoutMs: TIMEOUT_MS,
+    maxQueuedTransfers: 10,
+  });
+});
+
+afterEach(async () => {
+  jest.restoreAllMocks();
+  await client.close();
+  await cluster.close();
+});
+
+/** Each answer is a result, or the code and reason of an error. The time is up with the last one. */
+function answerWith([...answers]: string[]): void {
+  jest.restoreAllMocks();
+  const next = (): string[] => {
+    if (answers.length > 1) return answers.shift()!.split(' ');
+    skippedMs += TIMEOUT_MS;
+    return answers[0]!.split(' ');
+  };
+  jest.spyOn(CallBatcher.prototype, 'call').mockImplementation(async () => {
+    const [result, reason] = next();
+    if (reason) throw new LedgerError(result as ErrorCode, reason, '');
+    return { items: [], result: { result }, token: '' };
+  });
+  const sent = jest.spyOn(BatchPipe.prototype, 'send');
+  jest.spyOn(BatchStream.prototype, 'send').mockImplementation(() =>
+    queueMicrotask(() => {
+      const [result = '', reason] = next();
+      (sent.mock.contexts.at(-1) as any).handleResponse({
+        sequence: sent.mock.lastCall![0].sequence,
+        error: reason && { code: status[result], reason },
+        items: [{ result }],
+        refused: result === 'ok' ? [] : [{ row: 0, result: resultCodeByName(result) }],
+        repeats: [],
+        amounts: [],
+        token: '',
+      });
+    }),
+  );
+}
+
+test.each(Object.keys(WRITES))('%s ends as the shared table says', async (kind) => {
+  for (const [expected, rows] of Object.entries(TABLE)) {
+    // Packed rows get MEMORY_FULL only as an error.
+    for (const answers of rows.filter((one) => kind !== 'rows' || !one.includes('memory_full'))) {
+      answerWith(answers);
+      const ending = await WRITES[kind]!().then(
+        ({ result }) => endingOfResult(result),
+        (error: unknown) => (LedgerError.from(error)!.outcomeUnknown ? 'unknown' : 'not done'),
+      );
+      expect([answers, ending]).toEqual([answers, expected]);
+    }
+  }
+});
+
+test('closing finishes the writes of every kind, also those that wait, and refuses later ones', async () => {
+  await client.transfer(PAYMENT);
+  // A write with a newer field then has to ask for the rules version first.
+  (client as any).directory.rulesVersion = 0;
+  const send = () => client.send({ amount: '1', from: [{ account: 'a' }], to: [{ account: 'b' }] });
+  const kinds = [
+    ...Object.values(WRITES),
+    send,
+    () => client.transfer({ ...PAYMENT, returnBalances: true }),
+    async () => (await client.openAccounts([{ name: 'c', ledger: 'USD' }]))[0]!,
+    () => client.produce('note').then(() => ({ result: 'ok' })),
+  ];
+  const writes = [...kinds.flatMap((kind) => Array(20).fill(kind)), ...Array(300).fill(send)];
+  const results: string[] = [];
+  const calls = Promise.all(writes.map(async (write) => results.push((await write()).result)));
+  const closing = client.close();
+  for (const write of kinds) await expect(write()).rejects.toMatchObject({ reason: 'CLIENT_CLOSED' });
+  await closing;
+  await new Promise(setImmediate);
+  expect(results).toEqual(writes.map(() => 'ok'));
+  await calls;
+});
+
+test('an error keeps its kind, id and doubt in another copy of the package, in JSON and in a clone', async () => {
+  const fields = { code: 'UNAVAILABLE', reason: 'OUTCOME_UNKNOWN', message: 'No answer.', id: 'a&b\n€' } as const;
+  const error = new LedgerError(fields.code, fields.reason, fields.message, fields);
+  jest.isolateModules(() => {
+    const other = jest.requireActual('../../src/client/errors').LedgerError;
+    expect([other === LedgerError, error instanceof other]).toEqual([false, true]);
+  });
+  for (const copy of [JSON.parse(JSON.stringify(error)), structuredClone(error)])
+    expect(LedgerError.from(copy)?.toJSON()).toMatchObject({ ...fields, outcomeUnknown: true });
+  for (const other of [new Error(error.stack), null, 'text']) expect(LedgerError.from(other)).toBeUndefined();
+  expect(error instanceof class extends LedgerError {}).toBe(false);
+});
