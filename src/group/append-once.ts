@@ -1,5 +1,5 @@
 import { encodeProducedChunk, type ProducedRecord } from '../log/produced-record';
-import { asPartialWriteError, isOverloaded, NodeError } from '../errors/node-error';
+import { asPartialWriteError, NodeError } from '../errors/node-error';
 import { type Committed, type GroupPort } from './node-port';
 import { type Deadline } from '../platform/deadline';
 
@@ -40,7 +40,7 @@ export async function appendOnce(
   try {
     for (const record of records) appended.push(...appendedRecordsOf(await submit([record]), 1));
   } catch (error) {
-    throw appended.length > 0 && isOverloaded(error) ? asPartialWriteError(error) : error;
+    throw appended.some(({ replayed }) => !replayed) ? asPartialWriteError(error) : error;
   }
   return appended;
 }

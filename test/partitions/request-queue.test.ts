@@ -56,3 +56,10 @@ test.each([CALL_SIZE, MAX_WAITING_COMMANDS - CALL_SIZE])(
     }
   },
 );
+
+test('a call is not untouched once one of its requests is answered, because OVERLOADED would deny that payment', () => {
+  const call = new RequestQueue().open(WRITE, DEADLINE_MS);
+  expect(call.isUntouched).toBe(true);
+  call.answer([...call.unanswered][0]!, Buffer.alloc(call.outcomes.length / CALL_SIZE));
+  expect(call.isUntouched).toBe(false);
+});

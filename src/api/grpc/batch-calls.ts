@@ -18,7 +18,8 @@ import { serverDefinition } from '../../proto/load';
 import { MalformedRequest } from '../../proto/malformed';
 import { type Access } from '../../security/access';
 import { type CallContext } from '../../service/call-context';
-import { type Budget, callBudget, canShareDeadline, failureOfCall, remainingWorkMs } from '../../service/deadline';
+import { failureOfCall } from '../../service/call-failure';
+import { type Budget, callBudget, canShareDeadline, remainingWorkMs } from '../../service/deadline';
 import { ApiError } from '../../service/errors';
 import { CallMemory } from '../../service/limits/call-memory';
 import { type Lease, SMALL_MESSAGE_BYTES } from '../../service/limits/lease';
@@ -403,6 +404,8 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
   }
 
   private handleCombined(calls: readonly ActiveCall[], context: CallContext): Promise<readonly unknown[]> {
+    const { progress } = context.budget;
+    if (progress) progress.isShared = calls.length > 1;
     return this.combinerOf(calls[0]!.method)!.handle(calls.map(takeRequest), context);
   }
 

@@ -20,9 +20,10 @@ export function readablePart(event: EventMessage, grants: Grants): EventMessage 
   if (transaction) {
     // Only a request that was refused as a whole has an attempt with several payers. Its one transfer has the total.
     const hidesTotal = refusal?.attempts.some((attempt) => attempt.from.length > 1 && !hasWholeSide(attempt, mayRead));
+    // Clients parse every amount of a transfer, so the total is replaced by what was moved, which is zero.
     const transfers = transaction.transfers
       .filter(mayReadLeg)
-      .map((leg) => (hidesTotal ? { ...leg, amount: '' } : leg));
+      .map((leg) => (hidesTotal ? { ...leg, amount: leg.amount_moved } : leg));
     const attempts = refusal?.attempts.flatMap((attempt) => readableAttempt(attempt, mayRead) ?? []) ?? [];
     if (transfers.length + attempts.length === 0) return undefined;
     // The labels of a refused transaction are those of the transfer that failed.

@@ -2,6 +2,7 @@
 import { catchUp, type ReadPosition, readAt } from './reads';
 import { type Command } from '../../ledger/codecs/command-codec';
 import { accessOf } from '../../ledger/commands/definitions';
+import { ResultCode } from '../../ledger/commands/result-codes';
 import { type OutcomeRow } from '../../ledger/records/outcome-row';
 import { type CallContext } from '../call-context';
 import { type Budget, noteWritten, remainingTimeoutMs, remainingWorkMs, withTimeout } from '../deadline';
@@ -136,7 +137,10 @@ export class ItemsPath implements WritePath<Results, Results> {
     const outcomes = mergeOutcomes(items, all, this.field);
     this.context.budget.timeline?.noteOutcomes(all.length > 0 ? all : outcomes.map(infoOf));
     if (results === undefined) return { outcomes, committed: undefined, position: this.target.ledger.position() };
-    noteWritten(this.context.budget);
+    noteWritten(
+      this.context.budget,
+      written.some((outcome) => 'result' in outcome && outcome.result === ResultCode.OK),
+    );
     const { token, offset, baseOffset, time } = results;
     return { outcomes, committed: { baseOffset, time }, position: { token, offset } };
   }

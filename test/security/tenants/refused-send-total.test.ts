@@ -59,7 +59,9 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
 
   test('events hide the same totals', async () => {
     const { events } = await ask('a', 'events?type=transaction.refused');
-    expect(amountsOf(events.flatMap(({ data }: any) => data.transfers))).toEqual(SHOWN);
+    expect(amountsOf(events.flatMap(({ data }: any) => data.transfers))).toEqual(
+      Object.fromEntries(SENDS.map(({ id, shown }) => [id, shown || '0.00'])),
+    );
   });
 
   test.each(['result=any', 'result=any&account=a:1'])('filters on %s reveal no hidden total', async (query) => {

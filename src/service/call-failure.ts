@@ -1,0 +1,49 @@
+/** Makes sure that no error of a call that has committed something reads as a refusal. */
+import { endingOfReason } from '../errors/endings';
+import { isOverloaded, NodeError, partialWriteError } from '../errors/node-error';
+import { resultCodeByName } from '../ledger/commands/result-codes';
+import { asError } from '../platform/error-text';
+import { RefusedError } from '../security/refused';
+import { type Budget } from './deadline';
+import { ApiError, HTTP_STATUS } from './errors';
+
+/**
+ * Returns the error that a call ends with. The code that raises an error knows only of its own step, which may be a second
+ * write or a read after the commit.
+ */
+export function failureOfCall(error: unknown, { progress }: Budget): unknown {
+  if (!progress?.hasWritten || !saysNotDone(error) || isLedgerResult(error)) return error;
+  const isTemporary = error.code === 'UNAVAILABLE' || error.code === 'RESOURCE_EXHAUSTED';
+  // Otherwise a permanent error reports the refusal that was committed, or has stopped a combined call before its write.
+  const hidesWrite = !progress.isShared && (progress.hasApplied === true || error instanceof RefusedError);
+  return isTemporary || hidesWrite ? partialWriteError(error) : error;
+}
+
+/** Converts the error of a step that follows the commit of its own call. */
+export function failAfterCommit(error: unknown): never {
+  throw saysNotDone(error) ? partialWriteError(error) : error;
+}
+
+/** Waits until all concurrent writes of a call have ended. A doubt takes precedence over refusals, and OVERLOADED is last. */
+export async function settleWrites(writes: readonly Promise<void>[]): Promise<void> {
+  const errors = (await Promise.allSettled(writes)).flatMap((write) =>
+    write.status === 'rejected' ? [asError(write.reason)] : [],
+  );
+  const error = errors.find((one) => !saysNotDone(one)) ?? errors.find((one) => !isOverloaded(one)) ?? errors[0];
+  if (error) throw error;
+}
+
+/** Errors of other classes become INTERNAL, which promises nothing. */
+function saysNotDone(error: unknown): error is NodeError | ApiError | RefusedError {
+  const isExpected = error instanceof NodeError || error instanceof ApiError || error instanceof RefusedError;
+  return isExpected && endingOfReason(error.reason, error.code) === 'not done';
+}
+
+/** A lookup that finds nothing can have the name of a result too, but never its HTTP status. */
+function isLedgerResult(error: Error): boolean {
+  return (
+    error instanceof ApiError &&
+    error.httpStatus !== HTTP_STATUS.NOT_FOUND &&
+    resultCodeByName(error.reason.toLowerCase()) !== undefined
+  );
+}
