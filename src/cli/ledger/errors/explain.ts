@@ -35,15 +35,10 @@ export function explain(name: string): Explanation | undefined {
   const result = resultInfoByName(lowerCaseName);
   if (result) return explainResult(result);
   const reason = reasonByName(name.toUpperCase());
-  return (
-    reason && {
-      name: lowerCaseName,
-      http: undefined,
-      burnsId: undefined,
-      ending: endingOfReason(name.toUpperCase(), reason.grpc),
-      ...reason,
-    }
-  );
+  if (!reason) return undefined;
+  // Only clients report CANCELLED, and they report OUTCOME_UNKNOWN instead if the write was sent.
+  const ending = reason.grpc === 'CANCELLED' ? 'not done' : endingOfReason(name.toUpperCase(), reason.grpc);
+  return { name: lowerCaseName, http: undefined, burnsId: undefined, ending, ...reason };
 }
 
 /** Returns every name that `explain` knows, starting with the ledger results. */
