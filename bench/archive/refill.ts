@@ -26,15 +26,17 @@ export async function measureRefill(folder: string, { objects, signal, onStep }:
     const log = new ArchivedLog(archive, loaded.workload.client.clusterId, 0);
     onStep(`refill: archiving ${objects} payments in one object each`);
     await archivePayments(loaded, log, objects, signal);
+    await loaded.workload.client.close();
     await node.stop();
     const count = await divideObjects(log, signal);
     rmSync(node.dataDir, { recursive: true });
     await promisify(execFile)(process.execPath, [node.program, 'restore', '--from', path, '--data-dir', node.dataDir]);
     onStep('refill: filling the embedded Postgres');
     node.flags = flags;
-    const seconds = await timeRefill(node);
+    const { startMs, fillMs } = await timeRefill(node);
+    const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
     return [
-      `refill of the embedded Postgres from ${count} objects: ${seconds.toFixed(1)} s, including the node's start`,
+      `refill from ${count} objects: ${seconds(startMs + fillMs)}; the first rows came after ${seconds(startMs)}`,
     ];
   });
 }
@@ -88,15 +90,18 @@ async function divideObjects(log: ArchivedLog, signal: AbortSignal): Promise<num
   return count;
 }
 
-async function timeRefill(node: NodeProcess): Promise<number> {
+async function timeRefill(node: NodeProcess): Promise<Record<'startMs' | 'fillMs', number>> {
   const startedAt = performance.now();
   node.start();
   await node.untilReady(TIMEOUT_MS);
   const client = await LedgerClient.connect({ addresses: [node.addresses.rpc], timeoutMs: TIMEOUT_MS });
+  let runningAt = Infinity;
   const isFilled = async (): Promise<boolean> => {
     const status = (await client.status())[0]?.status;
-    return status?.projection === 'running' && status.projectionLagRecords === 0;
+    if (status?.projection !== 'running') return false;
+    runningAt = Math.min(runningAt, performance.now());
+    return status.projectionLagRecords === 0;
   };
   await node.until('the projection', TIMEOUT_MS, isFilled).finally(() => client.close());
-  return (performance.now() - startedAt) / 1_000;
+  return { startMs: runningAt - startedAt, fillMs: performance.now() - runningAt };
 }
