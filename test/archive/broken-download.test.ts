@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { createServer } from 'node:http';
+import { createServer, type Server } from 'node:http';
 import { type AddressInfo } from 'node:net';
 import { ArchiveUnavailableError } from '../../src/archive/archive-error';
 import { S3Store } from '../../src/archive/store/s3-store';
@@ -14,13 +14,17 @@ async function download(breaks: number): Promise<Buffer | undefined> {
     if (requests++ < breaks) response.write(OBJECT.subarray(0, 50), () => response.socket?.end());
     else response.end(OBJECT);
   });
+  return withStore(server, (store) => store.get('object'));
+}
+
+async function withStore<T>(server: Server, use: (store: S3Store) => Promise<T>): Promise<T> {
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   const store = new S3Store(
     { kind: 's3', bucket: 'books', prefix: '', endpoint, region: undefined },
     { accessKeyId: 'id', secretAccessKey: 'secret', sessionToken: undefined, region: 'us-east-1' },
   );
-  return store.get('object').finally(() => {
+  return use(store).finally(() => {
     store.close();
     server.close().closeAllConnections();
   });
@@ -32,4 +36,13 @@ test('a download that breaks off is repeated', async () => {
 
 test('a download that always breaks off is an outage and not damage', async () => {
   await expect(download(Infinity)).rejects.toThrow(ArchiveUnavailableError);
+}, 60_000);
+
+test('a server that ignores StartAfter is refused', async () => {
+  const listing = '<ListBucketResult><Contents><Key>log/1</Key></Contents></ListBucketResult>';
+  const server = createServer((_request, response) => response.end(listing));
+  await withStore(server, async (store) => {
+    expect(await store.list('log/', '0')).toEqual(['1']);
+    await expect(store.list('log/', '2')).rejects.toThrow('ignores StartAfter');
+  });
 }, 60_000);
