@@ -44,6 +44,7 @@ jobs:
           - simulator simulated-upgrades
           - races
           - planted-bugs
+          - version-checks
           - cross-transfer-crashes soak damage
           - ledger-history projection-faults
     steps:

@@ -7,13 +7,17 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { RULES_VERSIONS } from '../../src/ledger/rules-versions';
+import { readShortLogs, recordedLogs } from '../ledger/recordings/recording';
 import { SeededRandom } from '../support/seeded-random';
 import { secondsOf } from '../support/tiers.cjs';
+import { killedByReplay } from './forced-replay';
 import { JestProcess } from './jest-process';
 import { runBaseline, runTrial, type Trial, trialsOf, wholeFileOf } from './mutant-runs';
 import { mutantsOf, type NumberedMutant } from './mutants';
 import { relatedTests, testsIn } from './related-tests';
 import { changedLines, filesIn, isMutable, ROOT, type Selection, wholeFiles } from './source-lines';
+import { forcedVersionChecks, whyEquivalent } from './version-checks';
 
 const USAGE = `usage: ./scripts/mutate [BASE] [OPTIONS]
 
@@ -25,6 +29,7 @@ that survive. The exit status is 1 if there are any. The working tree is not cha
   --only N,M        run only these mutants of the sample, for example after you have added a test
   --tests PATH      run the tests below this path instead of the related ones; may be repeated
   --list            print the sample and the tests, and run nothing
+  --versions        instead, force each check of a rules version in src/ledger both ways; takes no other argument
 `;
 
 const OPTIONS = {
@@ -34,11 +39,17 @@ const OPTIONS = {
   only: { type: 'string' },
   tests: { type: 'string', multiple: true },
   list: { type: 'boolean' },
+  versions: { type: 'boolean' },
   help: { type: 'boolean', short: 'h' },
 } as const;
 const MAX_SHOWN_LENGTH = 160;
 
 type Print = (text: string) => void;
+
+interface Work {
+  readonly mutants: NumberedMutant[];
+  readonly tests: string[];
+}
 
 class UsageError extends Error {}
 
@@ -70,9 +81,29 @@ function filesOfOption(option: string, paths: readonly string[], list: (path: st
   return [...new Set(paths.flatMap(list))];
 }
 
-function prepare(argv: string[], print: Print): { mutants: NumberedMutant[]; tests: string[] } | undefined {
+/** Replays the recordings with each forced check, and leaves to jest only the checks that they do not show. */
+async function prepareVersionChecks(print: Print): Promise<Work> {
+  const all = filesIn('src/ledger')
+    .filter(isMutable)
+    .flatMap((file) => forcedVersionChecks(file, readFileSync(join(ROOT, file), 'utf8')))
+    .map((mutant, index) => ({ ...mutant, number: index + 1 }));
+  const candidates = all.filter((mutant) => whyEquivalent(mutant) === undefined);
+  const logs = [...readShortLogs(), ...RULES_VERSIONS.flatMap(({ version }) => recordedLogs(version))];
+  const killers = await killedByReplay(candidates, logs);
+  for (const mutant of all) {
+    if (killers.has(mutant)) print(`${describe(mutant)}     killed by ${killers.get(mutant)}\n`);
+    else if (whyEquivalent(mutant)) print(`${describe(mutant)}     equivalent: ${whyEquivalent(mutant)}\n`);
+  }
+  const mutants = candidates.filter((mutant) => !killers.has(mutant));
+  print(`\nThe recordings killed ${killers.size} of ${all.length} mutants, and ${mutants.length} are left to test.\n`);
+  return { mutants, tests: ['test/ledger/version-checks.test.ts'] };
+}
+
+function prepare(argv: string[], print: Print): Work | Promise<Work> | undefined {
   const { values, positionals } = parseArgs({ args: argv, options: OPTIONS, allowPositionals: true });
   if (values.help) return void print(USAGE);
+  if (values.versions && argv.length > 1) throw new UsageError('--versions takes no other argument.');
+  if (values.versions) return prepareVersionChecks(print);
   if (positionals.length > (values.folder ? 0 : 1)) throw new UsageError('Give either one commit or --folder.');
   const [base = 'HEAD'] = positionals;
   const seed = values.seed === undefined ? randomInt(2 ** 31) : wholeNumber('--seed', values.seed, 0);
@@ -137,9 +168,9 @@ async function run(jest: JestProcess, mutants: NumberedMutant[], tests: string[]
 }
 
 export async function main(argv: string[], print: Print): Promise<number> {
-  let work: ReturnType<typeof prepare>;
+  let work: Work | undefined;
   try {
-    work = prepare(argv, print);
+    work = await prepare(argv, print);
   } catch (error) {
     const { code = '', stderr, message } = error as { code?: string; stderr?: string; message: string };
     if (!(error instanceof UsageError) && !code.startsWith('ERR_PARSE_ARGS') && stderr === undefined) throw error;

@@ -6,13 +6,23 @@ import { RULES_VERSIONS } from '../../../src/ledger/rules-versions';
 import { extractRelease } from '../../support/released-build';
 import { historiesOf } from './histories';
 import { codesOf, missingResults } from './missing-results';
-import { EVENTS_VERSION, type RecordedHistory, recordingPath, RELEASES, writeRecording } from './recording';
+import {
+  EVENTS_VERSION,
+  type RecordedHistory,
+  recordingPath,
+  RELEASES,
+  writeRecording,
+  writeShortLogs,
+} from './recording';
 import { applyEntry, type Build, CURRENT_BUILD, eventsOf } from './replay';
+import { logsOf, SHORT_HISTORIES } from './short-histories';
 
-const USAGE = `Usage: ./scripts/record-rules VERSION...
+const USAGE = `Usage: ./scripts/record-rules VERSION... | --short
 
 Writes test/ledger/recordings/rules-VERSION.json.br. A released version is recorded once, by its release from the git
 history. An unreleased version is recorded by the current sources, and again whenever its rules change.
+
+--short records the histories of short-histories.ts under each version, also by its release if it has one.
 `;
 
 /** The files are found by name, because they have moved between releases. */
@@ -47,17 +57,31 @@ async function record(version: number, scratch: string): Promise<string[]> {
   return missingResults(version, recording);
 }
 
+function recordShortHistories(scratch: string): void {
+  const builds = RULES_VERSIONS.map(({ version }) => buildOf(version, scratch));
+  const logs = SHORT_HISTORIES.flatMap(logsOf).map(({ title, entries }) => {
+    const build = builds[entries.at(-1)!.rules - 1]!;
+    const state = new build.LedgerState();
+    return { title, entries, results: entries.map((entry) => applyEntry(build, state, entry)) };
+  });
+  writeShortLogs(logs);
+}
+
 export async function main(argv: readonly string[], print: (text: string) => void): Promise<number> {
-  const versions = argv.map(Number);
+  const versions = argv.filter((word) => word !== '--short').map(Number);
   const mayRecord = (version: number): boolean =>
     RULES_VERSIONS[version - 1] !== undefined && !(version in RELEASES && existsSync(recordingPath(version)));
-  if (versions.length === 0 || !versions.every(mayRecord)) {
+  if (argv.length === 0 || !versions.every(mayRecord)) {
     print(USAGE);
     return argv.includes('--help') ? 0 : 2;
   }
   const scratch = mkdtempSync(join(tmpdir(), 'ledger-releases-'));
   let status = 0;
   try {
+    if (argv.includes('--short')) {
+      recordShortHistories(scratch);
+      print('Recorded the short histories.\n');
+    }
     for (const version of versions) {
       const missing = await record(version, scratch);
       print(`Recorded rules version ${version}.\n`);

@@ -13,6 +13,7 @@ export const RELEASES: Readonly<Record<number, string>> = {
   4: '7baa989',
   5: 'ebdb59c',
   6: '46b5804',
+  7: 'a57be4b',
 };
 
 /** The release of this version was the first with events, so it supplies the events of older logs too. */
@@ -20,7 +21,7 @@ export const EVENTS_VERSION = 5;
 
 /** Bytes are hexadecimal. */
 export interface LogEntry {
-  /** What the version entry says, if this is the first entry under its rules. */
+  /** What the version entry says, if one precedes this entry. */
   readonly facts?: SwitchFacts;
   readonly rules: number;
   readonly time: number;
@@ -58,11 +59,42 @@ export function recordingPath(version: number): string {
   return join(__dirname, `rules-${version}.json.br`);
 }
 
+const SHORT_LOGS_PATH = join(__dirname, 'short-histories.json.br');
+
+function readJson(path: string): unknown {
+  return JSON.parse(brotliDecompressSync(readFileSync(path)).toString());
+}
+
+function writeJson(path: string, value: object): void {
+  const params = { [constants.BROTLI_PARAM_QUALITY]: 9, [constants.BROTLI_PARAM_LGWIN]: 24 };
+  writeFileSync(path, brotliCompressSync(JSON.stringify(value), { params }));
+}
+
 export function readRecording(version: number): Recording {
-  return JSON.parse(brotliDecompressSync(readFileSync(recordingPath(version))).toString());
+  return readJson(recordingPath(version)) as Recording;
 }
 
 export function writeRecording(version: number, recording: Recording): void {
-  const params = { [constants.BROTLI_PARAM_QUALITY]: 9, [constants.BROTLI_PARAM_LGWIN]: 24 };
-  writeFileSync(recordingPath(version), brotliCompressSync(JSON.stringify(recording), { params }));
+  writeJson(recordingPath(version), recording);
+}
+
+export interface RecordedLog {
+  readonly title: string;
+  readonly entries: readonly LogEntry[];
+  readonly results: readonly EntryResult[];
+}
+
+/** Returns the log of each partition of each history. */
+export function recordedLogs(version: number): RecordedLog[] {
+  return readRecording(version).histories.flatMap(({ title, logs, results }) =>
+    logs.map((entries, at) => ({ title: `${title}, under version ${version}`, entries, results: results[at]! })),
+  );
+}
+
+export function readShortLogs(): RecordedLog[] {
+  return readJson(SHORT_LOGS_PATH) as RecordedLog[];
+}
+
+export function writeShortLogs(logs: readonly RecordedLog[]): void {
+  writeJson(SHORT_LOGS_PATH, logs);
 }

@@ -5,7 +5,7 @@ import { recordValue } from '../../../src/ledger/records/record-value';
 import { ResultCode } from '../../../src/ledger/commands/result-codes';
 import { decidedRecord } from '../../../src/ledger/splits/leg-records';
 import { LedgerState } from '../../../src/ledger/state';
-import { iterateChunks } from '../../../src/log/chunk';
+import { iterateChunks, RecordType } from '../../../src/log/chunk';
 import { EventLedger } from '../../events/event-ledger';
 import { EVENTS_VERSION, type EntryResult, type History, type LogEntry } from './recording';
 import { Deadline } from '../../../src/platform/deadline';
@@ -20,13 +20,15 @@ const HASH_DIGITS = 8;
 export function applyEntry(build: Build, state: LedgerState, entry: LogEntry): EntryResult {
   const { rules, time, kind } = entry;
   const payload = Buffer.from(entry.payload, 'hex');
-  if (rules > state.rulesVersion) state.switchRules(rules, entry.facts);
+  if (rules > state.rulesVersion || entry.facts) state.switchRules(rules, entry.facts);
   const outcomes = state.apply({ time, kind, baseOffset: state.nextOffset }, payload);
   const { reader } = state;
   const values = createHash('sha256');
   let at = 0;
-  for (const chunk of kind === 'records' ? iterateChunks(payload) : []) {
+  // A payload that the rules cannot read has no outcomes.
+  for (const chunk of kind === 'records' && outcomes.length > 0 ? iterateChunks(payload) : []) {
     for (let i = 0; i < chunk.count; i++, at += OUTCOME_ROW_BYTES) {
+      if (chunk.type === RecordType.Produced) continue;
       const value = build.recordValue(
         chunk.type,
         chunk.width,
