@@ -11,8 +11,13 @@ import (
 	"ledger-node/clients/go/logv1"
 )
 
-// All nodes support a rules version before it becomes active.
-const newestRequiredRules = 6
+// A fieldRule is the rules version that a field needs. All nodes support a version before it becomes active.
+type fieldRule struct {
+	name    protoreflect.FullName
+	version uint32
+	// unless is a value that means the same as omitting the field, or empty if there is none.
+	unless string
+}
 
 // confirmRules refuses a request with fields that an older node would silently ignore.
 func (c *Client) confirmRules(ctx context.Context, deadline time.Time, request proto.Message) *Error {
@@ -56,24 +61,11 @@ func requiredRules(message protoreflect.Message) (version uint32) {
 }
 
 func rulesOfField(field protoreflect.FieldDescriptor, value protoreflect.Value) uint32 {
-	if field.ParentFile().Package() != "ledger.v1" {
-		return 0
-	}
-	switch field.Name() {
-	case "force", "return_balances", "frozen", "spending_limits", "overdrawn", "keep", "posted_less_holds_gte":
-		return 5
-	case "locked":
-		return 6
-	case "divide":
-		if value.String() != "proportional" {
-			return 6
+	name := field.FullName()
+	for _, rule := range fieldRules {
+		if rule.name == name && (rule.unless == "" || rule.unless != value.String()) {
+			return rule.version
 		}
-	}
-	switch field.FullName() {
-	case "ledger.v1.SendDestination.max":
-		return 5
-	case "ledger.v1.FollowUpRequest.share":
-		return 6
 	}
 	return 0
 }

@@ -16,10 +16,10 @@ const PROTO_FILES = [
   'cluster/v1/cluster.proto',
 ];
 
-function loadDefinitions() {
+function loadDefinitions(parserOptions = {}) {
   const root = new Root();
   root.resolvePath = (_importer, file) => join(PROTO_FOLDER, file);
-  return root.loadSync(PROTO_FILES, { keepCase: true });
+  return root.loadSync(PROTO_FILES, { keepCase: true, ...parserOptions });
 }
 
 /** @returns {string} the text of src/proto/generated/schema-v1.ts */

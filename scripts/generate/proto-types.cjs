@@ -10,6 +10,7 @@ const { execFileSync } = require('node:child_process');
 const { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } = require('node:fs');
 const { tmpdir } = require('node:os');
 const { dirname, join } = require('node:path');
+const { generateFieldRules } = require('./field-rules.cjs');
 const { generateFieldTables } = require('./field-tables.cjs');
 const { generateProtoSchema } = require('./proto-schema.cjs');
 
@@ -37,6 +38,7 @@ function generateProtoTypes() {
     const texts = new Map(packages.map(({ name, text }) => [`src/proto/generated/${name}-v1.ts`, text]));
     texts.set('src/proto/generated/schema-v1.ts', generateProtoSchema());
     texts.set('src/proto/generated/fields-v1.ts', generateFieldTables());
+    for (const [path, text] of generateFieldRules()) texts.set(path, text);
     return texts.set('src/proto/generated/methods-v1.ts', unaryMethodsFile(packages.flatMap(({ methods }) => methods)));
   } finally {
     rmSync(folder, { recursive: true, force: true });

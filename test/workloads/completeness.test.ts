@@ -3,14 +3,14 @@ import { decodeCommands } from '../../src/ledger/codecs/command-codec';
 import { COMMAND_KINDS, isSystemCommand } from '../../src/ledger/commands/definitions';
 import { iterateChunks } from '../../src/log/chunk';
 import { TransferKind } from '../../src/proto/generated/ledger-v1';
-import { clientDefinition } from '../../src/proto/load';
+import { clientDefinition, publishedPackage } from '../../src/proto/load';
 import { checkBooks, newPartitions } from '../partitions/races/race';
 import { FIRST_TIME } from '../partitions/races/race-plan';
 import { World } from '../partitions/races/world';
 import { hasSucceeded } from '../support/service-calls';
 import { Fixture, LIMITS } from './fixture';
 import { REQUEST_KINDS } from './request-kinds';
-import { callOf, variantsOf } from './variants';
+import { callOf, SEND_EXAMPLES, variantsOf } from './variants';
 
 const READS_AND_WRAPPERS = /^(Get|List|Watch|DryRun|BatchCalls$|SubmitBatches$)/;
 const WRITTEN_BY_NODES = /_crossings?$|_round$|^(lock_rows|expire_hold|seal_period)$/;
@@ -40,5 +40,21 @@ test('every kind and every option succeeds in some request, and together they wr
   for (const { body } of world.partitions[0]!.log.flatMap(({ payload }) => iterateChunks(payload)))
     for (const { kind } of decodeCommands(body)) missing.delete(kind);
   expect([...missing]).toEqual([]);
+  await checkBooks(world);
+});
+
+test('every field of a source and of a destination succeeds in some send', async () => {
+  const fields = ['SendSource', 'SendDestination'].flatMap((message) => {
+    const { type } = publishedPackage()[`ledger.v1.${message}`] as { type: { field: { name: string }[] } };
+    return type.field.map(({ name }) => `${message}.${name}`);
+  });
+  expect(Object.keys(SEND_EXAMPLES).sort()).toEqual(fields.sort());
+  const world = new World(newPartitions({ partitions: 1 }), FIRST_TIME);
+  for (const [number, example] of Object.values(SEND_EXAMPLES).entries()) {
+    const fixture = new Fixture(number, 'none');
+    const call = { method: 'Send', request: { ...fixture.send(), ...example(fixture) } };
+    const answers = await world.run(world.answers([...fixture.setup, call]));
+    expect(answers.filter((answer) => !hasSucceeded(answer))).toEqual([]);
+  }
   await checkBooks(world);
 });

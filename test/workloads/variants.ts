@@ -52,6 +52,22 @@ const EXAMPLES: Readonly<Record<string, (fixture: Fixture) => object>> = {
   uuid: (f) => ({ id: f.transferUuid() }),
 };
 
+/** For each field of a send's sources and destinations, a list that uses it. */
+export const SEND_EXAMPLES: Readonly<Record<string, (fixture: Fixture) => object>> = {
+  'SendSource.account': (f) => ({ from: [{ account: f.payer }] }),
+  'SendSource.max': (f) => ({ from: [{ account: f.payer, max: String(AMOUNT) }] }),
+  'SendSource.keep': (f) => ({ from: [{ account: f.payer, keep: String(-AMOUNT) }] }),
+  'SendDestination.account': (f) => ({ to: [{ account: f.payee }] }),
+  'SendDestination.amount': (f) => ({ to: [{ account: f.payee, amount: String(AMOUNT) }] }),
+  'SendDestination.share': (f) => ({ to: [{ account: f.payee, share: '100%' }] }),
+  'SendDestination.max': (f) => ({
+    to: [
+      { account: f.payee, max: '1' },
+      { account: f.bank, share: 'remaining' },
+    ],
+  }),
+};
+
 /** Returns the fields of a request. If it is only a list, returns the name of that list and the fields of an item. */
 export function shapeOf(method: string): { list?: string; fields: readonly Field[] } {
   const fields: Field[] = (clientDefinition('ledger.v1.Ledger') as any)[method]?.requestType.type.field ?? [];

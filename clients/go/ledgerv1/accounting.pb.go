@@ -278,9 +278,9 @@ type ChartEntrySpec struct {
 	MinBalance *string `protobuf:"bytes,4,opt,name=min_balance,json=minBalance,proto3,oneof" json:"min_balance,omitempty"`
 	MaxBalance *string `protobuf:"bytes,5,opt,name=max_balance,json=maxBalance,proto3,oneof" json:"max_balance,omitempty"`
 	// These apply to all matching accounts without spending limits of their own, including those that are already open.
-	SpendingLimits []*SpendingLimit `protobuf:"bytes,6,rep,name=spending_limits,json=spendingLimits,proto3" json:"spending_limits,omitempty"`
+	SpendingLimits []*SpendingLimit `protobuf:"bytes,6,rep,name=spending_limits,json=spendingLimits,proto3" json:"spending_limits,omitempty"` // rules: 5
 	// Only an administrator can give these accounts other limits than the entry's. Requires rules version 6.
-	Locked        *bool `protobuf:"varint,20,opt,name=locked,proto3,oneof" json:"locked,omitempty"`
+	Locked        *bool `protobuf:"varint,20,opt,name=locked,proto3,oneof" json:"locked,omitempty"` // rules: 6
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

@@ -6,6 +6,9 @@
 
 // API for accounts, transfers and balances. Amounts are decimal strings at the ledger's scale, never floating-point
 // numbers.
+//
+// A field that is marked `rules: N` needs that rules version. Older nodes ignore it, so check `rules_version` in
+// GetServers before you set it.
 
 package ledgerv1
 
@@ -727,7 +730,7 @@ type AccountSpec struct {
 	// Up to 32 key-value pairs of strings, with keys of up to 64 bytes and 2 KiB in all.
 	Labels []*Label `protobuf:"bytes,40,rep,name=labels,proto3" json:"labels,omitempty"`
 	// If not set, the account has the spending limits of its chart entry.
-	SpendingLimits *SpendingLimits `protobuf:"bytes,41,opt,name=spending_limits,json=spendingLimits,proto3" json:"spending_limits,omitempty"`
+	SpendingLimits *SpendingLimits `protobuf:"bytes,41,opt,name=spending_limits,json=spendingLimits,proto3" json:"spending_limits,omitempty"` // rules: 5
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1150,12 +1153,12 @@ type AccountUpdate struct {
 	// Keys of labels to delete.
 	DeleteLabels []string `protobuf:"bytes,41,rep,name=delete_labels,json=deleteLabels,proto3" json:"delete_labels,omitempty"`
 	// Which new transfers the account refuses: `debits`, `credits`, `all` or `none`.
-	Frozen *string `protobuf:"bytes,42,opt,name=frozen,proto3,oneof" json:"frozen,omitempty"`
+	Frozen *string `protobuf:"bytes,42,opt,name=frozen,proto3,oneof" json:"frozen,omitempty"` // rules: 5
 	// Replaces all spending limits of the account.
-	SpendingLimits *SpendingLimits `protobuf:"bytes,43,opt,name=spending_limits,json=spendingLimits,proto3" json:"spending_limits,omitempty"`
+	SpendingLimits *SpendingLimits `protobuf:"bytes,43,opt,name=spending_limits,json=spendingLimits,proto3" json:"spending_limits,omitempty"` // rules: 5
 	// Locks or unlocks the freeze and the limits that this update names, or both if it names neither. Only an
 	// administrator can set this field, or change what is locked. Requires rules version 6.
-	Locked        *bool `protobuf:"varint,44,opt,name=locked,proto3,oneof" json:"locked,omitempty"`
+	Locked        *bool `protobuf:"varint,44,opt,name=locked,proto3,oneof" json:"locked,omitempty"` // rules: 6
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1505,9 +1508,9 @@ type Transfer struct {
 	GroupConditions []*Condition `protobuf:"bytes,43,rep,name=group_conditions,json=groupConditions,proto3" json:"group_conditions,omitempty"`
 	// Ignores balance limits, spending limits and freezes. A POST may exceed its hold or follow its expiry. It needs the
 	// permission `force`. Older servers ignore the controls of docs/controls.md; see GetServersResponse.rules_version.
-	Force bool `protobuf:"varint,44,opt,name=force,proto3" json:"force,omitempty"`
+	Force bool `protobuf:"varint,44,opt,name=force,proto3" json:"force,omitempty"` // rules: 5
 	// Asks for TransferResult.balances. In a `group`, it applies to the whole transaction.
-	ReturnBalances bool `protobuf:"varint,45,opt,name=return_balances,json=returnBalances,proto3" json:"return_balances,omitempty"`
+	ReturnBalances bool `protobuf:"varint,45,opt,name=return_balances,json=returnBalances,proto3" json:"return_balances,omitempty"` // rules: 5
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -3758,7 +3761,7 @@ type ListAccountsRequest struct {
 	// Lists only what has all of these labels now.
 	Labels []*Label `protobuf:"bytes,40,rep,name=labels,proto3" json:"labels,omitempty"`
 	// Lists only the accounts whose available amount is negative.
-	Overdrawn     bool `protobuf:"varint,41,opt,name=overdrawn,proto3" json:"overdrawn,omitempty"`
+	Overdrawn     bool `protobuf:"varint,41,opt,name=overdrawn,proto3" json:"overdrawn,omitempty"` // rules: 5
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5473,7 +5476,7 @@ type Condition struct {
 	PostedGte    *string `protobuf:"bytes,4,opt,name=posted_gte,json=postedGte,proto3,oneof" json:"posted_gte,omitempty"`
 	PostedLte    *string `protobuf:"bytes,5,opt,name=posted_lte,json=postedLte,proto3,oneof" json:"posted_lte,omitempty"`
 	// The posted balance less outgoing holds. Unlike available_gte, this also applies without a minimum balance.
-	PostedLessHoldsGte *string `protobuf:"bytes,6,opt,name=posted_less_holds_gte,json=postedLessHoldsGte,proto3,oneof" json:"posted_less_holds_gte,omitempty"`
+	PostedLessHoldsGte *string `protobuf:"bytes,6,opt,name=posted_less_holds_gte,json=postedLessHoldsGte,proto3,oneof" json:"posted_less_holds_gte,omitempty"` // rules: 5
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -5577,8 +5580,8 @@ type SendRequest struct {
 	// Reports what would happen, and changes nothing.
 	DryRun bool `protobuf:"varint,16,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
 	// These two apply to the whole request; see Transfer.
-	Force          bool `protobuf:"varint,17,opt,name=force,proto3" json:"force,omitempty"`
-	ReturnBalances bool `protobuf:"varint,18,opt,name=return_balances,json=returnBalances,proto3" json:"return_balances,omitempty"`
+	Force          bool `protobuf:"varint,17,opt,name=force,proto3" json:"force,omitempty"`                                         // rules: 5
+	ReturnBalances bool `protobuf:"varint,18,opt,name=return_balances,json=returnBalances,proto3" json:"return_balances,omitempty"` // rules: 5
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -5731,7 +5734,7 @@ type SendSource struct {
 	// The most that this source gives.
 	Max *string `protobuf:"bytes,2,opt,name=max,proto3,oneof" json:"max,omitempty"`
 	// The source offers only what it has above this balance, after its holds. It may be negative.
-	Keep          *string `protobuf:"bytes,3,opt,name=keep,proto3,oneof" json:"keep,omitempty"`
+	Keep          *string `protobuf:"bytes,3,opt,name=keep,proto3,oneof" json:"keep,omitempty"` // rules: 5
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5797,7 +5800,7 @@ type SendDestination struct {
 	Share *string `protobuf:"bytes,3,opt,name=share,proto3,oneof" json:"share,omitempty"`
 	// The most that this destination gets. The excess goes to the `remaining` destination. A destination that has only a
 	// max is served before the shares.
-	Max           *string `protobuf:"bytes,4,opt,name=max,proto3,oneof" json:"max,omitempty"`
+	Max           *string `protobuf:"bytes,4,opt,name=max,proto3,oneof" json:"max,omitempty"` // rules: 5
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5873,10 +5876,10 @@ type FollowUpRequest struct {
 	KeepRest bool `protobuf:"varint,4,opt,name=keep_rest,json=keepRest,proto3" json:"keep_rest,omitempty"`
 	// In place of an amount: a part of what is left in each ledger, such as `50%` or `1/3`. This field and the next
 	// require rules version 6. Older nodes ignore them, so check `rules_version` in GetServers first.
-	Share *string `protobuf:"bytes,5,opt,name=share,proto3,oneof" json:"share,omitempty"`
+	Share *string `protobuf:"bytes,5,opt,name=share,proto3,oneof" json:"share,omitempty"` // rules: 6
 	// `proportional`, which is the default, or `in_order`. With that, a post uses up the payers from first to last, and
 	// a void or reversal from last to first.
-	Divide *string `protobuf:"bytes,6,opt,name=divide,proto3,oneof" json:"divide,omitempty"`
+	Divide *string `protobuf:"bytes,6,opt,name=divide,proto3,oneof" json:"divide,omitempty"` // rules: 6, unless "proportional"
 	// These four are copied to every transfer that the request makes.
 	Code          uint32 `protobuf:"varint,10,opt,name=code,proto3" json:"code,omitempty"`
 	UserData      uint64 `protobuf:"varint,11,opt,name=user_data,json=userData,proto3" json:"user_data,omitempty"`
@@ -5889,8 +5892,8 @@ type FollowUpRequest struct {
 	// Reports what would happen, and changes nothing.
 	DryRun bool `protobuf:"varint,16,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
 	// These two apply to the whole request; see Transfer.
-	Force          bool `protobuf:"varint,17,opt,name=force,proto3" json:"force,omitempty"`
-	ReturnBalances bool `protobuf:"varint,18,opt,name=return_balances,json=returnBalances,proto3" json:"return_balances,omitempty"`
+	Force          bool `protobuf:"varint,17,opt,name=force,proto3" json:"force,omitempty"`                                         // rules: 5
+	ReturnBalances bool `protobuf:"varint,18,opt,name=return_balances,json=returnBalances,proto3" json:"return_balances,omitempty"` // rules: 5
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }

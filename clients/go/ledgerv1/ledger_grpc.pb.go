@@ -6,6 +6,9 @@
 
 // API for accounts, transfers and balances. Amounts are decimal strings at the ledger's scale, never floating-point
 // numbers.
+//
+// A field that is marked `rules: N` needs that rules version. Older nodes ignore it, so check `rules_version` in
+// GetServers before you set it.
 
 package ledgerv1
 

@@ -1963,10 +1963,10 @@ type CreateWebhookRequest struct {
 	// that is written.
 	From *uint64 `protobuf:"varint,4,opt,name=from,proto3,oneof" json:"from,omitempty"`
 	// From 1, the default, to 1,000. Above 1, each body is a JSON array of up to this many records or events, in order.
-	BatchSize *uint32 `protobuf:"varint,20,opt,name=batch_size,json=batchSize,proto3,oneof" json:"batch_size,omitempty"`
+	BatchSize *uint32 `protobuf:"varint,20,opt,name=batch_size,json=batchSize,proto3,oneof" json:"batch_size,omitempty"` // rules: 6
 	// The most requests at once for each ledger partition, from 1 to 64. The default is 1. Each payer's events stay in
 	// order.
-	Concurrency   *uint32 `protobuf:"varint,21,opt,name=concurrency,proto3,oneof" json:"concurrency,omitempty"`
+	Concurrency   *uint32 `protobuf:"varint,21,opt,name=concurrency,proto3,oneof" json:"concurrency,omitempty"` // rules: 6
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

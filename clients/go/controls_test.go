@@ -1,0 +1,39 @@
+package ledger
+
+import (
+	"testing"
+
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/reflect/protoregistry"
+)
+
+func TestMarkedFieldsNeedTheirVersion(t *testing.T) {
+	for _, rule := range fieldRules {
+		messageType, err := protoregistry.GlobalTypes.FindMessageByName(rule.name.Parent())
+		if err != nil {
+			t.Fatal(err)
+		}
+		message := messageType.New()
+		field := message.Descriptor().Fields().ByName(rule.name.Name())
+		if rule.unless != "" {
+			message.Set(field, protoreflect.ValueOfString(rule.unless))
+		}
+		if got := requiredRules(message); got != 0 {
+			t.Errorf("the default of %s needs version %d", rule.name, got)
+		}
+		switch {
+		case field.IsList():
+			list := message.Mutable(field).List()
+			list.Append(list.NewElement())
+		case field.Kind() == protoreflect.BoolKind:
+			message.Set(field, protoreflect.ValueOfBool(true))
+		case field.Kind() == protoreflect.StringKind:
+			message.Set(field, protoreflect.ValueOfString("1"))
+		default:
+			message.Set(field, message.NewField(field))
+		}
+		if got := requiredRules(message); got != rule.version {
+			t.Errorf("%s needs version %d, want %d", rule.name, got, rule.version)
+		}
+	}
+}

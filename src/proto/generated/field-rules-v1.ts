@@ -1,0 +1,35 @@
+// Code generated from proto by `npm run generate`. DO NOT EDIT.
+
+/** A field of a request that a node would ignore unless it supports this rules version. */
+export interface FieldRule {
+  readonly message: string;
+  readonly field: string;
+  readonly version: number;
+  /** A value that means the same as omitting the field. */
+  readonly unless?: string;
+  /** Whether false, zero or an empty string differs from omitting the field. */
+  readonly hasPresence: boolean;
+}
+
+export const FIELD_RULES: readonly FieldRule[] = [
+  {"message":"AccountSpec","field":"spending_limits","version":5,"hasPresence":false},
+  {"message":"AccountUpdate","field":"frozen","version":5,"hasPresence":true},
+  {"message":"AccountUpdate","field":"locked","version":6,"hasPresence":true},
+  {"message":"AccountUpdate","field":"spending_limits","version":5,"hasPresence":false},
+  {"message":"ChartEntrySpec","field":"locked","version":6,"hasPresence":true},
+  {"message":"ChartEntrySpec","field":"spending_limits","version":5,"hasPresence":false},
+  {"message":"Condition","field":"posted_less_holds_gte","version":5,"hasPresence":true},
+  {"message":"FollowUpRequest","field":"divide","version":6,"unless":"proportional","hasPresence":true},
+  {"message":"FollowUpRequest","field":"force","version":5,"hasPresence":false},
+  {"message":"FollowUpRequest","field":"return_balances","version":5,"hasPresence":false},
+  {"message":"FollowUpRequest","field":"share","version":6,"hasPresence":true},
+  {"message":"ListAccountsRequest","field":"overdrawn","version":5,"hasPresence":false},
+  {"message":"SendDestination","field":"max","version":5,"hasPresence":true},
+  {"message":"SendRequest","field":"force","version":5,"hasPresence":false},
+  {"message":"SendRequest","field":"return_balances","version":5,"hasPresence":false},
+  {"message":"SendSource","field":"keep","version":5,"hasPresence":true},
+  {"message":"Transfer","field":"force","version":5,"hasPresence":false},
+  {"message":"Transfer","field":"return_balances","version":5,"hasPresence":false},
+  {"message":"CreateWebhookRequest","field":"batch_size","version":6,"hasPresence":true},
+  {"message":"CreateWebhookRequest","field":"concurrency","version":6,"hasPresence":true},
+];
