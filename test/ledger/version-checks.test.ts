@@ -4,8 +4,9 @@ import { versionOf } from '../../src/ledger/commands/definitions';
 import { ResultCode } from '../../src/ledger/commands/result-codes';
 import { copyAccount, copyTransfer } from '../../src/ledger/participant/row-copies';
 import { decodeSwitchFacts, encodeRulesVersion } from '../../src/ledger/rules-versions';
+import { LedgerState } from '../../src/ledger/state';
 import { LedgerUnderTest, transfer } from './ledger-under-test';
-import { HOLD_ENDED_UNDER_RULES_5, INCOMING_HOLD } from './recordings/short-histories';
+import { HOLD_ENDED_UNDER_RULES_5, INCOMING_HOLD, PRODUCED } from './recordings/short-histories';
 import { chunkOf, entriesOf, type ShortHistory } from './recordings/short-log';
 
 function ledgerAfter(history: ShortHistory, version: number): LedgerUnderTest {
@@ -28,6 +29,15 @@ test('a stream can have its own retention from version 5 on', () => {
   const create = { kind: 'create_stream', name: 'mail', partitions: 1, retentionMs: 60_000 } as const;
   const rows = [4, 5].flatMap((version) => LedgerUnderTest.underRules(version).apply(chunkOf(create), 'system'));
   expect(rows.map(({ result }) => result)).toEqual([ResultCode.MALFORMED_RECORD, ResultCode.OK]);
+});
+
+test('a snapshot has the digests of produced records from version 4 on', () => {
+  const areKnown = [3, 4].map((version) => {
+    const ledger = LedgerUnderTest.underRules(version);
+    ledger.apply(PRODUCED);
+    return LedgerState.restore(ledger.state.snapshot()).reader.producers.keys.digestOf('once') !== 0;
+  });
+  expect(areKnown).toEqual([false, true]);
 });
 
 test('a transfer needs version 4 for labels and version 5 for controls', () => {

@@ -117,7 +117,7 @@ function withUpgrade(from: number, version: number, title: string, write: (log: 
 
 const HOLDS = linked('order', hold('x'), hold('y'));
 const PAYMENTS = linked('order', pay('x'), pay('y'));
-const PRODUCED = encodeProducedChunk([{ value: Buffer.from('v'), key: NO_KEY, idempotencyKey: 'once' }]);
+export const PRODUCED = encodeProducedChunk([{ value: Buffer.from('v'), key: NO_KEY, idempotencyKey: 'once' }]);
 
 /** The preceding version refuses or does not store these. */
 const NEW_FIELDS: ShortHistory[] = [
@@ -129,7 +129,6 @@ const NEW_FIELDS: ShortHistory[] = [
   },
   { version: 3, title: 'a produced record', write: (log) => log.addPayload(PRODUCED) },
   single(3, 'a cross-partition transfer', start(pay('x'))),
-  { version: 4, title: 'the digest of a produced record', write: (log) => log.addPayload(PRODUCED) },
   single(4, 'labels of a transfer', having(pay('x'), LABELS)),
   single(4, 'labels of a second leg', ...linked('order', pay('x'), having(pay('y'), LABELS))),
   single(4, 'labels of a new account', having(openAccount('e'), LABELS)),
