@@ -37,6 +37,10 @@ export class FileCheck {
   private currentTransaction = '';
   /** Number of rows that the mapping excludes or that move no money. */
   skipped = 0;
+  /** See `RowReader`. */
+  undatedRows = 0;
+  undatedHistory = 0;
+  hasAccountRows = false;
   columnUses: readonly ColumnUse[] = [];
   hasTotals = false;
   isRefusedRowsFile = false;
@@ -74,6 +78,9 @@ export class FileCheck {
     }
     this.columnUses = reader.columnUses();
     this.skipped = reader.skipped;
+    this.undatedRows = reader.undatedRows;
+    this.undatedHistory = reader.undatedHistory;
+    this.hasAccountRows = reader.kind === 'accounts';
     this.isRefusedRowsFile = reader.isRefusedRowsFile;
   }
 

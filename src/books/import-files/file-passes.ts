@@ -24,9 +24,9 @@ export class FilePasses {
     readonly file: ImportFile,
     private readonly defaults: Defaults,
   ) {
-    const { format, hasExactIds = false, records, table } = file;
-    this.calendar = table?.dates.zone ?? new Calendar();
-    this.reader = { ...defaults, format, hasExactIds, records, ...(table ? { table } : {}) };
+    const { format, hasExactIds = false, records, table, zone } = file;
+    this.calendar = table?.dates.zone ?? zone ?? new Calendar();
+    this.reader = { ...defaults, format, hasExactIds, records, zone, ...(table ? { table } : {}) };
   }
 
   with(file: ImportFile, earlier?: Defaults['earlier']): FilePasses {

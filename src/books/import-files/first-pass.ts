@@ -29,6 +29,8 @@ export interface ScanContext {
 export async function scanFile(first: FilePasses, context: ScanContext): Promise<ScannedFile> {
   const { profile, isResumed = false } = context;
   const { table } = first.reader;
+  if (profile['minor-units'] !== undefined)
+    throw new UsageError('import: --minor-units is for journal entries, which have one account in each row');
   if (!table?.statement) rejectStatementOptions(context);
   const errors = new ValidationErrors();
   const check = new FileCheck(

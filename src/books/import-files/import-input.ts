@@ -19,6 +19,8 @@ import { tableOptions } from './formats/table-layout';
 import { type TableOptions } from './formats/table-options';
 import { detectEncoding, headOf, openAsUtf8 } from './formats/text-encoding';
 import { messageOf } from '../../platform/error-text';
+import { Calendar } from '../../text/calendar';
+import { entryProfileOf } from './entries/entry-columns';
 
 export interface ImportInput {
   readonly stream: Readable;
@@ -32,6 +34,12 @@ export interface ImportFile {
   readonly records: RecordForm;
   readonly table: TableOptions | undefined;
   readonly hasExactIds?: boolean;
+  /** The zone of dates, if the file is JSON. */
+  readonly zone?: Calendar | undefined;
+  /** Whether an import wrote the file for the JSON rows that were refused. */
+  readonly isRefusedJson?: boolean;
+  /** Set only for journal entries. It includes the options that their header implies. */
+  readonly entryProfile?: ImportProfile | undefined;
   /** Set only for the ledger's own exports. */
   readonly omissions?: ExportOmissions;
   /** Set only for CAMT.053, MT940 and OFX. */
@@ -64,12 +72,7 @@ export async function detectFileFormat(
 ): Promise<ImportFile> {
   const { isSheet } = form;
   const profile = withFlags(overrides.baseProfile, overrides.flags);
-  const bytes = sizeOf(path);
-  const encoding = await detectEncoding(path, profile.encoding);
-  const head = isSheet ? withRowsAsLines(await headOf(path, encoding)) : await headOf(path, encoding);
-  const hasMacLines = head.includes('\r') && !head.includes('\n');
-  const text = hasMacLines ? head.replaceAll('\r', '\n') : head;
-  const open = (): ImportInput => ({ stream: openAsUtf8(path, encoding, hasMacLines), bytes });
+  const { head, text, open } = await openText(path, profile.encoding, isSheet);
   const bankFormat = form.format === undefined ? bankFormatOf(text) : undefined;
   if (bankFormat !== undefined) return prepareBankFile(bankFormat, open, overrides, form);
   const exportColumns = exportColumnsOf(text);
@@ -77,20 +80,40 @@ export async function detectFileFormat(
   if (exportColumns && Object.keys(profile).every((key) => EXPORT_COMPATIBLE_OPTIONS.includes(key)))
     return prepareExportFile(exportColumns, open, form);
   const format = formatOf(head, form.format);
-  if (format === 'ndjson') rejectTableOptions(profile);
-  if (format === 'ndjson') return { format, records: jsonFormOf(head), table: undefined, open };
+  if (format === 'ndjson') {
+    // The refused transfers of a journal must be importable with the options of the journal.
+    const isRefusedJson = /^\ufeff?\{"line":\d+,"result":/.test(head);
+    if (!isRefusedJson) rejectTableOptions(profile);
+    const zone = profile['time-zone'] === undefined ? undefined : new Calendar(profile['time-zone']);
+    return { format, records: jsonFormOf(head), table: undefined, zone, isRefusedJson, open };
+  }
   if (form.format === undefined) rejectUnsupportedFormats(text);
+  const entryProfile = entryProfileOf(text, profile);
   // The refused rows of a bank file must be importable with the same options as the original file.
   const isRefusedBankRows =
     /^\ufeff?line,result,message,/.test(text) && text.split('\n', 1)[0]?.includes(BANK_TABLE_HEADER);
   const table = isRefusedBankRows
     ? tableOptions(text, profileForBankFile(BANK_TABLE_PROFILE, overrides.baseProfile, overrides.flags), true)
-    : tableOptions(text, profile, false);
-  return { format, records: isSheet ? 'sheet' : 'lines', table, open };
+    : tableOptions(text, entryProfile ?? profile, false);
+  return { format, records: isSheet ? 'sheet' : 'lines', table, entryProfile, open };
+}
+
+/** Detects the encoding. `head` is the start of the file, and `text` is the same with the line endings of `open`. */
+export async function openText(
+  path: string,
+  givenEncoding: string | undefined,
+  isSheet: boolean,
+): Promise<{ readonly head: string; readonly text: string; readonly open: () => ImportInput }> {
+  const bytes = sizeOf(path);
+  const encoding = await detectEncoding(path, givenEncoding);
+  const head = isSheet ? withRowsAsLines(await headOf(path, encoding)) : await headOf(path, encoding);
+  const hasMacLines = head.includes('\r') && !head.includes('\n');
+  const text = hasMacLines ? head.replaceAll('\r', '\n') : head;
+  return { head, text, open: () => ({ stream: openAsUtf8(path, encoding, hasMacLines), bytes }) };
 }
 
 /** Options that don't affect how the CSV output of `ledger transfers` or `ledger account list` is parsed. */
-const EXPORT_COMPATIBLE_OPTIONS = ['kind', 'ledger', 'encoding', 'ignore-columns'];
+const EXPORT_COMPATIBLE_OPTIONS = ['kind', 'ledger', 'encoding', 'ignore-columns', 'time-zone'];
 
 async function prepareExportFile(
   columns: readonly string[],

@@ -1,7 +1,16 @@
 /** Defines the columns of an import and how their values are parsed. Column names match the fields of the HTTP API. */
+import { type Calendar } from '../../text/calendar';
 import { readTime } from '../../text/time-text';
 import { readFreeze, readLock, readSpendingLimits } from './control-values';
-import { type Columns, readJsonValue, RowError, readText, type ValueReader, readTrimmedText } from './row-values';
+import {
+  type Columns,
+  LABEL_PREFIX,
+  readJsonValue,
+  RowError,
+  readText,
+  type ValueReader,
+  readTrimmedText,
+} from './row-values';
 import { type TableOptions } from './formats/table-options';
 import { TRANSFER_ATTRIBUTES } from '../../ledger/commands/transfer-attributes';
 import { areWithinLimits, type Labels } from '../../ledger/labels/labels';
@@ -50,13 +59,15 @@ function readBase64(value: unknown): Buffer {
 
 function readBoolean(value: unknown): boolean {
   const text = typeof value === 'string' ? value.trim().toLowerCase() : value;
-  if (text === true || text === 'true') return true;
-  if (text === false || text === 'false') return false;
+  // Postgres prints booleans as t and f.
+  if (text === true || text === 'true' || text === 't') return true;
+  if (text === false || text === 'false' || text === 'f') return false;
   throw new RowError('must be true or false');
 }
 
-function readTimeValue(value: unknown): number {
-  const micros = readTime(typeof value === 'number' ? String(readInteger(value)) : readText(value));
+function readTimeValue(value: unknown, zone?: Calendar): number {
+  const text = typeof value === 'number' ? String(readInteger(value)) : readText(value);
+  const micros = zone ? zone.readTime(text) : readTime(text);
   if (typeof micros === 'number') return micros;
   throw new RowError(`says ${micros}`);
 }
@@ -117,10 +128,7 @@ export const ACCOUNT_COLUMNS: Columns = new Map<string, readonly [string, ValueR
   ['imported_time', ['importedTime', readTimeValue]],
 ]);
 
-/**
- * The columns of JSON input. Only JSON input and the ledger's own exports can set labels and controls, because in tables
- * from other systems, columns with these names hold something else.
- */
+/** The columns of JSON input. A table cannot set the controls of accounts. */
 export const JSON_COLUMNS: Readonly<Record<ImportKind, Columns>> = {
   accounts: new Map([
     ...ACCOUNT_COLUMNS,
@@ -136,17 +144,24 @@ export const JSON_COLUMNS: Readonly<Record<ImportKind, Columns>> = {
 /**
  * Parses named values, omitting empty values. Throws RowError.
  * @param table the amount and date formats, if the input is CSV
+ * @param zone the zone of dates, if the input is JSON
  */
 export function readValues(
   columns: Columns,
   entries: Iterable<readonly [string, unknown]>,
   line: number,
   table: TableOptions | undefined,
+  zone?: Calendar,
 ): Record<string, unknown> {
   const input: Record<string, unknown> = {};
+  let labels: Record<string, unknown> | undefined;
   for (const [name, value] of entries) {
     if (value === '' || value === null || value === undefined) continue;
     if (table && typeof value === 'string' && value.trim() === '') continue;
+    if (table && name.startsWith(LABEL_PREFIX)) {
+      labels = { ...labels, [name.slice(LABEL_PREFIX.length)]: value };
+      continue;
+    }
     const column = columns.get(name);
     if (!column) throw new RowError(`${JSON.stringify(name)} is not a known column`);
     if (table && typeof value === 'string' && CELL_ERROR_PATTERN.test(value)) {
@@ -157,16 +172,21 @@ export function readValues(
     try {
       if (table && typeof value === 'string' && (read === readTimeValue || MONEY_COLUMNS.has(name))) {
         readFormatted(input, field, value, line, table);
-      } else input[field] = read(value);
+      } else input[field] = read === readTimeValue ? readTimeValue(value, zone) : read(value);
     } catch (error) {
       throw error instanceof RowError ? new RowError(`${name} ${error.message}`) : error;
     }
+  }
+  if (labels) {
+    input['labels'] = { ...(input['labels'] as Labels | undefined), ...labels };
+    if (!areWithinLimits(input['labels'] as Labels))
+      throw new RowError('a row can have at most 32 labels and 2 KiB of them');
   }
   return input;
 }
 
 /** Matches the error values that a spreadsheet displays and saves when a formula fails. */
-const CELL_ERROR_PATTERN = /^#(?:N\/A|REF!|VALUE!|DIV\/0!|NAME\?|NUM!|NULL!|SPILL!|CALC!)$/;
+export const CELL_ERROR_PATTERN = /^#(?:N\/A|REF!|VALUE!|DIV\/0!|NAME\?|NUM!|NULL!|SPILL!|CALC!)$/;
 const MONEY_COLUMNS = new Set(['amount', 'min_balance', 'max_balance']);
 
 function readFormatted(

@@ -4,11 +4,12 @@ import { type AmountOwner } from './formats/amount-format';
 import { type ColumnUse, type HeaderMapping, isBlank, REFUSED_ROW_COLUMNS } from './profiles/column-mapping';
 import { csvFields } from './formats/csv-fields';
 import { lineId } from './ids/derived-ids';
-import { headerOf, MAPPED_COLUMNS } from './formats/file-header';
+import { headerOf, MAPPED_ACCOUNT_COLUMNS, MAPPED_COLUMNS } from './formats/file-header';
 import { type ImportRow, type ImportedAccountFields, type NamedTransfer, type VerbatimIds } from './import-row';
 import { type InputRecord, type RecordForm } from './input-records';
+import { type Calendar } from '../../text/calendar';
 import { definedFields } from '../../platform/values';
-import { ACCOUNT_COLUMNS, type ImportKind, JSON_COLUMNS, readValues } from './row-columns';
+import { type ImportKind, JSON_COLUMNS, readValues } from './row-columns';
 import { ledgerOf } from './row-ledger';
 import { RowError } from './row-values';
 import { type EarlierMatcher, type StatementObserver, StatementReader } from './statement/statement-reader';
@@ -30,6 +31,8 @@ export interface ReaderOptions {
   readonly namespace: string | undefined;
   /** Whether the ids were exported from a ledger. If so, surrounding whitespace is part of the id. */
   readonly hasExactIds?: boolean;
+  /** The zone of the dates in JSON input. */
+  readonly zone?: Calendar | undefined;
   /** Table options, for CSV input only. */
   readonly table?: TableOptions;
   /** Rows of the statement that an earlier import sent with ids derived from their line numbers. */
@@ -85,6 +88,9 @@ export class RowReader {
 
   /** Number of rows that the mapping excluded or that move no money. */
   skipped = 0;
+  /** Number of transfers without an effective time, and how many of them have an imported time. */
+  undatedRows = 0;
+  undatedHistory = 0;
 
   /** The raw header, kept for writing the file of refused rows. */
   headerBytes: Buffer | undefined;
@@ -141,6 +147,7 @@ export class RowReader {
     if (typeof fields === 'string') throw new RowError(`the row has ${fields}`);
     if (isBlank(fields)) return undefined;
     const row = this.statement ? this.statement.read(record, fields) : this.tableRow(header, record, fields);
+    if (row && this.statement) this.countUndated((field) => header.has(field));
     // The balance rows of a bank file don't count as skipped, because the user does not think of them as rows.
     if (!row && (header.cellOf('row_type', fields) ?? 'payment') === 'payment') this.skipped++;
     return row;
@@ -186,10 +193,17 @@ export class RowReader {
     const rawValue = entries.find(([name]) => name === 'transaction')?.[1] ?? '';
     const transaction = typeof rawValue === 'string' ? rawValue.trim() : undefined;
     try {
-      const columns = !table ? JSON_COLUMNS[this.kind] : this.kind === 'transfers' ? MAPPED_COLUMNS : ACCOUNT_COLUMNS;
-      const values = readValues(columns, entries, record.line, table);
+      const columns = !table
+        ? JSON_COLUMNS[this.kind]
+        : this.kind === 'transfers'
+          ? MAPPED_COLUMNS
+          : MAPPED_ACCOUNT_COLUMNS;
+      const values = readValues(columns, entries, record.line, table, this.options.zone);
       if (table?.isLearning) table.amounts.noteOwner(record.line, ownerOf(values, this.options.ledger));
       if (this.kind === 'accounts') return { record, line, ...this.accountOf(values), transaction: '' };
+      this.countUndated((field) =>
+        entries.some(([name, value]) => name === field && (typeof value === 'string' ? value.trim() : value)),
+      );
       const row = { record, line, transfer: this.transferOf(values, line), transaction };
       if (!verbatim) return row;
       if (this.options.hasExactIds !== true) return { ...row, verbatim };
@@ -199,6 +213,12 @@ export class RowReader {
       if (error instanceof RowError) return { record, line, parseError: error.message, transaction };
       throw error;
     }
+  }
+
+  private countUndated(has: (field: string) => boolean): void {
+    if (has('effective_time')) return;
+    this.undatedRows++;
+    if (has('imported_time')) this.undatedHistory++;
   }
 
   private accountOf({

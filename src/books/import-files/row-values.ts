@@ -14,6 +14,9 @@ export type ValueReader = (value: unknown) => unknown;
 /** Maps each column name to the field of the client's input and the parser for its values. */
 export type Columns = ReadonlyMap<string, readonly [field: string, read: ValueReader]>;
 
+/** The start of the field that `--label KEY=TEXT` sets. The key follows. */
+export const LABEL_PREFIX = 'label:';
+
 const LONE_SURROGATE = /\p{Surrogate}/u;
 
 export function readText(value: unknown): string {

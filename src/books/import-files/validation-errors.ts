@@ -12,6 +12,8 @@ export class ValidationErrors {
   /** A possible cause of the errors, which follows the advice. */
   hint = '';
 
+  constructor(private readonly advice = '--row-by-row imports the other rows anyway') {}
+
   add(line: number, message: string): void {
     if (this.count++ < MAX_KEPT_ERRORS) this.keptErrors.push({ line, message });
   }
@@ -33,9 +35,7 @@ export class ValidationErrors {
   throwIfAny(): void {
     if (this.count === 0) return;
     const advice =
-      this.firstMismatch === undefined
-        ? '--row-by-row imports the other rows anyway'
-        : 'The file does not add up; --ignore-balances imports it anyway';
+      this.firstMismatch === undefined ? this.advice : 'The file does not add up; --ignore-balances imports it anyway';
     throw new CommandRefusedError(
       'file_has_mistakes',
       `${this.list(MAX_SHOWN_ERRORS)}\nNothing was done and no id was used. ${advice}${this.hint && `; ${this.hint}`}`,

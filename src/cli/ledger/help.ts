@@ -45,6 +45,7 @@ export const LEDGER_HELP: HelpLayout = {
       'report',
       'period',
       'import',
+      'compare-balances',
       'reconcile',
       'export',
       'audit',

@@ -9,6 +9,7 @@ import { useGroupedHelp } from '../grouped-help';
 import { addAccountCommands } from './commands/accounts';
 import { addBenchCommand } from './commands/bench';
 import { addClusterCommands } from './commands/cluster';
+import { addCompareBalancesCommand } from './commands/compare-balances';
 import { addCompletionCommands } from './commands/completion';
 import { addContextCommands } from './commands/contexts';
 import { addErrorsCommand } from './commands/errors';
@@ -85,6 +86,7 @@ function buildProgram(terminal: Terminal): Command {
   addAccountingCommands(program, session);
   addTransactionCommand(program, session);
   addImportCommand(program, session);
+  addCompareBalancesCommand(program, session);
   addWatchCommand(program, session);
   addProofCommands(program, session);
   addSagaCommands(program, session);

@@ -160,6 +160,7 @@ const CSV_COMMANDS = [
   'account get',
   'account list',
   'balance',
+  'compare-balances',
   'context list',
   'errors',
   'ledgers',

@@ -3,12 +3,20 @@ import { type PointInTime, type TimeBasis } from '../../client';
 import { Calendar } from '../../text/calendar';
 import { type Point } from '../../text/time-text';
 import { readZonedPoint } from '../../text/zoned-point';
-import { UsageError } from './terminal';
+import { parseZone, zoneProblem } from '../../text/zone-names';
+import { type Terminal, UsageError } from './terminal';
 
 export const TIME_ZONE_OPTION = [
   '--time-zone <name>',
-  'zone of dates, and of times without an offset, such as Europe/Paris (default: UTC)',
+  'zone of dates, and of times without an offset, such as America/New_York (default: $LEDGER_TIME_ZONE, or UTC)',
 ] as const;
+
+/** `TZ` is not used, because a script must book the same times on every machine. */
+export function zoneOfEnvironment({ environment }: Terminal): string | undefined {
+  const zone = environment['LEDGER_TIME_ZONE']?.trim() || undefined;
+  if (zone === undefined || parseZone(zone)) return zone;
+  throw new UsageError(`LEDGER_TIME_ZONE: "${zone}" ${zoneProblem(zone)}`);
+}
 
 export interface ZonedRangeFlags {
   readonly from?: string;

@@ -11,6 +11,11 @@ export const IMPORT_REASONS = {
     'Some rows of the file are invalid or would be refused. No rows were sent, and no ids were used.',
     'Correct the listed lines. `ledger import --row-by-row` imports the other rows anyway.',
   ],
+  BALANCES_DIFFER: [
+    undefined,
+    '`ledger compare-balances` found accounts whose balances differ from those in the file.',
+    'Compare earlier dates with `--before` to find the first difference, and then read the statement of the account.',
+  ],
   NAME_TAKEN: [undefined, 'Another user has already signed up with this name.', 'Choose another name.'],
   ROWS_REFUSED: [
     undefined,

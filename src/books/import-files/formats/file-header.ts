@@ -1,13 +1,17 @@
 /** Validates the header of a table for the kind of import, before any row is read. */
 import { UsageError } from '../../../errors/command-errors';
 import { columnName, describeUnused, HeaderMapping, type MappingRules } from '../profiles/column-mapping';
-import { ACCOUNT_COLUMNS, type ImportKind, TRANSFER_COLUMNS } from '../row-columns';
-import { type Columns } from '../row-values';
+import { namedColumns } from '../profiles/import-profile';
+import { ACCOUNT_COLUMNS, type ImportKind, JSON_COLUMNS, TRANSFER_COLUMNS } from '../row-columns';
+import { type Columns, LABEL_PREFIX } from '../row-values';
 import { STATEMENT_COLUMNS, withDefaultColumns } from '../statement/statement-fields';
 import { type TableOptions } from './table-options';
 
 /** All fields of a transfer, including the fields that can only be set through a mapping. */
-export const MAPPED_COLUMNS: Columns = new Map([...TRANSFER_COLUMNS, ...STATEMENT_COLUMNS]);
+export const MAPPED_COLUMNS: Columns = new Map([...JSON_COLUMNS.transfers, ...STATEMENT_COLUMNS]);
+export const MAPPED_ACCOUNT_COLUMNS: Columns = new Map(
+  [...JSON_COLUMNS.accounts].filter(([name]) => ACCOUNT_COLUMNS.has(name) || name === 'labels'),
+);
 /**
  * Fields that are never read from a column of a statement. They are derived from the statement's own account and the
  * counter account.
@@ -39,24 +43,34 @@ export function headerOf(
 ): { readonly kind: ImportKind; readonly header: HeaderMapping } {
   const { mapping = NO_MAPPING, statement } = options.table ?? {};
   const kind = options.kind ?? kindOf(titles, mapping);
-  const fields = kind === 'accounts' ? ACCOUNT_COLUMNS : MAPPED_COLUMNS;
-  const unknownField = [...mapping.map.keys(), ...mapping.set.keys()].find((field) => !fields.has(field));
-  if (unknownField !== undefined) {
-    throw new UsageError(`import: ${kind} have no field ${unknownField}; they have ${[...fields.keys()].join(', ')}`);
-  }
+  const fields = kind === 'accounts' ? MAPPED_ACCOUNT_COLUMNS : MAPPED_COLUMNS;
+  requireKnownFields(kind, fields, mapping);
   const implicitColumns = kind === 'accounts' ? ACCOUNT_COLUMNS : TRANSFER_COLUMNS;
   const isStatement = statement && kind === 'transfers';
   const columnsByName = isStatement
     ? new Map([...implicitColumns].filter(([name]) => !PARTY_FIELDS.has(name)))
-    : implicitColumns;
+    : new Map([...implicitColumns, ...[...fields].filter(([name]) => isOwnColumn(name, titles, mapping))]);
   const header = new HeaderMapping(titles, columnsByName, isStatement ? withDefaultColumns(mapping) : mapping);
   if (kind === 'transfers') checkTransfers(header, options);
   return { kind, header };
 }
 
+export function requireKnownFields(rows: string, fields: Columns, { map, set }: MappingRules): void {
+  const unknown = [...map.keys(), ...set.keys()].find((field) => !fields.has(field) && !field.startsWith(LABEL_PREFIX));
+  if (unknown !== undefined)
+    throw new UsageError(`import: ${rows} have no field ${unknown}; they have ${[...fields.keys()].join(', ')}`);
+}
+
+/** In other systems' tables, `labels` and `force` mean something else. Options then ignore these columns or use them. */
+function isOwnColumn(name: string, titles: readonly string[], mapping: MappingRules): boolean {
+  if (mapping.ignoresColumns || (name !== 'labels' && name !== 'force')) return false;
+  const number = titles.map(columnName).indexOf(name) + 1;
+  return ![name, `${number}`, `#${number}`].some((reference) => namedColumns(mapping).has(reference));
+}
+
 function kindOf(header: readonly string[], { map, set }: MappingRules): ImportKind {
   const fields = [...map.keys(), ...set.keys()];
-  if (fields.some((field) => !ACCOUNT_COLUMNS.has(field))) return 'transfers';
+  if (fields.some((field) => !MAPPED_ACCOUNT_COLUMNS.has(field) && !field.startsWith(LABEL_PREFIX))) return 'transfers';
   return fields.includes('name') || header.map(columnName).includes('name') ? 'accounts' : 'transfers';
 }
 

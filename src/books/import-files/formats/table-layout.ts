@@ -12,9 +12,9 @@ import { StatementAmounts } from '../statement/row-amounts';
 import { type StatementRules, type TableLayout, type TableOptions } from './table-options';
 import { Calendar } from '../../../text/calendar';
 
-const SEPARATORS = [',', ';', '\t', '|'];
+export const SEPARATORS = [',', ';', '\t', '|'];
 /** Number of lines searched for the header. */
-const MAX_TITLE_ROWS = 50;
+export const MAX_TITLE_ROWS = 50;
 const KNOWN_COLUMNS = new Set([...TRANSFER_COLUMNS.keys(), ...ACCOUNT_COLUMNS.keys()]);
 
 /**
@@ -52,7 +52,7 @@ export function tableOptions(head: string, profile: ImportProfile, isBankFile: b
     dates: new DateFormat(
       profile.dates ?? (dates as DateOrder | undefined),
       zone === undefined ? undefined : new Calendar(zone),
-      isStatement,
+      isStatement || mapping.map.has('account') || mapping.set.has('account'),
     ),
     hasQuotes: profile.quotes !== 'none',
     mapping,

@@ -22,6 +22,9 @@ export class SeenTexts {
   private lastHigh = 0;
   private lastLow = 0;
 
+  /** @param counted what the texts of `count` stand for */
+  constructor(private readonly counted = 'rows without ids') {}
+
   /**
    * Records that a text was seen on a line.
    * @param isUuid whether to treat different spellings of a UUID as equal
@@ -43,7 +46,7 @@ export class SeenTexts {
     const slot = this.find(text, false);
     if (this.lines[slot] !== 0) return ++(this.lines[slot] as number);
     if (this.size >= MAX_TEXTS)
-      throw new UsageError(`import: a statement without ids has at most ${MAX_TEXTS} rows; split the file`);
+      throw new UsageError(`import: a file can have at most ${MAX_TEXTS} ${this.counted}; split the file`);
     this.insert(slot, 1);
     return 1;
   }

@@ -350,7 +350,7 @@ export class HeaderMapping {
         const columnNames = [...this.implicitColumns.keys()].join(', ');
         const problem = `import: ${JSON.stringify(this.given[column])} in the header is not a known column`;
         throw new UsageError(
-          `${problem}; the known columns are ${columnNames}. Use --map from=COLUMN to map a column to a field, or --ignore-columns to skip unknown columns`,
+          `${problem}; the known columns are ${columnNames}. Use --map ${this.implicitColumns.has('account') ? 'FIELD' : 'from'}=COLUMN to map a column to a field, or --ignore-columns to skip unknown columns`,
         );
       }
     }

@@ -4,10 +4,14 @@ import { UsageError } from '../../../errors/command-errors';
 import { type DecimalMark } from '../formats/amount-format';
 import { columnName, type MappingRules } from './column-mapping';
 import { DATE_ORDERS } from '../formats/date-format';
+import { LABEL_PREFIX } from '../row-values';
 import { SIGNS } from '../statement/column-sign';
 import { DIRECTIONS, STATUS_CHOICES } from '../statement/words';
 
 export const ROW_ORDERS = ['oldest-first', 'newest-first'] as const;
+
+/** A number of decimal places, or that of each row's ledger. */
+export const MINOR_UNITS_PATTERN = /^(?:\d|1[0-8]|ledger)$/;
 
 const texts = z.record(z.string(), z.union([z.string(), z.array(z.string()).min(1)]));
 const booleanSchema = z.stringbool({ truthy: ['true'], falsy: ['false'] });
@@ -18,10 +22,11 @@ const booleanSchema = z.stringbool({ truthy: ['true'], falsy: ['false'] });
  */
 export const PROFILE_SCHEMA = z.strictObject({
   description: z.string().optional(),
-  kind: z.enum(['accounts', 'transfers']).optional(),
+  kind: z.enum(['accounts', 'transfers', 'entries']).optional(),
   ledger: z.string().optional(),
   encoding: z.string().optional(),
   decimal: z.enum(['point', 'comma'] satisfies DecimalMark[]).optional(),
+  'minor-units': z.string().regex(MINOR_UNITS_PATTERN).optional(),
   dates: z.enum(DATE_ORDERS).optional(),
   'time-zone': z.string().optional(),
   quotes: z.enum(['csv', 'none']).optional(),
@@ -36,6 +41,7 @@ export const PROFILE_SCHEMA = z.strictObject({
   'own-account': z.string().optional(),
   map: texts.optional(),
   set: z.record(z.string(), z.string()).optional(),
+  label: z.record(z.string(), z.string()).optional(),
   only: texts.optional(),
   skip: texts.optional(),
   direction: z.record(z.string(), z.enum(DIRECTIONS)).optional(),
@@ -102,6 +108,7 @@ export function withFlags(profile: ImportProfile, flags: ImportProfile): ImportP
     'own-account': flags['own-account'] ?? (replacedFieldNames.has('own_account') ? undefined : profile['own-account']),
     map: { ...Object.fromEntries(map), ...flags.map },
     set: { ...withoutReplacedFields(profile.set), ...flags.set },
+    label: { ...profile.label, ...flags.label },
     direction: { ...profile.direction, ...flags.direction },
     status: { ...profile.status, ...flags.status },
     only: { ...profile.only, ...flags.only },
@@ -134,6 +141,7 @@ export function profileForBankFile(table: ImportProfile, named: ImportProfile, f
 export function mappingOf(profile: ImportProfile): MappingRules {
   const ownAccount = profile['own-account'];
   const set = Object.entries(profile.set ?? {}).map(([field, text]) => [columnName(field), text] as const);
+  for (const [key, text] of Object.entries(profile.label ?? {})) set.push([LABEL_PREFIX + key, text]);
   const map = Object.entries(profile.map ?? {});
   return {
     map: new Map(
@@ -156,7 +164,7 @@ export function mappingOf(profile: ImportProfile): MappingRules {
 const TABLE_ONLY_OPTIONS = [
   'decimal',
   'dates',
-  'time-zone',
+  'label',
   'quotes',
   'charges',
   'columns',
@@ -170,6 +178,7 @@ const TABLE_ONLY_OPTIONS = [
 ] satisfies (keyof ImportProfile)[];
 
 export function rejectTableOptions(profile: ImportProfile): void {
+  if (profile.kind === 'entries') throw new UsageError('import: journal entries must be a table, and the file is JSON');
   const unsupportedFlag = TABLE_ONLY_OPTIONS.find((key) => profile[key] !== undefined && profile[key] !== false);
   if (unsupportedFlag !== undefined)
     throw new UsageError(`import: --${unsupportedFlag} is for tables, and the file is JSON`);

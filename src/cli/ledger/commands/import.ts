@@ -8,7 +8,7 @@ import { type Session } from '../session';
 export function addImportCommand(program: Command, session: () => Session): void {
   const command = program
     .command('import')
-    .description('import accounts or transfers in bulk from CSV, .xlsx, JSON, CAMT.053, MT940 or OFX')
+    .description('import accounts, transfers or journal entries from CSV, .xlsx, JSON, CAMT.053, MT940 or OFX')
     .argument('[file]', 'file to import, or "-" for stdin');
   addImportOptions(command).action(async (file: string | undefined, options: ImportOptions) => {
     // Loaded lazily, so that the import code does not slow down the startup of other commands.

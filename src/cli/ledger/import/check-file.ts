@@ -11,20 +11,26 @@ import { haveThreeDecimals } from './ledger-scales';
 import { heldBalances } from './statement/opening-balance';
 import { CheckedStatement } from './statement/statement-import';
 import { VerbatimRows } from './verbatim-rows';
+import { UsageError } from '../terminal';
+import { withForcedRows } from './forced-rows';
+import { undatedWarning } from './row-dates';
 
-interface CheckContext {
+export interface CheckContext {
   readonly session: Session;
   readonly options: ImportOptions;
   readonly profile: ImportProfile;
   /** Directory for temporary files. */
   readonly folder: string;
+  /** Whether the file has the transfers that were paired from journal entries. */
+  readonly isJournal?: boolean;
 }
 
 /** Scans the file, and adds the checks that need the cluster. Throws a UsageError if the file's format is ambiguous. */
 export async function checkFile(initialPasses: FilePasses, context: CheckContext): Promise<CheckedFile> {
-  const { session, options, profile, folder } = context;
+  const { session, options, profile, folder, isJournal = false } = context;
+  const { credits: _credits, direction: _direction, unused: _unused, 'minor-units': _units, ...ofTransfers } = profile;
   const scannedFile = await scanFile(initialPasses, {
-    profile,
+    profile: isJournal || initialPasses.file.isRefusedJson ? ofTransfers : profile,
     folder,
     isResumed: options.resume,
     statementFlags: {
@@ -38,11 +44,15 @@ export async function checkFile(initialPasses: FilePasses, context: CheckContext
     heldBalances: (accounts) => session.connected((client) => heldBalances(client, accounts, options)),
   });
   const { passes, skipped, check, errors, notes, figures: accountFigures } = scannedFile;
-  if (accountFigures) return new CheckedStatement(scannedFile, accountFigures, context);
+  const warning = options.yes ? undefined : undatedWarning(check, isJournal);
+  if (options.force && !passes.file.omissions && (accountFigures || check.hasAccountRows))
+    throw new UsageError('import --force: the file must have transfers or journal entries');
+  if (accountFigures) return Object.assign(new CheckedStatement(scannedFile, accountFigures, context), { warning });
   if (passes.file.omissions) return checkedExport(scannedFile, passes.file.omissions, context);
   // Columns that all have the names of their fields need no explanation.
   const isMapped = check.columnUses.some(({ column, usedAs }) => usedAs.join() !== columnName(column));
   return {
+    warning,
     isHistory: false,
     passes,
     skipped,
@@ -50,7 +60,7 @@ export async function checkFile(initialPasses: FilePasses, context: CheckContext
     prepare: async (client, isResumed) => {
       if (!isResumed && !options.rowByRow) await checkAccounts(client, check, errors);
     },
-    wrapSink: (client, sink) => new VerbatimRows(client, sink),
+    wrapSink: (client, sink) => new VerbatimRows(client, options.force ? withForcedRows(sink) : sink),
     report: () => Promise.resolve({ notes, ...(isMapped && { columns: check.columnUses }) }),
   };
 }

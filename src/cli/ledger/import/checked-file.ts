@@ -11,6 +11,8 @@ export interface CheckedFile {
   readonly skipped: number;
   /** Whether the file is a statement or an export, whose rows each account must list in their order. */
   readonly isHistory: boolean;
+  /** Something that the user should confirm before the first row is sent. */
+  readonly warning?: string | undefined;
   /** Throws Refused if the checks that need no cluster have found errors. */
   throwIfInvalid(): void;
   /** Runs the checks that need the cluster. Throws Refused if the file contains errors. */

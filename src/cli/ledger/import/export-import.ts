@@ -55,10 +55,14 @@ export function checkedExport(
 }
 
 /** Throws Refused if an account's present limits would refuse its history. Returns a note if that cannot be checked. */
-async function checkLimits(client: LedgerClient, passes: FilePasses, signal: AbortSignal): Promise<string[]> {
+export async function checkLimits(
+  client: LedgerClient,
+  passes: FilePasses,
+  signal: AbortSignal,
+  hint = 'if the export is complete and a limit was tightened or a hold has expired since, --force copies all rows',
+): Promise<string[]> {
   const [dryRunner, refusals] = [new RowDryRunner(client), new ValidationErrors()];
-  refusals.hint =
-    'if the export is complete and a limit was tightened or a hold has expired since, --force copies all rows';
+  refusals.hint = hint;
   const notes: string[] = [];
   try {
     for await (const { units, isWholeInput } of chunksOf(passes.file.open().stream, passes.reader)) {

@@ -14,6 +14,7 @@ import { type RefusedRows } from './refused-rows';
 import { type RowResult } from './row-sender';
 import { RowDryRunner } from './row-dry-runner';
 import { printReport } from './statement/statement-report';
+import { DateRange } from './row-dates';
 
 /** Maximum number of refused rows listed in the output. The file given with `--refused` receives every refused row. */
 const MAX_LISTED_ROWS = 8190;
@@ -45,8 +46,9 @@ export async function dryRunImport(
     { isJson, isQuiet: session.isQuiet },
     input.bytes,
   );
+  const range = new DateRange(checked.wrapSink(client, dryRunner), checked.passes.calendar);
   const run = new ImportRun({
-    sink: checked.wrapSink(client, dryRunner),
+    sink: range,
     reader: checked.passes.reader,
     skipped: checked.skipped,
     refused: lines,
@@ -62,9 +64,11 @@ export async function dryRunImport(
     const { tally } = run;
     if (!isDone) throw new CommandRefusedError('interrupted', `stopped after ${tally.rows} rows; nothing was done`);
     const report = await checked.report(client, false);
-    if (isJson) await printJson(session, { ...tally, ...report }, lines, dryRunner);
+    if (isJson)
+      await printJson(session, { ...tally, ...report, ...(range.dates && { dates: range.dates }) }, lines, dryRunner);
     else {
       await printTables(session, tally, lines, dryRunner);
+      if (range.text !== undefined) session.output.note(range.text);
       printReport(session.output, report);
     }
     if (tally.refused > 0)

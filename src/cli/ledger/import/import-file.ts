@@ -1,12 +1,13 @@
 /** Runs `ledger import` on one file: validates the file, then sends its rows. */
 import { type Session } from '../session';
-import { CommandRefusedError, UsageError } from '../terminal';
+import { CommandRefusedError, confirmOnTerminal, UsageError } from '../terminal';
 import { warnOfZones } from '../zone-warnings';
 import { BUILT_IN_PROFILES } from '../../../books/import-files/profiles/built-in-profiles';
 import { type CheckedFile } from './checked-file';
 import { FilePasses } from '../../../books/import-files/file-passes';
 import { checkFile } from './check-file';
-import { profileFromOptions } from './given-profile';
+import { checkEntries } from './entries-import';
+import { profileFromOptions, withEnvironmentZone } from './given-profile';
 import { dryRunImport, printTally } from './import-dry-run';
 import { detectFileFormat, type ProfileAndFlags } from '../../../books/import-files/import-input';
 import { type ImportOptions } from './import-options';
@@ -29,7 +30,7 @@ export async function runImport(session: Session, file: string | undefined, opti
   const overrides = profileFromOptions(options);
   if (options.saveProfile !== undefined)
     saveProfile(options.saveProfile, withFlags(overrides.baseProfile, overrides.flags));
-  if (file !== undefined) return importFile(session, file, options, overrides);
+  if (file !== undefined) return importFile(session, file, options, withEnvironmentZone(overrides, session.terminal));
   if (options.saveProfile === undefined) throw new UsageError('import: name the file to import, or - for stdin');
 }
 
@@ -49,23 +50,29 @@ async function importFile(
     throw new UsageError('import --dry-run: a dry run cannot change accounts, so --controls cannot be used with it');
   const profile = withFlags(overrides.baseProfile, overrides.flags);
   const { terminal } = session;
-  if (overrides.flags['time-zone'] === undefined) warnOfZones(terminal, [profile['time-zone']]);
+  if (options.timeZone === undefined) warnOfZones(terminal, [profile['time-zone']]);
   const refusedPath = options.refused ?? (options.dryRun ? undefined : siblingPath(file, 'refused', '--refused'));
   await withInput(terminal, file, options.sheet, async (path, sheet, folder) => {
     if (sheet) describeSheet(session, sheet, options.sheet !== undefined);
     const detectOptions = { isSheet: sheet !== undefined, format: options.format, folder, signal: terminal.signal };
     const input = await detectFileFormat(path, overrides, { ...detectOptions, withControls: options.controls });
-    if (options.force && !input.omissions)
-      throw new UsageError('import --force: the file must be an export of `ledger transfers`');
     if (options.controls && input.format === 'csv')
       throw new UsageError('import --controls: the file must be JSON or an export of `ledger account list`');
-    const defaults = { kind: profile.kind, ledger: profile.ledger, namespace: options.deriveIds };
+    const kind = profile.kind === 'entries' ? 'transfers' : profile.kind;
+    const defaults = { kind, ledger: profile.ledger, namespace: options.deriveIds };
     const passes = new FilePasses({ signal: terminal.signal, progress: session.progress }, input, defaults);
-    const checked = await checkFile(passes, { session, options, profile, folder });
+    const context = { session, options, profile, folder };
+    const { entryProfile } = input;
+    const checked = await (entryProfile ? checkEntries(passes, entryProfile, context) : checkFile(passes, context));
+    if (checked.warning !== undefined && !options.resume) {
+      session.output.printError(`warning: ${checked.warning}`);
+      if (!options.dryRun) await confirmOnTerminal(terminal, 'Import these rows with the date of today?');
+    }
+    const { format, table } = entryProfile ? checked.passes.file : input;
     const refused =
       refusedPath === undefined
         ? undefined
-        : new RefusedRows(refusedPath, input.format, input.table, profile.encoding !== undefined);
+        : new RefusedRows(refusedPath, format, table, profile.encoding !== undefined);
     if (refused && !options.dryRun) {
       return send(session, file, options, {
         checked,

@@ -1,6 +1,8 @@
 /** The options of `ledger import`. */
-import { type Command } from 'commander';
+import { Command } from 'commander';
 import { oneOf } from '../session';
+import { UsageError } from '../terminal';
+import { TIME_ZONE_OPTION } from '../zoned-times';
 import { BUILT_IN_PROFILES } from '../../../books/import-files/profiles/built-in-profiles';
 import { DATE_ORDERS } from '../../../books/import-files/formats/date-format';
 import { collectLastPairs, collectWordMeanings, collectPairs } from './repeated-pairs';
@@ -8,7 +10,7 @@ import { SIGNS } from '../../../books/import-files/statement/column-sign';
 import { DIRECTIONS, STATUS_CHOICES } from '../../../books/import-files/statement/words';
 import { type Side, SIDES } from '../../../books/import-files/statement/money-in';
 import { OVERLAP_CHOICES, type OverlapChoice } from './statement/overlap';
-import { ROW_ORDERS } from '../../../books/import-files/profiles/import-profile';
+import { MINOR_UNITS_PATTERN, ROW_ORDERS } from '../../../books/import-files/profiles/import-profile';
 
 export interface ImportOptions {
   readonly format?: string;
@@ -25,6 +27,8 @@ export interface ImportOptions {
   readonly splitDays?: boolean;
   readonly controls: boolean;
   readonly force: boolean;
+  readonly yes: boolean;
+  readonly timeZone?: string;
   readonly resume: boolean;
   readonly state?: string;
   readonly refused?: string;
@@ -44,7 +48,7 @@ export function addReadingOptions(command: Command): Command {
     .option('--sheet <name>', 'workbook sheet to import (default: the first)')
     .option(
       '--derive-ids <namespace>',
-      'derive ids for rows without one: from the row content in a statement, otherwise from the line number',
+      'derive ids for rows without one: from the row content in a statement, from the transaction in a journal, otherwise from the line number',
     )
     .option(
       '--profile <name|file>',
@@ -55,10 +59,21 @@ export function addReadingOptions(command: Command): Command {
 export function addImportOptions(command: Command): Command {
   return addReadingOptions(command)
     .option(
-      '--kind <accounts|transfers>',
-      'what the rows are (default: detected from the columns)',
-      oneOf('--kind', ['accounts', 'transfers']),
+      '--kind <accounts|transfers|entries>',
+      'what the rows are; journal entries have one account in each row (default: detected from the columns)',
+      oneOf('--kind', ['accounts', 'transfers', 'entries']),
     )
+    .option(
+      '--minor-units <places|ledger>',
+      "amounts of entries and balances are whole minor units: 2 for cents, or ledger for the smallest unit of each row's ledger",
+      parseMinorUnits,
+    )
+    .option(
+      '--label <key=text>',
+      'give each row a label, such as order={order_id}; repeatable',
+      collectLastPairs('--label', 'order={order_id}'),
+    )
+    .option('--yes', 'do not warn or ask if history would count on the day of the import', false)
     .option('--ledger <code>', 'ledger for rows that do not specify one (default for accounts: USD)')
     .option(
       '--own-account <name>',
@@ -88,16 +103,25 @@ export function addImportOptions(command: Command): Command {
       'only set the freezes, spending limits, locks and closings of accounts that are already open',
       false,
     )
-    .option(
-      '--force',
-      'copy the transfers of an export even if the present limits of their accounts refuse them',
-      false,
-    )
+    .option('--force', 'import the transfers even if the present limits of their accounts refuse them', false)
     .option('--resume', 'resume an interrupted import of the same input', false)
     .option('--state <file>', 'file that records the progress of the import (default: next to the input)')
     .option('--refused <file>', 'file to write refused rows to (default: next to the input)')
     .option('--dry-run', 'show the results and the resulting balances without changing anything', false)
     .option('--json', 'the same as --output json', false);
+}
+
+/** Adds those options of the import that apply to any table of accounts and amounts. */
+export function addAmountTableOptions(command: Command): Command {
+  const names = /^(?:map|set|only|skip|ignore-columns|columns|encoding|decimal|sheet|credits|direction|minor-units)$/;
+  for (const option of addImportOptions(new Command()).options)
+    if (names.test(option.name())) command.addOption(option);
+  return command;
+}
+
+function parseMinorUnits(value: string): string {
+  if (MINOR_UNITS_PATTERN.test(value)) return value;
+  throw new UsageError(`--minor-units: "${value}" must be a number of decimal places from 0 to 18, or ledger`);
 }
 
 function addProfileFlags(command: Command): Command {
@@ -127,7 +151,7 @@ function addProfileFlags(command: Command): Command {
     .option('--encoding <name>', 'text encoding of the file (default: UTF-8 or UTF-16, detected automatically)')
     .option('--decimal <point|comma>', 'decimal mark used in amounts', oneOf('--decimal', ['point', 'comma']))
     .option('--dates <ymd|dmy|mdy>', 'order of day, month and year in dates', oneOf('--dates', DATE_ORDERS))
-    .option('--time-zone <name>', 'time zone for times that have none, such as Europe/Paris (default: UTC)')
+    .option(...TIME_ZONE_OPTION)
     .option(
       '--quotes <csv|none>',
       'csv: quoted fields may span lines; none: quotes are ordinary text',

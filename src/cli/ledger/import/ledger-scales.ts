@@ -2,6 +2,7 @@
 import { type LedgerClient, uuidV7 } from '../../../client';
 import { type AmountOwner } from '../../../books/import-files/formats/amount-format';
 import { lookUp } from './known-ids';
+import { unlessDenied } from './account-room';
 
 /**
  * Returns whether all these rows belong to ledgers with at least three decimal places. In such a ledger, `1.500` means
@@ -24,4 +25,10 @@ export async function haveThreeDecimals(client: LedgerClient, owners: readonly A
 
 function decimalsOf(amount: string): number {
   return amount.split('.')[1]?.length ?? 0;
+}
+
+/** Returns the decimal places of each ledger that the caller may read. */
+export async function scalesOfLedgers(client: LedgerClient): Promise<ReadonlyMap<string, number>> {
+  const ledgers = (await unlessDenied(client.accounting.ledgers())) ?? [];
+  return new Map(ledgers.map(({ code, scale }) => [code, scale]));
 }

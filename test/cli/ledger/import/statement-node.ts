@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { LedgerClient } from '../../../../src/client';
 import { InMemoryCluster } from '../../../client/in-memory-cluster';
-import { type CommandResult, ledger } from '../run-command';
+import { type CommandOptions, type CommandResult, ledger } from '../run-command';
 
 /** A node shared by all tests in a file. Each statement gets its own account. */
 export class StatementNode {
@@ -46,7 +46,11 @@ export class StatementNode {
   }
 
   run(...args: string[]): Promise<CommandResult> {
-    return ledger(['--addr', this.cluster.addresses.join(','), '--timeout', '60s', '--quiet', ...args]);
+    return this.runWith({}, ...args);
+  }
+
+  runWith(options: CommandOptions, ...args: string[]): Promise<CommandResult> {
+    return ledger(['--addr', this.cluster.addresses.join(','), '--timeout', '60s', '--quiet', ...args], options);
   }
 
   /** Imports a statement with the `bank` profile. Later options override earlier ones. */

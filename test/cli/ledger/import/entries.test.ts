@@ -1,0 +1,216 @@
+/** Moving in from another system: journal entries, history as it was, and the comparison of balances. */
+import { execFileSync } from 'node:child_process';
+import { missingProgram, testUnless } from '../../../support/optional-tests';
+import { matching } from '../run-command';
+import { StatementNode } from './statement-node';
+
+const node = new StatementNode();
+const importText = (text: string | Buffer, ...options: string[]) =>
+  node.run('import', node.file(text), '--ledger', 'USD', ...options);
+const compare = (text: string, ...options: string[]) => node.run('compare-balances', node.file(text), ...options);
+
+const ENTRIES = [
+  ['top-up', 'bank', -150_000],
+  ['top-up', 'ann', 150_000],
+  ['sale', 'ann', -1000],
+  ['sale', 'voucher', -250],
+  ['sale', 'shop', 1200],
+  ['sale', 'tax', 0],
+  ['sale', 'shop', -50],
+  ['sale', 'fees', 100],
+] as const;
+const decimal = (cents: number) => (cents / 100).toFixed(2);
+const sides = (cents: number) => (cents < 0 ? [decimal(-cents), ''] : ['', decimal(cents)]);
+const table = (header: string, row: (txn: string, account: string, cents: number, i: number) => string) =>
+  [header, ...ENTRIES.map(([txn, account, cents], i) => row(txn, account, cents, i))].join('\n');
+const CLEAN = table('transaction,account,amount,date', (t, a, c) => `${t},${a},${decimal(c)},2024-03-15`);
+
+describe('a journal', () => {
+  beforeAll(async () => expect(await importText(CLEAN)).toMatchObject({ exitCode: 0 }));
+
+  test('is paired into transfers whose ids never change', async () => {
+    const { transfers } = await node.client.getTransaction('sale');
+    expect(transfers.map((one) => `${one.debitAccount} ${one.creditAccount} ${one.amountMoved}`)).toEqual([
+      'ann fees 1.00',
+      'ann shop 9.00',
+      'voucher shop 2.50',
+    ]);
+    expect(transfers[0]).toMatchObject({
+      id: '2d4dabeb-1733-8321-ad0d-8c1dd2f92294',
+      effectiveTime: Date.UTC(2024, 2, 15) * 1000,
+    });
+  });
+
+  const [header, ...rows] = CLEAN.split('\n');
+  const inCents = table(
+    'id,txn,account,cents,created_at',
+    (t, a, c, i) => `${i},${t},${a},${c},2024-03-15 00:00:00+00`,
+  );
+  const german = table(
+    'Txn;Account;Debit;Credit;Date',
+    (t, a, c) => `${t};${a};${sides(c).join(';').replace('.', ',')};15.03.2024`,
+  );
+  const printed = table(
+    'Journal\n\nTrans #,Date,Account,Debit,Credit',
+    (t, a, c, i) => `${i === 0 || i === 2 ? `${t},3/15/2024` : ','},${a},${sides(c).join()}`,
+  );
+  test.each<[string, string | Buffer, string]>([
+    [
+      'sorted by account',
+      [header, ...rows.toSorted((a, b) => b.split(',')[1]!.localeCompare(a.split(',')[1]!))].join('\n'),
+      '',
+    ],
+    ['in cents', inCents, '--minor-units 2'],
+    [
+      'as psql prints it',
+      `${inCents.replaceAll(',', ' | ').replace('\n', '\n--+--+--\n')}\n(8 rows)\n`,
+      '--minor-units ledger',
+    ],
+    ['from a German spreadsheet', Buffer.from(`\ufeff${german.replaceAll('\n', '\r\n')}`, 'utf16le'), ''],
+    ['as a printed report', `${printed}\nTOTAL,,,1513.00,1513.00`, ''],
+    ['with positive debits', table(header!, (t, a, c) => `${t},${a},$${decimal(-c)},20240315`), '--credits minus'],
+    [
+      'with sides',
+      table(`${header},side`, (t, a, c) => `${t},${a},${sides(c).join('')},2024-03-15,${c < 0 ? 'D' : 'credit'}`),
+      '',
+    ],
+    ['without a header', rows.join('\n'), `--columns ${header}`],
+    [
+      'with other titles',
+      ['Beleg,Konto,amount,date', ...rows].join('\n'),
+      '--map transaction=Beleg --map account=Konto',
+    ],
+  ])('%s has the same transfers', async (_, text, options) => {
+    const result = await importText(text, '--json', ...options.split(' ').filter(Boolean));
+    expect([result.stderr, result.json().at(-1)]).toMatchObject([
+      expect.any(String),
+      { results: { ok: 4 }, repeats: 4, skipped: 1 },
+    ]);
+  });
+
+  test.each([
+    [
+      CLEAN.replace('12.00', '12.01'),
+      'line 4: transaction sale does not balance: its credits exceed its debits by 0.01 USD',
+    ],
+    [CLEAN.replace('12.00', 'twelve'), 'line 6: "twelve" is not an amount'],
+    [CLEAN.replace('12.00', '12.0001'), 'more decimal places than the ledger USD'],
+    [CLEAN.replace('12.00', '12.00 EUR'), 'amount is in EUR'],
+    [CLEAN.replace('sale,fees', ',fees'), 'the transaction is missing'],
+    [CLEAN.replace('fees', ''), 'the account is missing'],
+    [CLEAN.replace('03-15', '04-01'), 'has entries on 2024-04-01 and 2024-03-15'],
+    [CLEAN.replace('date', 'day'), '"day" in the header is not a known column'],
+    [inCents, '--minor-units 2'],
+  ])('with mistake %# sends nothing', async (text, message) => {
+    const { offset } = node;
+    expect((await importText(text, '--row-by-row')).stderr).toContain(message);
+    expect(node.offset).toBe(offset);
+  });
+
+  test('is compared with expected balances', async () => {
+    const right = 'account,balance\nbank,-1500\nann,1490\nvoucher,-2.5\nshop,11.50\nfees,1\ntax,0\nTotal,0';
+    expect(await compare(right)).toMatchObject({ exitCode: 0, stdout: matching('all 6 accounts') });
+    const wrong = await compare(right.replace('1490', '1490.01').replace('fees', 'feez'), '--output', 'csv');
+    expect([wrong.exitCode, ...wrong.stdout.trim().split(/\r?\n/).slice(1)]).toEqual([
+      1,
+      'ann,1490.01,1490.00,-0.01,',
+      'feez,1,0,-1,no such account',
+      'fees,0.00,1.00,1.00,not in the file',
+    ]);
+    expect(await compare('account,debit,credit\nvoucher,250,', '--only-listed', '--minor-units', '2')).toMatchObject({
+      exitCode: 0,
+    });
+    expect(await compare('account,balance,currency\nfees,1,EUR', '--only-listed')).toMatchObject({ exitCode: 1 });
+    for (const text of ['account,balance', `${right}\nann,1`, 'account,balance\nann,'])
+      expect(await compare(text)).toMatchObject({ exitCode: 2 });
+  });
+});
+
+test('a historic overdraft stops a journal before it uses an id, and --force imports it', async () => {
+  await node.client.openAccounts([{ name: 'tight', ledger: 'USD', minBalance: '0' }]);
+  const text = 'txn,account,amount,date,order\nover,tight,-5,2024-01-05,7\nover,other,5,2024-01-05,7';
+  const label = ['--label', 'orderId={order}'];
+  expect(await importText(text, ...label)).toMatchObject({
+    exitCode: 1,
+    stderr: matching(/line 2: insufficient_funds[^]*--force/),
+  });
+  expect(await importText(text, ...label, '--force')).toMatchObject({ exitCode: 0 });
+  expect(node.posted('tight')).toBe('-5.00');
+  expect((await node.client.getTransaction('over')).labels).toEqual({ orderId: '7' });
+});
+
+test('a table of transfers can give labels and force, unless its other columns are ignored', async () => {
+  await node.client.openAccounts([{ name: 'empty', ledger: 'USD', minBalance: '0' }]);
+  const text = (id: string) => `id,from,to,amount,labels,force\n${id},empty,other,1,"{""a"":""b""}",t`;
+  await importText(text('own'), '--label', 'source=old');
+  expect(await node.client.getTransfer('own')).toMatchObject({ result: 'ok', labels: { a: 'b', source: 'old' } });
+  expect(await importText(text('foreign'), '--ignore-columns')).toMatchObject({ exitCode: 1 });
+  expect(await importText(text('forced'), '--ignore-columns', '--force')).toMatchObject({ exitCode: 0 });
+});
+
+test.each([
+  'id,from,to,amount,imported_time\nold-1,x,y,1,2024-03-10',
+  '{"id":"old-2","from":"x","to":"y","amount":"1","imported_time":"2024-03-11"}',
+  'txn,account,amount\nold-3,x,-1\nold-3,y,1',
+])('history without effective times causes a warning, and a question at a terminal (%#)', async (text) => {
+  await node.client.createLedgers([{ code: 'OLD', scale: 2, autoOpen: true, defaultMinBalance: null }]);
+  const { offset } = node;
+  const args = ['import', node.file(text), '--ledger', 'OLD'];
+  const warning = matching('1 transfer has no effective_time');
+  expect(await node.runWith({ isTerminal: true, stdin: 'no\n' }, ...args)).toMatchObject({
+    exitCode: 1,
+    stderr: warning,
+  });
+  expect(node.offset).toBe(offset);
+  expect(await node.run(...args)).toMatchObject({ exitCode: 0, stderr: warning });
+  expect(await node.runWith({ isTerminal: true }, ...args, '--yes')).toMatchObject({ exitCode: 0 });
+});
+
+test('a dry run shows the range of days in the chosen zone', async () => {
+  const text = 'id,from,to,amount,effective_time\nd-1,a,b,1,2024-06-01T01:00Z\nd-2,a,b,1,2024-01-01';
+  const { stderr } = await importText(text, '--dry-run', '--time-zone', 'America/New_York');
+  expect(stderr).toContain('The rows will count from 2024-01-01 to 2024-05-31.');
+});
+
+test('transactions share a call, with the results that they have in sequence', async () => {
+  await node.client.openAccounts([{ name: 'purse', ledger: 'USD', minBalance: '0' }]);
+  const rows = [
+    '1,,a,purse,3',
+    '2,t1,purse,b,1',
+    '3,t1,purse,c,1',
+    '4,t2,purse,b,1',
+    '5,t2,purse,c,1',
+    '6,t3,purse,b,1',
+  ];
+  const batch = jest.spyOn(Object.getPrototypeOf(node.client), 'batch');
+  const result = await importText(['id,transaction,from,to,amount', ...rows].join('\n'), '--json');
+  expect(result.json().at(-1)).toMatchObject({ results: { ok: 4, insufficient_funds: 1, linked_transfer_failed: 1 } });
+  expect(batch).toHaveBeenCalledTimes(1);
+  batch.mockRestore();
+  const withInvalid = `id,transaction,from,to,amount,metadata_text\n7,t4,a,b,1,\n8,t5,a,b,1,${'x'.repeat(2000)}\n9,t6,a,b,1,`;
+  expect((await importText(withInvalid, '--json')).json().at(-1)).toMatchObject({ results: { ok: 2 }, refused: 1 });
+});
+
+testUnless(missingProgram('hledger'), "hledger's postings import to hledger's balances", async () => {
+  const journal = node.file(`2024-01-31 * (17) Pay, January ; a comment
+  assets:bank  $2,400.50
+  expenses:tax  $599.50
+  income:salary
+
+2024-02-01 Rent
+  expenses:rent  $900
+  expenses:tips  0
+  assets:bank
+  [budget:rent]  $-900
+  [budget:spent]  $900
+`);
+  const hledger = (command: string) =>
+    execFileSync('hledger', ['-f', journal, command, '-O', 'csv'], { encoding: 'utf8' });
+  for (const command of ['print', 'register']) {
+    expect(await node.run('import', node.file(hledger(command)), '--derive-ids', 'books')).toMatchObject({
+      exitCode: 0,
+    });
+    expect(await compare(hledger('balance'), '--credits', 'minus', '--only-listed')).toMatchObject({ exitCode: 0 });
+  }
+  expect(node.posted('income:salary')).toBe('3000.00');
+});
