@@ -73,7 +73,7 @@ const FORBIDDEN = {
 
 /** The formats that both sides of a connection must agree on. Checking a proof takes those of the log's records too. */
 const SHARED_WITH_CLIENT = [
-  '^src/text/time-text[.]ts$',
+  '^src/text/(time-text|calendar|zone-names)[.]ts$',
   '^src/(platform|errors|placement|proto)/',
   '^src/proof/(.*-proof|checkpoint|excerpt|merkle-tree|period-seal|signed-head)[.]ts$',
   '^src/log/(batch|chunk|outcome-size)[.]ts$',

@@ -63,6 +63,9 @@ import {
 } from './streams/webhook-calls';
 import { attributesByKey } from '../ledger/commands/transfer-attributes';
 import { MAX_CONDITIONS } from '../ledger/commands/conditions';
+import { UsageError } from '../errors/command-errors';
+import { calendarOf } from '../text/calendar';
+import { zoneProblem } from '../text/zone-names';
 
 const MAX_U64 = 0xffff_ffff_ffff_ffffn;
 const MAX_U128 = 1n << 128n;
@@ -140,6 +143,16 @@ export const time: Shape<Time> = (value) => {
   const advice = 'multiply seconds by 1,000,000, and milliseconds such as Date.now() by 1,000';
   const explanation = `${String(value)} looks like another unit: ${advice}.`;
   return { path: '', message: `must be in microseconds since the Unix epoch; ${explanation}` };
+};
+export const timeZone: Shape<string> = (value) => {
+  if (typeof value !== 'string') return { path: '', message: 'must be text, such as "America/New_York".' };
+  try {
+    calendarOf(value);
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error;
+    return { path: '', message: `${zoneProblem(value)}.` };
+  }
 };
 export const offset = plain<number>(
   'a whole number, 0 or greater',
@@ -239,6 +252,7 @@ export const TRANSFER_FIELDS: Fields<TransferInput> = {
   force: flag,
   returnBalances: flag,
   ...attributesByKey(() => time),
+  timeZone,
 };
 const TRANSFER_SHAPE_OPTIONS = {
   hints: TRANSFER_FIELD_HINTS,
@@ -311,6 +325,7 @@ export const accounts = listOf(
       userData: uint64,
       metadata: bytes,
       importedTime: time,
+      timeZone,
       spendingLimits,
       labels,
     },
@@ -403,6 +418,10 @@ export const optionsOf = <T extends object>(fields: Fields<T>): ObjectShape<T> =
   objectOf(OPTIONS_LABEL, fields, { ...OPTION_FIELD_HINTS, isNullMissing: true });
 
 export const callOptions = optionsOf<ReadOptions>(COMMON_OPTION_FIELDS);
+export const closeOptions = optionsOf<ReadOptions & { readonly timeZone?: string }>({
+  ...COMMON_OPTION_FIELDS,
+  timeZone,
+});
 export const getTransactionOptions = optionsOf<GetTransactionOptions>({ ...COMMON_OPTION_FIELDS, pageSize: uint32 });
 export const getTransferOptions = optionsOf<GetTransferOptions>({
   ...COMMON_OPTION_FIELDS,

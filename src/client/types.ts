@@ -131,6 +131,8 @@ export interface TransferInput extends Controls {
   readonly effectiveTime?: Time;
   /** For imported history: when the transfer happened in the previous system. */
   readonly importedTime?: Time;
+  /** The zone of a date, or of a time without an offset, such as `America/New_York`. Default: UTC. */
+  readonly timeZone?: string;
   /** Up to 32 key-value pairs of strings. A key has at most 64 bytes, and all pairs together have at most 2 KiB. */
   readonly labels?: Labels;
   /** Up to 32 conditions that must all be met. */
@@ -374,6 +376,8 @@ export interface AccountInput {
   readonly labels?: Labels;
   /** For imported history: when the account was opened in the previous system. */
   readonly importedTime?: Time;
+  /** The zone of a date, or of a time without an offset, such as `America/New_York`. Default: UTC. */
+  readonly timeZone?: string;
   /** At most 8. Default: those of the account's chart entry. */
   readonly spendingLimits?: readonly SpendingLimit[];
 }

@@ -82,7 +82,7 @@ export function accountSpecToWire(account: AccountInput): wire.AccountSpecOut {
     ...(typeof minBalance === 'string' ? { min_balance: minBalance } : {}),
     ...(maxBalance === undefined ? {} : { max_balance: maxBalance }),
     ...(metadata === undefined ? {} : { metadata: Buffer.from(metadata) }),
-    imported_time: String(microsOf(importedTime)),
+    imported_time: String(microsOf(importedTime, account.timeZone)),
     spending_limits: spendingSettingToWire(account.spendingLimits),
     labels: labelsToWire(account.labels),
   };
@@ -143,7 +143,7 @@ export function transferToWire(id: string, transfer: DryRunTransfer, group: stri
     timeout_ms: String(transfer.timeoutMs ?? 0),
     balancing: transfer.balancing ?? false,
     reverses: transfer.reverses ?? '',
-    ...attributesByName(({ key }) => String(microsOf(transfer[key] ?? 0))),
+    ...attributesByName(({ key }) => String(microsOf(transfer[key] ?? 0, transfer.timeZone))),
   };
 }
 

@@ -187,6 +187,8 @@ export interface ActivityQuery extends CallerQuery {
   readonly ledger: string;
   /** The earliest effective time, in microseconds since the Unix epoch. */
   readonly from: number;
+  /** The date of `from` in a time zone, and when that day and the following ones begin. Without it, days are in UTC. */
+  readonly days?: { readonly first: string; readonly starts: readonly number[] };
 }
 
 export interface ActivityResult {

@@ -82,3 +82,16 @@ export class Calendar {
     return offset;
   }
 }
+
+const MAX_CACHED_ZONES = 32;
+const calendars = new Map<string, Calendar>();
+
+/** Like the constructor, which is too slow to be called for every transfer. */
+export function calendarOf(zone: string): Calendar {
+  let calendar = calendars.get(zone);
+  if (!calendar) {
+    if (calendars.size >= MAX_CACHED_ZONES) calendars.clear();
+    calendars.set(zone, (calendar = new Calendar(zone)));
+  }
+  return calendar;
+}

@@ -36,7 +36,7 @@ export function keyboard(): void {
     await page.reload();
     await button('New payment').waitFor();
     const order = [];
-    for (let count = 0; count < 15; count++) {
+    for (let count = 0; count < 16; count++) {
       await page.keyboard.press('Tab');
       order.push(await page.evaluate('document.activeElement.ariaLabel ?? document.activeElement.textContent'));
     }
@@ -45,6 +45,7 @@ export function keyboard(): void {
     expect(order).toEqual([
       'Skip to the content',
       ...pages,
+      'Times in UTC',
       'OpenAPI document',
       'Search',
       'Ledger',

@@ -110,7 +110,7 @@ export function monthEnd(): void {
     expect(await posted(ACCOUNT)).toBe('1389.50');
   });
 
-  test('a report has labels, a journal has a time zone, and a close has a dry run', async () => {
+  test('a report has labels, journals and statements follow the chosen time zone, and a close has a dry run', async () => {
     await client.updateAccounts([{ account: ACCOUNT, labels: { branch: 'north' } }]);
     const effectiveTime = Date.parse('2099-01-01T23:00Z') * 1000;
     await client.transfer({
@@ -123,11 +123,20 @@ export function monthEnd(): void {
     await visit('books/trial-balance?ledger=EUR');
     expect(await download('CSV with labels')).toMatch(new RegExp(`${ACCOUNT},.*north`));
     await visit('books/periods?ledger=EUR');
+    await chooseZone('UTC', 'Asia/Tokyo');
     await activate(button('Export the journal'));
-    await field('Time zone').fill('Asia/Tokyo');
     expect(await download('Download')).toContain('2099-01-02 night');
     for (const name of ['Close a period', 'Review']) await activate(button(name));
     await page.getByText('The totals are credits minus debits.').waitFor();
     await page.keyboard.press('Escape');
+    await visit(`accounts/${ACCOUNT}?from=2099-01-02&to=2099-01-02`);
+    await page.locator('time:visible', { hasText: '2 Jan 2099, 08:00 GMT+9' }).waitFor();
+    await chooseZone('Tokyo', 'UTC');
   });
+}
+
+async function chooseZone(current: string, next: string): Promise<void> {
+  await activate(button(`Times in ${current}`));
+  await page.getByRole('dialog').getByRole('combobox').selectOption(next);
+  await Promise.all([page.waitForEvent('load'), button('Use this zone').click()]);
 }

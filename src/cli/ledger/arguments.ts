@@ -2,7 +2,7 @@
 import { type Command } from 'commander';
 import { type Labels, type AccountInput } from '../../client/types';
 import { definedFields } from '../../platform/values';
-import { type Point, readTime, timeInsteadOfOffset } from '../../text/time-text';
+import { type Point, timeInsteadOfOffset } from '../../text/time-text';
 import { addLabel } from './label-options';
 import { UsageError } from './terminal';
 
@@ -63,15 +63,6 @@ export function rejectTimesParsedAsOffsets(
       `--${end}: this is an offset, but the last record is at ${lastOffset}. Did you mean ${suggestion}?`,
     );
   }
-}
-
-/** Returns a parser that converts a time to microseconds since the Unix epoch. */
-export function timeParser(name: string): (value: string) => number {
-  return (value) => {
-    const micros = readTime(value);
-    if (typeof micros === 'string') throw new UsageError(`${name}: ${micros}`);
-    return micros;
-  };
 }
 
 /** Parses an option that may be repeated into the list of its values. */

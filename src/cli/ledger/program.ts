@@ -37,6 +37,7 @@ import { LEDGER_HELP } from './help';
 import { addGlobalOptions, rejectUnsupportedCsv, Session } from './session';
 import { type Terminal } from './terminal';
 import { warnOfZones, zonesOfFlags } from './zone-warnings';
+import { useEnvironmentZone } from './zoned-times';
 
 /**
  * Runs `ledger` with the given arguments, which don't include the program name.
@@ -71,6 +72,7 @@ function buildProgram(terminal: Terminal): Command {
     .addHelpText('after', 'Exit status: 0 success, 1 refused by the ledger, 2 usage error, 3 cluster unreachable.');
   addGlobalOptions(program);
   program.hook('preAction', (_, command) => rejectUnsupportedCsv(program, command));
+  useEnvironmentZone(program, terminal);
   program.hook('preAction', (_, command) => warnOfZones(terminal, zonesOfFlags(command.opts())));
   const session = (): Session => new Session(terminal, program);
   addRecordCommands(program, session);

@@ -2,7 +2,7 @@
 import { type ReconcileOptions, type Reconciliation } from '../../client';
 import { definedFields } from '../../platform/values';
 import { MAX_STATEMENT_BYTES } from '../../proto/field-limits';
-import { profileFromOptions } from './import/given-profile';
+import { profileFromOptions, withEnvironmentZone } from './import/given-profile';
 import { type ImportOptions } from './import/import-options';
 import { type Output } from './output';
 import { readBytes } from './read-document';
@@ -15,7 +15,7 @@ export async function runReconcile(session: Session, file: string, flags: Reconc
   const { account, days, moneyIn, apply, book, format, sheet, deriveIds, confirm, match, unmatch, bookLines } = flags;
   if (book !== undefined && !apply && !bookLines)
     throw new UsageError('reconcile: --book writes transfers, so it needs --apply');
-  const { baseProfile, flags: fileOptions } = profileFromOptions(flags);
+  const { baseProfile, flags: fileOptions } = withEnvironmentZone(profileFromOptions(flags), session.terminal);
   const { terminal } = session;
   const statement = await readBytes(terminal, 'reconcile', file, MAX_STATEMENT_BYTES);
   const profile = flags.profile === undefined ? undefined : { ...baseProfile };

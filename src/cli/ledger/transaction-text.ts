@@ -5,7 +5,8 @@
 import { type Condition, type Labels, type TransactionInput, type TransferInput } from '../../client';
 import { isObject, tryParseJson } from '../../platform/values';
 import { parseJsonText } from '../../service/text/json-text';
-import { timeParser } from './arguments';
+import { zonedTime } from './zoned-times';
+import { parseZone, zoneProblem } from '../../text/zone-names';
 import { UsageError } from './terminal';
 import { attributesByName, TRANSFER_ATTRIBUTES } from '../../ledger/commands/transfer-attributes';
 
@@ -34,6 +35,7 @@ const TRANSACTION_FIELDS: readonly string[] = [
   'dry_run',
   'force',
   'return_balances',
+  'time_zone',
 ];
 const BASE64_PATTERN = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
 
@@ -101,12 +103,14 @@ export interface ParsedTransaction extends TransactionInput {
 /**
  * Parses the text of a transaction.
  * @param id the transaction id, which overrides the one in the text
+ * @param zone the zone of dates, unless the text names one
  */
-export function readTransaction(text: string, id: string | undefined): ParsedTransaction {
+export function readTransaction(text: string, id: string | undefined, zone?: string): ParsedTransaction {
   const root = tryParseJson(text) ?? linesOf(text);
-  if (isObject(root) && Array.isArray(root['transfers'])) return documentOf(root, root['transfers'], id);
+  if (isObject(root) && Array.isArray(root['transfers']))
+    return documentOf(root, root['transfers'], id, zoneOf(root) ?? zone);
   const rawItems: readonly unknown[] = Array.isArray(root) ? root : [root];
-  const transfers = rawItems.map((transfer, i) => transferOf(transfer, `transfer ${i + 1}`));
+  const transfers = rawItems.map((transfer, i) => transferOf(transfer, `transfer ${i + 1}`, zone));
   if (transfers.length === 0) throw new UsageError('transaction: it has no transfers');
   return { ...(id === undefined ? {} : { id }), transfers, dryRun: false };
 }
@@ -134,7 +138,12 @@ export function transferJson(transfer: TransferInput): object {
  * Parses a transaction document. The accepted fields are the same as in the HTTP API. They include `dry_run`, because
  * ignoring that field would move real money.
  */
-function documentOf(root: JsonObject, transfers: readonly unknown[], id: string | undefined): ParsedTransaction {
+function documentOf(
+  root: JsonObject,
+  transfers: readonly unknown[],
+  id: string | undefined,
+  zone: string | undefined,
+): ParsedTransaction {
   const unknownField = Object.keys(root).find((name) => !TRANSACTION_FIELDS.includes(name));
   if (unknownField !== undefined) {
     throw new UsageError(`transaction: "${unknownField}" is not one of its fields: ${TRANSACTION_FIELDS.join(', ')}`);
@@ -147,7 +156,7 @@ function documentOf(root: JsonObject, transfers: readonly unknown[], id: string 
   const transactionId = id ?? documentId;
   return {
     ...(transactionId === undefined ? {} : { id: transactionId }),
-    transfers: transfers.map((transfer, i) => transferOf(transfer, `transfer ${i + 1}`)),
+    transfers: transfers.map((transfer, i) => transferOf(transfer, `transfer ${i + 1}`, zone)),
     ...fieldOf('labels', root['labels'] ?? null, 'the document'),
     ...fieldOf('if', root['if'] ?? null, 'the document'),
     ...fieldOf('force', root['force'] ?? null, 'the document'),
@@ -184,20 +193,27 @@ function malformedDocumentError(text: string): UsageError {
  * Parses one transfer. Unknown fields are rejected, because ignoring a field could result in a transfer that the user
  * did not intend.
  */
-function transferOf(value: unknown, location: string): TransferInput {
+function transferOf(value: unknown, location: string, defaultZone: string | undefined): TransferInput {
   if (!isObject(value)) throw new UsageError(`transaction: ${location} is not a JSON object`);
   if (value['id'] && value['request_id'] && value['id'] !== value['request_id'])
     throw new UsageError(`transaction: ${location}: id and request_id differ; give only one of them`);
+  const zone = zoneOf(value) ?? defaultZone;
   return Object.assign(
     {},
-    ...Object.entries(value).map(([name, field]) => fieldOf(name, field, location)),
+    ...Object.entries(value).map(([name, field]) => fieldOf(name, field, location, zone)),
   ) as TransferInput;
 }
 
-function fieldOf(name: string, value: unknown, location: string): Partial<TransferInput> {
+function zoneOf({ time_zone: zone }: JsonObject): string | undefined {
+  if (zone === undefined || zone === null || zone === '') return undefined;
+  if (typeof zone !== 'string') throw new UsageError('transaction: time_zone must be text');
+  return parseZone(zone) ? zone : raise(new UsageError(`transaction: time_zone "${zone}" ${zoneProblem(zone)}`));
+}
+
+function fieldOf(name: string, value: unknown, location: string, zone?: string): Partial<TransferInput> {
   const invalidFieldError = (expected: string): UsageError =>
     new UsageError(`transaction: ${location}: ${name} must be ${expected}`);
-  if (value === null) return {};
+  if (value === null || name === 'time_zone') return {};
   if (Object.hasOwn(STRING_FIELDS, name)) {
     if (typeof value !== 'string') throw invalidFieldError(name === 'amount' ? 'text, such as "0.50"' : 'text');
     // Reject an empty reference to the earlier transfer. Without the reference, this transfer would become an
@@ -207,7 +223,8 @@ function fieldOf(name: string, value: unknown, location: string): Partial<Transf
     return { [STRING_FIELDS[name as keyof typeof STRING_FIELDS]]: value };
   }
   const time = TRANSFER_ATTRIBUTES.find((attribute) => attribute.name === name);
-  if (time && typeof value === 'string') return { [time.key]: timeParser(`transaction: ${location}: ${name}`)(value) };
+  if (time && typeof value === 'string')
+    return { [time.key]: zonedTime(`transaction: ${location}: ${name}`, value, zone) };
   if (Object.hasOwn(NUMBER_FIELDS, name)) {
     if (typeof value !== 'number') throw invalidFieldError('a number');
     return { [NUMBER_FIELDS[name as keyof typeof NUMBER_FIELDS]]: value };

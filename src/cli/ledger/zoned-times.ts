@@ -1,6 +1,7 @@
 /** Time options that depend on `--time-zone`, and can therefore be read only after all options are known. */
+import { type Command } from 'commander';
 import { type PointInTime, type TimeBasis } from '../../client';
-import { Calendar } from '../../text/calendar';
+import { Calendar, calendarOf } from '../../text/calendar';
 import { type Point } from '../../text/time-text';
 import { readZonedPoint } from '../../text/zoned-point';
 import { parseZone, zoneProblem } from '../../text/zone-names';
@@ -12,10 +13,23 @@ export const TIME_ZONE_OPTION = [
 ] as const;
 
 /** `TZ` is not used, because a script must book the same times on every machine. */
-export function zoneOfEnvironment({ environment }: Terminal): string | undefined {
+export function zoneOfEnvironment({ environment }: Pick<Terminal, 'environment'>): string | undefined {
   const zone = environment['LEDGER_TIME_ZONE']?.trim() || undefined;
   if (zone === undefined || parseZone(zone)) return zone;
   throw new UsageError(`LEDGER_TIME_ZONE: "${zone}" ${zoneProblem(zone)}`);
+}
+
+/** Makes the zone of the environment the default of `--time-zone`, and refuses an unknown zone even if no date needs it. */
+export function useEnvironmentZone(program: Command, terminal: Pick<Terminal, 'environment'>): void {
+  program.hook('preAction', (_, command) => {
+    const has = (flag: string): boolean => command.options.some(({ long }) => long === flag);
+    // A profile can name a zone too, which comes first; see given-profile.ts.
+    if (!has('--time-zone') || has('--profile')) return;
+    const zone = command.opts<ZonedRangeFlags>().timeZone ?? zoneOfEnvironment(terminal);
+    if (!zone) return;
+    calendarOf(zone);
+    command.setOptionValue('timeZone', zone);
+  });
 }
 
 export interface ZonedRangeFlags {
@@ -26,7 +40,7 @@ export interface ZonedRangeFlags {
 
 /** Reads the value of the option `name` as microseconds since the Unix epoch. */
 export function zonedTime(name: string, text: string, timeZone = '+00:00'): number {
-  const micros = new Calendar(timeZone).readTime(text);
+  const micros = calendarOf(timeZone).readTime(text);
   if (typeof micros === 'string') throw new UsageError(`${name}: ${micros}`);
   return micros;
 }

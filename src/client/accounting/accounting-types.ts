@@ -219,6 +219,11 @@ export interface Report {
   readonly earnings?: { readonly yearStart: number; readonly retained: string; readonly currentYear: string };
 }
 
+export interface CloseOptions extends CallOptions {
+  /** The zone of a date, or of a time without an offset, such as `America/New_York`. Default: UTC. */
+  readonly timeZone?: string;
+}
+
 /** What a close would seal. */
 export interface ClosePreview {
   readonly alreadyClosed: boolean;

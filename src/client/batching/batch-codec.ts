@@ -125,8 +125,8 @@ function writeTransfer(writer: ProtobufWriter, id: string, transfer: TransferInp
   writer.uintField(13, transfer.timeoutMs ?? 0);
   writer.uintField(14, transfer.balancing === true ? 1 : 0);
   writer.textField(15, transfer.reverses ?? '');
-  writer.uintField(16, microsOf(transfer.effectiveTime ?? 0));
-  writer.uintField(17, microsOf(transfer.importedTime ?? 0));
+  writer.uintField(16, microsOf(transfer.effectiveTime ?? 0, transfer.timeZone));
+  writer.uintField(17, microsOf(transfer.importedTime ?? 0, transfer.timeZone));
   if (transfer.labels) appendLabels(writer, transfer.labels);
   if (transfer.if) for (const condition of transfer.if) appendCondition(writer, 41, condition);
   if (transfer.keepRest) writer.uintField(42, 1);

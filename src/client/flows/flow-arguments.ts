@@ -9,7 +9,7 @@ import {
   type SendSource,
 } from './flow-types';
 
-const { id, code, userData, metadata, effectiveTime, labels, timeoutMs, ledger } = TRANSFER_FIELDS;
+const { id, code, userData, metadata, effectiveTime, timeZone, labels, timeoutMs, ledger } = TRANSFER_FIELDS;
 
 const FLOW_FIELDS: Fields<FlowInput> = {
   id,
@@ -17,6 +17,7 @@ const FLOW_FIELDS: Fields<FlowInput> = {
   userData,
   metadata,
   effectiveTime,
+  timeZone,
   labels,
   if: TRANSFER_FIELDS.if,
   dryRun: flag,

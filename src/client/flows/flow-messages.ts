@@ -22,7 +22,7 @@ function flowToWire(id: string, input: FlowInput): wire.SendRequestOut & wire.Fo
     code: input.code ?? 0,
     user_data: String(input.userData ?? 0),
     metadata: input.metadata ? Buffer.from(input.metadata) : NO_METADATA,
-    effective_time: String(microsOf(input.effectiveTime ?? 0)),
+    effective_time: String(microsOf(input.effectiveTime ?? 0, input.timeZone)),
     labels: labelsToWire(input.labels),
     conditions: conditionsToWire(input.if),
     dry_run: input.dryRun ?? false,

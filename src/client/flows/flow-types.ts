@@ -16,7 +16,7 @@ import {
  */
 export interface FlowInput extends Pick<
   TransferInput,
-  'id' | 'code' | 'userData' | 'metadata' | 'effectiveTime' | 'labels' | 'if' | 'force' | 'returnBalances'
+  'id' | 'code' | 'userData' | 'metadata' | 'effectiveTime' | 'timeZone' | 'labels' | 'if' | 'force' | 'returnBalances'
 > {
   /** Reports the transfers and the resulting balances, and changes nothing. */
   readonly dryRun?: boolean;

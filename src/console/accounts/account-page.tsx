@@ -21,6 +21,7 @@ import { BalanceChart } from './balance-chart';
 import { OpenHolds } from './open-holds';
 import { OtherBasisNotice, type TimeBasis, timeBy } from './other-basis-notice';
 import { SpendingLimits } from './spending-limits';
+import { TIME_ZONE, ZONE_PARAMETER } from '../format/time-zone';
 
 const PAGE_SIZE = 100;
 const REFRESH_MS = 5_000;
@@ -109,7 +110,14 @@ function basisOf({ by }: Route['query']): TimeBasis {
 function statementPath(name: string, query: Route['query'], parameters: Parameters): string {
   const { from, to = '', rows } = query;
   const group = rows === 'transfers' ? undefined : 'transaction';
-  return apiPath(['accounts', name, 'statement'], { by: basisOf(query), group, from, to: dayAfter(to), ...parameters });
+  return apiPath(['accounts', name, 'statement'], {
+    by: basisOf(query),
+    group,
+    from,
+    to: dayAfter(to),
+    ...ZONE_PARAMETER,
+    ...parameters,
+  });
 }
 
 interface AccountProps {
@@ -167,8 +175,8 @@ function StatementCard({ account: { name, ledger }, pages, isDebitNormal }: Acco
       }
     >
       <div class="filters compact inset">
-        <Filter label="From date (UTC)" name="from" type="date" />
-        <Filter label="To date (UTC)" name="to" type="date" />
+        <Filter label={`From date (${TIME_ZONE})`} name="from" type="date" />
+        <Filter label={`To date (${TIME_ZONE})`} name="to" type="date" />
         <SelectFilter
           label="Dates"
           name="by"

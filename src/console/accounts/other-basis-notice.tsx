@@ -2,7 +2,7 @@ import { get } from '../api/http';
 import { type Entry, type Statement } from '../api/types';
 import { useAsync } from '../api/use-loaded';
 import { isZero, negate, sum } from '../format/money';
-import { dayAfter } from '../format/time';
+import { dayOf } from '../format/time';
 import { setQuery, useRoute } from '../shell/router';
 import { Notice } from '../ui/states';
 
@@ -44,7 +44,7 @@ export function OtherBasisNotice({ by, shown, pathBy }: OtherBasisProps) {
     );
   if (!other) return null;
   const isOutside = (micros: number): boolean =>
-    micros < Date.parse(from) * 1_000 || micros >= Date.parse(dayAfter(to)) * 1_000;
+    dayOf(micros / 1_000) < from || (to !== '' && dayOf(micros / 1_000) > to);
   const differs =
     shown.entries.some((entry) => isOutside(timeBy(otherBy, entry))) ||
     other.entries.some((entry) => isOutside(timeBy(by, entry))) ||

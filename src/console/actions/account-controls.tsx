@@ -5,9 +5,10 @@ import { FormDialog, type FormValues } from '../ui/dialog';
 import { Field, SelectField } from '../ui/fields';
 import { focusAfterRender } from '../ui/focus';
 import { useAccess } from '../api/use-access';
+import { TIME_ZONE } from '../format/time-zone';
 
 const MAX_SPENDING_LIMITS = 8;
-const NEW_LIMIT: SpendingLimit = { per: 'day', time_zone: 'UTC' };
+const NEW_LIMIT: SpendingLimit = { per: 'day', time_zone: TIME_ZONE };
 const PERIODS = { transaction: 'Transaction', day: 'Day', week: 'Week', month: 'Month' };
 const FREEZES: Readonly<Record<Account['frozen'], string>> = {
   debits: 'Debits',

@@ -7,6 +7,7 @@ import { Field, parseLabels } from '../ui/fields';
 import { focusAfterRender } from '../ui/focus';
 import { ForceField } from './force-field';
 import { MoneyDialog, type MoneyRequest } from './money-dialog';
+import { TIME_ZONE, ZONE_PARAMETER } from '../format/time-zone';
 
 /** Builds a destination. `part` is a share such as `85%` or `1/3`, a fixed amount, or empty for the remainder. */
 function destinationOf(account: string, part: string): object {
@@ -25,7 +26,7 @@ function requestOf(values: FormValues, id: string, payees: number): MoneyRequest
     id,
     labels: parseLabels(fieldValue('labels')),
     send: { amount: fieldValue('amount'), from: [{ account: fieldValue('from') }], to },
-    ...(fieldValue('date') !== '' && { effective_time: fieldValue('date') }),
+    ...(fieldValue('date') !== '' && { effective_time: fieldValue('date'), ...ZONE_PARAMETER }),
     ...(values['hold'] !== undefined && { kind: 'pending' }),
     ...(values['force'] !== undefined && { force: true }),
   };
@@ -65,7 +66,7 @@ function PaymentDialog({ from, close }: { from: string; close: () => void }) {
         )}
       </div>
       <Field
-        label="Date (UTC)"
+        label={`Date (${TIME_ZONE})`}
         name="date"
         type="date"
         hint="The day on which it takes effect. Leave it empty for now."

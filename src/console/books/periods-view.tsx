@@ -13,7 +13,8 @@ import { Empty, Loading, Notice } from '../ui/states';
 import { type Column, Table } from '../ui/table';
 import { Amount, Badge, Id, Time } from '../ui/values';
 import { TYPE_TITLES } from './account-types';
-import { JournalExport, TimeZoneField } from './journal-export';
+import { JournalExport } from './journal-export';
+import { TIME_ZONE } from '../format/time-zone';
 
 interface Review {
   readonly request: { readonly before: string; readonly time_zone: string };
@@ -55,9 +56,9 @@ function Preview({ preview }: Pick<Review, 'preview'>) {
 function CloseDialog({ ledger, close }: { ledger: string; close: () => void }) {
   const [review, setReview] = useState<Review>();
   const path = apiPath(['ledgers', ledger, 'close']);
-  const submit = async ({ day = '', time_zone: zone = '' }: FormValues): Promise<void> => {
+  const submit = async ({ day = '' }: FormValues): Promise<void> => {
     if (!review) {
-      const request = { before: dayAfter(day), time_zone: zone.trim() };
+      const request = { before: dayAfter(day), time_zone: TIME_ZONE };
       const preview = await write<ClosePreview>(path, { ...request, dry_run: true }).catch(unavailablePreview);
       return setReview({ request, preview });
     }
@@ -76,7 +77,7 @@ function CloseDialog({ ledger, close }: { ledger: string; close: () => void }) {
     >
       <div class="stack" hidden={back !== undefined}>
         <Field label="Last day of the period" name="day" type="date" initial={monthRange(-1).to} required />
-        <TimeZoneField />
+        <small>The day ends at midnight in {TIME_ZONE}.</small>
       </div>
       {review && <Preview preview={review.preview} />}
       {review && (

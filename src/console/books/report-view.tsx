@@ -15,6 +15,7 @@ import { type Column } from '../ui/table';
 import { Amount, Badge } from '../ui/values';
 import { TYPE_TITLES } from './account-types';
 import { Cells, type Level, loadLevel, type Tree, TreeRows, TreeTable } from './name-tree';
+import { TIME_ZONE, ZONE_PARAMETER } from '../format/time-zone';
 
 export const REPORT_TITLES = {
   'balance-sheet': 'Balance sheet',
@@ -56,8 +57,8 @@ function Period({ kind }: { kind: ReportKind }) {
           </button>
         ))}
       </div>
-      {!isPointInTime && <Filter label="From date (UTC)" name="from" type="date" />}
-      <Filter label={isPointInTime ? 'At the end of (UTC)' : 'To date (UTC)'} name="to" type="date" />
+      {!isPointInTime && <Filter label={`From date (${TIME_ZONE})`} name="from" type="date" />}
+      <Filter label={isPointInTime ? `At the end of (${TIME_ZONE})` : `To date (${TIME_ZONE})`} name="to" type="date" />
       {isPointInTime && <Filter label="Fiscal year starts (MM-DD)" name="year_start" placeholder="01-01" />}
     </div>
   );
@@ -152,7 +153,12 @@ export function ReportView({ kind, ledger }: { kind: ReportKind; ledger: string 
   const tree: Tree = {
     ledger,
     report: kind,
-    parameters: { from, to: dayAfter(to), fiscal_year_start: kind === 'balance-sheet' ? query['year_start'] : '' },
+    parameters: {
+      from,
+      to: dayAfter(to),
+      ...ZONE_PARAMETER,
+      fiscal_year_start: kind === 'balance-sheet' ? query['year_start'] : '',
+    },
     columns: columnsOf(kind, ledger),
     accountQuery: { from, to },
   };

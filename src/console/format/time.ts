@@ -1,15 +1,26 @@
-/** The console shows all times in UTC, because the ledger's days and periods begin at midnight UTC. */
+/** Moments are shown in the chosen time zone. A day, such as `2026-01-31`, is the same text in every zone. */
 import { countWithNoun } from './text';
+import { clockAt, zoneNameAt } from './time-zone';
 
 export const DAY_MS = 86_400_000;
 
 /** Returns a date such as `5 Jan 2026`. */
+export function formatDay(day: string): string {
+  return new Date(day).toUTCString().slice(5, 16).replace(/^0/, '');
+}
+
 export function formatDate(ms: number): string {
-  return new Date(ms).toUTCString().slice(5, 16).replace(/^0/, '');
+  return formatDay(dayOf(ms));
+}
+
+export function formatClock(ms: number, withSeconds: boolean): string {
+  return clockAt(ms)
+    .toISOString()
+    .slice(11, withSeconds ? 19 : 16);
 }
 
 export function formatTime(ms: number, withSeconds = false): string {
-  return `${formatDate(ms)}, ${new Date(ms).toISOString().slice(11, withSeconds ? 19 : 16)} UTC`;
+  return `${formatDate(ms)}, ${formatClock(ms, withSeconds)} ${zoneNameAt(ms)}`;
 }
 
 const MS_PER_UNIT = { day: DAY_MS, hour: 3_600_000, minute: 60_000, second: 1_000 };
@@ -22,6 +33,10 @@ export function formatDuration(ms: number): string {
 
 /** Returns a date such as `2026-01-31`. */
 export function dayOf(ms: number): string {
+  return utcDayOf(clockAt(ms).getTime());
+}
+
+export function utcDayOf(ms: number): string {
   return new Date(ms).toISOString().slice(0, 10);
 }
 
@@ -31,12 +46,12 @@ export function dayOf(ms: number): string {
  */
 export function dayAfter(day: string): string {
   const start = /^\d{4}-\d\d-\d\d$/.test(day) ? Date.parse(day) : Number.NaN;
-  return Number.isNaN(start) ? day : dayOf(start + DAY_MS);
+  return Number.isNaN(start) ? day : utcDayOf(start + DAY_MS);
 }
 
 /** Returns the first and the last day of a month. 0 is this month, and -1 the previous one. */
 export function monthRange(monthsFromNow: number): { from: string; to: string } {
-  const now = new Date();
+  const now = clockAt(Date.now());
   const [year, month] = [now.getUTCFullYear(), now.getUTCMonth() + monthsFromNow];
-  return { from: dayOf(Date.UTC(year, month, 1)), to: dayOf(Date.UTC(year, month + 1, 0)) };
+  return { from: utcDayOf(Date.UTC(year, month, 1)), to: utcDayOf(Date.UTC(year, month + 1, 0)) };
 }

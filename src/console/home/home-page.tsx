@@ -8,7 +8,7 @@ import { type Loaded, useAsync, useLoaded } from '../api/use-loaded';
 import { TYPE_TITLES } from '../books/account-types';
 import { formatAmount, sum } from '../format/money';
 import { countWithNoun, formatCount, sentenceCase } from '../format/text';
-import { DAY_MS, dayOf } from '../format/time';
+import { DAY_MS, dayOf, utcDayOf } from '../format/time';
 import { useHealth } from '../operations/health';
 import { LedgerPage } from '../shell/ledger-choice';
 import { link } from '../shell/router';
@@ -19,6 +19,7 @@ import { Chart } from '../ui/chart';
 import { Card, type Fact, Facts } from '../ui/layout';
 import { Empty, Loading, Notice } from '../ui/states';
 import { Amount } from '../ui/values';
+import { ZONE_PARAMETER } from '../format/time-zone';
 
 const ACTIVITY_DAYS = 30;
 const MAX_LISTED_TRANSACTIONS = 8;
@@ -69,7 +70,7 @@ function Volume({ activity: { days, complete }, ledger }: { activity: Activity; 
   if (days.length === 0) return <Empty title={`No money moved in the last ${ACTIVITY_DAYS} days`} />;
   const today = Date.parse(dayOf(Date.now()));
   const times = Array.from({ length: ACTIVITY_DAYS }, (_, i) => today - (ACTIVITY_DAYS - 1 - i) * DAY_MS);
-  const values = times.map((time) => days.find(({ day }) => day === dayOf(time))?.amount ?? '0');
+  const values = times.map((time) => days.find(({ day }) => day === utcDayOf(time))?.amount ?? '0');
   const count = days.reduce((total, { transfers }) => total + transfers, 0);
   return (
     <>
@@ -142,14 +143,17 @@ function areTotalsUnavailable(error: Error | undefined): boolean {
 }
 
 function LedgerHome({ ledger }: { ledger: string }) {
-  const from = dayOf(Date.now() - (ACTIVITY_DAYS - 1) * DAY_MS);
+  const from = utcDayOf(Date.parse(dayOf(Date.now())) - (ACTIVITY_DAYS - 1) * DAY_MS);
   // The list is requested first, because the embedded database answers one query at a time.
   const latestTransfers = useAsync(
     ledger,
     () => getPageWithRefusedLegs(transfersPath({ ledger }, 60), ''),
     LIST_REFRESH_MS,
   );
-  const activity = useLoaded<Activity>(apiPath(['ledgers', ledger, 'activity'], { from }), SUMS_REFRESH_MS);
+  const activity = useLoaded<Activity>(
+    apiPath(['ledgers', ledger, 'activity'], { from, ...ZONE_PARAMETER }),
+    SUMS_REFRESH_MS,
+  );
   const report = useLoaded<Report>(apiPath(['reports', 'trial-balance'], { ledger, depth: 1 }), SUMS_REFRESH_MS);
   const emptyState = <Empty title="No transactions yet">Payments, holds and refunds will appear here.</Empty>;
   return (

@@ -3,7 +3,7 @@ import { type ComponentChildren } from 'preact';
 import { type Reconciliation } from '../api/types';
 import { isZero } from '../format/money';
 import { countWithNoun, formatCount, sentenceCase } from '../format/text';
-import { formatDate } from '../format/time';
+import { formatDay } from '../format/time';
 import { link } from '../shell/router';
 import { Card, type Fact, Facts } from '../ui/layout';
 import { Notice } from '../ui/states';
@@ -36,7 +36,7 @@ const REFUSED_COLUMNS: readonly Column<Reconciliation['refused'][number]>[] = [
   { title: 'Reason', cell: ({ message }) => message },
 ];
 
-const dateOf = ({ date }: Item): string => (date === null ? 'No date' : formatDate(Date.parse(date)));
+const dateOf = ({ date }: Item): string => (date === null ? 'No date' : formatDay(date));
 const transferLink = ({ transfer: id }: { transfer: string }) => <Id id={id} href={link(['transfers', id])} />;
 
 export const LINE_COLUMN: Column<Item & { readonly key: string; readonly text: string }> = {
@@ -159,7 +159,7 @@ function Difference({ result: { ledger, balances, report } }: { result: Reconcil
       <Facts look="stats" facts={stats} />
       <div class="columns even-width">
         {Object.entries(sides).map(([title, parts]) => (
-          <Card key={title} title={title} aside={report.last_day && formatDate(Date.parse(report.last_day))}>
+          <Card key={title} title={title} aside={report.last_day && formatDay(report.last_day)}>
             <Facts
               look="amounts with-total"
               facts={parts.map(([name, value]) => [name, amount(value) || 'Not in the file'])}

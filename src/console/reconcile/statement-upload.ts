@@ -4,6 +4,7 @@ import { type Reconciliation } from '../api/types';
 import { formatBytes } from '../format/text';
 import { type FormValues } from '../ui/dialog';
 import { parseLabels } from '../ui/fields';
+import { ZONE_PARAMETER } from '../format/time-zone';
 
 /**
  * Maximum size of a statement file. The node has the same limit. The size is also checked here, because a browser does
@@ -36,7 +37,17 @@ export async function readUpload(form: FormData): Promise<Upload> {
     map,
     ignore,
   } = values;
-  const options = { dates, decimal, encoding, columns, map: map && parseLabels(map), 'ignore-columns': ignore && true };
+  // Stripe's exports have times in UTC.
+  const zone = profile === 'stripe' ? undefined : ZONE_PARAMETER.time_zone;
+  const options = {
+    'time-zone': zone,
+    dates,
+    decimal,
+    encoding,
+    columns,
+    map: map && parseLabels(map),
+    'ignore-columns': ignore && true,
+  };
   return {
     account: account.trim(),
     content: new Blob([await file.arrayBuffer()]),

@@ -2,6 +2,7 @@ import { changeToken, hasToken } from '../api/http';
 import { type Access } from '../api/types';
 import { useAccess } from '../api/use-access';
 import { Icon, type IconName } from '../ui/icon';
+import { ZoneChoice } from './zone-choice';
 
 /** An entry of the sidebar. `isOffered` hides a page that the caller has no permission to use. */
 type Item = readonly [path: IconName, title: string, isOffered?: (access: Access) => boolean];
@@ -53,6 +54,7 @@ export function Sidebar({ page }: { page: string }) {
       </div>
       <div class="session">
         {subject !== '' && <p>Signed in as {subject}</p>}
+        <ZoneChoice />
         {hasToken() && (
           <button class="plain" onClick={() => changeToken(undefined)}>
             Sign out

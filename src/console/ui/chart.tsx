@@ -2,7 +2,8 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import uPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';
 import { countWithNoun } from '../format/text';
-import { DAY_MS, formatDate, formatTime } from '../format/time';
+import { DAY_MS, formatClock, formatDate, formatDay, formatTime, utcDayOf } from '../format/time';
+import { TIME_ZONE } from '../format/time-zone';
 
 export interface Series {
   readonly name: string;
@@ -17,7 +18,7 @@ interface ChartProps {
   readonly series: readonly Series[];
   /** Formats a value for display: the value under the pointer, or otherwise the last value. */
   readonly format: (value: string) => string;
-  /** The shape of the chart. Each bar stands for a whole day. */
+  /** The shape of the chart. Each bar stands for a whole day, which is given as its midnight in UTC. */
   readonly shape?: 'line' | 'area' | 'steps' | 'bars';
   readonly height?: number;
 }
@@ -31,9 +32,11 @@ function colourOf(index: number): string {
 }
 
 function timeTicks(_: uPlot, ticks: number[], _axis: number, _space: number, stepMs: number): string[] {
-  return ticks.map((ms) =>
-    stepMs >= DAY_MS ? formatDate(ms).slice(0, -5) : new Date(ms).toISOString().slice(11, stepMs < 60_000 ? 19 : 16),
-  );
+  return ticks.map((ms) => (stepMs >= DAY_MS ? formatDate(ms).slice(0, -5) : formatClock(ms, stepMs < 60_000)));
+}
+
+function dayTicks(_: uPlot, ticks: number[]): string[] {
+  return ticks.map((ms) => formatDay(utcDayOf(ms)).slice(0, -5));
 }
 
 /**
@@ -61,7 +64,7 @@ function optionsOf(element: HTMLElement, { series, shape = 'line', height = 200 
     width: element.clientWidth,
     height,
     ms: 1,
-    tzDate: (ms) => uPlot.tzDate(new Date(ms), 'Etc/UTC'),
+    tzDate: (ms) => uPlot.tzDate(new Date(ms), shape === 'bars' ? 'UTC' : TIME_ZONE),
     padding: [10, 22, 0, 0],
     legend: { show: false },
     cursor: { y: false, drag: { x: false, y: false }, points: { show: false } },
@@ -72,7 +75,7 @@ function optionsOf(element: HTMLElement, { series, shape = 'line', height = 200 
       },
     },
     axes: [
-      { ...axis, grid: { show: false }, space: 80, gap: 10, size: 28, values: timeTicks },
+      { ...axis, grid: { show: false }, space: 80, gap: 10, size: 28, values: shape === 'bars' ? dayTicks : timeTicks },
       {
         ...axis,
         grid: { stroke: colourGetter('--line'), width: 1 },
@@ -172,7 +175,7 @@ export function Chart(props: ChartProps) {
           </span>
         ))}
         <span class="when">
-          {shape === 'bars' ? `${formatDate(time)} (UTC)` : formatTime(time, shape === undefined)}
+          {shape === 'bars' ? `${formatDay(utcDayOf(time))} (${TIME_ZONE})` : formatTime(time, shape === undefined)}
         </span>
       </figcaption>
       <div

@@ -11,13 +11,19 @@ const GROUP_PARAMETER = '$1::text::integer';
 const FROM_TIME_SQL = timestampSql('$3');
 const FIRST_OFFSET_SQL = `(SELECT log_offset - ${MAX_ACTIVITY_RECORDS} FROM ledger.checkpoint WHERE partition = ${GROUP_PARAMETER})`;
 
+const TIME_SQL = 'coalesce(t.effective_time, t.time)';
+const UTC_DAY_SQL = `(${TIME_SQL} AT TIME ZONE 'UTC')::date`;
+/** $5 lists the starts of the days from $4 on. The days after its last element, $6, have 24 hours. */
+const ZONED_DAY_SQL = `(SELECT $4::text::date) + width_bucket(${TIME_SQL}, (SELECT $5::text::timestamptz[])) - 1
+  + greatest(0, date_part('day', ${TIME_SQL} - (SELECT $6::text::timestamptz)))::integer`;
+
 /**
  * The activity query. A cross-partition transfer is counted in its payer's partition. A refusal is counted even if the
  * refused transfer's ledger was not known.
  */
-const ACTIVITY_SQL = `
+const activitySql = (daySql: string): string => `
 SELECT 'day' AS part, to_char(day, 'YYYY-MM-DD') AS day, result, count(*)::text AS count, sum(amount_moved)::text AS amount
-  FROM (SELECT (coalesce(t.effective_time, t.time) AT TIME ZONE 'UTC')::date AS day, t.result, t.amount_moved
+  FROM (SELECT ${daySql} AS day, t.result, t.amount_moved
           FROM ledger.transfers t
          WHERE t.partition = ${GROUP_PARAMETER} AND t.log_offset > ${FIRST_OFFSET_SQL} AND coalesce(t.effective_time, t.time) >= ${FROM_TIME_SQL}
            AND coalesce(t.ledger, (SELECT a.ledger FROM ledger.accounts a
@@ -38,9 +44,12 @@ SELECT 'older', NULL, NULL, count(*)::text, '0'
 export async function queryActivity(
   database: HistoryDatabase,
   group: number,
-  { ledger, from }: ActivityQuery,
+  { ledger, from, days }: ActivityQuery,
 ): Promise<ActivityResult> {
-  const rows = await database.scan(ACTIVITY_SQL, [String(group), ledger, String(from)]);
+  const starts = days?.starts.map((start) => new Date(start / 1000).toISOString()) ?? [];
+  const dayParameters = days ? [days.first, `{${starts.join()}}`, starts.at(-1)!] : [];
+  const sql = activitySql(days ? ZONED_DAY_SQL : UTC_DAY_SQL);
+  const rows = await database.scan(sql, [String(group), ledger, String(from), ...dayParameters]);
   const sums = rows.map((row) => ({
     part: row['part'],
     day: row['day'] ?? '',

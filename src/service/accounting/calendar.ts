@@ -1,7 +1,7 @@
 /** Validates the time zone and the fiscal year of a request. Times are microseconds since the Unix epoch. */
 import { UsageError } from '../../errors/command-errors';
 import { systemClock } from '../../platform/environment';
-import { Calendar } from '../../text/calendar';
+import { type Calendar, calendarOf } from '../../text/calendar';
 import { calendarMicros } from '../../text/time-text';
 import { zoneProblem } from '../../text/zone-names';
 import { invalid } from '../errors';
@@ -12,7 +12,7 @@ const CLOCK_TOLERANCE_MICROS = 5_000_000;
 /** Returns the time zone of a request. An empty name means UTC. */
 export function checkedZone(name: string): Calendar {
   try {
-    return new Calendar(name || '+00:00');
+    return calendarOf(name || '+00:00');
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
     throw invalid('time_zone', 'FILTER_INVALID', `The time zone ${zoneProblem(name)}.`);

@@ -127,6 +127,8 @@ class Details(TypedDict, total=False):
     user_data: int
     metadata: bytes
     effective_time: Time | None
+    time_zone: str
+    """The zone in which a `date` in `effective_time` begins, such as "America/New_York". The default is UTC."""
     labels: Mapping[str, str]
     conditions: Sequence[Condition]
     force: bool
@@ -145,7 +147,7 @@ def add_details(message: pb.Transfer | pb.SendRequest | pb.FollowUpRequest, deta
     message.code = details.get("code", 0)
     message.user_data = details.get("user_data", 0)
     message.metadata = details.get("metadata", b"")
-    message.effective_time = microseconds(details.get("effective_time")) or 0
+    message.effective_time = microseconds(details.get("effective_time"), details.get("time_zone", "")) or 0
     message.labels.extend(label_list(details.get("labels")) or ())
     message.conditions.extend(map(condition_message, details.get("conditions", ())))
 

@@ -18,6 +18,7 @@ import { type BodyOptions, type RequestBody, requestBody } from '../request-body
 import { Decimal, Integer, Metadata, Microseconds, Text, UserData, view } from '../schemas';
 import { conditionsField, labelPairs, labelsField, LabelsJson, parseConditions } from './label-json';
 import { type PagedTransfer } from '../../../service/ledger/part-pages';
+import { timeZoneField, withZonedTimes, zonedBody } from '../zoned-body';
 
 const KINDS = {
   plain: TransferKind.PLAIN,
@@ -84,6 +85,7 @@ const FIELDS = {
     'Any 1 to 64 bytes that make the request safe to repeat. Give this or `request_id`. In a transaction, a missing id is derived.',
   ),
   ...CONTROL_FIELDS,
+  time_zone: timeZoneField,
 };
 
 export type TransferBody = z.output<z.ZodObject<typeof FIELDS>>;
@@ -93,13 +95,14 @@ export const FOLLOW_UP_FIELDS = [
   'if',
   'id',
   ...Object.keys(CONTROL_FIELDS),
+  'time_zone',
 ];
 
 export function transferBody(name: string, options?: BodyOptions<never>): RequestBody<TransferBody> {
   const leadingFields = ['request_id', 'from', 'to', 'amount', 'ledger', 'code', 'user_data', 'metadata'] as const;
   const errorOrder = [...leadingFields, 'kind', 'pending_id', 'timeout_ms', 'balancing', 'reverses'] as const;
   // `id` can replace `request_id`, but generated clients would change the type of a field that became optional.
-  return requestBody(name, FIELDS, { ...options, required: ['request_id'], errorOrder });
+  return zonedBody(requestBody(name, FIELDS, { ...options, required: ['request_id'], errorOrder }));
 }
 
 export function transferOf(body: TransferBody): Transfer {
@@ -114,6 +117,7 @@ export function transferOf(body: TransferBody): Transfer {
     reverses,
     labels,
     if: conditions,
+    time_zone: _zone,
     ...sameInProto
   } = body;
   // An empty id must not count as absent, or the reversal would be treated as an ordinary payment.
@@ -140,8 +144,9 @@ export function transferOf(body: TransferBody): Transfer {
 export const TransactionMemberBody = transferBody('TransactionMember');
 
 /** Parses the field `transfers` of a body. Errors name the position of the transfer. */
-export function parseTransfers(transfers: readonly unknown[]): Transfer[] {
-  const parse = (value: unknown, where?: string): Transfer => transferOf(TransactionMemberBody.parse(value, where));
+export function parseTransfers(transfers: readonly unknown[], zone?: string): Transfer[] {
+  const parse = (value: unknown, where?: string): Transfer =>
+    transferOf(TransactionMemberBody.parse(zone ? withZonedTimes(value, zone) : value, where));
   return field.parseList({ parse }, transfers, 'transfers');
 }
 

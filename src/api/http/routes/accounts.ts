@@ -39,6 +39,7 @@ import { labelChangeField, labelChangeFields, labelPairs, labelsField, labelsInQ
 import { changedSpendingLimitsField, parseSpendingSetting, spendingLimitsField } from '../json/spending-json';
 import { STORED_TRANSFER_VIEW } from '../json/transfer-json';
 import { accountUpdateItems } from '../../../service/ledger/account-updates';
+import { timeZoneField, zonedBody } from '../zoned-body';
 
 /** Combines a limit with the flag that removes it. Returns null for no limit. */
 function limitOf(name: string, limit: string | null | undefined, isRemoved: boolean): string | null | undefined {
@@ -67,6 +68,7 @@ const AccountRequest = requestBody(
     labels: labelsField,
     imported_time: field.time.describe(`${field.TIME_FORMS}; for imports: when it was opened in the source system.`),
     spending_limits: spendingLimitsField.optional().describe('At most 8. Those of the chart if omitted.'),
+    time_zone: timeZoneField.describe('The zone of `imported_time`, if that has no offset. Default: UTC.'),
   },
   {
     required: ['name'],
@@ -142,14 +144,14 @@ export const ACCOUNT_ROUTES = [
     id: 'openAccount',
     summary: 'Open an account; repeating the request returns the same account',
     permission: OPEN_ACCOUNTS,
-    body: AccountRequest,
+    body: zonedBody(AccountRequest),
     responses: {
       201: ['The account.', AccountSchema],
       409: 'An account with this name exists with different settings.',
       422: 'There is no such ledger.',
     },
     async handle(request, services) {
-      const { min_balance: min, max_balance, no_max_balance, ...rest } = request.body;
+      const { min_balance: min, max_balance, no_max_balance, time_zone: _zone, ...rest } = request.body;
       const max = limitOf('max_balance', max_balance, no_max_balance);
       const spec = {
         ...rest,

@@ -68,11 +68,17 @@ export const OVERVIEW_ROUTES = [
     id: 'getActivity',
     summary: 'Get the volume by day, the refusals by reason and the open holds of a ledger',
     permission: READ_ACCOUNTS,
-    query: { from: optionalText('Start of the range: a date or a time.') },
+    query: {
+      from: optionalText('Start of the range: a date or a time.'),
+      time_zone: optionalText(
+        'The zone of `from` and of the days. It needs a `from` within the last year. Default: UTC.',
+      ),
+    },
     responses: { 200: ['The activity.', ActivitySchema], 404: 'There is no such ledger.' },
     async handle(request, { node }) {
-      const from = parseTime(request.query.get('from'), 'from') ?? 0;
-      return ok(await readActivity(node.ledger, request.params.code, from, request));
+      const zone = request.query.get('time_zone') ?? '';
+      const from = parseTime(request.query.get('from'), 'from', zone) ?? 0;
+      return ok(await readActivity(node.ledger, request.params.code, from, request, zone));
     },
   }),
   route('GET /api/v1/cluster/history', {

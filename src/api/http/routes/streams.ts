@@ -18,6 +18,7 @@ import { ok } from '../reply';
 import { requestBody } from '../request-body';
 import { type Route, route } from '../route';
 import { Integer, Microseconds, namedSchema, Text, view } from '../schemas';
+import { timeZoneField } from '../zoned-body';
 
 const RETENTION_FIELDS = {
   retention_bytes: field.wholeNumber.optional().describe('Size to which each partition is trimmed; at least 1 MiB.'),
@@ -44,6 +45,7 @@ const ResetRequest = requestBody(
     offset: field.wholeNumber.optional().describe('The next record to read.'),
     time: field.text('2024-05-31T12:00:00Z').optional().describe('Go to the first record at or after this time.'),
     partition: field.wholeNumber.optional().describe('All partitions if omitted.'),
+    time_zone: timeZoneField.describe('The zone of `time`, if that has no offset. Default: UTC.'),
   },
   { example: { to: 'earliest' } },
 );
@@ -183,7 +185,7 @@ function consumerRoutes(
       responses: { 200: ['The new positions.', ResetPositionsSchema], ...errors },
       async handle(request, { node, partitions }) {
         const { to, offset, partition } = request.body;
-        const time = parseTime(request.body.time ?? null, 'time');
+        const time = parseTime(request.body.time ?? null, 'time', request.body.time_zone);
         const reset = { ...consumerAndStreamOf(request.params), to, offset, time, partition };
         return ok({
           positions: (await resetConsumer(node, partitions, reset, request)).map(CONSUMER_POSITION_VIEW.json),

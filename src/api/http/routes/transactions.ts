@@ -56,6 +56,7 @@ import { requestedPage } from '../../../service/ledger/part-pages';
 import { TransferUpdate } from './transfers';
 import { definedFields } from '../../../platform/values';
 import { remainingWorkMs } from '../../../service/deadline';
+import { timeZoneField, withZonedTimes, zonedBody } from '../zoned-body';
 
 /** A label takes at least this many bytes in the log, in addition to its key and value. */
 const MIN_LABEL_FRAMING_BYTES = 4;
@@ -68,6 +69,7 @@ const FIELDS = {
   timeout_ms: field.wholeNumberAsText.describe('With `send`: the holds expire this long after this request.'),
   ...SPLIT_FIELDS,
   request_id: field.unboundedText().default('').describe('Another name for `id`.'),
+  time_zone: timeZoneField,
 };
 
 const AnyTransactionRequest = requestBody('TransactionRequest', FIELDS, {
@@ -92,7 +94,9 @@ const TransferListRequest = requestBody(
 const TransactionRequest: typeof AnyTransactionRequest = {
   ...AnyTransactionRequest,
   parse: (value) =>
-    ((asObject(value)['send'] ?? null) === null ? TransferListRequest : AnyTransactionRequest).parse(value),
+    ((asObject(value)['send'] ?? null) === null ? TransferListRequest : AnyTransactionRequest).parse(
+      withZonedTimes(value),
+    ),
 };
 
 /**
@@ -124,6 +128,7 @@ const FollowUpRequest = requestBody(
       .describe(
         'With `in_order`, a post uses up the payers from first to last, and a void or refund from last to first.',
       ),
+    time_zone: timeZoneField,
   },
   { required: ['request_id'], example: { request_id: 'sale-1-refund', amount: '5.00' } },
 );
@@ -244,7 +249,7 @@ function followUpRoute(action: FollowUp['action'], summary: string): Route {
     id: `${action}Transaction`,
     summary,
     permission: TRANSFER_ON_BOTH_ACCOUNTS,
-    body: FollowUpRequest,
+    body: zonedBody(FollowUpRequest),
     idempotencyKey: 'request_id',
     responses: { ...TRANSACTION_RESPONSES, 404: 'There is no such transaction.' },
     async handle(request, { node: { ledger }, transfers }) {
@@ -284,7 +289,7 @@ function membersOf(
   const conditions = parseConditions(body.if);
   const sharedLabels = labelPairs(body.labels);
   let inheritedBytes = 0;
-  return parseTransfers(body.transfers ?? []).map((transfer, i) => {
+  return parseTransfers(body.transfers ?? [], body.time_zone).map((transfer, i) => {
     const inherited = labelsNotIn(transfer.labels, sharedLabels);
     // The copies are counted as they are made, because their size is the product of two sizes in the request.
     for (const { key, value } of inherited) inheritedBytes += MIN_LABEL_FRAMING_BYTES + key.length + value.length;

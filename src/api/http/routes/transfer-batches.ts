@@ -14,12 +14,14 @@ import { route } from '../route';
 import { Integer, type Json, namedSchema, POSITION_FIELDS } from '../schemas';
 import { TransactionMemberBody, parseTransfers, TRANSFER_RESULT_VIEW } from '../json/transfer-json';
 import { remainingWorkMs } from '../../../service/deadline';
+import { timeZoneField } from '../zoned-body';
 
 const BatchRequest = requestBody(
   'TransferBatchRequest',
   {
     transfers: field.listOf(TransactionMemberBody),
     return_balances: field.flag.default(false).describe('Sets `return_balances` for every transfer.'),
+    time_zone: timeZoneField,
   },
   { example: { transfers: [{ request_id: 'wage-1', from: 'Shop', to: 'Alice', amount: '10', ledger: 'USD' }] } },
 );
@@ -48,7 +50,7 @@ export const TRANSFER_BATCH_ROUTES = [
     },
     async handle(request, { node, limits, transfers }) {
       checkCount(request.body.transfers.length, limits, 'transfers');
-      const items = parseTransfers(request.body.transfers);
+      const items = parseTransfers(request.body.transfers, request.body.time_zone);
       if (request.body.return_balances) for (const item of items) item.return_balances = true;
       const { commands } = await node.ledger.lookUp(remainingWorkMs(request.budget), (reader) =>
         transferBatch(items, reader),

@@ -28,7 +28,10 @@ export function addDailyBalancesCommand(program: Command, session: () => Session
       .argument('<name>', "account, or a pattern such as 'sellers:*:payable' whose accounts are summed")
       .requiredOption('--from <day>', 'first day, such as 2024-05-01')
       .option('--to <day>', 'day after the last one (default: tomorrow)')
-      .option('--time-zone <name>', 'zone whose midnight ends each day, such as Europe/Paris (default: UTC)')
+      .option(
+        '--time-zone <name>',
+        'zone whose midnight ends each day, such as America/New_York (default: $LEDGER_TIME_ZONE, or UTC)',
+      )
       .option(
         '--by <basis>',
         `which time of a transfer counts: ${TIME_BASES.join(', ')}`,

@@ -3,7 +3,7 @@ import { type Command } from 'commander';
 import { type ConsumerStart, type EventTypePattern, type LedgerClient, type LedgerEvent } from '../../../client';
 import { UsageError } from '../../../errors/command-errors';
 import { collectRepeated } from '../arguments';
-import { startOption } from '../consumer-start';
+import { addZoneOfStart, startOption } from '../consumer-start';
 import type { Session } from '../session';
 
 interface EventFlags {
@@ -18,8 +18,7 @@ interface EventFlags {
 }
 
 export function addEventsCommand(program: Command, session: () => Session): void {
-  program
-    .command('events')
+  addZoneOfStart(program.command('events'))
     .description('print one event for each request, as lines of JSON, oldest first')
     .option('--after <cursor>', 'continue after the event with this cursor')
     .addOption(startOption('where the events or a new --group begin'))

@@ -26,11 +26,12 @@ import {
   witnessRequest,
 } from '../../../client';
 import { reasonOf } from '../../../platform/error-text';
-import { timeParser, wholeNumberParser } from '../arguments';
+import { wholeNumberParser } from '../arguments';
 import { addConsistencyOptions, type ConsistencyOptions, consistencyOf } from '../consistency';
 import { timeText } from '../output';
 import { type Session } from '../session';
 import { CommandRefusedError, UsageError } from '../terminal';
+import { TIME_ZONE_OPTION, zonedTime } from '../zoned-times';
 
 /** Each ledger partition has its own log, kept by the Raft group with the same number. */
 const PARTITION_OPTION = [
@@ -57,12 +58,11 @@ export function addProofCommands(program: Command, session: () => Session): void
     .command('balance')
     .description("print a proof of an account's closing balance, which reveals no other balance")
     .argument('<name>', 'name of the account')
-    .option(
-      '--close <time>',
-      'time before which the period was closed (default: the newest close)',
-      timeParser('--close'),
-    )
-    .action((name: string, { close }: { close?: number }) => proveBalance(session(), name, close));
+    .option('--close <time>', 'time before which the period was closed (default: the newest close)')
+    .option(...TIME_ZONE_OPTION)
+    .action((name: string, { close, timeZone }: { close?: string; timeZone?: string }) =>
+      proveBalance(session(), name, close === undefined ? undefined : zonedTime('--close', close, timeZone)),
+    );
   proof
     .command('head')
     .description('print the signed head (size and root hash) of the log on one node')

@@ -14,7 +14,7 @@ import { definedFields } from '../../../platform/values';
 import { wholeNumberParser } from '../arguments';
 import { LEDGER_RECORD_TYPE, recordJson } from '../../record-json';
 import { ConsumerEndWatcher } from '../consumer-end-watcher';
-import { startOption } from '../consumer-start';
+import { addZoneOfStart, startOption } from '../consumer-start';
 import { linesOf } from '../line-splitter';
 import { parseProcessingTimeout } from '../processing-timeout-flag';
 import { type Session } from '../session';
@@ -60,8 +60,7 @@ export function addRecordCommands(program: Command, session: () => Session): voi
     .option('--stream <name>', 'stream to append to (default: the ledger log)')
     .option('--partition <number>', 'partition to append to (default: chosen by key, or round-robin)', parsePartition)
     .action((value: string | undefined, options: ProduceFlags) => produce(session(), value, options));
-  const command = program
-    .command('consume')
+  const command = addZoneOfStart(program.command('consume'))
     .description('print records of the log; ledger records are printed as JSON')
     .option('--stream <name>', 'stream to read (default: the ledger log)')
     .option('--partition <number>', 'read only this partition', parsePartition)

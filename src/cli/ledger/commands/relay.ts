@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { type Command } from 'commander';
 import { type ConsumerStart } from '../../../client';
 import { withTrustAnchors } from '../../../platform/trust-anchors';
-import { startOption } from '../consumer-start';
+import { addZoneOfStart, startOption } from '../consumer-start';
 import { type FormatFlags, addFormatOptions } from '../delivery-format';
 import { parseProcessingTimeout } from '../processing-timeout-flag';
 import { type Broker, type BrokerSettings, parseBrokerAddress } from '../relay/broker';
@@ -31,7 +31,7 @@ interface RelayFlags extends FormatFlags {
 }
 
 export function addRelayCommand(program: Command, session: () => Session): void {
-  addFormatOptions(program.command('relay'))
+  addFormatOptions(addZoneOfStart(program.command('relay')))
     .description('forward records to Kafka or NATS continuously, until Ctrl-C')
     .option(
       '--to <url>',

@@ -47,6 +47,7 @@ class Shell {
     this.reader = new StatementReader(this.lines[Symbol.asyncIterator](), (isContinued) => this.prompt(isContinued));
     this.interpreter = new Interpreter(new Set(program.commands.map((command) => command.name())), {
       run: (words, input) => this.execute(words, input),
+      environment: terminal.environment,
       print: (text) => terminal.stdout.write(text),
     });
   }

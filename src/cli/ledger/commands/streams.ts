@@ -4,7 +4,7 @@ import { type ConsumerStart, type StreamDescription, type StreamRetention, type 
 import { parseSize } from '../../../node/config/units';
 import { definedFields } from '../../../platform/values';
 import { durationMs, wholeNumberParser } from '../arguments';
-import { readStart } from '../consumer-start';
+import { addZoneOfStart, readStart } from '../consumer-start';
 import { type Output, timeText } from '../output';
 import { type Session } from '../session';
 import { UsageError } from '../terminal';
@@ -68,9 +68,12 @@ export function addStreamCommands(program: Command, session: () => Session): voi
       .description(description)
       .argument('<consumer>', 'consumer name, as given to consume --group')
       .option('--stream <name>', 'stream that the consumer reads (default: the ledger log)');
-  consumerCommand(
-    'reset-consumer',
-    'reset a consumer that has no members, so that it reads records again or skips them',
+  addZoneOfStart(
+    consumerCommand(
+      'reset-consumer',
+      'reset a consumer that has no members, so that it reads records again or skips them',
+    ),
+    'to',
   )
     .requiredOption(
       '--to <position>',

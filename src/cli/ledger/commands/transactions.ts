@@ -11,9 +11,11 @@ import { balanceJson, printResultingBalances } from './accounts';
 import { refusalOf, addControlOptions, writeRequestOf } from './transfers';
 import { membersOf } from '../../../client/ids/transaction-ids';
 import { addFlowCommands } from './flows';
+import { TIME_ZONE_OPTION } from '../zoned-times';
 
 interface TransactionOptions extends Controls {
   readonly id?: string;
+  readonly timeZone?: string;
   readonly dryRun: boolean;
 }
 
@@ -25,6 +27,7 @@ export function addTransactionCommand(program: Command, session: () => Session):
       'JSON file with {"id", "transfers": […]} or just the array of transfers (default, or "-": stdin)',
     )
     .option('--id <id>', 'transaction id; each id is applied only once (default: the one in the file, or a new UUID)')
+    .option(...TIME_ZONE_OPTION)
     .option('--dry-run', 'show the result and the resulting balances without changing anything', false)
     .action((file: string | undefined, options: TransactionOptions) => runTransaction(session(), file, options));
   addFlowCommands(program, session);
@@ -36,7 +39,7 @@ async function runTransaction(session: Session, file: string | undefined, option
     dryRun,
     id: givenId,
     ...document
-  } = readTransaction(await readDocument(session.terminal, 'transaction', file ?? '-'), options.id);
+  } = readTransaction(await readDocument(session.terminal, 'transaction', file ?? '-'), options.id, options.timeZone);
   const input = { ...document, ...definedFields({ force: options.force, returnBalances: options.returnBalances }) };
   if (options.dryRun || dryRun) {
     const id = givenId ?? uuidV7();

@@ -11,25 +11,22 @@ import {
 import { type TimeBasis } from '../../../client/types';
 import { definedFields } from '../../../platform/values';
 import { type Point } from '../../../text/time-text';
-import { addUserDataOptions, timeParser, userDataInput, type UserDataOptions, wholeNumberParser } from '../arguments';
+import { addUserDataOptions, userDataInput, type UserDataOptions, wholeNumberParser } from '../arguments';
 import { addConsistencyOptions, type ConsistencyOptions, consistencyOf } from '../consistency';
 import { runDryRun } from '../dry-run';
 import { type Cell, timeText } from '../output';
 import { oneOf, type Session, type WriteRequest } from '../session';
 import { CommandRefusedError, UsageError } from '../terminal';
-import { BEFORE_OPTION, type PastPointFlags, pastPointOf, TIME_ZONE_OPTION } from '../zoned-times';
+import { BEFORE_OPTION, type PastPointFlags, pastPointOf, TIME_ZONE_OPTION, zonedTime } from '../zoned-times';
 import { balanceJson, balanceRows, printResultingBalances } from './accounts';
-import {
-  TRANSFER_ATTRIBUTES,
-  type TransferAttributes,
-  withAttributes,
-} from '../../../ledger/commands/transfer-attributes';
+import { TRANSFER_ATTRIBUTES, type AttributeKey, withAttributes } from '../../../ledger/commands/transfer-attributes';
 import { addCondition } from '../label-options';
 
 export const TIME_BASES = ['posting', 'effective'] as const;
 
 /** Options shared by all kinds of transfers. */
-export interface CommonOptions extends TransferAttributes, Controls, UserDataOptions {
+export interface CommonOptions extends Partial<Record<AttributeKey, string>>, Controls, UserDataOptions {
+  readonly timeZone?: string;
   readonly id?: string;
   readonly code?: number;
   readonly if?: readonly Condition[];
@@ -79,10 +76,8 @@ export function addCommonOptions(command: Command, attributes = TRANSFER_ATTRIBU
     'such as "u17 version=7" or "u17 available>=10" (without a minimum balance, use posted_less_holds>=10); may be repeated',
     addCondition,
   );
-  for (const { name, help } of attributes) {
-    const option = `--${name.replaceAll('_', '-')}`;
-    command.option(`${option} <time>`, help, timeParser(option));
-  }
+  for (const { name, help } of attributes) command.option(`${flagOf(name)} <time>`, help);
+  command.option(...TIME_ZONE_OPTION);
   return addControlOptions(command).option(
     '--dry-run',
     'show the result and the resulting balances without changing anything',
@@ -112,7 +107,14 @@ export function commonInput(options: CommonOptions): FollowingInput {
     ...definedFields({ id, code, if: options.if, keepRest, force, returnBalances }),
     ...userDataInput(options),
   };
-  return withAttributes(input, ({ key }) => options[key]);
+  return withAttributes(input, ({ key, name }) => {
+    const text = options[key];
+    return text === undefined ? undefined : zonedTime(flagOf(name), text, options.timeZone);
+  });
+}
+
+function flagOf(attribute: string): string {
+  return `--${attribute.replaceAll('_', '-')}`;
 }
 
 export function transferInput(from: string, to: string, amount: string, options: TransferOptions): TransferInput {

@@ -1,7 +1,7 @@
 /** Executes the statements of the shell and tracks its open transaction. */
 import { type TransferInput } from '../../../client';
 import { MAX_BATCH_ITEMS } from '../../../platform/batch-limit';
-import { UsageError } from '../terminal';
+import { type Terminal, UsageError } from '../terminal';
 import { transferJson } from '../transaction-text';
 import { type Statement } from './statement-reader';
 import { transferOfLine } from './transaction-lines';
@@ -36,6 +36,7 @@ export interface ShellActions {
    */
   run(words: readonly string[], input?: string): Promise<boolean>;
   print(text: string): void;
+  readonly environment?: Terminal['environment'];
 }
 
 export class Interpreter {
@@ -115,7 +116,7 @@ export class Interpreter {
     if (transaction === 'aborted') throw new UsageError('this line is ignored');
     if (transaction.length >= MAX_BATCH_ITEMS)
       throw new UsageError(`a transaction has at most ${MAX_BATCH_ITEMS} transfers`);
-    transaction.push(await transferOfLine(words));
+    transaction.push(await transferOfLine(words, this.actions.environment));
   }
 
   private async run(words: readonly string[], input?: string): Promise<StepResult> {

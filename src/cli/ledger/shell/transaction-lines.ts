@@ -3,7 +3,8 @@ import { Command, CommanderError } from 'commander';
 import { type TransferInput } from '../../../client';
 import { normaliseAmount } from '../../../ledger/commands/amounts';
 import { addTransferKinds, type TransferSubmitter } from '../commands/kinds-of-transfers';
-import { UsageError } from '../terminal';
+import { type Terminal, UsageError } from '../terminal';
+import { useEnvironmentZone } from '../zoned-times';
 
 const COMMANDS = ['transfer', 'hold', 'post', 'void', 'adjust', 'reverse'];
 const SYNTAX_HINT = `expected FROM TO AMOUNT [LEDGER], ${COMMANDS.join(', ')}, commit or rollback`;
@@ -12,12 +13,15 @@ const SYNTAX_HINT = `expected FROM TO AMOUNT [LEDGER], ${COMMANDS.join(', ')}, c
  * Parses a line that holds a money-moving command with its options. The word `transfer` is optional.
  * @throws UsageError
  */
-export async function transferOfLine(words: readonly string[]): Promise<TransferInput> {
+export async function transferOfLine(
+  words: readonly string[],
+  environment: Terminal['environment'] = {},
+): Promise<TransferInput> {
   const [first = '', ...others] = words;
   const isCommand = COMMANDS.includes(first.toLowerCase());
   if (!isCommand && words.length < 3) throw new UsageError(SYNTAX_HINT);
   const [name, args] = isCommand ? [first.toLowerCase(), others] : ['transfer', words];
-  const transfer = await parse([name, ...(name === 'transfer' ? withLedgerOption(args) : args)]);
+  const transfer = await parse([name, ...(name === 'transfer' ? withLedgerOption(args) : args)], environment);
   if (transfer.amount !== undefined && 'error' in normaliseAmount(transfer.amount)) {
     throw new UsageError(`${JSON.stringify(transfer.amount)} is not an amount such as 0.50; ${SYNTAX_HINT}`);
   }
@@ -30,7 +34,7 @@ function withLedgerOption(words: readonly string[]): readonly string[] {
   return hasLedgerArgument ? [...words.slice(0, 3), '--ledger', ...words.slice(3)] : words;
 }
 
-async function parse(words: readonly string[]): Promise<TransferInput> {
+async function parse(words: readonly string[], environment: Terminal['environment']): Promise<TransferInput> {
   const transfers: TransferInput[] = [];
   const collect: TransferSubmitter = (transfer, { dryRun }) => {
     if (dryRun === true) throw new UsageError('--dry-run is for the whole transaction: write commit --dry-run');
@@ -42,6 +46,7 @@ async function parse(words: readonly string[]): Promise<TransferInput> {
     .allowExcessArguments(false)
     .exitOverride()
     .configureOutput({ writeErr: () => undefined });
+  useEnvironmentZone(parser, { environment });
   addTransferKinds(parser, collect);
   try {
     await parser.parseAsync([...words], { from: 'user' });

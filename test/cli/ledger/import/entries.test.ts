@@ -149,13 +149,12 @@ test('a table of transfers can give labels and force, unless its other columns a
 });
 
 test.each([
-  'id,from,to,amount,imported_time\nold-1,x,y,1,2024-03-10',
-  '{"id":"old-2","from":"x","to":"y","amount":"1","imported_time":"2024-03-11"}',
+  'id,from,to,amount,imported_time\nold-1,x,y,1,2020-03-10',
+  '{"id":"old-2","from":"x","to":"y","amount":"1","imported_time":"2020-03-10"}',
   'txn,account,amount\nold-3,x,-1\nold-3,y,1',
 ])('history without effective times causes a warning, and a question at a terminal (%#)', async (text) => {
-  await node.client.createLedgers([{ code: 'OLD', scale: 2, autoOpen: true, defaultMinBalance: null }]);
   const { offset } = node;
-  const args = ['import', node.file(text), '--ledger', 'OLD'];
+  const args = ['import', node.file(text), '--ledger', 'USD'];
   const warning = matching('1 transfer has no effective_time');
   expect(await node.runWith({ isTerminal: true, stdin: 'no\n' }, ...args)).toMatchObject({
     exitCode: 1,
