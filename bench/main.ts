@@ -30,6 +30,7 @@ import { largeStateText, measureLargeState } from './large-state';
 import { estimateLatencySeconds, LATENCY_LINES, measureLatency } from './latency';
 import { addAppOptions, measureApp } from './app/command';
 import { addOrdersOptions, measureOrders } from './orders/command';
+import { addImportOptions, measureImport } from './import';
 import { addPackedOptions, measurePacked } from './packed';
 import { onStep, sayDuration, sayResult } from './progress';
 import { type ClusterRun, machine, type Report, reportText } from './report';
@@ -85,6 +86,7 @@ function parse(argv: readonly string[]): (signal: AbortSignal) => Promise<string
   addBurstOptions(program.command('burst')).action(actionFor(measureBurst));
   addAuditOptions(program.command('audit')).action(actionFor(measureAudit));
   addPackedOptions(program.command('packed')).action(actionFor(measurePacked));
+  addImportOptions(program.command('import')).action(actionFor(measureImport));
   addCommands(program, actionFor);
   addArchiveCommand(program, actionFor);
   addAccountingCommand(program, actionFor);

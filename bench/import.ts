@@ -1,0 +1,98 @@
+/** Measures `ledger import`: single rows against transactions, and how time and memory grow with a journal's length. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type Command } from 'commander';
+import { ClusterProcess } from '../src/bench/cluster-process';
+import { LedgerClient } from '../src/client';
+import { parseInteger } from './arguments';
+import { memoryOf } from './process-memory';
+
+const LEDGER = join(__dirname, '..', 'dist', 'cli', 'ledger.js');
+const TRANSFER_HEADER = 'id,transaction,from,to,amount,effective_time';
+const ENTRY_HEADER = 'transaction,account,amount,date';
+
+interface ImportFlags {
+  readonly rows: string;
+  readonly nodes: string;
+  readonly partitions: string;
+}
+
+export function addImportOptions(command: Command): Command {
+  return command
+    .description('ledger import with single rows, transactions of three rows, and journal entries')
+    .option('--rows <n>', 'rows of each file; the long journal has ten times as many', '100000')
+    .option('--nodes <n>', 'size of the cluster', '1')
+    .option('--partitions <n>', 'partitions of the ledger', '1');
+}
+
+function transfersOf(order: number, transaction: string): string[] {
+  const payees = [`sellers:${order % 100}`, 'fees', 'tax'];
+  return payees.map((to, i) => `row-${order}-${i},${transaction},customers:${order % 1000},${to},1.25,2025-06-01`);
+}
+
+function entriesOf(order: number): string[] {
+  const entries = [`customers:${order % 1000},-12.50`, `sellers:${order % 100},11.25`, 'fees,1.25'];
+  return entries.map((entry) => `order-${order},${entry},2025-06-01`);
+}
+
+export async function measureImport(flags: ImportFlags, signal: AbortSignal): Promise<string> {
+  const orders = Math.ceil(parseInteger('--rows', flags.rows, 3, 500_000) / 3);
+  const files: [string, string, number, (order: number) => string[]][] = [
+    ['single rows', TRANSFER_HEADER, orders, (order) => transfersOf(order, '')],
+    ['transactions of three', TRANSFER_HEADER, orders, (order) => transfersOf(order, `order-${order}`)],
+    ['journal entries', ENTRY_HEADER, orders, entriesOf],
+    ['journal entries', ENTRY_HEADER, 10 * orders, entriesOf],
+  ];
+  const lines = ['| file | rows | seconds | peak memory of the command, MiB |', '| --- | --- | --- | --- |'];
+  const folder = mkdtempSync(join(tmpdir(), 'ledger-bench-import-'));
+  try {
+    for (const [name, header, count, rowsOf] of files) {
+      const path = join(folder, 'rows.csv');
+      writeFileSync(path, [header, ...Array.from({ length: count }, (_, i) => rowsOf(i).join('\n'))].join('\n'));
+      const { seconds, peak } = await importIntoNewCluster(path, flags, signal);
+      lines.push(`| ${name} | ${3 * count} | ${seconds.toFixed(1)} | ${peak} |`);
+    }
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+  return lines.join('\n');
+}
+
+async function importIntoNewCluster(
+  path: string,
+  { nodes, partitions }: ImportFlags,
+  signal: AbortSignal,
+): Promise<{ seconds: number; peak: number }> {
+  const flags = ['--partitions', partitions];
+  const cluster = await ClusterProcess.start({ nodes: parseInteger('--nodes', nodes, 1, 9), flags });
+  const args = [LEDGER, 'import', path, '--ledger', 'SHOP', '--addr', cluster.addresses.join(), '--timeout', '2m'];
+  try {
+    const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
+    await client
+      .createLedgers([{ code: 'SHOP', scale: 2, autoOpen: true, defaultMinBalance: null }])
+      .finally(() => client.close());
+    return await measureCommand(args, signal);
+  } finally {
+    await cluster.close();
+  }
+}
+
+async function measureCommand(
+  args: readonly string[],
+  signal: AbortSignal,
+): Promise<{ seconds: number; peak: number }> {
+  const startedAt = performance.now();
+  const child = spawn(process.execPath, args, { signal, stdio: ['ignore', 'ignore', 'inherit'] });
+  let peak = 0;
+  const sampler = setInterval(() => (peak = Math.max(peak, memoryOf(child.pid).peak)), 100);
+  try {
+    await once(child, 'exit');
+    if (child.exitCode !== 0) throw new Error(`The import ended with status ${String(child.exitCode)}.`);
+    return { seconds: (performance.now() - startedAt) / 1000, peak };
+  } finally {
+    clearInterval(sampler);
+  }
+}
