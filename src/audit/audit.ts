@@ -3,6 +3,7 @@ import { NodeError } from '../errors/node-error';
 import { type ScannedBooks } from '../ledger/audit/books-scan';
 import { type AuditContext, partitionsOf } from './audit-context';
 import { type Difference } from './difference';
+import { checkHistory } from './history/history-check';
 import { checkInTransit } from './in-transit-check';
 import { type LossGuard } from './loss-guard';
 import { checkProgress } from './progress-check';
@@ -85,6 +86,13 @@ export class Audit {
       while (run.projection()?.state === 'paused' && run.time.now() < deadline) await run.pause(PAUSE_POLL_MS);
       await this.projection.run(run);
     });
+  }
+
+  /** Call this after `checkProjection`, because the history is added up against the balances. */
+  async checkHistory(run: AuditRun): Promise<void> {
+    if (run.projection() === undefined || this.projection.differences.length > 0) return;
+    for (const partition of partitionsOf(run.ledger))
+      await this.step(run, `the history of partition ${partition} in Postgres`, () => checkHistory(run, partition));
   }
 
   private step(run: AuditRun, name: string, check: () => Promise<readonly Difference[]>): Promise<void> {

@@ -5,8 +5,9 @@ import { ChangeSignal } from '../platform/change-signal';
 import { type EventLog } from '../platform/environment';
 import { messageOf } from '../platform/error-text';
 import { Audit, type AuditRun } from './audit';
-import { type AuditedNode } from './audit-context';
+import { type AuditedNode, partitionsOf } from './audit-context';
 import { describe, type Difference } from './difference';
+import { checkHistory } from './history/history-check';
 import { type LossGuard } from './loss-guard';
 import { ProjectionCheck } from './projection-check';
 
@@ -123,14 +124,18 @@ export class Auditor {
   }
 
   /**
-   * Compares every account of one ledger with Postgres, and resolves to whether all are equal. Rejects with a NodeError
+   * Checks the rows that a seal of one ledger is made of, and resolves to whether all are right. Rejects with a NodeError
    * if the projection cannot be read.
    */
   async hasEqualRows(ledgerCode: string): Promise<boolean> {
     const check = new ProjectionCheck(ledgerCode);
-    await check.run(this.newRun(newStatus(0), true));
-    if (check.differences.length === 0) return true;
-    // Health shows only what an audit has found, and the one in the background may be far from these accounts.
+    const run = this.newRun(newStatus(0), true);
+    await check.run(run);
+    let isEqual = check.differences.length === 0;
+    for (const partition of run.projection() ? partitionsOf(run.ledger) : [])
+      isEqual &&= (await checkHistory(run, partition, ledgerCode)).length === 0;
+    if (isEqual) return true;
+    // Health shows only what an audit has found, and the one in the background may never reach these rows.
     this.request();
     return false;
   }
@@ -190,6 +195,7 @@ export class Auditor {
     const isComplete = uncheckedSteps === 0;
     await this.audit.checkProjection(run);
     this.hasComparedRows ||= status.unchecked.length === uncheckedSteps;
+    if (isFull && status.unchecked.length === uncheckedSteps) await this.audit.checkHistory(run);
     const awaitsRows = !this.hasComparedRows && startedAt < this.awaitsRowsUntil;
     // In the background, the projection is compared over many runs, and health has its own check of a lag.
     if (this.differences.length === 0 && (isFull ? status.unchecked.length === 0 : isComplete && !awaitsRows))

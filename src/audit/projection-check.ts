@@ -195,7 +195,7 @@ function differenceOf(
 }
 
 /** Returns undefined if the text is not a whole number of minor units. */
-function minorUnitsOf(text: string, scale: number): bigint | undefined {
+export function minorUnitsOf(text: string, scale: number): bigint | undefined {
   const [, whole, fraction = ''] = /^(-?\d+)(?:\.(\d*?)0*)?$/.exec(text) ?? [];
   return whole === undefined || fraction.length > scale ? undefined : BigInt(whole + fraction.padEnd(scale, '0'));
 }

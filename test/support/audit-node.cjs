@@ -58,9 +58,11 @@ async function auditNode(node, { Audit, NodeError }) {
     await audit.checkBooks(run);
     const projection = options.projection();
     const readRows = (request, token) => ledger.readRows(request, token, MAX_WAIT_MS);
-    if (projection?.state === 'available')
-      await audit.checkProjection({ ...run, ledger: withMethods(ledger, { readRows }) });
-    else if (projection) unchecked.push(`the balances in Postgres: The projection is ${projection.state}.`);
+    if (projection?.state === 'available') {
+      const rowsRun = { ...run, ledger: withMethods(ledger, { readRows }) };
+      await audit.checkProjection(rowsRun);
+      if (process.env.LEDGER_TEST_AUDIT_HISTORY && unchecked.length === 0) await audit.checkHistory(rowsRun);
+    } else if (projection) unchecked.push(`the balances in Postgres: The projection is ${projection.state}.`);
   }
   const found = [...local.differences, ...audit.differences].map(({ cause, message }) => `${cause}: ${message}`);
   return { differences: [...new Set(found)], unchecked };

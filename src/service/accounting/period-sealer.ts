@@ -93,9 +93,9 @@ export class PeriodSealer {
 
   private async build(view: LedgerView, period: ClosedPeriod): Promise<SealTree> {
     await this.untilSettled(view, period);
-    // A seal cannot be corrected, and the audit in the background may not have reached a wrong row yet.
+    // A seal cannot be corrected, and the audit in the background does not read the history.
     if (!period.seal && (await this.node.cluster.auditor?.hasEqualRows(view.code)) === false)
-      throw wrongRowsError("a balance in Postgres differs from the ledger's");
+      throw wrongRowsError('the rows in Postgres differ from the ledger');
     const tree = new SealTree(period);
     let inTransit = 0n;
     for await (const page of this.closingBalances(view, period)) {
@@ -177,7 +177,7 @@ export class PeriodSealer {
 }
 
 /**
- * Past balances come from the rows of transfers, which the audit does not compare. Before rules version 5, a close could
+ * The audit checks each partition's history alone, so this checks that they agree. Before rules version 5, a close could
  * fall between the two sides of a transfer, and the in-transit accounts then hold the rest.
  */
 function requireBalanced({ totals }: Seal, inTransit: bigint): void {
