@@ -139,6 +139,8 @@ export interface TransferInput extends Controls {
   readonly if?: readonly Condition[];
   /** If true, a post or void of a partial amount leaves the rest on hold. */
   readonly keepRest?: boolean;
+  /** For a post or void that is copied from another ledger: it was a part of a request for the whole transaction. */
+  readonly wholeTransaction?: boolean;
 }
 
 export type TransferKindName = 'plain' | 'pending' | 'post' | 'void' | 'adjust';
@@ -675,6 +677,8 @@ export interface TransferFilter {
 }
 
 export interface ListTransfersOptions extends TransferFilter, ReadOptions {
+  /** Returns `keepRest` and `wholeTransaction` as each post and void was requested, which a copy of the ledger needs. */
+  readonly withHoldEndings?: boolean;
   /** Maximum number of transfers per page, from 1 to 1,000. Default: 100. */
   readonly pageSize?: number;
   /** The `nextPageToken` of the previous page. The filter must be the same. */
@@ -688,6 +692,9 @@ export interface StatementEntry {
   readonly change: string;
   /** Signed change of the pending total on the side (debit or credit) that the transfer affects. */
   readonly pendingChange: string;
+  /** Set if a row for a transaction changes the pending total of the other side. `pendingChange` is then their sum. */
+  readonly debitsPendingChange?: string;
+  readonly creditsPendingChange?: string;
   /**
    * The posted balance after the transfer. Undefined in a list by effective time if the filters exclude some transfers.
    */
@@ -703,6 +710,8 @@ export interface ListedTransfer extends TransferView {
   readonly changedHold?: HoldView;
   /** Set if a post or void left the rest of its hold open. */
   readonly keepRest?: true;
+  /** Set for a post or void with `withHoldEndings`, unless the ledger has not recorded it. */
+  readonly wholeTransaction?: boolean;
   /** Set for a forced post whose hold had already been released by its expiry. */
   readonly afterExpiry?: true;
 }

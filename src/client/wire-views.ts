@@ -119,7 +119,11 @@ function limitTextOf(limit: string | null | undefined): string {
  * Converts a transfer to its wire message.
  * @param group id of the transaction that contains the transfer, or empty if there is none
  */
-export function transferToWire(id: string, transfer: DryRunTransfer, group: string): Required<wire.TransferOut> {
+export function transferToWire(
+  id: string,
+  transfer: DryRunTransfer,
+  group: string,
+): Required<Omit<wire.TransferOut, 'whole_transaction'>> {
   return {
     id,
     group,
@@ -127,6 +131,7 @@ export function transferToWire(id: string, transfer: DryRunTransfer, group: stri
     conditions: conditionsToWire(transfer.if),
     group_conditions: conditionsToWire(transfer.transactionIf),
     keep_rest: transfer.keepRest ?? false,
+    ...(transfer.wholeTransaction && { whole_transaction: true }),
     force: transfer.force ?? false,
     return_balances: transfer.returnBalances ?? false,
     debit_account: transfer.debitAccount ?? '',
@@ -310,6 +315,7 @@ export function listRequest(
     page_size: pageSize,
     page_token: pageToken,
     newest_first: options.newestFirst ?? false,
+    ...(options.withHoldEndings && { with_hold_endings: true }),
     ...optionalNumberField('from_offset', options.fromOffset),
     ...optionalNumberField('to_offset', options.toOffset),
     ...optionalNumberField('from_time', microsOf(options.fromTime)),
@@ -334,6 +340,8 @@ function listedTransfer({
   amount_held: held,
   changed_hold: hold,
   after_expiry: afterExpiry,
+  keep_rest: keepRest,
+  whole_transaction: wholeTransaction,
 }: wire.ListedTransfer): ListedTransfer {
   const view = transferView(transfer);
   return printable({
@@ -341,6 +349,8 @@ function listedTransfer({
     ...(held !== '' && { amountHeld: held }),
     ...(hold && { changedHold: holdView(hold) }),
     ...(afterExpiry && { afterExpiry }),
+    ...(keepRest && { keepRest }),
+    ...(wholeTransaction !== undefined && { wholeTransaction }),
     ...(hold && (view.kind === 'post' || view.kind === 'void') && hold.resolved_by !== view.id && { keepRest: true }),
     entry: entry === null ? undefined : entryView(entry),
   });
@@ -350,9 +360,17 @@ export function entryView({
   side,
   change,
   pending_change: pendingChange,
+  debits_pending_change: debitsPendingChange,
+  credits_pending_change: creditsPendingChange,
   balance,
 }: wire.StatementEntry): StatementEntry {
-  return { side: side === wire.Side.DEBIT ? 'debit' : 'credit', change, pendingChange, balance };
+  return {
+    side: side === wire.Side.DEBIT ? 'debit' : 'credit',
+    change,
+    pendingChange,
+    balance,
+    ...(debitsPendingChange && creditsPendingChange && { debitsPendingChange, creditsPendingChange }),
+  };
 }
 
 export function sideToWire(side: 'debit' | 'credit' | undefined): number {

@@ -272,6 +272,8 @@ export interface StatementEntry {
   readonly change: string;
   /** Change of the account's pending debits or pending credits, depending on the account's side of the transfer. */
   readonly pendingChange: string;
+  /** The parts of `pendingChange`, if a row for a transaction changes the pending total of the other side. */
+  readonly pendingBySide?: Readonly<Record<'debit' | 'credit', string>>;
   /** The posted balance after the transfer. Undefined if filters omit some of the account's transfers. */
   readonly balance?: string;
 }

@@ -6,15 +6,27 @@
  */
 const FORMULA_PATTERN = /^'*[=+\-@\t\r]/;
 
+/**
+ * A spreadsheet that splits at semicolons or tabs does not recognize the quotes of a comma-separated cell, so it starts a
+ * new cell after each of these characters and after a line break. It may also drop spaces and quotes there.
+ */
+const INNER_FORMULA_PATTERN = /[;\t\r\n](?=['" ]*[=+\-@])/g;
+const ESCAPED_INNER_PATTERN = /([;\t\r\n])'(?=['" ]*[=+\-@])/g;
+
 /** Matches numbers such as `-12.50` and `+1.234,56`, which are harmless and need no escaping. */
 const NUMBER_PATTERN = /^[+-]?\d[\d.,]*$/;
 
 /**
- * Puts a single quote before text that a spreadsheet would treat as a formula. Spreadsheets and `ledger import` read
- * the result back as the original text.
+ * Puts a single quote before text that a spreadsheet would treat as a formula. `ledger import` reads the result
+ * back as the original text.
  */
 export function escapeFormula(text: string): string {
-  return FORMULA_PATTERN.test(text) ? `'${text}` : text;
+  return (FORMULA_PATTERN.test(text) ? `'${text}` : text).replace(INNER_FORMULA_PATTERN, "$&'");
+}
+
+/** Returns JSON that needs no further escaping, so that every parser reads the original values. */
+export function jsonCell(value: object): string {
+  return JSON.stringify(value).replace(INNER_FORMULA_PATTERN, '\\u003b');
 }
 
 /** Like `escapeFormula`, but leaves numbers unchanged. */
@@ -24,5 +36,7 @@ export function escapeUnlessNumber(cell: string): string {
 
 /** Reverses `escapeFormula` and `escapeUnlessNumber`. */
 export function unescapeFormula(text: string): string {
-  return text.startsWith("'") && FORMULA_PATTERN.test(text) ? text.slice(1) : text;
+  if (!text.includes("'")) return text;
+  const rest = text.startsWith("'") && FORMULA_PATTERN.test(text) ? text.slice(1) : text;
+  return rest.replace(ESCAPED_INNER_PATTERN, '$1');
 }

@@ -11,6 +11,7 @@ import { start, type TestPostgres } from '../support/postgres';
 import { SeededRandom } from '../support/seeded-random';
 import { testSeed } from '../support/test-seed';
 import { testSize } from '../support/test-size';
+import { RandomOrder } from './random-order';
 import { RandomHistory } from './random-history';
 
 const seed = testSeed('COPY_SEED');
@@ -56,6 +57,7 @@ class Site {
   async load(text: string, ...flags: string[]): Promise<void> {
     const result = await this.run('import', this.file(text), ...flags);
     expect(result).toEqual({ ...result, exitCode: 0 });
+    expect(result.stdout + result.stderr).not.toContain('how holds ended');
   }
 
   async statement(account: string) {
@@ -81,12 +83,20 @@ async function booksOf(site: Site, { accounts, transactions }: RandomHistory, en
   for (const name of accounts) {
     const { account, balance } = await site.client.account(name);
     books.push({ ...account, ...balance, handle: 0, openedAt: 0, version: 0 });
-    // An expiry is copied as a void.
-    const entries = (await site.statement(name)).map(({ id, kind, entry, labels, effectiveTime, timestamp }) => ({
-      ...(kind !== 'expiry' && !id.startsWith('expiry-') && { id, kind, labels }),
-      ...entry,
-      time: effectiveTime || timestamp,
-    }));
+    // In the copy, a hold expires during the import, after an adjustment of its timeout.
+    const rows = (await site.statement(name)).filter(({ id }) => !id.startsWith('expiry-'));
+    books.push(
+      rows.flatMap(({ kind, pendingId, entry }) => (kind === 'expiry' ? `${pendingId} ${entry?.pendingChange}` : [])),
+    );
+    const entries = rows
+      .filter(({ kind }) => kind !== 'expiry')
+      .map(({ id, kind, entry, labels, effectiveTime, timestamp }) => ({
+        id,
+        kind,
+        labels,
+        ...entry,
+        time: effectiveTime || timestamp,
+      }));
     books.push(entries);
   }
   for (const id of transactions) {
@@ -163,6 +173,30 @@ test.each([
         return [id, result, legs.map((leg) => [leg.from, leg.to, leg.amountMoved])];
       });
 });
+
+test.each([
+  { source: one, target: four },
+  { source: four, target: one },
+])(
+  'a copy into $target.partitions partitions answers random follow-ups like its source',
+  async ({ source, target }) => {
+    const random = new SeededRandom(seed + source.partitions);
+    const orders = Array.from(
+      { length: testSize(30, 600) },
+      (_, i) => new RandomOrder(code, i, new SeededRandom(random.below(2 ** 31))),
+    );
+    await Promise.all(orders.map((order) => order.makeHistory(source.client)));
+    await target.load(await source.csv(`account list --ledger=${code}`));
+    const { stdout, stderr } = await source.run('--output=csv', 'transfers', `--ledger=${code}`);
+    expect(stderr).toBe('');
+    for (const flags of [['--dry-run'], [], [], ['--dry-run']]) await target.load(stdout, ...flags);
+    for (let round = 0; round < 4; round++) {
+      const followUps = orders.map((order) => order.followUp(round === 0));
+      await expectSame(({ client }) => Promise.all(followUps.map((send) => send(client))));
+    }
+    await expectSame((site) => site.csv(`report trial-balance --ledger=${code}`));
+  },
+);
 
 test('a card cannot spend the limit of its chart entry again in a copy', async () => {
   const [card, shop] = [`${code}:card`, `${code}:shop`];

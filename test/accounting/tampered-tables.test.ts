@@ -106,7 +106,11 @@ beforeAll(async () => {
   await client.transfer({ ...payment, kind: 'pending' });
   for (const maxBalance of ['600', '700', '800']) await client.updateAccounts([{ account: 'a', maxBalance }]);
   await client.transfers(
-    Array.from({ length: 9 }, (_, i) => ({ ...payment, id: `bulk-${i}`, labels: i ? {} : { first: 'yes' } })),
+    Array.from({ length: 9 }, (_, i) => ({
+      ...payment,
+      id: `bulk-${i}`,
+      ...(i === 0 && { labels: { first: 'yes' } }),
+    })),
   );
   await client.labelTransfer('bulk-0', { first: 'no' });
   // Refusals fill the blocks of amounts without making each audit slow.

@@ -291,7 +291,7 @@ describe.each([
     ).toEqual([14, 14, 14, 14]);
     expect(await (await http(`accounts/${code}:asset:1/statement?format=csv&details=true`)).text()).toBe(stdout);
     const transfers = await print('transfers --output=csv --details');
-    expect(transfers).toMatch(/,description,spending_used\n.*,'=Plumber,\n$/);
+    expect(transfers).toMatch(/,description,spending_used,whole_transaction\n.*,'=Plumber,,\n$/);
     const path = join(cluster.folder, 'transfers.csv');
     writeFileSync(path, transfers);
     expect(await run(`import ${path}`)).toMatchObject({ exitCode: 0 });

@@ -1,4 +1,4 @@
-import { escapeFormula, escapeUnlessNumber, unescapeFormula } from '../../src/text/spreadsheet-text';
+import { escapeFormula, escapeUnlessNumber, jsonCell, unescapeFormula } from '../../src/text/spreadsheet-text';
 import { csvEntry } from '../../src/service/history/statement-csv';
 
 test.each(['=1+1', '+49 30', '-x', '@SUM(A1)', "'=x", "''-x", '\t=x', 'Alice', "O'Neil", "'quoted'", ''])(
@@ -24,4 +24,14 @@ test('a statement escapes formulas in user text, and its amounts stay numbers', 
   const rest = { kind: 'plain', side: 'debit', pendingChange: '0.00', balance: '-5.00', code: 0, userData: '0' };
   const line = csvEntry({ ...times, ...rest, id: '=1+1', otherAccounts: ['@SUM(A1)'], change: '-5.00' });
   expect(line.split(',').slice(3, 10)).toEqual(["'=1+1", 'plain', 'debit', "'@SUM(A1)", '-5.00', '0.00', '-5.00']);
+});
+
+test('no part of any short text becomes a formula where cells are split at semicolons, tabs or line breaks', () => {
+  let texts = [''];
+  for (let length = 1; length <= 4; length++) {
+    texts = texts.flatMap((text) => [...`a;=-'" \t\n`].map((character) => text + character));
+    expect(texts.filter((text) => /[;\t\n][" ]*[=-]/.test(escapeFormula(text) + jsonCell({ text })))).toEqual([]);
+    expect(texts.map((text) => unescapeFormula(escapeFormula(text)))).toEqual(texts);
+    expect(texts.map((text) => JSON.parse(escapeFormula(jsonCell({ text }))).text)).toEqual(texts);
+  }
 });

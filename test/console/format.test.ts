@@ -21,6 +21,7 @@ test('a printed amount is read back, and a decimal comma is not taken for a sepa
 
 test('a CSV line keeps text from becoming a formula, and leaves negative amounts alone', () => {
   expect(csvLine(['=1+1', '-2.50', '-2+3', 'a,"b"', null])).toBe(`'=1+1,-2.50,'-2+3,"a,""b""",\n`);
+  expect(csvLine(['a;=1+1'])).toBe(`"a;'=1+1"\n`);
 });
 
 test('bytes are shown as text only if they are text', () => {

@@ -62,12 +62,25 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
   });
 
   describe('a grouped statement', groupedStatements);
+  test('a sale with a reserve shows the new hold', saleWithReserve);
   describe('refusals', refusals);
   describe('daily balances', dailyBalances);
 });
 
 async function untilExpired(account: string, count: number): Promise<void> {
   await until('the expiries', async () => expiriesIn(await entriesOf(account, 'by=posting')).length === count);
+}
+
+async function saleWithReserve(): Promise<void> {
+  await node.client.openAccounts(['market', 'seller'].map((name) => ({ name, ledger: 'EUR', minBalance: null })));
+  const transfers = [leg('market', 'seller', '90'), leg('seller', 'market', '81', { kind: 'pending' })];
+  await call('transactions', { id: 'sale', transfers });
+  expect(await groupedRows('seller', 'by=posting')).toMatchObject([
+    { change: '90.00', pending_change: '81.00', debits_pending_change: '81.00', credits_pending_change: '0.00' },
+  ]);
+  expect((await node.client.accounting.statement('market', { group: 'transaction' })).rows).toMatchObject([
+    { change: '-90.00', pendingChange: '81.00', debitsPendingChange: '0.00', creditsPendingChange: '81.00' },
+  ]);
 }
 
 function groupedStatements(): void {

@@ -18,7 +18,8 @@ interface Field {
 }
 
 /** These fields select the kind of request or its accounts, or only go together with another field. */
-const NOT_OPTIONS = /^(kind|pending_id|reverses|(debit|credit)_account|(debit_|credit_)?handle|m(in|ax)_change)$/;
+const NOT_OPTIONS =
+  /^(kind|pending_id|whole_transaction|reverses|(debit|credit)_account|(debit_|credit_)?handle|m(in|ax)_change)$/;
 
 /** A condition that holds until the payer has paid once. */
 const conditionsOf = ({ payer }: Fixture) => [{ account: payer, posted_gte: '-1' }];

@@ -1511,8 +1511,11 @@ type Transfer struct {
 	Force bool `protobuf:"varint,44,opt,name=force,proto3" json:"force,omitempty"` // rules: 5
 	// Asks for TransferResult.balances. In a `group`, it applies to the whole transaction.
 	ReturnBalances bool `protobuf:"varint,45,opt,name=return_balances,json=returnBalances,proto3" json:"return_balances,omitempty"` // rules: 5
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// For a post or void that is copied from another ledger: it was a part of a request for the hold's whole transaction. A
+	// later forced post of that transaction depends on this. It has no effect before rules version 7.
+	WholeTransaction *bool `protobuf:"varint,46,opt,name=whole_transaction,json=wholeTransaction,proto3,oneof" json:"whole_transaction,omitempty"` // rules: any
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *Transfer) Reset() {
@@ -1709,6 +1712,13 @@ func (x *Transfer) GetForce() bool {
 func (x *Transfer) GetReturnBalances() bool {
 	if x != nil {
 		return x.ReturnBalances
+	}
+	return false
+}
+
+func (x *Transfer) GetWholeTransaction() bool {
+	if x != nil && x.WholeTransaction != nil {
+		return *x.WholeTransaction
 	}
 	return false
 }
@@ -3942,9 +3952,11 @@ type ListTransfersRequest struct {
 	// before the range.
 	NewestFirst bool `protobuf:"varint,18,opt,name=newest_first,json=newestFirst,proto3" json:"newest_first,omitempty"`
 	// Lists only what has all of these labels now.
-	Labels        []*Label `protobuf:"bytes,40,rep,name=labels,proto3" json:"labels,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Labels []*Label `protobuf:"bytes,40,rep,name=labels,proto3" json:"labels,omitempty"`
+	// Also returns `keep_rest` and `whole_transaction` of each post and void, which a copy of the ledger needs.
+	WithHoldEndings *bool `protobuf:"varint,41,opt,name=with_hold_endings,json=withHoldEndings,proto3,oneof" json:"with_hold_endings,omitempty"` // rules: any
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *ListTransfersRequest) Reset() {
@@ -4110,6 +4122,13 @@ func (x *ListTransfersRequest) GetLabels() []*Label {
 	return nil
 }
 
+func (x *ListTransfersRequest) GetWithHoldEndings() bool {
+	if x != nil && x.WithHoldEndings != nil {
+		return *x.WithHoldEndings
+	}
+	return false
+}
+
 type ListTransfersResponse struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Transfers []*ListedTransfer      `protobuf:"bytes,1,rep,name=transfers,proto3" json:"transfers,omitempty"`
@@ -4200,9 +4219,13 @@ type ListedTransfer struct {
 	// For a successful pending transfer: what it put on hold, before any later change.
 	AmountHeld string `protobuf:"bytes,106,opt,name=amount_held,json=amountHeld,proto3" json:"amount_held,omitempty"`
 	// Set for a forced post whose hold had already been released by its expiry.
-	AfterExpiry   *bool `protobuf:"varint,107,opt,name=after_expiry,json=afterExpiry,proto3,oneof" json:"after_expiry,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	AfterExpiry *bool `protobuf:"varint,107,opt,name=after_expiry,json=afterExpiry,proto3,oneof" json:"after_expiry,omitempty"`
+	// With `with_hold_endings`: the fields of `Transfer` that give a copy of this post or void the same effect. They are not
+	// set if the ledger has not recorded them.
+	KeepRest         *bool `protobuf:"varint,108,opt,name=keep_rest,json=keepRest,proto3,oneof" json:"keep_rest,omitempty"`
+	WholeTransaction *bool `protobuf:"varint,109,opt,name=whole_transaction,json=wholeTransaction,proto3,oneof" json:"whole_transaction,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *ListedTransfer) Reset() {
@@ -4270,6 +4293,20 @@ func (x *ListedTransfer) GetAfterExpiry() bool {
 	return false
 }
 
+func (x *ListedTransfer) GetKeepRest() bool {
+	if x != nil && x.KeepRest != nil {
+		return *x.KeepRest
+	}
+	return false
+}
+
+func (x *ListedTransfer) GetWholeTransaction() bool {
+	if x != nil && x.WholeTransaction != nil {
+		return *x.WholeTransaction
+	}
+	return false
+}
+
 // The effect of a transfer on the statement's account.
 type StatementEntry struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -4280,9 +4317,12 @@ type StatementEntry struct {
 	PendingChange string `protobuf:"bytes,3,opt,name=pending_change,json=pendingChange,proto3" json:"pending_change,omitempty"`
 	// The posted balance after the transfer, in the list's time basis. Not set with BY_EFFECT if the filters exclude some
 	// transfers.
-	Balance       *string `protobuf:"bytes,4,opt,name=balance,proto3,oneof" json:"balance,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Balance *string `protobuf:"bytes,4,opt,name=balance,proto3,oneof" json:"balance,omitempty"`
+	// Set if a row for a transaction changes the pending total on the other side. `pending_change` is then their sum.
+	DebitsPendingChange  *string `protobuf:"bytes,5,opt,name=debits_pending_change,json=debitsPendingChange,proto3,oneof" json:"debits_pending_change,omitempty"`
+	CreditsPendingChange *string `protobuf:"bytes,6,opt,name=credits_pending_change,json=creditsPendingChange,proto3,oneof" json:"credits_pending_change,omitempty"`
+	unknownFields        protoimpl.UnknownFields
+	sizeCache            protoimpl.SizeCache
 }
 
 func (x *StatementEntry) Reset() {
@@ -4339,6 +4379,20 @@ func (x *StatementEntry) GetPendingChange() string {
 func (x *StatementEntry) GetBalance() string {
 	if x != nil && x.Balance != nil {
 		return *x.Balance
+	}
+	return ""
+}
+
+func (x *StatementEntry) GetDebitsPendingChange() string {
+	if x != nil && x.DebitsPendingChange != nil {
+		return *x.DebitsPendingChange
+	}
+	return ""
+}
+
+func (x *StatementEntry) GetCreditsPendingChange() string {
+	if x != nil && x.CreditsPendingChange != nil {
+		return *x.CreditsPendingChange
 	}
 	return ""
 }
@@ -6769,7 +6823,7 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x16\n" +
 	"\x06offset\x18\x03 \x01(\x03R\x06offset\x12\x1c\n" +
 	"\ttimestamp\x18\x04 \x01(\x04R\ttimestamp\x12\x1a\n" +
-	"\breplayed\x18\x05 \x01(\bR\breplayed\"\xaf\x06\n" +
+	"\breplayed\x18\x05 \x01(\bR\breplayed\"\xf7\x06\n" +
 	"\bTransfer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12#\n" +
 	"\rdebit_account\x18\x02 \x01(\tR\fdebitAccount\x12%\n" +
@@ -6799,7 +6853,9 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\tkeep_rest\x18* \x01(\bR\bkeepRest\x12?\n" +
 	"\x10group_conditions\x18+ \x03(\v2\x14.ledger.v1.ConditionR\x0fgroupConditions\x12\x14\n" +
 	"\x05force\x18, \x01(\bR\x05force\x12'\n" +
-	"\x0freturn_balances\x18- \x01(\bR\x0ereturnBalances\"K\n" +
+	"\x0freturn_balances\x18- \x01(\bR\x0ereturnBalances\x120\n" +
+	"\x11whole_transaction\x18. \x01(\bH\x00R\x10wholeTransaction\x88\x01\x01B\x14\n" +
+	"\x12_whole_transaction\"K\n" +
 	"\x16CreateTransfersRequest\x121\n" +
 	"\ttransfers\x18\x01 \x03(\v2\x13.ledger.v1.TransferR\ttransfers\"\xe3\x01\n" +
 	"\x0eTransferResult\x12-\n" +
@@ -6984,7 +7040,7 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\x14ListAccountsResponse\x129\n" +
 	"\baccounts\x18\x01 \x03(\v2\x1d.ledger.v1.GetAccountResponseR\baccounts\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x123\n" +
-	"\bposition\x18\x03 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"\xac\x05\n" +
+	"\bposition\x18\x03 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"\xf3\x05\n" +
 	"\x14ListTransfersRequest\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12#\n" +
 	"\x04side\x18\x02 \x01(\x0e2\x0f.ledger.v1.SideR\x04side\x12\x10\n" +
@@ -7009,35 +7065,46 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"page_token\x18\x10 \x01(\tR\tpageToken\x128\n" +
 	"\vconsistency\x18\x11 \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistency\x12!\n" +
 	"\fnewest_first\x18\x12 \x01(\bR\vnewestFirst\x12(\n" +
-	"\x06labels\x18( \x03(\v2\x10.ledger.v1.LabelR\x06labelsB\x0e\n" +
+	"\x06labels\x18( \x03(\v2\x10.ledger.v1.LabelR\x06labels\x12/\n" +
+	"\x11with_hold_endings\x18) \x01(\bH\x04R\x0fwithHoldEndings\x88\x01\x01B\x0e\n" +
 	"\f_from_offsetB\f\n" +
 	"\n" +
 	"_to_offsetB\f\n" +
 	"\n" +
 	"_from_timeB\n" +
 	"\n" +
-	"\b_to_time\"\x89\x02\n" +
+	"\b_to_timeB\x14\n" +
+	"\x12_with_hold_endings\"\x89\x02\n" +
 	"\x15ListTransfersResponse\x127\n" +
 	"\ttransfers\x18\x01 \x03(\v2\x19.ledger.v1.ListedTransferR\ttransfers\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x123\n" +
 	"\bposition\x18\x03 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\x12,\n" +
 	"\aopening\x18\x04 \x01(\v2\x12.ledger.v1.BalanceR\aopening\x12,\n" +
-	"\aclosing\x18\x05 \x01(\v2\x12.ledger.v1.BalanceR\aclosing\"\x84\x02\n" +
+	"\aclosing\x18\x05 \x01(\v2\x12.ledger.v1.BalanceR\aclosing\"\xfc\x02\n" +
 	"\x0eListedTransfer\x123\n" +
 	"\btransfer\x18\x01 \x01(\v2\x17.ledger.v1.TransferViewR\btransfer\x12/\n" +
 	"\x05entry\x18\x02 \x01(\v2\x19.ledger.v1.StatementEntryR\x05entry\x122\n" +
 	"\fchanged_hold\x18i \x01(\v2\x0f.ledger.v1.HoldR\vchangedHold\x12\x1f\n" +
 	"\vamount_held\x18j \x01(\tR\n" +
 	"amountHeld\x12&\n" +
-	"\fafter_expiry\x18k \x01(\bH\x00R\vafterExpiry\x88\x01\x01B\x0f\n" +
-	"\r_after_expiry\"\x9f\x01\n" +
+	"\fafter_expiry\x18k \x01(\bH\x00R\vafterExpiry\x88\x01\x01\x12 \n" +
+	"\tkeep_rest\x18l \x01(\bH\x01R\bkeepRest\x88\x01\x01\x120\n" +
+	"\x11whole_transaction\x18m \x01(\bH\x02R\x10wholeTransaction\x88\x01\x01B\x0f\n" +
+	"\r_after_expiryB\f\n" +
+	"\n" +
+	"_keep_restB\x14\n" +
+	"\x12_whole_transaction\"\xc8\x02\n" +
 	"\x0eStatementEntry\x12#\n" +
 	"\x04side\x18\x01 \x01(\x0e2\x0f.ledger.v1.SideR\x04side\x12\x16\n" +
 	"\x06change\x18\x02 \x01(\tR\x06change\x12%\n" +
 	"\x0epending_change\x18\x03 \x01(\tR\rpendingChange\x12\x1d\n" +
-	"\abalance\x18\x04 \x01(\tH\x00R\abalance\x88\x01\x01B\n" +
+	"\abalance\x18\x04 \x01(\tH\x00R\abalance\x88\x01\x01\x127\n" +
+	"\x15debits_pending_change\x18\x05 \x01(\tH\x01R\x13debitsPendingChange\x88\x01\x01\x129\n" +
+	"\x16credits_pending_change\x18\x06 \x01(\tH\x02R\x14creditsPendingChange\x88\x01\x01B\n" +
 	"\n" +
-	"\b_balance\"\x9a\x01\n" +
+	"\b_balanceB\x18\n" +
+	"\x16_debits_pending_changeB\x19\n" +
+	"\x17_credits_pending_change\"\x9a\x01\n" +
 	"\x12GetTransferRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x128\n" +
 	"\vconsistency\x18\x02 \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistency\x12\x1b\n" +
@@ -7625,6 +7692,7 @@ func file_ledger_v1_ledger_proto_init() {
 	file_ledger_v1_ledger_proto_msgTypes[5].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[7].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[11].OneofWrappers = []any{}
+	file_ledger_v1_ledger_proto_msgTypes[15].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[17].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[22].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[23].OneofWrappers = []any{}

@@ -32,6 +32,7 @@ import { type Int64 } from '../../proto/generated/log-v1';
 import { type CallContext } from '../../service/call-context';
 import { invalid } from '../../service/errors';
 import { readDailyBalances } from '../../service/history/daily-balances';
+import { holdRequestsOf } from '../../service/history/hold-endings';
 import { otherAccountsOf, requestIdOf } from '../../service/history/statement-rows';
 import { checkedAccountName } from '../../service/ledger/readable';
 import {
@@ -72,16 +73,19 @@ export async function listTransfers(
   );
   const { transfers, opening, closing } = answer;
   const bounds = account && opening && closing && { account, opening, closing };
+  const requests = request.with_hold_endings ? await holdRequestsOf(node.ledger, transfers, context.budget) : [];
   return {
-    transfers: transfers.map((past): ListedTransfer<Int64> => {
+    transfers: transfers.map((past, i): ListedTransfer<Int64> => {
       const transfer = transferToWire(transferViewOf(past, node.ledger.reader));
       const { entry, held = '', changedHold } = past;
+      const made = requests[i];
       return {
         transfer,
         entry: entry ? entryToWire(entry) : null,
         amount_held: held,
         changed_hold: changedHold ? encodePastHold(changedHold) : null,
         ...(past.afterExpiry && { after_expiry: true }),
+        ...(made && { keep_rest: made.keepRest, whole_transaction: made.wholeTransaction }),
       };
     }),
     next_page_token: nextPageToken,
@@ -191,6 +195,10 @@ function entryToWire(entry: NonNullable<Parameters<typeof transferViewOf>[0]['en
     side: entry.side === 'debit' ? Side.DEBIT : Side.CREDIT,
     change: entry.change,
     pending_change: entry.pendingChange,
+    ...(entry.pendingBySide && {
+      debits_pending_change: entry.pendingBySide.debit,
+      credits_pending_change: entry.pendingBySide.credit,
+    }),
     ...(entry.balance === undefined ? {} : { balance: entry.balance }),
   };
 }

@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { normaliseId } from '../../ledger/commands/identifiers';
 import { type AccountView, type LedgerReader, type TransferView } from '../../ledger/reader';
+import { MAX_SUBJECTS } from '../../ledger/tables/subject-table';
 import { LINEARIZABLE, READ_TIMEOUT_MS } from '../audit-context';
 import { minorUnitsOf } from '../projection-check';
 import { type PartitionRows, type Row, type Slice } from './partition-rows';
@@ -111,13 +112,15 @@ function storedTransfer(reader: LedgerReader, text: string, offset: number): Tra
 
 function isSameTransfer([id, moved, code, userData, group, subject, labels]: Row, view: TransferView): boolean {
   const stored = JSON.parse(labels ?? '{}') as object;
+  // The ledger stores only a limited number of different callers.
+  const mayLackSubject = view.subject === '' && view.offset >= MAX_SUBJECTS;
   return (
     id === view.id &&
     minorUnitsOf(moved ?? '', view.ledger?.scale ?? 0) === view.moved &&
     code === String(view.code) &&
     userData === String(view.userData) &&
     (group ?? undefined) === view.group &&
-    (subject ?? '') === view.subject &&
+    ((subject ?? '') === view.subject || mayLackSubject) &&
     isDeepStrictEqual({ ...stored }, { ...view.origin?.labels })
   );
 }

@@ -15,6 +15,7 @@ export interface NamedTransfer {
   readonly metadata?: Uint8Array;
   readonly kind?: 'plain' | 'pending' | 'post' | 'void' | 'adjust';
   readonly keepRest?: boolean;
+  readonly wholeTransaction?: boolean;
   readonly force?: boolean;
   readonly labels?: Labels;
   readonly pendingId?: string;

@@ -111,6 +111,7 @@ export const TRANSFER_COLUMNS: Columns = new Map<string, readonly [string, Value
   ['timeout_ms', ['timeoutMs', readInteger]],
   ['balancing', ['balancing', readBoolean]],
   ['keep_rest', ['keepRest', readBoolean]],
+  ['whole_transaction', ['wholeTransaction', readBoolean]],
   ['reverses', ['reverses', readTrimmedText]],
   ['transaction', ['transaction', readTrimmedText]],
   ['code', ['code', readCode]],

@@ -2,6 +2,7 @@
 import { type AccountPage, type Labels, type ListedTransfer, type TransferView } from '../../client';
 import { type Lock } from '../../books/import-files/control-values';
 import { descriptionOf } from '../../text/description';
+import { jsonCell } from '../../text/spreadsheet-text';
 import { type Cell, timeText } from './output';
 
 export const DETAILS_OPTION = ['--details', 'include descriptions and labels in CSV output', false] as const;
@@ -41,7 +42,7 @@ function currentTimeout({ changedHold, hold = changedHold, timeoutMs, timestamp 
 }
 
 function labelsCell(labels: Labels | undefined): Cell {
-  return labels && JSON.stringify(labels);
+  return labels && jsonCell(labels);
 }
 
 export function transferListRow(transfer: ListedTransfer): Cell[] {
@@ -70,6 +71,7 @@ export function transferExportRow(transfer: ListedTransfer, withDetails: boolean
     transfer.afterExpiry,
     ...(withDetails ? [descriptionOf(transfer.metadata) || undefined] : []),
     spendingUsed,
+    transfer.wholeTransaction || undefined,
   ];
 }
 

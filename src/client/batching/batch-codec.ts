@@ -132,6 +132,7 @@ function writeTransfer(writer: ProtobufWriter, id: string, transfer: TransferInp
   if (transfer.keepRest) writer.uintField(42, 1);
   if (transfer.force) writer.uintField(44, 1);
   if (transfer.returnBalances) writer.uintField(45, 1);
+  if (transfer.wholeTransaction) writer.uintField(46, 1);
 }
 
 function appendLabels(writer: ProtobufWriter, labels: Labels): void {

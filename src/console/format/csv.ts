@@ -2,7 +2,9 @@ const NUMBER_PATTERN = /^-?\d+(\.\d+)?$/;
 
 /** Formats a CSV field. Text that a spreadsheet would run as a formula gets a leading apostrophe. */
 function csvField(text: string): string {
-  const escaped = /^\s*[=+\-@]|^[\t\r]/.test(text) && !NUMBER_PATTERN.test(text) ? `'${text}` : text;
+  const start = /^\s*[=+\-@]|^[\t\r]/.test(text) && !NUMBER_PATTERN.test(text) ? `'${text}` : text;
+  // A spreadsheet that splits at semicolons or tabs does not recognize the quotes; see src/text/spreadsheet-text.ts.
+  const escaped = start.replace(/[;\t\r\n](?=['" ]*[=+\-@])/g, "$&'");
   return /[",;\t\r\n]/.test(escaped) ? `"${escaped.replaceAll('"', '""')}"` : escaped;
 }
 

@@ -28,6 +28,7 @@ export const TransferField = {
   GROUP_CONDITIONS: 43,
   FORCE: 44,
   RETURN_BALANCES: 45,
+  WHOLE_TRANSACTION: 46,
 } as const;
 
 export const ConditionField = {
@@ -637,7 +638,7 @@ export const COMMAND_FIELDS = {
 
 /** One letter per field number, as `MessageFields.read` takes them: `b` for bytes, `n` for a varint, `-` if unused. */
 export const WIRE_TYPES = {
-  Transfer: 'bbbbbnnbnnnbnnbnnb---------------------bbnbnn',
+  Transfer: 'bbbbbnnbnnnbnnbnnb---------------------bbnbnnn',
   Condition: 'bnbbbb',
   LogRecord: 'bbbbbbbbbb----bb---bbbbbbbbbbbbbbbbbb--bb--------bbb-------bbb-------b---------------------------------------b',
   SeenOffset: 'nn',

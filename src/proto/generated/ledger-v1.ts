@@ -1826,6 +1826,7 @@ export interface ListTransfersRequest<N = string> {
   consistency: Consistency<N> | null;
   newest_first: boolean;
   labels: Label[];
+  with_hold_endings?: boolean;
 }
 
 export interface ListTransfersRequestOut {
@@ -1848,6 +1849,7 @@ export interface ListTransfersRequestOut {
   consistency?: ConsistencyOut | null;
   newest_first?: boolean;
   labels?: LabelOut[];
+  with_hold_endings?: boolean;
 }
 
 export interface ListTransfersResponse<N = string> {
@@ -1872,6 +1874,8 @@ export interface ListedTransfer<N = string> {
   changed_hold: Hold<N> | null;
   amount_held: string;
   after_expiry?: boolean;
+  keep_rest?: boolean;
+  whole_transaction?: boolean;
 }
 
 export interface ListedTransferOut {
@@ -1880,6 +1884,8 @@ export interface ListedTransferOut {
   changed_hold?: HoldOut | null;
   amount_held?: string;
   after_expiry?: boolean;
+  keep_rest?: boolean;
+  whole_transaction?: boolean;
 }
 
 export interface LockRows<N = string> {
@@ -3011,6 +3017,8 @@ export interface StatementEntry {
   change: string;
   pending_change: string;
   balance?: string;
+  debits_pending_change?: string;
+  credits_pending_change?: string;
 }
 
 export interface StatementEntryOut {
@@ -3018,6 +3026,8 @@ export interface StatementEntryOut {
   change?: string;
   pending_change?: string;
   balance?: string;
+  debits_pending_change?: string;
+  credits_pending_change?: string;
 }
 
 export interface StatementRow<N = string> {
@@ -3169,6 +3179,7 @@ export interface Transfer<N = string> {
   group_conditions: Condition<N>[];
   force: boolean;
   return_balances: boolean;
+  whole_transaction?: boolean;
 }
 
 export interface TransferOut {
@@ -3196,6 +3207,7 @@ export interface TransferOut {
   group_conditions?: ConditionOut[];
   force?: boolean;
   return_balances?: boolean;
+  whole_transaction?: boolean;
 }
 
 export interface TransferCommand<N = string> {

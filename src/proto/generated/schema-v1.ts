@@ -634,6 +634,11 @@ export const SCHEMA: object = {
               },
             },
             Transfer: {
+              oneofs: {
+                _whole_transaction: {
+                  oneof: ["whole_transaction"],
+                },
+              },
               fields: {
                 id: {"type":"string","id":1},
                 debit_account: {"type":"string","id":2},
@@ -659,6 +664,7 @@ export const SCHEMA: object = {
                 group_conditions: {"rule":"repeated","type":"Condition","id":43},
                 force: {"type":"bool","id":44},
                 return_balances: {"type":"bool","id":45},
+                whole_transaction: {"type":"bool","id":46,"options":{"proto3_optional":true}},
               },
             },
             CreateTransfersRequest: {
@@ -973,6 +979,9 @@ export const SCHEMA: object = {
                 _to_time: {
                   oneof: ["to_time"],
                 },
+                _with_hold_endings: {
+                  oneof: ["with_hold_endings"],
+                },
               },
               fields: {
                 account: {"type":"string","id":1},
@@ -994,6 +1003,7 @@ export const SCHEMA: object = {
                 consistency: {"type":"Consistency","id":17},
                 newest_first: {"type":"bool","id":18},
                 labels: {"rule":"repeated","type":"Label","id":40},
+                with_hold_endings: {"type":"bool","id":41,"options":{"proto3_optional":true}},
               },
             },
             ListTransfersResponse: {
@@ -1010,6 +1020,12 @@ export const SCHEMA: object = {
                 _after_expiry: {
                   oneof: ["after_expiry"],
                 },
+                _keep_rest: {
+                  oneof: ["keep_rest"],
+                },
+                _whole_transaction: {
+                  oneof: ["whole_transaction"],
+                },
               },
               fields: {
                 transfer: {"type":"TransferView","id":1},
@@ -1017,6 +1033,8 @@ export const SCHEMA: object = {
                 changed_hold: {"type":"Hold","id":105},
                 amount_held: {"type":"string","id":106},
                 after_expiry: {"type":"bool","id":107,"options":{"proto3_optional":true}},
+                keep_rest: {"type":"bool","id":108,"options":{"proto3_optional":true}},
+                whole_transaction: {"type":"bool","id":109,"options":{"proto3_optional":true}},
               },
             },
             StatementEntry: {
@@ -1024,12 +1042,20 @@ export const SCHEMA: object = {
                 _balance: {
                   oneof: ["balance"],
                 },
+                _debits_pending_change: {
+                  oneof: ["debits_pending_change"],
+                },
+                _credits_pending_change: {
+                  oneof: ["credits_pending_change"],
+                },
               },
               fields: {
                 side: {"type":"Side","id":1},
                 change: {"type":"string","id":2},
                 pending_change: {"type":"string","id":3},
                 balance: {"type":"string","id":4,"options":{"proto3_optional":true}},
+                debits_pending_change: {"type":"string","id":5,"options":{"proto3_optional":true}},
+                credits_pending_change: {"type":"string","id":6,"options":{"proto3_optional":true}},
               },
             },
             GetTransferRequest: {

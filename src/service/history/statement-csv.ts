@@ -3,7 +3,7 @@
 import { type Labels } from '../../ledger/labels/labels';
 import { csvCell } from '../../text/csv-cell';
 import { descriptionOf } from '../../text/description';
-import { escapeFormula } from '../../text/spreadsheet-text';
+import { escapeFormula, jsonCell } from '../../text/spreadsheet-text';
 
 export interface StatementLine {
   readonly offset: number;
@@ -60,7 +60,7 @@ export function csvEntry({ details, ...line }: StatementLine): string {
     balance ?? '',
     String(line.code),
     line.userData,
-    ...(details ? [escapeFormula(descriptionOf(details.metadata)), JSON.stringify(details.labels ?? {})] : []),
+    ...(details ? [escapeFormula(descriptionOf(details.metadata)), jsonCell(details.labels ?? {})] : []),
   ]);
 }
 

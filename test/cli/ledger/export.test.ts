@@ -164,7 +164,9 @@ test('an export of version 0.1.0, which has no labels, is still recognized', asy
   const file = join(folder, 'old.csv');
   writeFileSync(
     file,
-    stdout.replace(',labels,keep_rest,force,after_expiry,spending_used', '').replace(/,,,,,(\r?\n)$/, '$1'),
+    stdout
+      .replace(',labels,keep_rest,force,after_expiry,spending_used,whole_transaction', '')
+      .replace(/,,,,,,(\r?\n)$/, '$1'),
   );
   expect(await atTarget(['import', file])).toMatchObject({ exitCode: 0 });
 });

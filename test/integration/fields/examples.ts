@@ -77,7 +77,7 @@ export function transferExamples(names: Names): Example[] {
     },
     {
       before: [payment(names, { id: other, kind: TransferKind.PENDING })],
-      request: ['Transfer', { id, pending_id: other, ...partialPost }],
+      request: ['Transfer', { id, pending_id: other, ...partialPost, whole_transaction: true }],
     },
     { before, request: ['Transfer', { id, reverses: other }] },
     { before, request: payment(names, { conditions, return_balances: true }) },

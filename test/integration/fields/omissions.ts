@@ -56,6 +56,7 @@ export const NOT_READ: Record<keyof typeof READERS | 'all' | 'copy', Omissions> 
         'group_conditions',
         'return_balances',
         'keep_rest',
+        'whole_transaction',
       ],
       'Readers get the names of the accounts.': ['debit_handle', 'credit_handle'],
       'The node of this test has no authentication and no long lists.': ['subject', 'next_page_token'],

@@ -80,6 +80,9 @@ const FIELDS = {
     .describe('For a post, void or adjustment: the id of the pending transfer.'),
   reverses: field.unboundedText().optional().describe('The id of the transfer that is reversed.'),
   keep_rest: field.flag.default(false).describe('For a post or a void with an amount: the rest stays on hold.'),
+  whole_transaction: field.flag
+    .default(false)
+    .describe('For a copied post or void: it was a part of a request for the whole transaction of its hold.'),
   if: conditionsField,
   id: textField(
     'Any 1 to 64 bytes that make the request safe to repeat. Give this or `request_id`. In a transaction, a missing id is derived.',

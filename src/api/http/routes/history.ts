@@ -65,6 +65,10 @@ const ENTRY_VIEW = view<PastTransfer>()({
   ],
 });
 
+const PendingPartSchema = Decimal.optional().describe(
+  'Present if a row for a transaction changes the pending amount on the other side. `pending_change` is then the sum of both sides.',
+);
+
 const STATEMENT_LINE_VIEW = view<PastTransfer>()({
   offset: [Integer, (past) => past.offset],
   timestamp: [Microseconds, (past) => past.timestamp],
@@ -76,6 +80,8 @@ const STATEMENT_LINE_VIEW = view<PastTransfer>()({
   code: [Integer, (past) => past.code],
   user_data: [UserData, (past) => past.userData],
   labels: [LabelsJson, (past) => past.labels ?? {}],
+  debits_pending_change: [PendingPartSchema, ({ entry }) => entry?.pendingBySide?.debit],
+  credits_pending_change: [PendingPartSchema, ({ entry }) => entry?.pendingBySide?.credit],
   other_accounts: [
     z
       .array(Text)

@@ -402,8 +402,7 @@ function meetsCondition({ column, texts, isIncluded }: Condition, cells: readonl
 }
 
 function textOf(cells: readonly string[], column: number): string {
-  const text = cells[column] ?? '';
-  return text.startsWith("'") ? unescapeFormula(text) : text;
+  return unescapeFormula(cells[column] ?? '');
 }
 
 /** Fills in a template. Returns an empty string if every column in the template is empty. */

@@ -24,6 +24,7 @@ export const TRANSFER_EXPORT_COLUMNS = [
   'force',
   'after_expiry',
   'spending_used',
+  'whole_transaction',
 ];
 export const ACCOUNT_EXPORT_COLUMNS = [
   ...ACCOUNT_LIST_COLUMNS,
@@ -48,7 +49,7 @@ export function exportColumns(columns: readonly string[], withDetails: boolean):
 }
 
 /** The exports of earlier versions end before one of these columns. */
-const LATER_COLUMNS = ['labels', 'force', 'frozen', 'locked', 'spending_used'];
+const LATER_COLUMNS = ['labels', 'force', 'frozen', 'locked', 'spending_used', 'whole_transaction'];
 
 /** The headers that the import recognizes. */
 export const EXPORT_HEADERS = [TRANSFER_EXPORT_COLUMNS, ACCOUNT_EXPORT_COLUMNS]

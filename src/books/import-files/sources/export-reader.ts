@@ -10,6 +10,7 @@ import { pipeline } from 'node:stream/promises';
 import { unescapeFormula } from '../../../text/spreadsheet-text';
 import { calendarMicros } from '../../../text/time-text';
 import { csvFields } from '../formats/csv-fields';
+import { type NamedTransfer } from '../import-row';
 import { type InputRecord, RecordSplitter, splitRecords } from '../input-records';
 import { UsageError } from '../../../errors/command-errors';
 import { EXPORT_HEADERS, TRANSFER_EXPORT_COLUMNS } from './export-columns';
@@ -44,6 +45,9 @@ export interface ExportOmissions {
   readonly spending: ReadonlyMap<string, readonly CountedPeriod[]>;
   /** Whether the file has spending limits, and comes from a version that does not export their usage. */
   lacksUsage: boolean;
+  /** Whether a transaction posts or voids holds, and the file comes from a version that does not export how. */
+  lacksEndings: boolean;
+  hasWholeTransactions: boolean;
 }
 
 /** @returns the export's columns if the text starts with the header of an export, otherwise undefined */
@@ -76,7 +80,13 @@ export async function writeExportAsJson(
 }
 
 class ExportConverter {
-  readonly omissions: Omit<ExportOmissions, 'spending'> = { controls: 0, deadlines: new Map(), lacksUsage: false };
+  readonly omissions: Omit<ExportOmissions, 'spending'> = {
+    controls: 0,
+    deadlines: new Map(),
+    lacksUsage: false,
+    lacksEndings: false,
+    hasWholeTransactions: false,
+  };
   readonly spending = new ExportSpending();
   private line = 1;
   private time = '';
@@ -153,7 +163,11 @@ class ExportConverter {
     this.time = time || this.time;
     // The copy gets a new timestamp, so only its effective time can keep it on its day.
     const date = { effective_time: row['effective_time'] || time };
-    if (kind === 'expiry') return { id: expiryId(hold), kind: 'void', pending_id: hold, ...date };
+    if (kind === 'expiry')
+      return { id: expiryId(hold), kind: 'void', pending_id: hold, ...pickNonEmpty(row, ['from', 'to']), ...date };
+    this.omissions.lacksEndings ||=
+      (kind === 'post' || kind === 'void') && !!row['transaction'] && !('whole_transaction' in row);
+    this.omissions.hasWholeTransactions ||= !!row['whole_transaction'];
     // If an adjustment only set a timeout and that timeout no longer applies, the exported row has neither an amount
     // nor a timeout.
     if (kind === 'adjust' && !row['amount'] && !row['timeout_ms']) return undefined;
@@ -166,8 +180,13 @@ function pickNonEmpty(row: Row, names: readonly string[]): Row {
   return Object.fromEntries(Object.entries(row).filter(([name, text]) => text !== '' && names.includes(name)));
 }
 
+/** Whether a converted row stands for the expiry of its hold. */
+export function isExpiry(transfer: NamedTransfer | undefined): boolean {
+  return transfer?.kind === 'void' && transfer.id === expiryId(transfer.pendingId ?? '');
+}
+
 /**
- * Derives an id for the void that is imported in place of an expiry. An expiry has no id of its own. The derived id
+ * Derives an id for the request that is imported in place of an expiry. An expiry has no id of its own. The derived id
  * depends only on the hold, so it is the same in every import.
  */
 function expiryId(hold: string): string {

@@ -7,6 +7,7 @@ import { rejectTimesParsedAsOffsets, wholeNumberParser } from '../arguments';
 import { consistencyOf } from '../consistency';
 import { kindOf, transferExportRow, transferListRow } from '../export-rows';
 import { ExportUsage } from '../export-usage';
+import { warnOfUnknownEndings } from '../export-warnings';
 import {
   addRangeOptions,
   OtherBasisNote,
@@ -262,13 +263,14 @@ async function transfers(session: Session, options: ListOptions): Promise<void> 
   const note = new OtherBasisNote(options);
   if (isCsv && options.limit === undefined) {
     return session.connected(async (client) => {
-      const pages = pagesOf(session, client, query, options, note);
-      await output.longCsv(columns, exportRows(client, pages, options.details));
+      const pages = pagesOf(session, client, { ...query, withHoldEndings: true }, options, note);
+      await output.longCsv(columns, exportRows(session, client, pages, options.details));
       await note.print(session, client, query);
     });
   }
   const [page, usages] = await session.withClient(async (client) => {
-    const listed = await client.listTransfers({ ...query, pageSize: options.limit ?? 100 });
+    const listed = await client.listTransfers({ ...query, pageSize: options.limit ?? 100, withHoldEndings: isCsv });
+    if (isCsv) await warnOfUnknownEndings(session, client, listed.transfers);
     note.add(listed.transfers);
     await note.print(session, client, query);
     return [listed, await new ExportUsage(client).cellsOf(isCsv ? listed.transfers : [])] as const;
@@ -288,12 +290,14 @@ async function transfers(session: Session, options: ListOptions): Promise<void> 
 }
 
 async function* exportRows(
+  session: Session,
   client: LedgerClient,
   pages: AsyncIterable<TransferPage>,
   withDetails: boolean,
 ): AsyncGenerator<Cell[][]> {
   const usage = new ExportUsage(client);
   for await (const page of pages) {
+    await warnOfUnknownEndings(session, client, page.transfers);
     const cells = await usage.cellsOf(page.transfers);
     yield page.transfers.map((transfer) => transferExportRow(transfer, withDetails, cells.get(transfer)));
   }

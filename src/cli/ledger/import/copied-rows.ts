@@ -1,6 +1,7 @@
 /** Sends the rows of an export, and corrects what would differ from the source if they were only replayed. */
 import { type LedgerClient, type TransferView } from '../../../client';
 import { type ImportRow, type NamedTransfer } from '../../../books/import-files/import-row';
+import { isExpiry } from '../../../books/import-files/sources/export-reader';
 import { parseExact } from '../../../books/import-files/statement/exact';
 import { CommandRefusedError } from '../terminal';
 import { unlessDenied } from './account-room';
@@ -111,6 +112,7 @@ export class CopiedRows implements RowSink {
 
 function isCopyOf(view: TransferView | undefined, transfer: NamedTransfer): boolean {
   if (view?.result !== 'ok') return false;
+  if (isExpiry(transfer)) return view.pendingId === transfer.pendingId;
   const { kind = 'plain', pendingId = '', reverses = '', amount, labels = {}, code = 0, userData = 0n } = transfer;
   const { debitAccount = view.debitAccount, creditAccount = view.creditAccount, metadata = Buffer.alloc(0) } = transfer;
   // Version 0.3 copied a post that followed the end of its hold as a plain transfer.

@@ -7,6 +7,7 @@ import { ValidationErrors } from '../../../books/import-files/validation-errors'
 import { type Session } from '../session';
 import { checkAccounts } from './account-check';
 import { type CheckedFile } from './checked-file';
+import { CopiedExpiries } from './copied-expiries';
 import { CopiedHolds } from './copied-holds';
 import { CopiedRows } from './copied-rows';
 import { checkSpending, CopiedSpending } from './copied-spending';
@@ -20,7 +21,7 @@ const LIMIT_RESULT = /^(?:insufficient_funds|exceeds_max_balance|spending_limit_
 
 export function checkedExport(
   { passes, skipped, check, errors }: ScannedFile,
-  { controls, deadlines, spending, lacksUsage }: ExportOmissions,
+  { controls, deadlines, spending, lacksUsage, lacksEndings, hasWholeTransactions }: ExportOmissions,
   { session, options }: { readonly session: Session; readonly options: ImportOptions },
 ): CheckedFile {
   if (controls > 0)
@@ -31,6 +32,10 @@ export function checkedExport(
     session.output.printError(
       'the exports of version 0.3 do not say what is used of a spending limit, so the limits start unused; export both files with this version to keep that',
     );
+  if (lacksEndings)
+    session.output.printError(
+      'the exports of version 0.5 and older do not say how holds ended, so a forced post of a transaction may charge other amounts here; export the transfers with this version to keep that',
+    );
   const notes: string[] = [];
   return {
     passes,
@@ -38,6 +43,7 @@ export function checkedExport(
     isHistory: true,
     throwIfInvalid: () => errors.throwIfAny(),
     prepare: async (client, isResumed) => {
+      if (hasWholeTransactions) notes.push(...(await checkHoldEndings(client)));
       if (isResumed || options.rowByRow) return;
       await checkAccounts(client, check, errors);
       notes.push(...(await checkSpending(client, spending)));
@@ -45,13 +51,28 @@ export function checkedExport(
       if (hasTransfers && !options.dryRun && !options.force && !options.controls)
         notes.push(...(await checkLimits(client, passes, session.terminal.signal)));
     },
-    wrapSink: (client, sink) => {
+    wrapSink: (client, sender) => {
+      const sink = options.dryRun ? sender : new CopiedExpiries(client, sender);
       const counts = spending.size > 0 && !options.dryRun && !options.controls;
       const rows = new CopiedRows(client, counts ? new CopiedSpending(client, sink, spending) : sink, options);
       return options.dryRun || deadlines.size === 0 ? rows : new CopiedHolds(client, rows, deadlines);
     },
     report: () => Promise.resolve({ notes }),
   };
+}
+
+/** Returns a note if the cluster ignores `wholeTransaction`. One that knows the field refuses it on a reversal. */
+async function checkHoldEndings(client: LedgerClient): Promise<string[]> {
+  try {
+    const { transfers } = await client.dryRun({ transfers: [{ reverses: 'none', wholeTransaction: true }] });
+    if (transfers[0]?.result === 'flags_invalid') return [];
+  } catch (error) {
+    if (!isDryRunUnavailable(error)) throw error;
+    return [`a dry run could not confirm that this cluster copies how holds ended: ${error.message}`];
+  }
+  return [
+    'this cluster is too old to copy how holds ended, so a forced post may charge other amounts for the holds of the rows with whole_transaction; upgrade a cluster before you copy into it',
+  ];
 }
 
 /** Throws Refused if an account's present limits would refuse its history. Returns a note if that cannot be checked. */

@@ -77,7 +77,8 @@ export class PackableRows {
 /** Returns whether the transfer uses only fields that a packed row can hold. */
 function fitsPackedRow(transfer: TransferInput): boolean {
   const { kind = 'plain', pendingId, timeoutMs, reverses, metadata, labels, keepRest, force } = transfer;
-  const unsupportedField = pendingId ?? timeoutMs ?? reverses ?? metadata ?? labels ?? keepRest ?? force;
+  const unsupportedField =
+    pendingId ?? timeoutMs ?? reverses ?? metadata ?? labels ?? keepRest ?? force ?? transfer.wholeTransaction;
   if (TRANSFER_ATTRIBUTES.some(({ key }) => transfer[key] !== undefined)) return false;
   // Looking up an oversized account name would fail the whole import. Such a transfer is sent as a message instead, so
   // that only that transfer's row is refused.

@@ -256,7 +256,7 @@ class ItemResult(_message.Message):
     def __init__(self, result: _Optional[str] = ..., message: _Optional[str] = ..., offset: _Optional[int] = ..., timestamp: _Optional[int] = ..., replayed: bool = ...) -> None: ...
 
 class Transfer(_message.Message):
-    __slots__ = ("id", "debit_account", "credit_account", "amount", "ledger", "code", "user_data", "metadata", "debit_handle", "credit_handle", "kind", "pending_id", "timeout_ms", "balancing", "reverses", "effective_time", "imported_time", "group", "labels", "conditions", "keep_rest", "group_conditions", "force", "return_balances")
+    __slots__ = ("id", "debit_account", "credit_account", "amount", "ledger", "code", "user_data", "metadata", "debit_handle", "credit_handle", "kind", "pending_id", "timeout_ms", "balancing", "reverses", "effective_time", "imported_time", "group", "labels", "conditions", "keep_rest", "group_conditions", "force", "return_balances", "whole_transaction")
     ID_FIELD_NUMBER: _ClassVar[int]
     DEBIT_ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     CREDIT_ACCOUNT_FIELD_NUMBER: _ClassVar[int]
@@ -281,6 +281,7 @@ class Transfer(_message.Message):
     GROUP_CONDITIONS_FIELD_NUMBER: _ClassVar[int]
     FORCE_FIELD_NUMBER: _ClassVar[int]
     RETURN_BALANCES_FIELD_NUMBER: _ClassVar[int]
+    WHOLE_TRANSACTION_FIELD_NUMBER: _ClassVar[int]
     id: str
     debit_account: str
     credit_account: str
@@ -305,7 +306,8 @@ class Transfer(_message.Message):
     group_conditions: _containers.RepeatedCompositeFieldContainer[Condition]
     force: bool
     return_balances: bool
-    def __init__(self, id: _Optional[str] = ..., debit_account: _Optional[str] = ..., credit_account: _Optional[str] = ..., amount: _Optional[str] = ..., ledger: _Optional[str] = ..., code: _Optional[int] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., debit_handle: _Optional[int] = ..., credit_handle: _Optional[int] = ..., kind: _Optional[_Union[TransferKind, str]] = ..., pending_id: _Optional[str] = ..., timeout_ms: _Optional[int] = ..., balancing: bool = ..., reverses: _Optional[str] = ..., effective_time: _Optional[int] = ..., imported_time: _Optional[int] = ..., group: _Optional[str] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., conditions: _Optional[_Iterable[_Union[Condition, _Mapping]]] = ..., keep_rest: bool = ..., group_conditions: _Optional[_Iterable[_Union[Condition, _Mapping]]] = ..., force: bool = ..., return_balances: bool = ...) -> None: ...
+    whole_transaction: bool
+    def __init__(self, id: _Optional[str] = ..., debit_account: _Optional[str] = ..., credit_account: _Optional[str] = ..., amount: _Optional[str] = ..., ledger: _Optional[str] = ..., code: _Optional[int] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., debit_handle: _Optional[int] = ..., credit_handle: _Optional[int] = ..., kind: _Optional[_Union[TransferKind, str]] = ..., pending_id: _Optional[str] = ..., timeout_ms: _Optional[int] = ..., balancing: bool = ..., reverses: _Optional[str] = ..., effective_time: _Optional[int] = ..., imported_time: _Optional[int] = ..., group: _Optional[str] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., conditions: _Optional[_Iterable[_Union[Condition, _Mapping]]] = ..., keep_rest: bool = ..., group_conditions: _Optional[_Iterable[_Union[Condition, _Mapping]]] = ..., force: bool = ..., return_balances: bool = ..., whole_transaction: bool = ...) -> None: ...
 
 class CreateTransfersRequest(_message.Message):
     __slots__ = ("transfers",)
@@ -681,7 +683,7 @@ class ListAccountsResponse(_message.Message):
     def __init__(self, accounts: _Optional[_Iterable[_Union[GetAccountResponse, _Mapping]]] = ..., next_page_token: _Optional[str] = ..., position: _Optional[_Union[ReadPosition, _Mapping]] = ...) -> None: ...
 
 class ListTransfersRequest(_message.Message):
-    __slots__ = ("account", "side", "ids", "ledger", "kinds", "results", "codes", "min_amount", "max_amount", "by", "from_offset", "to_offset", "from_time", "to_time", "page_size", "page_token", "consistency", "newest_first", "labels")
+    __slots__ = ("account", "side", "ids", "ledger", "kinds", "results", "codes", "min_amount", "max_amount", "by", "from_offset", "to_offset", "from_time", "to_time", "page_size", "page_token", "consistency", "newest_first", "labels", "with_hold_endings")
     ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     SIDE_FIELD_NUMBER: _ClassVar[int]
     IDS_FIELD_NUMBER: _ClassVar[int]
@@ -701,6 +703,7 @@ class ListTransfersRequest(_message.Message):
     CONSISTENCY_FIELD_NUMBER: _ClassVar[int]
     NEWEST_FIRST_FIELD_NUMBER: _ClassVar[int]
     LABELS_FIELD_NUMBER: _ClassVar[int]
+    WITH_HOLD_ENDINGS_FIELD_NUMBER: _ClassVar[int]
     account: str
     side: Side
     ids: _containers.RepeatedScalarFieldContainer[str]
@@ -720,7 +723,8 @@ class ListTransfersRequest(_message.Message):
     consistency: Consistency
     newest_first: bool
     labels: _containers.RepeatedCompositeFieldContainer[_record_pb2.Label]
-    def __init__(self, account: _Optional[str] = ..., side: _Optional[_Union[Side, str]] = ..., ids: _Optional[_Iterable[str]] = ..., ledger: _Optional[str] = ..., kinds: _Optional[_Iterable[str]] = ..., results: _Optional[_Iterable[str]] = ..., codes: _Optional[_Iterable[int]] = ..., min_amount: _Optional[str] = ..., max_amount: _Optional[str] = ..., by: _Optional[_Union[TimeBasis, str]] = ..., from_offset: _Optional[int] = ..., to_offset: _Optional[int] = ..., from_time: _Optional[int] = ..., to_time: _Optional[int] = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., consistency: _Optional[_Union[Consistency, _Mapping]] = ..., newest_first: bool = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ...) -> None: ...
+    with_hold_endings: bool
+    def __init__(self, account: _Optional[str] = ..., side: _Optional[_Union[Side, str]] = ..., ids: _Optional[_Iterable[str]] = ..., ledger: _Optional[str] = ..., kinds: _Optional[_Iterable[str]] = ..., results: _Optional[_Iterable[str]] = ..., codes: _Optional[_Iterable[int]] = ..., min_amount: _Optional[str] = ..., max_amount: _Optional[str] = ..., by: _Optional[_Union[TimeBasis, str]] = ..., from_offset: _Optional[int] = ..., to_offset: _Optional[int] = ..., from_time: _Optional[int] = ..., to_time: _Optional[int] = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., consistency: _Optional[_Union[Consistency, _Mapping]] = ..., newest_first: bool = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., with_hold_endings: bool = ...) -> None: ...
 
 class ListTransfersResponse(_message.Message):
     __slots__ = ("transfers", "next_page_token", "position", "opening", "closing")
@@ -737,30 +741,38 @@ class ListTransfersResponse(_message.Message):
     def __init__(self, transfers: _Optional[_Iterable[_Union[ListedTransfer, _Mapping]]] = ..., next_page_token: _Optional[str] = ..., position: _Optional[_Union[ReadPosition, _Mapping]] = ..., opening: _Optional[_Union[Balance, _Mapping]] = ..., closing: _Optional[_Union[Balance, _Mapping]] = ...) -> None: ...
 
 class ListedTransfer(_message.Message):
-    __slots__ = ("transfer", "entry", "changed_hold", "amount_held", "after_expiry")
+    __slots__ = ("transfer", "entry", "changed_hold", "amount_held", "after_expiry", "keep_rest", "whole_transaction")
     TRANSFER_FIELD_NUMBER: _ClassVar[int]
     ENTRY_FIELD_NUMBER: _ClassVar[int]
     CHANGED_HOLD_FIELD_NUMBER: _ClassVar[int]
     AMOUNT_HELD_FIELD_NUMBER: _ClassVar[int]
     AFTER_EXPIRY_FIELD_NUMBER: _ClassVar[int]
+    KEEP_REST_FIELD_NUMBER: _ClassVar[int]
+    WHOLE_TRANSACTION_FIELD_NUMBER: _ClassVar[int]
     transfer: TransferView
     entry: StatementEntry
     changed_hold: Hold
     amount_held: str
     after_expiry: bool
-    def __init__(self, transfer: _Optional[_Union[TransferView, _Mapping]] = ..., entry: _Optional[_Union[StatementEntry, _Mapping]] = ..., changed_hold: _Optional[_Union[Hold, _Mapping]] = ..., amount_held: _Optional[str] = ..., after_expiry: bool = ...) -> None: ...
+    keep_rest: bool
+    whole_transaction: bool
+    def __init__(self, transfer: _Optional[_Union[TransferView, _Mapping]] = ..., entry: _Optional[_Union[StatementEntry, _Mapping]] = ..., changed_hold: _Optional[_Union[Hold, _Mapping]] = ..., amount_held: _Optional[str] = ..., after_expiry: bool = ..., keep_rest: bool = ..., whole_transaction: bool = ...) -> None: ...
 
 class StatementEntry(_message.Message):
-    __slots__ = ("side", "change", "pending_change", "balance")
+    __slots__ = ("side", "change", "pending_change", "balance", "debits_pending_change", "credits_pending_change")
     SIDE_FIELD_NUMBER: _ClassVar[int]
     CHANGE_FIELD_NUMBER: _ClassVar[int]
     PENDING_CHANGE_FIELD_NUMBER: _ClassVar[int]
     BALANCE_FIELD_NUMBER: _ClassVar[int]
+    DEBITS_PENDING_CHANGE_FIELD_NUMBER: _ClassVar[int]
+    CREDITS_PENDING_CHANGE_FIELD_NUMBER: _ClassVar[int]
     side: Side
     change: str
     pending_change: str
     balance: str
-    def __init__(self, side: _Optional[_Union[Side, str]] = ..., change: _Optional[str] = ..., pending_change: _Optional[str] = ..., balance: _Optional[str] = ...) -> None: ...
+    debits_pending_change: str
+    credits_pending_change: str
+    def __init__(self, side: _Optional[_Union[Side, str]] = ..., change: _Optional[str] = ..., pending_change: _Optional[str] = ..., balance: _Optional[str] = ..., debits_pending_change: _Optional[str] = ..., credits_pending_change: _Optional[str] = ...) -> None: ...
 
 class GetTransferRequest(_message.Message):
     __slots__ = ("id", "consistency", "page_size", "page_token")

@@ -1,0 +1,26 @@
+/** Names the transactions of an export that a copy may treat differently from the source. */
+import { type LedgerClient, type ListedTransfer } from '../../client';
+import { lookUp } from './import/known-ids';
+import { printable } from './printable';
+import { type Session } from './session';
+
+/** Rules before version 7 did not record how a hold was ended, and nodes before version 0.6 do not tell. */
+export async function warnOfUnknownEndings(
+  { output }: Session,
+  client: LedgerClient,
+  transfers: readonly ListedTransfer[],
+): Promise<void> {
+  const unknown = transfers.filter(
+    ({ kind, result, keepRest, wholeTransaction }) =>
+      result === 'ok' && (kind === 'post' || kind === 'void') && !keepRest && wholeTransaction === undefined,
+  );
+  const holds = await lookUp(
+    client,
+    unknown.map(({ pendingId }) => pendingId),
+  );
+  const transactions = new Set(holds.flatMap((hold) => hold?.transaction || []));
+  if (transactions.size === 0) return;
+  const problem =
+    'the export cannot tell how the holds of these transactions ended, so a forced post may charge other amounts in a copy';
+  output.printError(printable(`${problem}: ${[...transactions].join(', ')}`));
+}
