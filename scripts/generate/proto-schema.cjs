@@ -1,11 +1,12 @@
 'use strict';
 
 /** Turns the .proto files into a module, so that a bundled program needs no files beside itself. */
+const { readFileSync } = require('node:fs');
 const { createRequire } = require('node:module');
 const { join } = require('node:path');
 
 /** The parser must be the one with which the loader reads the result. */
-const { Root } = createRequire(require.resolve('@grpc/proto-loader'))('protobufjs');
+const { parse, Root } = createRequire(require.resolve('@grpc/proto-loader'))('protobufjs');
 
 const PROTO_FOLDER = join(__dirname, '..', '..', 'proto');
 const PROTO_FILES = [
@@ -28,7 +29,21 @@ function generateProtoSchema() {
 
 /** The published definitions in the JSON format of protobuf.js. */
 export const SCHEMA: object = ${literal(loadDefinitions().toJSON(), '')};
+
+/** What each file imports and declares, which SCHEMA does not say. */
+export const FILES = ${JSON.stringify(describeFiles(), null, 2)};
 `;
+}
+
+function describeFiles() {
+  const names = new Set(PROTO_FILES);
+  const files = [];
+  for (const name of names) {
+    const { root, package: scope, imports = [] } = parse(readFileSync(join(PROTO_FOLDER, name), 'utf8'));
+    for (const imported of imports) names.add(imported);
+    files.push({ name, package: scope, imports, declares: Object.keys(root.lookup(scope).nested) });
+  }
+  return files;
 }
 
 /**

@@ -37,8 +37,8 @@ type PublishedPackage = PackageDefinition & Services & Messages;
 let loadedPackage: PublishedPackage | undefined;
 
 /**
- * Returns all definitions in the published files, in the form that server reflection needs. 64-bit integers are decimal
- * strings, so no precision is lost. Enums are numbers, and field names are spelled as in the files.
+ * Returns all definitions in the published files. 64-bit integers are decimal strings, so no precision is lost.
+ * Enums are numbers, and field names are spelled as in the files.
  */
 export function publishedPackage(): PublishedPackage {
   loadedPackage ??= withCompiledCodecs(fromJSON(SCHEMA, { longs: String, defaults: true })) as PublishedPackage;

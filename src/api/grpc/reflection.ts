@@ -2,11 +2,12 @@
 import { type handleBidiStreamingCall, type ServiceDefinition, type UntypedServiceImplementation } from '@grpc/grpc-js';
 import { type PackageDefinition } from '@grpc/proto-loader';
 import { ReflectionService } from '@grpc/reflection';
-import { publishedPackage } from '../../proto/load';
+import { fileDescriptors } from '../../proto/file-descriptors';
+import { FILES, SCHEMA } from '../../proto/generated/schema-v1';
 import { type AdmittedServices } from './calls/admitted-services';
 import { serveUntilShutdown } from './calls/subscription-stream';
 import { type GrpcApi } from './grpc-api';
-import { standardPackage } from './standard-protos';
+import { standardDescriptors } from './standard-protos';
 
 type Handler = handleBidiStreamingCall<object, object>;
 
@@ -19,10 +20,10 @@ let loadedServices: readonly Service[] | undefined;
 
 export function addReflection(services: AdmittedServices, api: GrpcApi): void {
   // Building the descriptors would add noticeably to startup time, so it is deferred until the first call.
-  for (const [at, { definition, handlers }] of servicesOf({}).entries()) {
+  for (const [at, { definition, handlers }] of servicesOf([]).entries()) {
     const wrappedHandlers = Object.keys(handlers).map((name) => {
       const handler: Handler = (call) => {
-        loadedServices ??= servicesOf(oneDefinitionPerFile({ ...publishedPackage(), ...standardPackage() }));
+        loadedServices ??= servicesOf([...fileDescriptors(SCHEMA, FILES), ...standardDescriptors()]);
         loadedServices[at]?.handlers[name]?.(call);
       };
       return [name, withStreamControl(handler, api)];
@@ -32,7 +33,11 @@ export function addReflection(services: AdmittedServices, api: GrpcApi): void {
 }
 
 /** Returns one service per version of the reflection protocol, always in the same order. */
-function servicesOf(definitions: PackageDefinition): readonly Service[] {
+function servicesOf(fileDescriptorProtos: Buffer[]): readonly Service[] {
+  // The library takes definitions of types, but reads only their lists of files.
+  const definitions: PackageDefinition = {
+    files: { format: 'Protocol Buffer 3 EnumDescriptorProto', type: {}, fileDescriptorProtos },
+  };
   const services: Service[] = [];
   new ReflectionService(definitions).addToServer({
     addService: (definition: ServiceDefinition, implementation: UntypedServiceImplementation) => {
@@ -40,22 +45,6 @@ function servicesOf(definitions: PackageDefinition): readonly Service[] {
     },
   });
   return services;
-}
-
-/**
- * Removes each definition whose .proto files are already covered by another definition. Every definition lists all
- * files of its package, and the reflection library decodes each list. With hundreds of definitions, that would take a
- * second.
- */
-function oneDefinitionPerFile(definitions: PackageDefinition): PackageDefinition {
-  const seenDescriptors = new Set<Buffer>();
-  const distinctDefinitions = Object.entries(definitions).filter(([, { fileDescriptorProtos }]) => {
-    if (!Array.isArray(fileDescriptorProtos)) return false;
-    const isNew = fileDescriptorProtos.some((file: Buffer) => !seenDescriptors.has(file));
-    for (const file of fileDescriptorProtos) seenDescriptors.add(file);
-    return isNew;
-  });
-  return Object.fromEntries(distinctDefinitions);
 }
 
 /**

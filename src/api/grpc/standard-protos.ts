@@ -1,12 +1,12 @@
 /**
  * Definitions of two standard protocols: grpc.health.v1, and the google.rpc messages in our errors. Tools that rely on
- * reflection need these definitions to decode the messages. The optional health method `List` is left out, because its
- * map field confuses the loader's reflection support.
+ * reflection need these definitions to decode the messages. The optional health method `List` is not served.
  *
  * Source: the gRPC health checking protocol.
  */
 import { type ServiceDefinition } from '@grpc/grpc-js';
-import { fromJSON, type PackageDefinition } from '@grpc/proto-loader';
+import { fromJSON } from '@grpc/proto-loader';
+import { fileDescriptors } from '../../proto/file-descriptors';
 import { ERROR_DETAILS_PROTO } from '../../proto/rpc-status';
 
 const HEALTH_PROTO = {
@@ -32,19 +32,29 @@ const HEALTH_PROTO = {
   },
 };
 
-/** Returns the definitions of both protocols, for reflection. */
-export function standardPackage(): PackageDefinition {
-  return fromJSON(
+const SCHEMA = {
+  nested: {
+    grpc: { nested: { health: { nested: { v1: { nested: HEALTH_PROTO } } } } },
+    google: { nested: { rpc: { nested: ERROR_DETAILS_PROTO } } },
+  },
+};
+
+/** Returns the encoded file descriptors of both protocols, for reflection. */
+export function standardDescriptors(): Buffer[] {
+  return fileDescriptors(SCHEMA, [
     {
-      nested: {
-        grpc: { nested: { health: { nested: { v1: { nested: HEALTH_PROTO } } } } },
-        google: { nested: { rpc: { nested: ERROR_DETAILS_PROTO } } },
-      },
+      name: 'grpc/health/v1/health.proto',
+      package: 'grpc.health.v1',
+      imports: [],
+      declares: Object.keys(HEALTH_PROTO),
     },
-    { keepCase: true, longs: String, defaults: true },
-  );
+    // This file has only some of the standard details, so it must not take the name of the standard file.
+    { name: 'google_rpc.proto', package: 'google.rpc', imports: [], declares: Object.keys(ERROR_DETAILS_PROTO) },
+  ]);
 }
 
 export function healthDefinition(): ServiceDefinition {
-  return standardPackage()['grpc.health.v1.Health'] as ServiceDefinition;
+  return fromJSON(SCHEMA, { keepCase: true, longs: String, defaults: true })[
+    'grpc.health.v1.Health'
+  ] as ServiceDefinition;
 }
