@@ -81,6 +81,7 @@ func (b *batchStream) call(ctx context.Context, method string, request []byte, d
 	if !ok {
 		return nil, errNotBatched
 	}
+	reportQueued(ctx)
 	var result batchedResult
 	select {
 	case result = <-call.result:

@@ -35,6 +35,7 @@ type Config struct {
 type Client struct {
 	config                Config
 	nodes                 *directory
+	producers             producerOrder
 	seen                  seenPositions
 	readSlots, writeSlots *window
 	writes                acceptedWrites

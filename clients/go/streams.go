@@ -54,11 +54,15 @@ func (c *Client) DescribeStream(ctx context.Context, name string) (*logv1.Descri
 }
 
 // Produce appends a record. After a lost response, it is resent only if it has an IdempotencyKey or a ProducerId.
-// Otherwise the call fails with [ReasonOutcomeUnknown].
+// Otherwise the call fails with [ReasonOutcomeUnknown]. Concurrent calls with one ProducerId are appended in the order
+// of their sequence numbers. If one of them finally fails, its successors fail with the same reason.
 func (c *Client) Produce(ctx context.Context, request *logv1.ProduceRequest) (*logv1.ProduceResponse, error) {
 	p := plan{method: logv1.Log_Produce_FullMethodName, kind: once, batched: true}
 	if request.IdempotencyKey != "" || request.ProducerId != 0 {
 		p.kind = idempotent
+	}
+	if request.ProducerId != 0 {
+		return c.produceInOrder(ctx, p, request)
 	}
 	return call[logv1.ProduceResponse](ctx, c, p, request)
 }

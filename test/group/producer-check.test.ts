@@ -1,6 +1,6 @@
 import { MAX_IDEMPOTENCY_KEYS, MAX_PRODUCERS, ProducerCheck } from '../../src/group/producer-check';
 import { LedgerState } from '../../src/ledger/state';
-import { PRODUCER_RETENTION_MICROS } from '../../src/ledger/metadata/producer-table';
+import { MAX_OLDER_RUNS, PRODUCER_RETENTION_MICROS } from '../../src/ledger/metadata/producer-table';
 import { payloadOf, type BatchHeader } from '../../src/log/batch';
 import { encodeProducedChunk, NO_KEY, type ProducedRecord } from '../../src/log/produced-record';
 import type { AppendDecision } from '../../src/raft/replica/append-check';
@@ -113,11 +113,20 @@ test('a producer starts at sequence 0, may not skip, and is fenced by a higher e
   expect(leader.append(numbered(2))).toBe('PRODUCER_SHUT_OUT');
 });
 
-test('the last five calls of each producer are remembered with their offsets', () => {
+test('the last five calls of each producer are remembered with their offsets, and older ones until others displace them', () => {
   const leader = new Leader();
   for (let call = 0; call < 6; call++) {
     leader.append(...numbers(2 * call, 2));
     leader.append(keyed(`between ${call}`));
+    leader.apply();
+  }
+  expect(leader.append(...numbers(0, 2))).toBe(0);
+  const other = (i: number) => ({
+    ...numbered(0),
+    producer: { id: BigInt(100 + (i % 2)), epoch: 0, sequence: i >> 1 },
+  });
+  for (let first = 0; first <= MAX_OLDER_RUNS; first += 1024) {
+    leader.append(...Array.from({ length: 1024 }, (_, i) => other(first + i)));
     leader.apply();
   }
   expect(leader.append(...numbers(0, 2))).toBe('SEQUENCE_FORGOTTEN');

@@ -5,7 +5,8 @@ import { clientDefinition } from '../../proto/load';
 import { type ProduceRequestOut, type ProduceResponse } from '../../proto/generated/log-v1';
 import { type Method } from '../batching/call-batcher';
 import { type Caller, type CallLimits } from '../transport/caller';
-import { ClientReason, LedgerError, mayHaveBeenApplied } from '../errors';
+import { ClientReason, closedError, LedgerError, mayHaveBeenApplied } from '../errors';
+import { type ProducerOrder } from './producer-order';
 import { streamError } from './resumable-stream';
 import { type PartitionName, recordView } from './record-stream';
 import {
@@ -32,6 +33,7 @@ export type Values<V> = Iterable<Value | V> | AsyncIterable<Value | V>;
 /** Resolves once the record is committed. */
 export function produce(
   caller: Caller,
+  producers: ProducerOrder,
   stream: string,
   value: Value,
   options: Timed<StreamProduceOptions>,
@@ -39,7 +41,14 @@ export function produce(
   const { atLeastOnce = false, idempotencyKey, producer, signal, timeoutMs } = options;
   const request = LOG_SERVICE.Produce.requestSerialize(produceRequest(value, options, stream));
   const kind = atLeastOnce || idempotencyKey !== undefined || producer !== undefined ? 'idempotent' : 'once';
-  return caller.batched({ target: 'leader', kind, timeoutMs, signal }, PRODUCE_METHOD, request);
+  const send = (remainingMs: number): Promise<RecordPlace> =>
+    caller.batched({ target: 'leader', kind, timeoutMs: remainingMs, signal }, PRODUCE_METHOD, request);
+  if (producer === undefined) return send(timeoutMs);
+  const { writes } = caller;
+  if (writes.refusesCalls) return Promise.reject(closedError());
+  const resume = (remainingMs: number): Promise<RecordPlace> => writes.resume(() => send(remainingMs));
+  const name = `${producer.id}/${producer.epoch ?? 0}/${options.partition ?? 0}/${stream}`;
+  return writes.track(producers.produce(name, producer.sequence, { timeoutMs, signal }, resume));
 }
 
 /**

@@ -10,6 +10,7 @@ import { microsOf } from '../times';
 import { consumerBatches, consumerStream } from './consumer-stream';
 import { type ResumeOptions } from './resumable-stream';
 import { logRange, produce, produceStream, type Values } from './log-calls';
+import { type ProducerOrder } from './producer-order';
 import { recordStream } from './record-stream';
 import { checked, type ObjectShape } from '../shape';
 import {
@@ -37,6 +38,7 @@ export const MAX_BATCH_RECORDS = 1_000;
 /** The parts of LedgerClient that a LogStream needs. */
 export interface StreamClient {
   readonly caller: Caller;
+  readonly producers: ProducerOrder;
   /** Validates the options and adds the default timeout. */
   timed<T extends CallOptions>(shape: ObjectShape<T>, options: CallOptions): Timed<T>;
   resumeOptions(options: Timed<CallOptions>): ResumeOptions;
@@ -68,7 +70,13 @@ export class LogStream {
    */
   async produce(value: Value, options: StreamProduceOptions = {}): Promise<RecordPlace> {
     const timed = this.client.timed(args.streamProduceOptions, options);
-    const call = produce(this.client.caller, this.name, checked(args.value, value, 'value'), timed);
+    const call = produce(
+      this.client.caller,
+      this.client.producers,
+      this.name,
+      checked(args.value, value, 'value'),
+      timed,
+    );
     return this.client.adviseOnFailure(call);
   }
 

@@ -3,6 +3,8 @@ import { IdempotencyKeyTable } from './idempotency-key-table';
 
 /** How many recent runs (see ProducerRun) are stored with their offsets for each producer. */
 export const MAX_RUNS_PER_PRODUCER = 5;
+/** How many older runs a partition keeps in memory, for all its producers together. */
+export const MAX_OLDER_RUNS = 16_384;
 /** How long idle producers and idempotency keys are retained: one day, in microseconds of log time. */
 export const PRODUCER_RETENTION_MICROS = 86_400_000_000;
 
@@ -24,13 +26,19 @@ export interface ProducerState {
 }
 
 /**
- * Tracks what producers have written, so that the leader can detect a duplicate record before appending it. All data is
+ * Tracks what producers have written, so that the leader can detect a duplicate record before appending it. The state is
  * derived from the log and is therefore the same on every node.
  */
 export class ProducerTable {
   readonly keys = new IdempotencyKeyTable(PRODUCER_RETENTION_MICROS);
   /** The producers by id, ordered by the time of each producer's last record. */
   private readonly byId = new Map<bigint, ProducerState>();
+  /**
+   * A producer with many records in flight may resend more than its stored runs. This ring only supplies the offsets for
+   * those answers. It is not part of the replicated state, and is empty after a snapshot has been loaded.
+   */
+  private readonly olderRuns: { readonly producer: ProducerState; readonly run: ProducerRun }[] = [];
+  private olderRunCount = 0;
 
   get isEmpty(): boolean {
     return this.byId.size === 0 && this.keys.isEmpty;
@@ -49,6 +57,16 @@ export class ProducerTable {
     return this.byId.get(id);
   }
 
+  /** Returns the offset of an appended record of the producer's current epoch, unless it has been forgotten. */
+  offsetOf(id: bigint, sequence: number): number | undefined {
+    const producer = this.byId.get(id);
+    const hasRecord = (run: ProducerRun): boolean => sequence >= run.sequence && sequence < run.sequence + run.count;
+    const run =
+      producer?.runs.find(hasRecord) ??
+      this.olderRuns.find((older) => older.producer === producer && hasRecord(older.run))?.run;
+    return run && run.offset + sequence - run.sequence;
+  }
+
   all(): Iterable<readonly [bigint, ProducerState]> {
     return this.byId;
   }
@@ -63,7 +81,8 @@ export class ProducerTable {
     const last = state.runs.at(-1);
     if (last && last.sequence + last.count === sequence && last.offset + last.count === offset) last.count++;
     else state.runs.push({ sequence, offset, count: 1 });
-    if (state.runs.length > MAX_RUNS_PER_PRODUCER) state.runs.shift();
+    if (state.runs.length > MAX_RUNS_PER_PRODUCER)
+      this.olderRuns[this.olderRunCount++ % MAX_OLDER_RUNS] = { producer: state, run: state.runs.shift()! };
     state.next = sequence + 1;
     state.time = time;
     this.restore(id, state);

@@ -1,0 +1,259 @@
+package ledger
+
+import (
+	"cmp"
+	"context"
+	"math"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"ledger-node/clients/go/logv1"
+)
+
+// The client remembers the failures of this many idle producers. The next records of others get SEQUENCE_GAP.
+const maxFailedProducers = 1000
+
+// Goroutines run in any order, so a record waits this long for the call of a missing predecessor.
+const predecessorGrace = time.Second
+
+// producerName identifies the records that share a series of sequence numbers.
+type producerName struct {
+	stream           string
+	id               uint64
+	epoch, partition uint32
+}
+
+// producerOrder has the producers that have calls or have failed.
+type producerOrder struct {
+	mu     sync.Mutex
+	byName map[producerName]*producer
+	idle   int
+}
+
+// producer keeps numbered records in order through retries. The server refuses a record that overtakes another, so
+// records are sent without waiting for each other's answers. After such a refusal, nothing is sent until the records in
+// flight have ended. A new round then sends the remaining ones in the order of their numbers.
+type producer struct {
+	calls int // It is guarded by the mutex of producerOrder.
+
+	mu sync.Mutex
+	// waiting is sorted by sequence number.
+	waiting []*turn
+	// starting is the one record that is on its way into a connection's queue.
+	starting    *turn
+	inFlight    int
+	hasRefusals bool
+	// These sequence numbers apply to the current round.
+	highestStarted, lowestAppended uint64
+	// failure belongs to the first record that has finally failed, until that is known to be in the log.
+	failure        *Error
+	failedSequence uint64
+}
+
+// turn is one wait of a record.
+type turn struct {
+	sequence   uint64
+	wasRefused bool
+	// maySend receives false if the refusal is final.
+	maySend chan bool
+}
+
+type queuedKey struct{}
+
+// reportQueued lets a producer's next record start, because the request of this context now has its place.
+func reportQueued(ctx context.Context) {
+	if report, ok := ctx.Value(queuedKey{}).(func()); ok {
+		report()
+	}
+}
+
+func (c *Client) produceInOrder(ctx context.Context, p plan, request *logv1.ProduceRequest) (*logv1.ProduceResponse, error) {
+	if !c.writes.accept() {
+		return nil, closedError()
+	}
+	defer c.writes.end()
+	ctx, cancel := context.WithDeadline(ctx, c.deadline(ctx))
+	defer cancel()
+	name := producerName{request.Stream, request.ProducerId, request.ProducerEpoch, request.GetPartition()}
+	order := c.producers.acquire(name)
+	defer c.producers.release(name, order)
+	graceEnd := time.Now().Add(min(predecessorGrace, time.Until(c.deadline(ctx))/2))
+	var state attempts
+	var last *Error
+	for t := order.join(request.Sequence); ; {
+		if !order.wait(ctx, t) {
+			if cause := order.predecessorError(t.sequence); cause != nil {
+				return nil, state.finalError(cause, "")
+			}
+			if ctx.Err() != nil {
+				return nil, state.finalError(contextError(ctx.Err()), "")
+			}
+			if time.Now().After(graceEnd) || !sleep(ctx, predecessorGrace/20) {
+				return nil, state.finalError(last, "")
+			}
+			t = order.join(t.sequence)
+			continue
+		}
+		response := new(logv1.ProduceResponse)
+		state = attempts{mayHaveBeenApplied: state.mayHaveBeenApplied}
+		last = c.retry(context.WithValue(ctx, queuedKey{}, func() { order.queued(t) }), p, &state, request, response)
+		order.end(t, last)
+		switch {
+		case last == nil:
+			return response, nil
+		case last.Reason == ReasonSequenceForgotten:
+			return nil, last
+		case !hasOvertaken(last):
+			return nil, state.finalError(last, "")
+		}
+	}
+}
+
+func hasOvertaken(err *Error) bool {
+	return err.Reason == ReasonSequenceGap || err.Reason == ReasonProducerUnknown
+}
+
+func (o *producerOrder) acquire(name producerName) *producer {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.byName == nil {
+		o.byName = map[producerName]*producer{}
+	}
+	p := o.byName[name]
+	if p == nil {
+		p = &producer{lowestAppended: math.MaxUint64}
+		o.byName[name] = p
+	} else if p.calls == 0 {
+		o.idle--
+	}
+	p.calls++
+	return p
+}
+
+func (o *producerOrder) release(name producerName, p *producer) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if p.calls--; p.calls > 0 {
+		return
+	}
+	if p.failure != nil && o.idle < maxFailedProducers {
+		o.idle++
+	} else {
+		delete(o.byName, name)
+	}
+}
+
+func (p *producer) join(sequence uint64) *turn {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	t := &turn{sequence: sequence, maySend: make(chan bool, 1)}
+	p.insert(t)
+	p.advance()
+	return t
+}
+
+func (p *producer) insert(t *turn) {
+	at, _ := slices.BinarySearchFunc(p.waiting, t, func(a, b *turn) int { return cmp.Compare(a.sequence, b.sequence) })
+	p.waiting = slices.Insert(p.waiting, at, t)
+}
+
+// wait reports whether the record may be sent. In that case, the caller must call end.
+func (p *producer) wait(ctx context.Context, t *turn) bool {
+	select {
+	case maySend := <-t.maySend:
+		return maySend
+	case <-ctx.Done():
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	at := slices.Index(p.waiting, t)
+	if at < 0 {
+		return <-t.maySend
+	}
+	p.waiting = slices.Delete(p.waiting, at, at+1)
+	p.noteFailed(t.sequence, contextError(ctx.Err()))
+	return false
+}
+
+func (p *producer) queued(t *turn) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.starting == t {
+		p.starting = nil
+		p.advance()
+	}
+}
+
+// end notes the result of sending a record. A record that has overtaken another waits again.
+func (p *producer) end(t *turn, err *Error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.inFlight--
+	if p.starting == t {
+		p.starting = nil
+	}
+	switch {
+	case err == nil || err.Reason == ReasonSequenceForgotten:
+		p.lowestAppended = min(p.lowestAppended, t.sequence)
+		if t.sequence >= p.failedSequence {
+			p.failure = nil
+		}
+	case hasOvertaken(err):
+		t.wasRefused, p.hasRefusals = true, true
+		p.insert(t)
+	default:
+		p.noteFailed(t.sequence, err)
+	}
+	p.advance()
+}
+
+func (p *producer) noteFailed(sequence uint64, err *Error) {
+	if p.failure == nil || sequence <= p.failedSequence {
+		p.failure, p.failedSequence = err, sequence
+	}
+}
+
+// advance starts the next record if that is due.
+func (p *producer) advance() {
+	if p.hasRefusals && p.inFlight == 0 {
+		p.startRound()
+	}
+	if p.hasRefusals || p.starting != nil || len(p.waiting) == 0 {
+		return
+	}
+	next := p.waiting[0]
+	if p.inFlight > 0 && next.sequence > p.highestStarted+1 {
+		return // The goroutine of its predecessor is probably about to call.
+	}
+	p.waiting = p.waiting[1:]
+	p.starting = next
+	p.highestStarted = max(p.highestStarted, next.sequence)
+	p.inFlight++
+	next.maySend <- true
+}
+
+// startRound makes each refusal final, unless an earlier record has been appended in the meantime or is about to be sent.
+func (p *producer) startRound() {
+	for len(p.waiting) > 0 && p.waiting[0].wasRefused && p.waiting[0].sequence <= p.lowestAppended {
+		p.waiting[0].maySend <- false
+		p.waiting = p.waiting[1:]
+	}
+	for _, t := range p.waiting {
+		t.wasRefused = false
+	}
+	p.hasRefusals, p.highestStarted, p.lowestAppended = false, 0, math.MaxUint64
+}
+
+func (p *producer) predecessorError(sequence uint64) *Error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.failure == nil || p.failedSequence >= sequence {
+		return nil
+	}
+	err := newError(p.failure.Code, p.failure.Reason,
+		"The producer's earlier record %d has failed, so continue from that sequence number. Its error was %w", p.failedSequence, p.failure)
+	err.Details = map[string]string{"failed_sequence": strconv.FormatUint(p.failedSequence, 10)}
+	return err
+}

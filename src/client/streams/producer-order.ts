@@ -1,0 +1,183 @@
+/**
+ * Keeps a producer's numbered records in order through retries. The server refuses a record that overtakes another, so
+ * records are sent without waiting for each other. After such a refusal, the producer sends nothing until its records in
+ * flight have ended. It then starts a new round, which sends the remaining records in the order of their numbers.
+ */
+import { type ClientEnvironment } from '../environment';
+import { abortedError, ClientReason, LedgerError, timeoutError, unknownOutcome } from '../errors';
+import { type CallLimits, MAX_WAITING_CALLS } from '../transport/caller';
+
+/** Maximum number of one producer's records in flight, and thus of those that one failure can cause to be resent. */
+const MAX_IN_FLIGHT = 2048;
+/** Maximum number of idle producers whose failure is remembered. The next records of others get SEQUENCE_GAP. */
+const MAX_FAILED_PRODUCERS = 1_000;
+
+type Clock = Pick<ClientEnvironment, 'now' | 'timers'>;
+
+/** Sends a record, with retries. */
+type Send<T> = (timeoutMs: number) => Promise<T>;
+
+interface PendingRecord {
+  readonly sequence: number;
+  readonly deadline: number;
+  readonly limits: CallLimits;
+  /** The server's latest answer that earlier records are missing. */
+  refusal?: LedgerError;
+  /** Ends the wait. Without an error, the record is sent. */
+  wake?: (error?: LedgerError) => void;
+}
+
+export class ProducerOrder {
+  private readonly active = new Map<string, Producer>();
+  private readonly failed = new Map<string, Producer>();
+  private calls = 0;
+
+  constructor(private readonly clock: Clock) {}
+
+  /** @param name identifies the stream, partition, producer id and epoch within which `sequence` counts */
+  async produce<T>(name: string, sequence: number, limits: CallLimits, send: Send<T>): Promise<T> {
+    if (this.calls >= MAX_WAITING_CALLS) {
+      const message = `${MAX_WAITING_CALLS} records are already queued; await some of them before producing more.`;
+      throw new LedgerError('RESOURCE_EXHAUSTED', ClientReason.BACKLOG_FULL, message);
+    }
+    const producer = this.active.get(name) ?? this.failed.get(name) ?? new Producer(this.clock);
+    this.failed.delete(name);
+    this.active.set(name, producer);
+    this.calls += 1;
+    producer.calls += 1;
+    try {
+      return await producer.produce({ sequence, limits, deadline: this.clock.now() + limits.timeoutMs }, send);
+    } finally {
+      this.calls -= 1;
+      if (--producer.calls === 0) this.retire(name, producer);
+    }
+  }
+
+  private retire(name: string, producer: Producer): void {
+    this.active.delete(name);
+    if (producer.failure) this.failed.set(name, producer);
+    if (this.failed.size > MAX_FAILED_PRODUCERS) this.failed.delete(this.failed.keys().next().value!);
+  }
+}
+
+class Producer {
+  calls = 0;
+  /** The first record that has finally failed, until it is known to be in the log. */
+  failure: { readonly sequence: number; readonly error: LedgerError } | undefined;
+  private inFlight = 0;
+  private waiting = new Set<PendingRecord>();
+  /** The records that have overtaken another in this round. */
+  private readonly refused = new Set<PendingRecord>();
+  /** The lowest sequence number that has succeeded in this round. */
+  private lowestAppended = Infinity;
+  private isAdvancing = false;
+
+  constructor(private readonly clock: Clock) {}
+
+  async produce<T>(record: PendingRecord, send: Send<T>): Promise<T> {
+    const { sequence } = record;
+    let { timeoutMs } = record.limits;
+    let isOutcomeUnknown = false;
+    try {
+      for (;;) {
+        if (record.refusal || this.refused.size + this.waiting.size > 0 || this.inFlight >= MAX_IN_FLIGHT) {
+          await this.waitForTurn(record);
+          timeoutMs = Math.max(0, Math.round(record.deadline - this.clock.now()));
+        } else this.inFlight += 1;
+        try {
+          const place = await send(timeoutMs);
+          this.noteAppended(sequence);
+          return place;
+        } catch (error) {
+          if (!(error instanceof LedgerError)) throw error;
+          isOutcomeUnknown ||= error.outcomeUnknown;
+          const last = lastAttemptOf(error);
+          if (last.reason !== 'SEQUENCE_GAP' && last.reason !== 'PRODUCER_UNKNOWN') throw error;
+          record.refusal = last;
+        } finally {
+          this.inFlight -= 1;
+          if (this.refused.size + this.waiting.size > 0) this.advanceSoon();
+        }
+      }
+    } catch (error) {
+      throw error instanceof LedgerError ? this.noteFailed(record, error, isOutcomeUnknown) : error;
+    }
+  }
+
+  private noteAppended(sequence: number): void {
+    this.lowestAppended = Math.min(this.lowestAppended, sequence);
+    if (this.failure && sequence >= this.failure.sequence) this.failure = undefined;
+  }
+
+  /** Returns the error for the record's caller. */
+  private noteFailed({ sequence, refusal }: PendingRecord, error: LedgerError, isOutcomeUnknown: boolean): LedgerError {
+    if (lastAttemptOf(error).reason === 'SEQUENCE_FORGOTTEN') {
+      this.noteAppended(sequence);
+      return lastAttemptOf(error);
+    }
+    if (error !== refusal && sequence <= (this.failure?.sequence ?? Infinity)) this.failure = { sequence, error };
+    // An attempt that is delayed in the network can still succeed once the missing records have arrived.
+    return isOutcomeUnknown ? unknownOutcome(error) : error;
+  }
+
+  /** Resolves when the record counts as in flight. */
+  private waitForTurn(record: PendingRecord): Promise<void> {
+    const { signal, timeoutMs } = record.limits;
+    return new Promise((resolve, reject) => {
+      const abort = (): void => wake(abortedError(signal!));
+      const expire = (): void => wake(this.predecessorError(record) ?? timeoutError(timeoutMs, false, undefined));
+      const cancelTimer = this.clock.timers.after(Math.max(0, Math.ceil(record.deadline - this.clock.now())), expire);
+      const wake = (error?: LedgerError): void => {
+        cancelTimer();
+        signal?.removeEventListener('abort', abort);
+        this.waiting.delete(record);
+        this.refused.delete(record);
+        if (error) return reject(error);
+        this.inFlight += 1;
+        resolve();
+      };
+      record.wake = wake;
+      (record.refusal ? this.refused : this.waiting).add(record);
+      if (signal?.aborted) abort();
+      else signal?.addEventListener('abort', abort);
+      this.advanceSoon();
+    });
+  }
+
+  private advanceSoon(): void {
+    if (this.isAdvancing) return;
+    this.isAdvancing = true;
+    this.clock.timers.soon(() => {
+      this.isAdvancing = false;
+      if (this.refused.size > 0 && this.inFlight === 0) this.startRound();
+      for (const record of this.waiting) {
+        if (this.refused.size > 0 || this.inFlight >= MAX_IN_FLIGHT) break;
+        record.wake!();
+      }
+    });
+  }
+
+  /** A refusal is final unless an earlier record has been appended in the meantime, or is about to be sent. */
+  private startRound(): void {
+    let lowest = this.lowestAppended;
+    for (const { sequence } of this.waiting) lowest = Math.min(lowest, sequence);
+    for (const record of this.refused) {
+      if (record.sequence <= lowest) record.wake!(this.predecessorError(record) ?? record.refusal);
+    }
+    this.waiting = new Set([...this.refused, ...this.waiting].sort((a, b) => a.sequence - b.sequence));
+    this.refused.clear();
+    this.lowestAppended = Infinity;
+  }
+
+  private predecessorError(record: PendingRecord): LedgerError | undefined {
+    if (!this.failure || this.failure.sequence >= record.sequence) return undefined;
+    const { sequence, error } = this.failure;
+    const message = `The producer's earlier record ${sequence} has failed, so continue from that sequence number. Its error was: ${error.message}`;
+    const details = { ...error.details, failed_sequence: String(sequence) };
+    return new LedgerError(error.code, error.reason, message, { details, cause: error, address: error.address });
+  }
+}
+
+function lastAttemptOf(error: LedgerError): LedgerError {
+  return error.outcomeUnknown && error.cause instanceof LedgerError ? error.cause : error;
+}

@@ -1,0 +1,91 @@
+import { LedgerClient } from '../../src/client';
+import { DevNode } from '../docs/dev-node';
+import { ClientProxy } from '../languages/client-proxy';
+import { eventually } from '../support/until';
+
+const proxy = new ClientProxy();
+let node: DevNode;
+let client: LedgerClient;
+
+beforeAll(async () => {
+  await proxy.listen();
+  node = await DevNode.start({ flags: ['--advertise-rpc-addr', proxy.address] });
+  proxy.targetPort = Number(node.rpc.split(':')[1]);
+  client = await LedgerClient.connect({ addresses: [proxy.address], timeoutMs: 240_000 });
+});
+
+afterAll(async () => {
+  await client.close();
+  await node.stop();
+  proxy.close();
+});
+
+const numbers = (count: number) => Array.from({ length: count }, (_, i) => i);
+const produce = (stream: string, sequence: number, { id = 7n, value = String(sequence), ...options }: any = {}) =>
+  client.stream(stream).produce(value, { key: 'k', producer: { id, sequence }, ...options });
+const offsetsOf = async (calls) => (await Promise.all(calls)).map(({ offset }) => offset);
+const errorOf = (call: Promise<unknown>) => call.catch((error) => error);
+
+test.each([
+  ['named', 4, (partition: number) => ({ partition })],
+  ['keyed', 2, (partition: number) => ({ key: 'ab'[partition] })],
+])('records for %s partitions keep their order through cut connections', async (stream, partitions, place) => {
+  await client.createStream(stream, partitions);
+  const write = async (partition: number) => {
+    const calls: Promise<unknown>[] = [];
+    for (const sequence of numbers(500)) {
+      await calls[sequence - 100];
+      if (partition === 0 && sequence % 150 === 149) proxy.reset();
+      calls.push(produce(stream, sequence, place(partition)));
+    }
+    expect(await offsetsOf(calls)).toEqual(numbers(500));
+  };
+  await Promise.all(numbers(partitions).map(write));
+});
+
+test('calls that start in the wrong order are appended in the right one', async () => {
+  await client.createStream('reversed', 1);
+  const reversed = numbers(2_500).reverse();
+  expect(await offsetsOf(reversed.map((sequence) => produce('reversed', sequence)))).toEqual(reversed);
+});
+
+test('two producers that take turns learn all their offsets after the responses were lost', async () => {
+  await client.createStream('shared', 1);
+  await produce('shared', 0, { id: 9n });
+  proxy.mode = 'losing-responses';
+  const calls = numbers(40).map((i) => produce('shared', i >> 1, { id: BigInt(1 + (i % 2)) }));
+  const stored = async () => {
+    const response = await fetch(`http://${node.http}/api/v1/streams/shared`);
+    return (await response.text()).includes('"next_offset":41');
+  };
+  await eventually('the records to be appended', stored).finally(() => proxy.reset());
+  expect((await offsetsOf(calls)).sort((a, b) => a - b)).toEqual(numbers(41).slice(1));
+});
+
+test.each([
+  ['RECORD_KEY_TOO_LONG', { key: 'k'.repeat(2_000) }],
+  ['ABORTED', { signal: AbortSignal.abort() }],
+])('after %s, the successors fail with that reason until the gap is filled', async (reason, fault) => {
+  // An attempt that timed out on a busy machine would make the outcomes unknown.
+  await client.close();
+  client = await LedgerClient.connect({ addresses: [proxy.address], timeoutMs: 240_000, attemptTimeoutMs: 240_000 });
+  const stream = reason.toLowerCase();
+  await client.createStream(stream, 2);
+  const write = (sequence: number, options = {}) => produce(stream, sequence, { partition: 1, ...options });
+  const successor = { reason, details: { failed_sequence: '1' } };
+  const results = await Promise.all([write(0), write(1, fault), write(2), write(3)].map(errorOf));
+  expect(results).toMatchObject([{ offset: 0 }, { reason }, successor, successor]);
+  expect(await offsetsOf(numbers(3).map((sequence) => write(sequence, { partition: 0 })))).toEqual(numbers(3));
+  expect(await errorOf(write(4))).toMatchObject(successor);
+  expect(await offsetsOf([write(1), write(2), write(3)])).toEqual([1, 2, 3]);
+  expect(await errorOf(write(5))).toMatchObject({ reason: 'SEQUENCE_GAP' });
+  expect(await errorOf(write(5, { id: 8n }))).toMatchObject({ reason: 'PRODUCER_UNKNOWN' });
+});
+
+test('closing the client finishes the calls that wait for their turn', async () => {
+  await client.createStream('closing', 1);
+  const calls = numbers(2_500).map((sequence) => errorOf(produce('closing', sequence)));
+  await client.close();
+  expect(await offsetsOf(calls)).toEqual(numbers(2_500));
+  expect(await errorOf(produce('closing', 2_500))).toMatchObject({ reason: 'CLIENT_CLOSED' });
+});
