@@ -294,9 +294,9 @@ test('rows that depend only on their neighbours, repeated rows and refunds share
   const { client } = four;
   const countCalls = async (transfers: NamedTransfer[]): Promise<number> => {
     let calls = 0;
-    const rows = transfers.map((transfer) => ({ transfer }) as ImportRow);
-    for await (const call of new PartitionOrder(client, false).callsOf(rows)) {
-      for (const { result } of await client.transfers(call.rows.map(({ transfer }) => transfer!)))
+    const units = transfers.map((transfer) => ({ transaction: '', rows: [{ transfer } as ImportRow] }));
+    for await (const call of new PartitionOrder(client, false).callsOf(units)) {
+      for (const { result } of await client.transfers(call.units.map(({ rows }) => rows[0]!.transfer!)))
         expect(result).toBe('ok');
       calls++;
     }
