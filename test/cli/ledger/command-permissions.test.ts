@@ -25,6 +25,7 @@ const FILES = {
     publicKey: PUBLIC_KEY,
     signature: Buffer.alloc(64).toString('base64'),
   }),
+  'balances.csv': 'account,balance\nAlice,0\n',
   'checkpoint.txt': `log\n2\n${PUBLIC_KEY}\n\n— log AAAA\n`,
 };
 
@@ -62,6 +63,7 @@ const WITH_PERMISSIONS: Readonly<Record<string, string>> = {
   bench: '--seconds 1 --only packed-1',
   'chart set': 'chart.yaml',
   'chart show': '--ledger USD',
+  'compare-balances': 'balances.csv',
   consume: '--from 0',
   'create-ledger': 'EUR --scale 2',
   'daily-balances': 'Alice --from 2025-01-01 --to 2025-01-03',
