@@ -8,8 +8,10 @@ import { BatchStream } from '../../src/client/batching/batch-stream';
 import { CallBatcher } from '../../src/client/batching/call-batcher';
 import { systemEnvironment } from '../../src/client/environment';
 import { type ErrorCode } from '../../src/client/errors';
+import { Connection } from '../../src/client/transport/connection';
 import { endingOfResult } from '../../src/errors/endings';
 import { resultCodeByName, resultName } from '../../src/ledger/commands/result-codes';
+import { eventually } from '../support/until';
 import { InMemoryCluster } from './in-memory-cluster';
 
 const TABLE: Record<string, string[][]> = JSON.parse(
@@ -86,6 +88,22 @@ test.each(Object.keys(WRITES))('%s ends as the shared table says', async (kind) 
       expect([answers, ending]).toEqual([answers, expected]);
     }
   }
+});
+
+test('a transfer that times out while the client connects is not sent afterwards', async () => {
+  let open = (): void => undefined;
+  const opened = new Promise<void>((resolve) => (open = resolve));
+  jest.spyOn(Connection.prototype, 'isReady', 'get').mockReturnValue(false);
+  jest.spyOn(Connection.prototype, 'untilReady').mockReturnValue(opened);
+  const queued = jest.spyOn(BatchStream.prototype, 'send');
+  const late = client.transfer({ ...PAYMENT, amount: '100' });
+  await eventually('the batch', () => queued.mock.calls.length > 0);
+  skippedMs += TIMEOUT_MS;
+  await expect(late).rejects.toMatchObject({ outcomeUnknown: false });
+  jest.restoreAllMocks();
+  open();
+  await client.transfer(PAYMENT);
+  expect((await client.balance('b')).posted).toBe('1.00');
 });
 
 test('closing finishes the writes of every kind, also those that wait, and refuses later ones', async () => {

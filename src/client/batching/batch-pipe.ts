@@ -303,6 +303,8 @@ export class BatchPipe {
   }
 
   private giveUp(entry: InFlightBatch, error: LedgerError): void {
+    // The caller may be told that nothing was done, so the batch must not leave when the connection is ready.
+    entry.stream?.withdraw(entry.batch.bytes);
     this.remove(entry);
     entry.batch.fail(entry.attempts.conclude(error));
   }

@@ -45,6 +45,11 @@ export class BatchStream {
     else this.unsentBatches.push(batch);
   }
 
+  /** Drops a batch if it still waits for the connection. */
+  withdraw(batch: Buffer): void {
+    this.unsentBatches = this.unsentBatches.filter((other) => other !== batch);
+  }
+
   /** Half-closes the stream. Batches that were already sent still get their responses. */
   finish(): void {
     this.isFinished = true;
