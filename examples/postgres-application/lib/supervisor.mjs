@@ -16,16 +16,15 @@ export class Supervisor {
   async run(name, env) {
     const program = fileURLToPath(new URL(`${name}.mjs`, import.meta.url));
     for (let starts = 1; !this.#isStopped; starts++) {
-      let errors = '';
       this.#child = spawn(process.execPath, [program], { env, detached: true });
       createInterface(this.#child.stdout).on('line', (line) => this.lines.push(line));
-      this.#child.stderr.on('data', (text) => (errors += text));
+      this.#child.stderr.on('data', (text) => process.stderr.write(text));
       const [status] = await once(this.#child, 'close');
       // An import must not outlive the program that started it.
       this.kill();
       this.#child = undefined;
       if (status === 0) return;
-      if (starts === MAX_STARTS) throw new Error(`${name} failed ${starts} times: ${errors}`);
+      if (starts === MAX_STARTS) throw new Error(`${name} failed ${starts} times.`);
       await pause(200 * starts);
     }
   }

@@ -14,6 +14,8 @@ import { type PastPointFlags, pastPointOf } from './zoned-times';
 const NAMES_PER_CALL = 1000;
 const CONCURRENT_QUERIES = 8;
 const MAX_TABLE_ROWS = 100;
+/** The accounts between partitions. With one partition, other names with this prefix can be the user's own. */
+const IN_TRANSIT_PATTERN = /^in-transit:\d+:\d+:/;
 const COLUMNS = ['account', 'expected', 'actual', 'difference', 'note'] as const;
 
 export interface CompareFlags extends PastPointFlags {
@@ -96,7 +98,9 @@ async function* currentBalances(
     let pageToken = '';
     do {
       const page = await client.listAccounts({ ledger, pageSize: NAMES_PER_CALL, pageToken });
-      yield page.accounts.flatMap(({ account, balance }) => (expected.has(account.name) ? [] : balance));
+      yield page.accounts.flatMap(({ account, balance }) =>
+        expected.has(account.name) || IN_TRANSIT_PATTERN.test(account.name) ? [] : balance,
+      );
       pageToken = page.nextPageToken;
     } while (pageToken !== '');
   }

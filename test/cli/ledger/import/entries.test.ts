@@ -108,6 +108,12 @@ describe('a journal', () => {
   });
 
   test('is compared with expected balances', async () => {
+    await node.client.transfer({
+      debitAccount: 'in-transit:0:1:USD',
+      creditAccount: 'in-transit:1:0:USD',
+      amount: '1',
+      ledger: 'USD',
+    });
     const right = 'account,balance\nbank,-1500\nann,1490\nvoucher,-2.5\nshop,11.50\nfees,1\ntax,0\nTotal,0';
     expect(await compare(right)).toMatchObject({ exitCode: 0, stdout: matching('all 6 accounts') });
     const wrong = await compare(right.replace('1490', '1490.01').replace('fees', 'feez'), '--output', 'csv');
