@@ -45,7 +45,7 @@ jobs:
           - races
           - planted-bugs
           - version-checks
-          - cross-transfer-crashes soak damage
+          - cross-transfer-crashes soak answers damage
           - ledger-history projection-faults
     steps:
       - uses: actions/checkout@v5

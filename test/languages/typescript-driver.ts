@@ -3,6 +3,8 @@ import {
   decodeLedgerRecord,
   LedgerClient,
   LedgerError,
+  packTransfers,
+  resultName,
   type RecordView,
   type ResultingBalance,
   type SpendingLimit,
@@ -108,6 +110,28 @@ const CALLS: Record<string, Call> = {
         returnBalances,
       })
       .then(decided);
+  },
+  async batch(c, { orders }) {
+    const transfers = orders.flatMap(({ id, from, to, fee, amount }: Request) =>
+      [to, fee].map((creditAccount, i) => ({
+        id: `${id}.${i}`,
+        transaction: id,
+        debitAccount: from,
+        creditAccount,
+        amount,
+      })),
+    );
+    return { items: (await c.batch(transfers)).filter((_, i) => i % 2 === 0).map(decided) };
+  },
+  async rows(c, { from, to, amount }) {
+    const [payer, payee] = await c.accountHandles([from, to]);
+    const row = {
+      debitHandle: BigInt(payer!.handle),
+      creditHandle: BigInt(payee!.handle),
+      amountMinor: 100n * BigInt(amount),
+    };
+    const [refusal] = (await c.submitRows(packTransfers([row]))).refused;
+    return refusal && { refused: resultName(refusal.result) };
   },
   postTransaction: (c, r) => c.postTransaction(r.of, followUpOf(r)).then(decided),
   voidTransaction: (c, r) => c.voidTransaction(r.of, followUpOf(r)).then(decided),

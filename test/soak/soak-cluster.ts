@@ -11,7 +11,7 @@ import { Links } from './links';
 import { TcpProxy } from './tcp-proxy';
 import { UdpProxy } from './udp-proxy';
 
-const PORTS_PER_NODE = 5;
+const PORTS_PER_NODE = 6;
 const START_TIMEOUT_MS = 120_000;
 /** Small limits, so that segments roll and snapshots are taken constantly. Retention is long enough for LogFollower. */
 const FLAGS = [
@@ -30,7 +30,7 @@ const FLAGS = [
 /** The state into which the soak test has put a node. */
 export type Condition = 'up' | 'starting' | 'down' | 'suspended';
 
-/** One node process, and the proxy between it and the other nodes. */
+/** One node process, and the proxies in front of it. */
 export class SoakNode {
   condition: Condition = 'down';
   /** Peak resident memory over all restarts of this node, in MiB. */
@@ -39,15 +39,16 @@ export class SoakNode {
   constructor(
     readonly name: string,
     readonly address: string,
+    readonly httpAddress: string,
     readonly process: NodeProcess,
-    private readonly proxy: TcpProxy,
+    private readonly proxies: readonly TcpProxy[],
     private readonly findings: Findings,
   ) {}
 
   /** Resolves when the node is serving requests. */
   async start(): Promise<void> {
     this.condition = 'starting';
-    await this.proxy.listen();
+    for (const proxy of this.proxies) await proxy.listen();
     this.process.start();
     await this.process.untilReady(START_TIMEOUT_MS).catch((error: Error) => this.findings.add('start', error.message));
     // The node may have been stopped or killed in the meantime.
@@ -57,7 +58,7 @@ export class SoakNode {
   async kill(): Promise<void> {
     this.condition = 'down';
     await this.process.kill9();
-    this.proxy.refuse();
+    this.close();
   }
 
   async stop(): Promise<void> {
@@ -66,7 +67,7 @@ export class SoakNode {
       this.findings.add('stop', error.message);
       return { code: 0, signal: null };
     });
-    this.proxy.refuse();
+    this.close();
     if (code !== 0)
       this.findings.add('stop', `${this.name} ended with status ${code}, signal ${signal} when it was stopped`);
   }
@@ -94,7 +95,7 @@ export class SoakNode {
   }
 
   close(): void {
-    this.proxy.refuse();
+    for (const proxy of this.proxies) proxy.refuse();
   }
 }
 
@@ -106,15 +107,20 @@ export class SoakCluster {
     readonly nodes: readonly SoakNode[],
     readonly links: Links,
     readonly gossip: UdpProxy,
-    private readonly folder: string,
+    readonly folder: string,
   ) {}
 
-  static async start(count: number, random: SeededRandom, findings: Findings): Promise<SoakCluster> {
+  static async start(
+    count: number,
+    random: SeededRandom,
+    findings: Findings,
+    flags: readonly string[] = [],
+  ): Promise<SoakCluster> {
     const folder = mkdtempSync(join(tmpdir(), 'ledger-soak-'));
     const links = new Links();
     const ports = await freePorts(count * PORTS_PER_NODE);
     const plans = Array.from({ length: count }, (_, at) => {
-      const [rpc, gossip, http, toldRpc, toldGossip] = ports.slice(at * PORTS_PER_NODE);
+      const [rpc, gossip, http, toldRpc, toldGossip, toldHttp] = ports.slice(at * PORTS_PER_NODE);
       return {
         name: `node-${at + 1}`,
         rpc: rpc!,
@@ -122,6 +128,7 @@ export class SoakCluster {
         http: http!,
         toldRpc: toldRpc!,
         toldGossip: toldGossip!,
+        toldHttp: toldHttp!,
       };
     });
     const ends = plans.map(({ name, gossip, toldGossip }) => ({ name, port: gossip, advertisedPort: toldGossip }));
@@ -138,9 +145,12 @@ export class SoakCluster {
         loopback(plan.toldGossip),
       ];
       const joining = { first: at === 0 ? ['--bootstrap'] : others, again: others };
-      const process = new NodeProcess(plan.name, own, folder, [...FLAGS, ...advertised], joining);
-      const proxy = new TcpProxy(plan.name, plan.toldRpc, plan.rpc, links);
-      return new SoakNode(plan.name, loopback(plan.toldRpc), process, proxy, findings);
+      const process = new NodeProcess(plan.name, own, folder, [...FLAGS, ...flags, ...advertised], joining);
+      const proxies = [
+        new TcpProxy(plan.name, plan.toldRpc, plan.rpc, links),
+        new TcpProxy(plan.name, plan.toldHttp, plan.http, links),
+      ];
+      return new SoakNode(plan.name, loopback(plan.toldRpc), loopback(plan.toldHttp), process, proxies, findings);
     });
     const cluster = new SoakCluster(nodes, links, gossip, folder);
     await nodes[0]!.start();

@@ -9,7 +9,7 @@ import type { Link, Links } from './links';
 export const CLIENT = 'client';
 
 /**
- * A proxy in front of a node's RPC port. Peers send their name when they connect, which determines the link that the
+ * A proxy in front of a node's RPC or HTTP port. Peers send their name when they connect, which determines the link that the
  * connection uses. The proxy never modifies the data.
  */
 export class TcpProxy {

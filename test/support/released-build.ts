@@ -27,8 +27,8 @@ export function extractRelease(commit: string, folder: string, otherPaths: reado
  * Compiles the release without its console and its embedded Postgres, which takes only seconds.
  * @returns the path of its `ledger-node` program
  */
-export function buildRelease(commit: string, folder: string): string {
-  extractRelease(commit, folder);
+export function buildRelease(commit: string, folder: string, otherPaths: readonly string[] = []): string {
+  extractRelease(commit, folder, otherPaths);
   for (const path of readdirSync(join(folder, 'src'), { recursive: true, encoding: 'utf8' })) {
     if (!path.endsWith('.ts') || path.endsWith('.d.ts') || path.startsWith('console')) continue;
     const { code } = transformSync(readFileSync(join(folder, 'src', path), 'utf8'), {

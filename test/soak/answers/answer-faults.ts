@@ -1,0 +1,52 @@
+/** Each fault begins with lost responses, so that it meets the retries of writes that have already been applied. */
+import { setTimeout as pause } from 'node:timers/promises';
+import type { SoakCluster, SoakNode } from '../soak-cluster';
+import { CLIENT } from '../tcp-proxy';
+
+/** The timeout of the writes. A fault lasts about as long, so that they end while it is in force. */
+export const WRITE_TIMEOUT_MS = 2_500;
+const LOSS_MS = 700;
+
+export interface FaultScene {
+  readonly cluster: SoakCluster;
+  readonly node: SoakNode;
+  /** Starts further orders without waiting for them. */
+  readonly burst: (count: number) => void;
+  readonly permitTenant: (isPermitted: boolean) => Promise<void>;
+}
+
+/** Each function starts a fault, and returns what ends it. */
+export const FAULTS: Record<string, (scene: FaultScene) => Promise<(() => unknown) | void>> = {
+  async pause({ node }) {
+    node.suspend();
+    return () => node.resume();
+  },
+  async revocation({ permitTenant }) {
+    // The response to this change is lost too, so it is awaited only afterwards.
+    const change = permitTenant(false);
+    await pause(LOSS_MS / 2);
+    return () => change.then(() => permitTenant(true));
+  },
+  async overload({ burst }) {
+    burst(150);
+  },
+  async death({ node }) {
+    await node.kill();
+    return () => node.start();
+  },
+};
+
+export async function inject(fault: string, scene: FaultScene): Promise<void> {
+  const { links, nodes } = scene.cluster;
+  for (const { name } of nodes) links.between(name, CLIENT).cut();
+  scene.burst(30);
+  await pause(LOSS_MS);
+  const end = await FAULTS[fault]!(scene);
+  for (const { name } of nodes) links.reset(name, CLIENT);
+  links.repair();
+  for (let waitedMs = 0; waitedMs < WRITE_TIMEOUT_MS; waitedMs += LOSS_MS) {
+    scene.burst(10);
+    await pause(LOSS_MS);
+  }
+  if (end) await end();
+}
