@@ -17,7 +17,7 @@ jobs:
       matrix:
         shard: [1, 2, 3]
     container:
-      image: node:20-bookworm
+      image: node:24-bookworm
       # The tests mount small disks, and wait until killed processes have been reaped.
       options: --privileged --init
     steps:
@@ -51,6 +51,6 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
-          node-version: 20
+          node-version: 24
           cache: npm
       - run: ./scripts/nightly ${{ matrix.jobs }}

@@ -17,7 +17,7 @@ jobs:
       matrix:
         shard: [1, 2, 3]
     container:
-      image: node:20-bookworm
+      image: node:24-bookworm
       # The tests mount small disks, and wait until killed processes have been reaped.
       options: --privileged --init
     steps:
@@ -39,7 +39,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        node: [20, 22, 24]
+        node: [20, 22, 24, 26]
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
