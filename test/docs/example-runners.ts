@@ -46,9 +46,13 @@ function pattern(output: string): RegExp {
 /** Runs a block that is marked `sh run`, with the commands that a reader has. */
 export async function checkShell({ block, output }: Example, setting: Setting): Promise<void> {
   const ledger = `node "${join(ROOT, 'dist/cli/ledger.js')}" --addr ${setting.node.rpc} --timeout 2m`;
-  const npx = `npx() { [ "$1" = ledger ] || return 2; shift; ${ledger} "$@"; }`;
+  const npx = `ledger() { ${ledger} "$@"; }; npx() { [ "$1" = ledger ] || return 2; "$@"; }`;
   const script = ['set -euo pipefail', 'exec < /dev/null', npx, CURL, withOwnAddresses(block.text, setting)].join('\n');
   const stdout = await run('bash', ['-c', script], { cwd: setting.cwd, timeout: EXAMPLE_TIMEOUT_MS });
+  expectOutput(stdout, output);
+}
+
+export function expectOutput(stdout: string, output: string | undefined): void {
   if (output !== undefined) expect(`${stdout.replaceAll('\r', '').trimEnd()}\n`).toMatch(pattern(output));
 }
 

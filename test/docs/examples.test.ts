@@ -1,5 +1,5 @@
 import { DevNode } from './dev-node';
-import { ROOT, examples, type Example } from './documents';
+import { documents, ROOT, examples, type Example } from './documents';
 import { checkShell, EXAMPLE_TIMEOUT_MS } from './example-runners';
 
 const START_DEADLINE = 120_000;
@@ -15,16 +15,24 @@ afterAll(async () => {
   expect(await node.stop()).toBe(0);
 }, START_DEADLINE);
 
+/** Later pages use the accounts of these. */
+const FIRST_PAGES = [
+  'README.md',
+  'docs/getting-started.md',
+  'examples/README.md',
+  'examples/distributed-payment/README.md',
+  'docs/modelling.md',
+  'docs/controls.md',
+  'docs/cards.md',
+];
+
 /**
  * The blocks of a page depend on each other and run in page order, except for the independent programs in examples/.
  */
 const PAGES: readonly (readonly [string, Example[]])[] = [
-  ...['README.md', 'docs/getting-started.md', 'examples/README.md', 'examples/distributed-payment/README.md'].map(
-    (path) => [path, examples(path)] as const,
-  ),
-  ['docs/modelling.md', examples('docs/modelling.md')],
-  ['docs/controls.md', examples('docs/controls.md')],
-  ['docs/cards.md', examples('docs/cards.md')],
+  ...[...new Set([...FIRST_PAGES, ...documents()])]
+    .map((path) => [path, examples(path)] as const)
+    .filter(([, blocks]) => blocks.length > 0),
   ['examples/README.md again, in reverse order', examples('examples/README.md').reverse()],
   ['docs/getting-started.md again', examples('docs/getting-started.md').filter(({ output }) => output !== undefined)],
 ];

@@ -1,0 +1,145 @@
+/** Installs the package, forms the README's cluster, and uses its log and its ledger while leaders fail. */
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import { Client } from 'pg';
+import { type LedgerClient } from '../../../src/client';
+import { commandBlocks } from '../../docs/command-blocks';
+import { type Example, examples, read } from '../../docs/documents';
+import { expectOutput } from '../../docs/example-runners';
+import { Terminal } from '../../docs/terminal';
+import { missingProgram, testUnless } from '../../support/optional-tests';
+import { testSize } from '../../support/test-size';
+import { eventually } from '../../support/until';
+import { CLIENTS_SCRIPT, MISSING_PYTHON, ROOT } from '../toolchains';
+
+const RECORDS = testSize(10_000, 100_000);
+const IN_FLIGHT = 1_000;
+const SIGNALS = ['SIGTERM', 'SIGKILL', 'SIGTERM', 'SIGKILL'] as const;
+const WAIT_MS = 300_000;
+const README = 'README.md#A log and a ledger on three nodes';
+const INSTALL = 'docs/deployment.md#Install the server';
+const PACKAGE = 'usr/lib/node_modules/ledger-node';
+const PYTHON = `"${CLIENTS_SCRIPT}" python`;
+
+const blocks = commandBlocks();
+let terminal: Terminal;
+let client: LedgerClient;
+
+afterAll(async () => {
+  await client?.close();
+  await terminal?.close();
+});
+
+async function install(): Promise<void> {
+  const { version } = JSON.parse(read('package.json'));
+  // Other tests are using the checkout, so it must not be installed or built again.
+  const pack = blocks
+    .get(INSTALL)!
+    .block.text.replace('npm ci\n', '')
+    .replace('npm pack', `npm pack --silent --ignore-scripts "${ROOT}"`);
+  const unpack = blocks.get(`${INSTALL} 2`)!.block.text.replace('VERSION', version);
+  expect(unpack).toContain('--prefix /usr ');
+  const output = await terminal.type(`export NODE_EXTRA_CA_CERTS=\${LEDGER_TEST_EXTRA_CA_CERTS:-}
+    ${pack}\n${unpack.replace('--prefix /usr ', '--prefix "$PWD/usr" --prefer-offline --no-audit ')}\ncommand -v ledger-node`);
+  expect(output).toContain(`${version}\n${terminal.folder}/usr/bin/ledger-node`);
+}
+
+async function follow({ block, output }: Example): Promise<void> {
+  expectOutput(await terminal.type(block.text), output);
+}
+
+/** Waits for three ready voters, and returns the leader's position among the nodes. */
+async function findLeader(): Promise<number> {
+  const look = async () => {
+    for (const at of [0, 1, 2])
+      if (!(await fetch(terminal.localize(`http://localhost:80${at}0/readyz`))).ok) return undefined;
+    const voters = (await client.members()).filter(({ suffrage }) => suffrage === 'voter');
+    return voters.length === 3 ? voters.find(({ isLeader }) => isLeader) : undefined;
+  };
+  return Number((await eventually('three voters', look, WAIT_MS)).name.at(-1)) - 1;
+}
+
+/** Returns the offsets of the records. A leader fails after each fifth of them, while the window is full. */
+async function produceThroughFailures(): Promise<number[]> {
+  const calls: Promise<any>[] = [];
+  const produceUpTo = async (end: number) => {
+    for (let sequence = calls.length; sequence < end; sequence++) {
+      const earlier = await calls[sequence - IN_FLIGHT];
+      if (typeof earlier === 'object') throw earlier;
+      calls.push(client.produce(String(sequence), { producer: { id: 7n, sequence } }).catch((error) => error));
+    }
+  };
+  const part = RECORDS / (SIGNALS.length + 1);
+  for (const [i, signal] of SIGNALS.entries()) {
+    const leader = terminal.nodes[await findLeader()]!;
+    await produceUpTo((i + 1) * part);
+    await Promise.all([
+      terminal.stop(leader, signal).then(() => terminal.start(leader)),
+      produceUpTo((i + 1.25) * part),
+    ]);
+  }
+  await produceUpTo(RECORDS);
+  return Promise.all(calls);
+}
+
+async function payWhile(isRunning: () => boolean): Promise<number> {
+  const payment = { debitAccount: 'card-payments', creditAccount: 'shops:5', ledger: 'CAD', amount: '1' };
+  let count = 0;
+  while (isRunning())
+    expect(await client.transfer({ ...payment, id: `pay-${count++}` })).toMatchObject({ result: 'ok' });
+  return count;
+}
+
+async function checkBalances(at: number, payments: number): Promise<void> {
+  const database = new Client(terminal.nodes[at]!.postgres!.url);
+  await database.connect();
+  const look = async () => {
+    const { rows } = await database.query('SELECT account, posted::numeric(20, 2) FROM ledger.account_balances');
+    expect(rows).toContainEqual({ account: 'shops:5', posted: `${payments}.00` });
+    return rows;
+  };
+  const rows = await eventually('Postgres to have every payment', look, WAIT_MS).finally(() => database.end());
+  expect(rows).toHaveLength(5);
+  for (const row of rows) {
+    const call = `grpcurl -plaintext -d '{"account": "${row.account}"}' localhost:83${at}0 ledger.v1.Ledger/GetBalance`;
+    expect(JSON.parse(await terminal.type(call)).balance).toMatchObject(row);
+  }
+}
+
+async function runJob(): Promise<void> {
+  terminal = await Terminal.open();
+  terminal.hasPostgres = true;
+  await install();
+  await follow(blocks.get(README)!);
+  const installed = createRequire(__filename)(join(terminal.folder, PACKAGE));
+  client = await installed.LedgerClient.connect({
+    addresses: [terminal.localize('localhost:8300')],
+    timeoutMs: WAIT_MS,
+  });
+  await findLeader();
+  for (const example of [blocks.get(`${README} 2`), examples('README.md')[0], blocks.get(`${README} 3`)])
+    await follow(example!);
+
+  let isProducing = true;
+  const producing = produceThroughFailures().finally(() => (isProducing = false));
+  const [offsets, payments] = await Promise.all([producing, payWhile(() => isProducing)]);
+  const end = await client.produce('end', { idempotencyKey: 'end' });
+
+  await terminal.type(`mkdir stubs
+    ${PYTHON} -m grpc_tools.protoc -I ${PACKAGE}/proto --python_out=stubs --grpc_python_out=stubs log/v1/log.proto`);
+  const leader = await findLeader();
+  for (const at of [0, 1, 2].filter((one) => one !== leader)) {
+    const consumed = await terminal.type(`${PYTHON} "${join(__dirname, 'consume.py')}" localhost:83${at}0 1 ${end}`);
+    const lines = consumed.trim().split('\n');
+    expect(lines.find((line, sequence) => line !== `${offsets[sequence]} ${sequence}`)).toBeUndefined();
+    expect(lines.length).toBe(RECORDS);
+    await checkBalances(at, payments);
+  }
+}
+
+testUnless(
+  missingProgram('grpcurl') ?? MISSING_PYTHON,
+  `followers have ${RECORDS} records once and in order, and the balances of Postgres`,
+  runJob,
+  4 * WAIT_MS,
+);
