@@ -17,7 +17,7 @@ test.each(RUNS)(
     const program = join(ROOT, 'examples', 'postgres-application', 'run');
     const { stdout, stderr } = await run(program, flags.split(' '), { timeout: TIMEOUT_MS });
     expect(stdout.trim()).toBe(output?.text);
-    expect(stderr.match(/^killed /gm)).toHaveLength(7);
+    expect(stderr.match(/killed (?:the|Postgres)/g)).toHaveLength(7);
   },
   TIMEOUT_MS,
 );
