@@ -78,8 +78,8 @@ const PAYMENTS = [
   step('proofs.md#Proofs', /invoice-1/),
   step('proofs.md#Prove that history has not changed', /\d/),
   step('proofs.md#Public witnesses', /^— /m, { after: 'cat checkpoint.txt' }),
-  step('money-flows.md#From the command line', /stay-7-bill.*order-56/s, {
-    before: `${save('top-up.sh', 'money-flows.md', 'curl ')}sed "s/localhost:[0-9]*/$LEDGER_NODE_HTTP_ADDR/" top-up.sh | bash -e`,
+  step('money-flows.md#From the command line', /^(?!.*status \d.*status \d).*stay-7-bill.*condition_failed/s, {
+    before: `${save('top-up.sh', 'money-flows.md', 'curl ')}sed "s/localhost:[0-9]*/$LEDGER_NODE_HTTP_ADDR/" top-up.sh | bash -e\n${SHOW_STATUS}`,
   }),
   step('streams.md#Streams', /paid.*billing/s),
   step('streams.md#Retention', /clicks/),
@@ -141,7 +141,7 @@ const SECURITY = [
   step('security.md#Access keys', /\S{32}/, { after: 'cat shop.key' }),
   step('security.md#Permissions', /till/, {
     before: save('policy.csv', 'security.md', '# subject, object'),
-    after: 'ledger policy show',
+    after: 'ledger policy get',
   }),
 ];
 
