@@ -49,3 +49,12 @@ def test_shared_table(ending: str, answers: list[str]) -> None:
 def test_errors_survive_pickle_and_task_queues(error: LedgerError) -> None:
     for copy in pickle.loads(pickle.dumps(error)), type(error)(*json.loads(json.dumps(error.args))):
         assert (type(copy), vars(copy)) == (type(error), vars(error))
+
+
+def test_args_begin_with_the_status_code() -> None:
+    error = overloaded()
+    code = error.args[0]
+    assert (code, code.name, code.value) == (error.code, error.code.name, error.code.value)
+    assert [other for other in StatusCode if code != other] == [other for other in StatusCode if other != error.code]
+    assert code in {error.code}
+    assert pickle.loads(pickle.dumps(code)) is error.code

@@ -15,6 +15,31 @@ _CODES = {code.value[0]: code for code in StatusCode}
 _AMBIGUOUS_CODES = {"CANCELLED", "UNKNOWN", "DEADLINE_EXCEEDED", "ABORTED", "INTERNAL", "DATA_LOSS"}
 
 
+class _CodeName(str):
+    """A status code in `args`. JSON stores it as its name, and programs can still compare it with a `StatusCode`."""
+
+    @property
+    def name(self) -> str:
+        return str(self)
+
+    @property
+    def value(self) -> object:
+        return StatusCode[self.name].value
+
+    def __eq__(self, other: object) -> bool:
+        return other in (self.name, StatusCode[self.name])
+
+    def __ne__(self, other: object) -> bool:
+        return not self == other
+
+    def __hash__(self) -> int:
+        return hash(self.name)
+
+    def __reduce__(self) -> tuple[type[StatusCode], tuple[object]]:
+        # The process that unpickles the error may have a client without this class.
+        return StatusCode, (self.value,)
+
+
 class LedgerError(Exception):
     """The base class of `Refused` and `CallFailed`."""
 
@@ -55,8 +80,8 @@ class CallFailed(LedgerError):
     def __post_init__(self) -> None:
         # Task queues such as Celery store `args` as JSON, and pass them to the class again.
         self.code = StatusCode.__members__.get(str(self.code), self.code)
-        details = dict(self.details)
-        self.args = self.code.name, self.reason, self.message, details, self.retry_after, self.from_server, self.id
+        code = _CodeName(self.code.name) if isinstance(self.code, StatusCode) else self.code
+        self.args = code, self.reason, self.message, dict(self.details), self.retry_after, self.from_server, self.id
 
     def __str__(self) -> str:
         return f"{self.reason}: {self.message}"
