@@ -9,6 +9,20 @@ import (
 	"ledger-node/clients/go/ledgerv1"
 )
 
+var resultsThatLeaveDoubt = []Result{
+	// These refusals are given without finding out if the id was used, so they say nothing about earlier attempts.
+	"memory_full",
+	ResultIDExpired,
+	// These refusals leave the id free, and their cause can disappear before a delayed attempt arrives.
+	ResultPendingTransferNotFound,
+	ResultReversedTransferNotFound,
+	ResultLedgerNotFound,
+	ResultAccountNotFound,
+	ResultAccountNotInChart,
+	ResultLimitViolated,
+	ResultSettingLocked,
+}
+
 // attempts is what a call or a stream remembers of its failures. All clients turn attempts into an ending by the table
 // in test/languages/endings.json.
 type attempts struct {
@@ -45,8 +59,7 @@ func (state *attempts) failureOf(items []*ledgerv1.ItemResult) *Error {
 	if slices.ContainsFunc(items, has("")) {
 		return malformedAnswer("The server's answer has no result.")
 	}
-	// These refusals are given without finding out if the id was used, so they say nothing about earlier attempts.
-	for _, result := range []Result{"memory_full", ResultIDExpired} {
+	for _, result := range resultsThatLeaveDoubt {
 		if state.mayHaveBeenApplied && slices.ContainsFunc(items, has(result)) {
 			return newError(codes.FailedPrecondition, ReasonOutcomeUnknown, "An attempt got %s.", result)
 		}

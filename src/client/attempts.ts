@@ -1,13 +1,17 @@
-import { isInconclusive } from '../errors/endings';
+import { endingOfReason, leavesDoubt } from '../errors/endings';
 import { LedgerError, mayHaveBeenApplied, unknownOutcome } from './errors';
 
 /** Turns the attempts at one write into its ending. All clients follow the table in test/languages/endings.json. */
 export class Attempts {
+  /** The error of an attempt that has closed a period without sealing it. */
+  private errorAfterCommit: LedgerError | undefined;
+
   /** @param isInDoubt whether an attempt may have been applied. No later failure resets it */
   constructor(public isInDoubt = false) {}
 
   noteFailure(error: LedgerError): void {
     this.isInDoubt ||= mayHaveBeenApplied(error);
+    if (endingOfReason(error.reason, error.code) === 'done') this.errorAfterCommit = error;
   }
 
   /**
@@ -17,8 +21,12 @@ export class Attempts {
   conclude(last: LedgerError): LedgerError;
   conclude(last: string): LedgerError | undefined;
   conclude(last: LedgerError | string): LedgerError | undefined {
-    if (typeof last !== 'string') return this.isInDoubt ? unknownOutcome(last) : last;
-    if (!this.isInDoubt || !isInconclusive(last)) return undefined;
+    if (typeof last !== 'string') {
+      if (last.details.period_closed === 'true') return last;
+      if (this.isInDoubt) return unknownOutcome(last);
+      return this.errorAfterCommit?.reason === last.reason ? last : (this.errorAfterCommit ?? last);
+    }
+    if (!this.isInDoubt || !leavesDoubt(last)) return undefined;
     const message = `It is not known whether this was done. One attempt may have succeeded, and a later one got ${last}.`;
     return new LedgerError('UNAVAILABLE', 'OUTCOME_UNKNOWN', message);
   }

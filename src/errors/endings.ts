@@ -6,6 +6,16 @@ export type Ending = 'done' | 'not done' | 'unknown';
 const AMBIGUOUS_CODES = new Set(['CANCELLED', 'UNKNOWN', 'DEADLINE_EXCEEDED', 'ABORTED', 'INTERNAL', 'DATA_LOSS']);
 const AMBIGUOUS_REASONS = new Set(['OUTCOME_UNKNOWN', 'CONNECTION_LOST', 'TRANSFER_UNDER_WAY']);
 const INCONCLUSIVE_RESULTS = new Set(['partition_unavailable', 'memory_full', 'id_expired']);
+/** These refusals leave the id free, and their cause can disappear before a delayed attempt arrives. */
+const PROVISIONAL_RESULTS = new Set([
+  'pending_transfer_not_found',
+  'reversed_transfer_not_found',
+  'ledger_not_found',
+  'account_not_found',
+  'account_not_in_chart',
+  'limit_violated',
+  'setting_locked',
+]);
 
 /** Returns what an error says about the attempt that got it. */
 export function endingOfReason(reason: string, code: string | undefined): Ending {
@@ -23,4 +33,9 @@ export function endingOfResult(result: string): Ending {
 /** Whether a refusal is given without finding out if the id was used, so that it says nothing about earlier attempts. */
 export function isInconclusive(result: string): boolean {
   return INCONCLUSIVE_RESULTS.has(result);
+}
+
+/** Whether an unanswered attempt may have succeeded, or may still succeed, although a later one got this result. */
+export function leavesDoubt(result: string): boolean {
+  return isInconclusive(result) || PROVISIONAL_RESULTS.has(result);
 }

@@ -200,6 +200,7 @@ test.each(['transfers', 'dated_totals'])(
         expect(client.accounting.closePeriod('EUR', new Date('2025-01-01'))).rejects.toMatchObject({
           reason: 'AUDIT_FAILED',
           message: expect.stringContaining('not sealed'),
+          details: { period_closed: 'true' },
         }),
     );
   },

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { status } from '@grpc/grpc-js';
 import { LedgerClient, LedgerError, packTransfers } from '../../src/client';
+import { Attempts } from '../../src/client/attempts';
 import { BatchPipe } from '../../src/client/batching/batch-pipe';
 import { BatchStream } from '../../src/client/batching/batch-stream';
 import { CallBatcher } from '../../src/client/batching/call-batcher';
@@ -88,6 +89,14 @@ test.each(Object.keys(WRITES))('%s ends as the shared table says', async (kind) 
       expect([answers, ending]).toEqual([answers, expected]);
     }
   }
+});
+
+test('a later failure does not hide that a period has been closed', () => {
+  const attempts = new Attempts();
+  attempts.noteFailure(new LedgerError('UNAVAILABLE', 'SEAL_IN_PROGRESS', ''));
+  expect(attempts.conclude(new LedgerError('UNAVAILABLE', 'NO_LEADER', '')).reason).toBe('SEAL_IN_PROGRESS');
+  const unsealed = new LedgerError('FAILED_PRECONDITION', 'AUDIT_FAILED', '', { details: { period_closed: 'true' } });
+  expect(attempts.conclude(unsealed)).toBe(unsealed);
 });
 
 test('a transfer that times out while the client connects is not sent afterwards', async () => {

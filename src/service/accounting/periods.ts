@@ -62,8 +62,16 @@ export async function closePeriod(
   await access.confirm(remainingWorkMs(budget));
   access.authorize('open', ledgerObject(code));
   // The repetition of a finished close changes nothing, so it still gets its answer.
-  const isSealed = node.ledger.reader.books(code).periods.some((period) => period.before === before && period.seal);
-  if (!isSealed) await requirePassedAudit(node.cluster, budget);
+  const earlier = node.ledger.reader.books(code).periods.find((period) => period.before === before);
+  if (!earlier?.seal) {
+    await requirePassedAudit(node.cluster, budget).catch((error: unknown) => {
+      if (!earlier || !(error instanceof NodeError) || error.reason !== 'AUDIT_FAILED') throw error;
+      const message =
+        'The period is closed, but not sealed, because the audit has found a difference in the books. ' +
+        'Ask an admin to run "ledger audit".';
+      throw new NodeError('AUDIT_FAILED', message, { details: { period_closed: 'true' } });
+    });
+  }
   const closeCommand = { kind: 'close_period', ledger: code, before, salt: randomBytes(SALT_BYTES) } as const;
   const { replayed } = await writeAccounting(node, closeCommand, context);
   const view = existingLedger(node.ledger.reader, code);

@@ -21,6 +21,16 @@ from .proto.ledger_pb2 import (
 
 # These refusals are given without finding out if the id was used, so they say nothing about earlier attempts.
 _INCONCLUSIVE = "memory_full", "id_expired"
+# These refusals leave the id free, and their cause can disappear before a delayed attempt arrives.
+_PROVISIONAL = (
+    "pending_transfer_not_found",
+    "reversed_transfer_not_found",
+    "ledger_not_found",
+    "account_not_found",
+    "account_not_in_chart",
+    "limit_violated",
+    "setting_locked",
+)
 
 
 class Attempts:
@@ -39,7 +49,7 @@ class Attempts:
     def failure_of(self, results: Sequence[ItemResult]) -> CallFailed | None:
         """Returns None if the results of an attempt decide the write."""
         for item in results:
-            if self.may_have_been_applied and item.result in _INCONCLUSIVE:
+            if self.may_have_been_applied and item.result in _INCONCLUSIVE + _PROVISIONAL:
                 return CallFailed(StatusCode.FAILED_PRECONDITION, "OUTCOME_UNKNOWN", f"An attempt got {item.result}.")
         return _undecided(results)
 
