@@ -8,6 +8,7 @@ from ledger_node._field_rules import FIELD_RULES
 @pytest.mark.parametrize("name", FIELD_RULES)
 def test_a_marked_field_needs_its_version(name: str) -> None:
     field = descriptor_pool.Default().FindFieldByName(name)
+    assert field.containing_type
     message_class = message_factory.GetMessageClass(field.containing_type)
     examples = {field.TYPE_BOOL: True, field.TYPE_MESSAGE: {}}
     value = examples.get(field.type, "1")
