@@ -6,6 +6,11 @@ export const IMPORT_REASONS = {
     'The row cannot be read, or is not a valid transfer or account. It was not sent.',
     'Correct the row and import it again. Its id is still free.',
   ],
+  HOLD_OVERDUE: [
+    undefined,
+    'A hold is still open after its expiry, so the import cannot continue.',
+    'Check `ledger health`, and import the file again.',
+  ],
   FILE_HAS_MISTAKES: [
     'INVALID_ARGUMENT',
     'Some rows of the file are invalid or would be refused. No rows were sent, and no ids were used.',
