@@ -64,7 +64,7 @@ function answerWith([...answers]: string[]): void {
   jest.spyOn(BatchStream.prototype, 'send').mockImplementation(() =>
     queueMicrotask(() => {
       const [result = '', reason] = next();
-      (sent.mock.contexts.at(-1) as any).handleResponse({
+      sent.mock.contexts.at(-1).handleResponse({
         sequence: sent.mock.lastCall![0].sequence,
         error: reason && { code: status[result], reason },
         items: [{ result }],

@@ -19,7 +19,7 @@ test(
       const isTrimmedAfterWrite = async (): Promise<boolean> => {
         await untilListed(1);
         await fillLog(client, 0.25);
-        return (await client.logRange()).firstOffset > offset!;
+        return (await client.logRange()).firstOffset > offset;
       };
       await eventually('retention', isTrimmedAfterWrite, TIMEOUT_MS);
       const lock = readFileSync(join(cluster.node(0).dataDir, 'projection', 'lock'), 'utf8');
