@@ -1,12 +1,20 @@
 /** The steps that an import of journal entries adds to that of transfers. */
 import { join } from 'node:path';
+import { type LedgerClient } from '../../../client';
 import { EntryTransfers } from '../../../books/import-files/entries/entry-transfers';
 import { type FilePasses } from '../../../books/import-files/file-passes';
 import { type ImportProfile } from '../../../books/import-files/profiles/import-profile';
+import { ValidationErrors } from '../../../books/import-files/validation-errors';
 import { type CheckContext, checkFile } from './check-file';
 import { type CheckedFile } from './checked-file';
-import { checkLimits } from './export-import';
+import { checkWithDryRun, LIMIT_RESULT } from './dry-run-check';
 import { scalesOfLedgers } from './ledger-scales';
+import { type RowResult } from './row-sender';
+
+const CONFLICT_ADVICE =
+  'Use the same --force, --label and --time-zone as in the earlier import. If the transactions have been renumbered, ' +
+  'export only the new ones and give them a new prefix with --derive-ids. --row-by-row imports the other rows anyway, ' +
+  'but books a renumbered transaction twice';
 
 export async function checkEntries(
   entries: FilePasses,
@@ -25,11 +33,40 @@ export async function checkEntries(
     skipped: paired.zeroEntries,
     prepare: async (client, isResumed) => {
       await checked.prepare(client, isResumed);
-      if (isResumed || options.rowByRow || options.dryRun || options.force) return;
-      // A refusal would use up the id of a transaction that has already happened.
-      const hint = 'if the old system allowed these transactions, --force imports them as they were';
-      notes.push(...(await checkLimits(client, checked.passes, session.terminal.signal, hint)));
+      if (isResumed || options.rowByRow || options.dryRun) return;
+      notes.push(...(await checkTransactions(client, checked.passes, session.terminal.signal, options.force)));
     },
     report: () => Promise.resolve({ notes, columns: paired.columns }),
   };
+}
+
+/**
+ * Throws if a limit would refuse a transaction, which would use up its id, or if an id belongs to another transaction.
+ * hledger renumbers its transactions when one is inserted, so the last ones would then be booked again under new ids.
+ */
+async function checkTransactions(
+  client: LedgerClient,
+  passes: FilePasses,
+  signal: AbortSignal,
+  force: boolean,
+): Promise<string[]> {
+  const isConflict = ({ result }: RowResult): boolean => result.startsWith('exists');
+  if (force) {
+    // No limit applies, so only a file that begins with a known id is worth the time of a whole dry run.
+    const first: RowResult[] = [];
+    const notes = await checkWithDryRun(client, passes, signal, (one) => first.push(one), { force, onlyFirst: true });
+    if (!first.some((one) => one.replayed || isConflict(one))) return notes;
+  }
+  const conflicts = new ValidationErrors(CONFLICT_ADVICE);
+  const refusals = new ValidationErrors();
+  refusals.hint = 'if the old system allowed these transactions, --force imports them as they were';
+  const check = (one: RowResult): void => {
+    const { row, result, message, replayed } = one;
+    if (isConflict(one)) conflicts.add(row.line, `${result}: ${message}`);
+    else if (!force && !replayed && LIMIT_RESULT.test(result)) refusals.add(row.line, `${result}: ${message}`);
+  };
+  const notes = await checkWithDryRun(client, passes, signal, check, { force });
+  conflicts.throwIfAny();
+  refusals.throwIfAny();
+  return notes;
 }

@@ -1,6 +1,6 @@
 /** The checks and notes of an import that copies another ledger's export. */
 import { type LedgerClient } from '../../../client';
-import { type FilePasses, interruptedError } from '../../../books/import-files/file-passes';
+import { type FilePasses } from '../../../books/import-files/file-passes';
 import { type ScannedFile } from '../../../books/import-files/scanned-file';
 import { type ExportOmissions } from '../../../books/import-files/sources/export-reader';
 import { ValidationErrors } from '../../../books/import-files/validation-errors';
@@ -11,13 +11,9 @@ import { CopiedExpiries } from './copied-expiries';
 import { CopiedHolds } from './copied-holds';
 import { CopiedRows } from './copied-rows';
 import { checkSpending, CopiedSpending } from './copied-spending';
+import { checkWithDryRun, LIMIT_RESULT } from './dry-run-check';
 import { type ImportOptions } from './import-options';
-import { chunksOf } from './input-chunks';
 import { isDryRunUnavailable } from './known-ids';
-import { RowDryRunner } from './row-dry-runner';
-
-/** Results that use up an id, although the transfer succeeded in the source. */
-const LIMIT_RESULT = /^(?:insufficient_funds|exceeds_max_balance|spending_limit_exceeded)$|_account_(?:frozen|closed)$/;
 
 export function checkedExport(
   { passes, skipped, check, errors }: ScannedFile,
@@ -76,29 +72,14 @@ async function checkHoldEndings(client: LedgerClient): Promise<string[]> {
 }
 
 /** Throws Refused if an account's present limits would refuse its history. Returns a note if that cannot be checked. */
-export async function checkLimits(
-  client: LedgerClient,
-  passes: FilePasses,
-  signal: AbortSignal,
-  hint = 'if the export is complete and a limit was tightened or a hold has expired since, --force copies all rows',
-): Promise<string[]> {
-  const [dryRunner, refusals] = [new RowDryRunner(client), new ValidationErrors()];
-  refusals.hint = hint;
-  const notes: string[] = [];
-  try {
-    for await (const { units, isWholeInput } of chunksOf(passes.file.open().stream, passes.reader)) {
-      if (signal.aborted) throw interruptedError();
-      for (const { row, result, message, replayed } of await dryRunner.submit(units, isWholeInput)) {
-        const isLatePost = result === 'pending_transfer_expired' && row.transfer?.kind === 'post';
-        if (!replayed && (isLatePost || LIMIT_RESULT.test(result))) refusals.add(row.line, `${result}: ${message}`);
-      }
-    }
-  } catch (error) {
-    if (!isDryRunUnavailable(error)) throw error;
-    notes.push(`the rows could not be checked with a dry run first: ${error.message}`);
-  } finally {
-    dryRunner.close();
-  }
+async function checkLimits(client: LedgerClient, passes: FilePasses, signal: AbortSignal): Promise<string[]> {
+  const refusals = new ValidationErrors();
+  refusals.hint =
+    'if the export is complete and a limit was tightened or a hold has expired since, --force copies all rows';
+  const notes = await checkWithDryRun(client, passes, signal, ({ row, result, message, replayed }) => {
+    const isLatePost = result === 'pending_transfer_expired' && row.transfer?.kind === 'post';
+    if (!replayed && (isLatePost || LIMIT_RESULT.test(result))) refusals.add(row.line, `${result}: ${message}`);
+  });
   refusals.throwIfAny();
   return notes;
 }

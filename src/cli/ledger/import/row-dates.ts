@@ -1,12 +1,21 @@
 /** Tells the user on which days the rows of an import count, which cannot be corrected afterwards. */
 import { type FileCheck } from '../../../books/import-files/file-check';
+import { columnName } from '../../../books/import-files/profiles/column-mapping';
 import { type Calendar } from '../../../text/calendar';
 import { type RowUnit } from './input-chunks';
 import { type RowResult, type RowSink } from './row-sender';
 
+const DATE_TITLE = /^(?:(?:created|posted|paid)_at|(?:(?:effective|posting|transaction)_)?date)$/;
+
 /** Returns a warning if rows that are evidently history would count on the day of the import. */
-export function undatedWarning({ undatedRows, undatedHistory }: FileCheck, isJournal: boolean): string | undefined {
-  const count = isJournal ? undatedRows : undatedHistory;
+export function undatedWarning(
+  { undatedRows, undatedHistory, columnUses }: FileCheck,
+  isJournal: boolean,
+): string | undefined {
+  const ignoresDates = columnUses.some(
+    ({ column, usedAs }) => usedAs.length === 0 && DATE_TITLE.test(columnName(column)),
+  );
+  const count = isJournal || ignoresDates ? undatedRows : undatedHistory;
   if (count === 0) return undefined;
   return (
     `${count === 1 ? '1 transfer has' : `${count} transfers have`} no effective_time, and will count on the day of the import ` +

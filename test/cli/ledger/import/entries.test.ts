@@ -145,6 +145,30 @@ test('a historic overdraft stops a journal before it uses an id, and --force imp
   expect((await node.client.getTransaction('over')).labels).toEqual({ orderId: '7' });
 });
 
+test.each([[[]], [['--force']]])(
+  'a journal may grow, but a renumbered one sends nothing (%j)',
+  async (force: string[]) => {
+    const name = `numbered${force.length}`;
+    const importAmounts = (...amounts: number[]) => {
+      const rows = amounts.map((amount, i) => `${i},x,-${amount},2024-01-05\n${i},${name},${amount},2024-01-05`);
+      return importText(['txn,account,amount,date', ...rows].join('\n'), '--derive-ids', name, ...force);
+    };
+    expect(await importAmounts(1)).toMatchObject({ exitCode: 0 });
+    expect(await importAmounts(1, 20)).toMatchObject({ exitCode: 0 });
+    for (const amounts of [
+      [1, 5, 20],
+      [5, 1, 20],
+    ])
+      expect(await importAmounts(...amounts)).toMatchObject({ exitCode: 1, stderr: matching('renumbered') });
+    expect(node.posted(name)).toBe('21.00');
+  },
+);
+
+test('an ignored column of dates causes a warning', async () => {
+  const result = await importText('id,from,to,amount,Created At\nignored,x,y,1,2020-03-10', '--ignore-columns');
+  expect(result).toMatchObject({ exitCode: 0, stderr: matching('1 transfer has no effective_time') });
+});
+
 test('a table of transfers can give labels and force, unless its other columns are ignored', async () => {
   await node.client.openAccounts([{ name: 'empty', ledger: 'USD', minBalance: '0' }]);
   const text = (id: string) => `id,from,to,amount,labels,force\n${id},empty,other,1,"{""a"":""b""}",t`;
