@@ -19,6 +19,7 @@ beforeAll(async () => {
   cluster = await ClusterProcess.start({ nodes: 1, database: 'embedded' });
   client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
   await client.openAccounts(['employer', 'wallet', 'saver'].map((name) => ({ name, ledger: 'USD', minBalance: null })));
+  await http('transfers', { ...PAYMENT, id: 'late-in-may', effective_time: '2025-05-31 23:00', time_zone: ZONE });
   await client.accounting.closePeriod('USD', DAY, { timeZone: ZONE });
 });
 
@@ -56,6 +57,10 @@ test('over HTTP', async () => {
   expect(await http('accounts', { name: 'h', imported_time: DAY, time_zone: ZONE })).toMatchObject({
     imported_time: MIDNIGHT,
   });
+});
+
+test('the proof of a closing balance takes the day of the close', async () => {
+  expect(await http(`accounts/wallet/balance/proof?close=${DAY}&time_zone=${ZONE}`)).toMatchObject({ balance: '1.00' });
 });
 
 test('in the client', async () => {

@@ -6,14 +6,14 @@ import re
 import socket
 import unittest
 from collections.abc import Callable
-from datetime import datetime, timedelta
+from datetime import UTC, date, datetime, timedelta
 from decimal import Decimal
 from typing import cast
 
 from ledger_node import AsyncClient, CallFailed, Client, Condition, Destination, Source, SpendingLimit, Transfer
 from ledger_node._attempts import Attempts, item_results
 from ledger_node._consistency import SeenPositions
-from ledger_node._values import amount_text, milliseconds
+from ledger_node._values import amount_text, microseconds, milliseconds
 from ledger_node.proto import ledger_pb2 as pb
 
 FLOAT = cast(Decimal, 0.5)
@@ -94,6 +94,21 @@ class ClientTest(unittest.TestCase):
         self.assertEqual(amount_text(Decimal("1E+3")), "1000")
         self.assertEqual(amount_text(Decimal("1E-8")), "0.00000001")
         self.assertEqual(milliseconds(timedelta(microseconds=1)), 1)
+
+    def test_a_date_begins_in_the_zone_of_the_call(self) -> None:
+        c = self.client
+        day = date(2025, 6, 1)
+        for zone in ("America/New_York", "UTC-4", "-04:00", "-0400"):
+            self.assertEqual(microseconds(day, zone), microseconds(datetime(2025, 6, 1, 4, tzinfo=UTC)))
+        calls: list[Callable[[], object]] = [
+            lambda: c.transfer("a", "b", 1, effective_time=day, time_zone="Mars"),
+            lambda: c.balance("a", at=day, time_zone="Mars"),
+            lambda: c.totals("USD", "a", before=day, time_zone="Mars"),
+            lambda: list(c.statement("a", since=day, time_zone="Mars")),
+            lambda: list(c.transfers("a", before=day, time_zone="Mars")),
+        ]
+        for call in calls:
+            self.assertRaisesRegex(ValueError, "time zone Mars is unknown", call)
 
     def test_a_failure_has_the_generated_id_and_survives_pickling(self) -> None:
         with self.assertRaises(CallFailed) as raised:

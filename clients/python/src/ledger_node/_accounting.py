@@ -115,12 +115,13 @@ class AccountingCalls:
         *,
         at: Time | None = None,
         before: Time | None = None,
+        time_zone: str = "",
         by_effective_time: bool = False,
         consistency: Consistency | None = None,
         timeout: float | None = None,
     ) -> Totals:
         """Sums the balances of the accounts that match a pattern, such as "wallets:*"."""
-        point = point_in_time(at, before, by_effective_time)
+        point = point_in_time(at, before, time_zone, by_effective_time)
         request = pb.GetTotalsRequest(ledger=ledger, pattern=pattern, at=point, consistency=consistency)
         m = await self._caller.call(_ACCOUNTING + "GetTotals", request, pb.GetTotalsResponse, "read", timeout)
         return Totals(m.accounts, Decimal(m.posted), Decimal(m.debits_posted), Decimal(m.credits_posted))
@@ -133,6 +134,7 @@ class AccountingCalls:
         labels: Mapping[str, str] | None = None,
         since: Time | None = None,
         before: Time | None = None,
+        time_zone: str = "",
         by_effective_time: bool = False,
         newest_first: bool = False,
         page_size: int = 1000,
@@ -144,8 +146,8 @@ class AccountingCalls:
             account=account,
             group=group,
             labels=label_list(labels),
-            from_time=microseconds(since),
-            to_time=microseconds(before),
+            from_time=microseconds(since, time_zone),
+            to_time=microseconds(before, time_zone),
             by=BY_EFFECT if by_effective_time else BY_POSTING,
             newest_first=newest_first,
             page_size=page_size,

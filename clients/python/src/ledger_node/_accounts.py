@@ -161,6 +161,7 @@ class AccountCalls:
         *,
         at: Time | None = None,
         before: Time | None = None,
+        time_zone: str = "",
         by_effective_time: bool = False,
         consistency: pb.Consistency | None = None,
         timeout: float | None = None,
@@ -170,7 +171,7 @@ class AccountCalls:
         `at` includes what happened at exactly that time, and `before` does not.
         """
         request = pb.GetBalanceRequest(
-            account=account, at=point_in_time(at, before, by_effective_time), consistency=consistency
+            account=account, at=point_in_time(at, before, time_zone, by_effective_time), consistency=consistency
         )
         response = await self._caller.call(LEDGER + "GetBalance", request, pb.GetBalanceResponse, "read", timeout)
         return balance_of(response.balance)

@@ -35,14 +35,14 @@ def limit_change(limit: Limit) -> pb.LimitChange:
     return pb.LIMIT_NONE if limit is UNLIMITED else pb.LIMIT_SET
 
 
-def point_in_time(at: Time | None, before: Time | None, by_effective_time: bool) -> pb.PointInTime | None:
+def point_in_time(at: Time | None, before: Time | None, zone: str, by_effective_time: bool) -> pb.PointInTime | None:
     if at is not None and before is not None:
         raise TypeError("Give at or before, but not both.")
     if at is None and before is None and not by_effective_time:
         return None
     # The microsecond before the end means the same, and older servers understand it too.
-    end = microseconds(before)
-    time = microseconds(at) if end is None else max(0, end - 1)
+    end = microseconds(before, zone)
+    time = microseconds(at, zone) if end is None else max(0, end - 1)
     return pb.PointInTime(time=time, by=pb.BY_EFFECT if by_effective_time else pb.BY_POSTING)
 
 

@@ -1,22 +1,28 @@
 """Exact conversions between Python's values and those of the API."""
 
 import math
+import re
 from collections.abc import Iterable, Mapping
-from datetime import UTC, date, datetime, timedelta, tzinfo
+from datetime import UTC, date, datetime, timedelta, timezone, tzinfo
 from decimal import Decimal
-from zoneinfo import ZoneInfo
+from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
 
 from .proto.record_pb2 import Label
 
 Amount = Decimal | int | str
 """An amount in the ledger's unit: `5` is five dollars, not five cents."""
 Time = datetime | date
-"""A `datetime` needs a time zone. A `date` means the start of that day in UTC."""
+"""A `datetime` needs a time zone. A `date` means the start of that day in the call's `time_zone`, or else in UTC."""
 
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 _MICROSECOND = timedelta(microseconds=1)
 # Far more than the ledger's 38 digits. It keeps an exponent such as 1E+999999999 from being written out.
 _MAX_EXPONENT = 100
+_OFFSET = re.compile(r"(?:UTC|GMT)?([+-])(\d{1,2})(?::?([0-5]\d))?", re.IGNORECASE)
+
+
+class _UnknownZone(ValueError, ZoneInfoNotFoundError):
+    """A ValueError like every wrong argument, which handlers of zoneinfo's own error catch too."""
 
 
 def amount_text(amount: Amount) -> str:
@@ -54,10 +60,15 @@ def require_zone(time: datetime) -> None:
         raise ValueError(f"The time {time} has no time zone. Give it one, such as tzinfo=datetime.UTC.")
 
 
-def _zone_named(name: str) -> tzinfo | None:
-    if name.startswith(("+", "-")):
-        return datetime.strptime(name, "%z").tzinfo
-    return ZoneInfo(name) if name else UTC
+def _zone_named(name: str) -> tzinfo:
+    if match := _OFFSET.fullmatch(name):
+        offset = timedelta(hours=int(match[2]), minutes=int(match[3] or 0))
+        return timezone(-offset if match[1] == "-" else offset)
+    try:
+        return ZoneInfo(name) if name else UTC
+    except ZoneInfoNotFoundError as error:
+        advice = "Write a name such as America/New_York, or an offset such as UTC-4."
+        raise _UnknownZone(f"The time zone {name} is unknown. {advice}") from error
 
 
 def seconds(timeout: float) -> float:

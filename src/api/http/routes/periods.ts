@@ -136,14 +136,17 @@ export const PERIOD_ROUTES = [
     id: 'getBalanceProof',
     summary: "Prove an account's closing balance; `ledger verify-proof` checks the response offline",
     permission: READ_ACCOUNTS,
-    query: { close: optionalText('The time before which the period was closed. If omitted, the newest close.') },
+    query: {
+      close: optionalText('The time before which the period was closed. If omitted, the newest close.'),
+      time_zone: optionalText('The zone of `close`, if that has no offset. Default: UTC.'),
+    },
     responses: {
       200: ['The proof.', BalanceProofSchema],
       404: 'There is no such account or close, or the account had no posting before it.',
       422: 'The period is not sealed.',
     },
     async handle(request, { node }) {
-      const before = parseTime(request.query.get('close'), 'close');
+      const before = parseTime(request.query.get('close'), 'close', request.query.get('time_zone'));
       return ok(balanceProofJson(await proveBalance(node, request.params.name, before, request)));
     },
   }),
