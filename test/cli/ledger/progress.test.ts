@@ -1,5 +1,6 @@
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { PassThrough, Readable } from 'node:stream';
+import { text } from 'node:stream/consumers';
 import { runLedger } from '../../../src/cli/ledger/program';
 import { InMemoryCluster } from '../../client/in-memory-cluster';
 
@@ -24,7 +25,7 @@ async function seen(words: readonly string[], input = '', status = 0): Promise<s
     continueIfStdoutCloses: () => undefined,
   });
   expect(exitCode).toBe(status);
-  return String(stderr.read() ?? '');
+  return text(stderr.end());
 }
 
 test('a terminal shows the progress, and clears the line afterwards', async () => {
