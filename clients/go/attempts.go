@@ -29,11 +29,13 @@ type attempts struct {
 	failures, timeouts int
 	hasRenewedToken    bool
 	mayHaveBeenApplied bool
+	wasThrottled       bool
 	avoid              []*link
 }
 
 func (state *attempts) noteFailure(err *Error) {
 	state.mayHaveBeenApplied = state.mayHaveBeenApplied || err.mayHaveBeenApplied()
+	state.wasThrottled = state.wasThrottled || err.Code == codes.ResourceExhausted
 }
 
 // finalError returns what the caller gets after the last attempt has failed.

@@ -15,6 +15,9 @@ import (
 // The client remembers the failures of this many idle producers. The next records of others get SEQUENCE_GAP.
 const maxFailedProducers = 1000
 
+// A round starts with at least this many records in flight.
+const minProducerWindow = 8
+
 // Goroutines run in any order, so a record waits this long for the call of a missing predecessor.
 const predecessorGrace = time.Second
 
@@ -45,6 +48,10 @@ type producer struct {
 	starting    *turn
 	inFlight    int
 	hasRefusals bool
+	// window is the current limit of inFlight.
+	window, appendedInRound float64
+	// wasThrottled is set if a quota or overload has refused an attempt in this round.
+	wasThrottled bool
 	// These sequence numbers apply to the current round.
 	highestStarted, lowestAppended uint64
 	// failure belongs to the first record that has finally failed, until that is known to be in the log.
@@ -99,7 +106,7 @@ func (c *Client) produceInOrder(ctx context.Context, p plan, request *logv1.Prod
 		response := new(logv1.ProduceResponse)
 		state = attempts{mayHaveBeenApplied: state.mayHaveBeenApplied}
 		last = c.retry(context.WithValue(ctx, queuedKey{}, func() { order.queued(t) }), p, &state, request, response)
-		order.end(t, last)
+		order.end(t, last, state.wasThrottled)
 		switch {
 		case last == nil:
 			return response, nil
@@ -123,7 +130,7 @@ func (o *producerOrder) acquire(name producerName) *producer {
 	}
 	p := o.byName[name]
 	if p == nil {
-		p = &producer{lowestAppended: math.MaxUint64}
+		p = &producer{window: maxInFlight, lowestAppended: math.MaxUint64}
 		o.byName[name] = p
 	} else if p.calls == 0 {
 		o.idle--
@@ -187,15 +194,18 @@ func (p *producer) queued(t *turn) {
 }
 
 // end notes the result of sending a record. A record that has overtaken another waits again.
-func (p *producer) end(t *turn, err *Error) {
+func (p *producer) end(t *turn, err *Error, wasThrottled bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.inFlight--
+	p.wasThrottled = p.wasThrottled || wasThrottled
 	if p.starting == t {
 		p.starting = nil
 	}
 	switch {
 	case err == nil || err.Reason == ReasonSequenceForgotten:
+		p.appendedInRound++
+		p.window = min(p.window+1.0/4, maxInFlight)
 		p.lowestAppended = min(p.lowestAppended, t.sequence)
 		if t.sequence >= p.failedSequence {
 			p.failure = nil
@@ -220,7 +230,7 @@ func (p *producer) advance() {
 	if p.hasRefusals && p.inFlight == 0 {
 		p.startRound()
 	}
-	if p.hasRefusals || p.starting != nil || len(p.waiting) == 0 {
+	if p.hasRefusals || p.starting != nil || len(p.waiting) == 0 || p.inFlight >= int(p.window) {
 		return
 	}
 	next := p.waiting[0]
@@ -229,7 +239,10 @@ func (p *producer) advance() {
 	}
 	p.waiting = p.waiting[1:]
 	p.starting = next
-	p.highestStarted = max(p.highestStarted, next.sequence)
+	// The goroutine that runs first may have a high number, which must not let all lower ones start in any order.
+	if p.appendedInRound == 0 || next.sequence > p.highestStarted {
+		p.highestStarted = next.sequence
+	}
 	p.inFlight++
 	next.maySend <- true
 }
@@ -244,6 +257,13 @@ func (p *producer) startRound() {
 		t.wasRefused = false
 	}
 	p.hasRefusals, p.highestStarted, p.lowestAppended = false, 0, math.MaxUint64
+	// Refused records use up quotas too, so resending all of them at once would leave no room for progress.
+	if !p.wasThrottled {
+		p.window = maxInFlight
+	} else {
+		p.window = max(min(p.appendedInRound, p.window)/2, minProducerWindow)
+	}
+	p.appendedInRound, p.wasThrottled = 0, false
 }
 
 func (p *producer) predecessorError(sequence uint64) *Error {

@@ -1,4 +1,5 @@
-import { LedgerClient } from '../../src/client';
+import { LedgerClient, LedgerError } from '../../src/client';
+import { ProducerOrder } from '../../src/client/streams/producer-order';
 import { DevNode } from '../docs/dev-node';
 import { ClientProxy } from '../languages/client-proxy';
 import { eventually } from '../support/until';
@@ -80,6 +81,27 @@ test.each([
   expect(await offsetsOf([write(1), write(2), write(3)])).toEqual([1, 2, 3]);
   expect(await errorOf(write(5))).toMatchObject({ reason: 'SEQUENCE_GAP' });
   expect(await errorOf(write(5, { id: 8n }))).toMatchObject({ reason: 'PRODUCER_UNKNOWN' });
+});
+
+test('a producer that exceeds a quota does not resend its whole backlog in every round', async () => {
+  const order = new ProducerOrder({
+    now: () => 0,
+    timers: { soon: setImmediate, after: () => () => undefined } as any,
+  });
+  const server = { next: 0, inFlight: 0, attempts: 0 };
+  const write = (sequence: number) =>
+    order.produce('p', sequence, { timeoutMs: 1 }, async (_, onThrottled) => {
+      server.attempts += 1;
+      const isOverQuota = ++server.inFlight > 20;
+      if (isOverQuota) onThrottled();
+      await new Promise((resolve) => setImmediate(resolve));
+      server.inFlight -= 1;
+      if (isOverQuota || sequence !== server.next)
+        throw new LedgerError('FAILED_PRECONDITION', 'SEQUENCE_GAP', 'A gap.');
+      return server.next++;
+    });
+  expect(await Promise.all(numbers(1_000).map(write))).toEqual(numbers(1_000));
+  expect(server.attempts).toBeLessThan(3_000);
 });
 
 test('closing the client finishes the calls that wait for their turn', async () => {

@@ -41,12 +41,13 @@ export function produce(
   const { atLeastOnce = false, idempotencyKey, producer, signal, timeoutMs } = options;
   const request = LOG_SERVICE.Produce.requestSerialize(produceRequest(value, options, stream));
   const kind = atLeastOnce || idempotencyKey !== undefined || producer !== undefined ? 'idempotent' : 'once';
-  const send = (remainingMs: number): Promise<RecordPlace> =>
-    caller.batched({ target: 'leader', kind, timeoutMs: remainingMs, signal }, PRODUCE_METHOD, request);
+  const send = (remainingMs: number, onThrottled?: () => void): Promise<RecordPlace> =>
+    caller.batched({ target: 'leader', kind, timeoutMs: remainingMs, signal, onThrottled }, PRODUCE_METHOD, request);
   if (producer === undefined) return send(timeoutMs);
   const { writes } = caller;
   if (writes.refusesCalls) return Promise.reject(closedError());
-  const resume = (remainingMs: number): Promise<RecordPlace> => writes.resume(() => send(remainingMs));
+  const resume = (remainingMs: number, onThrottled?: () => void): Promise<RecordPlace> =>
+    writes.resume(() => send(remainingMs, onThrottled));
   const name = `${producer.id}/${producer.epoch ?? 0}/${options.partition ?? 0}/${stream}`;
   return writes.track(producers.produce(name, producer.sequence, { timeoutMs, signal }, resume));
 }

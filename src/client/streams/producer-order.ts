@@ -9,13 +9,15 @@ import { type CallLimits, MAX_WAITING_CALLS } from '../transport/caller';
 
 /** Maximum number of one producer's records in flight, and thus of those that one failure can cause to be resent. */
 const MAX_IN_FLIGHT = 2048;
+/** A round starts with at least this many records in flight. */
+const MIN_IN_FLIGHT = 8;
 /** Maximum number of idle producers whose failure is remembered. The next records of others get SEQUENCE_GAP. */
 const MAX_FAILED_PRODUCERS = 1_000;
 
 type Clock = Pick<ClientEnvironment, 'now' | 'timers'>;
 
 /** Sends a record, with retries. */
-type Send<T> = (timeoutMs: number) => Promise<T>;
+type Send<T> = (timeoutMs: number, onThrottled: () => void) => Promise<T>;
 
 interface PendingRecord {
   readonly sequence: number;
@@ -65,6 +67,11 @@ class Producer {
   /** The first record that has finally failed, until it is known to be in the log. */
   failure: { readonly sequence: number; readonly error: LedgerError } | undefined;
   private inFlight = 0;
+  /** The current limit of `inFlight`. */
+  private window = MAX_IN_FLIGHT;
+  private appendedInRound = 0;
+  /** Whether a quota or overload has refused an attempt in this round. */
+  private wasThrottled = false;
   private waiting = new Set<PendingRecord>();
   /** The records that have overtaken another in this round. */
   private readonly refused = new Set<PendingRecord>();
@@ -80,12 +87,12 @@ class Producer {
     let isOutcomeUnknown = false;
     try {
       for (;;) {
-        if (record.refusal || this.refused.size + this.waiting.size > 0 || this.inFlight >= MAX_IN_FLIGHT) {
+        if (record.refusal || this.refused.size + this.waiting.size > 0 || this.inFlight >= this.window) {
           await this.waitForTurn(record);
           timeoutMs = Math.max(0, Math.round(record.deadline - this.clock.now()));
         } else this.inFlight += 1;
         try {
-          const place = await send(timeoutMs);
+          const place = await send(timeoutMs, () => (this.wasThrottled = true));
           this.noteAppended(sequence);
           return place;
         } catch (error) {
@@ -105,6 +112,8 @@ class Producer {
   }
 
   private noteAppended(sequence: number): void {
+    this.appendedInRound += 1;
+    this.window = Math.min(this.window + 1 / 4, MAX_IN_FLIGHT);
     this.lowestAppended = Math.min(this.lowestAppended, sequence);
     if (this.failure && sequence >= this.failure.sequence) this.failure = undefined;
   }
@@ -151,7 +160,7 @@ class Producer {
       this.isAdvancing = false;
       if (this.refused.size > 0 && this.inFlight === 0) this.startRound();
       for (const record of this.waiting) {
-        if (this.refused.size > 0 || this.inFlight >= MAX_IN_FLIGHT) break;
+        if (this.refused.size > 0 || this.inFlight >= this.window) break;
         record.wake!();
       }
     });
@@ -167,6 +176,11 @@ class Producer {
     this.waiting = new Set([...this.refused, ...this.waiting].sort((a, b) => a.sequence - b.sequence));
     this.refused.clear();
     this.lowestAppended = Infinity;
+    // Refused records use up quotas too, so resending all of them at once would leave no room for progress.
+    const half = Math.min(this.appendedInRound, this.window) / 2;
+    this.window = this.wasThrottled ? Math.max(half, MIN_IN_FLIGHT) : MAX_IN_FLIGHT;
+    this.wasThrottled = false;
+    this.appendedInRound = 0;
   }
 
   private predecessorError(record: PendingRecord): LedgerError | undefined {

@@ -83,6 +83,8 @@ export interface CallPlan extends CallLimits {
   readonly kind: 'read' | 'idempotent' | 'once';
   /** The idempotency key of a unary call, if it continues an earlier call. */
   readonly key?: string | undefined;
+  /** Called when a quota or overload has refused an attempt. */
+  readonly onThrottled?: (() => void) | undefined;
 }
 
 interface CallerOptions {
@@ -436,6 +438,7 @@ export class Caller {
       // Keep an earlier server error if this attempt merely timed out, because that error is more informative.
       if (errorToReport === undefined || lastError.reason !== ClientReason.DEADLINE) errorToReport = lastError;
       if (plan.kind !== 'read') attempts.noteFailure(lastError);
+      if (lastError.code === 'RESOURCE_EXHAUSTED') plan.onThrottled?.();
       if (!hasTriedNewToken && connection.hasNewTokenAfter?.(lastError)) {
         hasTriedNewToken = true;
         continue;

@@ -3,7 +3,7 @@ import { FIX_REQUEST_ADVICE, type Reasons } from '../reason-table';
 export const PRODUCER_REASONS = {
   PRODUCER_INVALID: [
     'INVALID_ARGUMENT',
-    'A record may have either an idempotency key or a producer id with an epoch and a sequence number, but not both.',
+    'A record may have either an idempotency key or a producer id with an epoch and a sequence number, but not both. In a named stream, a producer must also give a partition or a key.',
     FIX_REQUEST_ADVICE,
   ],
   PRODUCER_UNKNOWN: [
