@@ -1,5 +1,6 @@
 import { LedgerClient, LedgerError } from '../../src/client';
 import { ProducerOrder } from '../../src/client/streams/producer-order';
+import { Caller } from '../../src/client/transport/caller';
 import { DevNode } from '../docs/dev-node';
 import { ClientProxy } from '../languages/client-proxy';
 import { eventually } from '../support/until';
@@ -102,6 +103,15 @@ test('a producer that exceeds a quota does not resend its whole backlog in every
     });
   expect(await Promise.all(numbers(1_000).map(write))).toEqual(numbers(1_000));
   expect(server.attempts).toBeLessThan(3_000);
+});
+
+test('records that are too large for a batch do not overtake others', async () => {
+  await client.createStream('large', 1);
+  const sends = jest.spyOn(Caller.prototype, 'batched');
+  const calls = numbers(20).map((i) => produce('large', i, { value: 'x'.repeat(i % 4 === 0 ? 1 : 100_000) }));
+  expect(await offsetsOf(calls)).toEqual(numbers(20));
+  expect(sends).toHaveBeenCalledTimes(20);
+  sends.mockRestore();
 });
 
 test('closing the client finishes the calls that wait for their turn', async () => {

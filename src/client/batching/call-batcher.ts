@@ -35,7 +35,7 @@ const MAX_BATCH_BYTES = 256 * 1024;
  * Maximum size of a batched request. A larger one is sent as a unary call, because it would delay the calls behind it
  * and gain little from batching.
  */
-const MAX_REQUEST_BYTES = 64 * 1024;
+export const MAX_REQUEST_BYTES = 64 * 1024;
 /** A call is not sent if the program has held it up for longer than this, and has left it less time than this. */
 const STALL_MS = 1_000;
 /** Interval between checks for calls that have timed out. */

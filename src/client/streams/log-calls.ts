@@ -3,7 +3,7 @@ import { type ClientDuplexStream } from '@grpc/grpc-js';
 import { asError } from '../../platform/error-text';
 import { clientDefinition } from '../../proto/load';
 import { type ProduceRequestOut, type ProduceResponse } from '../../proto/generated/log-v1';
-import { type Method } from '../batching/call-batcher';
+import { MAX_REQUEST_BYTES, type Method } from '../batching/call-batcher';
 import { type Caller, type CallLimits } from '../transport/caller';
 import { ClientReason, closedError, LedgerError, mayHaveBeenApplied } from '../errors';
 import { type ProducerOrder } from './producer-order';
@@ -49,7 +49,8 @@ export function produce(
   const resume = (remainingMs: number, onThrottled?: () => void): Promise<RecordPlace> =>
     writes.resume(() => send(remainingMs, onThrottled));
   const name = `${producer.id}/${producer.epoch ?? 0}/${options.partition ?? 0}/${stream}`;
-  return writes.track(producers.produce(name, producer.sequence, { timeoutMs, signal }, resume));
+  const isUnary = request.length > MAX_REQUEST_BYTES;
+  return writes.track(producers.produce(name, producer.sequence, { timeoutMs, signal, isUnary }, resume));
 }
 
 /**

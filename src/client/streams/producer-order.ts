@@ -19,10 +19,15 @@ type Clock = Pick<ClientEnvironment, 'now' | 'timers'>;
 /** Sends a record, with retries. */
 type Send<T> = (timeoutMs: number, onThrottled: () => void) => Promise<T>;
 
+interface RecordLimits extends CallLimits {
+  /** Set for a record that is too large for a batch. Unary calls overtake each other, so it is sent alone. */
+  readonly isUnary?: boolean;
+}
+
 interface PendingRecord {
   readonly sequence: number;
   readonly deadline: number;
-  readonly limits: CallLimits;
+  readonly limits: RecordLimits;
   /** The server's latest answer that earlier records are missing. */
   refusal?: LedgerError;
   /** Ends the wait. Without an error, the record is sent. */
@@ -37,7 +42,7 @@ export class ProducerOrder {
   constructor(private readonly clock: Clock) {}
 
   /** @param name identifies the stream, partition, producer id and epoch within which `sequence` counts */
-  async produce<T>(name: string, sequence: number, limits: CallLimits, send: Send<T>): Promise<T> {
+  async produce<T>(name: string, sequence: number, limits: RecordLimits, send: Send<T>): Promise<T> {
     if (this.calls >= MAX_WAITING_CALLS) {
       const message = `${MAX_WAITING_CALLS} records are already queued; await some of them before producing more.`;
       throw new LedgerError('RESOURCE_EXHAUSTED', ClientReason.BACKLOG_FULL, message);
@@ -67,6 +72,7 @@ class Producer {
   /** The first record that has finally failed, until it is known to be in the log. */
   failure: { readonly sequence: number; readonly error: LedgerError } | undefined;
   private inFlight = 0;
+  private wasLatestUnary = false;
   /** The current limit of `inFlight`. */
   private window = MAX_IN_FLIGHT;
   private appendedInRound = 0;
@@ -87,10 +93,10 @@ class Producer {
     let isOutcomeUnknown = false;
     try {
       for (;;) {
-        if (record.refusal || this.refused.size + this.waiting.size > 0 || this.inFlight >= this.window) {
+        if (record.refusal || this.refused.size + this.waiting.size > 0 || !this.hasRoomFor(record)) {
           await this.waitForTurn(record);
           timeoutMs = Math.max(0, Math.round(record.deadline - this.clock.now()));
-        } else this.inFlight += 1;
+        } else this.noteStarted(record);
         try {
           const place = await send(timeoutMs, () => (this.wasThrottled = true));
           this.noteAppended(sequence);
@@ -109,6 +115,15 @@ class Producer {
     } catch (error) {
       throw error instanceof LedgerError ? this.noteFailed(record, error, isOutcomeUnknown) : error;
     }
+  }
+
+  private hasRoomFor({ limits }: PendingRecord): boolean {
+    return this.inFlight < (limits.isUnary || this.wasLatestUnary ? 1 : this.window);
+  }
+
+  private noteStarted({ limits }: PendingRecord): void {
+    this.inFlight += 1;
+    this.wasLatestUnary = limits.isUnary ?? false;
   }
 
   private noteAppended(sequence: number): void {
@@ -142,7 +157,7 @@ class Producer {
         this.waiting.delete(record);
         this.refused.delete(record);
         if (error) return reject(error);
-        this.inFlight += 1;
+        this.noteStarted(record);
         resolve();
       };
       record.wake = wake;
@@ -160,7 +175,7 @@ class Producer {
       this.isAdvancing = false;
       if (this.refused.size > 0 && this.inFlight === 0) this.startRound();
       for (const record of this.waiting) {
-        if (this.refused.size > 0 || this.inFlight >= this.window) break;
+        if (this.refused.size > 0 || !this.hasRoomFor(record)) break;
         record.wake!();
       }
     });
