@@ -692,7 +692,7 @@ export interface StatementEntry {
   readonly change: string;
   /** Signed change of the pending total on the side (debit or credit) that the transfer affects. */
   readonly pendingChange: string;
-  /** Set if a row for a transaction changes the pending total of the other side. `pendingChange` is then their sum. */
+  /** Set if a row for a transaction changes the pending total of the other side. */
   readonly debitsPendingChange?: string;
   readonly creditsPendingChange?: string;
   /**

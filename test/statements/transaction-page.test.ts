@@ -52,7 +52,9 @@ test('the held amounts of a row add up on each side, whatever its legs are', asy
       pair.map((entry) => ({ group: 'a', entry })),
       {},
     ))![0]!;
-    expect(Number(row.pendingChange)).toBe(heldOn('debit') + heldOn('credit'));
+    const own = heldOn(row.side);
+    const other = heldOn(row.side === 'debit' ? 'credit' : 'debit');
+    expect(Number(row.pendingChange)).toBe(own === 0 ? other : own - other);
     expect(row.pendingBySide ?? { debit: '0', credit: '0', [row.side]: row.pendingChange }).toEqual({
       debit: String(heldOn('debit')),
       credit: String(heldOn('credit')),

@@ -4318,7 +4318,7 @@ type StatementEntry struct {
 	// The posted balance after the transfer, in the list's time basis. Not set with BY_EFFECT if the filters exclude some
 	// transfers.
 	Balance *string `protobuf:"bytes,4,opt,name=balance,proto3,oneof" json:"balance,omitempty"`
-	// Set if a row for a transaction changes the pending total on the other side. `pending_change` is then their sum.
+	// Set if a row for a transaction changes the pending total on the other side.
 	DebitsPendingChange  *string `protobuf:"bytes,5,opt,name=debits_pending_change,json=debitsPendingChange,proto3,oneof" json:"debits_pending_change,omitempty"`
 	CreditsPendingChange *string `protobuf:"bytes,6,opt,name=credits_pending_change,json=creditsPendingChange,proto3,oneof" json:"credits_pending_change,omitempty"`
 	unknownFields        protoimpl.UnknownFields

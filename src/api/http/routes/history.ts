@@ -66,7 +66,7 @@ const ENTRY_VIEW = view<PastTransfer>()({
 });
 
 const PendingPartSchema = Decimal.optional().describe(
-  'Present if a row for a transaction changes the pending amount on the other side. `pending_change` is then the sum of both sides.',
+  'Present if a row for a transaction changes the pending amount on the other side. If both sides change, `pending_change` is the net amount.',
 );
 
 const STATEMENT_LINE_VIEW = view<PastTransfer>()({
