@@ -17,16 +17,14 @@ export async function checkWithDryRun(
   passes: FilePasses,
   signal: AbortSignal,
   check: (result: RowResult) => void,
-  { force = false, onlyFirst = false }: { readonly force?: boolean; readonly onlyFirst?: boolean } = {},
+  { force = false }: { readonly force?: boolean } = {},
 ): Promise<string[]> {
   const dryRunner = new RowDryRunner(client);
   const sink = force ? withForcedRows(dryRunner) : dryRunner;
   try {
     for await (const { units, isWholeInput } of chunksOf(passes.file.open().stream, passes.reader)) {
       if (signal.aborted) throw interruptedError();
-      for (const result of await sink.submit(onlyFirst ? units.slice(0, 1) : units, onlyFirst || isWholeInput))
-        check(result);
-      if (onlyFirst && units.length > 0) break;
+      for (const result of await sink.submit(units, isWholeInput)) check(result);
     }
     return [];
   } catch (error) {

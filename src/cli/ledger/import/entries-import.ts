@@ -51,12 +51,6 @@ async function checkTransactions(
   force: boolean,
 ): Promise<string[]> {
   const isConflict = ({ result }: RowResult): boolean => result.startsWith('exists');
-  if (force) {
-    // No limit applies, so only a file that begins with a known id is worth the time of a whole dry run.
-    const first: RowResult[] = [];
-    const notes = await checkWithDryRun(client, passes, signal, (one) => first.push(one), { force, onlyFirst: true });
-    if (!first.some((one) => one.replayed || isConflict(one))) return notes;
-  }
   const conflicts = new ValidationErrors(CONFLICT_ADVICE);
   const refusals = new ValidationErrors();
   refusals.hint = 'if the old system allowed these transactions, --force imports them as they were';

@@ -160,6 +160,16 @@ test.each([[[]], [['--force']]])(
       [5, 1, 20],
     ])
       expect(await importAmounts(...amounts)).toMatchObject({ exitCode: 1, stderr: matching('renumbered') });
+    const newestFirst = [20, 5, 1].map(
+      (amount, i) => `${2 - i},x,-${amount},2024-01-05\n${2 - i},${name},${amount},2024-01-05`,
+    );
+    const result = await importText(
+      ['txn,account,amount,date', ...newestFirst].join('\n'),
+      '--derive-ids',
+      name,
+      ...force,
+    );
+    expect(result).toMatchObject({ exitCode: 1, stderr: matching('renumbered') });
     expect(node.posted(name)).toBe('21.00');
   },
 );
