@@ -90,7 +90,7 @@ export class LocalGroup implements GroupPort {
     while (group.machine.nextOffset <= offset) {
       signal.throwIfAborted();
       this.options.running();
-      await group.appliedSignal.next(WAIT_SLICE_MS, signal);
+      await group.replica.awaitingCommits(() => group.appliedSignal.next(WAIT_SLICE_MS, signal));
     }
   }
 

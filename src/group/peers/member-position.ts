@@ -48,7 +48,7 @@ export type MemberPosition = Readonly<z.infer<typeof MEMBER_POSITION_SCHEMA>>;
 
 interface QueriedGroup {
   readonly barrier: Pick<ReadBarrier, 'wait'>;
-  readonly replica: Pick<Replica, 'leaderId' | 'appliedIndex' | 'configurationAt'>;
+  readonly replica: Pick<Replica, 'leaderId' | 'appliedIndex' | 'configurationAt' | 'awaitingCommits'>;
   readonly machine: Pick<LedgerMachine, 'nextOffset' | 'accountsChangedAt'>;
   readonly records: Pick<RecordReader, 'firstOffset'>;
   readonly appliedSignal: Pick<ChangeSignal, 'next'>;
@@ -67,7 +67,7 @@ export async function localPosition(
   if (consistency) await group.barrier.wait(consistency, timeoutMs);
   const { machine, replica, records, appliedSignal } = group;
   while (machine.nextOffset <= offset && performance.now() < deadline)
-    await appliedSignal.next(deadline - performance.now());
+    await replica.awaitingCommits(() => appliedSignal.next(deadline - performance.now()));
   const { servers, learners } = replica.configurationAt(replica.appliedIndex);
   return {
     members: servers.map(({ id }) => id),

@@ -56,6 +56,12 @@ export function handleHeartbeat(r: RaftState, m: Heartbeat): void {
   });
 }
 
+/** Sends the leader a heartbeat response that it has not asked for. The response confirms no read. */
+export function reportToLeader(r: RaftState): void {
+  if (r.role !== 'follower' || r.leader === NO_NODE || r.quiescent) return;
+  r.outbox.messages.push({ type: 'heartbeatResp', from: r.id, to: r.leader, term: r.term, context: 0 });
+}
+
 /**
  * Commits what a heartbeat says, if this log is known to be the leader's that far. A disk that was rolled back may have
  * fewer entries than the leader counts, or other ones from an earlier term.

@@ -18,6 +18,11 @@ interface WithClock {
   readonly clock?: number;
 }
 
+interface WithDemand {
+  /** If true, a caller on the follower waits for commits, so the leader delays nothing. Older versions ignore it. */
+  readonly awaitsCommits?: boolean;
+}
+
 /**
  * Asks whether a peer would grant its vote. This message is sent before a real election, so that a node that cannot win
  * does not raise the term (9.6).
@@ -60,7 +65,7 @@ export interface Append extends Envelope {
   readonly commit: number;
 }
 
-export interface AppendResp extends Envelope, WithClock {
+export interface AppendResp extends Envelope, WithClock, WithDemand {
   readonly type: 'appendResp';
   readonly reject: boolean;
   /**
@@ -94,7 +99,7 @@ export interface Heartbeat extends Envelope, WithClock {
   readonly rest?: boolean;
 }
 
-export interface HeartbeatResp extends Envelope, WithClock {
+export interface HeartbeatResp extends Envelope, WithClock, WithDemand {
   readonly type: 'heartbeatResp';
   readonly context: number;
   /** If true, the follower has agreed to become quiescent, that is, to pause its timers while the group is idle. */

@@ -13,6 +13,7 @@ export function handleAppendResp(r: RaftState, m: AppendResp): void {
   const peer = r.progress.get(m.from);
   if (peer === undefined) return;
   peer.heardThisPeriod = true;
+  peer.awaitsCommits = m.awaitsCommits === true;
   if (m.reject) handleReject(r, m, peer);
   else handleAccept(r, m.index, peer);
 }
@@ -21,6 +22,7 @@ export function handleHeartbeatResp(r: RaftState, m: HeartbeatResp): void {
   const peer = r.progress.get(m.from);
   if (peer === undefined) return;
   peer.heardThisPeriod = true;
+  peer.awaitsCommits = m.awaitsCommits === true;
   // The peer is alive, so check now whether an append or its response was lost.
   peer.probeSent = false;
   if (peer.match < r.log.lastIndex) peer.mustSend = true;

@@ -38,6 +38,8 @@ export class Progress {
   isSpare = false;
   /** While true, new entries for this spare peer accumulate until the next `announceCommit`; see `flushToPeer`. */
   isDeferred = false;
+  /** Whether the peer's last response said that a caller there waits for commits. */
+  awaitsCommits = false;
   /** The number of ticks since the last heartbeat, or since the last append that replaced a heartbeat. */
   heartbeatElapsed = 0;
   /** The newest read round that this peer has confirmed. */

@@ -107,6 +107,7 @@ export function repeatRequests(r: RaftState): void {
  * Sends a peer the entries that it lacks. Under a steady stream of small writes, a peer that the majority does not need
  * receives several entries at a time, which saves most of its wake-ups and syncs. If another peer stalls, writes wait
  * until the next announcement. The spare peer then completes the majority, and gets further entries without delay.
+ * A peer on which a caller waits gets every entry and commit index at once.
  */
 function flushToPeer(r: RaftState, id: NodeId, peer: Progress): void {
   if (peer.loading || peer.state === 'snapshot') return;
@@ -114,14 +115,14 @@ function flushToPeer(r: RaftState, id: NodeId, peer: Progress): void {
     if (!peer.probeSent) sendNext(r, id, peer);
     return;
   }
-  if (peer.isDeferred && !peer.mustSend) return;
+  if (peer.isDeferred && !peer.mustSend && !peer.awaitsCommits) return;
   const { log } = r;
   while (peer.next <= log.lastIndex && !peer.inflights.full) {
     if (!sendNext(r, id, peer)) return;
   }
   // Send an empty append to deliver a new commit index. A follower cannot apply an entry, or serve reads that depend on
   // it, until the follower knows that the entry is committed.
-  const hasNewCommit = peer.sentCommit < r.announced && !peer.inflights.full;
+  const hasNewCommit = peer.sentCommit < (peer.awaitsCommits ? log.commit : r.announced) && !peer.inflights.full;
   if (hasNewCommit || peer.mustSend) {
     const prevTerm = log.termAt(peer.next - 1);
     if (prevTerm === undefined) requestSnapshot(r, id, peer);

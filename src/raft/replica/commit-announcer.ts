@@ -5,7 +5,7 @@ import type { RaftCore } from '../core';
  * How long the leader waits for new entries before it sends a new commit index to the followers in a separate message.
  * Under a steady stream of writes, this avoids waking a follower just for the commit index. That extra work would
  * compete with sending the response to the client. Linearizable reads are not delayed, because their heartbeat round
- * carries the commit index.
+ * carries the commit index. Neither is a follower on which a caller waits; see CommitDemand.
  */
 const ANNOUNCE_DELAY_MS = 5;
 /**

@@ -160,8 +160,14 @@ export class Replica {
 
   /** Resolves when the entry at `index` is applied. */
   waitApplied(index: number, timeoutMs: number): Promise<void> {
-    if (index > this.appliedIndex) this.wake();
-    return this.applier.waitFor(index, this.options.clock.monotonicMs() + timeoutMs);
+    if (index <= this.appliedIndex) return Promise.resolve();
+    this.wake();
+    return this.awaitingCommits(() => this.applier.waitFor(index, this.options.clock.monotonicMs() + timeoutMs));
+  }
+
+  /** Runs `wait`, during which the leader tells this replica of each commit at once. */
+  awaitingCommits<T>(wait: () => Promise<T>): Promise<T> {
+    return this.loop.demand.during(wait);
   }
 
   /**

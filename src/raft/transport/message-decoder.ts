@@ -97,13 +97,14 @@ function buildMessage(
     case 'appendResp': {
       const reject = (bits & Bit.reject) !== 0;
       const lost = (bits & Bit.lost) !== 0;
-      if (clock === 0) return { type, ...envelope, reject, index: a, hintIndex: b, hintTerm: c, lost };
-      return { type, group, from, to, term, clock, reject, index: a, hintIndex: b, hintTerm: c, lost };
+      const demand = demandFlagOf(bits);
+      if (clock === 0) return { type, ...envelope, reject, index: a, hintIndex: b, hintTerm: c, lost, ...demand };
+      return { type, group, from, to, term, clock, reject, index: a, hintIndex: b, hintTerm: c, lost, ...demand };
     }
     case 'heartbeat':
       return { type, ...envelope, ...clockOf(clock), commit: a, context: b, ...quiesceFlagOf(bits) };
     case 'heartbeatResp':
-      return { type, ...envelope, ...clockOf(clock), context: a, ...quiesceFlagOf(bits) };
+      return { type, ...envelope, ...clockOf(clock), context: a, ...quiesceFlagOf(bits), ...demandFlagOf(bits) };
     case 'timeoutNow':
       return { type, ...envelope };
     case 'readIndex':
@@ -117,6 +118,10 @@ function buildMessage(
 
 function clockOf(clock: number): { clock?: number } {
   return clock === 0 ? {} : { clock };
+}
+
+function demandFlagOf(bits: number): { awaitsCommits: true } | undefined {
+  return (bits & Bit.awaitsCommits) === 0 ? undefined : { awaitsCommits: true };
 }
 
 function quiesceFlagOf(bits: number): { rest?: true } {

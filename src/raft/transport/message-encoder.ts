@@ -42,7 +42,8 @@ export function encodeMessage(message: Message): EncodedMessage {
 function encodeFixedFields(message: Message): Buffer {
   const fixedFields = Buffer.allocUnsafe(MESSAGE_FIXED_BYTES);
   fixedFields.writeUInt8(MESSAGE_NUMBERS[message.type], Offset.type);
-  fixedFields.writeUInt8(flagBitsOf(message), Offset.bits);
+  const demandBit = 'awaitsCommits' in message && message.awaitsCommits ? Bit.awaitsCommits : 0;
+  fixedFields.writeUInt8(flagBitsOf(message) | demandBit, Offset.bits);
   fixedFields.writeUInt16LE(0, Offset.reserved);
   fixedFields.writeUInt32LE(smallFieldOf(message), Offset.small);
   writeNodeId(fixedFields, message.from, Offset.from);

@@ -62,6 +62,8 @@ export const Bit = {
    * The quiescence flag of heartbeat and heartbeatResp. Older versions ignore all flag bits in these two message types.
    */
   rest: 8,
+  /** Used by appendResp and heartbeatResp. Older versions ignore it. */
+  awaitsCommits: 16,
 } as const;
 
 /** The four u64 fields of a message, named `a` to `d` in the layout above. Unused fields are zero. */

@@ -90,6 +90,26 @@ describe('5.3 log replication', () => {
       return { solo, write, announce };
     }
 
+    test('gets entries and commits at once for as long as a caller waits there', () => {
+      const { solo, write } = withSpare();
+      const { term } = solo.core;
+      const report = (awaitsCommits: boolean) => {
+        solo.core.step({ type: 'heartbeatResp', from: id(3), to: id(1), term, context: 0, awaitsCommits });
+        solo.turn();
+        return solo.sent('append').map((m) => [m.to, m.commit]);
+      };
+      expect(report(true)).toEqual([[id(3), 2]]);
+      for (const index of [3, 4]) {
+        expect(write()).toHaveLength(2);
+        solo.hearAccept(2, index);
+        expect(solo.sent('append').map((m) => [m.to, m.commit])).toEqual([[id(3), index]]);
+      }
+      report(false);
+      write();
+      solo.hearAccept(2, 5);
+      expect(solo.sent('append')).toEqual([]);
+    });
+
     test('gets small entries together, with the next announcement', () => {
       const { solo, write, announce } = withSpare();
       expect(write()).toEqual([[id(2), 1]]);
