@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
+import { acceptPriority } from '../../platform/accept-priority';
 import { descriptorBudget } from '../../platform/descriptor-budget';
 import type { Clock, EventLog } from '../../platform/environment';
 import { LogRateLimiter } from '../../platform/log-rate-limiter';
@@ -67,6 +68,7 @@ export class PortMultiplexer {
   }
 
   private onConnection(socket: Socket): void {
+    acceptPriority.noteConnection();
     this.sockets.add(socket);
     socket.on('close', () => {
       this.sockets.delete(socket);

@@ -5,6 +5,7 @@
  */
 import { type ServerHttp2Stream } from 'node:http2';
 import { gunzipSync, inflateSync } from 'node:zlib';
+import { acceptPriority } from '../../../platform/accept-priority';
 import { status } from '@grpc/grpc-js';
 import { type ApiError } from '../../../service/errors';
 import { CheckedSend } from '../../../service/transactions/send';
@@ -76,9 +77,11 @@ export class RequestReader {
       if (this.isStopped) return;
       lease.onReceived(chunk.length);
       this.framer.push(chunk);
-      this.read();
+      // Flow control bounds what the caller can send while its request is postponed.
+      if (acceptPriority.isHolding) stream.pause();
+      acceptPriority.run(() => this.read());
     });
-    stream.on('end', () => this.read());
+    stream.on('end', () => acceptPriority.run(() => this.read()));
   }
 
   get hasUnanswered(): boolean {
