@@ -25,6 +25,7 @@ import {
   loadOf,
   peerApplication,
 } from './requests';
+import { singleRequestLoads } from './single-requests';
 
 const TRANSFERS_PER_ORDER = 3;
 const CLIENT_IN_FLIGHT = 256;
@@ -36,6 +37,8 @@ const PARTS = ['growth', 'requests', 'statements', 'events'];
 const BASELINE_PART = 'baseline';
 /** This part is the one row of `requests` that only writes. */
 const ORDERS_PART = 'orders';
+/** This part has clusters of its own, without history. */
+const SINGLE_PART = 'single';
 const COMPARISONS = [
   ['newest 20 transfers', 'newest', 16],
   ['search by label', 'search', 16],
@@ -67,7 +70,11 @@ export function addAppOptions(command: Command): Command {
     .option('--transfers <n>', 'transfers in the history before the first round', '1000000')
     .option('--buyers <n>', 'buyers, with two accounts each', '5000')
     .option('--watchers <n>', 'event streams, each for one wallet', '1000')
-    .option('--parts <list>', `the groups of loads to run; ${ORDERS_PART} runs only that row of requests`, PARTS.join())
+    .option(
+      '--parts <list>',
+      `the groups of loads to run; ${ORDERS_PART} runs only that row of requests, and ${SINGLE_PART} measures new connections and followers`,
+      PARTS.join(),
+    )
     .option('--baseline <folder>', 'a built checkout of another version, whose newest 20 transfers are compared too')
     .option('--rounds <n>', 'rounds, after the warm-up', '3')
     .option('--seconds <n>', 'seconds per load and round', '10');
@@ -79,7 +86,12 @@ export async function measureApp(flags: AppFlags, signal: AbortSignal): Promise<
   const baselineProgram = parseBaseline(flags.baseline);
   const options = {
     baselineProgram,
-    parts: parseNames('--parts', flags.parts, [...PARTS, ORDERS_PART, ...(baselineProgram ? [BASELINE_PART] : [])]),
+    parts: parseNames('--parts', flags.parts, [
+      ...PARTS,
+      ORDERS_PART,
+      SINGLE_PART,
+      ...(baselineProgram ? [BASELINE_PART] : []),
+    ]),
     buyers,
     orders: Math.ceil(transfers / TRANSFERS_PER_ORDER),
     nodes: parseInteger('--nodes', flags.nodes, 1, 9),
@@ -104,17 +116,41 @@ class AppRun {
   async measure(): Promise<string> {
     const { options } = this;
     try {
-      const { shop, firstCursor } = await this.startShop(options);
-      const ledger = ledgerApplication(shop, options);
-      if (options.baselineProgram !== undefined) await this.measureBaseline(ledger, options.baselineProgram);
-      if (options.parts.includes('statements')) await this.measureStatements(ledger);
-      if (options.parts.includes('growth')) await this.measureGrowth(shop);
-      if (options.parts.includes('requests') || options.parts.includes(ORDERS_PART)) await this.measureRequests(ledger);
-      if (options.parts.includes('events')) await this.measureEvents(shop, ledger, firstCursor);
+      if (options.parts.includes(SINGLE_PART)) await this.measureSingleRequests();
+      if (options.parts.some((part) => part !== SINGLE_PART)) await this.measureWithHistory();
       return markdownTable(['load', 'per second', 'compared with', 'per second', 'ratio'], this.rows);
     } finally {
       for (const cleanUp of this.cleanUps.reverse()) await cleanUp();
     }
+  }
+
+  private async measureWithHistory(): Promise<void> {
+    const { options } = this;
+    const { shop, firstCursor } = await this.startShop(options);
+    const ledger = ledgerApplication(shop, options);
+    if (options.baselineProgram !== undefined) await this.measureBaseline(ledger, options.baselineProgram);
+    if (options.parts.includes('statements')) await this.measureStatements(ledger);
+    if (options.parts.includes('growth')) await this.measureGrowth(shop);
+    if (options.parts.includes('requests') || options.parts.includes(ORDERS_PART)) await this.measureRequests(ledger);
+    if (options.parts.includes('events')) await this.measureEvents(shop, ledger, firstCursor);
+  }
+
+  private async measureSingleRequests(): Promise<void> {
+    const { options } = this;
+    const start = async (program?: string): Promise<Shop> => {
+      const shop = await Shop.start({
+        ...options,
+        database: 'off',
+        isSecure: false,
+        ...(program !== undefined && { program }),
+      });
+      this.cleanUps.push(() => shop.close());
+      return shop;
+    };
+    const baseline = options.baselineProgram === undefined ? undefined : await start(options.baselineProgram);
+    for (const comparison of await singleRequestLoads(await start(), baseline, options))
+      await this.compare(...comparison);
+    for (const cleanUp of this.cleanUps.splice(0).reverse()) await cleanUp();
   }
 
   private async measureBaseline(ledger: Application, program: string): Promise<void> {

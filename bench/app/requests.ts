@@ -24,9 +24,12 @@ export interface Application extends Record<'newest' | 'search' | 'order', Call>
 /** The reads that the peer lacks. */
 export interface LedgerApplication extends Application, Record<'grouped' | 'daily', Call> {}
 
-export function ledgerApplication(shop: Shop, sizes: Sizes): LedgerApplication {
+export function ledgerApplication(
+  shop: Shop,
+  sizes: Sizes,
+  http = new HttpClient(shop.cluster.node(0).addresses.http),
+): LedgerApplication {
   const monthAgo = new Date(Date.now() - 30 * DAY_MS).toISOString().slice(0, 10);
-  const http = new HttpClient(shop.cluster.node(0).addresses.http);
   const pages = new PageReader(shop.cluster.node(0).addresses.http);
   return {
     http,

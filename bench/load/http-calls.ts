@@ -6,11 +6,13 @@ import { type Call } from './load';
 
 /** Keeps one connection open for each request in flight. It is cheaper than `fetch`, which would limit the rate. */
 export class HttpClient {
-  private readonly agent = new Agent({ keepAlive: true });
+  private readonly agent: Agent;
   private readonly host: string;
   private readonly port: number;
 
-  constructor(address: string) {
+  /** @param keepAlive false opens a new connection for each request */
+  constructor(address: string, keepAlive = true) {
+    this.agent = new Agent({ keepAlive });
     const { hostname, port } = new URL(`http://${address}`);
     this.host = hostname;
     this.port = Number(port);
