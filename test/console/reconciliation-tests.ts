@@ -123,11 +123,15 @@ export function monthEnd(): void {
     await visit('books/trial-balance?ledger=EUR');
     expect(await download('CSV with labels')).toMatch(new RegExp(`${ACCOUNT},.*north`));
     await visit('books/periods?ledger=EUR');
+    // Last month is closed in UTC, so the earlier end of that month in Tokyo has no dry run.
+    for (const name of ['Close a period', 'Review']) await activate(button(name));
+    await page.getByText('The totals are credits minus debits.').waitFor();
+    await page.keyboard.press('Escape');
     await chooseZone('UTC', 'Asia/Tokyo');
     await activate(button('Export the journal'));
     expect(await download('Download')).toContain('2099-01-02 night');
-    for (const name of ['Close a period', 'Review']) await activate(button(name));
-    await page.getByText('The totals are credits minus debits.').waitFor();
+    await activate(button('Close a period'));
+    await page.getByText('The day ends at midnight in Asia/Tokyo.').waitFor();
     await page.keyboard.press('Escape');
     await visit(`accounts/${ACCOUNT}?from=2099-01-02&to=2099-01-02`);
     await page.locator('time:visible', { hasText: '2 Jan 2099, 08:00 GMT+9' }).waitFor();
