@@ -6,7 +6,7 @@ import { start, type TestPostgres } from '../support/postgres';
 import { until } from '../support/until';
 
 const ROOT = resolve(__dirname, '../..');
-const QUERY = /paid twice.*?```sql(.*?)```/s.exec(readFileSync(`${ROOT}/CHANGELOG.md`, 'utf8'))![1]!;
+const QUERY = /paid twice.*?```sql(.*?)```/s.exec(readFileSync(`${ROOT}/docs/upgrading.md`, 'utf8'))![1]!;
 
 let postgres: TestPostgres;
 let node: TemporaryNode;
@@ -18,7 +18,7 @@ afterAll(async () => {
   await postgres?.stop();
 });
 
-test("the changelog's query lists the clearings that were paid twice", async () => {
+test('the query of the upgrade guide lists the clearings that were paid twice', async () => {
   postgres = await start();
   process.env['LEDGER_TEST_SERVER'] = `${ROOT}/dist/cli/ledger-node.js`;
   node = await startTemporaryNode({ flags: ['--database-url', postgres.url] });
