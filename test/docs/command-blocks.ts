@@ -87,6 +87,7 @@ export const NOT_RUN: Record<string, string[]> = {
     'docs/internals/raft.md',
     'docs/internals/simulator.md',
     'docs/internals/soak.md',
+    'docs/internals/tests.md',
   ],
   'A benchmark needs idle machines for minutes.': [
     'docs/benchmarks.md',

@@ -2,7 +2,7 @@
 
 /**
  * The audit with which a test ends, as it runs inside one node. It uses the product's checks, but not its API: a test may
- * end under any policy, and a full audit waits a long time for leaders and for Postgres. CONTRIBUTING.md lists what is
+ * end under any policy, and a full audit waits a long time for leaders and for Postgres. docs/internals/tests.md lists what is
  * checked under which conditions. This file is JavaScript because nodes in other processes load it too.
  */
 const { setImmediate, setTimeout } = require('node:timers/promises');

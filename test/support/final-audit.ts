@@ -1,4 +1,4 @@
-/** The audit in the tear-down of every harness. CONTRIBUTING.md says what it checks under which conditions. */
+/** The audit in the tear-down of every harness. docs/internals/tests.md says what it checks under which conditions. */
 import type { ChildProcess } from 'node:child_process';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { Audit } from '../../src/audit/audit';

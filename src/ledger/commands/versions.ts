@@ -1,5 +1,5 @@
 /**
- * The first rules version of each feature. docs/internals/rules-versions.md describes the versions. This file imports
+ * The first rules version of each feature. docs/internals/rules-versions.md says how to add one. This file imports
  * nothing, so that any module can use it.
  */
 
