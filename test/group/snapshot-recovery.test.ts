@@ -1,13 +1,18 @@
-import { PEER_CALLS } from '../../src/group/peers/peer-calls';
+import { encodeJson, PEER_CALLS, PeerBodyError } from '../../src/group/peers/peer-calls';
 import { serveEntries } from '../../src/group/peers/peer-entries';
+import { serveFiles } from '../../src/group/peers/peer-files';
 import { type RepairPeers } from '../../src/group/storage/log-repair';
 import { SnapshotRecovery } from '../../src/group/storage/snapshot-recovery';
+import { SnapshotError, type SnapshotFileMeta } from '../../src/raft/snapshot';
 import { CallError } from '../../src/raft/transport';
+import { IdFileDamageError } from '../../src/row-store/run-format';
 import { recordedEvents } from '../node/recorded-events';
-import { openStore } from '../raft/snapshot/snapshot-fixtures';
+import { metaAt, openStore } from '../raft/snapshot/snapshot-fixtures';
 import { BatchChain } from '../support/batch-chain';
 import { FaultyFiles } from '../support/faulty-files';
 import { MemoryLog } from '../support/memory-log';
+
+type Serve = (body: Buffer) => Promise<Buffer>;
 
 interface Peer {
   /** The term of each entry. */
@@ -15,8 +20,10 @@ interface Peer {
   readonly commit: number;
   /** The number of requests for entries that it answers before it falls silent. */
   readonly answers?: number;
+  readonly files?: Serve;
 }
 
+const NO_ANSWER = new CallError('UNAVAILABLE', 'NO_CONNECTION', 'nobody answers', { sent: false });
 const OWN_TERMS = [1, 1, 3, 3];
 const SILENT: Peer = { terms: OWN_TERMS, commit: 4, answers: 0 };
 const DEPOSED_LEADER: Peer = { terms: [1, 1, 2, 2, 2], commit: 2 };
@@ -28,23 +35,43 @@ function logOf(terms: readonly number[]): MemoryLog {
   return log;
 }
 
-async function decisionWith(members: readonly Peer[]): Promise<string> {
+function raise(error: Error): never {
+  throw error;
+}
+
+/** Serves these snapshots in small pieces, so that a copy needs several reads. */
+async function serving(...snapshots: SnapshotFileMeta[]): Promise<Serve> {
+  const files = new FaultyFiles();
+  const store = await openStore(files, '/peer/snapshots');
+  for (const meta of snapshots) await store.write(meta, [Buffer.alloc(1_000)]);
+  return async (body) => (await serveFiles(files, '/peer', body)).subarray(0, 1_000);
+}
+
+async function recoveryWith(members: readonly Peer[]) {
   const asked: string[] = [];
   const peers: RepairPeers = {
     peers: () => Object.keys(members),
     alone: () => false,
-    pause: async () => undefined,
+    pause: jest.fn(),
     call: async (to, method, body) => {
-      const { terms, commit, answers = Infinity } = members[Number(to)]!;
-      if (method !== PEER_CALLS.entries || asked.filter((peer) => peer === to).length >= answers)
-        throw new CallError('UNAVAILABLE', 'NO_CONNECTION', 'nobody answers', { sent: false });
+      const { terms, commit, files, answers = Infinity } = members[Number(to)]!;
+      if (method === PEER_CALLS.files && files) return files(body);
+      if (method !== PEER_CALLS.entries || asked.filter((peer) => peer === to).length >= answers) throw NO_ANSWER;
       asked.push(to);
       return serveEntries(logOf(terms), commit, body);
     },
   };
   const store = await openStore(new FaultyFiles());
-  return new SnapshotRecovery({ peers, store, log: logOf(OWN_TERMS), events: recordedEvents() }).step('damaged');
+  const recovery = new SnapshotRecovery({ peers, store, log: logOf(OWN_TERMS), events: recordedEvents() });
+  return {
+    peers,
+    store,
+    step: () => recovery.step('damaged'),
+    stored: () => store.list().map(({ meta }) => meta.index),
+  };
 }
+
+const decisionWith = async (members: readonly Peer[]): Promise<string> => (await recoveryWith(members)).step();
 
 test.each<[string, Peer]>([
   ['is silent', SILENT],
@@ -65,4 +92,69 @@ test.each<[string, Peer]>([
 ])('a node without a usable snapshot starts over if one of its peers %s', async (_, peer) => {
   expect(await decisionWith([peer, DEPOSED_LEADER])).toBe('start over');
   expect(await decisionWith([SILENT, DEPOSED_LEADER, peer])).toBe('start over');
+});
+
+describe('the snapshots of peers', () => {
+  const SHORT = { terms: [1], commit: 1 };
+  const COMPLETE = { terms: OWN_TERMS, commit: 4 };
+
+  test('the newest one that the log continues is copied instead of starting over, and each only once', async () => {
+    const files = await serving(metaAt(5, 3), metaAt(4, 2), metaAt(3, 3), metaAt(2, 1));
+    const { step, stored } = await recoveryWith([SILENT, { ...COMPLETE, files }]);
+    expect([await step(), stored()]).toEqual(['restore again', [3]]);
+    expect([await step(), stored()]).toEqual(['restore again', [2, 3]]);
+    expect(await step()).toBe('start over');
+  });
+
+  test.each<[string, (bytes: Buffer) => Buffer]>([
+    ['is damaged', (bytes) => Buffer.alloc(bytes.length)],
+    ['is cut short', () => Buffer.alloc(0)],
+    ['stops arriving', () => raise(NO_ANSWER)],
+    ['is answered with nonsense', () => raise(new PeerBodyError('nonsense'))],
+  ])('if one %s, the same snapshot is copied from the next peer', async (_, change) => {
+    const files = await serving(metaAt(3, 3));
+    const faulty: Serve = async (body) => (body.includes('"read"') ? change(await files(body)) : files(body));
+    const { step, stored } = await recoveryWith([
+      { ...COMPLETE, files: faulty },
+      { ...SHORT, files },
+    ]);
+    expect([await step(), stored()]).toEqual(['restore again', [3]]);
+  });
+
+  test('an interrupted copy is tried again after a pause', async () => {
+    const serve = await serving(metaAt(3, 3));
+    const files = jest.fn(serve).mockImplementationOnce(serve).mockRejectedValueOnce(NO_ANSWER);
+    const { step, stored, peers, store } = await recoveryWith([{ ...SHORT, files }]);
+    const reconsider = jest.spyOn(store, 'reconsiderRefused');
+    expect([await step(), stored(), await step(), stored()]).toEqual(['restore again', [], 'restore again', [3]]);
+    for (const once of [peers.pause, reconsider]) expect(once).toHaveBeenCalledTimes(1);
+  });
+
+  test.each(['DISK_FULL', 'FOREIGN'] as const)('only a fault of the copy permits starting over: %s', async (code) => {
+    const { step, store } = await recoveryWith([{ ...COMPLETE, files: await serving(metaAt(3, 3)) }]);
+    const incoming = await store.beginReceive(metaAt(3, 3), 1);
+    const abort = jest.spyOn(incoming, 'abort');
+    jest.spyOn(incoming, 'write').mockRejectedValue(new SnapshotError(code, code));
+    jest.spyOn(store, 'beginReceive').mockResolvedValue(incoming);
+    expect(await step().catch(({ message }) => message)).toBe(code === 'FOREIGN' ? 'start over' : code);
+    expect(abort).toHaveBeenCalled();
+  });
+});
+
+const RUN = `64-64-${'0'.repeat(64)}.rows`;
+
+test.each<[string, (row: number) => string[], string]>([
+  ['has the same run', (row) => (row === 127 ? [RUN] : []), 'restore again'],
+  ['has those rows in its snapshot', () => [], 'start over'],
+  ['falls silent', () => raise(NO_ANSWER), 'restore again'],
+  ['has an older release', () => raise(new CallError('INTERNAL', 'METHOD_UNKNOWN', '', { sent: true })), 'start over'],
+  ['causes an unexpected error', () => raise(new Error('unexpected')), 'unexpected'],
+])('a node with a damaged run copies no snapshot, and asks a peer that %s', async (_, runsWith, decision) => {
+  const serve = await serving(metaAt(3, 3));
+  const files: Serve = async (body) =>
+    body.includes('"runs"') ? encodeJson({ runs: runsWith(JSON.parse(body.toString()).row) }) : serve(body);
+  const { step, store, stored } = await recoveryWith([{ terms: OWN_TERMS, commit: 4, files }]);
+  for (const cause of [undefined, new IdFileDamageError(`/ids/${RUN}`, 0, 'a checksum differs')])
+    store.refused.push({ file: 'own', error: new SnapshotError('DAMAGED', 'damaged', { cause }) });
+  expect([await step().catch(({ message }) => message), stored()]).toEqual([decision, []]);
 });
