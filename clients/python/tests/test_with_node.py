@@ -4,6 +4,7 @@ import asyncio
 import gc
 import os
 import signal
+import socket
 import subprocess
 import sys
 import time
@@ -159,3 +160,22 @@ def test_the_helper_says_why_it_has_no_node(monkeypatch: pytest.MonkeyPatch) -> 
     monkeypatch.setenv("LEDGER_TEST_SERVER", "no-such-server")
     with pytest.raises(FileNotFoundError, match="npm install"):
         TemporaryNode()
+
+
+def test_unclosed_client_exits_silently() -> None:
+    program = """
+import ledger_node
+def pay():
+    try:
+        ledger_node.Client(address).transfer("a", "b", 1, timeout=0.3)
+    except ledger_node.CallFailed as error:
+        print(error.reason)
+pay()
+"""
+    with socket.socket() as unused:
+        unused.bind(("127.0.0.1", 0))
+        program = f"address = '127.0.0.1:{unused.getsockname()[1]}'{program}"
+        ended = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, timeout=60, check=True)
+    assert ended.stdout
+    assert "Task was destroyed" not in ended.stderr
+    assert "Traceback" not in ended.stderr

@@ -1,15 +1,15 @@
 """Ties a client's connections to one event loop, and closes them when the loop or the client is gone."""
 
 import asyncio
+import math
 import os
 import threading
 import weakref
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
-from dataclasses import replace
 
 from ._directory import Directory
-from ._errors import client_closed
+from ._errors import client_closed, with_id
 from ._placement import Placement
 from ._process import require_poller, require_threads
 
@@ -49,7 +49,7 @@ class Session:
         write = object()
         if is_write:
             if self._is_closing:
-                raise replace(client_closed(), id=id)
+                raise with_id(client_closed(), id)
             self._writes.add(write)
         try:
             yield
@@ -100,9 +100,11 @@ def _other_loop() -> RuntimeError:
 async def _close_when_cancelled(directory: Directory) -> None:
     """`asyncio.run` also cancels this task, before it closes its loop."""
     try:
-        await asyncio.Event().wait()
-    finally:
+        # The timer makes the loop refer to this task, which would otherwise be destroyed with a warning at exit.
+        await asyncio.sleep(math.inf)
+    except asyncio.CancelledError:
         await directory.close()
+        raise
 
 
 def _cancel(task: asyncio.Task[None], pid: int) -> None:
