@@ -13,6 +13,7 @@ var resultsThatLeaveDoubt = []Result{
 	// These refusals are given without finding out if the id was used, so they say nothing about earlier attempts.
 	"memory_full",
 	ResultIDExpired,
+	"id_ambiguous",
 	// These refusals leave the id free, and their cause can disappear before a delayed attempt arrives.
 	ResultPendingTransferNotFound,
 	ResultReversedTransferNotFound,
@@ -21,6 +22,17 @@ var resultsThatLeaveDoubt = []Result{
 	ResultAccountNotInChart,
 	ResultLimitViolated,
 	ResultSettingLocked,
+	ResultAccountsMustHaveTheSameLedger,
+	ResultOverflow,
+	ResultPendingTransferAmountExceeded,
+	ResultReversedTransferNotPosted,
+	ResultReversedTransferAmountExceeded,
+	ResultAmountNotDivisible,
+	ResultSendAmountsMismatch,
+	ResultSourceUnlimited,
+	ResultLabelsTooLarge,
+	ResultImportedTimeInFuture,
+	ResultCloseTimeInFuture,
 }
 
 // attempts is what a call or a stream remembers of its failures. All clients turn attempts into an ending by the table
@@ -30,18 +42,25 @@ type attempts struct {
 	hasRenewedToken    bool
 	mayHaveBeenApplied bool
 	wasThrottled       bool
+	errorAfterCommit   *Error
 	avoid              []*link
 }
 
 func (state *attempts) noteFailure(err *Error) {
 	state.mayHaveBeenApplied = state.mayHaveBeenApplied || err.mayHaveBeenApplied()
 	state.wasThrottled = state.wasThrottled || err.Code == codes.ResourceExhausted
+	if err.Reason == ReasonSealInProgress || err.hasClosedPeriod() {
+		state.errorAfterCommit = err
+	}
 }
 
 // finalError returns what the caller gets after the last attempt has failed.
 func (state *attempts) finalError(last *Error, id string) *Error {
 	err := *last // Several calls may share the original.
-	if state.mayHaveBeenApplied {
+	if state.errorAfterCommit != nil {
+		err = *state.errorAfterCommit
+		err.Details, err.cause = map[string]string{"period_closed": "true"}, last.cause
+	} else if state.mayHaveBeenApplied {
 		// The last reason is not wrapped, because a caller who finds it would conclude that nothing was done.
 		err.Code, err.Reason, err.status = codes.Unavailable, ReasonOutcomeUnknown, nil
 		err.Message = "It is not known whether this was done. The last error, which applies only to its own attempt, was " + last.Error()

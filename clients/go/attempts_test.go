@@ -14,13 +14,15 @@ import (
 	"ledger-node/clients/go/ledgerv1"
 )
 
-// endingOf takes results, and errors as a code and a reason.
+// endingOf takes results, and errors as a code, a reason and a detail that is true.
 func endingOf(answers []string) string {
 	var state attempts
 	var last *Error
 	for _, answer := range answers {
 		if name, reason, isError := strings.Cut(answer, " "); isError {
+			reason, detail, _ := strings.Cut(reason, " ")
 			last = newError(codes.Code(code.Code_value[name]), Reason(reason), "")
+			last.Details = map[string]string{detail: "true"}
 		} else if last = state.failureOf([]*ledgerv1.ItemResult{{Result: answer}}); last == nil {
 			if answer == "ok" {
 				return "done"
@@ -29,7 +31,10 @@ func endingOf(answers []string) string {
 		}
 		state.noteFailure(last)
 	}
-	if errors.Is(state.finalError(last, "rent"), ReasonOutcomeUnknown) {
+	if err := state.finalError(last, "rent"); errors.Is(err, ReasonOutcomeUnknown) {
+		if err.hasClosedPeriod() {
+			return "closed with " + string(err.Reason)
+		}
 		return "unknown"
 	}
 	return "not done"

@@ -44,7 +44,7 @@ func (r *Refusal) Error() string { return fmt.Sprintf("%s: %s (%s)", r.Result, r
 // Is reports whether the target is this refusal's result.
 func (r *Refusal) Is(target error) bool { return target == r.Result }
 
-// Error is the failure of a call. A write had no effect unless the reason is [ReasonOutcomeUnknown].
+// Error is the failure of a call. A write had no effect unless [errors.Is] matches it with [ReasonOutcomeUnknown].
 type Error struct {
 	Code    codes.Code
 	Reason  Reason
@@ -65,10 +65,13 @@ type Error struct {
 func (e *Error) Error() string { return fmt.Sprintf("%s: %s", e.Reason, e.Message) }
 
 // Is reports whether the target is this error's reason. A reason that has the name of a result, such as that of reading
-// an unknown account, matches this result.
+// an unknown account, matches this result. A period that is closed but not sealed also matches [ReasonOutcomeUnknown].
 func (e *Error) Is(target error) bool {
-	return target == e.Reason || target == Result(strings.ToLower(string(e.Reason)))
+	return target == e.Reason || target == Result(strings.ToLower(string(e.Reason))) ||
+		(target == ReasonOutcomeUnknown && e.hasClosedPeriod())
 }
+
+func (e *Error) hasClosedPeriod() bool { return e.Details["period_closed"] == "true" }
 
 // Unwrap returns the cause, such as [context.Canceled].
 func (e *Error) Unwrap() error { return e.cause }

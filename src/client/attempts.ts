@@ -1,4 +1,4 @@
-import { endingOfReason, leavesDoubt } from '../errors/endings';
+import { endingOfReason, leavesDoubt, PERIOD_CLOSED_DETAILS } from '../errors/endings';
 import { LedgerError, mayHaveBeenApplied, unknownOutcome } from './errors';
 
 /** Turns the attempts at one write into its ending. All clients follow the table in test/languages/endings.json. */
@@ -11,7 +11,7 @@ export class Attempts {
 
   noteFailure(error: LedgerError): void {
     this.isInDoubt ||= mayHaveBeenApplied(error);
-    if (endingOfReason(error.reason, error.code) === 'done') this.errorAfterCommit = error;
+    if (endingOfReason(error.reason, error.code, error.details) === 'done') this.errorAfterCommit = error;
   }
 
   /**
@@ -22,12 +22,16 @@ export class Attempts {
   conclude(last: string): LedgerError | undefined;
   conclude(last: LedgerError | string): LedgerError | undefined {
     if (typeof last !== 'string') {
-      if (last.details.period_closed === 'true') return last;
-      if (this.isInDoubt) return unknownOutcome(last);
-      return this.errorAfterCommit?.reason === last.reason ? last : (this.errorAfterCommit ?? last);
+      if (this.errorAfterCommit) return unsealed(this.errorAfterCommit, last);
+      return this.isInDoubt ? unknownOutcome(last) : last;
     }
     if (!this.isInDoubt || !leavesDoubt(last)) return undefined;
     const message = `It is not known whether this was done. One attempt may have succeeded, and a later one got ${last}.`;
     return new LedgerError('UNAVAILABLE', 'OUTCOME_UNKNOWN', message);
   }
+}
+
+/** Keeps the reason why a closed period has no seal. The detail sets `outcomeUnknown`, and older nodes do not send it. */
+function unsealed({ code, reason, message, address, retryAfterMs }: LedgerError, cause: LedgerError): LedgerError {
+  return new LedgerError(code, reason, message, { address, retryAfterMs, cause, details: PERIOD_CLOSED_DETAILS });
 }

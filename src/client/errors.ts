@@ -63,8 +63,8 @@ export class LedgerError extends Error {
     this.id = options.id;
     this.ids = options.ids;
     this.outcomes = options.outcomes;
-    this.outcomeUnknown = reason === 'OUTCOME_UNKNOWN';
-    keepInStack(this, { code, reason, id: options.id });
+    this.outcomeUnknown = reason === 'OUTCOME_UNKNOWN' || this.details.period_closed === 'true';
+    keepInStack(this, { code, reason, id: options.id, period_closed: this.details.period_closed });
   }
 
   /** Also recognizes the errors of another copy of this package, which bundlers such as that of Next.js create. */
@@ -208,8 +208,8 @@ export function shouldReportDiskFull(error: LedgerError, remainingMs: number, ti
 }
 
 /** Returns true if a write may have been applied despite this error. */
-export function mayHaveBeenApplied({ reason, code }: LedgerError): boolean {
-  return endingOfReason(reason, code) === 'unknown';
+export function mayHaveBeenApplied({ reason, code, details }: LedgerError): boolean {
+  return endingOfReason(reason, code, details) === 'unknown';
 }
 
 /**

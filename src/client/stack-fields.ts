@@ -20,5 +20,6 @@ export function keepInStack(error: Error, fields: Readonly<Record<string, string
 export function fieldsInStack(stack: unknown): object {
   if (typeof stack !== 'string' || !stack.startsWith('LedgerError') || !stack.includes(PREFIX)) return {};
   const [line] = stack.slice(stack.lastIndexOf(PREFIX) + PREFIX.length).split('\n');
-  return Object.fromEntries(new URLSearchParams(line));
+  const { code, reason, id, ...details } = Object.fromEntries(new URLSearchParams(line));
+  return { code, reason, id, details };
 }

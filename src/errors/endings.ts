@@ -5,7 +5,7 @@ export type Ending = 'done' | 'not done' | 'unknown';
 /** An attempt that fails with one of these gRPC codes may have been applied, even if its reason is new to the client. */
 const AMBIGUOUS_CODES = new Set(['CANCELLED', 'UNKNOWN', 'DEADLINE_EXCEEDED', 'ABORTED', 'INTERNAL', 'DATA_LOSS']);
 const AMBIGUOUS_REASONS = new Set(['OUTCOME_UNKNOWN', 'CONNECTION_LOST', 'TRANSFER_UNDER_WAY']);
-const INCONCLUSIVE_RESULTS = new Set(['partition_unavailable', 'memory_full', 'id_expired']);
+const INCONCLUSIVE_RESULTS = new Set(['partition_unavailable', 'memory_full', 'id_expired', 'id_ambiguous']);
 /** These refusals leave the id free, and their cause can disappear before a delayed attempt arrives. */
 const PROVISIONAL_RESULTS = new Set([
   'pending_transfer_not_found',
@@ -15,12 +15,30 @@ const PROVISIONAL_RESULTS = new Set([
   'account_not_in_chart',
   'limit_violated',
   'setting_locked',
+  'accounts_must_have_the_same_ledger',
+  'overflow',
+  'pending_transfer_amount_exceeded',
+  'reversed_transfer_not_posted',
+  'reversed_transfer_amount_exceeded',
+  'amount_not_divisible',
+  'send_amounts_mismatch',
+  'source_unlimited',
+  'labels_too_large',
+  'imported_time_in_future',
+  'close_time_in_future',
 ]);
 
-/** Returns what an error says about the attempt that got it. */
-export function endingOfReason(reason: string, code: string | undefined): Ending {
-  // The period is closed, and only its seal is missing.
-  if (reason === 'SEAL_IN_PROGRESS') return 'done';
+/** The details of an error that says why a closed period has no seal. */
+export const PERIOD_CLOSED_DETAILS = { period_closed: 'true' } as const;
+
+/** Returns what an error says about the attempt that got it. Without `details`, that is what its reason alone says. */
+export function endingOfReason(
+  reason: string,
+  code: string | undefined,
+  details?: Readonly<Record<string, string>>,
+): Ending {
+  if (reason === 'SEAL_IN_PROGRESS' || details?.period_closed === 'true') return 'done';
+  if (reason === 'AUDIT_FAILED' && details === undefined) return 'unknown';
   return AMBIGUOUS_REASONS.has(reason) || AMBIGUOUS_CODES.has(code ?? '') ? 'unknown' : 'not done';
 }
 

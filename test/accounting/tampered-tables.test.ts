@@ -201,6 +201,7 @@ test.each(['transfers', 'dated_totals'])(
           reason: 'AUDIT_FAILED',
           message: expect.stringContaining('not sealed'),
           details: { period_closed: 'true' },
+          outcomeUnknown: true,
         }),
     );
   },

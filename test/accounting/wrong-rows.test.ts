@@ -37,10 +37,22 @@ test.each([
       const before = Date.now() * 1_000;
       await shift(100);
       await cluster.restart(0);
-      await expect(client.accounting.closePeriod('EUR', before)).rejects.toMatchObject({ reason: 'AUDIT_FAILED' });
+      await expect(client.accounting.closePeriod('EUR', before)).rejects.toMatchObject({
+        reason: 'AUDIT_FAILED',
+        outcomeUnknown: true,
+      });
       const isReported = async () =>
         (await client!.health()).problems.some(({ cause }) => cause === 'projection_differs');
       await eventually('health to report the rows', isReported, TIMEOUT_MS / 2);
+      const closeOverHttp = async (end: number) => {
+        const body = JSON.stringify({ before: new Date(end / 1_000) });
+        const url = `http://${cluster!.node(0).addresses.http}/api/v1/ledgers/EUR/close`;
+        const response = await fetch(url, { method: 'POST', body });
+        return [response.status, await response.text()];
+      };
+      // Only the close of a period that is still open is a refusal.
+      expect(await closeOverHttp(before)).toEqual([500, expect.stringContaining('audit_failed')]);
+      expect(await closeOverHttp(before + 1_000)).toEqual([422, expect.stringContaining('audit_failed')]);
       // The node keeps running, so it must not have kept a tree of the wrong rows.
       await shift(-100);
       expect(await client.audit()).toMatchObject({ passed: true });

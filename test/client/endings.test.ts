@@ -78,9 +78,9 @@ function answerWith([...answers]: string[]): void {
 }
 
 test.each(Object.keys(WRITES))('%s ends as the shared table says', async (kind) => {
-  for (const [expected, rows] of Object.entries(TABLE)) {
-    // Packed rows get MEMORY_FULL only as an error.
-    for (const answers of rows.filter((one) => kind !== 'rows' || !one.includes('memory_full'))) {
+  for (const [expected, rows] of Object.entries(TABLE).filter(([name]) => !name.startsWith('closed'))) {
+    // Packed rows get MEMORY_FULL only as an error, and never name an earlier transfer.
+    for (const answers of rows.filter((one) => kind !== 'rows' || !/memory_full|id_ambiguous/.test(one.join()))) {
       answerWith(answers);
       const ending = await WRITES[kind]!().then(
         ({ result }) => endingOfResult(result),
@@ -91,12 +91,18 @@ test.each(Object.keys(WRITES))('%s ends as the shared table says', async (kind) 
   }
 });
 
-test('a later failure does not hide that a period has been closed', () => {
-  const attempts = new Attempts();
-  attempts.noteFailure(new LedgerError('UNAVAILABLE', 'SEAL_IN_PROGRESS', ''));
-  expect(attempts.conclude(new LedgerError('UNAVAILABLE', 'NO_LEADER', '')).reason).toBe('SEAL_IN_PROGRESS');
-  const unsealed = new LedgerError('FAILED_PRECONDITION', 'AUDIT_FAILED', '', { details: { period_closed: 'true' } });
-  expect(attempts.conclude(unsealed)).toBe(unsealed);
+test.each(['SEAL_IN_PROGRESS', 'AUDIT_FAILED'])('%s after a close does not read as a refusal', (expected) => {
+  for (const answers of TABLE[`closed with ${expected}`]!) {
+    const attempts = new Attempts();
+    const errors = answers.map((answer) => {
+      const [code, reason = '', detail = ''] = answer.split(' ');
+      return new LedgerError(code as ErrorCode, reason, '', { details: { [detail]: 'true' } });
+    });
+    for (const error of errors) attempts.noteFailure(error);
+    const ending = attempts.conclude(errors.at(-1)!);
+    for (const copy of [ending, LedgerError.from({ stack: ending.stack })])
+      expect(copy).toMatchObject({ reason: expected, outcomeUnknown: true, details: { period_closed: 'true' } });
+  }
 });
 
 test('a transfer that times out while the client connects is not sent afterwards', async () => {

@@ -8,7 +8,7 @@ from grpc import StatusCode
 
 from ledger_node import CallFailed, LedgerError, OutcomeUnknown, Refused
 from ledger_node._attempts import Attempts
-from ledger_node._errors import outcome_unknown, overloaded
+from ledger_node._errors import outcome_unknown, overloaded, with_id
 from ledger_node._names import Reason
 from ledger_node.proto.ledger_pb2 import ItemResult
 
@@ -16,12 +16,12 @@ TABLE = json.loads((Path(__file__).parents[3] / "test/languages/endings.json").r
 
 
 def ending_of(answers: list[str]) -> str:
-    """Takes results, and errors as a code and a reason."""
+    """Takes results, and errors as a code, a reason and the details that are true."""
     state = Attempts()
     for answer in answers:
-        code, _, reason = answer.partition(" ")
-        if reason:
-            last = CallFailed(StatusCode[code], cast(Reason, reason), "")
+        if " " in answer:
+            code, reason, *details = answer.split()
+            last = CallFailed(StatusCode[code], cast(Reason, reason), "", dict.fromkeys(details, "true"))
         elif failure := state.failure_of([ItemResult(result=answer)]):
             last = failure
         else:
@@ -30,6 +30,8 @@ def ending_of(answers: list[str]) -> str:
     try:
         state.conclude(last, "rent")
     except CallFailed as error:
+        if isinstance(error, OutcomeUnknown) and error.details.get("period_closed"):
+            return f"closed with {error.reason}"
         return "unknown" if isinstance(error, OutcomeUnknown) else "not done"
 
 
@@ -41,20 +43,22 @@ def test_shared_table(ending: str, answers: list[str]) -> None:
 @pytest.mark.parametrize(
     "error",
     [
-        overloaded(),
-        outcome_unknown(overloaded(), "rent"),
+        CallFailed(code=StatusCode.UNAVAILABLE, reason="NO_LEADER", message=""),
+        CallFailed(StatusCode.UNAVAILABLE, "NO_LEADER", "", {"partition": "1"}, 0.5),
+        outcome_unknown(overloaded(), "rent: May\n2025."),
+        outcome_unknown(overloaded(), None),
         Refused(result="insufficient_funds", message="", id="rent", index=1, replayed=False),
     ],
 )
 def test_errors_survive_pickle_and_task_queues(error: LedgerError) -> None:
-    for copy in pickle.loads(pickle.dumps(error)), type(error)(*json.loads(json.dumps(error.args))):
+    for copy in pickle.loads(pickle.dumps(error)), type(error)(*json.loads(json.dumps(error.args, default=repr))):
         assert (type(copy), vars(copy)) == (type(error), vars(error))
 
 
-def test_args_begin_with_the_status_code() -> None:
-    error = overloaded()
-    code = error.args[0]
-    assert (code, code.name, code.value) == (error.code, error.code.name, error.code.value)
-    assert [other for other in StatusCode if code != other] == [other for other in StatusCode if other != error.code]
-    assert code in {error.code}
-    assert pickle.loads(pickle.dumps(code)) is error.code
+def test_args_are_the_positional_arguments() -> None:
+    for error in with_id(overloaded(), "rent"), outcome_unknown(overloaded(), "rent"):
+        assert error.args == (error.code, error.reason, error.message)
+        assert isinstance(error.args[0], StatusCode)
+        assert vars(pickle.loads(pickle.dumps(error))) == vars(error)
+    args = StatusCode.UNAVAILABLE, cast(Reason, "NO_LEADER"), "", {"partition": "1"}, 0.5
+    assert with_id(CallFailed(*args, from_server=True), "rent").args == args

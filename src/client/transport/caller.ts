@@ -290,6 +290,7 @@ export class Caller {
       deadline - now() >= MIN_BACKOFF_MS + attemptTimeoutMs
     ) {
       const hasStarted = outcomes.some(({ result }) => result !== UNAVAILABLE_RESULT);
+      attempts.isInDoubt ||= outcomes.some(({ result }) => endingOfResult(result) === 'unknown');
       try {
         await unlessAborted(sleep(timers, MIN_BACKOFF_MS), signal);
         last = await this.writes.resume(() =>

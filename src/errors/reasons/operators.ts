@@ -27,7 +27,7 @@ export const OPERATOR_REASONS = {
   ],
   AUDIT_FAILED: [
     'FAILED_PRECONDITION',
-    'The audit has found a difference in the books. No period can be closed until it is resolved. With the detail `period_closed`, this period is closed, but not sealed.',
+    'The audit has found a difference in the books. No period can be closed until it is resolved. With the detail `period_closed` or the HTTP status 500, this period is closed, but not sealed.',
     'Operators: run `ledger audit`, and follow docs/recovery.md.',
   ],
   AUDIT_INCOMPLETE: [

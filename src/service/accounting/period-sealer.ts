@@ -191,7 +191,6 @@ function wrongRowsError(reason: string): NodeError {
     'AUDIT_FAILED',
     `The period is closed, but not sealed, because ${reason}. ` +
       'Ask an admin to run "ledger audit" and to rebuild the projection. Then repeat the call.',
-    { details: { period_closed: 'true' } },
   );
 }
 

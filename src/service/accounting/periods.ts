@@ -1,5 +1,6 @@
 /** Closes periods, seals them, and proves closing balances. */
 import { randomBytes } from 'node:crypto';
+import { PERIOD_CLOSED_DETAILS } from '../../errors/endings';
 import { NodeError } from '../../errors/node-error';
 import { type Consistency } from '../../group/node-port';
 import { type Seal } from '../../ledger/accounting/accounting-commands';
@@ -15,7 +16,7 @@ import { type Backend } from '../backend';
 import { type CallContext } from '../call-context';
 import { requirePassedAudit } from '../cluster/audit';
 import { remainingWorkMs, withTimeout } from '../deadline';
-import { ApiError } from '../errors';
+import { ApiError, HTTP_STATUS } from '../errors';
 import { readableAccount } from '../ledger/readable';
 import { type Read, readAt } from '../ledger/reads';
 import { writeAccounting } from './accounting-writes';
@@ -69,7 +70,7 @@ export async function closePeriod(
       const message =
         'The period is closed, but not sealed, because the audit has found a difference in the books. ' +
         'Ask an admin to run "ledger audit".';
-      throw new NodeError('AUDIT_FAILED', message, { details: { period_closed: 'true' } });
+      throw unsealedError(message);
     });
   }
   const closeCommand = { kind: 'close_period', ledger: code, before, salt: randomBytes(SALT_BYTES) } as const;
@@ -97,11 +98,17 @@ async function computedSeal(
   try {
     return (await withTimeout(sealerOf(node).treeOf(view, period, quotaOwner), remainingWorkMs(budget), 'read')).seal;
   } catch (error) {
-    if (!(error instanceof NodeError) || error.reason === 'AUDIT_FAILED') throw error;
+    if (!(error instanceof NodeError)) throw error;
+    if (error.reason === 'AUDIT_FAILED') throw unsealedError(error.message);
     if (node.cluster.status().projection === 'off') return undefined;
     const message = `The period is closed, but not sealed yet. Repeat the call to seal it. ${error.message}`;
     throw new ApiError('SEAL_IN_PROGRESS', message);
   }
+}
+
+/** The close is committed, and a status of 4xx would tell an HTTP caller that nothing was done. */
+function unsealedError(message: string): ApiError {
+  return new ApiError('AUDIT_FAILED', message, { details: PERIOD_CLOSED_DETAILS, httpStatus: HTTP_STATUS.INTERNAL });
 }
 
 export function listClosedPeriods(

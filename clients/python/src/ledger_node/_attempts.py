@@ -1,7 +1,6 @@
 """Turns the attempts at a call into its ending. All clients follow the table in test/languages/endings.json."""
 
 from collections.abc import Sequence
-from dataclasses import replace
 from typing import NoReturn
 
 from google.protobuf.message import Message
@@ -20,7 +19,7 @@ from .proto.ledger_pb2 import (
 )
 
 # These refusals are given without finding out if the id was used, so they say nothing about earlier attempts.
-_INCONCLUSIVE = "memory_full", "id_expired"
+_INCONCLUSIVE = "memory_full", "id_expired", "id_ambiguous"
 # These refusals leave the id free, and their cause can disappear before a delayed attempt arrives.
 _PROVISIONAL = (
     "pending_transfer_not_found",
@@ -30,6 +29,17 @@ _PROVISIONAL = (
     "account_not_in_chart",
     "limit_violated",
     "setting_locked",
+    "accounts_must_have_the_same_ledger",
+    "overflow",
+    "pending_transfer_amount_exceeded",
+    "reversed_transfer_not_posted",
+    "reversed_transfer_amount_exceeded",
+    "amount_not_divisible",
+    "send_amounts_mismatch",
+    "source_unlimited",
+    "labels_too_large",
+    "imported_time_in_future",
+    "close_time_in_future",
 )
 
 
@@ -41,10 +51,13 @@ class Attempts:
     has_renewed_token = False
     may_have_been_applied = False
     was_accepted = False
+    error_after_commit: CallFailed | None = None
     avoid: tuple[Link, ...] = ()
 
     def note_failure(self, error: CallFailed) -> None:
         self.may_have_been_applied |= errors.may_have_been_applied(error)
+        if errors.has_closed_period(error):
+            self.error_after_commit = error
 
     def failure_of(self, results: Sequence[ItemResult]) -> CallFailed | None:
         """Returns None if the results of an attempt decide the write."""
@@ -55,11 +68,12 @@ class Attempts:
 
     def conclude(self, last: Exception, id: str | None) -> NoReturn:
         """Whatever has gone wrong, the caller must learn the id, and that a write may have been applied."""
+        if self.error_after_commit:
+            raise errors.unsealed(self.error_after_commit) from last
         if self.may_have_been_applied:
             raise errors.outcome_unknown(last, id) from last
         if isinstance(last, CallFailed):
-            # Several calls may share the original.
-            raise replace(last, id=id) from last.__cause__
+            raise errors.with_id(last, id) from last.__cause__
         raise last
 
 

@@ -1,6 +1,8 @@
 """The client's errors, and the rules that decide whether a retry can help."""
 
+import re
 from collections.abc import Mapping
+from copy import copy
 from dataclasses import dataclass, field
 from typing import cast
 
@@ -13,31 +15,8 @@ from .proto.ledger_pb2 import ItemResult
 
 _CODES = {code.value[0]: code for code in StatusCode}
 _AMBIGUOUS_CODES = {"CANCELLED", "UNKNOWN", "DEADLINE_EXCEEDED", "ABORTED", "INTERNAL", "DATA_LOSS"}
-
-
-class _CodeName(str):
-    """A status code in `args`. JSON stores it as its name, and programs can still compare it with a `StatusCode`."""
-
-    @property
-    def name(self) -> str:
-        return str(self)
-
-    @property
-    def value(self) -> object:
-        return StatusCode[self.name].value
-
-    def __eq__(self, other: object) -> bool:
-        return other in (self.name, StatusCode[self.name])
-
-    def __ne__(self, other: object) -> bool:
-        return not self == other
-
-    def __hash__(self) -> int:
-        return hash(self.name)
-
-    def __reduce__(self) -> tuple[type[StatusCode], tuple[object]]:
-        # The process that unpickles the error may have a client without this class.
-        return StatusCode, (self.value,)
+_CODES_BY_TEXT = {text: code for code in StatusCode for text in (repr(code), str(code), code.name)}
+_ADVISED_ID = re.compile(r"Send it again with the id (.+?): it is not done twice\.", re.DOTALL)
 
 
 class LedgerError(Exception):
@@ -57,6 +36,7 @@ class Refused(LedgerError):
     replayed: bool
 
     def __post_init__(self) -> None:
+        # Unpickling passes `args` to the class, and keyword arguments are missing from them.
         self.args = self.result, self.message, self.id, self.index, self.replayed
 
     def __str__(self) -> str:
@@ -78,17 +58,39 @@ class CallFailed(LedgerError):
     """The id of the transfer or transaction, even if the client generated it. Resending with it is safe."""
 
     def __post_init__(self) -> None:
-        # Task queues such as Celery store `args` as JSON, and pass them to the class again.
-        self.code = StatusCode.__members__.get(str(self.code), self.code)
-        code = _CodeName(self.code.name) if isinstance(self.code, StatusCode) else self.code
-        self.args = code, self.reason, self.message, dict(self.details), self.retry_after, self.from_server, self.id
+        # A task queue such as Celery passes `args` to the class again, with a text for whatever JSON cannot hold.
+        self.code = _CODES_BY_TEXT.get(str(self.code), self.code)
+        self.args = self.code, self.reason, self.message, *self.args[3:]
 
     def __str__(self) -> str:
         return f"{self.reason}: {self.message}"
 
 
 class OutcomeUnknown(CallFailed):
-    """A write may or may not have been applied."""
+    """All or part of a write may have been applied."""
+
+    def __post_init__(self) -> None:
+        super().__post_init__()
+        # Programs unpack `args`, so the id cannot be added to them. It passes through a task queue in the message.
+        if self.id is None and (advice := _ADVISED_ID.search(str(self.message))):
+            self.id = advice[1]
+
+
+def with_id(error: CallFailed, id: str | None) -> CallFailed:
+    """Returns a copy, because several calls may share the original."""
+    error = copy(error)
+    error.id = id
+    return error
+
+
+def has_closed_period(error: CallFailed) -> bool:
+    return error.reason == "SEAL_IN_PROGRESS" or error.details.get("period_closed") == "true"
+
+
+def unsealed(error: CallFailed) -> OutcomeUnknown:
+    """Keeps the reason why a closed period has no seal, in a class that does not say that nothing was done."""
+    details = {**error.details, "period_closed": "true"}
+    return OutcomeUnknown(error.code, error.reason, error.message, details, error.retry_after, from_server=True)
 
 
 def may_have_been_applied(error: CallFailed) -> bool:
