@@ -65,7 +65,7 @@ function failureOfCall(error: LedgerError): Failure {
   const isUnreachable = (code === 'UNAVAILABLE' || code === 'DEADLINE_EXCEEDED') && !REJECTED_READ_REASONS.has(reason);
   return {
     line: `${reason.toLowerCase()}: ${message}${retryHint}`,
-    exitCode: isUnreachable ? ExitCode.NO_CLUSTER : ExitCode.REFUSED,
+    exitCode: isUnreachable || outcomeUnknown ? ExitCode.NO_CLUSTER : ExitCode.REFUSED,
   };
 }
 

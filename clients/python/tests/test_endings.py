@@ -60,5 +60,5 @@ def test_args_are_the_positional_arguments() -> None:
         assert error.args == (error.code, error.reason, error.message)
         assert isinstance(error.args[0], StatusCode)
         assert vars(pickle.loads(pickle.dumps(error))) == vars(error)
-    args = StatusCode.UNAVAILABLE, cast(Reason, "NO_LEADER"), "", {"partition": "1"}, 0.5
-    assert with_id(CallFailed(*args, from_server=True), "rent").args == args
+    error = CallFailed(StatusCode.UNAVAILABLE, "NO_LEADER", "", {"partition": "1"}, 0.5, from_server=True)
+    assert with_id(error, "rent").args == (StatusCode.UNAVAILABLE, "NO_LEADER", "", {"partition": "1"}, 0.5)
