@@ -35,7 +35,7 @@ type laneState struct {
 	turn *list.Element
 }
 
-// A window limits the calls in flight. That of writes adapts to the cluster's pace, as docs/limits.md describes.
+// A window limits the calls in flight. That of writes adapts to the cluster's pace; see docs/internals/overload.md.
 type window struct {
 	mu       sync.Mutex
 	limit    float64
@@ -60,7 +60,7 @@ func (w *window) enter(ctx context.Context, deadline time.Time, l lane) (bool, *
 		w.lanes[l] = state
 	}
 	if state.turn == nil {
-		if w.isBelowShareLocked(state) || w.turns.Len() == 0 && w.inFlight < int(w.limit) {
+		if w.isBelowShareLocked(state) || w.turns.Len() == 0 && float64(w.inFlight) < w.limit {
 			w.inFlight++
 			state.inFlight++
 			return false, nil
@@ -95,14 +95,14 @@ func (w *window) leave(l lane) {
 	for state.turn != nil && w.isBelowShareLocked(state) {
 		w.admitLocked(state)
 	}
-	for w.turns.Len() > 0 && w.inFlight < int(w.limit) {
+	for w.turns.Len() > 0 && float64(w.inFlight) < w.limit {
 		w.admitLocked(w.turns.Front().Value.(*laneState))
 	}
 }
 
 func (w *window) isBelowShareLocked(state *laneState) bool {
 	// With very many lanes, one slot for each would multiply the window.
-	return state.inFlight < int(state.share*w.limit) || state.inFlight == 0 && w.inFlight < int(2*w.limit)
+	return state.inFlight < int(state.share*w.limit) || state.inFlight == 0 && float64(w.inFlight) < 2*w.limit
 }
 
 func (w *window) admitLocked(state *laneState) {

@@ -1,6 +1,9 @@
 package ledger
 
 import (
+	"encoding/json"
+	"errors"
+	"os"
 	"testing"
 	"time"
 
@@ -48,39 +51,52 @@ func TestManyLanesDoNotMultiplyTheWindow(t *testing.T) {
 	}
 }
 
-func TestWindowShrinksAndRecovers(t *testing.T) {
-	w := newWindow(minInFlight)
-	for _, expected := range []int{maxInFlight, minInFlight, maxInFlight} {
-		for range 10 * maxInFlight {
-			if _, err := w.enter(t.Context(), time.Now(), commonLane); err != nil {
-				t.Fatal(err)
-			}
-			w.record(0, expected == minInFlight)
-			w.leave(commonLane)
-		}
-		if free := fill(t, w, commonLane); free != expected {
-			t.Errorf("%d slots are free instead of %d", free, expected)
-		}
-		for range expected {
-			w.leave(commonLane)
-		}
-	}
+type windowStep struct {
+	Event                 string
+	Lane                  [2]uint64
+	Count                 int
+	Hours, Timeout, After time.Duration
 }
 
-func TestSlowResponsesLengthenAttemptsAndRefuseLateWrites(t *testing.T) {
-	const hour = time.Hour
-	w, now := newWindow(minInFlight), time.Now()
-	if w.isTooLate(now.Add(2*hour), 10*hour) {
-		t.Error("a write was refused although no response was slow")
+// run reports whether the window behaves as the step expects.
+func (step windowStep) run(t *testing.T, w *window) bool {
+	l, now := laneBetween(step.Lane[0], step.Lane[1], 4), time.Now()
+	duration, timeout := step.Hours*time.Hour, step.Timeout*time.Hour
+	switch step.Event {
+	case "quick", "overloaded":
+		for range step.Count {
+			w.record(0, step.Event == "overloaded")
+		}
+	case "fill":
+		return fill(t, w, l) == step.Count
+	case "leave":
+		for range step.Count {
+			w.leave(l)
+		}
+	case "took":
+		w.record(duration, true)
+	case "needs":
+		return w.isTooLate(now.Add(duration*9/10), timeout) && !w.isTooLate(now.Add(duration*11/10), timeout)
+	case "attempt":
+		return w.attemptTime(timeout, now.Add(step.After*time.Hour)) == duration
+	default:
+		return false
 	}
-	w.record(hour, true)
-	if !w.isTooLate(now.Add(2*hour), 10*hour) || w.isTooLate(now.Add(4*hour), 10*hour) {
-		t.Error("a write should need three response times")
+	return true
+}
+
+func TestSharedTableOfWindows(t *testing.T) {
+	var table map[string][]windowStep
+	text, err := os.ReadFile("../../test/languages/windows.json")
+	if err = errors.Join(err, json.Unmarshal(text, &table)); err != nil {
+		t.Fatal(err)
 	}
-	if w.attemptTime(10*hour, now) != 4*hour || w.attemptTime(6*hour, now) != 3*hour {
-		t.Error("an attempt should get four response times, but at most half of the timeout")
-	}
-	if w.attemptTime(10*hour, now.Add(3*hour)) != 0 {
-		t.Error("an old response time still counts")
+	for name, steps := range table {
+		w := newWindow(minInFlight)
+		for _, step := range steps {
+			if !step.run(t, w) {
+				t.Errorf("%s: fails at %+v", name, step)
+			}
+		}
 	}
 }

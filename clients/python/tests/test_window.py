@@ -1,15 +1,18 @@
 import asyncio
+import json
+from pathlib import Path
 from time import monotonic
 
 import pytest
 
 from ledger_node import CallFailed
 from ledger_node._placement import Placement
-from ledger_node._window import MAX_IN_FLIGHT, MIN_IN_FLIGHT, Lane, Window
+from ledger_node._window import COMMON_LANE, MAX_IN_FLIGHT, MIN_IN_FLIGHT, Lane, Window
 from ledger_node.proto import ledger_pb2 as pb
 from ledger_node.proto.log_pb2 import GetServersResponse
 
 HOUR = 3600
+TABLE = json.loads((Path(__file__).parents[3] / "test/languages/windows.json").read_text())
 
 
 async def capacity(window: Window) -> int:
@@ -19,15 +22,31 @@ async def capacity(window: Window) -> int:
     return count
 
 
-def test_the_window_shrinks_and_recovers() -> None:
-    async def run() -> None:
-        window = Window(MAX_IN_FLIGHT)
-        for is_overloaded, expected in ((True, MIN_IN_FLIGHT), (False, MAX_IN_FLIGHT)):
-            for _ in range(10 * MAX_IN_FLIGHT):
-                window.record(0, is_overloaded)
-            assert await capacity(window) == expected
-
-    asyncio.run(run())
+@pytest.mark.parametrize("name", TABLE)
+def test_shared_table(name: str) -> None:
+    window = Window(MIN_IN_FLIGHT)
+    for step in TABLE[name]:
+        # These four accounts are in different partitions.
+        lane = lane_between("abcd"[step["lane"][0]], "abcd"[step["lane"][1]]) if "lane" in step else COMMON_LANE
+        time, timeout, after = (step.get(key, 0) * HOUR for key in ("hours", "timeout", "after"))
+        match step["event"]:
+            case "quick" | "overloaded":
+                for _ in range(step["count"]):
+                    window.record(0, step["event"] == "overloaded")
+            case "fill":
+                assert asyncio.run(fill(window, [lane] * (step["count"] + 1))) == step["count"], step
+            case "leave":
+                for _ in range(step["count"]):
+                    window.leave(lane)
+            case "took":
+                window.record(time, True)
+            case "needs":
+                assert window.is_too_late(monotonic() + 0.9 * time, timeout), step
+                assert not window.is_too_late(monotonic() + 1.1 * time, timeout), step
+            case "attempt":
+                assert window.attempt_time(timeout, monotonic() + after) == time, step
+            case unknown:
+                pytest.fail(f"The event {unknown} is unknown.")
 
 
 def test_a_waiter_that_gives_up_passes_its_slot_on() -> None:
@@ -45,16 +64,6 @@ def test_a_waiter_that_gives_up_passes_its_slot_on() -> None:
         assert await capacity(window) == 0
 
     asyncio.run(run())
-
-
-def test_slow_responses_lengthen_attempts_and_refuse_late_writes() -> None:
-    window, now = Window(MAX_IN_FLIGHT), monotonic()
-    assert not window.is_too_late(now + 2 * HOUR, 10 * HOUR)
-    window.record(HOUR, True)
-    assert window.is_too_late(now + 2 * HOUR, 10 * HOUR)
-    assert not window.is_too_late(now + 4 * HOUR, 10 * HOUR)
-    assert [window.attempt_time(timeout * HOUR, now) for timeout in (10, 6)] == [4 * HOUR, 3 * HOUR]
-    assert window.attempt_time(10 * HOUR, now + 3 * HOUR) == 0
 
 
 def lane_between(payer: str, payee: str, partitions: int = 4) -> Lane:

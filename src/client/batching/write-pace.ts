@@ -7,7 +7,7 @@ const MEMORY_MS = 2_000;
 
 /**
  * Remembers the longest time that a write has recently taken to be decided. Failures don't count, so a node that is down
- * is given up as quickly as ever. The Go and Python clients follow the same rules; see docs/limits.md.
+ * is given up as quickly as ever. The Go and Python clients follow the same rules; see docs/internals/overload.md.
  */
 export class WritePace {
   private longestMs = 0;

@@ -49,9 +49,9 @@ const FORECAST_MARGIN = 1.5;
  * Maximum number of batched calls in flight. The limit applies separately to reads and to writes, so that writes that
  * are waiting for a leader do not hold up reads.
  */
-const MAX_BATCHED_IN_FLIGHT = 2048;
+export const MAX_BATCHED_IN_FLIGHT = 2048;
 /** This many writes keep a node busy. The client sends more only once the cluster has shown that it keeps up. */
-const MIN_WRITES_IN_FLIGHT = 256;
+export const MIN_WRITES_IN_FLIGHT = 256;
 /** A response that takes this part of an attempt's timeout shows that too many writes are in flight. */
 const SLOW_FRACTION = 1 / 3;
 /** Maximum number of calls that may wait for capacity. A program that exceeds it is probably not awaiting its calls. */

@@ -1,4 +1,4 @@
-"""Limits the calls in flight. The window of writes adapts to the cluster's pace, as docs/limits.md describes."""
+"""Limits the calls in flight. The window of writes adapts to the cluster's pace; see docs/internals/overload.md."""
 
 import asyncio
 import math
