@@ -15,7 +15,7 @@ import { ledgerObject } from '../../security/permissions/objects';
 import { type Backend } from '../backend';
 import { type CallContext } from '../call-context';
 import { requirePassedAudit } from '../cluster/audit';
-import { remainingWorkMs, withTimeout } from '../deadline';
+import { remainingWorkMs, withoutDeadline, withTimeout } from '../deadline';
 import { ApiError, HTTP_STATUS } from '../errors';
 import { readableAccount } from '../ledger/readable';
 import { type Read, readAt } from '../ledger/reads';
@@ -26,6 +26,11 @@ import { authorizeNames } from './readable-names';
 
 /** Maximum number of periods in a list. It is limited because each listed period has to be signed. */
 const MAX_LISTED_PERIODS = 1_000;
+/**
+ * How long a caller without a deadline waits for a seal, for which the history is added up first. Proxies commonly give
+ * up after a minute.
+ */
+const DEFAULT_SEAL_WAIT_MS = 45_000;
 
 export interface PeriodView {
   readonly before: number;
@@ -78,7 +83,8 @@ export async function closePeriod(
   const view = existingLedger(node.ledger.reader, code);
   const period = closedPeriod(node, code, before);
   const seal = period.seal ? undefined : await computedSeal(node, view, period, context);
-  if (seal) await writeAccounting(node, { kind: 'seal_period', ledger: code, before, ...seal }, context);
+  const sealContext = budget.isDefault ? { ...context, budget: withoutDeadline(budget) } : context;
+  if (seal) await writeAccounting(node, { kind: 'seal_period', ledger: code, before, ...seal }, sealContext);
   const value = periodView(node, view, closedPeriod(node, code, before));
   const mayReadTotals = access.grants.allowsPrefix('read', `account/${code}/`);
   const { token, offset } = node.ledger.position();
@@ -95,8 +101,9 @@ async function computedSeal(
   period: ClosedPeriod,
   { budget, quotaOwner }: CallContext,
 ): Promise<Seal | undefined> {
+  const waitMs = Math.max(remainingWorkMs(budget), budget.isDefault ? DEFAULT_SEAL_WAIT_MS : 0);
   try {
-    return (await withTimeout(sealerOf(node).treeOf(view, period, quotaOwner), remainingWorkMs(budget), 'read')).seal;
+    return (await withTimeout(sealerOf(node).treeOf(view, period, quotaOwner), waitMs, 'read')).seal;
   } catch (error) {
     if (!(error instanceof NodeError)) throw error;
     if (error.reason === 'AUDIT_FAILED') throw unsealedError(error.message);

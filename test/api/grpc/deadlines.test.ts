@@ -17,7 +17,7 @@ describe('the time budget of a call', () => {
   });
 
   test('is the default if the caller sets no deadline', () => {
-    expect(budgetOf(Infinity, 5000)).toEqual({ stepMs: 5000, graceMs: 625 });
+    expect(budgetOf(Infinity, 5000)).toEqual({ stepMs: 5000, graceMs: 625, isDefault: true });
   });
 
   test('is never zero, and at most the default for one step of a stream', () => {
