@@ -127,6 +127,38 @@ ${file('may.sta', ':20:MAY\n:25:4711\n:28C:5\n:60F:C260501EUR0,00\n:61:260504050
   }),
 ];
 
+const ERASURE = 'personal-data.md#If personal data has got into a label';
+const EMAIL = '--label email=someone@example.org';
+const ORDER = 'send 5 --id order-1 --from wallets:w81 --to shop=remaining';
+const DECLINED = 'transfer shop wallets:w81 9 --id declined-1';
+const PERSONAL_DATA = [
+  step(ERASURE, /wallets:w81.*order-1.*refund-1/s, {
+    before: `ledger-node --bootstrap --node-name original\n${SHOW_STATUS}
+ledger shell > /dev/null <<'END'
+account open wallets:w81 --ledger USD --min-balance none ${EMAIL}
+account open shop --ledger USD --min-balance 0
+${ORDER} ${EMAIL}
+transfer wallets:w81 shop 2 --id order-2 ${EMAIL}
+reverse order-2 --id refund-1
+label order-2 --delete email
+${DECLINED} ${EMAIL}
+END`,
+  }),
+  step(`${ERASURE} 2`, /^not found$/m),
+  step(
+    'cli.md#Export 2',
+    /posted +5\.00.*exists_with_different_transfers.*declined-1\nresult +ok.*^found in original$/ms,
+    {
+      stopsNodes: true,
+      before: 'ledger-node --bootstrap --node-name copy',
+      values: { 'ledger chart': ': chart', 'ledger period close': ': period close' },
+      after: `${SHOW_STATUS}\nledger balance shop\nledger ${ORDER}
+ledger transfer wallets:w81 shop 4\nledger ${DECLINED}
+echo found in $(grep -rlF someone@example.org data | cut -d/ -f2 | sort -u)`,
+    },
+  ),
+];
+
 const SECURITY = [
   step('security.md#Set up', /server-tls-cert-file/),
   step('security.md#Set up 2', /node-1/, {
@@ -188,6 +220,7 @@ export const SESSIONS: readonly Session[] = [
   { title: 'payments', programs: ['curl', 'grpcurl'], hasPostgres: true, steps: PAYMENTS },
   { title: 'books', programs: ['hledger'], hasPostgres: true, steps: BOOKS },
   { title: 'bank files', programs: ['hledger'], hasPostgres: true, steps: BANK_FILES },
+  { title: 'personal data', hasPostgres: true, steps: PERSONAL_DATA },
   { title: 'security', steps: SECURITY },
   { title: 'nodes', steps: NODES },
   { title: 'installation', programs: ['zsh', 'python3'], steps: INSTALLATION },
