@@ -1,7 +1,7 @@
-import { setTimeout as pause } from 'node:timers/promises';
 import { NodeError } from '../../errors/node-error';
 import { type Ledger } from '../../partitions/ledger';
 import { type Deadline } from '../../platform/deadline';
+import { waitForRecord } from '../follow/wait-for-record';
 
 export const RETRY_PAUSE_MS = 25;
 
@@ -21,10 +21,17 @@ export async function awaitCommittedRounds(
     const statuses = await ledger.lookUp(deadline.remainingMs(), () =>
       partitions.map((one) => ledger.readerOf(one).rounds.status()),
     );
-    if (statuses.every(({ applied }, i) => applied >= committed[i]!)) return;
+    const lagging = partitions.find((_, i) => statuses[i]!.applied < committed[i]!);
+    if (lagging === undefined) return;
     if (deadline.remainingMs() <= RETRY_PAUSE_MS) throw partNotApplied();
-    await pause(RETRY_PAUSE_MS);
+    await untilNextRecord(ledger, lagging);
   }
+}
+
+/** Resolves when the partition has applied another record, or when it is time to look again anyway. */
+export async function untilNextRecord(ledger: Ledger, partition: number): Promise<void> {
+  const port = ledger.partition(partition);
+  await waitForRecord(port, port.position().offset + 1, RETRY_PAUSE_MS, new AbortController().signal);
 }
 
 export function partNotApplied(): NodeError {

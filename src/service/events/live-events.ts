@@ -13,6 +13,8 @@ const STEP_BUDGET = budgetOf(Infinity, 5_000);
 const READ_AHEAD_BYTES = 1024 * 1024;
 /** Each read has a fixed cost, so a busy log is read no more often than this. */
 const MIN_READ_INTERVAL_MS = 10;
+/** The log counts as busy if one read finds more events than this. */
+const BUSY_EVENTS = 3;
 /** Events that have been built are handed over after this time, even if more follow. */
 const MAX_PAGE_MS = 50;
 
@@ -66,12 +68,15 @@ export class LiveEvents {
       await this.waitForMore(signal);
       const nextReadAt = performance.now() + MIN_READ_INTERVAL_MS;
       const logs = new MergedLogs(ledger, { starts: this.positions, ends: await endsOf(ledger, STEP_BUDGET) }, options);
+      let events = 0;
       while (logs.hasMore && !signal.aborted) {
-        for (const merged of await logs.nextPage((event) => event, Infinity, performance.now() + MAX_PAGE_MS))
+        const page = await logs.nextPage((event) => event, Infinity, performance.now() + MAX_PAGE_MS);
+        events += page.length;
+        for (const merged of page)
           for (const queue of this.queues.matching(merged.event)) if (!queue.push(merged)) this.leave(queue);
         this.positions = [...logs.positions];
       }
-      if (performance.now() < nextReadAt) await sleep(nextReadAt - performance.now(), signal);
+      if (events > BUSY_EVENTS && performance.now() < nextReadAt) await sleep(nextReadAt - performance.now(), signal);
     }
   }
 

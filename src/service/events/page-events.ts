@@ -1,9 +1,8 @@
-import { setTimeout as pause } from 'node:timers/promises';
 import { type LogRecordView } from '../../group/node-port';
 import { type Ledger } from '../../partitions/ledger';
 import { type Budget, deadlineOf } from '../deadline';
 import { automaticOpening } from './account-event';
-import { RETRY_PAUSE_MS, partNotApplied } from './committed-rounds';
+import { RETRY_PAUSE_MS, partNotApplied, untilNextRecord } from './committed-rounds';
 import { type EventContent, type EventMessage } from './event-content';
 import { positionOf } from './event-cursor';
 import { sizeOf, withinSizeLimit } from './event-size';
@@ -152,7 +151,7 @@ export class PageEvents {
       });
       if (awaited.length === 0) return contents;
       if (deadline.remainingMs() <= RETRY_PAUSE_MS) throw partNotApplied();
-      if (awaited.every((other) => caughtUp.has(other))) await pause(RETRY_PAUSE_MS);
+      if (awaited.every((other) => caughtUp.has(other))) await untilNextRecord(ledger, awaited[0]!);
       await Promise.all(awaited.map((other) => ledger.partition(other).leaderOffset(deadline.remainingMs())));
       for (const other of awaited) caughtUp.add(other);
     }

@@ -15,9 +15,11 @@ import { waitForRecord } from './wait-for-record';
 import { type Ledger } from '../../partitions/ledger';
 
 /**
- * Minimum time between two checks of one watch, in milliseconds, so that a busy ledger doesn't trigger one per change.
+ * Average time between two checks of one watch on a busy ledger, in milliseconds, so that not every change triggers one.
  */
 const CHECK_INTERVAL_MS = 10;
+/** A watch may be this far ahead of that average, so that changes at an ordinary rate are reported at once. */
+const MAX_LEAD_MS = 100;
 /** Added to the check interval for each watched account, so that large watches use no more CPU than small ones. */
 const CHECK_MS_PER_ACCOUNT = 0.1;
 /** Interval between heartbeats while nothing changes, in milliseconds. */
@@ -76,6 +78,7 @@ export async function* watchBalances(
   );
   yield { balances: latestRead.value, position: latestRead.position };
   let lastSentAt = performance.now();
+  let nextCheckAt = -Infinity;
   for (;;) {
     const timeoutMs = Math.max(1, lastSentAt + HEARTBEAT_MS - performance.now());
     const hasAdvanced = await waitForRecord(port, latestRead.position.offset + 1, timeoutMs, signal);
@@ -84,7 +87,9 @@ export async function* watchBalances(
       yield { balances: latestRead.value, position: latestRead.position };
       lastSentAt = performance.now();
     }
-    await pause(Math.ceil(CHECK_INTERVAL_MS + names.length * CHECK_MS_PER_ACCOUNT), undefined, { signal, ref: false });
+    const now = performance.now();
+    nextCheckAt = Math.max(nextCheckAt, now - MAX_LEAD_MS) + CHECK_INTERVAL_MS + names.length * CHECK_MS_PER_ACCOUNT;
+    if (nextCheckAt > now) await pause(Math.ceil(nextCheckAt - now), undefined, { signal, ref: false });
   }
 }
 
