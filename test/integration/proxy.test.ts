@@ -8,7 +8,7 @@ import { type CommandResult, ledger } from '../cli/ledger/run-command';
 import { CHROMIUM, openBrowser } from '../console/browser';
 import { describeUnless, missingProgram, testUnless } from '../support/optional-tests';
 import { HiddenCluster } from './proxy/hidden-cluster';
-import { NGINX, type Nginx, startNginx } from './proxy/nginx';
+import { NGINX, type Nginx, startNginx } from '../../bench/load/nginx';
 
 const TIMEOUT_MS = 60_000;
 const NAMES = ['node-1', 'node-2', 'node-3'];
@@ -153,7 +153,7 @@ describeUnless(missingProgram(NGINX), 'through nginx', () => {
   const missingBrowser = CHROMIUM === undefined ? 'there is no Chromium on PATH' : undefined;
   let nginx: Nginx;
   beforeAll(async () => {
-    nginx = await startNginx(follower, cluster.folder);
+    nginx = await startNginx([follower], cluster.folder);
   });
   clientTests('nginx', () => nginx.rpc);
   commandTests('nginx', () => nginx.rpc);
@@ -162,7 +162,7 @@ describeUnless(missingProgram(NGINX), 'through nginx', () => {
   testUnless(missingBrowser, 'the console makes a payment', () => payInConsole(nginx.httpPort));
 
   testUnless(missingBrowser, 'the console makes a payment if nginx replaces Host, as it does by default', async () => {
-    const plain = await startNginx(follower, cluster.folder, (text) => text.replace('$http_host', '$proxy_host'));
+    const plain = await startNginx([follower], cluster.folder, (text) => text.replace('$http_host', '$proxy_host'));
     await payInConsole(plain.httpPort).finally(() => plain.stop());
   });
 });

@@ -21,7 +21,7 @@ export class HiddenCluster {
   private readonly servers: Server[] = [];
   private readonly sockets = new Set<Socket>();
 
-  async start(flags: readonly string[]): Promise<void> {
+  async start(flags: readonly string[], { hasProjection = true } = {}): Promise<void> {
     for (const name of ['node-1', 'node-2', 'node-3']) {
       const ports = await freePorts(5);
       const [rpc = '', advertised = '', gossip = '', http = '', closed = ''] = ports.map((port) => `127.0.0.1:${port}`);
@@ -29,7 +29,7 @@ export class HiddenCluster {
       this.servers.push(server);
       await once(server.listen(ports[1], '127.0.0.1'), 'listening');
       const own = ['--advertise-rpc-addr', advertised, '--advertise-http-addr', closed];
-      if (name !== 'node-2') own.push('--database-url', 'off');
+      if (name !== 'node-2' || !hasProjection) own.push('--database-url', 'off');
       const first = this.nodes[0] ? ['--start-join-addrs', this.nodes[0].addresses.gossip] : ['--bootstrap'];
       const node = new NodeProcess(name, { rpc, gossip, http }, this.folder, [...STEADY, ...own, ...flags], {
         first,
@@ -47,6 +47,7 @@ export class HiddenCluster {
     socket.once('data', (first: Buffer) => {
       if (first[0] === PEER_FIRST_BYTE) {
         const upstream = connect(port, '127.0.0.1').on('error', () => socket.destroy());
+        socket.on('close', () => upstream.destroy());
         upstream.setNoDelay().write(first);
         socket.setNoDelay().pipe(upstream).pipe(socket);
       } else if (!isSilent) socket.resetAndDestroy();

@@ -3,8 +3,8 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { freePorts } from '../../../src/bench/free-ports';
-import { type NodeProcess } from '../../../src/bench/node-process';
+import { freePorts } from '../../src/bench/free-ports';
+import { type NodeProcess } from '../../src/bench/node-process';
 
 /** Debian installs nginx outside the PATH of ordinary users. */
 export const NGINX = existsSync('/usr/sbin/nginx') ? '/usr/sbin/nginx' : 'nginx';
@@ -15,22 +15,25 @@ export interface Nginx {
   stop(): Promise<void>;
 }
 
-/** Starts nginx in front of a node, with its files under `parent`. `edit` can change the manual's configuration. */
+/** Starts nginx in front of up to three nodes, with its files under `parent`. `edit` can change the manual's configuration. */
 export async function startNginx(
-  node: NodeProcess,
+  nodes: readonly NodeProcess[],
   parent: string,
   edit = (text: string): string => text,
 ): Promise<Nginx> {
   const [rpcPort, httpPort] = (await freePorts(2)) as [number, number];
   const rpc = `127.0.0.1:${rpcPort}`;
   const addresses: Record<string, string> = {
-    8300: node.addresses.rpc,
-    8000: node.addresses.http,
     9300: rpc,
     9000: `127.0.0.1:${httpPort}`,
   };
-  const manual = /^```nginx\n([^`]+)/m.exec(readFileSync('docs/deployment.md', 'utf8'))![1]!;
-  const servers = edit(manual).replace(/127\.0\.0\.1:(\d+)/g, (_, port: string) => addresses[port]!);
+  for (let i = 0; i < 3; i++) {
+    const node = nodes[i % nodes.length]!;
+    addresses[8300 + 10 * i] = node.addresses.rpc;
+    addresses[8000 + 10 * i] = node.addresses.http;
+  }
+  const manual = /^```nginx\n([^`]+)/m.exec(readFileSync(join(__dirname, '../../docs/deployment.md'), 'utf8'))![1]!;
+  const servers = edit(manual).replace(/127\.0\.0\.1:(\d+)/g, (address, port: string) => addresses[port] ?? address);
   const paths = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((name) => `${name}_temp_path ${name};`);
   const folder = mkdtempSync(join(parent, 'nginx-'));
   writeFileSync(
@@ -40,7 +43,7 @@ export async function startNginx(
   const child = spawn(NGINX, ['-p', folder, '-c', 'nginx.conf', '-e', 'error.log'], { stdio: 'ignore' });
   const exit = once(child, 'exit');
   // nginx writes its process id after it has opened its ports.
-  await node.until('nginx to listen', 60_000, async () => {
+  await nodes[0]!.until('nginx to listen', 60_000, async () => {
     if (child.exitCode !== null) throw new Error(readFileSync(join(folder, 'error.log'), 'utf8'));
     return existsSync(join(folder, 'nginx.pid'));
   });
