@@ -23,16 +23,16 @@ async function archived(ends = [1, 2, 4, 5]) {
     for (now++; auditor.isDue;) await auditor.runRound();
     return auditor.loss;
   };
-  const read = async () => {
+  const read = async (lastIndex = 5) => {
     const indexes = [];
-    for await (const { header } of log.entries(new BatchChain().end, 5)) indexes.push(header.index);
+    for await (const { header } of log.entries(new BatchChain().end, lastIndex)) indexes.push(header.index);
     return indexes;
   };
   const lose = (...lastIndexes: number[]) => {
     for (const key of store.objects.keys())
       if (lastIndexes.includes(Number(/\/log\/(\d+)/.exec(key)?.[1]))) store.objects.delete(key);
   };
-  return { store, group, uploader, audit, read, lose, onRepaired, onHeadLost };
+  return { log, store, group, uploader, audit, read, lose, onRepaired, onHeadLost };
 }
 
 const LOSSES = Array.from({ length: 15 }, (_, bits) => [[1, 2, 4, 5].filter((_, at) => (bits + 1) & (1 << at))]);
@@ -112,4 +112,22 @@ test('a reader refuses an object of another history', async () => {
   lose(5);
   for (const [key, content] of other.store.objects) store.objects.set(key, content);
   await expect(read()).rejects.toThrow('does not continue the log');
+});
+
+test('a reader yields exactly the wanted entries, and names exactly the missing ones', async () => {
+  const { read, lose } = await archived();
+  expect([await read(0), await read(3)]).toEqual([[], [1, 2, 3]]);
+  lose(5);
+  await expect(read()).rejects.toThrow('entries 5 to 5');
+  lose(2);
+  await expect(read()).rejects.toThrow('entries 2 to 2');
+});
+
+test('an audit of a whole log searches for no entry, and reads nothing beyond the head', async () => {
+  const { audit, log, uploader, store } = await archived([1, 2]);
+  await uploader.uploadGap(3, 3);
+  const search = jest.spyOn(log, 'objectWith');
+  const get = jest.spyOn(store, 'get');
+  await audit();
+  expect([search.mock.calls, get.mock.calls.filter(([key]) => key.includes('/log/')).length]).toEqual([[], 2]);
 });

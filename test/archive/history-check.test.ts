@@ -17,6 +17,7 @@ function nodeWith(groups: ScriptedGroup[], store = new MemoryStore()) {
   const archive = new Archive(store, 'memory/', undefined);
   const logs = [0, 1].map((id) => new ArchivedLog(archive, 'a'.repeat(32), id));
   const peers = { matchingPartitions: [] as number[], hasUncheckedPeer: false };
+  const clock = { ms: 100 };
   const options = {
     logs,
     groups: () => groups as unknown as GroupRuntime[],
@@ -24,7 +25,7 @@ function nodeWith(groups: ScriptedGroup[], store = new MemoryStore()) {
     tellPeers: jest.fn(),
     allStoreIntents: jest.fn(() => true),
     onStored: jest.fn(),
-    now: () => 0,
+    now: () => clock.ms,
   };
   const check = new HistoryCheck(options);
   const limitOf = async (group: ScriptedGroup, atLeast = 0) =>
@@ -45,7 +46,7 @@ function nodeWith(groups: ScriptedGroup[], store = new MemoryStore()) {
   };
   const intents = () =>
     [...store.objects.keys()].flatMap((key) => /(\d)\/intents\/0*(\d+)/.exec(key)?.slice(1).join(':') ?? []).sort();
-  return { ...options, check, store, peers, limitOf, put, intents };
+  return { ...options, clock, check, store, peers, limitOf, put, intents };
 }
 
 describe.each(['head', 'object', 'intent'] as const)('if entry 3 of partition 1 is in an archived %s', (form) => {
@@ -210,6 +211,7 @@ test('a peer is told only of entries that are applied and readable', async () =>
   const ends = groups.map((group) => ({ partition: group.id, index: 3, hash: hashOf(group) }));
   groups[0]!.firstIndex = 4;
   groups[2]!.replica.appliedIndex = 2;
+  ends.push({ partition: 2, index: 3, hash: hashOf(groupWith(2, 1)) });
   expect(await nodeWith(groups.slice(0, 3)).check.matchingPartitions(ends)).toEqual([1]);
 });
 
@@ -232,4 +234,36 @@ test('pruning keeps the intents of unfinished uploads, and 64 earlier ones', asy
   for (let index = 10; index < 80; index++) await logs[0]!.intents.write({ index, hash: '00' });
   await logs[0]!.intents.prune(76);
   expect(intents()).toEqual(Array.from({ length: 68 }, (_, at) => `0:${at + 12}`));
+});
+
+test('one answer confirms two partitions, whose ends are not compared again', async () => {
+  const { check, put, peers, tellPeers } = nodeWith([]);
+  check.addConfirmed(2, 1);
+  await check.tellPeers();
+  for (const id of [0, 1]) await put.head(groupWith(id, 2 + id));
+  peers.matchingPartitions = [0, 1];
+  await check.run();
+  await check.tellPeers();
+  const compare = jest.spyOn(check, 'matchingPartitions');
+  await check.run();
+  expect([tellPeers.mock.calls, compare.mock.calls]).toEqual([[[[2, 3]]], [[[]]]]);
+});
+
+test('no peer is asked about an end that is confirmed while the archive is read', async () => {
+  const { check, put, askPeers } = nodeWith([]);
+  await put.head(groupWith(1, 3));
+  const running = check.run();
+  check.addConfirmed(1, 3);
+  await running;
+  expect(askPeers).not.toHaveBeenCalled();
+});
+
+test.each(['log', 'intents'])('a slow listing of the %s pauses early uploads for ten times as long', async (name) => {
+  const { check, store, clock } = nodeWith([groupWith(0, 2)]);
+  jest.spyOn(store, 'list').mockImplementation(async (folder) => {
+    if (folder.endsWith(`/0/${name}/`)) clock.ms = 102;
+    return [];
+  });
+  await check.run();
+  for (clock.ms of [121, 122]) expect(check.isPaused(0)).toBe(clock.ms === 121);
 });

@@ -1,5 +1,6 @@
 import { firstIndexOf } from '../../src/log/segment-header';
 import { StartupError } from '../../src/platform/startup-error';
+import { LevelStableStore } from '../../src/raft/stable';
 import { BatchChain, boundaryAfter, readWholeLog } from '../support/batch-chain';
 import { DamagedMember, TERM } from './repair-kit';
 
@@ -107,6 +108,16 @@ describe('damage that no peer can repair', () => {
     const again = await member.open();
     expect(again.mayHaveLost).toEqual({ index: 20, term: TERM });
     await again.close();
+  });
+
+  test('stays in place until the loss is recorded', async () => {
+    const member = await DamagedMember.make(batches);
+    member.rot(batches[12]!);
+    const before = member.segments();
+    member.peer(2, batches.slice(0, 4), 4);
+    const save = jest.spyOn(LevelStableStore.prototype, 'saveLossMark').mockRejectedValue(new Error('killed'));
+    await expect(member.open().finally(() => save.mockRestore())).rejects.toThrow('killed');
+    expect(member.segments()).toEqual(before);
   });
 
   test("is quarantined if the peers' logs diverge from that point", async () => {

@@ -88,7 +88,7 @@ describe('RecordReader', () => {
   test('ends a page early if reading is slow, and continues on the next page', async () => {
     for (const value of ['a', 'b', 'c']) world.values(Array(1_000).fill(value));
     await world.apply();
-    world.msPerRead = 300;
+    world.msPerRead = 250;
     expect((await page(0)).records.map(({ offset }) => offset)).toEqual([...Array(2_000).keys()]);
     world.msPerRead = 10_000;
     expect(seen(await page(2_000))).toEqual(Array.from({ length: 1_000 }, (_, i) => [2_000 + i, 'c']));
@@ -149,6 +149,35 @@ describe('RecordReader', () => {
       offsets.push(...records.map((record) => record.offset));
     }
     expect(offsets).toEqual(Array.from({ length: 12 }, (_, at) => at));
+  });
+
+  test('a page that needs several reads has each record once, and a full one reads no further', async () => {
+    for (const values of [['a', 'b'], ['c', 'd'], ['e']]) world.values(values);
+    await world.apply();
+    const readLog = world.log.read.bind(world.log);
+    const read = jest.spyOn(world.log, 'read').mockImplementation((index) => readLog(index, 1));
+    const textOf = async (from: number, count: number) => {
+      read.mockClear();
+      return (await page(from, count * 33)).records.map(({ value }) => value.toString()).join('');
+    };
+    expect([await textOf(1, 9), read.mock.calls.length, await textOf(0, 3)]).toEqual(['bcde', 3, 'abc']);
+    expect([await textOf(0, 4), read.mock.calls]).toEqual([
+      'abcd',
+      [
+        [1, 4 * 33],
+        [2, 2 * 33],
+      ],
+    ]);
+  });
+
+  test('a page ends with the applied entries, even if the state is ahead of them', async () => {
+    for (const value of ['a', 'b', 'c']) world.values([value]);
+    await world.apply(2);
+    world.nextOffset = 3;
+    const read = jest.spyOn(world.log, 'read');
+    expect([(await page(0)).records.length, read.mock.calls.length]).toEqual([2, 2]);
+    read.mockClear();
+    expect([(await world.reader.readLocal(-1, ALL)).records, read.mock.calls]).toEqual([[], []]);
   });
 
   test('a page of empty values is limited too', async () => {

@@ -121,6 +121,19 @@ describe('the snapshots of peers', () => {
     expect([await step(), stored()]).toEqual(['restore again', [3]]);
   });
 
+  test('if the newest one is damaged, an older one of the same peer is copied, without a read beyond its end', async () => {
+    const serve = await serving(metaAt(3, 3), metaAt(2, 1));
+    const ends = new Set<number>();
+    const files: Serve = async (body) => {
+      const { file, position, length } = JSON.parse(body.toString());
+      if (file?.includes('3')) return Buffer.alloc(0);
+      if (file) ends.add(position + length);
+      return serve(body);
+    };
+    const { step, stored, store } = await recoveryWith([{ ...COMPLETE, files }]);
+    expect([await step(), stored(), [...ends]]).toEqual(['restore again', [2], [store.newest?.bytes]]);
+  });
+
   test('an interrupted copy is tried again after a pause', async () => {
     const serve = await serving(metaAt(3, 3));
     const files = jest.fn(serve).mockImplementationOnce(serve).mockRejectedValueOnce(NO_ANSWER);

@@ -109,6 +109,33 @@ describe('exact to 38 digits', () => {
     check('amounts', 500, property);
   });
 
+  test.each([0, 2, 18])('the state machine and the APIs agree at the limits of the scale %i', (scale) => {
+    const wholes = ['0', ...[37 - scale, 38 - scale, 39 - scale, 38, 39].map((digits) => '9'.repeat(digits))];
+    const fractions = ['0', '9'].flatMap((digit) => ['', '4', '5'].map((last) => digit.repeat(scale) + last));
+    const texts = wholes.flatMap((whole) => fractions.map((fraction) => `${whole}.${fraction}`.replace(/\.$/, '')));
+    for (const text of texts) {
+      for (const rounding of ['reject', 'half_up'] as const) {
+        const api = minorFromText(text, scale, rounding);
+        expect([text, kernelReads(text, scale, rounding === 'half_up')]).toEqual([
+          text,
+          'error' in api ? api.error : api.minor,
+        ]);
+      }
+    }
+  });
+
+  test('each step of the state machine checks its own limits, and reads no byte after the amount', () => {
+    const decimal = new DecimalBytes();
+    const words = new Uint32Array(4);
+    const scanned = (text: string): DecimalBytes => {
+      decimal.scan(Buffer.from(`${text}9`), 0, text.length);
+      return decimal;
+    };
+    expect(scanned('0.0').checkAtAnyScale()).toBe(ResultCode.AMOUNT_MUST_NOT_BE_ZERO);
+    expect(scanned(`${'9'.repeat(38)}.5`).readMinor(0, true, words, 0)).toBe(ResultCode.AMOUNT_TOO_LARGE);
+    expect([scanned('1.25').readMinor(2, true, words, 0), toBigInt128(words, 0)]).toEqual([ResultCode.OK, 125n]);
+  });
+
   test('the state machine parses text as the APIs do', () => {
     const digits = (max: number): fc.Arbitrary<string> => fc.stringMatching(new RegExp(`^[0-9]{1,${max}}$`));
     const texts = fc.oneof(

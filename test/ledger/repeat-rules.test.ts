@@ -1,7 +1,18 @@
+import { type Command } from '../../src/ledger/codecs/command-codec';
 import { normaliseId } from '../../src/ledger/commands/identifiers';
 import { type OutcomeRow } from '../../src/ledger/records/outcome-row';
 import { ResultCode, resultName } from '../../src/ledger/commands/result-codes';
-import { createLedger, LedgerUnderTest, openAccount, packed, transfer, uuid } from './ledger-under-test';
+import {
+  createLedger,
+  LedgerUnderTest,
+  openAccount,
+  packed,
+  pending,
+  post,
+  reversal,
+  transfer,
+  uuid,
+} from './ledger-under-test';
 
 function first(rows: OutcomeRow[]): OutcomeRow {
   return rows[0] as OutcomeRow;
@@ -192,5 +203,28 @@ describe('a refused id stays refused', () => {
       ledger: undefined,
       amount: '0.125',
     });
+  });
+});
+
+describe('a retry that differs in one detail moves nothing', () => {
+  const options = { id: 't', from: 'bank', to: 'alice', amount: '1' };
+  const plain = transfer({ ...options, metadata: Buffer.from('a') });
+
+  test.each<[string, Command, object]>([
+    ['flags', plain, { force: true }],
+    ['ledger', plain, { ledger: 'EUR' }],
+    ['user_data', plain, { userData: 2n ** 32n }],
+    ['metadata', plain, { metadata: Buffer.from('b') }],
+    ['labels', plain, { labels: { order: '1' } }],
+    ['pending_id', post({ id: 't', to: 'hold' }), { to: normaliseId('other') }],
+    ['reverses', reversal({ id: 't', to: 'paid' }), { to: normaliseId('other') }],
+  ])('%s', (field, command, change) => {
+    const ledger = LedgerUnderTest.withAccounts('alice');
+    ledger.do(createLedger('EUR'), pending({ ...options, id: 'hold' }), transfer({ ...options, id: 'paid' }));
+    const original = { ...command, userData: 2n ** 33n };
+    expect(ledger.results(original, original)).toEqual(['ok', 'ok']);
+    const balance = ledger.balance('alice');
+    expect(ledger.results({ ...original, ...change })).toEqual([`exists_with_different_${field}`]);
+    expect(ledger.balance('alice')).toEqual(balance);
   });
 });

@@ -5,18 +5,22 @@ import { queryTransactions } from '../../src/projection/history/transaction-page
 type Leg = Pick<PastTransfer, 'group' | 'labels' | 'entry'>;
 
 /** @param pageSize how many transfers a read returns at most, as when it runs out of time */
-async function entriesOf(legs: Leg[], filter: object, pageSize = Infinity) {
-  const read = async ({ after, labels, limit, transactions }: PastTransfersQuery) => {
+function readerOf(legs: Leg[], pageSize: number) {
+  return async ({ after, labels, limit, transactions }: PastTransfersQuery) => {
     const matches = legs
       .map((leg, offset) => ({ ...leg, kind: 'plain', offset, timestamp: 1 }))
       .slice((after?.place.offset ?? -1) + 1)
-      .filter((leg) => (!labels || leg.labels) && (transactions?.includes(leg.group!) ?? true));
+      .filter((leg) => Object.entries(labels ?? {}).every(([key, value]) => leg.labels?.[key] === value))
+      .filter((leg) => transactions?.includes(leg.group!) ?? true);
     const transfers = matches.slice(0, Math.min(limit, pageSize));
     const next = transfers.length < matches.length ? { time: 1, offset: transfers.at(-1)!.offset } : undefined;
     return { transfers, next } as unknown as PastTransfersResult;
   };
+}
+
+async function entriesOf(legs: Leg[], filter: object, pageSize = Infinity) {
   const page = await queryTransactions(
-    read,
+    readerOf(legs, pageSize),
     { by: 'posting', limit: 10, ...filter } as PastTransfersQuery,
     () => false,
   );
@@ -30,6 +34,37 @@ test.each([7, 500, Infinity])('a row that is found by a label has all its legs, 
     Array.from({ length: 400 }, (_, i) => ({ group, entry, ...(i === 0 && { labels }) })),
   );
   expect(await entriesOf(legs, { labels }, pageSize)).toEqual(Array(3).fill({ ...entry, change: '-400.00' }));
+});
+
+test.each([
+  [{}, ['-3', '-1', '-1', '-5', '-2', '-4']],
+  [{ labels: { x: '1' } }, ['-3', '-1', '-5', '-4']],
+  [{ labels: { x: '1', y: '1' } }, ['-3', '-1', '-4']],
+])('the pages for %j have each row once and whole, wherever a read or the time ends', async (filter, expected) => {
+  const entry = { side: 'debit', change: '-1', pendingChange: '0' } as const;
+  // Each word is a transaction, with the labels of its legs between the commas.
+  const legs = 'x,,y xy y ,x,,,x y, y,,,x'.split(' ').flatMap((group) =>
+    group.split(',').map((keys) => ({
+      entry,
+      labels: Object.fromEntries([...keys].map((key) => [key, '1'])),
+      ...(group.includes(',') && { group }),
+    })),
+  );
+  const settings = [1, 2, 3, 10].flatMap((limit) => [1, 2, Infinity].map((pageSize) => ({ limit, pageSize })));
+  for (const { limit, pageSize } of settings) {
+    for (const isLate of [false, true]) {
+      const changes = [];
+      let after;
+      do {
+        const query = { by: 'posting', limit, after, ...filter } as PastTransfersQuery;
+        const page: PastTransfersResult = (await queryTransactions(readerOf(legs, pageSize), query, () => isLate))!;
+        expect(page.next && !isLate ? page.transfers.length : Math.max(limit, page.transfers.length)).toBe(limit);
+        changes.push(...page.transfers.map((row) => row.entry?.change));
+        after = page.next && { asOf: page.asOf, place: page.next };
+      } while (after && changes.length <= legs.length);
+      expect(changes).toEqual(expected);
+    }
+  }
 });
 
 test('the held amounts of a row add up on each side, whatever its legs are', async () => {

@@ -121,7 +121,7 @@ async function run(seed: number): Promise<void> {
   for (let step = 0; step < 300; step += 1) await circle.step();
   const decided = [...circle.decided.values()];
   if (decided.length !== 1 || decided[0]!.configuration.servers.length < quorum) {
-    const repeat = `FOUNDING_RUNS=1 FOUNDING_SEED=${seed} npm test -- test/node/membership/founding-vote`;
+    const repeat = `FOUNDING_RUNS=1 FOUNDING_SEED=${seed} npm test -- test/node/membership/bootstrap-vote`;
     throw new Error(`${size} nodes decided ${JSON.stringify({ before, decided })}; to repeat: ${repeat}`);
   }
 }
@@ -129,3 +129,18 @@ async function run(seed: number): Promise<void> {
 test('at most one cluster is decided despite crashes, and one is decided once all nodes are up', async () => {
   for (let seed = FIRST_SEED; seed < FIRST_SEED + RUNS; seed += 1) await run(seed);
 }, 600_000);
+
+test('a refused promise does not count towards the quorum, so no plan is accepted', async () => {
+  const save = jest.fn();
+  const other = new BootstrapVote({ promised: { round: 7, proposer: idOf(2) } }, save);
+  const newPlan = jest.fn();
+  const attempt = await proposeBootstrap({
+    self: serverOf(0),
+    vote: new BootstrapVote({ promised: NO_BALLOT }, save),
+    otherVoters: [Object.assign(other, { server: serverOf(1) })],
+    quorum: 2,
+    afterRound: 0,
+    newPlan,
+  });
+  expect([attempt, newPlan.mock.calls]).toEqual([{ decided: undefined, round: 7 }, []]);
+});

@@ -12,6 +12,25 @@ import { configuration, id, MemoryLog, sealForTest } from './memory-log';
 type Of<T extends MessageType> = Extract<Message, { type: T }>;
 type Body<T extends MessageType> = Omit<Of<T>, 'type' | 'from' | 'to'>;
 
+export function soloOptions(voters: number[], options: Partial<CoreOptions>, log: MemoryLog): CoreOptions {
+  return {
+    id: id(1),
+    log,
+    hardState: { term: log.termAt(log.lastIndex) ?? 0, vote: '' },
+    snapshotMeta: { index: 0, term: 0, configuration: configuration(voters) },
+    configurations: [],
+    electionTicks: [10, 20],
+    heartbeatTicks: 2,
+    random: { next: () => 0 },
+    maxInflightMessages: 4,
+    maxInflightBytes: 1 << 20,
+    maxUncommittedBytes: 1 << 20,
+    maxMessageBytes: 1 << 20,
+    seal: sealForTest,
+    ...options,
+  };
+}
+
 /** A single core, node 1, tested in isolation. The test writes its peers' messages and decides when its disk syncs. */
 export class Solo {
   readonly log: MemoryLog;
@@ -24,22 +43,7 @@ export class Solo {
 
   constructor(voters: number[], options: Partial<CoreOptions> = {}, log = new MemoryLog({ index: 0, term: 0 })) {
     this.log = log;
-    this.core = new RaftCore({
-      id: id(1),
-      log,
-      hardState: { term: log.termAt(log.lastIndex) ?? 0, vote: '' },
-      snapshotMeta: { index: 0, term: 0, configuration: configuration(voters) },
-      configurations: [],
-      electionTicks: [10, 20],
-      heartbeatTicks: 2,
-      random: { next: () => 0 },
-      maxInflightMessages: 4,
-      maxInflightBytes: 1 << 20,
-      maxUncommittedBytes: 1 << 20,
-      maxMessageBytes: 1 << 20,
-      seal: sealForTest,
-      ...options,
-    });
+    this.core = new RaftCore(soloOptions(voters, options, log));
   }
 
   /** Executes the pending Readys, without making their writes durable. */

@@ -97,6 +97,7 @@ test.each<[string, Row[], string, string]>([
   ['two payers without room', [pay('a', 'full', '2'), pay('c', 'full'), pay('d', 'e')], '0 1,2', '0 1,2'],
   ['a forced row between plain ones', [pay('a', 'b'), force('a', 'b'), pay('a', 'b')], '0 1 2', '0 1 2'],
   ['two transactions of one payer', times(2, [pay('a', 'b')]), '0,1*', '0 1'],
+  ['a forced transaction', [pay('a', 'b'), [force('a', 'b')]], '0 1', '0 1'],
   ['posts of unknown holds', [post('x'), post('y')], '0 1', '0 1'],
 ])('the calls for a history with %s, with and without a coordinator', async (_, rows, calls, olderCalls) => {
   const older = importer(true);
@@ -118,6 +119,19 @@ test('a balance is read again only if it may have changed, and rows wait for it'
   const { plan, client } = importer();
   expect(await plan([...times(4, pay('a', 'full')), post('x'), ...times(2, pay('a', 'b'))])).toBe('0,1 2,3 4 5,6');
   expect(client.balances.mock.calls).toEqual([[['a', 'full', 'b']], [['full']]]);
+});
+
+test('what is left after an amount that may be rounded up is not computed', async () => {
+  const { plan, available } = importer();
+  const rows = [
+    pay('low', 'a', '0.05'),
+    post('x'),
+    pay('low', 'a', '0.05'),
+    post('y'),
+    pay('low', 'a'),
+    pay('low', 'a', '0.9'),
+  ];
+  expect(await plan(rows, () => (available['low'] = '1.8'))).toBe('0 1 2 3 4 5');
 });
 
 test('a later part of the file does not rely on old balances', async () => {
@@ -154,6 +168,8 @@ test('after eight calls, rows that an earlier import has sent stop waiting, but 
     transfers: [true, false, true, false].map((replayed) => ({ result: 'ok', replayed })),
   });
   expect(await plan(rows)).toMatch(/ 7 8,9,10 11$/);
+  client.dryRun.mockRejectedValue(Object.assign(failure('FAILED_PRECONDITION'), { reason: 'LEDGER_PARTITIONED' }));
+  expect(await plan(rows)).toMatch(/ 7 8 9 10 11$/);
   client.dryRun.mockRejectedValue(new Error('unexpected'));
   await expect(plan(rows)).rejects.toThrow('unexpected');
 });
@@ -172,4 +188,31 @@ test.each<[string, Row[], number[]]>([
   ['one payer', times(501, pay('a', 'b')), [501]],
 ])('only a call for the coordinator is limited to one round: %s', async (_, rows, sizes) => {
   expect(sizesOf(await importer(true).plan(rows))).toEqual(sizes);
+});
+
+const STORED: Record<string, object> = {
+  paid: { ...pay('a', 'low'), result: 'ok', amountMoved: '1' },
+  held: { ...pay('low', 'a'), result: 'ok', amountMoved: '1', hold: {} },
+  refused: { ...pay('a', 'low'), result: 'exceeds_credits', amountMoved: '0' },
+};
+
+test.each<[Row, boolean, string]>([
+  [{ reverses: 'paid' }, false, '0 1,2,3 4'],
+  [{ reverses: 'held' }, false, '0 1 2,3,4'],
+  [{ reverses: 'refused' }, false, '0 1 2,3,4'],
+  [{ kind: 'adjust', pendingId: 'held', amount: '1' }, false, '0 1,2,3 4'],
+  [{ kind: 'adjust', pendingId: 'held' }, false, '0 1,2,3,4'],
+  [{ reverses: 'absent', debitAccount: 'a', amount: '1' }, false, '0 1 2,3,4'],
+  [{ reverses: 'absent', creditAccount: 'a', amount: '1' }, false, '0 1 2,3,4'],
+  [post('held'), true, '0 1,2 3,4'],
+])('%j takes its accounts from the stored transfer (a history: %s)', async (row, isHistory, calls) => {
+  const { plan, client } = importer(isHistory);
+  client.getTransfer.mockImplementation(async (id: string) => STORED[id]);
+  expect(await plan([UNKNOWN, row, pay('c', 'd'), ...times(2, pay('low', 'b'))])).toBe(calls);
+});
+
+test('the old room of an account is not used if its balance may no longer be read', async () => {
+  const { plan, client } = importer();
+  const deny = () => client.balances.mockRejectedValue(failure('PERMISSION_DENIED'));
+  expect(await plan([pay('low', 'a'), post('x'), ...times(3, pay('low', 'a', '0.5'))], deny)).toBe('0 1 2 3 4');
 });
