@@ -45,8 +45,6 @@ const EQUIVALENTS: Readonly<Record<string, string>> = {
     'it only saves time, because heldCreditsOf makes the same check',
   'src/ledger/record-applier.ts: tables.rulesVersion >= CONTROLS_VERSION is true':
     'under older rules, requestAt returns no label change that belongs to a transaction',
-  'src/ledger/splits/follow-up-legs.ts: tables.rulesVersion < UNCAPTURED_AMOUNTS_VERSION is false':
-    'a posted hold has an uncaptured amount only through lateRest, which older rules never store',
 };
 
 export function whyEquivalent({ file, original, replacement }: Mutant): string | undefined {

@@ -73,18 +73,6 @@ export function hasPostAfterEnd(tables: Tables, hold: number, pending: number): 
   return furtherPostsOf(tables, pending).newest > tables.holds.resolver(hold);
 }
 
-/** Whether a post has finally settled the hold, so that nothing is left for a forced post without an amount. */
-export function isSettled(tables: Tables, hold: number, pending: number): boolean {
-  const isPosted = statusOfHold(tables, hold) === HoldStatus.POSTED;
-  return (isPosted && !tables.holds.isUsedUp(hold)) || hasPostAfterEnd(tables, hold, pending);
-}
-
-/** Returns what has not been captured of a hold, or undefined after a post without `keep_rest`. */
-export function uncapturedOf(tables: Tables, hold: number, pending: number): bigint | undefined {
-  if (isSettled(tables, hold, pending)) return furtherPostsOf(tables, pending).lateRest;
-  return tables.holds.isUsedUp(hold) ? 0n : tables.holds.amount(hold);
-}
-
 /**
  * Whether the transfer in `row` was refused, or its hold ended, under rules that refused a forced post of it. That
  * refusal left the post's id unused, and the caller may have paid in another way. A repeated post must not pay again.

@@ -193,6 +193,12 @@ export class HoldTable {
     return joinWords(this.wordOf(hold, Word.EXPIRES_AT), this.wordOf(hold, Word.EXPIRES_AT + 1));
   }
 
+  /** Whether the hold's timeout has passed at `time`. */
+  isDue(hold: number, time: number): boolean {
+    const expiresAt = this.expiresAt(hold);
+    return expiresAt !== 0 && expiresAt <= time;
+  }
+
   /** Row of the transfer that posted or voided the hold, or -1. */
   resolver(hold: number): number {
     return this.wordOf(hold, Word.RESOLVER) - 1;

@@ -1,4 +1,4 @@
-import { divideInProportion, netAmountOf, type NetLeg } from '../../../src/ledger/splits/net-division';
+import { divideInProportion, netAmountOf, type NetLeg, roundSteadily } from '../../../src/ledger/splits/net-division';
 import { type FollowUp } from '../../../src/ledger/splits/split';
 import { SeededRandom } from '../../support/seeded-random';
 import { testSeed } from '../../support/test-seed';
@@ -20,7 +20,7 @@ test('a refund does not take a wallet above the maximum that it has reached twic
     return { payer, payee, whole: 5n, left: 5n };
   });
   for (let amount = 1n; amount < 10n; amount++) {
-    const part = balancesOf('wallet', legs, divideInProportion(amount, legs, true));
+    const part = balancesOf('wallet', legs, divideInProportion(amount, legs, roundSteadily));
     expect(Math.max(...part)).toBe(part.at(-1));
   }
 });
@@ -37,7 +37,7 @@ test(`small amounts are rounded as trying every rounding does: LEDGER_SEED=${SEE
     const amount = BigInt(1 + random.below(net - 1));
     const modelLegs = legs.map((leg) => ({ ...leg, from: leg.payer, to: leg.payee }));
     const expected = netDivision(modelLegs, { action: 'reverse' } as FollowUp, amount, false, false, true);
-    expect(`round ${round}: ${divideInProportion(amount, legs, true).join()}`).toBe(
+    expect(`round ${round}: ${divideInProportion(amount, legs, roundSteadily).join()}`).toBe(
       `round ${round}: ${String(expected)}`,
     );
   }

@@ -74,7 +74,7 @@ function labelsOfTransaction(offset: number, ...ids: string[]): Command[] {
 }
 
 /** Posts, voids or reverses a whole transaction, which is given by its transfers. */
-function followUp(
+export function followUp(
   id: string,
   members: Command[],
   fields: Partial<FollowUp>,

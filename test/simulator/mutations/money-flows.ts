@@ -28,7 +28,7 @@ export const MONEY_FLOW_MUTATIONS: readonly Mutation[] = [
     breaks: 'A partial refund is divided by what each leg moved, not by what it has left.',
     edits: [
       {
-        file: 'src/ledger/splits/follow-up-legs.ts',
+        file: 'src/ledger/splits/follow-up-targets.ts',
         original: `rules.reversals.remainderOf(row)`,
         replacement: `transfers.moved(row)`,
       },

@@ -4,7 +4,7 @@ import { compareWithDecimal, type Condition } from '../../../ledger/commands/con
 import { formatId } from '../../../ledger/commands/identifiers';
 import { ResultCode } from '../../../ledger/commands/result-codes';
 import { type LedgerReader, type LedgerView, type TransferView } from '../../../ledger/reader';
-import { followUpLegs } from '../../../ledger/splits/follow-up-legs';
+import { legsUnderRules5 } from '../../../ledger/splits/legacy/older-follow-up-legs';
 import { divideSend, toMinorUnits } from '../../../ledger/splits/send-legs';
 import {
   type FollowUp,
@@ -58,7 +58,7 @@ function legsOfFollowUp(
   if (!targets.every((target) => target !== undefined))
     return order.action === 'reverse' ? ResultCode.REVERSED_TRANSFER_NOT_FOUND : ResultCode.PENDING_TRANSFER_NOT_FOUND;
   const remainders = targets.map((target) => remainderOf(order, target, reader));
-  return followUpLegs(order, amount, remainders);
+  return legsUnderRules5({ ...order, amount, isForcedPost: false }, remainders);
 }
 
 /** Returns the leg that a transfer was made from, or undefined if the order cannot have made that transfer. */
