@@ -1,4 +1,4 @@
-import { type Database, type Queries, type TextRow, type Transaction } from './database';
+import { type Database, type Queries, type TextRow, type Transaction, type Write } from './database';
 
 /** The log position up to which the projection has been written. */
 export interface Checkpoint {
@@ -145,31 +145,32 @@ export async function claimCheckpoint(
 }
 
 /**
- * Advances the checkpoint. Call this before writing the rows of the same transaction. The lock on the checkpoint row
+ * Returns the write that advances the checkpoint, which must precede the rows. The lock on the checkpoint row
  * makes any other projector wait. After the wait, that projector sees a different epoch or index and writes nothing.
  * @param to the new checkpoint, with `batchTime` in microseconds since the Unix epoch
- * @throws FencedError if the stored checkpoint is not where this projector left it
+ * @returns a write that fails with FencedError if the stored checkpoint is not where this projector left it
  */
-export async function advanceCheckpoint(
-  transaction: Transaction,
+export function checkpointWrite(
   group: number,
   epoch: string,
   from: Checkpoint,
   to: Checkpoint & { readonly batchTime: number },
-): Promise<void> {
-  const { affected } = await transaction.query(
-    `UPDATE ledger.checkpoint
+): Write {
+  return {
+    sql: `UPDATE ledger.checkpoint
         SET raft_index = $1::text::bigint, log_offset = $2::text::bigint, grouped_offset = $2::text::bigint,
             batch_hash = decode($3::text, 'hex'),
             batch_time = timestamptz 'epoch' + $4::text::bigint * interval '1 microsecond', updated_at = clock_timestamp()
       WHERE partition = $5::text::integer AND epoch = $6::text::bigint AND raft_index = $7::text::bigint`,
-    [to.index, to.offset, to.hash.toString('hex'), to.batchTime, group, epoch, from.index].map(String),
-  );
-  if (affected !== 1) {
-    throw new FencedError(
-      `Another node has taken over this database at Raft index ${from.index}; nothing was written.`,
-    );
-  }
+    parameters: [to.index, to.offset, to.hash.toString('hex'), to.batchTime, group, epoch, from.index].map(String),
+    isPrepared: true,
+    check: (affected) => {
+      if (affected === 1) return;
+      throw new FencedError(
+        `Another node has taken over this database at Raft index ${from.index}; nothing was written.`,
+      );
+    },
+  };
 }
 
 function safeInteger(text: string | null | undefined): number {

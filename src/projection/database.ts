@@ -50,13 +50,35 @@ export interface Queries {
   script(sql: string, timeoutMs?: number): Promise<void>;
 }
 
+interface CheckedWrite {
+  /** Throws if the write has changed the wrong number of rows. */
+  readonly check?: (affected: number) => void;
+}
+
+/** A statement that returns no rows. */
+export interface StatementWrite extends CheckedWrite {
+  readonly sql: string;
+  readonly parameters: readonly string[];
+  /** Whether the session keeps the statement and its plan. Set this only for a fixed text. */
+  readonly isPrepared?: boolean;
+}
+
+/** COPY … FROM in Postgres' binary format. */
+export interface CopyWrite extends CheckedWrite {
+  readonly table: string;
+  readonly columns: readonly string[];
+  /** The chunks of a complete binary copy, including header and trailer ({@link CopyRows}). */
+  readonly rows: readonly Buffer[];
+}
+
+export type Write = StatementWrite | CopyWrite;
+
 export interface Transaction extends Queries {
   /**
-   * Runs COPY … FROM in Postgres' binary format.
-   * @param rows the chunks of a complete binary copy, including header and trailer ({@link CopyRows})
-   * @returns the number of rows written
+   * Runs the writes in order, in as few round trips as possible. Rejects with the first error of a write or a check.
+   * Later writes may have run by then, so the transaction must be rolled back.
    */
-  copy(table: string, columns: readonly string[], rows: readonly Buffer[]): Promise<number>;
+  write(writes: readonly Write[]): Promise<void>;
   /**
    * Returns the first rows of a statement. When the statement's deadline passes or its signal is aborted, the statement
    * is cancelled and rejects with SQLSTATE 57014. The caller must roll the transaction back afterwards.
@@ -133,6 +155,11 @@ export class DatabaseFullError extends DatabaseLostError {
   constructor(message: string) {
     super(`${message} ${DATABASE_FULL_HINT}`);
   }
+}
+
+/** Returns the row count of a command tag, such as `UPDATE 3`, or 0 if the tag has none. */
+export function affectedRowsOf(tag: string): number {
+  return Number(/\d+$/.exec(tag)?.[0] ?? 0);
 }
 
 export function copyStatement(table: string, columns: readonly string[], from: string): string {

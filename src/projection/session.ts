@@ -1,7 +1,7 @@
 import { adoptRows } from './adoption/adopt';
 import {
-  advanceCheckpoint,
   type Checkpoint,
+  checkpointWrite,
   claimCheckpoint,
   type ProjectorIdentity,
   readCheckpoint,
@@ -10,11 +10,10 @@ import {
   tryLock,
 } from './checkpoint';
 import { BalanceUpdates } from './rows/balance-updates';
-import { type Database, type Queries, type Transaction } from './database';
+import { type Database, type Queries, type Transaction, type Write } from './database';
 import { AccountCache } from './rows/account-cache';
 import { AmountBlocks } from './rows/amount-blocks';
-import { assertCount } from './rows/update-rows';
-import { spendIds, updateBalances, writeChangeSet } from './rows/write-change-set';
+import { balanceWrites, changeSetWrites, spendIds } from './rows/write-change-set';
 import { loadCrossTransfers } from './rows/cross-transfer-cache';
 import { catchUpGroups } from './rows/group-catch-up';
 import { loadLedgers } from './rows/ledger-cache';
@@ -35,6 +34,8 @@ const RENEW_INTERVAL_MS = 2_500;
 /** The embedded database is vacuumed after this many transactions or balance updates. */
 const TRANSACTIONS_PER_MAINTENANCE = 20_000;
 const BALANCE_UPDATES_PER_MAINTENANCE = 1_000_000;
+/** A plan that was made for few balances reads all of them, so it is discarded after this many new accounts. */
+const NEW_ACCOUNTS_PER_PLAN = 1_000;
 
 /**
  * If the backlog is at least this fraction of a table part, the part is bulk-loaded first and indexed afterwards,
@@ -94,6 +95,7 @@ export class ProjectionSession {
   private readonly epoch: string;
   private transactionsSinceMaintenance = 0;
   private balances = 0;
+  private accountsSincePlanning = 0;
   private renewedAt = 0;
   /** The checkpoint that the current transaction has written. */
   private written: Checkpoint;
@@ -271,9 +273,9 @@ export class ProjectionSession {
           await part.attach(transaction, part.end);
           await part.createIndexes(transaction);
         }
-        await this.writeRows(transaction, changeSet, to);
         balances.add(changeSet.accounts.balances);
-        await this.updateBalances(transaction, balances);
+        await this.writeRows(transaction, changeSet, to, balanceWrites(balances));
+        this.onBalancesWritten(balances);
         if (changeSet.tentativeIdSpends.length > 0)
           await spendIds(transaction, changeSet.tentativeIdSpends, this.group);
       })
@@ -312,7 +314,7 @@ export class ProjectionSession {
           !hasAwaitedIndexes && (needsAllParts(changeSet) || changeSet.firstOffset < part.first);
         hasAwaitedIndexes ||= awaitsIndexes;
         const indexed = awaitsIndexes ? this.indexer?.waitInTransaction(transaction) : undefined;
-        const write = (): Promise<void> => this.writeRows(transaction, changeSet, to, part);
+        const write = (): Promise<void> => this.writeRows(transaction, changeSet, to, [], part);
         this.writing = indexed ? indexed.then(write) : write();
         records += changeSet.records;
         for (const offset of changeSet.tentativeIdSpends) tentativeIdSpends.push(offset);
@@ -323,7 +325,10 @@ export class ProjectionSession {
         const hasCaughtUp = this.hasCaughtUp(supplier);
         changeSetAfterPart = await runDuringWrite(this.writing, () => supplier.next());
         isLast = !changeSetAfterPart || isFull || hasCaughtUp;
-        if (isLast || this.caches.accounts.needsEviction) await this.updateBalances(transaction, balances);
+        if (isLast || this.caches.accounts.needsEviction) {
+          await transaction.write(balanceWrites(balances));
+          this.onBalancesWritten(balances);
+        }
       }
       this.parts.extendTo(end);
       await part.attach(transaction, end);
@@ -366,13 +371,10 @@ export class ProjectionSession {
     this.balances = 0;
   }
 
-  /** Writes the new balances. Once the database has the balances, unused accounts can be evicted from the cache. */
-  private async updateBalances(transaction: Transaction, balances: BalanceUpdates): Promise<void> {
-    if (balances.size > 0) {
-      assertCount('ledger.balances', await updateBalances(transaction, balances), balances.size);
-      this.balances += balances.size;
-      balances.clear();
-    }
+  /** Once the database has the balances, unused accounts can be evicted from the cache. */
+  private onBalancesWritten(balances: BalanceUpdates): void {
+    this.balances += balances.size;
+    balances.clear();
     this.caches.accounts.evictUnused();
   }
 
@@ -380,11 +382,24 @@ export class ProjectionSession {
     transaction: Transaction,
     changeSet: ChangeSet,
     to: TransactionEnd,
+    lastWrites: readonly Write[],
     loadingPart?: TransferPart,
   ): Promise<void> {
-    await advanceCheckpoint(transaction, this.group, this.epoch, this.written, to);
-    await writeChangeSet(transaction, changeSet, this.group, loadingPart);
+    await transaction.write([
+      checkpointWrite(this.group, this.epoch, this.written, to),
+      ...changeSetWrites(changeSet, this.group, loadingPart),
+      ...this.discardOutgrownPlans(changeSet),
+      ...lastWrites,
+    ]);
+    await changeSet.labels.write(transaction, this.group, loadingPart && `ledger.${loadingPart.name}`);
     this.written = to;
+  }
+
+  private discardOutgrownPlans(changeSet: ChangeSet): Write[] {
+    this.accountsSincePlanning += changeSet.newAccounts;
+    if (this.accountsSincePlanning < NEW_ACCOUNTS_PER_PLAN || this.database.isPooled) return [];
+    this.accountsSincePlanning = 0;
+    return [{ sql: 'DISCARD PLANS', parameters: [] }];
   }
 
   /**
@@ -398,7 +413,9 @@ export class ProjectionSession {
     if (!hasOnlyRaftEntries({ index: from.index, nextOffset: from.offset + 1, time: from.batchTime }, logStart))
       return false;
     const to = { index: logStart.index, offset: from.offset, hash: logStart.hash, batchTime: logStart.time };
-    await this.database.transaction((transaction) => advanceCheckpoint(transaction, this.group, this.epoch, from, to));
+    await this.database.transaction((transaction) =>
+      transaction.write([checkpointWrite(this.group, this.epoch, from, to)]),
+    );
     return true;
   }
 

@@ -40,7 +40,9 @@ export async function makeWarmTestDatabase(kind: ProjectionTarget['kind']): Prom
   let kept: Database | undefined;
   const open = async (): Promise<Database> => {
     const database = (kept ??= await place.open());
-    const close = () => database.script('DISCARD ALL');
+    // DISCARD ALL would also drop the statements that the database has prepared.
+    const close = () =>
+      database.script('RESET ROLE; RESET ALL; DISCARD TEMP; DISCARD PLANS; SELECT pg_advisory_unlock_all()');
     return new Proxy(database, { get: (target, key) => (key === 'close' ? close : Reflect.get(target, key)) });
   };
   const release = async (): Promise<void> => {

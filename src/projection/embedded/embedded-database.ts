@@ -15,6 +15,7 @@ import {
   type TableResult,
   type TextRow,
   type Transaction,
+  type Write,
 } from '../database';
 import {
   beforeFileChanges,
@@ -83,7 +84,7 @@ export class EmbeddedDatabase implements Database {
   readonly table: Queries['table'] = (sql, parameters) => this.inTurn((runner) => runner.table(sql, parameters));
   readonly script: Queries['script'] = (sql) => this.inTurn((runner) => runner.script(sql));
   readonly prepared: Database['prepared'] = (_name, sql, parameters) =>
-    this.inTurn(() => this.runStatement(() => this.runPrepared(sql, parameters)));
+    this.inTurn(() => this.runStatement(async () => (await this.loadPlans()).run(sql, parameters)));
 
   private constructor(
     private readonly pglite: PGlite,
@@ -211,17 +212,27 @@ export class EmbeddedDatabase implements Database {
       script: async (sql) => {
         await this.runStatement(() => inner.exec(sql));
       },
-      copy: async (table, columns, rows) => {
-        const sql = copyStatement(table, columns, `'/dev/blob'`);
-        return resultOf(await this.runStatement(() => inner.query(sql, [], { blob: new Blob([...rows]) }))).affected;
+      write: async (writes) => {
+        for (const write of writes) {
+          const affected = await this.runStatement(() => this.runWrite(inner, write));
+          write.check?.(affected);
+        }
       },
       queryBounded: (statement) => this.runStatement(() => this.runBounded(statement)),
     };
   }
 
-  private async runPrepared(sql: string, parameters: readonly (string | null)[]): Promise<QueryResult> {
-    this.plans ??= new EmbeddedPlans(this.pglite, (await import('@electric-sql/pglite')).protocol.serialize);
-    return this.plans.run(sql, parameters);
+  private async runWrite(inner: Pick<PGliteTransaction, 'query'>, write: Write): Promise<number> {
+    if ('table' in write) {
+      const sql = copyStatement(write.table, write.columns, `'/dev/blob'`);
+      return resultOf(await inner.query(sql, [], { blob: new Blob([...write.rows]) })).affected;
+    }
+    if (write.isPrepared) return (await this.loadPlans()).write(write.sql, write.parameters);
+    return resultOf(await inner.query(write.sql, [...write.parameters])).affected;
+  }
+
+  private async loadPlans(): Promise<EmbeddedPlans> {
+    return (this.plans ??= new EmbeddedPlans(this.pglite, (await import('@electric-sql/pglite')).protocol.serialize));
   }
 
   private async runBounded(statement: BoundedStatement): Promise<BoundedTable> {

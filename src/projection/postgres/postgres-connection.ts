@@ -25,6 +25,8 @@ export interface PostgresConnection {
    * then run in a different session, and other applications use that session before and after the transaction.
    */
   readonly isPooled: boolean;
+  /** True if the connection goes through a pooler of any kind, or another proxy that reads its messages. */
+  readonly isProxied: boolean;
   /** True if the server is a standby, which accepts no writes. */
   readonly isStandby: boolean;
   /** The server's `server_version_num`, such as 170004. */
@@ -100,7 +102,7 @@ async function connectToHost(
       const { isProxied, ...server } = await withTimeout(client, timeout, () => open(client, settings));
       const key = JSON.stringify([host, settings.user, settings.database, settings.options]);
       const isPooled = isProxied && (await isPooler(key, () => probe(client, newClient(), settings, timeout)));
-      return { client, isPooled, ...server };
+      return { client, isPooled, isProxied, ...server };
     } catch (error) {
       client.connection.stream.destroy();
       const failure = errorMessageOf(error);
@@ -211,7 +213,7 @@ function abort(client: Client, reason: string): void {
 async function open(
   client: Client,
   { requiresChannelBinding }: PostgresSettings,
-): Promise<Pick<PostgresConnection, 'isStandby' | 'serverVersion'> & { readonly isProxied: boolean }> {
+): Promise<Pick<PostgresConnection, 'isStandby' | 'serverVersion' | 'isProxied'>> {
   if (requiresChannelBinding) requireChannelBinding(client);
   await client.connect();
   const { rows } = await client.query<Record<'pid' | 'version' | 'standby', string>>(

@@ -10,10 +10,12 @@ import {
   type TableResult,
   type TextRow,
   type Transaction,
+  type Write,
 } from '../database';
 import { connectToPostgres, type PostgresConnection, errorMessageOf } from './postgres-connection';
 import { runOnServer } from './postgres-statement';
 import { type KnownColumns, PreparedQuery } from './prepared-query';
+import { WritePipeline } from './write-pipeline';
 
 /**
  * Default timeout for a response. An ordinary statement reaches this timeout only if the server or the network has
@@ -70,7 +72,7 @@ export interface PostgresOptions {
   readonly connectTimeoutMs?: number;
   /** Response timeout for statements that do not specify their own timeout. */
   readonly responseTimeoutMs?: number;
-  /** Allows `together`. Such a connection cannot run `copy` or `queryBounded`. */
+  /** Allows `together`. Such a connection cannot run `write` or `queryBounded`. */
   readonly isPipelined?: boolean;
 }
 
@@ -84,16 +86,19 @@ export class PostgresDatabase implements Database {
   readonly isPooled: boolean;
   private readonly client: PostgresConnection['client'];
   private readonly knownColumns: KnownColumns = new Map();
+  private readonly preparedWrites = new Map<string, string>();
+  private readonly isProxied: boolean;
   private readonly beginSql: string;
   private connectionError: Error | undefined;
 
   private constructor(
-    { client, isPooled, isStandby }: PostgresConnection,
+    { client, isPooled, isProxied, isStandby }: PostgresConnection,
     settings: Settings,
     private readonly responseTimeoutMs: number,
   ) {
     this.client = client;
     this.isPooled = isPooled;
+    this.isProxied = isProxied;
     const accessMode = isStandby ? 'READ ONLY' : 'READ WRITE';
     this.beginSql = `BEGIN ISOLATION LEVEL READ COMMITTED ${accessMode};${isPooled ? setStatements('LOCAL', settings) : ''}`;
     client.on('error', (error) => (this.connectionError ??= error));
@@ -209,8 +214,7 @@ export class PostgresDatabase implements Database {
       return { columns: fields.map(({ name }) => name), rows };
     },
     script: (sql, timeoutMs) => this.run(sql, timeoutMs),
-    copy: (table, columns, rows) =>
-      this.withResponseTimeout(() => this.copy(copyStatement(table, columns, 'STDIN'), rows)),
+    write: (writes) => (this.isProxied ? this.writeThroughProxy(writes) : this.writePipelined(writes)),
     queryBounded: (statement) =>
       this.withResponseTimeout(
         () => runOnServer(this.client, statement, () => this.destroyConnection('a statement was cancelled')),
@@ -226,6 +230,33 @@ export class PostgresDatabase implements Database {
     const query = oneStatement(sql, parameters);
     const { rowCount, rows } = await this.withResponseTimeout(() => this.client.query<TextRow>(query));
     return { rows, affected: rowCount ?? 0 };
+  }
+
+  private async writePipelined(writes: readonly Write[]): Promise<void> {
+    if (writes.length === 0) return;
+    const pipeline = new WritePipeline(writes, this.isPooled ? undefined : this.preparedWrites);
+    try {
+      await this.withResponseTimeout(() => this.client.query(pipeline).done);
+    } finally {
+      // A failed check takes precedence, because it explains the errors of later writes.
+      pipeline.counts.forEach((affected, i) => writes[i]?.check?.(affected));
+    }
+  }
+
+  /** A proxy follows the state of a COPY, and may not expect rows before the server has asked for them. */
+  private async writeThroughProxy(writes: readonly Write[]): Promise<void> {
+    const statements: Write[] = [];
+    for (const write of writes) {
+      if ('sql' in write) {
+        statements.push(write);
+        continue;
+      }
+      await this.writePipelined(statements.splice(0));
+      const sql = copyStatement(write.table, write.columns, 'STDIN');
+      const affected = await this.withResponseTimeout(() => this.copy(sql, write.rows));
+      write.check?.(affected);
+    }
+    await this.writePipelined(statements);
   }
 
   private copy(sql: string, rows: readonly Buffer[]): Promise<number> {

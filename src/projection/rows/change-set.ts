@@ -193,6 +193,11 @@ export class ChangeSet {
     return this.rows.tables();
   }
 
+  /** The number of accounts that were opened. It is known once the change set has ended. */
+  get newAccounts(): number {
+    return this.rows.balances.count;
+  }
+
   private addBatch({ baseOffset, count, time }: BatchHeader): void {
     const { batches } = this.rows;
     batches.row();

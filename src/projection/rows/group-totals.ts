@@ -1,5 +1,5 @@
 import { formatMinor } from '../../ledger/commands/amounts';
-import { type Queries } from '../database';
+import { type Write } from '../database';
 import { INFINITE_TIME, timestampSql } from '../history/sql-fragments';
 import { OFFSETS_PER_SPAN } from '../schema/migrations/name-groups';
 import { type CachedAccount } from './cached-account';
@@ -69,13 +69,13 @@ export class GroupTotals {
     to.credits = plus(to.credits, amount);
   }
 
-  async write(queries: Queries): Promise<void> {
-    if (this.size === 0) return;
+  writes(): Write[] {
+    if (this.size === 0) return [];
     const totals = [...this.totals.values()];
     const arrayLiteral = (valueOf: (total: Total) => string | number | boolean): string =>
       `{${totals.map(valueOf).join()}}`;
     const formatSum = (sum: Quantity, scale: number): string => (sum === 0 ? '0' : formatMinor(BigInt(sum), scale));
-    await queries.query(ADD_SQL, [
+    const parameters = [
       arrayLiteral(({ span }) => span),
       arrayLiteral(({ hour }) => hour),
       arrayLiteral(({ group }) => group),
@@ -84,7 +84,8 @@ export class GroupTotals {
       arrayLiteral(({ firstPostings }) => firstPostings),
       arrayLiteral(({ debits, scale }) => formatSum(debits, scale)),
       arrayLiteral(({ credits, scale }) => formatSum(credits, scale)),
-    ]);
+    ];
+    return [{ sql: ADD_SQL, parameters, isPrepared: true }];
   }
 
   private addPosting(account: CachedAccount, context: RecordContext, effectiveTime: number | undefined): Total {

@@ -1,29 +1,21 @@
-import type { Queries } from '../database';
+import type { Write } from '../database';
 
 /** The values for one row that a statement changes. None of the values needs quoting in an array literal. */
 export type UpdateRow = readonly (string | number | boolean)[];
 
 /**
- * Runs a statement whose parameters are one array for each column of `rows`, followed by `parameters`. Checks that the
- * statement changed exactly `rows.length` rows.
+ * Returns a statement whose parameters are one array for each column of `rows`, followed by `parameters`, or nothing if
+ * there are no rows. The statement must change exactly `rows.length` rows.
  */
-export async function updateRows(
-  queries: Queries,
-  table: string,
-  sql: string,
-  rows: readonly UpdateRow[],
-  ...parameters: string[]
-): Promise<void> {
+export function rowUpdates(table: string, sql: string, rows: readonly UpdateRow[], ...parameters: string[]): Write[] {
   const arrays = rows[0]?.map((_, column) => `{${rows.map((row) => row[column]).join()}}`);
-  if (arrays) assertCount(table, (await queries.query(sql, [...arrays, ...parameters])).affected, rows.length);
+  return arrays ? [{ sql, parameters: [...arrays, ...parameters], check: countCheck(table, rows.length) }] : [];
 }
 
-/**
- * Throws if the row count is not the expected count. A wrong count indicates corruption, so nothing more must be
- * written.
- */
-export function assertCount(table: string, written: number, expected: number): void {
-  if (written !== expected) {
+/** A wrong row count indicates corruption, so the transaction must not commit. */
+export function countCheck(table: string, expected: number): (written: number) => void {
+  return (written) => {
+    if (written === expected) return;
     throw new Error(`${table} took ${written} rows where ${expected} were expected; the transaction is rolled back.`);
-  }
+  };
 }

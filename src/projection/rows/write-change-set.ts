@@ -1,20 +1,16 @@
 /** Writes a change set to the database: new rows with COPY, and updates with one statement per table. */
-import { type Transaction } from '../database';
+import { type Transaction, type Write } from '../database';
 import { type BalanceUpdates } from './balance-updates';
 import { type ChangeSet } from './change-set';
 import { type TransferPart } from './transfer-parts';
-import { assertCount, updateRows } from './update-rows';
+import { countCheck, rowUpdates } from './update-rows';
 
 /**
- * Writes everything except balances. Balances are updated separately, once for several change sets.
+ * Returns the writes of everything except labels and balances. A bulk load updates balances once for several change sets.
  * @param loadingPart the table part that this transaction is bulk-loading, if any. That part isn't attached yet
  */
-export async function writeChangeSet(
-  transaction: Transaction,
-  changeSet: ChangeSet,
-  group: number,
-  loadingPart: TransferPart | undefined,
-): Promise<void> {
+export function changeSetWrites(changeSet: ChangeSet, group: number, loadingPart: TransferPart | undefined): Write[] {
+  const copies: Write[] = [];
   for (const tableRows of changeSet.copies()) {
     const { table, columns, rows } = tableRows;
     if (rows.count === 0) continue;
@@ -24,28 +20,34 @@ export async function writeChangeSet(
       'isPastBoundary' in tableRows &&
       (tableRows.isPastBoundary || changeSet.firstOffset >= loadingPart.first);
     const target = goesToLoadingPart ? `ledger.${loadingPart.name}` : table;
-    const writtenRowCount = await transaction.copy(target, columns, rows.finish());
-    assertCount(target, writtenRowCount, rows.count);
+    copies.push({ table: target, columns, rows: rows.finish(), check: countCheck(target, rows.count) });
   }
   const { accounts, crossTransfers, datedTotals, holds } = changeSet;
-  await updateRows(transaction, 'ledger.accounts', ACCOUNT_SETTINGS_SQL, accounts.settingsUpdates());
-  await updateRows(transaction, 'ledger.holds', CHANGE_HOLDS_SQL, holds.changeUpdates(), String(group));
-  await updateRows(transaction, 'ledger.holds', END_HOLDS_SQL, holds.endUpdates(), String(group));
-  await updateRows(transaction, 'ledger.holds', LATE_POSTS_SQL, holds.latePosts, String(group));
-  await updateRows(transaction, 'ledger.crossings', END_CROSS_TRANSFERS_SQL, crossTransfers.endUpdates());
-  await updateRows(transaction, 'ledger.dated_totals', DATED_TOTALS_SQL, datedTotals.updates());
-  await transaction.query(REFUSED_PARTIES_RANGE_SQL, [String(changeSet.firstOffset), String(changeSet.lastOffset + 1)]);
-  await changeSet.groups.write(transaction);
-  await changeSet.labels.write(transaction, group, loadingPart && `ledger.${loadingPart.name}`);
+  const range = [String(changeSet.firstOffset), String(changeSet.lastOffset + 1)];
+  return [
+    ...copies,
+    ...rowUpdates('ledger.accounts', ACCOUNT_SETTINGS_SQL, accounts.settingsUpdates()),
+    ...rowUpdates('ledger.holds', CHANGE_HOLDS_SQL, holds.changeUpdates(), String(group)),
+    ...rowUpdates('ledger.holds', END_HOLDS_SQL, holds.endUpdates(), String(group)),
+    ...rowUpdates('ledger.holds', LATE_POSTS_SQL, holds.latePosts, String(group)),
+    ...rowUpdates('ledger.crossings', END_CROSS_TRANSFERS_SQL, crossTransfers.endUpdates()),
+    ...rowUpdates('ledger.dated_totals', DATED_TOTALS_SQL, datedTotals.updates()),
+    { sql: REFUSED_PARTIES_RANGE_SQL, parameters: range, isPrepared: true },
+    ...changeSet.groups.writes(),
+  ];
+}
+
+export function balanceWrites(balances: BalanceUpdates): Write[] {
+  if (balances.size === 0) return [];
+  const check = countCheck('ledger.balances', balances.size);
+  return [{ sql: BALANCES_SQL, parameters: balances.arrays(), isPrepared: true, check }];
 }
 
 /**
  * Updates the balances. Each row's version is checked, so that another writer's change is never overwritten. The
  * subqueries hide the arrays from the planner, which would parse them too, and then read all balances for a hash join.
  */
-export async function updateBalances(transaction: Transaction, balances: BalanceUpdates): Promise<number> {
-  const { affected } = await transaction.query(
-    `UPDATE ledger.balances b
+const BALANCES_SQL = `UPDATE ledger.balances b
         SET debits_posted = d.debits, credits_posted = d.credits, debits_pending = d.debits_pending,
             credits_pending = d.credits_pending, version = d.version, as_of_offset = d.last_offset,
             first_effective = least(b.first_effective, timestamptz 'epoch' + d.micros * interval '1 microsecond')
@@ -53,11 +55,7 @@ export async function updateBalances(transaction: Transaction, balances: Balance
                     unnest((SELECT $4::text::numeric[])), unnest((SELECT $5::text::numeric[])), unnest((SELECT $6::text::numeric[])),
                     unnest((SELECT $7::text::bigint[])), unnest((SELECT $8::text::bigint[])), unnest((SELECT $9::text::bigint[])))
             AS d (account, before, debits, credits, debits_pending, credits_pending, version, last_offset, micros)
-      WHERE b.account = d.account AND b.version - d.before = 0`,
-    balances.arrays(),
-  );
-  return affected;
-}
+      WHERE b.account = d.account AND b.version - d.before = 0`;
 
 /** An older release does not write `refused_parties`, so the range begins again after records that it has projected. */
 const REFUSED_PARTIES_RANGE_SQL = `UPDATE ledger.refused_parties_range

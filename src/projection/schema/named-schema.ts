@@ -68,7 +68,12 @@ function rewriting(transaction: Transaction, rewrite: (sql: string) => string): 
     query: (sql, parameters) => transaction.query(rewrite(sql), parameters),
     table: (sql, parameters) => transaction.table(rewrite(sql), parameters),
     script: (sql, timeoutMs) => transaction.script(rewrite(sql), timeoutMs),
-    copy: (table, columns, rows) => transaction.copy(rewrite(table), columns, rows),
+    write: (writes) =>
+      transaction.write(
+        writes.map((write) =>
+          'sql' in write ? { ...write, sql: rewrite(write.sql) } : { ...write, table: rewrite(write.table) },
+        ),
+      ),
     queryBounded: (statement) => transaction.queryBounded({ ...statement, sql: rewrite(statement.sql) }),
   };
 }
