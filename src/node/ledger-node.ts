@@ -281,7 +281,7 @@ export class LedgerNode {
     this.servers = { grpc, http };
     group.quarantine.onEnter(() => grpc.setServing(false));
     this.startMembership(data, group, gossip, rpc, addresses);
-    this.startProjection(data);
+    this.startProjection(data, group, rpc);
     this.startArchiver();
     this.startWebhooks(group);
     // The servers are registered last so that they are closed first. At that point, pending calls can still be
@@ -759,7 +759,9 @@ export class LedgerNode {
     this.lifecycle.started('memory notices', exchangeMemoryNotices(options));
   }
 
-  private startProjection(data: DataDirectory): void {
+  private startProjection(data: DataDirectory, { replica }: GroupRuntime, { transport }: RpcPort): void {
+    const idOf = (nodeName: string): string | undefined =>
+      replica.configurationAt(replica.appliedIndex).servers.find(({ name }) => name === nodeName)?.id;
     const group = (partition: number): GroupRuntime | undefined =>
       partition === FIRST_GROUP ? this.group : this.groups?.get(partition);
     this.projection = startProjection({
@@ -768,6 +770,7 @@ export class LedgerNode {
       data,
       group,
       remotePartition: (partition) => this.backend.state.remotePartition(partition),
+      peers: { transport, idOf },
       events: this.events,
     });
     const { projection } = this;

@@ -15,6 +15,8 @@ import { maintenanceTimers } from '../platform/maintenance-timers';
 import { StartupError } from '../platform/startup-error';
 import { UNREAD_RETENTION_FACTOR } from '../raft/replica/unread-log';
 import { CatchUpForecast } from './catch-up-forecast';
+import { type ProjectionPeers, ProjectionWriter, serveProjectionWaits } from './peers/projection-writers';
+import { messageOf } from '../platform/error-text';
 import { StallClock } from './stall-clock';
 import type { NodeConfig } from './config/node-config';
 import type { DataDirectory } from './data/data-directory';
@@ -68,6 +70,7 @@ export function expectProjection({ database }: NodeConfig, { unread }: Pick<Grou
 
 interface ProjectedGroup extends Pick<GroupRuntime, 'id' | 'unread' | 'projectionFeed'> {
   readonly machine: Pick<GroupRuntime['machine'], 'nextOffset'>;
+  readonly replica: Pick<GroupRuntime['replica'], 'awaitingCommits' | 'appliedIndex'>;
 }
 
 interface ProjectionParts {
@@ -79,6 +82,8 @@ interface ProjectionParts {
   readonly group: (partition: number) => ProjectedGroup | undefined;
   /** Returns a ledger partition that this node reads from other nodes. */
   readonly remotePartition?: (partition: number) => Pick<RemotePartition, 'fetch' | 'position'> | undefined;
+  /** The other nodes, which may share the database. */
+  readonly peers?: ProjectionPeers;
   readonly events: EventLog;
 }
 
@@ -114,17 +119,23 @@ export class NodeProjection {
   private readonly retainedGroups = new Map<number, ProjectedGroup>();
   private readonly stallClocks: readonly StallClock[];
   private readonly forecasts: readonly CatchUpForecast[];
+  private readonly writers: readonly (ProjectionWriter | undefined)[];
   private readonly startedAt = performance.now();
   private stopSampling: (() => void) | undefined;
   private readonly lastLoggedStatus = new Map<number, string>();
 
   constructor(private readonly parts: ProjectionParts) {
-    const { config, data, events } = parts;
+    const { config, data, events, peers } = parts;
     const { clusterId, partitions } = data;
     const target = projectionTarget(config);
     this.partitions = Array.from({ length: partitions }, (_, partition) => partition);
     this.stallClocks = this.partitions.map(() => new StallClock());
     this.forecasts = this.partitions.map(() => new CatchUpForecast());
+    this.writers = this.partitions.map(
+      (partition) =>
+        peers &&
+        new ProjectionWriter(peers, partition, (position) => this.processOf(partition).onProjectedElsewhere(position)),
+    );
     const reads = readConnections(partitions, config.databaseConnections);
     for (const group of target.kind === 'embedded' ? [0] : this.partitions) {
       this.processes.push(
@@ -147,6 +158,9 @@ export class NodeProjection {
   }
 
   start(): void {
+    const { peers } = this.parts;
+    if (peers)
+      serveProjectionWaits(peers, (partition, index, timeoutMs) => this.projectForPeer(partition, index, timeoutMs));
     for (const partition of this.partitions) if (this.parts.group(partition)) this.retainLog(partition);
     for (const process of this.processes) process.start();
     this.stopSampling = maintenanceTimers.every(STALL_SAMPLE_INTERVAL_MS, () => {
@@ -182,6 +196,7 @@ export class NodeProjection {
     for (const { group, index } of positions) {
       const problem = this.whyTooFarBehind(index, timeoutMs, group);
       if (problem) throw new ReadRefusedError('unavailable', problem);
+      this.askWriter(group, index);
     }
     // On standby, each wait polls the database, and one caller must not fill the queue of reads with all partitions.
     for (const { group, index } of positions)
@@ -212,6 +227,7 @@ export class NodeProjection {
     try {
       const problem = this.whyTooFarBehind(needs.index, timeoutMs, partition);
       if (problem) throw new HistoryRefusal('BEHIND', problem);
+      this.askWriter(partition, this.indexCovering(needs, partition));
       return await this.processOf(partition).queryHistory(query, needs, timeoutMs, partition);
     } catch (error) {
       throw error instanceof HistoryRefusal ? this.toNodeError(error, query, needs, partition) : error;
@@ -221,6 +237,38 @@ export class NodeProjection {
   async stop(): Promise<void> {
     this.stopSampling?.();
     await Promise.all(this.processes.map((process) => process.stop()));
+  }
+
+  /** A stale read of a balance names only an offset, which this node has applied. */
+  private indexCovering({ index, offset }: AsOf, partition: number): number {
+    if (index > 0 || offset <= this.statusOf(partition).checkpointOffset) return index;
+    const { group, remotePartition } = this.parts;
+    return (remotePartition?.(partition)?.position() ?? group(partition)?.replica)?.appliedIndex ?? 0;
+  }
+
+  /** If another node writes the partition's rows, tells it that a reader waits for the batch at `index`. */
+  private askWriter(partition: number, index: number): void {
+    const { checkpointIndex, why, writer } = this.statusOf(partition);
+    if (why !== STANDBY_REASON || writer === undefined || index <= checkpointIndex) return;
+    this.writers[partition]?.request(writer, index).catch((error: unknown) => {
+      this.parts.events.warn(
+        { writer, why: messageOf(error) },
+        'the node that writes the projection gave no valid answer',
+      );
+    });
+  }
+
+  private async projectForPeer(partition: number, index: number, timeoutMs: number): Promise<AsOf> {
+    const wait = (): Promise<void> => this.processOf(partition).waitForIndex(index, timeoutMs, partition);
+    try {
+      // This node may be a follower that does not know of the commit yet.
+      await (this.parts.group(partition)?.replica.awaitingCommits(wait) ?? wait());
+    } catch (error) {
+      // The position tells the caller that the rows are behind.
+      if (!(error instanceof ReadRefusedError)) throw error;
+    }
+    const { checkpointIndex, checkpointOffset } = this.statusOf(partition);
+    return { index: checkpointIndex, offset: checkpointOffset };
   }
 
   private forecastMs(index: number, partition: number): number {

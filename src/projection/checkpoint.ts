@@ -13,6 +13,8 @@ export interface Checkpoint {
 /** A checkpoint as it is stored, with the cluster that wrote it. */
 export interface StoredCheckpoint extends Checkpoint {
   readonly clusterId: string;
+  /** The name of the node that wrote it. */
+  readonly projector: string;
   /** Time of the last projected batch in microseconds since the Unix epoch, or 0 if there is none. */
   readonly batchTime: number;
 }
@@ -95,13 +97,20 @@ export async function readCheckpoint(database: Queries, group: number): Promise<
   const [table] = (await database.query(`SELECT to_regclass('ledger.checkpoint')::text AS name`)).rows;
   if (!table?.['name']) return undefined;
   const { rows } = await database.query(
-    `SELECT cluster_id, raft_index::text, log_offset::text, encode(batch_hash, 'hex') AS hash,
+    `SELECT cluster_id, projector, raft_index::text, log_offset::text, encode(batch_hash, 'hex') AS hash,
             coalesce(round(extract(epoch FROM batch_time) * 1000000)::bigint, 0)::text AS time
        FROM ledger.checkpoint WHERE partition = $1::text::integer`,
     [String(group)],
   );
   const [row] = rows;
-  return row && { ...checkpointOf(row), clusterId: row['cluster_id'] ?? '', batchTime: safeInteger(row['time']) };
+  return (
+    row && {
+      ...checkpointOf(row),
+      clusterId: row['cluster_id'] ?? '',
+      projector: row['projector'] ?? '',
+      batchTime: safeInteger(row['time']),
+    }
+  );
 }
 
 function checkpointOf(row: TextRow): Checkpoint {

@@ -22,6 +22,7 @@ import { ServerHistory } from './history/server-history';
 import { exitWithNode } from './orphan-watch';
 import { PostgresDatabase } from './postgres/postgres-database';
 import { PostgresPool } from './postgres/postgres-pool';
+import { SqlReaderWatch } from './history/sql-reader-watch';
 import { Projector } from './projector';
 import { ReadRefusedError } from './read-rows';
 import { EmbeddedReadService, type ReadService, ServerReadService } from './read-service';
@@ -81,6 +82,8 @@ async function main(): Promise<void> {
       connect = async () => refuseOriginalsDatabase(await PostgresDatabase.connect(target.url), config.clusterId);
       pool = new PostgresPool(target.url, config.readConnections);
       service = new ServerReadService(pool);
+      const watch = new SqlReaderWatch(pool);
+      link.findSqlReader = (durationMs) => watch.find(durationMs, stopController.signal);
     } else {
       const sharedDatabase = new DatabaseMultiplexer(async () => {
         const database = await EmbeddedDatabase.open(target.dir, link);
@@ -127,6 +130,7 @@ async function projectAll(
   link.setHistoryHandlers({
     execute: (group, query, needs, timeoutMs) => historyOf(group).service.execute(query, needs, timeoutMs),
     onOtherStatus: (group, status) => historyOf(group).onStatus(status),
+    onProjected: (group, position) => historyOf(group).service.onProjected(position),
   });
   // Each projector listens for the signal while it waits.
   setMaxListeners(0, signal);

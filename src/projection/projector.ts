@@ -2,6 +2,7 @@ import { type Backoff } from '../platform/backoff';
 import { BatchFeed } from './batch-feed';
 import { type ProjectorIdentity, type StoredCheckpoint } from './checkpoint';
 import { type Database, DatabaseBrokenError } from './database';
+import { PACING_INTERVAL_MS } from './pause';
 import { sleep } from '../platform/waiting';
 import { type ChangeSetSupplier, ProjectionSession, type SessionOptions } from './session';
 import { type FetchResult, type FetchSource, TrimmedLogError } from '../log/fetched-batches';
@@ -24,13 +25,10 @@ const FETCH_BYTES = 1024 * 1024;
 /** How long to wait for further records that are known to be committed. */
 const BATCHING_WAIT_MS = 20;
 /**
- * Under load, a change set with this many records collects more for a short time, because each transaction has a fixed
- * cost and writes the balances of the busy accounts again. The time grows with the number of records.
+ * How long the log must be quiet before the session counts as idle, and waits for its index builds. No row is delayed
+ * meanwhile. This is longer than the node's pause between two fetches for a server.
  */
-const BUSY_RECORDS = 32;
-const COLLECT_MS = { perRecord: 1, max: 150 };
-/** The pause between two fetches while records are being collected. Otherwise the node would send each batch alone. */
-const COLLECT_PAUSE_MS = 25;
+const IDLE_WAIT_MS = 2 * PACING_INTERVAL_MS.postgres;
 /**
  * How long to wait for further records during a backlog. This wait is longer because more records are certain to
  * arrive, and they should be written in the open transaction.
@@ -101,7 +99,11 @@ export class Projector {
     if (checkpoint && checkpoint.clusterId !== this.options.identity.clusterId) {
       return this.pause(`a node of cluster ${checkpoint.clusterId} projects into this database`);
     }
-    const position = checkpoint && { checkpointIndex: checkpoint.index, checkpointOffset: checkpoint.offset };
+    const position = checkpoint && {
+      checkpointIndex: checkpoint.index,
+      checkpointOffset: checkpoint.offset,
+      writer: checkpoint.projector,
+    };
     this.updateStatus({ state: 'paused', why: STANDBY_REASON, rowsPerSecond: 0, ...position });
   }
 
@@ -140,17 +142,12 @@ export class Projector {
     let backlogRecords = 0;
     let nextIndex = 0;
     const buildChangeSet = async (from: FetchResult): Promise<ChangeSet> => {
-      const startedAt = this.options.monotonic();
       const changeSet = session.begin();
       for (let fetched: FetchResult | undefined = from; fetched;) {
         await session.add(changeSet, fetched.batches);
         backlogRecords = fetched.nextOffset - 1 - changeSet.lastOffset;
-        const collectMs = Math.min(changeSet.records * COLLECT_MS.perRecord, COLLECT_MS.max);
-        const isCollecting = changeSet.records >= BUSY_RECORDS && this.options.monotonic() < startedAt + collectMs;
-        if (isCollecting && fetched !== from && backlogRecords === 0) await sleep(COLLECT_PAUSE_MS, signal);
         nextIndex = changeSet.lastIndex + 1;
-        const hasMore: boolean =
-          (isCollecting || changeSet.lastIndex < fetched.commitIndex) && fetched.batches.length > 0;
+        const hasMore: boolean = changeSet.lastIndex < fetched.commitIndex && fetched.batches.length > 0;
         // Request the next batches now, so that the node responds while the database is writing.
         if (hasMore || session.writesInBackground) feed.request(nextIndex);
         fetched = hasMore && !session.isFull(changeSet) ? await feed.take(signal, BATCHING_WAIT_MS) : undefined;
@@ -159,10 +156,11 @@ export class Projector {
     };
     const supplier: ChangeSetSupplier = {
       backlog: () => backlogRecords,
-      next: async () => {
+      next: async (delaysCommit) => {
         if (signal.aborted) return undefined;
         feed.request(nextIndex);
-        const fetched = await feed.take(signal, backlogRecords > 0 ? BACKLOG_WAIT_MS : BATCHING_WAIT_MS);
+        const caughtUpWaitMs = delaysCommit ? 0 : IDLE_WAIT_MS;
+        const fetched = await feed.take(signal, backlogRecords > 0 ? BACKLOG_WAIT_MS : caughtUpWaitMs);
         return fetched && fetched.batches.length > 0 ? buildChangeSet(fetched) : undefined;
       },
       onCommitted: (records) => this.onCommitted(session, records),

@@ -61,6 +61,10 @@ export type ToChild =
     }
   /** The status of a partition that another process projects, and whose queries this process answers. */
   | { readonly type: 'otherStatus'; readonly group: number; readonly status: ProjectionStatus }
+  /** The position up to which another node says that it has written a partition's rows. */
+  | { readonly type: 'projected'; readonly group: number; readonly position: AsOf }
+  /** The node holds records back for this long, unless the process answers with `sqlReaderWaits`. */
+  | { readonly type: 'collecting'; readonly durationMs: number }
   /** Tells the process to finish the transaction in flight, close the database and exit. */
   | { readonly type: 'stop' };
 
@@ -76,6 +80,7 @@ export type FromChild =
   | ({ readonly type: 'readDone'; readonly number: number } & ReadResult)
   | { readonly type: 'readFailed'; readonly number: number; readonly reason: ReadFailure; readonly message: string }
   | { readonly type: 'rowsSaved'; readonly isSaved: boolean }
+  | { readonly type: 'sqlReaderWaits' }
   /** Sent on every status change, and every few seconds as a heartbeat. */
   | { readonly type: 'status'; readonly group: number; readonly status: ProjectionStatus }
   /** The result of a history query as JSON, which is cheaper for the node to decode than a structured clone. */

@@ -57,8 +57,9 @@ export interface ChangeSetSupplier {
   /**
    * Builds the next change set, possibly while the previous one is being written. Returns undefined if no records are
    * waiting. This method is never called concurrently.
+   * @param delaysCommit whether a transaction stays open until this method has returned
    */
-  next(): Promise<ChangeSet | undefined>;
+  next(delaysCommit?: boolean): Promise<ChangeSet | undefined>;
   /** Called after each commit, when {@link ProjectionSession.checkpoint} has advanced. */
   onCommitted(records: number): void;
 }
@@ -323,7 +324,7 @@ export class ProjectionSession {
         isFull = changeSet.lastOffset + 1 >= part.end;
         // Under a steady load more records are always waiting, and no query would see a row until the part is full.
         const hasCaughtUp = this.hasCaughtUp(supplier);
-        changeSetAfterPart = await runDuringWrite(this.writing, () => supplier.next());
+        changeSetAfterPart = await runDuringWrite(this.writing, () => supplier.next(true));
         isLast = !changeSetAfterPart || isFull || hasCaughtUp;
         if (isLast || this.caches.accounts.needsEviction) {
           await transaction.write(balanceWrites(balances));

@@ -22,6 +22,8 @@ export interface ProjectionStatus {
   readonly checkpointOffset: number;
   /** Records written per second, measured over roughly the last second. */
   readonly rowsPerSecond: number;
+  /** The name of the node that writes the rows. It is valid only on standby. */
+  readonly writer?: string;
 }
 
 /** The pause reason of a standby projector. The projection still advances, because another node writes the rows. */

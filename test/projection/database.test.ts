@@ -1,5 +1,6 @@
-import { type Database } from '../../src/projection/database';
+import { type Database, type Write } from '../../src/projection/database';
 import { CopyRows } from '../../src/projection/rows/copy-rows';
+import { countCheck } from '../../src/projection/rows/update-rows';
 import { KINDS, makeTestDatabase, type TestDatabase } from './databases';
 
 const LARGEST = 10n ** 38n - 1n;
@@ -26,6 +27,12 @@ const NUMBERS: [bigint | number, number, string][] = [
 describe.each(KINDS)('a database (%s)', (kind) => {
   let place: TestDatabase;
   let database: Database;
+
+  async function copy(table: string, columns: readonly string[], rows: CopyRows): Promise<number> {
+    const check = jest.fn();
+    await database.transaction((t) => t.write([{ table, columns, rows: rows.finish(), check }]));
+    return check.mock.lastCall[0];
+  }
 
   beforeAll(async () => {
     place = await makeTestDatabase(kind);
@@ -77,7 +84,7 @@ describe.each(KINDS)('a database (%s)', (kind) => {
     rows.row();
     for (let i = 0; i < 7; i++) rows.null();
     const columns = ['a', 'b', 'c', 'd', 'e', 'f', 'g'];
-    expect(await database.transaction((t) => t.copy('probe.kinds', columns, rows.finish()))).toBe(2);
+    expect(await copy('probe.kinds', columns, rows)).toBe(2);
     const read = await database.query(
       `SELECT a::text, b, c, d, e, f, (extract(epoch FROM g) * 1000000)::bigint::text AS g FROM probe.kinds ORDER BY b`,
     );
@@ -102,7 +109,7 @@ describe.each(KINDS)('a database (%s)', (kind) => {
       rows.int4(i);
       rows.numeric(minor, scale);
     });
-    await database.transaction((t) => t.copy('probe.numbers', ['at', 'value'], rows.finish()));
+    await copy('probe.numbers', ['at', 'value'], rows);
     const read = await database.query('SELECT value FROM probe.numbers ORDER BY at');
     expect(read.rows.map((row) => row['value'])).toEqual(NUMBERS.map(([, , text]) => text));
     const sum = await database.query(
@@ -126,7 +133,7 @@ describe.each(KINDS)('a database (%s)', (kind) => {
       rows.int4(i);
     }
     expect(rows.byteLength).toBeGreaterThan(1_300_000);
-    expect(await database.transaction((t) => t.copy('probe.kinds', ['e', 'b'], rows.finish()))).toBe(5_000);
+    expect(await copy('probe.kinds', ['e', 'b'], rows)).toBe(5_000);
     const read = await database.query('SELECT sum(length(e)) AS length, sum(b) AS sum FROM probe.kinds WHERE b >= 0');
     expect(read.rows[0]?.['sum']).toBe('12497500');
     expect(Number(read.rows[0]?.['length'])).toBeGreaterThan(1_300_000);
@@ -144,11 +151,26 @@ describe.each(KINDS)('a database (%s)', (kind) => {
       duplicate.int4(at);
       duplicate.numeric(1, 0);
     }
-    const refused = database.transaction((t) => t.copy('probe.numbers', ['at', 'value'], duplicate.finish()));
+    const refused = copy('probe.numbers', ['at', 'value'], duplicate);
     await expect(refused).rejects.toThrow('duplicate key value violates unique constraint');
     await expect(database.query('SELECT nonsense')).rejects.toThrow('column "nonsense" does not exist');
     const { rows } = await database.query('SELECT count(*) FROM probe.numbers WHERE at >= 1000');
     expect(rows).toEqual([{ count: '0' }]);
+  });
+
+  test('reports the first failure of several writes, and can run their statements again', async () => {
+    const check = jest.fn();
+    const prepared = (sql: string) => ({ sql, parameters: ['2000'], isPrepared: true, check });
+    const insert = prepared('INSERT INTO probe.numbers VALUES ($1::text::integer, 1)');
+    const remove = prepared('DELETE FROM probe.numbers WHERE at = $1::text::integer');
+    const missing = { table: 'probe.missing', columns: ['at'], rows: new CopyRows(1).finish() };
+    const write = (...writes: Write[]) => database.transaction((t) => t.write(writes));
+    await expect(write(insert, insert, remove)).rejects.toThrow('duplicate key');
+    await expect(write(insert, missing, remove)).rejects.toThrow('does not exist');
+    await expect(write({ ...insert, check: countCheck('numbers', 2) }, insert)).rejects.toThrow('took 1 rows');
+    check.mockClear();
+    await write(remove, insert, remove);
+    expect(check.mock.calls).toEqual([[0], [1], [1]]);
   });
 
   test('runs maintenance, and is usable afterwards', async () => {

@@ -14,7 +14,7 @@ const isPending = (work: Promise<void>): Promise<boolean> =>
   Promise.race([work.then(() => false), new Promise<boolean>((resolve) => setImmediate(resolve, true))]);
 
 test('a partition that has caught up waits until a query arrives, and the others do not wait', async () => {
-  pacer.caughtUp(1);
+  pacer.caughtUp(1, 3);
   const paused = pacer.wait(1);
   expect([await isPending(pacer.wait(0)), await isPending(paused)]).toEqual([false, true]);
   pacer.suspendPacing();
@@ -22,17 +22,26 @@ test('a partition that has caught up waits until a query arrives, and the others
 });
 
 test('the pause ends after its interval', async () => {
-  pacer.caughtUp(0);
+  pacer.caughtUp(0, 3);
   now = HOUR_MS;
   expect(await isPending(pacer.wait(0))).toBe(false);
 });
 
 test('there are no pauses shortly after a query, and there are again later', async () => {
   pacer.suspendPacing();
-  pacer.caughtUp(0);
+  pacer.caughtUp(0, 3);
   expect(await isPending(pacer.wait(0))).toBe(false);
   now = HOUR_MS;
-  pacer.caughtUp(0);
+  pacer.caughtUp(0, 3);
   expect(await isPending(pacer.wait(0))).toBe(true);
   pacer.suspendPacing();
+});
+
+test('many records are collected shortly after a query too, but never while one waits', async () => {
+  await pacer.during(async () => {
+    pacer.caughtUp(0, 1_000);
+    expect(pacer.remainingMs(0)).toBe(0);
+  });
+  pacer.caughtUp(0, 1_000);
+  expect(pacer.remainingMs(0)).toBe(100);
 });

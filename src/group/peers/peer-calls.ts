@@ -83,6 +83,8 @@ export const PEER_CALLS = {
   memoryFull: 90,
   /** Locks an account for a reconciliation, see ReconciliationLocks. */
   reconciliationLock: 87,
+  /** Waits for the node that writes a shared projection; see node/peers/projection-writers.ts. */
+  awaitProjection: 99,
 } as const;
 
 /** Calls another member of the group with one of PEER_CALLS. Rejects with CallError. */

@@ -152,7 +152,15 @@ export class PostgresDatabase implements Database {
 
   /** Like `query`, but for a frequently used statement. On a direct connection, the statement is prepared only once. */
   prepared(name: string, sql: string, parameters: readonly (string | null)[]): Promise<QueryResult> {
-    if (this.isPooled) return this.query(sql, parameters);
+    return this.isPooled ? this.query(sql, parameters) : this.runPrepared(name, sql, parameters);
+  }
+
+  /** Like `prepared`, for a statement that depends on no setting, and so takes one round trip behind a pooler too. */
+  preparedWithoutSettings(name: string, sql: string): Promise<QueryResult> {
+    return this.runPrepared(this.isPooled ? '' : name, sql, []);
+  }
+
+  private runPrepared(name: string, sql: string, parameters: readonly (string | null)[]): Promise<QueryResult> {
     return this.withResponseTimeout(
       () =>
         new Promise((resolve, reject) => {

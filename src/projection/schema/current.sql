@@ -1115,7 +1115,8 @@ BEGIN
         USING ERRCODE = 'invalid_transaction_termination',
               HINT = 'Call wait_for_offset before the transaction begins, or use READ COMMITTED.';
     END IF;
-    PERFORM pg_sleep(0.01);
+    PERFORM pg_try_advisory_xact_lock_shared(1818584167, -1);
+    PERFORM pg_sleep(least(0.01, 0.001 + extract(epoch FROM clock_timestamp() - statement_timestamp()) / 10));
   END LOOP;
 END
 $procedure$;
@@ -1157,7 +1158,8 @@ BEGIN
         USING ERRCODE = 'invalid_transaction_termination',
               HINT = 'Call wait_for_offset before the transaction begins, or use READ COMMITTED.';
     END IF;
-    PERFORM pg_sleep(0.01);
+    PERFORM pg_try_advisory_xact_lock_shared(1818584167, -1);
+    PERFORM pg_sleep(least(0.01, 0.001 + extract(epoch FROM clock_timestamp() - statement_timestamp()) / 10));
   END LOOP;
 END
 $procedure$;

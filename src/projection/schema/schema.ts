@@ -26,6 +26,7 @@ import { NAME_GROUPS_MIGRATION } from './migrations/name-groups';
 import { REFUSED_PARTIES_MIGRATION } from './migrations/refused-parties';
 import { SHIFTED_RECORDS_MIGRATION } from './migrations/shifted-records';
 import { STATEMENTS_MIGRATION } from './migrations/statements';
+import { WAITING_READERS_MIGRATION } from './migrations/waiting-readers';
 import { WAITS_IN_TRANSACTIONS_MIGRATION } from './migrations/waits-in-transactions';
 
 interface SchemaStep {
@@ -206,6 +207,7 @@ export function schemaSteps(persistence: Database['persistence']): readonly Sche
     { name: 'one plan for all searches by label', sql: LABEL_SEARCH_PLAN_MIGRATION },
     { name: 'amounts of refused requests, and daily balances', sql: STATEMENTS_MIGRATION },
     { name: 'waiting for a write inside a transaction', sql: WAITS_IN_TRANSACTIONS_MIGRATION },
+    { name: 'a lock that shows waiting readers', sql: WAITING_READERS_MIGRATION },
   ];
   if (persistence === 'LOGGED') return steps;
   return steps.map(({ name, sql }) => ({ name, sql: withUnloggedTables(sql) }));
