@@ -13,10 +13,11 @@ import { type Rounds, median, medianRatio, runAlternating } from '../load/altern
 import { type Load, type Rate } from '../load/load';
 import { figure, markdownTable } from '../orders/markdown-table';
 import { BUYER_STRIDE, SELLERS, Shop } from '../orders/shop';
-import { startPostgres } from '../peers/postgres';
+import { type PostgresServer, startPostgres } from '../peers/postgres';
 import { onStep, sayResult } from '../progress';
 import { machine, machineText } from '../report';
 import { allEvents, walletEvents, webhookRate, whileWatching } from './event-loads';
+import { HISTORY_COST_COLUMNS, type ShopWithHistory, historyCostRows } from './history-costs';
 import {
   type Application,
   type LedgerApplication,
@@ -39,6 +40,8 @@ const BASELINE_PART = 'baseline';
 const ORDERS_PART = 'orders';
 /** This part has clusters of its own, without history. */
 const SINGLE_PART = 'single';
+/** These parts have clusters of their own, and a table of times instead of rates. */
+const COST_PARTS = ['history', 'embedded-history'];
 const COMPARISONS = [
   ['newest 20 transfers', 'newest', 16],
   ['search by label', 'search', 16],
@@ -72,7 +75,7 @@ export function addAppOptions(command: Command): Command {
     .option('--watchers <n>', 'event streams, each for one wallet', '1000')
     .option(
       '--parts <list>',
-      `the groups of loads to run; ${ORDERS_PART} runs only that row of requests, and ${SINGLE_PART} measures new connections and followers`,
+      `the groups of loads to run; ${ORDERS_PART} runs only that row of requests, and ${SINGLE_PART} measures new connections and followers; ${COST_PARTS.join(' and ')} measure the cost of history at a low rate`,
       PARTS.join(),
     )
     .option('--baseline <folder>', 'a built checkout of another version, whose newest 20 transfers are compared too')
@@ -90,6 +93,7 @@ export async function measureApp(flags: AppFlags, signal: AbortSignal): Promise<
       ...PARTS,
       ORDERS_PART,
       SINGLE_PART,
+      ...COST_PARTS,
       ...(baselineProgram ? [BASELINE_PART] : []),
     ]),
     buyers,
@@ -116,9 +120,15 @@ class AppRun {
   async measure(): Promise<string> {
     const { options } = this;
     try {
+      const costRows: string[][] = [];
+      for (const part of COST_PARTS)
+        if (options.parts.includes(part)) costRows.push(...(await this.measureHistoryCosts(part === 'history')));
       if (options.parts.includes(SINGLE_PART)) await this.measureSingleRequests();
-      if (options.parts.some((part) => part !== SINGLE_PART)) await this.measureWithHistory();
-      return markdownTable(['load', 'per second', 'compared with', 'per second', 'ratio'], this.rows);
+      if (options.parts.some((part) => part !== SINGLE_PART && !COST_PARTS.includes(part)))
+        await this.measureWithHistory();
+      const rates = markdownTable(['load', 'per second', 'compared with', 'per second', 'ratio'], this.rows);
+      if (costRows.length === 0) return rates;
+      return (this.rows.length > 0 ? `${rates}\n\n` : '') + markdownTable(HISTORY_COST_COLUMNS, costRows);
     } finally {
       for (const cleanUp of this.cleanUps.reverse()) await cleanUp();
     }
@@ -151,6 +161,20 @@ class AppRun {
     for (const comparison of await singleRequestLoads(await start(), baseline, options))
       await this.compare(...comparison);
     for (const cleanUp of this.cleanUps.splice(0).reverse()) await cleanUp();
+  }
+
+  private async measureHistoryCosts(hasServer: boolean): Promise<string[][]> {
+    const { options } = this;
+    const targets: ShopWithHistory[] = [];
+    for (const version of [{}, ...(options.baselineProgram ? [{ program: options.baselineProgram }] : [])]) {
+      const server = hasServer ? await this.startDatabase([]) : undefined;
+      const shop = await Shop.start({ ...options, ...version, database: server?.url ?? 'embedded', isSecure: false });
+      this.cleanUps.push(() => shop.close());
+      targets.push({ shop, serverPid: server?.pid });
+    }
+    const rows = await historyCostRows(targets, hasServer ? 'one server' : 'embedded', options);
+    for (const cleanUp of this.cleanUps.splice(0).reverse()) await cleanUp();
+    return rows;
   }
 
   private async measureBaseline(ledger: Application, program: string): Promise<void> {
@@ -240,8 +264,7 @@ class AppRun {
     sayResult(`${title}: ${own} against ${other} per second, ratio ${ratio}`);
   }
 
-  /** Resolves to the URL of a new server. */
-  private async startDatabase(statements: readonly string[]): Promise<string> {
+  private async startDatabase(statements: readonly string[]): Promise<PostgresServer> {
     const folder = mkdtempSync(join(tmpdir(), 'ledger-app-'));
     this.cleanUps.push(() => rm(folder, { recursive: true, force: true, maxRetries: 3 }));
     const server = await startPostgres(
@@ -249,13 +272,13 @@ class AppRun {
       statements,
     );
     this.cleanUps.push(() => server.close());
-    return server.url;
+    return server;
   }
 
   private async startPeer(): Promise<Application> {
     const { buyers, orders } = this.options;
     onStep("writing the peer's history");
-    const url = await this.startDatabase([
+    const { url } = await this.startDatabase([
       readFileSync(join(__dirname, '../peers/postgres-order.sql'), 'utf8').replaceAll(':buyers', String(buyers)),
       // These are the rows that `place_order` would insert, which takes several times as long.
       `insert into transactions (id, labels)
@@ -276,7 +299,7 @@ class AppRun {
   private async startShop({ buyers, orders }: Sizes, program?: string): Promise<{ shop: Shop; firstCursor: string }> {
     const { signal } = this.options;
     onStep(`writing ${figure(orders)} orders to a ledger`);
-    const database = await this.startDatabase([]);
+    const { url: database } = await this.startDatabase([]);
     const shop = await Shop.start({
       ...this.options,
       buyers,

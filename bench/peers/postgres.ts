@@ -29,6 +29,8 @@ export const postgres: Peer = {
 
 export interface PostgresServer {
   readonly url: string;
+  /** The id of the main process. */
+  readonly pid: number;
   /** Returns a load that runs a pgbench script. */
   load(script: string, clients: number): Load;
   close(): Promise<void>;
@@ -83,6 +85,7 @@ export async function startPostgres(
   }
   return {
     url,
+    pid: Number.parseInt(readFileSync(join(data, 'postmaster.pid'), 'utf8'), 10),
     load(text, clients) {
       const script = join(folder, 'script.sql');
       const load = ['--no-vacuum', '--protocol=prepared', `--client=${clients}`];
