@@ -1,3 +1,4 @@
+import { PACING_INTERVAL_MS } from '../../src/projection/pause';
 import { ProjectionProcess } from '../../src/projection/process';
 import { type FetchResult, type FetchSource } from '../../src/log/fetched-batches';
 import { compiled } from './compiled';
@@ -77,6 +78,8 @@ describe.each(KINDS)('a projection into %s whose process is killed', (kind) => {
   }
 
   function start(source: SingleBatchSource): ProjectionProcess {
+    // The kill should meet a transaction, not the pause between two.
+    jest.replaceProperty(PACING_INTERVAL_MS, 'postgres', 0);
     projection = new ProjectionProcess({
       config: { clusterId: CLUSTER, group: 0, partitions: 1, projector: 'one', target: place.target },
       source,

@@ -92,3 +92,17 @@ test(
   },
   TEST_MS,
 );
+
+test(
+  'a node that stops first writes what it has collected',
+  async () => {
+    const running = await startCollecting(place.server!.url);
+    const database = await place.open();
+    cleanUps.push(() => database.close());
+    const checks = `SELECT FROM pg_stat_activity WHERE query LIKE '%is_waiting'`;
+    await until('the node looks for readers', async () => (await database.query(checks)).affected > 0);
+    await running.stop();
+    expect(running.status().checkpointIndex).toBe(history.lastIndex);
+  },
+  TEST_MS,
+);
