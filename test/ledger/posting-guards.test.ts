@@ -82,3 +82,12 @@ test('a hold and its release change both accounts equally', () => {
   posting.release(PAYER, PAYEE, words(3n), true);
   expect(held()).toEqual([0n, 0n]);
 });
+
+test.each([0, 1])('the fast path notices if its write %i went to a page that has left the table', (lost) => {
+  const { posting, tables } = accountsWith();
+  const { hot } = tables.accounts;
+  const page = hot.pageOf(PAYER);
+  let reads = 0;
+  Object.defineProperty(hot.pages, 0, { get: () => (reads++ === lost ? page.slice() : page) });
+  expect(() => posting.postSmall(PAYER, PAYEE, 1)).toThrow(InvariantViolation);
+});

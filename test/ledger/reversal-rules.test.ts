@@ -8,6 +8,10 @@ function paid(): LedgerUnderTest {
 }
 
 describe('a reversal', () => {
+  test('finds the very first transfer of a ledger', () => {
+    expect(paid().results(reversal({ id: 'r', to: 'fund', amount: '1' }))).toEqual(['ok']);
+  });
+
   test('moves the money back once, and both transfers record it', () => {
     const ledger = paid();
     const command = reversal({ id: 'r', to: 'pay' });

@@ -17,6 +17,8 @@ export interface Plan {
   readonly casesFile?: string;
   /** Gets the index of the case that started last. */
   readonly startedFile?: string;
+  /** Tries all these mutants in one run instead. The file gets the number of each one that is killed. */
+  readonly sweep?: { readonly numbers: readonly number[]; readonly killsFile: string };
 }
 
 export interface Failure {

@@ -12,6 +12,8 @@ import { readShortLogs, recordedLogs } from '../ledger/recordings/recording';
 import { SeededRandom } from '../support/seeded-random';
 import { secondsOf } from '../support/tiers.cjs';
 import { killedByReplay } from './forced-replay';
+import { runGuards } from './guard-runs';
+import { GUARDS_PAGE, mutantsOfGuard, readGuards } from './guard-table';
 import { JestProcess } from './jest-process';
 import { runBaseline, runTrial, type Trial, trialsOf, wholeFileOf } from './mutant-runs';
 import { mutantsOf, type NumberedMutant } from './mutants';
@@ -30,6 +32,8 @@ that survive. The exit status is 1 if there are any. The working tree is not cha
   --tests PATH      run the tests below this path instead of the related ones; may be repeated
   --list            print the sample and the tests, and run nothing
   --versions        instead, force each check of a rules version in src/ledger both ways; takes no other argument
+  --guards [TEXT…]  instead, run every mutant of the functions in ${GUARDS_PAGE}, or only of the files
+                    whose path contains a TEXT
 `;
 
 const OPTIONS = {
@@ -40,6 +44,7 @@ const OPTIONS = {
   tests: { type: 'string', multiple: true },
   list: { type: 'boolean' },
   versions: { type: 'boolean' },
+  guards: { type: 'boolean' },
   help: { type: 'boolean', short: 'h' },
 } as const;
 const MAX_SHOWN_LENGTH = 160;
@@ -48,7 +53,8 @@ type Print = (text: string) => void;
 
 interface Work {
   readonly mutants: NumberedMutant[];
-  readonly tests: string[];
+  /** Returns the exit status. */
+  readonly run: (jest: JestProcess) => Promise<number>;
 }
 
 class UsageError extends Error {}
@@ -96,7 +102,15 @@ async function prepareVersionChecks(print: Print): Promise<Work> {
   }
   const mutants = candidates.filter((mutant) => !killers.has(mutant));
   print(`\nThe recordings killed ${killers.size} of ${all.length} mutants, and ${mutants.length} are left to test.\n`);
-  return { mutants, tests: ['test/ledger/version-checks.test.ts'] };
+  return { mutants, run: (jest) => run(jest, mutants, ['test/ledger/version-checks.test.ts'], print) };
+}
+
+function prepareGuards(texts: readonly string[], print: Print): Work {
+  const guards = readGuards().filter(({ file }) => texts.length === 0 || texts.some((text) => file.includes(text)));
+  const unknown = texts.find((text) => !guards.some(({ file }) => file.includes(text)));
+  if (unknown !== undefined) throw new UsageError(`--guards: no path in ${GUARDS_PAGE} contains "${unknown}".`);
+  const mutants = guards.flatMap(mutantsOfGuard).map((mutant, index) => ({ ...mutant, number: index + 1 }));
+  return { mutants, run: (jest) => runGuards(jest, guards, mutants, print) };
 }
 
 function prepare(argv: string[], print: Print): Work | Promise<Work> | undefined {
@@ -104,6 +118,8 @@ function prepare(argv: string[], print: Print): Work | Promise<Work> | undefined
   if (values.help) return void print(USAGE);
   if (values.versions && argv.length > 1) throw new UsageError('--versions takes no other argument.');
   if (values.versions) return prepareVersionChecks(print);
+  if (values.guards && argv.length > positionals.length + 1) throw new UsageError('--guards takes no other option.');
+  if (values.guards) return prepareGuards(positionals, print);
   if (positionals.length > (values.folder ? 0 : 1)) throw new UsageError('Give either one commit or --folder.');
   const [base = 'HEAD'] = positionals;
   const seed = values.seed === undefined ? randomInt(2 ** 31) : wholeNumber('--seed', values.seed, 0);
@@ -127,7 +143,7 @@ function prepare(argv: string[], print: Print): Work | Promise<Work> | undefined
   print(`${mutants.length} of ${total} mutants; ${tests.length} test files, with ${seconds} s of recorded durations\n`);
   if (values.list) return void print(`${mutants.map(describe).join('')}${tests.join('\n')}\n`);
   if (tests.length === 0) throw new UsageError(`No related test loads ${sources.join(', ')}. Name some with --tests.`);
-  return { mutants, tests };
+  return { mutants, run: (jest) => run(jest, mutants, tests, print) };
 }
 
 async function findKiller(
@@ -183,5 +199,5 @@ export async function main(argv: string[], print: Print): Promise<number> {
   // Jest has its own process group, which only the handlers of `exit` end.
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT']) process.once(signal, () => process.exit(130));
   const jest = new JestProcess(folder, work.mutants);
-  return run(jest, work.mutants, work.tests, print).finally(() => jest.end());
+  return work.run(jest).finally(() => jest.end());
 }

@@ -4,6 +4,7 @@ const { appendFileSync, writeFileSync } = require('node:fs');
 const { relative } = require('node:path');
 const TestEnvironment = require('../support/jest-environment.cjs');
 const { readPlan } = require('./mutated-source.cjs');
+const Sweep = require('./sweep.cjs');
 
 const casesOf = (block) => block.children.flatMap((child) => (child.children ? casesOf(child) : [child]));
 
@@ -13,7 +14,8 @@ module.exports = class MutantEnvironment extends TestEnvironment {
     super(config, context);
     this.file = relative(config.projectConfig.rootDir, context.testPath);
     this.plan = readPlan();
-    this.global.$mutant = this.plan.active;
+    if (this.plan.sweep) this.sweep = new Sweep(this.global, this.plan.sweep);
+    else this.global.$mutant = this.plan.active;
     this.global.$reached = new Uint8Array(Math.max(0, ...this.plan.mutants.map(({ number }) => number)) + 1);
     this.reportedAt = Date.now();
   }
@@ -24,6 +26,8 @@ module.exports = class MutantEnvironment extends TestEnvironment {
       const { indexes, lastIndex = Infinity } = this.plan;
       this.cases = casesOf(state.rootDescribeBlock);
       this.skip((index) => index > lastIndex || indexes?.includes(index) === false);
+    } else if (this.sweep) {
+      this.sweep.handleTestEvent(event, state, this.cases);
     } else if (event.name === 'test_started') {
       this.report(undefined);
       if (this.plan.startedFile) writeFileSync(this.plan.startedFile, String(this.cases.indexOf(event.test)));

@@ -30,6 +30,8 @@ const OPERATORS: Readonly<Record<string, readonly string[]>> = {
   '/': ['*'],
   '+=': ['-='],
   '-=': ['+='],
+  '||=': ['='],
+  '&&=': ['='],
 };
 const METHODS: Readonly<Record<string, string>> = {
   some: 'every',
@@ -42,7 +44,8 @@ const METHODS: Readonly<Record<string, string>> = {
   endsWith: 'startsWith',
 };
 /** A message changes no decision, and an assertion never fails in a correct program. */
-const UNMUTATED_CALL = /^(?:super|assert\w*|invariant\w*|(?:this\.)?(?:\w+\.)*log(?:ger)?\??\.\w+)$/;
+const UNMUTATED_CALL =
+  /^(?:super|assert\w*|invariant\w*|(?:\w+\.)*(?:log|logger|events)\??(?:\.(?:debug|info|warn|error)|\[.*\]))$/;
 
 /** @param isWanted selects the lines, which are numbered from 1 */
 export function mutantsOf(file: string, text: string, isWanted: (line: number) => boolean = () => true): Mutant[] {
@@ -81,7 +84,14 @@ function replacementsOf(node: ts.Node): string[] {
   const isCondition =
     (ts.isIfStatement(parent) && parent.expression === node) ||
     (ts.isConditionalExpression(parent) && parent.condition === node);
-  return [...(isCondition ? ['true', 'false'] : []), ...ownReplacementsOf(node)];
+  // A loop that stops after its first pass goes unnoticed if every test has only one of a kind.
+  const isLoopBody = ts.isIterationStatement(parent, false) && parent.statement === node;
+  const isLeftAnyway = ts.isBlock(node) && node.statements.some(ts.isBreakStatement);
+  return [
+    ...(isCondition ? ['true', 'false'] : []),
+    ...(isLoopBody && !isLeftAnyway ? [`{ ${node.getText()} break; }`] : []),
+    ...ownReplacementsOf(node),
+  ];
 }
 
 function ownReplacementsOf(node: ts.Node): string[] {

@@ -3,11 +3,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Script } from 'node:vm';
 import { transformSync } from '@swc/core';
+import { CORE, nameOf, quickFiles } from '../support/tiers.cjs';
+import { mutantsOfGuard, readGuards } from './guard-table';
 import { type JestResult } from './jest-process';
 import { main } from './main';
 import { runTrial, trialsOf, type Verdict } from './mutant-runs';
 import { mutantsOf } from './mutants';
 import { mutatedSource } from './mutated-source.cjs';
+import { testsIn } from './related-tests';
 import { linesOfDiff, ROOT } from './source-lines';
 
 const FILE = 'src/example.ts';
@@ -15,6 +18,8 @@ const numbered = (file: string, text: string) => mutantsOf(file, text).map((muta
 
 test.each([
   ['if (a < b) pay();', ['true', 'false', 'a <= b', 'a >= b', ';']],
+  ['while (a) b ||= c;', ['{ b ||= c; break; }', ';', 'b = c']],
+  ['log.warn(a + b); log.commitTo(a);', [';']],
   ['const c = a && !b;', ['a || !b', 'a', '!b', '!!b']],
   ['const c = Math.min(a, b - 1);', ['Math.max(a, b - 1)', 'b + 1']],
   ["let c: true; assert(a < b); const d = 'x' + a, e = new Error(a + b);", []],
@@ -77,6 +82,21 @@ test.each(['src/text/calendar.ts', 'src/books/import-files/statement/row-order.t
     transformSync(mutated, { jsc: { target: 'es2022', parser: { syntax: 'typescript' } } });
   },
 );
+
+test('the table of guards has at most 20 files, existing functions, and tests that every shard runs', () => {
+  const guards = readGuards();
+  expect(guards.length).toBeLessThanOrEqual(20);
+  expect(guards.flatMap(mutantsOfGuard).length).toBeGreaterThan(1_000);
+  const always = [...quickFiles(testsIn('test').map((path) => join(ROOT, path))).map(nameOf), ...CORE];
+  const names = guards.flatMap(({ tests }) => tests).map((path) => nameOf(join(ROOT, path)));
+  expect(names.filter((name) => !always.includes(name))).toEqual([]);
+});
+
+test('one run of a test file tells the mutants of a guard that it kills from one that it cannot', async () => {
+  let text = '';
+  expect(await main(['--guards', 'consistent-cut'], (part) => (text += part))).toBe(0);
+  expect(text).toMatch(/\n\d\d killed, 1 harmless, 0 survived/);
+});
 
 test('a diff selects the added and changed lines', () => {
   const hunks = '@@ -1 +1 @@\n-a\n+b\n@@ -3,2 +2,0 @@\n-c\n-d\n@@ -7,0 +5,2 @@ function f() {\n+e\n+f\n';

@@ -35,7 +35,8 @@ test('an entry has the dependencies of all its chunks of commands, and other byt
     dependentEntry(new BatchChain().next({ kind, payload: Buffer.concat(chunks) }));
   const commands = [chunk(RecordType.Ledger, { 1: 5 }), chunk(RecordType.Ledger, { 2: 7 })];
   expect(entryOf(commands)).toEqual({ index: 1, baseOffset: 0, seen: seenOf({ 1: 5, 2: 7 }) });
-  const row = Buffer.alloc(LEDGER_ROW_BYTES, withSeenOffsets(Buffer.alloc(0), seenOf({ 1: 5 })));
+  // This field has eight bytes, so the row is also a valid message.
+  const row = Buffer.alloc(LEDGER_ROW_BYTES, withSeenOffsets(Buffer.alloc(0), seenOf({ 1: 200 })));
   expect(entryOf([encodeRows(row)])).toBeUndefined();
   expect(entryOf(commands, BatchKind.System)).toBeUndefined();
   expect(entryOf([chunk(RecordType.Produced, { 1: 5 })])).toBeUndefined();

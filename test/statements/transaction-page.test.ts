@@ -2,18 +2,20 @@
 import { type PastTransfer, type PastTransfersQuery, type PastTransfersResult } from '../../src/partitions/history';
 import { queryTransactions } from '../../src/projection/history/transaction-page';
 
-type Leg = Pick<PastTransfer, 'group' | 'labels' | 'entry'>;
+type Leg = Pick<PastTransfer, 'group' | 'labels' | 'entry'> & { kind?: string; effectiveTime?: number };
 
-/** @param pageSize how many transfers a read returns at most, as when it runs out of time */
-function readerOf(legs: Leg[], pageSize: number) {
+/** A read returns at most `pageSize` transfers and examines at most `scanSize`, as when it runs out of time. */
+function readerOf(legs: Leg[], pageSize: number, scanSize = Infinity) {
   return async ({ after, labels, limit, transactions }: PastTransfersQuery) => {
+    const start = (after?.place.offset ?? -1) + 1;
     const matches = legs
-      .map((leg, offset) => ({ ...leg, kind: 'plain', offset, timestamp: 1 }))
-      .slice((after?.place.offset ?? -1) + 1)
+      .map((leg, offset) => ({ kind: 'plain', ...leg, offset, timestamp: 1 }))
+      .slice(start, start + scanSize)
       .filter((leg) => Object.entries(labels ?? {}).every(([key, value]) => leg.labels?.[key] === value))
       .filter((leg) => transactions?.includes(leg.group!) ?? true);
     const transfers = matches.slice(0, Math.min(limit, pageSize));
-    const next = transfers.length < matches.length ? { time: 1, offset: transfers.at(-1)!.offset } : undefined;
+    const offset = transfers.length < matches.length ? transfers.at(-1)!.offset : start + scanSize - 1;
+    const next = offset < legs.length - 1 ? { time: 1, offset } : undefined;
     return { transfers, next } as unknown as PastTransfersResult;
   };
 }
@@ -50,14 +52,18 @@ test.each([
       ...(group.includes(',') && { group }),
     })),
   );
-  const settings = [1, 2, 3, 10].flatMap((limit) => [1, 2, Infinity].map((pageSize) => ({ limit, pageSize })));
-  for (const { limit, pageSize } of settings) {
+  const settings = [1, 2, 3, 5, 10].flatMap((limit) => [1, 2, 3, Infinity].map((scanSize) => ({ limit, scanSize })));
+  for (const { limit, scanSize } of settings) {
     for (const isLate of [false, true]) {
       const changes = [];
       let after;
       do {
         const query = { by: 'posting', limit, after, ...filter } as PastTransfersQuery;
-        const page: PastTransfersResult = (await queryTransactions(readerOf(legs, pageSize), query, () => isLate))!;
+        const page: PastTransfersResult = (await queryTransactions(
+          readerOf(legs, Infinity, scanSize),
+          query,
+          () => isLate,
+        ))!;
         expect(page.next && !isLate ? page.transfers.length : Math.max(limit, page.transfers.length)).toBe(limit);
         changes.push(...page.transfers.map((row) => row.entry?.change));
         after = page.next && { asOf: page.asOf, place: page.next };
@@ -65,6 +71,19 @@ test.each([
       expect(changes).toEqual(expected);
     }
   }
+});
+
+test.each([
+  ['posting', [{ effectiveTime: 1 }, { effectiveTime: 2 }], 1],
+  ['effective', [{ effectiveTime: 1 }, { effectiveTime: 2 }], 2],
+  ['posting', [{ kind: 'pending' }, { kind: 'expiry' }], 2],
+])('by %s time, the legs %j of one transaction form %i rows', async (by, legs, count) => {
+  expect(
+    await entriesOf(
+      legs.map((leg) => ({ ...leg, group: 'a' })),
+      { by },
+    ),
+  ).toHaveLength(count);
 });
 
 test('the held amounts of a row add up on each side, whatever its legs are', async () => {

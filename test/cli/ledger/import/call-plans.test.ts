@@ -83,6 +83,8 @@ test.each<[string, Row[], string]>([
     [pay('a', 'b'), { ...pay('c', 'd'), id: '0' }, { reverses: '0' }, pay('e', 'f')],
     '0 1 2 3',
   ],
+  ['a forced post of what is left', [pay('a', 'b'), { ...post('0'), force: true }, pay('c', 'd')], '0 1 2'],
+  ['a reversal of a post', [{ ...post('x'), ...pay('a', 'b') }, { reverses: '0' }, pay('c', 'd')], '0 1 2'],
   ['forced rows', times(2, force('low', 'full')), '0,1'],
   ['forced rows around a plain one', [force('low', 'a'), pay('low', 'a'), force('low', 'a')], '0 1 2'],
   ['forced rows that take what is left', times(2, { ...force('low', 'a'), balancing: true }), '0 1'],
