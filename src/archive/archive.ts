@@ -12,6 +12,7 @@ import { randomBytes } from 'node:crypto';
 import { crc32 } from 'node:zlib';
 import { type z } from 'zod';
 import { type Keyring, NONCE_BYTES } from '../discovery/keyring';
+import { assertPackagesInstalled } from '../platform/optional-packages';
 import { StartupError } from '../platform/startup-error';
 import { yieldToEventLoop } from '../platform/waiting';
 import { ArchiveError, MissingKeyError } from './archive-error';
@@ -203,6 +204,7 @@ async function openStore(location: ArchiveLocation, environment: NodeJS.ProcessE
   if (location.kind === 'folder') return new FolderStore(location.path);
   const region = location.region ?? (environment['AWS_REGION'] || DEFAULT_REGION);
   const access = location.credentials === 'chain' ? { region } : { ...accessKeyOf(location, environment), region };
+  assertPackagesInstalled('an archive in S3', ['@aws-sdk/client-s3']);
   const { S3Store } = await import('./store/s3-store.js');
   return new S3Store(location, access);
 }

@@ -2,7 +2,9 @@ import { join } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { type EventLog, systemClock } from '../../platform/environment';
 import { LogRateLimiter } from '../../platform/log-rate-limiter';
-import { type Environment, otlpSettings } from './otlp-settings';
+import { describeMissingPackages } from '../../platform/optional-packages';
+import { StartupError } from '../../platform/startup-error';
+import { type Environment, type OtlpProtocol, otlpSettings } from './otlp-settings';
 import type { ExportThreadData, MessageFromExportThread, Span, MessageToExportThread } from './span-messages';
 
 export interface SpanExporterOptions {
@@ -19,6 +21,12 @@ const MAX_WAITING_SPANS = 8_192;
 const MAX_HEAP_MB = 256;
 /** Maximum time by which an unreachable collector may delay a node's shutdown. */
 const FLUSH_TIMEOUT_MS = 3_000;
+const SDK_PACKAGES = ['@opentelemetry/resources', '@opentelemetry/sdk-trace-base'];
+const EXPORTER_PACKAGES: Record<OtlpProtocol, string> = {
+  'http/json': '@opentelemetry/exporter-trace-otlp-http',
+  'http/protobuf': '@opentelemetry/exporter-trace-otlp-proto',
+  grpc: '@opentelemetry/exporter-trace-otlp-grpc',
+};
 
 /**
  * Passes spans to OpenTelemetry's exporter, which runs in a worker thread. The thread has three benefits: loading the
@@ -37,10 +45,20 @@ export class SpanExporter {
   /**
    * Starts the exporter. Returns undefined, without loading anything, if neither the option nor the environment enables
    * traces.
+   * @throws StartupError if the option is set, and OpenTelemetry's packages are not installed
    */
   static open({ endpoint, environment, resource, events }: SpanExporterOptions): SpanExporter | undefined {
     const settings = otlpSettings(endpoint, environment, (message) => events.warn({}, message));
-    return settings && new SpanExporter({ settings, resource }, events);
+    if (!settings) return undefined;
+    const missing = describeMissingPackages('the export of traces', [
+      ...SDK_PACKAGES,
+      EXPORTER_PACKAGES[settings.protocol],
+    ]);
+    if (missing === undefined) return new SpanExporter({ settings, resource }, events);
+    if (endpoint !== undefined) throw new StartupError(missing, 1);
+    // The variables are often set for a whole machine, so they never keep a node from starting.
+    events.warn({}, missing);
+    return undefined;
   }
 
   private constructor(data: ExportThreadData, events: EventLog) {

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { type Command } from 'commander';
 import { type ConsumerStart } from '../../../client';
+import { assertPackagesInstalled } from '../../../platform/optional-packages';
 import { withTrustAnchors } from '../../../platform/trust-anchors';
 import { addZoneOfStart, startOption } from '../consumer-start';
 import { type FormatFlags, addFormatOptions } from '../delivery-format';
@@ -29,6 +30,8 @@ interface RelayFlags extends FormatFlags {
   readonly toSasl: BrokerSettings['sasl'];
   readonly toCredentials?: string;
 }
+
+const BROKER_PACKAGES = { kafka: ['kafkajs'], nats: ['@nats-io/jetstream', '@nats-io/transport-node'] } as const;
 
 export function addRelayCommand(program: Command, session: () => Session): void {
   addFormatOptions(addZoneOfStart(program.command('relay')))
@@ -132,6 +135,7 @@ function brokerConnectorFor(flags: RelayFlags, to: string | undefined): () => Pr
     ...(toKey !== undefined && { key: readOptionFile('--to-key', toKey) }),
     ...(toCredentials !== undefined && { credentials: readOptionFile('--to-credentials', toCredentials) }),
   };
+  assertPackagesInstalled(`a relay to ${address.kind}://`, BROKER_PACKAGES[address.kind]);
   // The broker clients are loaded on demand, so that they don't slow down the startup of other commands.
   if (address.kind === 'kafka') return async () => (await import('../relay/kafka.js')).openKafka(settings, target);
   return async () => (await import('../relay/nats.js')).openNats(settings, { subject: target, group: flags.group });
