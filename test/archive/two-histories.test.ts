@@ -24,11 +24,11 @@ beforeEach(() => {
 afterEach(() => jest.restoreAllMocks());
 
 /** Returns whether `verify --from` succeeds, and its last line. */
-async function verdictOn({ archive }: ArchivingNode): Promise<[boolean, string | undefined]> {
+async function verdictOn({ archive }: ArchivingNode, strict = false): Promise<[boolean, string | undefined]> {
   jest.spyOn(Archive, 'open').mockResolvedValueOnce(archive);
   const lines: string[] = [];
   const printer = { print: (_: unknown, text: string) => lines.push(...text.split('\n')), progress: () => undefined };
-  return [await printArchiveCheck('/archive', {}, printer as unknown as Printer), lines.at(-1)];
+  return [await printArchiveCheck('/archive', { strict }, printer as unknown as Printer), lines.at(-1)];
 }
 
 function dependingOn(partition: number, nextOffset: number): NextBatch {
@@ -136,6 +136,7 @@ test.each([
   const { historyWarning } = await planRestore(node.archive, node.clusterId, undefined);
   expect([await node.damage(), historyWarning !== undefined]).toEqual([[], hasWarning]);
   expect(await verdictOn(node)).toEqual(hasWarning ? UNCERTAIN : CLEAN);
+  expect((await verdictOn(node, true))[0]).toBe(!hasWarning);
 });
 
 test.each([

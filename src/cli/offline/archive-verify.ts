@@ -6,8 +6,13 @@ import { FIRST_STREAM_GROUP } from '../../ledger/metadata/catalog-table';
 import { type ArchiveOptions, withArchive } from './archive-options';
 import type { Printer } from './printer';
 
+export interface ArchiveCheckOptions extends ArchiveOptions {
+  /** Whether an archive that may mix two histories fails the check. */
+  readonly strict?: boolean;
+}
+
 /** Checks an archive and prints the result. Resolves to true if it is intact. */
-export function printArchiveCheck(from: string, options: ArchiveOptions, printer: Printer): Promise<boolean> {
+export function printArchiveCheck(from: string, options: ArchiveCheckOptions, printer: Printer): Promise<boolean> {
   return withArchive('--from', from, options, async (archive) => {
     const clusterId = await chooseCluster(archive, options.cluster);
     const damage = new Set<string>();
@@ -40,8 +45,8 @@ export function printArchiveCheck(from: string, options: ArchiveOptions, printer
       { type: 'summary', clean: isClean, damaged: damage.size, clusterId, ...range, groups, notes },
       lines.join('\n'),
     );
-    // A healthy archive can be uncertain just after an election, which must not fail a scheduled check.
-    return damage.size === 0;
+    // A healthy archive can be uncertain just after an election, so by default that fails no scheduled check.
+    return options.strict ? isClean : damage.size === 0;
   });
 }
 

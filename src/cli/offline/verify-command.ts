@@ -3,8 +3,8 @@ import { NodeFiles } from '../../platform/node-files';
 import { withDirectoryLock } from '../../offline/locked-directory';
 import { verifyDirectory, type VerifyReport } from '../../offline/verify';
 import { OptionError } from '../../node/config/units';
-import { addArchiveOptions, type ArchiveOptions } from './archive-options';
-import { printArchiveCheck } from './archive-verify';
+import { addArchiveOptions } from './archive-options';
+import { type ArchiveCheckOptions, printArchiveCheck } from './archive-verify';
 import { addDatabaseOption, databaseOf } from './database-option';
 import { addOutputOptions, type OutputOptions, Printer } from './printer';
 
@@ -16,7 +16,7 @@ interface VerifyArguments extends OutputOptions {
   readonly databaseUrl?: string;
 }
 
-interface VerifyOptions extends Omit<VerifyArguments, 'dataDir'>, ArchiveOptions {
+interface VerifyOptions extends Omit<VerifyArguments, 'dataDir'>, ArchiveCheckOptions {
   readonly dataDir?: string;
   readonly from?: string;
 }
@@ -29,6 +29,7 @@ export function addVerifyCommand(program: Command): void {
     )
     .option('--data-dir <DIR>', 'the data directory')
     .option('--from <DIR|URL>', 'the archive')
+    .option('--strict', 'also exit with 1 if the archive may mix two histories')
     .option('--projection', 'compare the rows in Postgres with the log instead', false);
   addOutputOptions(addArchiveOptions(addDatabaseOption(command))).action((options: VerifyOptions) => run(options));
 }
@@ -47,6 +48,7 @@ async function run({ dataDir, from, ...options }: VerifyOptions): Promise<void> 
   if (options.cluster !== undefined || options.archiveKeyFile !== undefined) {
     throw new OptionError('verify: --cluster and --archive-key-file need --from');
   }
+  if (options.strict) throw new OptionError('verify: --strict needs --from');
   return options.projection ? verifyRows({ ...options, dataDir }) : verifyData({ ...options, dataDir });
 }
 
