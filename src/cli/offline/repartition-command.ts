@@ -10,7 +10,7 @@ import { repartition, type RepartitionResult } from '../../offline/repartition/r
 import { addArchiveOptions, type ArchiveOptions, isArchive, withArchive } from './archive-options';
 import { STDIO_PATH, withBackup } from './backup-file';
 import { addOutputOptions, type OutputOptions, Printer } from './printer';
-import { newClusterLines } from './restore-command';
+import { describeWebhooks, newClusterLines } from './restore-command';
 
 interface RepartitionOptions extends OutputOptions, ArchiveOptions {
   readonly archiveUrl?: string;
@@ -19,6 +19,7 @@ interface RepartitionOptions extends OutputOptions, ArchiveOptions {
   readonly dataDir: string;
   readonly nodeName?: string;
   readonly placementKeys: boolean;
+  readonly keepWebhooks: boolean;
 }
 
 export function addRepartitionCommand(program: Command): void {
@@ -34,19 +35,20 @@ export function addRepartitionCommand(program: Command): void {
       'place accounts by the part of their names in braces (default: as in the backup)',
       false,
     )
+    .option('--keep-webhooks', 'copy the webhooks with their secrets; they must have delivered all records', false)
     .option('--node-name <NAME>', 'name of the node (default: as in the backup)');
   addOutputOptions(addArchiveOptions(command)).action((options: RepartitionOptions) => run(options));
 }
 
 async function run(options: RepartitionOptions): Promise<void> {
-  const { dataDir, placementKeys, partitions: text } = options;
+  const { dataDir, placementKeys, keepWebhooks, partitions: text } = options;
   const partitions = Number(text);
   if (!/^\d+$/.test(text) || partitions < 1 || partitions > MAX_TOKEN_POSITIONS) {
     throw new StartupError(`--partitions ${text}: expected a whole number from 1 to ${MAX_TOKEN_POSITIONS}`, 2);
   }
   const printer = new Printer(options);
   await withSource(options, printer, async (backup) => {
-    const result = await repartition({ ...backup, partitions, placementKeys });
+    const result = await repartition({ ...backup, partitions, placementKeys, keepWebhooks });
     printer.print(
       { type: 'summary', dataDir, oldClusterId: backup.source.header.clusterId, partitions, ...result },
       [...reportLines(result, partitions), ...newClusterLines(result, dataDir)].join('\n'),
@@ -86,7 +88,10 @@ async function withSource(
   }).finally(() => printer.end());
 }
 
-function reportLines({ ledgers, changedRefusals }: RepartitionResult, partitions: number): string[] {
+function reportLines(
+  { ledgers, changedRefusals, webhooks, droppedWebhooks }: RepartitionResult,
+  partitions: number,
+): string[] {
   const lines = ledgers.map(
     ({ ledger, accounts, held, pending }) =>
       `${ledger}: ${accounts} accounts with ${held} together, ${pending} on hold: the same as in the backup`,
@@ -96,5 +101,7 @@ function reportLines({ ledgers, changedRefusals }: RepartitionResult, partitions
     `${partitions} partitions, of which each sums to zero`,
     ...lines,
     ...(changedRefusals > 0 ? [refusalsNote] : []),
+    ...describeWebhooks(webhooks),
+    ...droppedWebhooks.map((name) => `webhook "${name}" was not copied: create it again, or use --keep-webhooks`),
   ];
 }

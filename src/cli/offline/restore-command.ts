@@ -17,7 +17,10 @@ export function addRestoreCommand(program: Command): void {
     .requiredOption('--data-dir <DIR>', 'a new or empty directory')
     .option('--node-name <NAME>', 'name of the node (default: as in the backup)')
     .option('--copy', "make a test system: pause its webhooks, and never write to the original's archive or database")
-    .option('--until <TIME|OFFSET>', 'from an archive: restore what is before this time, offset or PARTITION:OFFSET')
+    .option(
+      '--until <TIME|OFFSET>',
+      'from an archive: restore what is before this time, @UNIX_SECONDS, offset or PARTITION:OFFSET',
+    )
     .option('--accept-loss <GROUPS>', 'from an archive: leave out these lost or damaged groups of streams');
   addOutputOptions(addArchiveOptions(command)).action(async (options: RestoreOptions) =>
     options.from !== STDIO_PATH && (await isArchive(options.from)) ? restoreArchive(options) : restoreBackup(options),
@@ -62,13 +65,17 @@ async function restoreBackup(options: RestoreOptions): Promise<void> {
   });
 }
 
-/** Says what the new cluster will contact, so that an operator does not start a test system that acts as the original. */
-function contactLines({ clusterId, webhooks }: RestoreResult): string[] {
-  const webhookLines = webhooks.map(({ name, url, isPaused }) =>
+export function describeWebhooks(webhooks: RestoreResult['webhooks']): string[] {
+  return webhooks.map(({ name, url, isPaused }) =>
     isPaused
       ? `webhook "${name}" to ${url} is paused`
       : `webhook "${name}" will post to ${url}, with the original's secret`,
   );
+}
+
+/** Says what the new cluster will contact, so that an operator does not start a test system that acts as the original. */
+function contactLines({ clusterId, webhooks }: RestoreResult): string[] {
+  const webhookLines = describeWebhooks(webhooks);
   if (isCopy(clusterId))
     return [...webhookLines, 'this is a copy: it does not write to the archive or the database of the original'];
   return [

@@ -19,6 +19,7 @@ import { add, type NewLedger } from './new-ledger';
 import { isCrossTransferStep, OldCrossTransfers } from './old-cross-transfers';
 import { type OldPartition, type OldRecord, type OldRound } from './old-partition';
 import { assertNotReserved, type DecidedTransfer, type OldOutcome, TransferPlacer } from './transfer-placer';
+import { WebhookReplay } from './webhook-replay';
 
 type LedgerCommand = Exclude<Command, CrossTransferCommand | { kind: 'transfer' | 'refer' | 'split' | 'expire_hold' }>;
 
@@ -38,6 +39,7 @@ const DEFAULT_SETTINGS = {
 export class LedgerReplay {
   readonly oldReader: PartitionedReader;
   readonly transfers: TransferPlacer;
+  readonly webhooks: WebhookReplay;
   private readonly accounting: AccountingReplay;
   private readonly crossTransfers: OldCrossTransfers;
   /**
@@ -54,10 +56,12 @@ export class LedgerReplay {
   constructor(
     private readonly old: readonly OldPartition[],
     private readonly ledger: NewLedger,
+    keepWebhooks = false,
   ) {
     const reader = (number: number): OldPartition['machine']['reader'] => (old[number] as OldPartition).machine.reader;
     this.oldReader = new PartitionedReader({ partitionCount: old.length, reader });
     this.transfers = new TransferPlacer(ledger, this.oldReader, old.length > 1);
+    this.webhooks = new WebhookReplay(old, ledger, keepWebhooks);
     this.accounting = new AccountingReplay(ledger, old.length > 1);
     this.crossTransfers = new OldCrossTransfers(old, this.oldReader);
   }
@@ -93,7 +97,7 @@ export class LedgerReplay {
         rounds.length > 0 || machine.reader.rounds.status().applied < (this.replayedDeliveries.get(number) ?? 0),
     );
     const { undecidedCount } = this.crossTransfers;
-    if (undecidedCount === 0 && !lacksDelivery) return;
+    if (undecidedCount === 0 && !lacksDelivery) return this.webhooks.finish();
     const description = `${undecidedCount || 'some'} cross-partition transfers were in flight when the backup was made`;
     throw new StartupError(
       `${description}. Stop all writes, wait until "ledger saga list" is empty, and make a new backup`,
@@ -277,6 +281,7 @@ export class LedgerReplay {
         this.accounting.replay(command, subject);
         break;
       case 'commit_positions': {
+        if (this.webhooks.omitsConsumer(command)) break;
         const translatedCommand = this.translatePositions(command);
         if (translatedCommand.positions.length > 0) add(first, translatedCommand, subject);
         break;
@@ -296,16 +301,16 @@ export class LedgerReplay {
       case 'delete_webhook':
       case 'report_webhook':
       case 'rotate_webhook_secret':
-        // A webhook's positions would be wrong after repartitioning, so a webhook is kept only if the old and the new
-        // ledger each have a single partition.
-        if (partitions.length === 1 && this.old.length === 1) add(first, command, subject);
+        this.webhooks.replay(command, subject);
+        break;
+      case 'delete_consumer':
+        if (!this.webhooks.omitsConsumer(command)) add(first, command, subject);
         break;
       case 'create_access_key':
       case 'revoke_access_key':
       case 'set_access_policy':
       case 'create_stream':
       case 'delete_stream':
-      case 'delete_consumer':
         add(first, command, subject);
         break;
       default:

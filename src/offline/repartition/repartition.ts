@@ -23,12 +23,16 @@ interface RepartitionOptions extends RestoreOptions {
    * placement keys.
    */
   readonly placementKeys?: boolean;
+  /** Whether to copy the webhooks, which must have delivered all records. */
+  readonly keepWebhooks?: boolean;
 }
 
 export interface RepartitionResult extends RestoreResult {
   readonly ledgers: readonly LedgerReport[];
   /** Number of refused transfers for which a retry now returns a different reason. */
   readonly changedRefusals: number;
+  /** The names of the webhooks that were not copied. */
+  readonly droppedWebhooks: readonly string[];
 }
 
 /**
@@ -49,18 +53,13 @@ export async function repartition(options: RepartitionOptions): Promise<Repartit
   try {
     for (let number = 0; number < count; number++) partitions.push(await NewPartition.open(number, files, folder));
     const { logs, last } = await oldLogs(source, folder, spools);
-    const { ledgers, changedRefusals, clusterId } = await replay(
-      options,
-      folder,
-      logs,
-      new NewLedger(partitions, newClusterId()),
-    );
+    const { clusterId, ...report } = await replay(options, folder, logs, new NewLedger(partitions, newClusterId()));
     const restored = await restore({
       ...options,
       clusterId,
       source: await chainSources(partitions, source.header, last),
     });
-    return { ...restored, ledgers, changedRefusals };
+    return { ...restored, ...report };
   } finally {
     for (const openResource of [...partitions, ...spools]) await openResource.close();
     await rm(folder, { recursive: true, force: true });
@@ -110,11 +109,11 @@ async function* batchesOf(source: BackupSource, onBytes: (bytes: number) => void
 }
 
 async function replay(
-  { source, files, onProgress, expectedBytes, placementKeys = false }: RepartitionOptions,
+  { source, files, onProgress, expectedBytes, placementKeys = false, keepWebhooks }: RepartitionOptions,
   folder: string,
   logs: readonly BackupSource[],
   ledger: NewLedger,
-): Promise<Pick<RepartitionResult, 'ledgers' | 'changedRefusals'> & Pick<RestoreOptions, 'clusterId'>> {
+): Promise<Omit<RepartitionResult, keyof RestoreResult> & Pick<RestoreOptions, 'clusterId'>> {
   let doneBytes = 0;
   const onBytes = (bytes: number): void => onProgress((doneBytes += bytes), expectedBytes, 'replaying');
   const snapshots = join(folder, 'none', 'snapshots');
@@ -125,7 +124,7 @@ async function replay(
   );
   try {
     if (placementKeys) ledger.usePlacementKeys();
-    const ledgerReplay = new LedgerReplay(oldPartitions, ledger);
+    const ledgerReplay = new LedgerReplay(oldPartitions, ledger, keepWebhooks);
     await ledgerReplay.run();
     // A cluster's own log begins with its members, so only `repartition` writes one that begins like this.
     const wasRepartitioned = oldPartitions[0]?.beginsWithRules === true;
@@ -135,7 +134,8 @@ async function replay(
     const clusterId = ledger.claims.areComplete && !mayHaveLooseLegs ? ledger.clusterId : undefined;
     const ledgers = withDecisionsSettled(oldPartitions, () => compareAccounts(ledgerReplay.oldReader, ledger.reader));
     for (const partition of ledger.partitions) partition.finish(ledger.partitions.length > 1, refusals);
-    return { ledgers, clusterId, changedRefusals: ledgerReplay.transfers.changedRefusals };
+    const { transfers, webhooks } = ledgerReplay;
+    return { ledgers, clusterId, changedRefusals: transfers.changedRefusals, droppedWebhooks: webhooks.dropped };
   } finally {
     for (const { machine } of oldPartitions) await machine.close();
   }

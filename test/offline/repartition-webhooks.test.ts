@@ -1,0 +1,137 @@
+/** One ledger with a webhook is repartitioned again and again. The tests build on each other. */
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { type AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { Webhook } from 'standardwebhooks';
+import { type LedgerClient } from '../../src/client';
+import { Rules } from '../../src/ledger/rules-versions';
+import { runCommand } from '../cli/node-command';
+import { portOf } from '../node/groups/streams';
+import { NodesInProcess } from '../node/node-in-process';
+import { eventually } from '../support/until';
+
+const TIMEOUT_MS = 240_000;
+const PAYEES = Array.from({ length: 8 }, (_, i) => `wallets:${i}`);
+const clusters: NodesInProcess[] = [];
+const paid: string[] = [];
+/** The payments by cluster and event, because one cluster may repeat a delivery. */
+const received = new Map<string, string>();
+let client: LedgerClient;
+let backup: string;
+let secret: string;
+
+const receiver = createServer((request, response) => {
+  void text(request).then((body) => {
+    const event: any = new Webhook(secret).verify(body, request.headers as any);
+    received.set(`${String(request.headers['ledger-cluster-id'])} ${event.id}`, event.data.id);
+    response.writeHead(204).end();
+  });
+});
+
+function newCluster(): NodesInProcess {
+  clusters.push(new NodesInProcess({ 'webhook-allow': '127.0.0.1' }));
+  return clusters.at(-1)!;
+}
+
+async function startNewest(): Promise<void> {
+  const nodes = clusters.at(-1)!;
+  await nodes.start('a', new Rules());
+  await eventually('the partitions', () => portOf(nodes.node('a')).cluster.readiness().ready);
+  client = await nodes.client('a');
+}
+
+async function pay(): Promise<void> {
+  for (const creditAccount of PAYEES) {
+    const id = `payment-${paid.length}`;
+    paid.push(id);
+    expect((await client.transfer({ id, debitAccount: 'bank', creditAccount, amount: '1' })).result).toBe('ok');
+  }
+}
+
+const untilDelivered = () => eventually('the deliveries', async () => (await client.webhooks())[0]?.lag === 0);
+
+async function backUpAndStop(): Promise<void> {
+  const nodes = clusters.at(-1)!;
+  backup = join(nodes.folder, 'backup');
+  await client.close();
+  await nodes.stop('a');
+  expect(await runCommand(['backup', '--data-dir', join(nodes.folder, 'a'), '--to', backup])).toMatchObject({
+    code: 0,
+  });
+}
+
+const repartition = (count: string, ...flags: string[]) =>
+  runCommand([
+    'repartition',
+    '--from',
+    backup,
+    '--partitions',
+    count,
+    '--data-dir',
+    join(newCluster().folder, 'a'),
+    ...flags,
+  ]);
+
+beforeAll(async () => {
+  await once(receiver.listen(0, '127.0.0.1'), 'listening');
+  newCluster();
+  await startNewest();
+  await client.openAccounts(['bank', ...PAYEES].map((name) => ({ name, ledger: 'USD', minBalance: null })));
+  const url = `http://127.0.0.1:${(receiver.address() as AddressInfo).port}/`;
+  secret = await client.createWebhook('shop', url, { format: 'events' });
+  await pay();
+  await untilDelivered();
+}, TIMEOUT_MS);
+
+afterAll(async () => {
+  await client.close();
+  for (const nodes of clusters.reverse()) await nodes.close();
+  receiver.close();
+}, TIMEOUT_MS);
+
+test.each(['4', '2'])(
+  'with %s partitions, the receiver gets each payment once, with the old secret',
+  async (count) => {
+    await backUpAndStop();
+    expect(await repartition(count, '--keep-webhooks')).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining('webhook "shop" will post'),
+    });
+    await startNewest();
+    await pay();
+    await untilDelivered();
+    expect([...received.values()].sort()).toEqual([...paid].sort());
+  },
+  TIMEOUT_MS,
+);
+
+test(
+  'a webhook that is behind stops the command',
+  async () => {
+    await client.pauseWebhook('shop');
+    receiver.close().closeAllConnections();
+    await pay();
+    await backUpAndStop();
+    expect(await repartition('1', '--keep-webhooks')).toMatchObject({
+      code: 1,
+      stderr: expect.stringMatching(/had not delivered all records.*: shop/),
+    });
+  },
+  TIMEOUT_MS,
+);
+
+test(
+  'by default, the command names the webhook that it drops, and leaves no consumer behind',
+  async () => {
+    expect(await repartition('1')).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining('webhook "shop" was not copied'),
+    });
+    await startNewest();
+    expect(await client.webhooks()).toEqual([]);
+    expect(portOf(clusters.at(-1)!.node('a')).ledger.reader.catalog.consumers('')).toEqual([]);
+  },
+  TIMEOUT_MS,
+);
