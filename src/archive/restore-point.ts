@@ -60,8 +60,9 @@ async function entryWith(
   if (!group) throw new ArchiveError(`The ledger has no partition ${partition}.`);
   const { first, last } = group.head;
   if (offset < first.offset || offset >= last.nextOffset) {
+    const advice = /^\d{10}$/.test(String(offset)) ? ` If that is a Unix time, write --until @${offset}.` : '';
     throw new ArchiveError(
-      `The archive of partition ${partition} has the offsets ${first.offset} to ${last.nextOffset - 1}, but not ${offset}.`,
+      `The archive of partition ${partition} has the offsets ${first.offset} to ${last.nextOffset - 1}, but not ${offset}.${advice}`,
     );
   }
   const endsAfterOffset = ({ nextOffset }: { readonly nextOffset: number }): boolean => nextOffset > offset;

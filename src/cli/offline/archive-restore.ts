@@ -91,7 +91,16 @@ function parseStreamGroup(text: string): number {
   );
 }
 
+/** Reads `@SECONDS`, as `date` does. Prometheus prints such a time with a fraction. */
+function parseUnixTime(text: string): number {
+  const [, seconds, fraction = ''] = /^@(\d{1,10})(?:\.(\d+))?$/.exec(text) ?? [];
+  const micros = Number(seconds) * 1e6 + Number(fraction.slice(0, 6).padEnd(6, '0'));
+  if (Number.isSafeInteger(micros)) return micros;
+  throw new OptionError(`--until: "${text}" is not a Unix time in seconds, such as @1772443800`);
+}
+
 function parseUntil(text: string): RestoreLimit {
+  if (text.startsWith('@')) return { time: parseUnixTime(text) };
   const [, partition, offset] = /^(\d{1,4}):(\d{1,15})$/.exec(text) ?? [];
   if (offset !== undefined) return { partition: Number(partition), offset: Number(offset) };
   const point = readPoint(text, 'to');
