@@ -22,6 +22,8 @@ export interface ArchiveGuardOptions {
   readonly clusterName: string;
   /** The value of `--archive-renamed-to`. */
   readonly renamedTo: string | undefined;
+  /** Whether a cluster on other machines may continue an archive to which nobody writes. */
+  readonly mayTakeOver: boolean;
   /** Returns a value that differs on a cloned machine, and in a copy of the data directory. */
   readonly machine: () => Promise<string>;
   readonly knownArchives: KnownArchives;
@@ -109,10 +111,16 @@ export class ArchiveGuard {
 
   /** A node that has moved looks like a clone with the same name, except that no other cluster writes to its archive. */
   private async isSuccessor(known: KnownArchive, head: Head | undefined): Promise<boolean> {
-    const { archive, knownArchives, askPeers, intervalMs, now } = this.options;
+    const { archive, knownArchives, askPeers, intervalMs, mayTakeOver, now } = this.options;
     const readAt = now();
     if ((await askPeers()).hasWriterOf(known.id!)) return true;
     if (!known.isClone) {
+      if (!mayTakeOver) {
+        throw new ArchiveError(
+          `This node has moved to another machine, and reaches no member that writes to ${archive.url}. If this is a ` +
+            'clone, give it another --archive-url. If it replaces the original, restart one voter with --archive-takeover auto.',
+        );
+      }
       const use = (this.watch ??= new WriterWatch()).observe(head, known.writer?.intervalMs ?? intervalMs, readAt);
       if (use !== 'in use') return use === 'unused';
       await knownArchives.save({ ...known, isClone: true });

@@ -36,6 +36,7 @@ async function start(node: string, options: Partial<ArchiveGuardOptions> = {}): 
     clusterId: CLUSTER,
     clusterName: '',
     renamedTo: undefined,
+    mayTakeOver: true,
     machine: async () => 'original',
     knownArchives: memoryOf(node),
     askPeers: async () => ({ ids: [], isMajority: true, hasWriterOf: () => true }),
@@ -137,6 +138,13 @@ describe('a node with the same cluster name on another machine', () => {
     for (const ms of [1_000, 59_000]) expect(await isAdmittedAfter(guard, ms)).toBe(false);
     expect(await isAdmittedAfter(guard, 1_000)).toBe(true);
     expect((await start('a', moved)).isAdmitted).toBe(true);
+  });
+
+  test('with --archive-takeover off, is refused until it reaches a member that writes', async () => {
+    const pinned = { clusterName: moved.clusterName, mayTakeOver: false };
+    expect((await start('a', { ...pinned, askPeers: moved.askPeers })).isAdmitted).toBe(true);
+    await expect(start('a', { ...moved, ...pinned })).rejects.toThrow('--archive-takeover auto');
+    expect((await start('a', { ...pinned, machine: moved.machine })).isAdmitted).toBe(true);
   });
 
   test('is refused once it has seen the original write, until it reaches a member that writes', async () => {

@@ -109,6 +109,7 @@ export class ArchivingNode {
       ...shared,
       clusterName: '',
       renamedTo: undefined,
+      mayTakeOver: true,
       machine: () => files.makeDirectory('/data').then(() => 'machine'),
       knownArchives: new KnownArchives(files, '/data'),
       askPeers: async () => ({ ids: [], isMajority: true, hasWriterOf: () => true }),

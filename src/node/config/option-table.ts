@@ -84,6 +84,9 @@ export const OPTIONS: readonly OptionSpec[] = [
     'encrypts the archive: base64 keys of 32 bytes, one per line; the first encrypts',
   ),
   valueOption('archive-renamed-to', 'NAME', 'lets the cluster keep its archive while it gets this --cluster-name'),
+  valueOption('archive-takeover', 'auto|off', 'whether a cluster on other machines continues an unused archive', {
+    default: 'auto',
+  }),
   valueOption('catch-up-bytes', 'SIZE', 'bytes per second sent to a member that is catching up', { default: '32MiB' }),
   valueOption('dedup-age', 'DURATION', 'how long ids are remembered, fixed at bootstrap (default: for ever)'),
   switchOption('keep-old-refusals', 'at an upgrade, keep refusing all forced posts that version 0.3 may have refused'),

@@ -20,6 +20,7 @@ describe('the configuration of a node', () => {
   test('has the defaults of the contract', () => {
     expect(configOf({ 'node-name': 'n1' })).toEqual({
       archiveInterval: 30_000,
+      archiveTakeover: 'auto',
       replaceFailedAfter: 1_800_000,
       auditInterval: 15_000,
       slowRequest: 1_000,
