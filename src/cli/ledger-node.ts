@@ -25,6 +25,7 @@ const COMMANDS: Readonly<Record<string, () => Promise<(program: Command) => void
   backup: async () => (await import('./offline/backup-command.js')).addBackupCommand,
   restore: async () => (await import('./offline/restore-command.js')).addRestoreCommand,
   recover: async () => (await import('./offline/recover-command.js')).addRecoverCommand,
+  quarantine: async () => (await import('./offline/quarantine-command.js')).addQuarantineCommand,
   repartition: async () => (await import('./offline/repartition-command.js')).addRepartitionCommand,
   'expire-snapshots': async () => (await import('./offline/expire-command.js')).addExpireCommand,
   'rebuild-projection': async () => (await import('./offline/rebuild-command.js')).addRebuildCommand,

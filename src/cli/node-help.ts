@@ -56,9 +56,10 @@ export const NODE_HELP: HelpLayout = {
       '--archive-interval',
       '--archive-key-file',
       '--archive-renamed-to',
+      '--archive-takeover',
     ],
     'Monitor a node': ['--log-level', '--log-format', '--slow-request', '--audit-interval', '--otlp-endpoint'],
-    'Inspect and repair': ['verify', 'dump', 'rebuild-projection', 'recover'],
+    'Inspect and repair': ['verify', 'dump', 'rebuild-projection', 'quarantine', 'recover'],
     'Spread the ledger over nodes': [
       '--partitions',
       '--partition-replicas',
