@@ -88,7 +88,9 @@ test('the server takes a payment, and only warns if the environment asks for tra
   for (const stream of [node.stdout, node.stderr]) stream.on('data', (part) => (output += part));
   try {
     const ledger = (...args) => run(program('ledger'), [...args, '--addr', rpc, '--timeout', '60s'], example);
-    await eventually('the payment', () => ledger('transfer', 'u1', 'u2', '1.25', '--id', 'first'));
+    await eventually('the ledger', () => ledger('create-ledger', 'CAD', '--auto-open'));
+    ledger('account', 'open', 'u1', '--ledger', 'CAD', '--min-balance', 'none');
+    ledger('transfer', 'u1', 'u2', '1.25', '--ledger', 'CAD');
     expect(ledger('balance', 'u2')).toContain('1.25');
     await eventually('the warning', () => output.includes('the export of traces needs optional packages'));
   } finally {
