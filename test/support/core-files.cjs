@@ -4,6 +4,9 @@
 module.exports = [
   // Replay and upgrade
   'ledger/recordings/recordings',
+  'ledger/recordings/short-histories',
+  'ledger/recordings/decoded-legs',
+  'group/switch-facts',
   'partitions/rules-4-replay',
   'partitions/retry-after-upgrade',
   'projection/released-migrations',
@@ -12,6 +15,7 @@ module.exports = [
   // The rules against the model, rows on disk, and events
   'ledger/controls/random-controls',
   'ledger/money-flows/random-flows',
+  'ledger/hold-rules',
   'ledger/state-histories',
   'ledger/finished-rows',
   'row-store/histories-with-runs',
@@ -30,6 +34,7 @@ module.exports = [
   // Serial order
   'partitions/against-model',
   'partitions/every-kind',
+  'partitions/label-keys',
   'partitions/one-ledger',
   'partitions/rounds',
   'partitions/races/command',
@@ -45,6 +50,8 @@ module.exports = [
   'security/tenants/sends',
 
   // Crashes and damage of storage
+  'archive/concurrent-copy',
+  'audit/checks',
   'damage/repair-one-partition',
   'group/group-storage-crashes',
   'row-store/id-damage',
