@@ -57,6 +57,11 @@ export class WriteMeter {
     };
   }
 
+  /** Returns how long this size takes at the last rate, which falls while the route is silent. Infinity if there is none. */
+  msFor(size: number): number {
+    return (size * Math.max(this.last.ms, this.neededMs / SAFETY_FACTOR)) / this.last.size;
+  }
+
   /** Returns how much is answered in this time at the last rate. */
   answeredIn(ms: number): number {
     return (this.last.size / this.last.ms) * ms;

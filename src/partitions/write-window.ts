@@ -20,8 +20,8 @@ const MAX_BACKLOG_MS = 500;
 const BASE_SPREAD = 3;
 /** A write may wait for this part of its time. It needs the rest to be answered. */
 const WAIT_FRACTION = 1 / 2;
-/** Quicker retries of a burst would take the processor from the writes that have started. */
-const RETRY_AFTER_MS = 1_000;
+/** A refusal asks for a delay that is a multiple of the step. */
+const RETRY_AFTER_MS = { step: 100, max: 2_000, unmeasured: 1_000 };
 /** What one client has in flight may wait: the least under overload, and otherwise the most. */
 export const WAITING_WRITES = { min: 256, max: 2_048 };
 /** A waiting write keeps its place before the writes of other routes for this long. Its own route may be down. */
@@ -56,11 +56,13 @@ interface Route {
   /** How long a write takes without a backlog. Between distant nodes that is long, but is no sign of overload. */
   baseMs: number | undefined;
   endedAt: number;
+  /** When the route will have answered the retries of the writes that it has refused. */
+  bookedUntil: number;
 }
 
 export class WriteWindow {
   /** Shared, because a stack trace for each write would cost more than the rest of its refusal. */
-  readonly refusal = new NodeError('OVERLOADED', tooLateError().message, { retryAfterMs: RETRY_AFTER_MS });
+  private readonly refusals = new Map<number, NodeError>();
   private readonly routes = new Map<number, Route>();
   /** The routes with waiting writes, starting with the one whose turn is next. */
   private readonly queued = new Set<Route>();
@@ -75,12 +77,17 @@ export class WriteWindow {
 
   constructor(private readonly time: Timeouts) {}
 
+  /** The refusal of a write whose route is unknown or has no rate yet. */
+  get refusal(): NodeError {
+    return this.refusalWith(RETRY_AFTER_MS.unmeasured);
+  }
+
   /** Returns a promise if the write has to wait. It rejects with OVERLOADED if there is no room in time. */
   enter(write: NewWrite): EndWrite | Promise<EndWrite> {
     const [route, remainingMs] = [this.routeFor(write.route), write.deadline.remainingMs()];
     if (route.waiting.size === 0 && this.hasRoom(route, remainingMs)) return this.start(route, write);
     const writes = route.waiting.get(write.caller) ?? new Set<WaitingWrite>();
-    if (writes.size >= this.maxWaiting) return Promise.reject(this.noteRefusal());
+    if (writes.size >= this.maxWaiting) return Promise.reject(this.noteRefusal(route, write));
     const arrivedAt = this.time.now();
     route.waiting.set(write.caller, writes);
     this.queued.add(route);
@@ -104,16 +111,39 @@ export class WriteWindow {
     return this.time.now() < this.overloadedUntil;
   }
 
-  private noteRefusal(): NodeError {
-    this.overloadedUntil = this.time.now() + OVERLOAD_MEMORY_MS;
+  /**
+   * Spreads the retries at the route's rate. After one long delay for all, the route would be idle until they come back
+   * together. After a short one, refusing them again would take the processor from the writes that have started.
+   */
+  private noteRefusal(route: Route, write: NewWrite): NodeError {
+    const now = this.time.now();
+    const { step, max } = RETRY_AFTER_MS;
+    this.overloadedUntil = now + OVERLOAD_MEMORY_MS;
     this.peakCommands = this.commands;
-    return this.refusal;
+    const writeMs = route.meter.msFor(sizeOf(write));
+    if (writeMs === Infinity) return this.refusal;
+    const delayMs = Math.min(max, Math.max(0, route.bookedUntil - now) + writeMs);
+    route.bookedUntil = now + delayMs;
+    return this.refusalWith(Math.ceil(delayMs / step) * step);
+  }
+
+  private refusalWith(retryAfterMs: number): NodeError {
+    const refusal =
+      this.refusals.get(retryAfterMs) ?? new NodeError('OVERLOADED', tooLateError().message, { retryAfterMs });
+    this.refusals.set(retryAfterMs, refusal);
+    return refusal;
   }
 
   private routeFor(key: number): Route {
     const [known, now] = [this.routes.get(key), this.time.now()];
     if (known && (known.meter.count + known.waiting.size > 0 || now - known.endedAt < OVERLOAD_MEMORY_MS)) return known;
-    const route: Route = { meter: new WriteMeter(this.time), waiting: new Map(), baseMs: undefined, endedAt: now };
+    const route: Route = {
+      meter: new WriteMeter(this.time),
+      waiting: new Map(),
+      baseMs: undefined,
+      endedAt: now,
+      bookedUntil: now,
+    };
     this.routes.set(key, route);
     return route;
   }
@@ -205,7 +235,7 @@ export class WriteWindow {
           if (!isLate(write, neededMs, now)) continue;
           if (refusals++ === TICK_COMMANDS) return;
           this.remove(route, write);
-          write.refuse(this.noteRefusal());
+          write.refuse(this.noteRefusal(route, write));
         }
     }
   }

@@ -10,10 +10,11 @@ const ROOM = FREE_COMMANDS / COMMANDS;
 class Loop {
   readonly started: { name: string; leave: EndWrite }[] = [];
   readonly refusals: string[] = [];
+  readonly delays: (number | undefined)[] = [];
   readonly turn = { end: jest.fn() };
   private readonly tasks: (() => void)[] = [];
   private readonly window = new WriteWindow(this);
-  private ms = 0;
+  ms = 0;
 
   now(): number {
     return this.ms;
@@ -30,7 +31,10 @@ class Loop {
         this.window.enter({ caller, commands, route, deadline: new Deadline(this, timeoutMs), turn: this.turn }),
       ).then(
         (leave) => this.started.push({ name: caller + i, leave }),
-        (error: NodeError) => this.refusals.push(error.reason),
+        (error: NodeError) => {
+          this.refusals.push(error.reason);
+          this.delays.push(error.retryAfterMs);
+        },
       );
   }
 
@@ -56,6 +60,18 @@ test('a busy node starts one window of a burst, and refuses the rest before its 
   await loop.run(15, 100);
   expect(loop.started).toHaveLength(ROOM);
   expect(loop.refusals).toEqual(new Array<string>(5_000 - ROOM).fill('OVERLOADED'));
+  expect(new Set(loop.delays)).toEqual(new Set([1_000]));
+});
+
+test('refused writes are asked to come back at the rate of their route, within two seconds', async () => {
+  const loop = new Loop();
+  loop.write('a', ROOM + 25 * ROOM, { timeoutMs: 200 });
+  await loop.run(1, 0);
+  loop.ms = 100;
+  expect(loop.answer()).toBe(ROOM);
+  await loop.run(2, 0);
+  const rounds = Array.from({ length: 25 * ROOM }, (_, i) => Math.floor(i / ROOM) + 1);
+  expect(loop.delays).toEqual(rounds.map((round) => Math.min(2_000, 100 * round)));
 });
 
 test('the callers take turns, and each keeps its order', async () => {
