@@ -1,4 +1,4 @@
-import { asPartialWriteError, isOverloaded } from '../errors/node-error';
+import { asPartialWriteError } from '../errors/node-error';
 import { type Committed, type SubmitRequest } from '../group/node-port';
 import { encodeCommands } from '../ledger/codecs/command-codec';
 import { type Command } from '../ledger/commands/commands';
@@ -201,14 +201,4 @@ export function outcomeAfterRetry(row: OutcomeRow, earlier: Outcome): OutcomeRow
   // The log marks a postponed record like a retry, and an attempt that was postponed says nothing about an earlier one.
   if (row.result === ResultCode.PARTITION_UNAVAILABLE) return wasInFlight ? earlier : { ...row, replayed: false };
   return wasInFlight ? { ...row, replayed: earlier.replayed && row.replayed } : row;
-}
-
-/** Waits for all writes, even if one of them fails, because the others may succeed. */
-export async function awaitAllWrites(writes: readonly Promise<void>[]): Promise<void> {
-  const reasons = (await Promise.allSettled(writes)).flatMap((write): unknown[] =>
-    write.status === 'rejected' ? [write.reason] : [],
-  );
-  // If another write has succeeded, `flagPartialWrite` still makes the outcome unknown.
-  const areRefused = reasons.every(isOverloaded);
-  if (reasons.length > 0) throw reasons.length === 1 || areRefused ? reasons[0] : asPartialWriteError(reasons[0]);
 }

@@ -1,8 +1,7 @@
 /** Makes sure that no error of a call that has committed something reads as a refusal. */
 import { endingOfReason } from '../errors/endings';
-import { isOverloaded, NodeError, partialWriteError } from '../errors/node-error';
+import { NodeError, partialWriteError } from '../errors/node-error';
 import { resultCodeByName } from '../ledger/commands/result-codes';
-import { asError } from '../platform/error-text';
 import { RefusedError } from '../security/refused';
 import { type Budget } from './deadline';
 import { ApiError, HTTP_STATUS } from './errors';
@@ -22,15 +21,6 @@ export function failureOfCall(error: unknown, { progress }: Budget): unknown {
 /** Converts the error of a step that follows the commit of its own call. */
 export function failAfterCommit(error: unknown): never {
   throw saysNotDone(error) ? partialWriteError(error) : error;
-}
-
-/** Waits until all concurrent writes of a call have ended. A doubt takes precedence over refusals, and OVERLOADED is last. */
-export async function settleWrites(writes: readonly Promise<void>[]): Promise<void> {
-  const errors = (await Promise.allSettled(writes)).flatMap((write) =>
-    write.status === 'rejected' ? [asError(write.reason)] : [],
-  );
-  const error = errors.find((one) => !saysNotDone(one)) ?? errors.find((one) => !isOverloaded(one)) ?? errors[0];
-  if (error) throw error;
 }
 
 /** Errors of other classes become INTERNAL, which promises nothing. */

@@ -1,9 +1,10 @@
 import { codeOf, isReason, reasonNames } from '../../src/errors/catalogue';
 import { endingOfReason } from '../../src/errors/endings';
 import { NodeError } from '../../src/errors/node-error';
+import { settleWrites } from '../../src/errors/settle-writes';
 import { ResultCode, resultInfo } from '../../src/ledger/commands/result-codes';
 import { RefusedError } from '../../src/security/refused';
-import { failureOfCall, settleWrites } from '../../src/service/call-failure';
+import { failureOfCall } from '../../src/service/call-failure';
 import { type Budget } from '../../src/service/deadline';
 import { errorForResult, notFound } from '../../src/service/errors';
 

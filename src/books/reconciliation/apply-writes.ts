@@ -8,7 +8,7 @@ import { type LedgerReader } from '../../ledger/reader';
 import { type Transfer, TransferKind } from '../../proto/generated/ledger-v1';
 import { scopedId } from '../import-files/statement/statement-ids';
 import { RefusedError } from '../../security/refused';
-import { settleWrites } from '../../service/call-failure';
+import { settleWrites } from '../../errors/settle-writes';
 import { remainingWorkMs } from '../../service/deadline';
 import { ApiError } from '../../service/errors';
 import { labelTransfer } from '../../service/transactions/label-transfer';

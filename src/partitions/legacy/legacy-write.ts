@@ -1,3 +1,4 @@
+import { settleWrites } from '../../errors/settle-writes';
 import { type Command } from '../../ledger/commands/commands';
 import { decodeOutcomeRow } from '../../ledger/records/outcome-row';
 import { ResultCode, resultInfo } from '../../ledger/commands/result-codes';
@@ -8,7 +9,6 @@ import {
   MAX_RETRY_DELAY_MS,
   MIN_RETRY_DELAY_MS,
   NOT_WRITTEN_OUTCOME,
-  awaitAllWrites,
   isUnfinished,
   mustRepeat,
   outcomesOf,
@@ -192,7 +192,7 @@ export class LegacyWrite {
     }
     // Encode all parts first, so that a call that is too large is refused before anything is written.
     const chunks = Array.from(parts.values(), ({ routes }) => this.writer.encode(routes.map(({ command }) => command)));
-    await awaitAllWrites(Array.from(parts.values(), (part, i) => this.writePart(part, chunks[i] as Buffer, outcomes)));
+    await settleWrites(Array.from(parts.values(), (part, i) => this.writePart(part, chunks[i] as Buffer, outcomes)));
   }
 
   private async writePart({ partition, callIndexes, routes }: Part, chunk: Buffer, outcomes: Outcome[]): Promise<void> {

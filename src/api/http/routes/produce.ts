@@ -1,5 +1,5 @@
 /** `POST /api/v1/records` and `/api/v1/streams/{name}/records`: appends application-defined records. */
-import { settleWrites } from '../../../service/call-failure';
+import { settleWrites } from '../../../errors/settle-writes';
 import { z } from 'zod';
 import { type ProducedRecord } from '../../../log/produced-record';
 import { groupBy } from '../../../platform/values';
