@@ -12,6 +12,7 @@ import { link, type Route, useRoute } from '../shell/router';
 import { Parties } from '../transactions/transaction-table';
 import { kindName } from '../transactions/transfer-groups';
 import { Filter, SelectFilter } from '../ui/fields';
+import { FilterGroup } from '../ui/filters';
 import { Card, type Fact, Facts, Page } from '../ui/layout';
 import { Empty, Loading, LoadMore, TaskButton } from '../ui/states';
 import { type Column, Table } from '../ui/table';
@@ -40,6 +41,8 @@ function statementColumns(ledger: string, by: TimeBasis, isDebitNormal: boolean)
     ) : (
       <Amount value={onNormalSide(entry.change, isDebitNormal)} ledger={ledger} isChange />
     );
+  const renderOthers = ({ other_account: name, other_accounts: names = [name] }: Entry) =>
+    names.length > 0 && <Parties names={names} />;
   const balance = (entry: Entry) =>
     entry.balance !== null && <Amount value={onNormalSide(entry.balance, isDebitNormal)} ledger={ledger} />;
   return [
@@ -49,6 +52,7 @@ function statementColumns(ledger: string, by: TimeBasis, isDebitNormal: boolean)
         <>
           {entryLink(entry)}
           <small>{kindName(entry)}</small>
+          <small class="phone-only">{renderOthers(entry)}</small>
           <small class="phone-only">
             <Time micros={timeBy(by, entry)} />
           </small>
@@ -58,7 +62,7 @@ function statementColumns(ledger: string, by: TimeBasis, isDebitNormal: boolean)
     {
       title: 'Other account',
       isOptional: true,
-      cell: ({ other_account: name, other_accounts: names = [name] }) => names.length > 0 && <Parties names={names} />,
+      cell: renderOthers,
     },
     {
       title: 'Date',
@@ -174,7 +178,7 @@ function StatementCard({ account: { name, ledger }, pages, isDebitNormal }: Acco
         </>
       }
     >
-      <div class="filters compact inset">
+      <FilterGroup look="compact inset">
         <Filter label={`From date (${TIME_ZONE})`} name="from" type="date" />
         <Filter label={`To date (${TIME_ZONE})`} name="to" type="date" />
         <SelectFilter
@@ -198,7 +202,7 @@ function StatementCard({ account: { name, ledger }, pages, isDebitNormal }: Acco
             Opening {renderAmount(opening.posted)} · Closing {renderAmount(closing.posted)}
           </p>
         )}
-      </div>
+      </FilterGroup>
       {shown && <OtherBasisNotice by={by} shown={shown} pathBy={pathBy} />}
       <Loading of={pages}>
         {({ items }) => (

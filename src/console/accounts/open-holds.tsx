@@ -13,13 +13,16 @@ function columnsOf(name: string): Column<Transfer>[] {
   return [
     {
       title: 'Hold',
-      cell: ({ request_id: id, transaction, from }) => (
+      cell: ({ request_id: id, transaction, from, to }) => (
         <>
           <Id
             id={transaction ?? id}
             href={link(transaction === null ? ['transfers', id] : ['transactions', transaction])}
           />
           <small>{from === name ? 'Outgoing' : 'Incoming'}</small>
+          <small class="phone-only">
+            <AccountLink name={from === name ? to : from} />
+          </small>
         </>
       ),
     },

@@ -88,6 +88,8 @@ function Amounts({ data }: { data: Data }) {
   );
 }
 
+const renderParties = ({ data }: LedgerEvent) =>
+  partiesOf(data).length > 0 && <FromAndTo transfers={partiesOf(data)} />;
 const renderTime = ({ time }: LedgerEvent) => <Time micros={Date.parse(time) * 1_000} withSeconds />;
 
 export const EVENT_COLUMNS: readonly Column<LedgerEvent>[] = [
@@ -104,6 +106,7 @@ export const EVENT_COLUMNS: readonly Column<LedgerEvent>[] = [
             </span>
           ))}
         </small>
+        <small class="phone-only">{renderParties(event)}</small>
         <small class="phone-only">{renderTime(event)}</small>
       </>
     ),
@@ -111,7 +114,7 @@ export const EVENT_COLUMNS: readonly Column<LedgerEvent>[] = [
   {
     title: 'From and to',
     isOptional: true,
-    cell: ({ data }) => partiesOf(data).length > 0 && <FromAndTo transfers={partiesOf(data)} />,
+    cell: renderParties,
   },
   { title: 'Time', isOptional: true, cell: (event) => <span class="muted">{renderTime(event)}</span> },
   { title: 'Amount', isNumber: true, cell: ({ data }) => <Amounts data={data} /> },

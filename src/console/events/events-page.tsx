@@ -5,6 +5,7 @@ import { usePageSource } from '../api/use-pages';
 import { DAY_MS } from '../format/time';
 import { type Route, useRoute } from '../shell/router';
 import { Filter, SelectFilter } from '../ui/fields';
+import { FilterGroup } from '../ui/filters';
 import { Card, Page } from '../ui/layout';
 import { Empty, Loading, LoadMore } from '../ui/states';
 import { Table } from '../ui/table';
@@ -67,12 +68,12 @@ export function EventsPage() {
   const emptyState = <Empty title="No events found">{pages.loadMore && 'Older events have yet to be searched.'}</Empty>;
   return (
     <Page title="Events" actions={<button onClick={reloadAll}>Refresh</button>}>
-      <div class="filters compact">
+      <FilterGroup look="compact">
         <SelectFilter label="Period" name="period" options={PERIODS.map(([name, title]) => [name, title])} />
         <SelectFilter label="Type" name="type" options={[['', 'All'], ...TYPES.map((type) => [type, type] as const)]} />
         <Filter label="Account" name="account" placeholder="Name" isAccount />
         <p class="muted range">Newest first</p>
-      </div>
+      </FilterGroup>
       <Card>
         <Loading of={pages}>
           {({ items }) => (

@@ -1,3 +1,4 @@
+import { useEffect, useRef } from 'preact/hooks';
 import { changeToken, hasToken } from '../api/http';
 import { type Access } from '../api/types';
 import { useAccess } from '../api/use-access';
@@ -29,6 +30,12 @@ export function Sidebar({ page }: { page: string }) {
   const access = useAccess();
   const subject = access?.subject ?? '';
   const currentSection = page === '' ? 'home' : page === 'transfers' ? 'transactions' : page;
+  const links = useRef<HTMLDivElement>(null);
+  useEffect(() => {
+    // On a phone, the links scroll sideways. `scrollIntoView` would also move the point from which Tab continues.
+    const current = links.current?.querySelector<HTMLElement>('[aria-current]');
+    if (current) links.current?.scrollTo({ left: current.offsetLeft - innerWidth / 2 });
+  }, [currentSection]);
   const renderItem = ([path, title]: Item) => (
     <a
       key={path}
@@ -47,7 +54,7 @@ export function Sidebar({ page }: { page: string }) {
         </span>
         ledger-node
       </p>
-      <div class="links">
+      <div class="links" ref={links}>
         {MONEY_ITEMS.map(renderItem)}
         <p class="section">Operations</p>
         {OPERATIONS_ITEMS.filter(([, , isOffered]) => !access || !isOffered || isOffered(access)).map(renderItem)}

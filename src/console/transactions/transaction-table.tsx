@@ -70,6 +70,9 @@ const COLUMNS: readonly Column<TransferGroup>[] = [
         <Id id={id} href={href} />
         <small>{describe(transfers)}</small>
         <small class="phone-only">
+          <FromAndTo transfers={transfers} />
+        </small>
+        <small class="phone-only">
           <Time micros={timeOf(transfers[0]!)} />
         </small>
       </>

@@ -1,4 +1,3 @@
-import { useState } from 'preact/hooks';
 import { NewPayment } from '../actions/new-payment';
 import { apiPath } from '../api/http';
 import { type Transfer, type TransferPage } from '../api/types';
@@ -8,7 +7,7 @@ import { sentenceCase } from '../format/text';
 import { dayAfter } from '../format/time';
 import { type Route, useRoute } from '../shell/router';
 import { Filter, labelParameters, SelectFilter } from '../ui/fields';
-import { focusAfterRender } from '../ui/focus';
+import { FilterGroup } from '../ui/filters';
 import { Card, Page } from '../ui/layout';
 import { Empty, Loading, LoadMore, TaskButton } from '../ui/states';
 import { getPageByTotal } from './amount-search';
@@ -86,8 +85,6 @@ function matchesOf({ kind }: Route['query'], { transfers }: TransferPage): reado
 
 function Filters() {
   const { result = '', ledger, ...others } = useRoute().query;
-  // The filters can be collapsed, because on a phone they would push the list off the screen.
-  const [isCollapsed, setCollapsed] = useState(Object.keys(others).every((name) => name === 'kind'));
   const reasons = distinct([...Object.keys(EXPLANATIONS), result]).filter(
     (name) => !['', 'ok', 'refused'].includes(name),
   );
@@ -97,43 +94,32 @@ function Filters() {
     ['refused', 'Refused'],
     ...reasons.map((name) => [name, sentenceCase(name)] as const),
   ] as const;
-  const expand = (): void => {
-    setCollapsed(false);
-    focusAfterRender(() => document.querySelector('.filters > :nth-child(3)'));
-  };
   return (
-    <>
-      <div class={isCollapsed ? 'filters collapsed' : 'filters'} role="group" aria-label="Filters">
-        <SelectFilter label="Result" name="result" options={results} />
+    <FilterGroup>
+      <SelectFilter label="Result" name="result" options={results} />
+      <SelectFilter
+        label="Kind"
+        name="kind"
+        options={[['', 'All'], ...Object.entries(KIND_NAMES), [OPEN_HOLDS_FILTER, 'Open hold']]}
+      />
+      <Filter label={`From date (${TIME_ZONE})`} name="from" type="date" />
+      <Filter label={`To date (${TIME_ZONE})`} name="to" type="date" />
+      <Filter label="Account" name="account" placeholder="Name" isAccount />
+      <Filter label="Label" name="label" placeholder="key=value" />
+      <Filter label="Min. amount" name="min" />
+      <Filter label="Max. amount" name="max" />
+      {(others['min'] ?? others['max']) !== undefined && (
         <SelectFilter
-          label="Kind"
-          name="kind"
-          options={[['', 'All'], ...Object.entries(KIND_NAMES), [OPEN_HOLDS_FILTER, 'Open hold']]}
+          label="Compare with"
+          name="amounts"
+          options={[
+            ['', 'Whole transactions'],
+            ['transfers', 'Single transfers (faster)'],
+          ]}
         />
-        <Filter label={`From date (${TIME_ZONE})`} name="from" type="date" />
-        <Filter label={`To date (${TIME_ZONE})`} name="to" type="date" />
-        <Filter label="Account" name="account" placeholder="Name" isAccount />
-        <Filter label="Label" name="label" placeholder="key=value" />
-        <Filter label="Min. amount" name="min" />
-        <Filter label="Max. amount" name="max" />
-        {(others['min'] ?? others['max']) !== undefined && (
-          <SelectFilter
-            label="Compare with"
-            name="amounts"
-            options={[
-              ['', 'Whole transactions'],
-              ['transfers', 'Single transfers (faster)'],
-            ]}
-          />
-        )}
-        {ledger !== undefined && <Filter label="Ledger" name="ledger" />}
-      </div>
-      {isCollapsed && (
-        <button class="plain phone-only" onClick={expand}>
-          More filters
-        </button>
       )}
-    </>
+      {ledger !== undefined && <Filter label="Ledger" name="ledger" />}
+    </FilterGroup>
   );
 }
 
