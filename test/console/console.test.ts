@@ -152,18 +152,18 @@ function actions(): void {
   });
 
   test('a payment is made once, however often Enter is pressed', async () => {
-    const before = await posted('customers:ada:bonus');
+    const before = await posted('customers:c101:bonus');
     await visit('accounts/expenses:bonuses');
     await activate(button('New payment'));
     await page.keyboard.type('2.50');
-    await enter(field('To account'), 'customers:ada:bonus\n');
+    await enter(field('To account'), 'customers:c101:bonus\n');
     await untilFocused(page.getByRole('heading', { name: 'New payment' }));
     await page.keyboard.press('Enter');
-    expect(await posted('customers:ada:bonus')).toBe(before);
+    expect(await posted('customers:c101:bonus')).toBe(before);
     await activate(button('Confirm'));
     await page.keyboard.press('Enter');
     await heading('2.50 EUR Succeeded');
-    expect(await posted('customers:ada:bonus')).toBe(sum([before, '2.50']));
+    expect(await posted('customers:c101:bonus')).toBe(sum([before, '2.50']));
   });
 }
 
@@ -218,7 +218,7 @@ function administration(): void {
   test('an account is opened, given a limit and closed', async () => {
     await visit('accounts');
     await activate(button('Open account'));
-    await enter(field('Name'), 'customers:zoe:cash');
+    await enter(field('Name'), 'customers:c121:cash');
     await activate(button('Open'));
     await activate(button('Change limits'));
     await enter(field('Maximum balance'), '1500');
@@ -226,12 +226,12 @@ function administration(): void {
     await page.getByText('1,500.00 EUR').waitFor();
     await activate(button('Close account'));
     await activate(button('Close'));
-    await heading('customers:zoe:cash Closed');
+    await heading('customers:c121:cash Closed');
     await untilFocused(button('Reopen account'));
     await visit('accounts');
-    for (const branch of ['customers', 'customers:ada']) await activate(button(branch));
-    await link('customers:ada:cash').waitFor();
-    await link('customers:zoe:cash').waitFor();
+    for (const branch of ['customers', 'customers:c101']) await activate(button(branch));
+    await link('customers:c101:cash').waitFor();
+    await link('customers:c121:cash').waitFor();
   });
 
   test('a period is closed, and its report leads down to the transfers', async () => {
@@ -276,7 +276,7 @@ function lists(): void {
     await page.keyboard.press('Enter');
     await page.waitForURL(/result=refused&max=5/);
     await page.reload();
-    await row(/bonus-yusuf/).waitFor();
+    await row(/bonus-c120/).waitFor();
     expect(await page.getByRole('row').count()).toBe(2);
   });
 
@@ -371,7 +371,7 @@ function navigation(): void {
     await enter(field('Account'), 'expenses:b');
     await page.locator('datalist option[value="expenses:bonuses"]').waitFor({ state: 'attached' });
     await page.keyboard.type('onuses\n');
-    await row(/^bonus-yusuf/)
+    await row(/^bonus-c120/)
       .getByRole('cell')
       .last()
       .click();
@@ -383,11 +383,11 @@ const PAGES = [
   '',
   'transactions',
   'transactions/order-1234',
-  'transfers/bonus-yusuf',
+  'transfers/bonus-c120',
   'transfers/bonus-1/proof',
   'accounts',
   'accounts?view=list',
-  'accounts/customers:chloe:cash',
+  'accounts/customers:c103:cash',
   `accounts/${WALLET}`,
   `events?account=${WALLET}`,
   'books',
@@ -417,9 +417,30 @@ function everyPage(): void {
     expect(await rightEdge(page)).toBe(360);
   });
 
+  test.each([
+    ['', 'Latest transactions', 2],
+    ['transactions?account=income:fees', 'Transactions', 2],
+    ['events?type=transfer.posted', 'Events', 2],
+    ['accounts/expenses:bonuses', 'Statement', 1],
+  ])('on a phone, the list of "%s" begins on the first screen, with its accounts', async (route, name, accounts) => {
+    await page.setViewportSize({ width: 390, height: 760 });
+    await visit(route);
+    const first = table(name).locator('tbody tr').first();
+    expect((await first.boundingBox())!.y).toBeLessThan(720);
+    expect(await first.locator('a.account:visible').count()).toBe(accounts);
+  });
+
+  test('on a phone, a button names the filters that are set, and opens them', async () => {
+    await page.setViewportSize({ width: 360, height: 640 });
+    await visit('transactions?account=income:fees');
+    await activate(button('Filters: income:fees'));
+    await untilFocused(field('Result'));
+    expect(await field('Account').isVisible()).toBe(true);
+  });
+
   test('the search results and a dialog are accessible', async () => {
     await visit('transactions/order-1234');
-    await page.getByRole('combobox', { name: 'Search' }).fill('ada');
+    await page.getByRole('combobox', { name: 'Search' }).fill('c101');
     await page.getByRole('option').first().waitFor();
     expect(await accessibilityViolations(page)).toEqual([]);
     await page.keyboard.press('Escape');

@@ -10,12 +10,12 @@ const MAX_TRIES = 600;
 async function checkControlsAndStatement(rpc: string, statement: string): Promise<void> {
   const client = await LedgerClient.connect({ addresses: [rpc], timeoutMs: 120_000 });
   try {
-    expect((await client.account('customers:felix:cash')).account.frozen).toBe('debits');
-    expect((await client.account('customers:greta:cash')).account.spendingLimits).toMatchObject([{ amount: '200.00' }]);
-    expect((await client.balance('customers:hugo:cash')).available).toBe('-40.00');
+    expect((await client.account('customers:c106:cash')).account.frozen).toBe('debits');
+    expect((await client.account('customers:c107:cash')).account.spendingLimits).toMatchObject([{ amount: '200.00' }]);
+    expect((await client.balance('customers:c108:cash')).available).toBe('-40.00');
     expect(await client.accounting.reconcile('bank:eur', readFileSync(statement))).toMatchObject({
       onlyAtBank: [{ amount: '-9.50' }],
-      onlyInLedger: [{ transfer: 'withdrawal-greta' }],
+      onlyInLedger: [{ transfer: 'withdrawal-c107' }],
       balances: { unexplained: '0.00' },
     });
   } finally {

@@ -67,10 +67,10 @@ export function keyboard(): void {
     await activate(page.getByRole('img', { name: 'Volume by day' }), 'ArrowLeft');
     await page.locator('figcaption .when', { hasNotText: today! }).waitFor();
     await page.keyboard.press('Control+k');
-    await page.keyboard.type('customers:ada');
+    await page.keyboard.type('customers:c101');
     await page.getByRole('option', { name: /bonus/ }).waitFor();
     for (const key of ['ArrowDown', 'Enter']) await page.keyboard.press(key);
-    await page.waitForURL(/ada%3Abonus$/);
+    await page.waitForURL(/c101%3Abonus$/);
     await untilFocused(page.getByRole('main'));
   });
 

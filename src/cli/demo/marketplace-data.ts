@@ -11,8 +11,7 @@ const MAX_WRITE_MS = 120_000;
 const RETRY_MS = 100;
 const FIRST_ORDER_NUMBER = 1_001;
 const BONUS_CENTS = 1_000;
-const CUSTOMERS =
-  'ada ben chloe david elif felix greta hugo ines jonas kira luca mara noah olga paul rosa sami tessa yusuf'.split(' ');
+const CUSTOMERS = Array.from({ length: 20 }, (_, i) => `c${101 + i}`);
 const SELLERS = ['bikes', 'books', 'ceramics', 'coffee', 'plants', 'prints', 'records', 'toys'];
 
 const CHART = [
@@ -120,19 +119,19 @@ class Marketplace {
     const { client } = this;
     this.overdraw(Date.now());
     await this.flush();
-    (await client.updateAccounts([{ account: bonusAccountOf('yusuf'), closed: true }])).forEach(assertSucceeded);
+    (await client.updateAccounts([{ account: bonusAccountOf('c120'), closed: true }])).forEach(assertSucceeded);
     await client.transfer({
-      id: 'bonus-yusuf',
+      id: 'bonus-c120',
       debitAccount: 'expenses:bonuses',
-      creditAccount: bonusAccountOf('yusuf'),
+      creditAccount: bonusAccountOf('c120'),
       amount: '5.00',
     });
     const firstOrderNumber = this.nextOrderNumber;
     for (const [customer, cents] of [
-      ['ada', 4_990],
-      ['ben', 8_450],
-      ['chloe', 21_500],
-      ['david', 12_990],
+      ['c101', 4_990],
+      ['c102', 8_450],
+      ['c103', 21_500],
+      ['c104', 12_990],
     ] as const) {
       this.topUp(customer, cents, Date.now());
       this.order(customer, cents, undefined);
@@ -231,7 +230,7 @@ export async function writeMarketplaceData(client: LedgerClient, days = DAYS): P
 
 /** Freezes one customer, limits another who then withdraws money, and overdraws a third with a chargeback. */
 export async function addControls(client: LedgerClient): Promise<void> {
-  const [frozen, limited, overdrawn] = [cashAccountOf('felix'), cashAccountOf('greta'), cashAccountOf('hugo')];
+  const [frozen, limited, overdrawn] = [cashAccountOf('c106'), cashAccountOf('c107'), cashAccountOf('c108')];
   const updates = await client.updateAccounts([
     { account: frozen, frozen: 'debits' },
     { account: limited, spendingLimits: [{ per: 'day', amount: '200.00', count: 10 }] },
@@ -240,9 +239,9 @@ export async function addControls(client: LedgerClient): Promise<void> {
   const { posted } = await client.balance(overdrawn);
   const chargeback = formatMinor(BigInt(posted.replace('.', '')) + 4_000n, 2);
   for (const transfer of [
-    { id: 'chargeback-hugo', debitAccount: overdrawn, creditAccount: BANK_ACCOUNT, amount: chargeback, force: true },
-    { id: 'deposit-greta', debitAccount: BANK_ACCOUNT, creditAccount: limited, amount: '100.00' },
-    { id: 'withdrawal-greta', debitAccount: limited, creditAccount: BANK_ACCOUNT, amount: '60.00' },
+    { id: 'chargeback-c108', debitAccount: overdrawn, creditAccount: BANK_ACCOUNT, amount: chargeback, force: true },
+    { id: 'deposit-c107', debitAccount: BANK_ACCOUNT, creditAccount: limited, amount: '100.00' },
+    { id: 'withdrawal-c107', debitAccount: limited, creditAccount: BANK_ACCOUNT, amount: '60.00' },
   ])
     await retryUntilComplete(() => client.transfer(transfer));
 }
