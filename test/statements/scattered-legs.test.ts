@@ -81,6 +81,18 @@ async function saleWithReserve(): Promise<void> {
   expect((await node.client.accounting.statement('market', { group: 'transaction' })).rows).toMatchObject([
     { change: '-90.00', pendingChange: '81.00', debitsPendingChange: '0.00', creditsPendingChange: '81.00' },
   ]);
+  const holds = transfers.map((transfer) => ({ ...transfer, kind: 'pending' }));
+  await call('transactions', { id: 'held-sale', transfers: holds });
+  const { stdout } = await ledger([
+    '--addr',
+    node.address,
+    '--timeout=60s',
+    'statement',
+    'seller',
+    '--group',
+    'transaction',
+  ]);
+  expect(stdout).toContain('90.00 in, 81.00 out');
 }
 
 function groupedStatements(): void {

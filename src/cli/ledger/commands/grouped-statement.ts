@@ -69,6 +69,14 @@ function csvLineOf(row: StatementRow, withDetails: boolean): string {
   return csvEntry({ ...row, userData: String(userData), ...(withDetails && { details: { metadata, labels } }) });
 }
 
+/** A net amount would not cancel out against the rows that later end the holds one by one. */
+function heldText({ pendingChange, debitsPendingChange = '', creditsPendingChange = '' }: StatementRow): string {
+  const isChange = (amount: string): boolean => /[1-9]/.test(amount);
+  if (isChange(debitsPendingChange) && isChange(creditsPendingChange))
+    return `${creditsPendingChange} in, ${debitsPendingChange} out`;
+  return isChange(pendingChange) ? pendingChange : '';
+}
+
 function cellsOf(row: StatementRow, { by }: RangeOptions): Cell[] {
   return [
     timeText(by === 'effective' ? row.effectiveTime : row.timestamp),
@@ -78,7 +86,7 @@ function cellsOf(row: StatementRow, { by }: RangeOptions): Cell[] {
       .map(([key, value]) => `${key}=${value}`)
       .join(', '),
     row.otherAccounts.join(', '),
-    /[1-9]/.test(row.pendingChange) ? row.pendingChange : '',
+    heldText(row),
     row.change,
     row.balance,
   ];
