@@ -31,6 +31,9 @@ const PROVISIONAL_RESULTS = new Set([
 /** The details of an error that says why a closed period has no seal. */
 export const PERIOD_CLOSED_DETAILS = { period_closed: 'true' } as const;
 
+/** Ends the message of SEAL_IN_PROGRESS if the node only needs more time. That reason also covers a paused projection. */
+export const STILL_SEALING = 'The node is still adding up the history.';
+
 /** Returns what an error says about the attempt that got it. Without `details`, that is what its reason alone says. */
 export function endingOfReason(
   reason: string,

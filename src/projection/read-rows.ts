@@ -111,6 +111,12 @@ class RollbackWithResult extends Error {
 const USER_SETTINGS_SQL = `SET LOCAL row_security = on;
   SET LOCAL standard_conforming_strings TO DEFAULT; SET LOCAL array_nulls TO DEFAULT`;
 
+/**
+ * The node's own statements look up many rows by key. With missing or skewed statistics, the planner would scan a table
+ * or an index for each of them, and a server would spend longer on compiling a statement than on running it.
+ */
+const OWN_SETTINGS_SQL = 'SET LOCAL enable_seqscan = off; SET LOCAL enable_bitmapscan = off; SET LOCAL jit = off';
+
 async function executeRead(
   transaction: Transaction,
   { sql, parameters, maxRows, timeoutMs, positions, isUserStatement }: ReadRequest,
@@ -123,6 +129,7 @@ async function executeRead(
   await transaction.query('SET LOCAL search_path = ledger, pg_catalog');
   const checkpoint = await readCheckpoints(transaction, positions);
   if (isUserStatement && isOnServer) await transaction.script(USER_SETTINGS_SQL);
+  if (!isUserStatement) await transaction.script(OWN_SETTINGS_SQL);
   if (signal.aborted) throw readCancelledError();
   if (performance.now() >= deadline) throw readTimeoutError(timeoutMs);
   const cursor = NON_CURSOR_STATEMENT.test(sql) ? undefined : CURSOR_NAME;

@@ -65,6 +65,8 @@ const TAMPERINGS: Record<string, Tampering> = {
       earlier('time'),
       'effective_time = now()',
       `id = 'other'`,
+      `kind = 'reversal'`,
+      `metadata = 'other'`,
     ],
     copy: `log_offset = ${FREE_OFFSET}`,
   },
@@ -103,7 +105,7 @@ beforeAll(async () => {
   await client.openAccounts(['a', 'c'].map((name) => ({ name, ledger: 'EUR', minBalance: null })));
   await new RandomHistory(client, new SeededRandom(1), 'EUR').make(2);
   const payment = { debitAccount: 'a', creditAccount: 'c', amount: '1' };
-  await client.transfer({ ...payment, kind: 'pending' });
+  await client.transfer({ ...payment, id: 'held', kind: 'pending' });
   for (const maxBalance of ['600', '700', '800']) await client.updateAccounts([{ account: 'a', maxBalance }]);
   await client.transfers(
     Array.from({ length: 9 }, (_, i) => ({
@@ -179,10 +181,17 @@ test.each(Object.keys(TAMPERINGS))('a changed, a deleted and an added row of %s 
   expect(await client.audit()).toMatchObject({ differences: [], unchecked: [] });
 });
 
-test('an invented caller fails the audit', async () => {
-  const statement = `INSERT INTO callers SELECT 0, log_offset, log_offset, 'eve' FROM transfers WHERE id = 'bulk-7'`;
-  await whileWrong(
+test.each([
+  [
+    'an invented caller',
     'callers',
+    `INSERT INTO callers SELECT 0, log_offset, log_offset, 'eve' FROM transfers WHERE id = 'bulk-7'`,
+  ],
+  ['a hold that is marked as refused', 'transfers', `UPDATE transfers SET result = 'overflow' WHERE id = 'held'`],
+  ['a side without dated totals', 'dated_totals', 'UPDATE dated_totals SET debits = 0'],
+])('%s fails the audit', async (_, table, statement) => {
+  await whileWrong(
+    table,
     () => statement,
     async () => expect(await causesOf()).toEqual(['projection_differs']),
   );
@@ -218,4 +227,19 @@ test('a rebuild cures all tables, and the period can then be sealed', async () =
   await cluster.restart(0);
   await eventually('a passed audit', async () => (await audit()).exitCode === 0, TIMEOUT_MS / 2);
   expect(await client.accounting.closePeriod('EUR', new Date('2025-01-01'))).toHaveProperty('seal.root');
+});
+
+test('the command waits for a seal that takes longer than its timeout', async () => {
+  // Only the check of the history waits for this table.
+  await sql.query('BEGIN; LOCK TABLE label_changes');
+  const close = jest.spyOn(Object.getPrototypeOf(client.accounting), 'closePeriod');
+  const words = 'period close --ledger EUR --before 2025-02-01 --yes --timeout=5s'.split(' ');
+  const closing = ledger(['--addr', cluster.addresses.join(), ...words]);
+  try {
+    await eventually('a second call', async () => close.mock.calls.length > 1, TIMEOUT_MS / 4);
+  } finally {
+    close.mockRestore();
+    await sql.query('ROLLBACK');
+  }
+  expect(await closing).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/seal +[0-9a-f]{64}/) });
 });

@@ -87,15 +87,18 @@ export async function findWrongDatedTotal(
  * description of a wrong row or null, and the page's last key.
  */
 function datedTotalsSql(partition: number, lastAccount: number): string {
+  // `missingDatedTotalsSql` checks the sides that are zero. If one account makes nearly all payments, the planner would
+  // search those sides by time alone, and read the same transfers again for every account.
   const movedSql = (condition: string): string =>
     ['debit', 'credit']
       .map(
         (side) =>
-          `(SELECT coalesce(sum(t.amount_moved), 0) FROM ledger.transfers t WHERE t.${side}_account = d.account AND ${condition})`,
+          `CASE WHEN d.${side}s = 0 THEN 0 ELSE (SELECT sum(t.amount_moved) FILTER (WHERE t.effective_time IS NOT NULL)
+             FROM ledger.transfers t WHERE t.${side}_account = d.account AND ${condition}) END`,
       )
       .join(', ');
-  // The function keeps the planner from the index by effective time, in which it would read the account's whole history.
-  const inBatchSql = 'num_nonnulls(t.effective_time) = 1 AND t.log_offset BETWEEN b.first_offset AND b.last_offset';
+  // With a condition on the effective time, the planner would read a partial index of the whole history.
+  const inBatchSql = 't.log_offset BETWEEN b.first_offset AND b.last_offset';
   return `
     WITH page AS MATERIALIZED (
       SELECT * FROM ledger.dated_totals

@@ -83,7 +83,8 @@ export async function findWrongTransfer(rows: PartitionRows, { first, last }: Sl
       SELECT t.log_offset, t.id, t.amount_moved, t.code, t.user_data, t.group_id,
              (SELECT subject FROM ${coveringSql('callers', partition, 't.log_offset')} c),
              coalesce((SELECT coalesce(c.labels_before, '{}') FROM ledger.label_changes c
-                        WHERE c.kind = 'transfer' AND c.key = t.log_offset ORDER BY c.log_offset LIMIT 1), t.labels)
+                        WHERE c.kind = 'transfer' AND c.key = t.log_offset ORDER BY c.log_offset LIMIT 1), t.labels),
+             t.kind, t.refers_to, (t.force IS TRUE)::text, t.balancing::text, encode(t.metadata, 'hex')
         FROM ledger.transfers t WHERE ${inSpanSql({ partition, first: next, last })} AND t.result = 'ok' AND t.spends_id
        ORDER BY t.log_offset`);
     for (let at = 0; at < page.length; at += TRANSFERS_PER_TURN) {
@@ -110,7 +111,10 @@ function storedTransfer(reader: LedgerReader, text: string, offset: number): Tra
   return reader.dedupAgeMs() === 0 ? reader.transferAtOffset(offset, parts) : undefined;
 }
 
-function isSameTransfer([id, moved, code, userData, group, subject, labels]: Row, view: TransferView): boolean {
+function isSameTransfer(
+  [id, moved, code, userData, group, subject, labels, ...request]: Row,
+  view: TransferView,
+): boolean {
   const stored = JSON.parse(labels ?? '{}') as object;
   // The ledger stores only a limited number of different callers.
   const mayLackSubject = view.subject === '' && view.offset >= MAX_SUBJECTS;
@@ -121,6 +125,17 @@ function isSameTransfer([id, moved, code, userData, group, subject, labels]: Row
     userData === String(view.userData) &&
     (group ?? undefined) === view.group &&
     ((subject ?? '') === view.subject || mayLackSubject) &&
-    isDeepStrictEqual({ ...stored }, { ...view.origin?.labels })
+    isDeepStrictEqual({ ...stored }, { ...view.origin?.labels }) &&
+    isSameRequest(request, view)
+  );
+}
+
+function isSameRequest([kind, refersTo, force, balancing, metadata]: Row, view: TransferView): boolean {
+  return (
+    kind === view.kind &&
+    (refersTo ?? undefined) === view.refersTo &&
+    force === String(view.forced === true) &&
+    balancing === String(view.balancing) &&
+    (metadata ?? '') === view.metadata.toString('hex')
   );
 }

@@ -73,7 +73,7 @@ export function transfersSql(span: Span): string {
     SELECT format('the amounts of the row of transfers at offset %s contradict each other', log_offset)
       FROM ledger.transfers t
      WHERE ${inSpanSql(span)} AND CASE
-           WHEN result <> 'ok' THEN amount_moved <> 0
+           WHEN result <> 'ok' THEN amount_moved <> 0 OR (kind = 'pending' AND hold IS NOT NULL AND amount_held > 0)
            WHEN balancing THEN false
            WHEN kind IN ('plain', 'post', 'reversal') THEN amount IS DISTINCT FROM amount_moved
            WHEN kind = 'pending' THEN amount IS DISTINCT FROM amount_held END
@@ -107,18 +107,20 @@ export function timesSql(span: Span): string {
        GROUP BY n) o WHERE is_wrong`;
 }
 
-/** Every transfer with an effective time has its rows of `dated_totals`. Their amounts are checked by `datedTotalsSql`. */
+/** Every transfer with an effective time has its rows of `dated_totals`, with an amount that `datedTotalsSql` checks. */
 export function missingDatedTotalsSql(span: Span): string {
   return `
     SELECT format('dated_totals lacks the transfer at offset %s', log_offset) FROM (
-      SELECT p.account, m.by_effective, l.level, l.at, min(p.log_offset) AS log_offset
+      SELECT p.account, m.by_effective, l.level, l.at, min(p.log_offset) AS log_offset,
+             bool_or(p.debits > 0) AS has_debits, bool_or(p.credits > 0) AS has_credits
         FROM (${postingsSql(`${inSpanSql(span)} AND t.effective_time IS NOT NULL`)}) p,
              LATERAL ${coveringSql('batches', span.partition, 'p.log_offset')} b,
              LATERAL (VALUES (true, p.effective_time), (false, b.time)) m (by_effective, moment),
              LATERAL (VALUES (0, moment), (1, date_trunc('hour', moment, 'UTC')), (2, date_trunc('day', moment, 'UTC'))) l (level, at)
        WHERE isfinite(moment) AND ${inLedgerSql('p.account')} GROUP BY 1, 2, 3, 4) k
      WHERE NOT EXISTS (SELECT FROM ledger.dated_totals d
-                        WHERE (d.account, d.by_effective, d.level, d.at) = (k.account, k.by_effective, k.level, k.at) OFFSET 0)`;
+                        WHERE (d.account, d.by_effective, d.level, d.at) = (k.account, k.by_effective, k.level, k.at)
+                          AND (d.debits > 0 OR NOT k.has_debits) AND (d.credits > 0 OR NOT k.has_credits) OFFSET 0)`;
 }
 
 function unmatchedRowsSql(stored: string, computed: string): string {

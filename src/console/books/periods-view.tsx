@@ -16,6 +16,10 @@ import { TYPE_TITLES } from './account-types';
 import { JournalExport } from './journal-export';
 import { TIME_ZONE } from '../format/time-zone';
 
+/** A node that works on a seal answers after 45 seconds. A much earlier error has another cause, which the user must see. */
+const MIN_SEALING_MS = 30_000;
+const MAX_CLOSE_ATTEMPTS = 480;
+
 interface Review {
   readonly request: { readonly before: string; readonly time_zone: string };
   readonly preview: ClosePreview | CallError;
@@ -25,6 +29,18 @@ interface Review {
 function unavailablePreview(error: unknown): CallError {
   if (error instanceof CallError && (isForbidden(error) || error.code === 'no_projection')) return error;
   throw error;
+}
+
+async function closeAndSeal(path: string, request: Review['request']): Promise<unknown> {
+  for (let attempt = 1; ; attempt++) {
+    const startedAt = performance.now();
+    try {
+      return await write(path, request);
+    } catch (error) {
+      const isUnsealed = error instanceof CallError && error.code === 'seal_in_progress';
+      if (!isUnsealed || performance.now() - startedAt < MIN_SEALING_MS || attempt === MAX_CLOSE_ATTEMPTS) throw error;
+    }
+  }
 }
 
 function Preview({ preview }: Pick<Review, 'preview'>) {
@@ -62,7 +78,7 @@ function CloseDialog({ ledger, close }: { ledger: string; close: () => void }) {
       const preview = await write<ClosePreview>(path, { ...request, dry_run: true }).catch(unavailablePreview);
       return setReview({ request, preview });
     }
-    await write(path, review.request);
+    await closeAndSeal(path, review.request);
     close();
     reloadAll();
   };

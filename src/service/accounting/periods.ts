@@ -1,6 +1,6 @@
 /** Closes periods, seals them, and proves closing balances. */
 import { randomBytes } from 'node:crypto';
-import { PERIOD_CLOSED_DETAILS } from '../../errors/endings';
+import { PERIOD_CLOSED_DETAILS, STILL_SEALING } from '../../errors/endings';
 import { NodeError } from '../../errors/node-error';
 import { type Consistency } from '../../group/node-port';
 import { type Seal } from '../../ledger/accounting/accounting-commands';
@@ -108,7 +108,8 @@ async function computedSeal(
     if (!(error instanceof NodeError)) throw error;
     if (error.reason === 'AUDIT_FAILED') throw unsealedError(error.message);
     if (node.cluster.status().projection === 'off') return undefined;
-    const message = `The period is closed, but not sealed yet. Repeat the call to seal it. ${error.message}`;
+    const cause = error.reason === 'NO_ANSWER' ? STILL_SEALING : error.message;
+    const message = `The period is closed, but not sealed yet. Repeat the call to seal it. ${cause}`;
     throw new ApiError('SEAL_IN_PROGRESS', message);
   }
 }

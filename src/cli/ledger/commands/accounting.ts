@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { type Command } from 'commander';
 import { type ClosedPeriod, type ManualMatch, sealJson } from '../../../client';
+import { STILL_SEALING } from '../../../errors/endings';
 import { wholeNumberParser } from '../arguments';
 import { addReadingOptions } from '../import/import-options';
 import { chosenLedger, LEDGER_OPTION } from '../ledger-choice';
@@ -12,6 +13,8 @@ import { oneOf, type Session } from '../session';
 import { confirmOnTerminal, UsageError } from '../terminal';
 import { warnOfZones } from '../zone-warnings';
 import { TIME_ZONE_OPTION, zonedRange, type ZonedRangeFlags, zonedTime } from '../zoned-times';
+
+const MAX_SEAL_WAIT_MS = 6 * 3_600_000;
 
 interface LedgerFlag {
   readonly ledger?: string;
@@ -200,13 +203,28 @@ async function previewClose(session: Session, ledger: string, before: number): P
   );
 }
 
+/** Repeats a close while the node works on its seal. Each attempt waits on the node, so no pause is needed. */
+async function untilSealed(close: () => Promise<ClosedPeriod>, signal: AbortSignal): Promise<ClosedPeriod> {
+  const deadline = performance.now() + MAX_SEAL_WAIT_MS;
+  for (;;) {
+    try {
+      return await close();
+    } catch (error) {
+      const isSealing = error instanceof Error && error.message.endsWith(STILL_SEALING);
+      if (!isSealing || signal.aborted || performance.now() > deadline) throw error;
+    }
+  }
+}
+
 async function closePeriod(session: Session, flags: CloseFlags): Promise<void> {
   const before = zonedTime('--before', flags.before, flags.timeZone);
   const ledger = flags.ledger ?? (await session.withClient((client) => chosenLedger(client, undefined))).code;
   if (flags.dryRun) return previewClose(session, ledger, before);
   const question = `Close ${ledger} before ${timeText(before)}, with its present chart? This cannot be undone.`;
   if (!flags.yes) await confirmOnTerminal(session.terminal, question);
-  const period = await session.withClient((client) => client.accounting.closePeriod(ledger, before));
+  const period = await session.whileWaiting('closing and sealing the period', (client) =>
+    untilSealed(() => client.accounting.closePeriod(ledger, before), session.terminal.signal),
+  );
   session.output.record(periodJson(period), [
     ['closed before', timeText(period.before)],
     ['accounts', period.seal?.accounts],
