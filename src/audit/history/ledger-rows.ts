@@ -92,7 +92,7 @@ export async function findWrongTransfer(rows: PartitionRows, { first, last }: Sl
       const wrong = await ledger.lookUp(READ_TIMEOUT_MS, () =>
         page.slice(at, at + TRANSFERS_PER_TURN).find(([offset, ...values]) => {
           const view = storedTransfer(ledger.readerOf(partition), values[0] ?? '', Number(offset));
-          return view !== undefined && !isSameTransfer(values, view);
+          return view !== undefined && !isSameTransfer(values, view, ledger.partitionCount > 1);
         }),
       );
       if (wrong) return `transfers, callers or label_changes differs from the ledger's transfer at offset ${wrong[0]}`;
@@ -111,10 +111,14 @@ function storedTransfer(reader: LedgerReader, text: string, offset: number): Tra
   return reader.dedupAgeMs() === 0 ? reader.transferAtOffset(offset, parts) : undefined;
 }
 
-function isSameTransfer(
+/** Compares the columns that `findWrongTransfer` selects after the offset. */
+export function isSameTransfer(
   [id, moved, code, userData, group, subject, labels, ...request]: Row,
   view: TransferView,
+  isPartitioned: boolean,
 ): boolean {
+  // Rules version 3 did not store the transaction with the legs of a cross-partition transaction.
+  const mayLackGroup = isPartitioned && view.group === undefined;
   const stored = JSON.parse(labels ?? '{}') as object;
   // The ledger stores only a limited number of different callers.
   const mayLackSubject = view.subject === '' && view.offset >= MAX_SUBJECTS;
@@ -123,7 +127,7 @@ function isSameTransfer(
     minorUnitsOf(moved ?? '', view.ledger?.scale ?? 0) === view.moved &&
     code === String(view.code) &&
     userData === String(view.userData) &&
-    (group ?? undefined) === view.group &&
+    ((group ?? undefined) === view.group || mayLackGroup) &&
     ((subject ?? '') === view.subject || mayLackSubject) &&
     isDeepStrictEqual({ ...stored }, { ...view.origin?.labels }) &&
     isSameRequest(request, view)
