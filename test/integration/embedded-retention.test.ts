@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { LedgerClient } from '../../src/client';
 import { fillLog, SHORT_RETENTION, TIMEOUT_MS } from '../archive/restored-node';
+import { runCommand } from '../cli/node-command';
 import { ClusterProcess } from '../support/cluster-process';
 import { eventually } from '../support/until';
 
@@ -28,6 +29,10 @@ test(
       await cluster.restart(0);
       expect((await pay('after')).result).toBe('ok');
       await untilListed(2);
+      const backup = `${cluster.node(0).dataDir}.backup`;
+      await runCommand(['backup', '--addr', cluster.addresses.join(), '--to', backup]);
+      const { stdout } = await runCommand(['restore', '--copy', '--from', backup, '--data-dir', `${backup}.copy`]);
+      expect(stdout).toMatch(/the original's --archive-url\n.*--database-url off/);
     } finally {
       await client.close();
       await cluster.close();

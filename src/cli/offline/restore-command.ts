@@ -60,6 +60,7 @@ async function restoreBackup(options: RestoreOptions): Promise<void> {
         `restored from node ${nodeName} of cluster ${clusterId}`,
         ...contactLines(restored),
         ...newClusterLines(restored, dataDir),
+        ...olderHistoryLines(restored),
       ].join('\n'),
     );
   });
@@ -71,6 +72,16 @@ export function describeWebhooks(webhooks: RestoreResult['webhooks']): string[] 
       ? `webhook "${name}" to ${url} is paused`
       : `webhook "${name}" will post to ${url}, with the original's secret`,
   );
+}
+
+/** An empty database cannot be filled from a trimmed log, and a copy may not use the original's database. */
+function olderHistoryLines({ clusterId, verified }: RestoreResult): string[] {
+  if (verified.firstIndex <= 1 && !verified.groups?.some(({ firstIndex }) => firstIndex > 1)) return [];
+  const flags = isCopy(clusterId) ? '--archive-url' : '--archive-url or --database-url';
+  return [
+    `retention has deleted the start of a log: for history and reports, also give every node the original's ${flags}`,
+    'if there is none and the projection stays paused, use --database-url off, with which payments and balances still work',
+  ];
 }
 
 /** Says what the new cluster will contact, so that an operator does not start a test system that acts as the original. */

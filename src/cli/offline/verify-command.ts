@@ -74,7 +74,8 @@ async function verifyRows({ databaseUrl, dataDir, ...output }: VerifyArguments):
     checkProjection({ dataDir, files: new NodeFiles(), database, onProgress: printer.progress }),
   );
   if (!report) {
-    const description = 'There are no rows to compare yet. The node makes them from the log when it runs.';
+    const description =
+      'There are no rows to compare yet, or the embedded Postgres was not shut down cleanly. Start and stop the node first.';
     printer.print({ type: 'note', what: description }, `note: ${description}`);
     return;
   }
