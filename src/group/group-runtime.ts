@@ -389,7 +389,8 @@ export class GroupRuntime {
       const archivedBatches = (await this.archive?.history.batches(fromIndex, maxBytes)) ?? [];
       if (archivedBatches.length > 0) return archivedBatches;
       if (fromIndex >= this.log.firstIndex || !(error instanceof Error)) throw error;
-      throw new TrimmedLogError(error.message, startOf(this.log));
+      const ledgerCount = this.machine.reader.ledgers().length;
+      throw new TrimmedLogError(error.message, { ...startOf(this.log), ledgerCount });
     }
   }
 

@@ -25,11 +25,16 @@ export interface FetchSource {
   fetch(fromIndex: number, maxBytes: number): Promise<FetchResult>;
 }
 
+export interface TrimmedStart extends LogBoundary {
+  /** How many ledgers the partition has now. Entries without records change the projection only by adding ledgers. */
+  readonly ledgerCount?: number;
+}
+
 /** The requested batches precede the local log, which begins after `logStart`, and could not be read elsewhere. */
 export class TrimmedLogError extends Error {
   constructor(
     message: string,
-    readonly logStart: LogBoundary,
+    readonly logStart: TrimmedStart,
   ) {
     super(message);
   }

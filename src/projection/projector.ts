@@ -85,7 +85,7 @@ export class Projector {
     try {
       await this.projectLog(session, signal);
     } catch (error) {
-      if (!(error instanceof TrimmedLogError && (await session.skipRaftEntries(error.logStart)))) throw error;
+      if (!(error instanceof TrimmedLogError && (await session.skipEmptyGap(error.logStart)))) throw error;
     } finally {
       await session.close();
     }

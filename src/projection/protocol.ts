@@ -8,8 +8,7 @@ import { type ProjectorIdentity } from './checkpoint';
 import { type ProjectionTarget } from './database';
 import { type HistoryRefusalReason } from './history/history-service';
 import { type ReadResult, type ReadFailure, type ReadRequest } from './read-rows';
-import { type FetchResult } from '../log/fetched-batches';
-import { type LogBoundary } from '../log/log-store';
+import { type FetchResult, type TrimmedStart } from '../log/fetched-batches';
 import { type ProjectionStatus } from './source';
 
 export interface ProjectionConfig extends ProjectorIdentity {
@@ -39,7 +38,7 @@ export type ToChild =
       readonly type: 'fetchFailed';
       readonly request: number;
       readonly message: string;
-      readonly logStart?: LogBoundary | undefined;
+      readonly logStart?: TrimmedStart | undefined;
     }
   /** Asks the embedded Postgres to make its committed rows survive a crash. The answer is `rowsSaved`. */
   | { readonly type: 'saveRows' }

@@ -22,8 +22,7 @@ import { areTransfersWatched, setReplicaIdentities } from './schema/replication'
 import { PartIndexer } from './rows/part-indexer';
 import { sleep, yieldToEventLoop } from '../platform/waiting';
 import { hasOnlyRaftEntries } from '../log/continuity';
-import { type LogBoundary } from '../log/log-store';
-import { type FetchedBatch, type FetchSource } from '../log/fetched-batches';
+import { type FetchedBatch, type FetchSource, type TrimmedStart } from '../log/fetched-batches';
 import { type TransferPart, TransferParts } from './rows/transfer-parts';
 import { type ProjectionCaches, ChangeSet, type TransactionEnd } from './rows/change-set';
 
@@ -405,14 +404,19 @@ export class ProjectionSession {
 
   /**
    * Moves the checkpoint to the start of the log, and returns true, if the deleted entries between them had nothing to
-   * project. Their times, which must match to the microsecond, show in place of the hashes that the rows belong to this
-   * log. Close the session afterwards.
+   * project. The hashes cannot be compared across the gap, so the offsets must match exactly.
+   * Close the session afterwards.
    */
-  async skipRaftEntries(logStart: LogBoundary): Promise<boolean> {
+  async skipEmptyGap(logStart: TrimmedStart): Promise<boolean> {
     const from = await readCheckpoint(this.database, this.group);
     if (!from) return false;
-    if (!hasOnlyRaftEntries({ index: from.index, nextOffset: from.offset + 1, time: from.batchTime }, logStart))
+    const end = { index: from.index, nextOffset: from.offset + 1, time: from.batchTime };
+    if (logStart.nextOffset !== end.nextOffset || logStart.index <= end.index || logStart.time <= end.time)
       return false;
+    if (!hasOnlyRaftEntries(end, logStart)) {
+      const { rows } = await this.database.query('SELECT count(*)::text AS count FROM ledger.ledgers');
+      if (Number(rows[0]?.['count']) !== logStart.ledgerCount) return false;
+    }
     const to = { index: logStart.index, offset: from.offset, hash: logStart.hash, batchTime: logStart.time };
     await this.database.transaction((transaction) =>
       transaction.write([checkpointWrite(this.group, this.epoch, from, to)]),

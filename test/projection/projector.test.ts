@@ -59,17 +59,25 @@ describe.each(KINDS)('the projection into %s', (kind) => {
 
   afterAll(() => place.remove(), MINUTES);
 
-  test(
-    'continues after a deleted election, but not after any other gap',
-    async () => {
+  test.each([
+    ['election', BatchKind.NoOp, 1],
+    ['system entry', BatchKind.System, 5],
+  ] as const)(
+    'continues after a deleted %s, but not after a gap with records or ledgers',
+    async (_, batchKind, micros) => {
       const history = new RandomHistory(SEED);
       history.grow(5);
       await catchUp(history);
       const end = () => boundaryAfter(readHeader(history.batches.at(-1)!.batch));
-      history.append(BatchKind.NoOp, [], 0, end().time + 1);
-      const start = end();
+      history.append(batchKind, [], 0, end().time + micros);
+      const ledgerCount = history.state.reader.ledgers().length;
+      const start = { ...end(), ledgerCount };
       history.grow(3);
-      const starts = [{ ...start, nextOffset: start.nextOffset + 1 }, { ...start, time: start.time + 1 }, start];
+      const starts = [
+        { ...start, nextOffset: start.nextOffset + 1 },
+        { ...start, time: start.time + 1, ledgerCount: ledgerCount + 1 },
+        start,
+      ];
       const fetch = history.fetch.bind(history);
       history.fetch = (from, bytes) =>
         from > start.index ? fetch(from, bytes) : Promise.reject(new TrimmedLogError('trimmed', starts.shift()!));
