@@ -21,6 +21,11 @@ describe('the codec of Raft messages', () => {
     },
   );
 
+  test.each(['appendResp', 'heartbeatResp'])('%s can say that a caller waits for commits', (type) => {
+    const message = { ...everyMessage(FROM, TO).find((one) => one.type === type)!, awaitsCommits: true };
+    expect(decodeMessage(frameOf(message), FROM, TO)).toEqual({ ...message, group: 3 });
+  });
+
   test('has a unique number for every message type and refusal', () => {
     const types = new Set(everyMessage(FROM, TO).map((message) => message.type));
     expect([...types].sort()).toEqual(Object.keys(MESSAGE_NUMBERS).sort());
