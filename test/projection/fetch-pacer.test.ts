@@ -45,3 +45,11 @@ test('many records are collected shortly after a query too, but never while one 
   pacer.caughtUp(0, 1_000);
   expect(pacer.remainingMs(0)).toBe(100);
 });
+
+test('a short suspension does not end a longer one', () => {
+  pacer.suspendPacing(60_000);
+  pacer.suspendPacing();
+  now = 59_000;
+  pacer.caughtUp(0, 3);
+  expect(pacer.remainingMs(0)).toBe(0);
+});

@@ -3,7 +3,8 @@ import { type PostgresPool } from '../postgres/postgres-pool';
 import { WAITING_READER_LOCK } from '../schema/migrations/waiting-readers';
 import { QUICK_STATEMENTS } from './server-history';
 
-const CHECK_INTERVAL_MS = 10;
+/** More frequent checks would use up much of the processor time that collecting saves. */
+const CHECK_INTERVAL_MS = 20;
 
 /** Readers share the lock. If it cannot be shared either, another node is running this statement. */
 const IS_WAITING_SQL = `SELECT CASE WHEN pg_catalog.pg_try_advisory_xact_lock(${WAITING_READER_LOCK}) THEN false
