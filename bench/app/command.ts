@@ -10,7 +10,9 @@ import { parseBaseline, parseInteger, parseNames, parseSeconds } from '../argume
 import { startServerProcess } from '../ceilings/server-process';
 import { findProgram } from '../comparison/command';
 import { type Rounds, median, medianRatio, runAlternating } from '../load/alternating-runs';
+import { HttpClient } from '../load/http-calls';
 import { type Load, type Rate } from '../load/load';
+import { startNginx } from '../load/nginx';
 import { figure, markdownTable } from '../orders/markdown-table';
 import { BUYER_STRIDE, SELLERS, Shop } from '../orders/shop';
 import { type PostgresServer, startPostgres } from '../peers/postgres';
@@ -36,8 +38,10 @@ const GROWTH_FACTOR = 10;
 const PARTS = ['growth', 'requests', 'statements', 'events'];
 /** `--baseline` always runs this part. Naming it alone in `--parts` leaves out the others. */
 const BASELINE_PART = 'baseline';
-/** This part is the one row of `requests` that only writes. */
+/** This part has the rows of `requests` that only write. */
 const ORDERS_PART = 'orders';
+/** This part needs nginx. */
+const PROXY_PART = 'proxy';
 /** This part has clusters of its own, without history. */
 const SINGLE_PART = 'single';
 /** These parts have clusters of their own, and a table of times instead of rates. */
@@ -46,6 +50,7 @@ const COMPARISONS = [
   ['newest 20 transfers', 'newest', 16],
   ['search by label', 'search', 16],
   ['orders', 'order', 64],
+  ['orders', 'order', 1],
   ['ten reads per order', 'mix', 64],
 ] as const;
 const GROWING_READS = [
@@ -75,7 +80,7 @@ export function addAppOptions(command: Command): Command {
     .option('--watchers <n>', 'event streams, each for one wallet', '1000')
     .option(
       '--parts <list>',
-      `the groups of loads to run; ${ORDERS_PART} runs only that row of requests, and ${SINGLE_PART} measures new connections and followers; ${COST_PARTS.join(' and ')} measure the cost of history at a low rate`,
+      `the groups of loads to run; ${ORDERS_PART} runs only those rows of requests, ${PROXY_PART} sends orders through nginx, and ${SINGLE_PART} measures new connections and followers; ${COST_PARTS.join(' and ')} measure the cost of history at a low rate`,
       PARTS.join(),
     )
     .option('--baseline <folder>', 'a built checkout of another version, whose newest 20 transfers are compared too')
@@ -92,6 +97,7 @@ export async function measureApp(flags: AppFlags, signal: AbortSignal): Promise<
     parts: parseNames('--parts', flags.parts, [
       ...PARTS,
       ORDERS_PART,
+      PROXY_PART,
       SINGLE_PART,
       ...COST_PARTS,
       ...(baselineProgram ? [BASELINE_PART] : []),
@@ -142,6 +148,7 @@ class AppRun {
     if (options.parts.includes('statements')) await this.measureStatements(ledger);
     if (options.parts.includes('growth')) await this.measureGrowth(shop);
     if (options.parts.includes('requests') || options.parts.includes(ORDERS_PART)) await this.measureRequests(ledger);
+    if (options.parts.includes(PROXY_PART)) await this.measureProxy(shop);
     if (options.parts.includes('events')) await this.measureEvents(shop, ledger, firstCursor);
   }
 
@@ -158,7 +165,10 @@ class AppRun {
       return shop;
     };
     const baseline = options.baselineProgram === undefined ? undefined : await start(options.baselineProgram);
-    for (const comparison of await singleRequestLoads(await start(), baseline, options))
+    const shop = await start();
+    const bare = await startServerProcess(join(__dirname, '../peers/bare-replica.ts'), [shop.cluster.folder]);
+    this.cleanUps.push(() => bare.stop());
+    for (const comparison of await singleRequestLoads(shop, baseline, bare.address, options))
       await this.compare(...comparison);
     for (const cleanUp of this.cleanUps.splice(0).reverse()) await cleanUp();
   }
@@ -210,12 +220,28 @@ class AppRun {
   }
 
   private async measureRequests(ledger: Application): Promise<void> {
-    const peer = await this.startPeer();
+    const peer = peerApplication(await this.startPeer(), this.options);
     for (const [title, kind, connections] of COMPARISONS) {
       if (kind !== 'order' && !this.options.parts.includes('requests')) continue;
       const loads = [ledger, peer].map((application) => loadOf(application, kind, connections, this.options.signal));
-      await this.compare(`${title}, ${connections} connections`, 'the service over PostgreSQL', loads);
+      await this.compare(`${title}, ${connections} in flight`, 'the service over PostgreSQL', loads);
     }
+  }
+
+  /** Both systems get the manual's configuration. */
+  private async measureProxy(shop: Shop): Promise<void> {
+    const { options } = this;
+    const startProxy = async (edit?: (text: string) => string): Promise<string> => {
+      const nginx = await startNginx(shop.cluster.nodes, shop.cluster.folder, edit);
+      this.cleanUps.push(() => nginx.stop());
+      return `127.0.0.1:${nginx.httpPort}`;
+    };
+    const peer = await this.startPeer();
+    const loads = [
+      ledgerApplication(shop, options, new HttpClient(await startProxy())),
+      peerApplication(await startProxy((text) => text.replace(/127\.0\.0\.1:80\d0/g, peer)), options),
+    ].map((application: Application) => loadOf(application, 'order', 64, options.signal));
+    await this.compare('orders through nginx, 64 in flight', 'the service over PostgreSQL', loads);
   }
 
   private async measureEvents(shop: Shop, ledger: Application, firstCursor: string): Promise<void> {
@@ -275,7 +301,8 @@ class AppRun {
     return server;
   }
 
-  private async startPeer(): Promise<Application> {
+  /** Resolves to the address of a new service. */
+  private async startPeer(): Promise<string> {
     const { buyers, orders } = this.options;
     onStep("writing the peer's history");
     const { url } = await this.startDatabase([
@@ -293,7 +320,7 @@ class AppRun {
     ]);
     const service = await startServerProcess(join(__dirname, '../peers/postgres-service.ts'), [url]);
     this.cleanUps.push(() => service.stop());
-    return peerApplication(service.address, this.options);
+    return service.address;
   }
 
   private async startShop({ buyers, orders }: Sizes, program?: string): Promise<{ shop: Shop; firstCursor: string }> {

@@ -1,4 +1,5 @@
 /** Unary calls as a client in any language makes them: generated from the .proto files, and without batching. */
+import { once } from 'node:events';
 import { join } from 'node:path';
 import { Client, credentials, type MethodDefinition, type ServiceDefinition } from '@grpc/grpc-js';
 import { loadSync } from '@grpc/proto-loader';
@@ -47,6 +48,24 @@ export function grpcProduceCall(client: Client): Call {
   return async () => {
     await unary(client, method, request);
     return 1;
+  };
+}
+
+/** Resolves to a call that produces a record, and ends when the stream of `consumer` has delivered it. */
+export async function grpcDeliveryCall(producer: Client, consumer: Client): Promise<{ call: Call; stop(): void }> {
+  const produce = methodOf<{ offset?: string }>('log.v1.Log', 'Produce');
+  const { path, requestSerialize, responseDeserialize } = methodOf('log.v1.Log', 'ConsumeStream');
+  const request = { record: { value: Buffer.alloc(VALUE_BYTES, 'x') } };
+  const { offset } = await unary(producer, produce, request);
+  const stream = consumer.makeServerStreamRequest(path, requestSerialize, responseDeserialize, { offset });
+  await once(stream, 'data');
+  return {
+    async call() {
+      await Promise.all([once(stream, 'data'), unary(producer, produce, request)]);
+      return 1;
+    },
+    // The cancellation is reported as an error.
+    stop: () => stream.once('error', () => undefined).cancel(),
   };
 }
 
