@@ -285,12 +285,13 @@ export class Caller {
     const { attemptTimeoutMs, now, timers } = this.options;
     let outcomes = first;
     let last = first;
+    const itemsInDoubt = new Set<number>();
     while (
       outcomes.some(({ result }) => isUndecided(result)) &&
       deadline - now() >= MIN_BACKOFF_MS + attemptTimeoutMs
     ) {
       const hasStarted = outcomes.some(({ result }) => result !== UNAVAILABLE_RESULT);
-      attempts.isInDoubt ||= outcomes.some(({ result }) => endingOfResult(result) === 'unknown');
+      for (const [i, { result }] of outcomes.entries()) if (endingOfResult(result) === 'unknown') itemsInDoubt.add(i);
       try {
         await unlessAborted(sleep(timers, MIN_BACKOFF_MS), signal);
         last = await this.writes.resume(() =>
@@ -310,7 +311,8 @@ export class Caller {
       }
     }
     for (const [i, { result }] of outcomes.entries()) {
-      const error = endingOfResult(result) === 'not done' && attempts.conclude(last[i]?.result ?? result);
+      const ofItem = itemsInDoubt.has(i) ? new Attempts(true) : attempts;
+      const error = endingOfResult(result) === 'not done' && ofItem.conclude(last[i]?.result ?? result);
       if (error) throw error;
     }
     return outcomes;
