@@ -26,7 +26,6 @@ var resultsThatLeaveDoubt = []Result{
 	ResultOverflow,
 	ResultPendingTransferAmountExceeded,
 	ResultReversedTransferNotPosted,
-	ResultReversedTransferAmountExceeded,
 	ResultAmountNotDivisible,
 	ResultSendAmountsMismatch,
 	ResultSourceUnlimited,

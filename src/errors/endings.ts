@@ -19,7 +19,6 @@ const PROVISIONAL_RESULTS = new Set([
   'overflow',
   'pending_transfer_amount_exceeded',
   'reversed_transfer_not_posted',
-  'reversed_transfer_amount_exceeded',
   'amount_not_divisible',
   'send_amounts_mismatch',
   'source_unlimited',

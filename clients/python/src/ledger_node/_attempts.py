@@ -33,7 +33,6 @@ _PROVISIONAL = (
     "overflow",
     "pending_transfer_amount_exceeded",
     "reversed_transfer_not_posted",
-    "reversed_transfer_amount_exceeded",
     "amount_not_divisible",
     "send_amounts_mismatch",
     "source_unlimited",
