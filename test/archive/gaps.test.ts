@@ -3,6 +3,8 @@ import { Archive } from '../../src/archive/archive';
 import { ArchiveAuditor } from '../../src/archive/archive-auditor';
 import { ArchiveUnavailableError } from '../../src/archive/archive-error';
 import { ArchivedLog } from '../../src/archive/archived-log';
+import { LOG_OBJECT_BYTES } from '../../src/archive/group-uploader';
+import { verifyArchive } from '../../src/archive/verify-archive';
 import { BatchChain } from '../support/batch-chain';
 import { MemoryStore } from './memory-store';
 import { groupWith, uploaderOf } from './scripted-uploads';
@@ -44,6 +46,28 @@ test.each(LOSSES)('the objects that end at %j are missed, and one audit replaces
   expect([await audit(), await read(), onHeadLost.mock.calls]).toEqual([undefined, [1, 2, 3, 4, 5], []]);
 });
 
+test.each(LOSSES)('a verification names exactly the entries of the lost objects that end at %j', async (lost) => {
+  const { log, lose } = await archived();
+  lose(...lost);
+  const named: number[] = [];
+  const onDamage = (text: string) => {
+    const [, from, to] = /entries (\d) to (\d)/.exec(text)!;
+    expect(Number(from)).toBeLessThanOrEqual(Number(to));
+    for (let index = Number(from); index <= Number(to); index++) named.push(index);
+  };
+  await verifyArchive(log.archive, log.clusterId, { onDamage, onProgress: () => undefined });
+  expect(named).toEqual(lost.flatMap((end) => (end === 4 ? [3, 4] : end)));
+});
+
+test('a gap that needs three objects is filled at once', async () => {
+  const { audit, lose, read, group, uploader } = await archived([]);
+  group.batches.length = 1;
+  group.append(2, { payload: Buffer.alloc(LOG_OBJECT_BYTES) });
+  group.append(2);
+  for await (const end of uploader.uploadLog(undefined, 5, 0)) lose(end);
+  expect([await audit(), await read()]).toEqual([undefined, [1, 2, 3, 4, 5]]);
+});
+
 test('exactly the lost entries are uploaded', async () => {
   const { audit, lose, store, onRepaired } = await archived();
   const objects = new Map(store.objects);
@@ -55,6 +79,7 @@ test('exactly the lost entries are uploaded', async () => {
 test.each([
   [2, 0],
   [3, 1],
+  [4, 1],
 ])('with an overlapping object from entry %i, the loss of entry 2 needs %i repairs', async (first, repairs) => {
   const { audit, read, lose, uploader, onRepaired } = await archived();
   await uploader.uploadGap(first, 5);
@@ -88,6 +113,14 @@ test('a gap is not filled from another history', async () => {
   group.batches.splice(0, 5, ...groupWith(0, 5, 2).batches);
   expect(await audit()).toContain('does not match');
   await expect(read()).rejects.toThrow('is missing');
+});
+
+test('a new leader fills a gap at the start only if its log ends like the archive', async () => {
+  const { log, lose, read } = await archived();
+  lose(1, 2);
+  await expect(uploaderOf(log, groupWith(0, 5, 2)).uploadGap(1, 2)).rejects.toThrow('its last entry differs');
+  await uploaderOf(log, groupWith(0, 5)).uploadGap(1, 2);
+  expect(await read()).toEqual([1, 2, 3, 4, 5]);
 });
 
 test('an outage during a repair is no loss, and the next audit repeats the repair', async () => {

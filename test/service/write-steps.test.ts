@@ -63,6 +63,7 @@ async function run(setting: Setting) {
   if (setting.predecessorMs !== undefined) {
     const predecessor = queue.take(() => ONLY_PARTITION);
     time.after(setting.predecessorMs, () => {
+      steps.push('turn');
       if (setting.isPredecessorRefused) predecessor.refuse();
       predecessor.end();
     });
@@ -116,10 +117,10 @@ test.each<[Setting, string]>([
   [{ waits: { confirm: [DEADLINE_MS] } }, `${CHECKS} OVERLOADED`],
   [{ waits: { authorize: [DEADLINE_MS] } }, `${CHECKS} OVERLOADED`],
   [{ waits: { submit: [2 * DEADLINE_MS] } }, `${CHECKS} admit submit next OUTCOME_UNKNOWN`],
-  [{ predecessorMs: 1 }, `${CHECKS} admit revalidate ${WRITE}`],
-  [{ predecessorMs: 1, isPredecessorRefused: true }, `${CHECKS} OVERLOADED`],
-  [{ predecessorMs: 2 * DEADLINE_MS }, `${CHECKS} OVERLOADED`],
-  [{ predecessorMs: 2 * DEADLINE_MS, isLongWork: true }, `${CHECKS} revalidate ${WRITE}`],
+  [{ predecessorMs: 1 }, `${CHECKS} turn admit revalidate ${WRITE}`],
+  [{ predecessorMs: 1, isPredecessorRefused: true }, `${CHECKS} turn OVERLOADED`],
+  [{ predecessorMs: 2 * DEADLINE_MS }, `${CHECKS} OVERLOADED turn`],
+  [{ predecessorMs: 2 * DEADLINE_MS, isLongWork: true }, `${CHECKS} turn revalidate ${WRITE}`],
 ])('the steps with one partition and %j', async (setting, expected) => {
   expect((await run(setting)).text).toBe(expected);
 });
@@ -131,8 +132,8 @@ test.each<[Setting, string]>([
   [{ waits: { enter: [1] }, failing: 'revalidate' }, 'enter revalidate leave failed'],
   [{ failing: 'quota' }, 'enter quota leave failed'],
   [{ failing: 'submit' }, `enter ${CHECKS} submit next leave failed`],
-  [{ predecessorMs: 1, isPredecessorRefused: true }, `enter ${CHECKS} leave OVERLOADED`],
-  [{ predecessorMs: 2 * DEADLINE_MS }, `enter ${CHECKS} leave NO_ANSWER`],
+  [{ predecessorMs: 1, isPredecessorRefused: true }, `enter ${CHECKS} turn leave OVERLOADED`],
+  [{ predecessorMs: 2 * DEADLINE_MS }, `enter ${CHECKS} leave NO_ANSWER turn`],
   [{ hasWritten: true }, `${CHECKS} ${WRITE}`],
   [{ isLongWork: true }, `${CHECKS} ${WRITE}`],
   [{ form: { commandCount: 0 } }, `${CHECKS} ${WRITE}`],

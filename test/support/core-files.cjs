@@ -32,6 +32,7 @@ module.exports = [
   'events/random-requests',
 
   // Serial order
+  'api/grpc/write-order',
   'partitions/against-model',
   'partitions/every-kind',
   'partitions/label-keys',
@@ -51,7 +52,11 @@ module.exports = [
 
   // Crashes and damage of storage
   'archive/concurrent-copy',
+  'archive/archived-log',
+  'archive/two-histories',
   'audit/checks',
+  'offline/missing-log',
+  'offline/usable-logs',
   'damage/repair-one-partition',
   'group/group-storage-crashes',
   'row-store/id-damage',
