@@ -26,7 +26,7 @@ async function archived(ends = [1, 2, 4, 5]) {
     return auditor.loss;
   };
   const read = async (lastIndex = 5) => {
-    const indexes = [];
+    const indexes: number[] = [];
     for await (const { header } of log.entries(new BatchChain().end, lastIndex)) indexes.push(header.index);
     return indexes;
   };

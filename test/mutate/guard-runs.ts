@@ -21,6 +21,8 @@ async function sweep(jest: JestProcess, test: string, numbers: readonly number[]
   const killsFile = join(jest.folder, 'kills');
   writeFileSync(killsFile, '');
   const result = await jest.run([test], { sweep: { numbers, killsFile } }, FILE_TIMEOUT_MS);
+  // What the mutants have left running must not disturb the next file.
+  jest.end();
   if (typeof result === 'string') throw new Error(`Jest ${result} in ${test}:\n${jest.output}`);
   if (result[0]) throw new Error(`${test} fails without a mutant:\n${result[0].message}`);
   return readFileSync(killsFile, 'utf8').split('\n').slice(0, -1).map(Number);

@@ -19,7 +19,9 @@ module.exports = class Sweep {
   deadline = Infinity;
 
   constructor(global, { numbers, killsFile }) {
-    Object.assign(this, { global, numbers, killsFile });
+    this.global = global;
+    this.numbers = numbers;
+    this.killsFile = killsFile;
     Object.defineProperty(global, '$mutant', { get: () => this.step() });
   }
 
@@ -48,6 +50,8 @@ module.exports = class Sweep {
     } else if (name === 'run_finish' && this.before) {
       children.length = this.before.children;
       state.unhandledErrors.length = this.before.errors;
+      // A case that a mutant made time out may still be running. Its verdict is known, and the process ends soon.
+      process.on('unhandledRejection', () => undefined);
     }
   }
 

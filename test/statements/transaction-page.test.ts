@@ -55,8 +55,8 @@ test.each([
   const settings = [1, 2, 3, 5, 10].flatMap((limit) => [1, 2, 3, Infinity].map((scanSize) => ({ limit, scanSize })));
   for (const { limit, scanSize } of settings) {
     for (const isLate of [false, true]) {
-      const changes = [];
-      let after;
+      const changes: unknown[] = [];
+      let after: PastTransfersQuery['after'];
       do {
         const query = { by: 'posting', limit, after, ...filter } as PastTransfersQuery;
         const page: PastTransfersResult = (await queryTransactions(
