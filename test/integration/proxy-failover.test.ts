@@ -82,7 +82,9 @@ describeUnless(missingProgram(NGINX), 'through nginx', () => {
     ['transfers', 429, 2],
     ['transfers', 403, 2],
     ['transactions/order-1/post', 503, 4],
+    ['ledgers', 429, 2],
     ['records', 201, 1],
+    ['streams', 201, 1],
   ])('a lost answer to %s stays unknown if the next node would answer %d', async (path, status, requests) => {
     let received = 0;
     const upstream = createServer((request, response) => {
@@ -95,6 +97,31 @@ describeUnless(missingProgram(NGINX), 'through nginx', () => {
     try {
       expect(await call(proxy, path, {})).toMatchObject({ status: 503, code: 'outcome_unknown' });
       expect(received).toBe(requests);
+    } finally {
+      await proxy.stop();
+      upstream.close();
+    }
+  });
+
+  test.each([
+    ['a payment is resent if its first two attempts get no answer', 'transfers', 2, 0],
+    ['a reconciliation can outlast the other timeouts', 'accounts/bank/reconcile', 0, 1_500],
+  ])('%s', async (_, path, ignored, delayMs) => {
+    let received = 0;
+    const upstream = createServer((_request, response) => {
+      if (received++ >= ignored) setTimeout(() => response.writeHead(201).end('{}'), delayMs);
+    });
+    await once(upstream.listen(0, '127.0.0.1'), 'listening');
+    const { port } = upstream.address() as AddressInfo;
+    // Each case fails if its route falls back to this default.
+    const fallback = `proxy_read_timeout ${ignored > 0 ? '1d' : '1s'};\n`;
+    const proxy = await startNginx(
+      cluster.nodes,
+      cluster.folder,
+      (text) => fallback + text.replace(/:80\d0\b/g, `:${port}`).replace(/ 7s;/g, ' 1s;'),
+    );
+    try {
+      expect(await call(proxy, path, {})).toEqual({ status: 201 });
     } finally {
       await proxy.stop();
       upstream.close();
