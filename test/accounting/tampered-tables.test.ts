@@ -188,6 +188,15 @@ test.each([
     `INSERT INTO callers SELECT 0, log_offset, log_offset, 'eve' FROM transfers WHERE id = 'bulk-7'`,
   ],
   ['a hold that is marked as refused', 'transfers', `UPDATE transfers SET result = 'overflow' WHERE id = 'held'`],
+  ['a wrong current label', 'transfers', `UPDATE transfers SET labels = '{"first":"maybe"}' WHERE id = 'bulk-0'`],
+  ['a wrong payee', 'transfers', `UPDATE transfers SET unknown_credit = 'eve' WHERE id = 'bulk-7'`],
+  [
+    'a wrong payer in another partition',
+    'transfers',
+    `UPDATE transfers SET unknown_debit = 'eve' WHERE kind = 'arrival_plain'`,
+  ],
+  ['a wrong date of a hold', 'transfers', `UPDATE transfers SET effective_time = now() WHERE id = 'held'`],
+  ['a wrong deadline of a hold', 'holds', `UPDATE holds SET expires_at = now() WHERE status = 'pending'`],
   ['a side without dated totals', 'dated_totals', 'UPDATE dated_totals SET debits = 0'],
 ])('%s fails the audit', async (_, table, statement) => {
   await whileWrong(
@@ -195,6 +204,15 @@ test.each([
     () => statement,
     async () => expect(await causesOf()).toEqual(['projection_differs']),
   );
+});
+
+test('labels that change during the audit are no difference', async () => {
+  const audited = new AbortController();
+  const relabel = async () => {
+    for (let i = 0; i < 500 && !audited.signal.aborted; i++) await client.labelTransfer('bulk-1', { turn: String(i) });
+  };
+  const [causes] = await Promise.all([causesOf().finally(() => audited.abort()), relabel()]);
+  expect(causes).toEqual([]);
 });
 
 test.each(['transfers', 'dated_totals'])(

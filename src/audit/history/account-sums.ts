@@ -64,6 +64,16 @@ export function holdsSql(partition: number, { first, last }: Slice): string {
                 WHEN ended.hold IS NOT NULL THEN coalesce(ended.amount_released, 0) END)`;
 }
 
+/** A hold has a deadline that its transfer or an adjustment gave it. The projector may round a very distant one. */
+export function deadlinesSql(partition: number, { first, last }: Slice): string {
+  return `
+    SELECT format('no transfer has set the deadline in the row %s of holds', h.number) FROM ledger.holds h,
+           LATERAL (SELECT * FROM ledger.transfers WHERE partition = ${partition} AND log_offset = h.log_offset OFFSET 0) made
+     WHERE h.partition = ${partition} AND h.number BETWEEN ${first} AND ${last} AND h.expires_at IS DISTINCT FROM made.expires_at
+       AND NOT EXISTS (SELECT FROM ledger.transfers t WHERE t.refers_to = made.id AND t.hold = h.number
+                          AND (t.expires_at = h.expires_at OR t.expires_at > '2200-01-01') OFFSET 0)`;
+}
+
 /**
  * Checks the rows of `dated_totals` for some accounts, a page at a time, because one account can have millions.
  * @param code restricts the check to one ledger

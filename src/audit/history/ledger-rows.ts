@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { normaliseId } from '../../ledger/commands/identifiers';
 import { type AccountView, type LedgerReader, type TransferView } from '../../ledger/reader';
 import { MAX_SUBJECTS } from '../../ledger/tables/subject-table';
+import { microsSql } from '../../projection/history/sql-fragments';
 import { LINEARIZABLE, READ_TIMEOUT_MS } from '../audit-context';
 import { minorUnitsOf } from '../projection-check';
 import { type PartitionRows, type Row, type Slice } from './partition-rows';
@@ -11,6 +12,8 @@ import { coveringSql, inSpanSql, limitsAtSql } from './record-sums';
 const LEDGERS_PER_PAGE = 1_000;
 /** The node does nothing else while it looks up this many transfers, which may be on disk. */
 const TRANSFERS_PER_TURN = 128;
+/** Later times may be rounded on their way through Postgres. */
+const MAX_EXACT_MICROS = 4e15;
 
 export async function findWrongLedger(rows: PartitionRows): Promise<string | undefined> {
   const { ledger } = rows.context;
@@ -70,36 +73,73 @@ function isSameAccount([name, code, ...limits]: Row, { ledger, ...account }: Acc
   return name === account.name && code === ledger.code && min === account.minBalance && max === account.maxBalance;
 }
 
-/**
- * Compares what a statement shows of the successful transfers, as far as this node still stores them. The labels are
- * those before the first change, which no later request affects.
- */
+/** Compares what a statement shows of the successful transfers, as far as this node still stores them. */
 export async function findWrongTransfer(rows: PartitionRows, { first, last }: Slice): Promise<string | undefined> {
   const { context, partition } = rows;
-  const { ledger } = context;
   // A response has a size limit, so the slice can take several reads.
-  for (let next = first; next <= last && ledger.holds(partition);) {
+  for (let next = first; next <= last && context.ledger.holds(partition);) {
     const page = await rows.read(`
-      SELECT t.log_offset, t.id, t.amount_moved, t.code, t.user_data, t.group_id,
-             (SELECT subject FROM ${coveringSql('callers', partition, 't.log_offset')} c),
-             coalesce((SELECT coalesce(c.labels_before, '{}') FROM ledger.label_changes c
-                        WHERE c.kind = 'transfer' AND c.key = t.log_offset ORDER BY c.log_offset LIMIT 1), t.labels),
+      SELECT t.log_offset, t.labels, t.unknown_debit, t.unknown_credit, ${microsSql('t.effective_time')},
+             t.id, t.amount_moved, t.code, t.user_data, t.group_id,
+             (SELECT subject FROM ${coveringSql('callers', partition, 't.log_offset')} c), ${labelsAtSql(-1)},
              t.kind, t.refers_to, (t.force IS TRUE)::text, t.balancing::text, encode(t.metadata, 'hex')
         FROM ledger.transfers t WHERE ${inSpanSql({ partition, first: next, last })} AND t.result = 'ok' AND t.spends_id
        ORDER BY t.log_offset`);
     for (let at = 0; at < page.length; at += TRANSFERS_PER_TURN) {
       await context.pause();
-      const wrong = await ledger.lookUp(READ_TIMEOUT_MS, () =>
-        page.slice(at, at + TRANSFERS_PER_TURN).find(([offset, ...values]) => {
-          const view = storedTransfer(ledger.readerOf(partition), values[0] ?? '', Number(offset));
-          return view !== undefined && !isSameTransfer(values, view, ledger.partitionCount > 1);
-        }),
-      );
-      if (wrong) return `transfers, callers or label_changes differs from the ledger's transfer at offset ${wrong[0]}`;
+      const wrong = await findWrongOffset(rows, page.slice(at, at + TRANSFERS_PER_TURN));
+      if (wrong) return `transfers, callers or label_changes differs from the ledger's transfer at offset ${wrong}`;
     }
     next = Number(page.at(-1)?.[0] ?? last) + 1;
   }
   return undefined;
+}
+
+async function findWrongOffset(rows: PartitionRows, page: readonly Row[]): Promise<Row[number] | undefined> {
+  const { context, partition } = rows;
+  const { ledger } = context;
+  const { views, position } = await ledger.lookUp(READ_TIMEOUT_MS, () => {
+    const reader = ledger.readerOf(partition);
+    return {
+      views: page.map(([offset, , , , , id]) => storedTransfer(reader, id ?? '', Number(offset))),
+      position: reader.nextOffset - 1,
+    };
+  });
+  const relabelled = new Map<number, TransferView>();
+  for (const [i, [offset, labels, debit, credit, effectiveTime, ...values]] of page.entries()) {
+    const view = views[i];
+    if (!view) continue;
+    if (!isSameName(debit, view.debitAccount) || !isSameName(credit, view.creditAccount)) return offset;
+    if (!isSameTransfer(values, view, ledger.partitionCount > 1) || !isSameDate(effectiveTime, view)) return offset;
+    if (!areSameLabels(labels, view.labels)) relabelled.set(Number(offset), view);
+  }
+  if (relabelled.size === 0) return undefined;
+  // A request may have changed the labels between the two reads, so they are read again as of the ledger's position.
+  const sql = `SELECT t.log_offset, ${labelsAtSql(position)} FROM ledger.transfers t
+                WHERE t.partition = ${partition} AND t.log_offset IN (${[...relabelled.keys()].join()})`;
+  const again = await rows.read(sql, [], true);
+  return again.find(([offset, labels]) => !areSameLabels(labels, relabelled.get(Number(offset))?.labels))?.[0];
+}
+
+/** Returns SQL for the labels that the transfer `t` had after an offset. */
+function labelsAtSql(offset: number): string {
+  return `coalesce((SELECT coalesce(c.labels_before, '{}') FROM ledger.label_changes c
+                     WHERE c.kind = 'transfer' AND c.key = t.log_offset AND c.log_offset > ${offset}
+                     ORDER BY c.log_offset LIMIT 1), t.labels)`;
+}
+
+function areSameLabels(json: Row[number] | undefined, labels: TransferView['labels']): boolean {
+  return isDeepStrictEqual({ ...(JSON.parse(json ?? '{}') as object) }, { ...labels });
+}
+
+/** A row names an account only if it is in another partition, and does so as the command did, which may be by handle. */
+function isSameName(text: Row[number] | undefined, name: string): boolean {
+  return !text || text === name || /^#\d+$/.test(text);
+}
+
+/** The dates of transfers that move money are checked against `dated_totals`. */
+function isSameDate(micros: Row[number] | undefined, { moved, effectiveTime = 0 }: TransferView): boolean {
+  return moved > 0n || effectiveTime > MAX_EXACT_MICROS || Number(micros ?? 0) === effectiveTime;
 }
 
 /** The search by offset is slow. It is only needed for a wrong id, which looks like one that the ledger has forgotten. */
@@ -111,7 +151,7 @@ function storedTransfer(reader: LedgerReader, text: string, offset: number): Tra
   return reader.dedupAgeMs() === 0 ? reader.transferAtOffset(offset, parts) : undefined;
 }
 
-/** Compares the columns that `findWrongTransfer` selects after the offset. */
+/** Compares the columns that `findWrongTransfer` selects from the id on. The labels are those before the first change. */
 export function isSameTransfer(
   [id, moved, code, userData, group, subject, labels, ...request]: Row,
   view: TransferView,
@@ -119,7 +159,6 @@ export function isSameTransfer(
 ): boolean {
   // Rules version 3 did not store the transaction with the legs of a cross-partition transaction.
   const mayLackGroup = isPartitioned && view.group === undefined;
-  const stored = JSON.parse(labels ?? '{}') as object;
   // The ledger stores only a limited number of different callers.
   const mayLackSubject = view.subject === '' && view.offset >= MAX_SUBJECTS;
   return (
@@ -129,7 +168,7 @@ export function isSameTransfer(
     userData === String(view.userData) &&
     ((group ?? undefined) === view.group || mayLackGroup) &&
     ((subject ?? '') === view.subject || mayLackSubject) &&
-    isDeepStrictEqual({ ...stored }, { ...view.origin?.labels }) &&
+    areSameLabels(labels, view.origin?.labels) &&
     isSameRequest(request, view)
   );
 }

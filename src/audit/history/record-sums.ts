@@ -160,6 +160,15 @@ export function missingHoldsSql(span: Span): string {
                           AND (t.kind NOT LIKE '%expiry' OR h.ended_offset = t.log_offset) OFFSET 0)`;
 }
 
+/** A statement takes the name of an account in another partition from the transfer's row. */
+export function remoteNamesSql(span: Span): string {
+  return `
+    SELECT format('transfers and crossings name different accounts at offset %s', t.log_offset) FROM ledger.transfers t,
+           LATERAL (SELECT * FROM ledger.crossings c WHERE c.id = t.id OFFSET 0) c
+     WHERE ${inSpanSql(span)} AND t.result = 'ok' AND t.kind LIKE 'arrival%' AND c.side = 'payee' AND c.ended_offset = t.log_offset
+       AND coalesce(t.unknown_debit, t.unknown_credit) COLLATE "C" NOT IN (c.debit_account, c.credit_account)`;
+}
+
 /** Each change of an account ends with the limits that the next one starts from, or that the account has now. */
 export function accountChangesSql(span: Span): string {
   return `
