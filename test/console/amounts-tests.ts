@@ -101,10 +101,12 @@ export function printedAmounts(): void {
     ];
     await post('transactions', { id: 'through', transfers });
     await client.hold({ id: 'held', debitAccount: SELLER, creditAccount: PAYER, amount: '3' });
+    await post('transactions', { id: 'both-sides', transfers: transfers.map((leg) => ({ ...leg, kind: 'pending' })) });
     await visit(`accounts/${SELLER}`);
     const change = (name: RegExp) =>
       table('Statement').getByRole('row', { name }).getByRole('cell').nth(-2).innerText();
     expect(await change(/^through/)).toBe('0.00 EUR');
     expect(await change(/^held/)).toMatch(/3.00 EUR on hold$/);
+    expect(await change(/^both-sides/)).toMatch(/2.00 EUR on hold \(in\)\s+2.00 EUR on hold \(out\)/);
   });
 }

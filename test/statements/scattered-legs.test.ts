@@ -83,16 +83,18 @@ async function saleWithReserve(): Promise<void> {
   ]);
   const holds = transfers.map((transfer) => ({ ...transfer, kind: 'pending' }));
   await call('transactions', { id: 'held-sale', transfers: holds });
-  const { stdout } = await ledger([
-    '--addr',
-    node.address,
-    '--timeout=60s',
-    'statement',
-    'seller',
-    '--group',
-    'transaction',
-  ]);
-  expect(stdout).toContain('90.00 in, 81.00 out');
+  const words = ['--addr', node.address, '--timeout=60s', 'statement', 'seller', '--group', 'transaction'];
+  expect((await ledger(words)).stdout).toContain('90.00 in, 81.00 out');
+  const { stdout: csv } = await ledger([...words, '--output=csv']);
+  expect(
+    csv
+      .split('\r\n')
+      .slice(2, -2)
+      .map((line) => line.split(',')[8]),
+  ).toEqual(['81.00', '171.00']);
+  expect(await (await fetch(`${node.url}/api/v1/accounts/seller/statement?group=transaction&format=csv`)).text()).toBe(
+    csv,
+  );
 }
 
 function groupedStatements(): void {

@@ -32,15 +32,32 @@ function entryLink({ request_id: id, transaction }: Entry) {
   return id !== null && <Id id={id} href={link(['transfers', id])} />;
 }
 
+/** Holds on both sides are not netted, because later rows may end them one by one. */
+function heldChangesOf(entry: Entry): { readonly amount: string; readonly text: string }[] {
+  const { pending_change: net, debits_pending_change: debits = '0', credits_pending_change: credits = '0' } = entry;
+  if (isZero(debits) || isZero(credits)) return isZero(net) ? [] : [{ amount: net, text: 'on hold' }];
+  return [
+    { amount: credits, text: 'on hold (in)' },
+    { amount: debits, text: 'on hold (out)' },
+  ];
+}
+
 function statementColumns(ledger: string, by: TimeBasis, isDebitNormal: boolean): Column<Entry>[] {
-  const renderChange = (entry: Entry) =>
-    isZero(entry.change) && !isZero(entry.pending_change) ? (
-      <span class="muted">
-        <Amount value={entry.pending_change} ledger={ledger} /> on hold
-      </span>
-    ) : (
-      <Amount value={onNormalSide(entry.change, isDebitNormal)} ledger={ledger} isChange />
+  const renderChange = (entry: Entry) => {
+    const held = heldChangesOf(entry);
+    return (
+      <>
+        {(held.length === 0 || !isZero(entry.change)) && (
+          <Amount value={onNormalSide(entry.change, isDebitNormal)} ledger={ledger} isChange />
+        )}
+        {held.map(({ amount, text }) => (
+          <div key={text} class="muted">
+            <Amount value={amount} ledger={ledger} /> {text}
+          </div>
+        ))}
+      </>
     );
+  };
   const renderOthers = ({ other_account: name, other_accounts: names = [name] }: Entry) =>
     names.length > 0 && <Parties names={names} />;
   const balance = (entry: Entry) =>

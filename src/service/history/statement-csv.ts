@@ -1,5 +1,6 @@
 /** A statement as CSV (RFC 4180): opening balance, entries, closing balance. */
 
+import { formatMinor } from '../../ledger/commands/amounts';
 import { type Labels } from '../../ledger/labels/labels';
 import { csvCell } from '../../text/csv-cell';
 import { descriptionOf } from '../../text/description';
@@ -16,6 +17,9 @@ export interface StatementLine {
   readonly otherAccounts: readonly string[];
   readonly change: string;
   readonly pendingChange: string;
+  /** Set if a row for a transaction changes the pending total of the other side. */
+  readonly debitsPendingChange?: string | undefined;
+  readonly creditsPendingChange?: string | undefined;
   /** The running balance; undefined if it is not known for the requested order. */
   readonly balance: string | undefined;
   readonly code: number;
@@ -46,7 +50,7 @@ export function csvHeader(withDetails: boolean): string {
 }
 
 export function csvEntry({ details, ...line }: StatementLine): string {
-  const { offset, timestamp, effectiveTime, id, kind, side, otherAccounts, change, pendingChange, balance } = line;
+  const { offset, timestamp, effectiveTime, id, kind, side, otherAccounts, change, balance } = line;
   return csvLine([
     String(offset),
     utcText(timestamp),
@@ -56,12 +60,25 @@ export function csvEntry({ details, ...line }: StatementLine): string {
     side,
     escapeFormula(otherAccounts.join('; ')),
     change,
-    pendingChange,
+    heldChangeOf(line),
     balance ?? '',
     String(line.code),
     line.userData,
     ...(details ? [escapeFormula(descriptionOf(details.metadata)), jsonCell(details.labels ?? {})] : []),
   ]);
+}
+
+/** One column serves both sides, and a net amount would not cancel out against the rows that end the holds one by one. */
+function heldChangeOf({
+  pendingChange,
+  debitsPendingChange: debits,
+  creditsPendingChange: credits,
+}: StatementLine): string {
+  if (debits === undefined || credits === undefined) return pendingChange;
+  return formatMinor(
+    BigInt(debits.replace('.', '')) + BigInt(credits.replace('.', '')),
+    debits.split('.')[1]?.length ?? 0,
+  );
 }
 
 /**

@@ -230,13 +230,15 @@ function csvReply({ answer, nextPageToken, position }: TransferPage, query: URLS
   const closingLine = closing ? csvBalance('closing', closing.posted, details) : '';
   const [top, bottom] = parseNewestFirst(query) ? [closingLine, openingLine] : [openingLine, closingLine];
   const lines = transfers.map((past) => {
-    const { side = '', change = '', pendingChange = '', balance } = past.entry ?? {};
+    const { side = '', change = '', pendingChange = '', pendingBySide, balance } = past.entry ?? {};
     const effectiveTime = past.effectiveTime ?? past.timestamp;
     return csvEntry({
       ...past,
       side,
       change,
       pendingChange,
+      debitsPendingChange: pendingBySide?.debit,
+      creditsPendingChange: pendingBySide?.credit,
       balance,
       effectiveTime,
       id: requestIdOf(past),
