@@ -710,7 +710,7 @@ export interface ListedTransfer extends TransferView {
   readonly changedHold?: HoldView;
   /** Set if a post or void left the rest of its hold open. */
   readonly keepRest?: true;
-  /** Set for a post or void with `withHoldEndings`, unless the ledger has not recorded it. */
+  /** Set for a post, void or expiry with `withHoldEndings`, unless older rules keep a copy from having the same effect. */
   readonly wholeTransaction?: boolean;
   /** Set for a forced post whose hold had already been released by its expiry. */
   readonly afterExpiry?: true;

@@ -4,7 +4,10 @@ import { lookUp } from './import/known-ids';
 import { printable } from './printable';
 import { type Session } from './session';
 
-/** Rules before version 7 did not record how a hold was ended, and nodes before version 0.6 do not tell. */
+/**
+ * Rules before version 7 did not record how a hold was ended, an expired hold may keep older rules for forced posts, and
+ * nodes before version 0.6 tell neither.
+ */
 export async function warnOfUnknownEndings(
   { output }: Session,
   client: LedgerClient,
@@ -12,7 +15,7 @@ export async function warnOfUnknownEndings(
 ): Promise<void> {
   const unknown = transfers.filter(
     ({ kind, result, keepRest, wholeTransaction }) =>
-      result === 'ok' && (kind === 'post' || kind === 'void') && !keepRest && wholeTransaction === undefined,
+      result === 'ok' && ['post', 'void', 'expiry'].includes(kind) && !keepRest && wholeTransaction === undefined,
   );
   const holds = await lookUp(
     client,
@@ -21,6 +24,6 @@ export async function warnOfUnknownEndings(
   const transactions = new Set(holds.flatMap((hold) => hold?.transaction || []));
   if (transactions.size === 0) return;
   const problem =
-    'the export cannot tell how the holds of these transactions ended, so a forced post may charge other amounts in a copy';
+    'the holds of these transactions ended under an older release, so a forced post may charge other amounts in a copy';
   output.printError(printable(`${problem}: ${[...transactions].join(', ')}`));
 }

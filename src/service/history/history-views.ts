@@ -4,7 +4,7 @@ import { type LedgerReader, type TransferView } from '../../ledger/reader';
 import { resultCodeByName } from '../../ledger/commands/result-codes';
 import { type AttributeKey, withAttributes } from '../../ledger/commands/transfer-attributes';
 
-type StateOnlyField = 'balances' | 'reversed' | 'crossTransfer' | 'origin';
+type StateOnlyField = 'balances' | 'reversed' | 'crossTransfer' | 'origin' | 'keepsOlderRules';
 
 export function transferViewOf(past: PastTransfer, reader: LedgerReader): TransferView {
   const { hold, ledger, metadata, moved, result, refersTo, group } = past;
