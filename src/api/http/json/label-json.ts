@@ -44,7 +44,9 @@ export const labelChangeField = labelObjectSchema<string | null>(
 
 export function labelPairs(labels: LabelChange | undefined): Label[] {
   if (labels === undefined) return [];
-  return Object.entries(labels).flatMap(([key, value]) => (value === null ? [] : [{ key, value }]));
+  const pairs: { key: string; value: string }[] = [];
+  for (const [key, value] of Object.entries(labels)) if (value !== null) pairs.push({ key, value });
+  return pairs;
 }
 
 export function labelChangeFields(change: LabelChange = {}): { labels: Label[]; delete_labels: string[] } {

@@ -89,7 +89,7 @@ export function decidedReply(
   isDryRun: boolean,
   context: CallContext,
 ): TransactionReply | Promise<TransactionReply> {
-  const legs = result.legs.map((leg) => ({ ...leg, id: formatId(leg.command.id) }));
+  const legs = result.legs.map((leg) => ({ id: formatId(leg.command.id), ...leg }));
   if (!isDryRun) return committedReply(ledger, { ...result, legs }, context);
   return dryRunReply(
     result,

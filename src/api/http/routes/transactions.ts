@@ -171,13 +171,12 @@ export const TRANSACTION_ROUTES = [
       if (id === '') throw errorForResult(refusalInfo('group_invalid'), 'id');
       if (body.send !== undefined) {
         if (body.transfers !== undefined) throw invalidJson('a transaction has either transfers or send, not both');
-        const splitRequest = {
-          ...splitFieldsOf(body),
-          ...sendFieldsOf(body.send),
+        // V8 is many times slower at adding properties after a spread.
+        const splitRequest = Object.assign(splitFieldsOf(body), sendFieldsOf(body.send), {
           id,
           pending: body.kind === 'pending',
           timeout_ms: body.timeout_ms,
-        };
+        });
         return decidedReply(
           ledger,
           await send({ ledger, transfers: services.transfers }, splitRequest, request),
