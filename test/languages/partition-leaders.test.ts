@@ -1,6 +1,7 @@
 /** Every client sends a request to the leader of its partition, with ids that need no claim. */
 import { waitForPlacement } from '../../src/bench/spread-cluster';
-import { LedgerClient, partitionOfKey } from '../../src/client';
+import { LedgerClient, packTransfers, partitionOfKey } from '../../src/client';
+import { Connection } from '../../src/client/transport/connection';
 import { ledger } from '../cli/ledger/run-command';
 import { ClusterProcess } from '../support/cluster-process';
 import { reportSkipped } from '../support/optional-tests';
@@ -93,6 +94,45 @@ test.each(drivers)(
   },
   2 * TIMEOUT_MS,
 );
+
+async function rowOf(payerShop: string, payeeShop = payerShop): Promise<Buffer> {
+  const [payer, payee] = await client.accountHandles([accountsOf(payerShop).from, accountsOf(payeeShop).to]);
+  return packTransfers([{ debitHandle: payer!.handle, creditHandle: payee!.handle, amountMinor: 1n }]);
+}
+
+test.each(SHOPS)('packed rows of %s go to the leader of its partition', async (shop) => {
+  const opened = jest.spyOn(Connection.prototype, 'openDuplex');
+  try {
+    // A leader may change between the two calls.
+    await cluster.node(0).until('the leader to get the rows', 60_000, async () => {
+      const { leader } = await partitionOf(shop);
+      const sender = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
+      const rows = await rowOf(shop);
+      opened.mockClear();
+      expect((await sender.submitRows(rows).finally(() => sender.close())).refused).toEqual([]);
+      const addresses = opened.mock.contexts.map((connection) => (connection as Connection).address);
+      return addresses.join() === cluster.nodes.find(({ name }) => name === leader)?.addresses.rpc;
+    });
+  } finally {
+    opened.mockRestore();
+  }
+});
+
+test('batches of packed rows for all partitions share one limit, and closing the client finishes them', async () => {
+  const sender = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000, rowBatchesInFlight: 1 });
+  const local = await Promise.all([...SHOPS, ...SHOPS].map((shop) => rowOf(shop)));
+  const mixed = Buffer.concat([await rowOf(SHOPS[0]!, SHOPS[1]!), await rowOf(SHOPS[2]!)]);
+  const ofNoPartition = packTransfers([{ debitHandle: (40n << 32n) + 1n, creditHandle: 1n, amountMinor: 1n }]);
+  const answered: number[] = [];
+  const calls = [mixed, ...local, ofNoPartition].map(async (rows, i) => {
+    const { refused } = await sender.submitRows(rows);
+    answered.push(i);
+    return refused.length;
+  });
+  await sender.close();
+  expect(await Promise.all(calls)).toEqual([0, ...local.map(() => 0), 1]);
+  expect(answered).toEqual(calls.map((_, i) => i));
+});
 
 test('a node that lacks the partition forwards an order and its refund without a claim', async () => {
   const { nodes: holders } = await partitionOf(SHOPS[0]!);

@@ -74,6 +74,11 @@ export function readPackedRow(rows: Buffer, at = 0): PackedTransfer {
   };
 }
 
+/** Returns the debit handle of the first row, rounded as in `readPackedRow`. */
+export function firstPayerHandle(rows: Uint8Array): number {
+  return Number(new DataView(rows.buffer, rows.byteOffset, PACKED_ROW_BYTES).getBigUint64(16, true));
+}
+
 /** Returns the command that a packed row stands for. */
 export function packedCommand(row: Buffer): TransferCommand {
   const { id, debitHandle, creditHandle, amount, code, userData, flags } = readPackedRow(row);
