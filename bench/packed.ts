@@ -10,17 +10,20 @@ import { parseBaseline, parseInteger, parseSeconds } from './arguments';
 import { median, medianRatio, runAlternating } from './load/alternating-runs';
 import { type Rate } from './load/load';
 import { figure, markdownTable } from './orders/markdown-table';
+import { mainThreadSecondsOf } from './process-usage';
 import { sayDuration, sayResult } from './progress';
 import { machine, machineText } from './report';
 
-const ACCOUNTS = 1_000;
 const STEP = 'packed-8';
 const TIMEOUT_MS = 120_000;
 const MAX_WARM_UP_SECONDS = 5;
 /** Typical time to start a node, for the estimate. */
 const START_SECONDS = 2;
 
-type PackedFlags = Record<'nodes' | 'partitions' | 'rounds' | 'seconds', string> & { readonly baseline?: string };
+interface PackedFlags extends Record<'nodes' | 'partitions' | 'accounts' | 'after' | 'rounds' | 'seconds', string> {
+  readonly baseline?: string;
+  readonly crossing?: true;
+}
 
 interface Shape {
   readonly nodes: number;
@@ -28,17 +31,23 @@ interface Shape {
   readonly partitions: number;
 }
 
-/** The times are processor time per transfer, in all threads. */
+/** The times are processor time per transfer. */
 interface PackedRate extends Rate {
+  /** The busiest main thread. It is measured only on Linux, and is NaN elsewhere. */
+  readonly mainThreadMicros: number;
+  /** All threads of the busiest node. */
   readonly busiestMicros: number;
   readonly totalMicros: number;
 }
 
 export function addPackedOptions(command: Command): Command {
   return command
-    .description('sustained rate and processor time of packed rows that stay within their partitions')
+    .description('sustained rate and processor time of packed rows between random accounts')
     .option('--nodes <n>', 'nodes of the cluster', '1')
     .option('--partitions <n>', 'partitions with accounts; with more than three nodes, each has three replicas', '1')
+    .option('--accounts <n>', 'number of accounts', '1000')
+    .option('--crossing', 'choose the accounts from all partitions; by default, a batch stays within one')
+    .option('--after <n>', 'transfers to make before the first round', '0')
     .option('--baseline <folder>', 'a built checkout of another version, which runs in alternating rounds')
     .option('--rounds <n>', 'rounds, which all add to the same history', '3')
     .option('--seconds <n>', 'seconds per round', '20');
@@ -47,6 +56,8 @@ export function addPackedOptions(command: Command): Command {
 export async function measurePacked(flags: PackedFlags, signal: AbortSignal): Promise<string> {
   const nodes = parseInteger('--nodes', flags.nodes, 1, 9);
   const partitions = parseInteger('--partitions', flags.partitions, 1, 63);
+  const accounts = parseInteger('--accounts', flags.accounts, 2, 1_000_000);
+  const earlierTransfers = parseInteger('--after', flags.after, 0, 100_000_000);
   const rounds = parseInteger('--rounds', flags.rounds, 1, 100);
   const seconds = parseSeconds('--seconds', flags.seconds);
   const warmUpSeconds = Math.min(seconds, MAX_WARM_UP_SECONDS);
@@ -59,23 +70,27 @@ export async function measurePacked(flags: PackedFlags, signal: AbortSignal): Pr
     for (const { title, ...build } of versions) {
       const cluster = await ClusterProcess.start({ nodes, flags: flagsOf({ nodes, partitions }), ...build });
       cleanUps.push(() => cluster.close());
-      const options = { addresses: cluster.addresses, accounts: ACCOUNTS, timeoutMs: TIMEOUT_MS, signal };
-      const workload = await Workload.prepare({ ...options, hasLocalRows: true });
+      const options = { addresses: cluster.addresses, accounts, timeoutMs: TIMEOUT_MS, signal };
+      const workload = await Workload.prepare({ ...options, hasLocalRows: !flags.crossing });
       cleanUps.push(() => workload.close());
       if (isSpread({ nodes, partitions })) await waitForPlacement(workload.client, nodes, TIMEOUT_MS);
-      await runStep(workload, STEP, warmUpSeconds);
+      let transfers = 0;
+      do transfers += (await runStep(workload, STEP, warmUpSeconds)).items;
+      while (transfers < earlierTransfers && !signal.aborted);
       loads.push((duration) => runRound(title, cluster, workload, duration));
     }
     const results = await runAlternating(loads, { rounds, seconds, signal });
     const rows = results.map((rates, i) => [
       versions[i]!.title,
       figure(median(rates, 'perSecond')),
+      figure(median(rates, 'mainThreadMicros'), 2),
       figure(median(rates, 'busiestMicros'), 1),
       figure(median(rates, 'totalMicros'), 1),
       results[1] ? figure(medianRatio(rates, results[1]), 2) : '',
     ]);
-    const header = ['packed rows', 'per second', 'µs on the busiest node', 'µs on all nodes', 'ratio of rates'];
-    const setting = `Nodes: ${nodes}; partitions: ${partitions}; ${machineText(machine())}.`;
+    const times = ['µs in the busiest main thread', 'µs on the busiest node', 'µs on all nodes'];
+    const header = ['packed rows', 'per second', ...times, 'ratio of rates'];
+    const setting = `Nodes: ${nodes}; partitions: ${partitions}; accounts: ${accounts}; ${machineText(machine())}.`;
     return `${markdownTable(header, rows)}\n\nMedians of ${rounds} rounds of ${seconds} s. ${setting}`;
   } finally {
     for (const cleanUp of cleanUps.reverse()) await cleanUp();
@@ -97,9 +112,17 @@ function flagsOf(shape: Shape): string[] {
 async function runRound(title: string, cluster: ClusterProcess, load: Workload, seconds: number): Promise<PackedRate> {
   const cpuSeconds = (): Promise<number[]> =>
     Promise.all(cluster.nodes.map(async (node) => valueOf(await node.metrics(), 'process_cpu_seconds_total')));
-  const before = await cpuSeconds();
+  const mainThreadSeconds = (): number[] =>
+    cluster.nodes.map((node) => (process.platform === 'linux' ? mainThreadSecondsOf(node.pid) : NaN));
+  const cpuBefore = await cpuSeconds();
+  const mainThreadBefore = mainThreadSeconds();
   const { items, perSecond } = await runStep(load, STEP, seconds);
-  const micros = (await cpuSeconds()).map((after, i) => (1e6 * (after - before[i]!)) / items);
-  sayResult(`${title}: ${figure(perSecond)} per second, at ${micros.map((one) => figure(one, 1)).join(' + ')} µs`);
-  return { perSecond, busiestMicros: Math.max(...micros), totalMicros: micros.reduce((sum, one) => sum + one) };
+  const perTransfer = (before: number[], after: number[]): number[] =>
+    after.map((used, i) => (1e6 * (used - before[i]!)) / items);
+  const mainThreadMicros = Math.max(...perTransfer(mainThreadBefore, mainThreadSeconds()));
+  const micros = perTransfer(cpuBefore, await cpuSeconds());
+  const times = `${micros.map((one) => figure(one, 1)).join(' + ')} µs, with ${figure(mainThreadMicros, 2)} µs in the main thread`;
+  sayResult(`${title}: ${figure(perSecond)} per second, at ${times}`);
+  const totalMicros = micros.reduce((sum, one) => sum + one);
+  return { perSecond, mainThreadMicros, busiestMicros: Math.max(...micros), totalMicros };
 }

@@ -11,6 +11,11 @@ export function cpuSecondsOf(pid: number | undefined): number {
   return secondsAt(statOf(pid), FIELDS.userTime);
 }
 
+/** Like `cpuSecondsOf`, for the main thread alone. */
+export function mainThreadSecondsOf(pid: number | undefined): number {
+  return secondsAt(statOf(`${pid}/task/${pid}`), FIELDS.userTime);
+}
+
 /** Returns the CPU time that the running and the ended children of these processes have used. */
 export function cpuSecondsOfChildren(parents: readonly number[]): number {
   let seconds = 0;
@@ -26,8 +31,8 @@ export function cpuSecondsOfChildren(parents: readonly number[]): number {
   return parents.reduce((sum, pid) => sum + secondsAt(statOf(pid), FIELDS.userTimeOfEndedChildren), seconds);
 }
 
-function statOf(pid: number | undefined): number[] {
-  const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
+function statOf(processOrThread: number | string | undefined): number[] {
+  const stat = readFileSync(`/proc/${processOrThread}/stat`, 'utf8');
   // The program name, in parentheses, may contain spaces.
   return stat
     .slice(stat.lastIndexOf(')') + 2)

@@ -43,6 +43,7 @@ export const LINES = {
   'transfer-16': transfer(16),
   'transfer-1': transfer(1),
   produce: closedLoop('`produce()`', 256, ({ workload }) => produceCall(workload)),
+  'produce-1': closedLoop('`produce()`', 1, ({ workload }) => produceCall(workload)),
   consume: {
     ...closedLoop('', 1, ({ workload }) => consumeCall(workload.client)),
     title: '`ConsumeStream` from offset 0',
@@ -90,7 +91,7 @@ export const COMPARISONS: readonly Comparison[] = [
   versus('postgres', 'balance', 16, ['balance']),
   versus('nats', 'write', 256, ['produce', 'transfer-256']),
   versus('nats', 'write', 16, ['transfer-16']),
-  versus('nats', 'write', 1, ['transfer-1']),
+  versus('nats', 'write', 1, ['produce-1', 'transfer-1']),
   versus('nats', 'consume', 1, ['consume']),
   versus('grpc-echo', 'unary', 256, ['grpc-produce', 'grpc-balance', 'grpc-transfer']),
   versus('http-echo', 'post', 64, ['http-transfer']),

@@ -40,9 +40,10 @@ test('the growth of a history of orders is printed as a table', () => {
 });
 
 test('packed rows in several partitions are compared with a baseline', () => {
-  const { status, stdout, stderr } = bench(...'packed --partitions 2 --baseline . --rounds 1 --seconds 0.1'.split(' '));
+  const flags = '--partitions 2 --accounts 50 --after 100000 --baseline . --rounds 1 --seconds 0.1';
+  const { status, stdout, stderr } = bench('packed', ...flags.split(' '));
   expect([status, stderr]).toEqual([0, expect.any(String)]);
-  expect(stdout).toMatch(/\| this version( \| [\d,.]+){4} \|\n\| the baseline( \| [\d,.]+){3} \| 1\.00 \|/);
+  expect(stdout).toMatch(/\| this version( \| [\d,.]+){5} \|\n\| the baseline( \| [\d,.]+){4} \| 1\.00 \|/);
 });
 
 test.each([

@@ -8,7 +8,7 @@ import { partitionOfHandle } from '../../placement/account-placement';
 export type IdKind = 'timed' | 'random';
 
 interface RowKind {
-  /** If true, the first account is the payer of every transfer. By default, the payer rotates. */
+  /** If true, the first account is the payer of every transfer. By default, payer and payee are random. */
   readonly hot?: boolean | undefined;
   readonly ids?: IdKind | undefined;
 }
@@ -46,8 +46,8 @@ export class RowMaker {
     else this.writeRandomIds(words, first);
     for (let i = 0, at = 0; i < count; i++, at += PACKED_ROW_WORDS) {
       const n = first + i;
-      const debit = hot ? 0 : n % accounts;
-      const credit = (debit + 1 + (n % (accounts - 1))) % accounts;
+      const debit = hot ? 0 : (mixed(n) >>> 1) % accounts;
+      const credit = (debit + 1 + ((mixed(~n) >>> 1) % (accounts - 1))) % accounts;
       words[at + 4] = handles[debit * 2]!;
       words[at + 5] = handles[debit * 2 + 1]!;
       words[at + 6] = handles[credit * 2]!;
