@@ -47,8 +47,11 @@ export function nodeHash(left: Buffer, right: Buffer): Buffer {
  * @param outcomes 64 bytes per record; ignored if the entry has no records
  */
 export function leafOf(header: Pick<BatchHeader, 'kind' | 'count' | 'hash'>, outcomes: Buffer): Buffer {
-  const hasRecords = header.kind === BatchKind.Records && header.count > 0;
-  return leafHash(header.hash, hasRecords ? sha256(outcomes) : EMPTY_OUTCOMES_HASH);
+  return leafHash(header.hash, hasOutcomesInLeaf(header) ? sha256(outcomes) : EMPTY_OUTCOMES_HASH);
+}
+
+export function hasOutcomesInLeaf({ kind, count }: Pick<BatchHeader, 'kind' | 'count'>): boolean {
+  return kind === BatchKind.Records && count > 0;
 }
 
 /**

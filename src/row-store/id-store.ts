@@ -8,6 +8,7 @@ import type { SpilledRow } from '../ledger/tables/spill-store';
 import { type CapturedRows } from '../ledger/containers/paged-rows';
 import { type TransferTable } from '../ledger/tables/transfer-table';
 import type { EventLog } from '../platform/environment';
+import type { ThreadHasher } from '../platform/thread-hasher';
 import { type Attachment, SnapshotError } from '../raft/snapshot';
 import { checksumsDirectory, checksumsFile, removeUnusedChecksums } from './block-checksums';
 import { SpilledRuns } from './spilled-runs';
@@ -148,6 +149,11 @@ export class IdStore {
 
   get spillStore(): SpilledRuns {
     return this.spilledRuns;
+  }
+
+  /** See RunMaker.hasher. */
+  get hasher(): ThreadHasher | undefined {
+    return this.maker.hasher;
   }
 
   /** The runs that a snapshot of the current state needs. */

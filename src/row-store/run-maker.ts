@@ -1,3 +1,4 @@
+import type { ThreadHasher } from '../platform/thread-hasher';
 import type { FileIndex } from './id-index';
 import type { IdFilter } from './id-filter';
 import { mergeIndexes } from './index-merge';
@@ -16,6 +17,8 @@ export interface WrittenIndex {
 
 /** Writes runs and indexes, one at a time. The files are complete and durable when a promise resolves. */
 export interface RunMaker {
+  /** Set while the maker has a thread that can take hashes off the calling thread. */
+  readonly hasher?: ThreadHasher | undefined;
   /** Writes a run and its index. */
   write(source: RunSource): Promise<WrittenIndex>;
   /**

@@ -1,3 +1,4 @@
+import type { MessagePort } from 'node:worker_threads';
 import { FileSystemError } from '../platform/files';
 import type { FilterParts } from './id-filter';
 import { IdFileDamageError, type RunName } from './run-format';
@@ -6,6 +7,11 @@ import type { RunSource } from './run-writer';
 export interface RunThreadData {
   readonly directory: string;
   readonly seed: number;
+}
+
+export interface RunWorkerData extends RunThreadData {
+  /** The thread's end of the channel of a ThreadHasher. */
+  readonly hashPort: MessagePort;
 }
 
 export type MessageToThread =

@@ -1,7 +1,8 @@
 import { join } from 'node:path';
-import { Worker } from 'node:worker_threads';
+import { MessageChannel, Worker } from 'node:worker_threads';
 import { CHAIN_ROWS } from '../ledger/tables/row-chain';
 import { TRANSFER_WORDS } from '../ledger/tables/transfer-row';
+import { ThreadHasher } from '../platform/thread-hasher';
 import { IdFilter } from './id-filter';
 import type { FileIndex } from './id-index';
 import type { WrittenIndex, RunMaker } from './run-maker';
@@ -9,6 +10,7 @@ import {
   deserializeError,
   type MessageFromThread,
   type RunThreadData,
+  type RunWorkerData,
   type MessageToThread,
 } from './run-thread-protocol';
 import type { RunSource } from './run-writer';
@@ -39,9 +41,11 @@ interface Job {
 
 /**
  * Writes, sorts and merges runs in a separate thread, so that the main thread only has to copy the rows. The thread is
- * started when it is first needed, and is restarted if it has exited.
+ * started when it is first needed, and is restarted if it has exited. While it runs, it also computes the
+ * group's other large hashes.
  */
 export class RunThread implements RunMaker {
+  hasher: ThreadHasher | undefined;
   private worker: Worker | undefined;
   private job: Job | undefined;
 
@@ -67,9 +71,10 @@ export class RunThread implements RunMaker {
   }
 
   async close(): Promise<void> {
-    const { worker } = this;
+    const { worker, hasher } = this;
     if (!worker) return;
     this.handleEnd(worker, new Error('it was stopped'));
+    await hasher?.finish();
     await worker.terminate();
   }
 
@@ -86,8 +91,11 @@ export class RunThread implements RunMaker {
 
   private start(): Worker {
     const { directory, seed } = this.data;
+    const { port1: ownPort, port2: hashPort } = new MessageChannel();
+    this.hasher = new ThreadHasher(ownPort);
     const worker = new Worker(this.entry, {
-      workerData: { directory, seed } satisfies RunThreadData,
+      workerData: { directory, seed, hashPort } satisfies RunWorkerData,
+      transferList: [hashPort],
       resourceLimits: { maxOldGenerationSizeMb: HEAP_LIMIT_MIB },
       name: 'runs of ids',
     });
@@ -153,6 +161,7 @@ export class RunThread implements RunMaker {
   private handleEnd(worker: Worker, error: Error): void {
     if (worker !== this.worker) return;
     this.worker = undefined;
+    this.hasher = undefined;
     const { job } = this;
     this.job = undefined;
     job?.reject(new Error(`The thread that writes runs of ids has ended: ${error.message}.`, { cause: error }));

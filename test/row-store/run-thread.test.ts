@@ -4,6 +4,7 @@ import { join, resolve } from 'node:path';
 import { CHAIN_ROWS, chainStart } from '../../src/ledger/tables/row-chain';
 import { extrasBytes, Row, TRANSFER_WORDS } from '../../src/ledger/tables/transfer-row';
 import { NodeFiles } from '../../src/platform/node-files';
+import { sha256 } from '../../src/proof/merkle-tree';
 import { FileIndex } from '../../src/row-store/id-index';
 import { IdHashes } from '../../src/row-store/id-hashes';
 import { indexFile } from '../../src/row-store/index-format';
@@ -111,6 +112,20 @@ test('the main thread transfers no buffer to the worker', async () => {
   const { result, transferred } = await countTransferredBuffers(() => thread.write(source(0, chainStart())));
   await thread.close();
   expect({ rows: result.name.count, transferred }).toEqual({ rows: ROWS, transferred: 0 });
+}, 120_000);
+
+test('a running worker also computes hashes, and finishes an open stream before it is stopped', async () => {
+  const thread = new RunThread(folder(), ENTRY);
+  expect(thread.hasher).toBeUndefined();
+  await thread.write(source(0, chainStart()));
+  const bytes = Buffer.from(words.buffer);
+  const stream = thread.hasher!.openStream()!;
+  const closing = thread.close();
+  expect(thread.hasher).toBeUndefined();
+  await stream.update(bytes);
+  expect(await stream.digest()).toEqual(sha256(bytes));
+  stream.close();
+  await closing;
 }, 120_000);
 
 test('an error in the worker is reported as usual, and the worker continues', async () => {

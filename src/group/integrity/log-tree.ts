@@ -8,7 +8,8 @@
 import { createHash } from 'node:crypto';
 import type { BatchHeader } from '../../log/batch';
 import { SnapshotFormatError } from '../../ledger/snapshot/snapshot-format';
-import { HASH_BYTES, MerkleTree, leafOf } from '../../proof/merkle-tree';
+import type { PendingDigest, ThreadHasher } from '../../platform/thread-hasher';
+import { HASH_BYTES, hasOutcomesInLeaf, MerkleTree, leafHash, leafOf } from '../../proof/merkle-tree';
 
 /** A state check is recorded at every entry whose index is a multiple of this. */
 export const CHECK_INTERVAL_ENTRIES = 256;
@@ -28,10 +29,24 @@ export interface StateCheck {
   readonly digest: Buffer;
 }
 
+/** A leaf whose outcomes another thread is hashing. */
+interface UnfinishedLeaf {
+  readonly batchHash: Buffer;
+  readonly outcomesHash: PendingDigest;
+}
+
 export class LogTree {
   private recentChecks: StateCheck[] = [];
+  /** The leaves that are not in the tree yet, because the first of them is unfinished. Each state check empties it. */
+  private readonly queuedLeaves: (Buffer | UnfinishedLeaf)[] = [];
 
-  constructor(readonly tree: MerkleTree = new MerkleTree()) {}
+  constructor(private readonly merkleTree: MerkleTree = new MerkleTree()) {}
+
+  /** The tree of all entries that were added. Don't cache it, because later entries may be queued. */
+  get tree(): MerkleTree {
+    while (this.queuedLeaves.length > 0) this.addQueuedLeaf();
+    return this.merkleTree;
+  }
 
   /** The latest checks, oldest first. */
   get checks(): readonly StateCheck[] {
@@ -42,16 +57,19 @@ export class LogTree {
    * Adds an applied entry.
    * @param outcomes the entry's outcome rows; ignored unless the entry is a batch of records
    * @param slice returns the hash of one slice of the current state
+   * @param hasher hashes the outcomes of a large batch, whose callers do not need the leaf
    */
-  append(header: BatchHeader, outcomes: Buffer, slice: (number: number) => Buffer): void {
-    const { tree } = this;
-    if (header.index !== tree.size + 1) {
-      throw new Error(`Entry ${header.index} was applied instead of entry ${tree.size + 1}.`);
-    }
-    tree.append(leafOf(header, outcomes));
+  append(header: BatchHeader, outcomes: Buffer, slice: (number: number) => Buffer, hasher?: ThreadHasher): void {
+    const { queuedLeaves } = this;
+    const nextIndex = this.merkleTree.size + queuedLeaves.length + 1;
+    if (header.index !== nextIndex) throw new Error(`Entry ${header.index} was applied instead of entry ${nextIndex}.`);
+    const outcomesHash = hasOutcomesInLeaf(header) ? hasher?.startDigest(outcomes) : undefined;
+    // The header's hash is a view, which would keep the whole batch in memory.
+    queuedLeaves.push(outcomesHash ? { batchHash: Buffer.from(header.hash), outcomesHash } : leafOf(header, outcomes));
+    while (queuedLeaves[0] && isFinished(queuedLeaves[0])) this.addQueuedLeaf();
     if (header.index % CHECK_INTERVAL_ENTRIES !== 0) return;
     const digest = createHash('sha256')
-      .update(tree.root())
+      .update(this.tree.root())
       .update(slice(header.index / CHECK_INTERVAL_ENTRIES))
       .digest();
     this.recentChecks.push({ index: header.index, digest });
@@ -70,6 +88,15 @@ export class LogTree {
       yield* hashes;
     })();
   }
+
+  private addQueuedLeaf(): void {
+    const leaf = this.queuedLeaves.shift()!;
+    this.merkleTree.append(Buffer.isBuffer(leaf) ? leaf : leafHash(leaf.batchHash, leaf.outcomesHash.get()));
+  }
+}
+
+function isFinished(leaf: Buffer | UnfinishedLeaf): boolean {
+  return Buffer.isBuffer(leaf) || leaf.outcomesHash.isReady;
 }
 
 /** Reads the log tree from the beginning of a snapshot, chunk by chunk. */

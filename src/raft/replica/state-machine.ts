@@ -1,4 +1,5 @@
 import type { BatchHeader } from '../../log/batch';
+import type { HashStream } from '../../platform/thread-hasher';
 import type { Attachment } from '../snapshot';
 
 /** The log position of a snapshot, and the files that the snapshot refers to. */
@@ -37,6 +38,8 @@ export interface StateMachine {
    * what the iterator returns.
    */
   snapshot(): Iterable<Buffer>;
+  /** Returns a SHA-256 for a snapshot's file if the state machine has another thread to compute it. */
+  openSnapshotHash?(): HashStream | undefined;
   /**
    * The immutable, durable files that a snapshot refers to. Call this method in the same turn of the event loop as
    * `snapshot`.

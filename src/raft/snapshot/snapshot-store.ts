@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import type { DiskSpace } from '../../platform/disk-space';
 import { type FileSystem, unlinkIfExists, withFile } from '../../platform/files';
+import type { HashStream } from '../../platform/thread-hasher';
 import { IncomingSnapshot } from './incoming-snapshot';
 import { asSnapshotError, SnapshotError, throwAsSnapshotError } from './snapshot-error';
 import type { SnapshotFileMeta, SnapshotOwner } from './snapshot-format';
@@ -146,14 +147,19 @@ export class SnapshotStore {
   /**
    * Writes a snapshot. When the promise resolves, the snapshot is durable and appears in `list`. If the promise
    * rejects, nothing has changed.
+   * @param hash a new SHA-256 in another thread, which the caller closes
    */
-  async write(meta: SnapshotFileMeta, chunks: AsyncIterable<Buffer> | Iterable<Buffer>): Promise<StoredSnapshot> {
+  async write(
+    meta: SnapshotFileMeta,
+    chunks: AsyncIterable<Buffer> | Iterable<Buffer>,
+    hash?: HashStream,
+  ): Promise<StoredSnapshot> {
     const { files } = this.options;
     const name = nameOf(meta);
     const temporaryPath = this.pathOf(name + TEMPORARY_SUFFIX);
     try {
       const bytes = await withFile(files, temporaryPath, 'create', (file) =>
-        writeSnapshot(file, this.owner, meta, chunks),
+        writeSnapshot(file, this.owner, meta, chunks, hash),
       );
       await this.publish(temporaryPath, name);
       return this.add({ meta, file: name, bytes });

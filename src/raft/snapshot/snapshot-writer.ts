@@ -1,5 +1,6 @@
-import { createHash } from 'node:crypto';
+import { createHash, type Hash } from 'node:crypto';
 import type { RandomAccessFile } from '../../platform/files';
+import type { HashStream } from '../../platform/thread-hasher';
 import {
   encodeChunkHeader,
   encodeHeader,
@@ -21,12 +22,12 @@ export async function writeSnapshot(
   owner: SnapshotOwner,
   meta: SnapshotFileMeta,
   chunks: AsyncIterable<Buffer> | Iterable<Buffer>,
+  hash: HashStream | Hash = createHash('sha256'),
 ): Promise<number> {
-  const hash = createHash('sha256');
   let at = 0;
   let unsyncedBytes = 0;
   const append = async (parts: readonly Buffer[]): Promise<void> => {
-    for (const part of parts) hash.update(part);
+    for (const part of parts) await hash.update(part);
     await file.write(parts, at);
     const writtenBytes = parts.reduce((sum, part) => sum + part.length, 0);
     at += writtenBytes;
@@ -47,7 +48,7 @@ export async function writeSnapshot(
     chunkCount += 1;
     bytes += chunk.length;
   }
-  const trailer = encodeTrailer({ chunks: chunkCount, bytes, hash: hash.digest() });
+  const trailer = encodeTrailer({ chunks: chunkCount, bytes, hash: await hash.digest() });
   await file.write([trailer], at);
   await file.sync();
   return at + trailer.length;
