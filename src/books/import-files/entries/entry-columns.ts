@@ -29,6 +29,7 @@ const ENTRY_TITLES = {
   metadata_text: titles('metadata_text description memo narration'),
 };
 
+const ENTRY_ID_TITLES = ['id', 'entry_id'];
 /** The columns of `hledger print` and `hledger register` that do not affect a balance. */
 const HLEDGER_EXTRAS = ['date2', 'status', 'code', 'comment', 'posting_status', 'posting_comment', 'total'];
 /** A table with one of these fields has transfers or accounts, or is a statement. */
@@ -42,6 +43,7 @@ export const AMOUNT_COLUMNS: Columns = new Map(
 );
 export const ENTRY_COLUMNS: Columns = new Map([
   ...AMOUNT_COLUMNS,
+  ['entry_id', ['entryId', readText]],
   ...[...JSON_COLUMNS.transfers].filter(([name]) => name === 'transaction' || CARRIED_FIELDS.test(name)),
 ]);
 
@@ -66,12 +68,16 @@ export function entryProfileOf(head: string, given: ImportProfile): ImportProfil
   if (!header && given.kind === undefined && !isMapped('account')) return undefined;
   const isHledger = header?.includes('txnidx') === true;
   const named = namedColumns(mapping);
-  const unused = ['id', 'entry_id', ...(isHledger ? HLEDGER_EXTRAS : [])].filter((name) => !named.has(name));
-  const signedAmounts = { ...ENTRY_TITLES, debit: '', credit: '' };
+  const idTitle = ENTRY_ID_TITLES.find((name) => header?.includes(name) && !mapping.unused.includes(name));
+  const map = { ...ENTRY_TITLES, entry_id: [idTitle ?? '', ''] };
+  const unused = [...ENTRY_ID_TITLES, ...(isHledger ? HLEDGER_EXTRAS : [])].filter(
+    (name) => !named.has(name) && (name !== idTitle || isMapped('entry_id')),
+  );
+  const signedAmounts = { ...map, debit: '', credit: '' };
   const base: ImportProfile =
     isHledger && !isMapped('debit')
       ? { map: signedAmounts, credits: 'minus', unused: [...unused, 'debit', 'credit'] }
-      : { map: ENTRY_TITLES, unused };
+      : { map, unused };
   return withFlags(base, given);
 }
 

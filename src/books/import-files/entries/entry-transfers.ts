@@ -15,9 +15,10 @@ import { RowError } from '../row-values';
 import { encodeNumberedRecord } from '../sources/numbered-records';
 import { type FieldTexts } from '../statement/statement-fields';
 import { ValidationErrors } from '../validation-errors';
+import { type PlacedEntry, withoutCopies } from './copied-entries';
 import { AMOUNT_COLUMNS, ENTRY_COLUMNS } from './entry-columns';
 import { type EntryPair, pairEntries } from './entry-pairs';
-import { type AccountAmount, EntryTable } from './entry-table';
+import { EntryTable } from './entry-table';
 
 /** How many entries may wait in memory for the rest of their transactions. */
 const MAX_WAITING_ENTRIES = 200_000;
@@ -25,8 +26,7 @@ const MAX_WAITING_ENTRIES = 200_000;
 const MAX_CHECKED_ACCOUNTS = 200_000;
 const RECORDS_PER_WRITE = 1000;
 
-interface Entry extends AccountAmount {
-  readonly line: number;
+interface Entry extends PlacedEntry {
   readonly details: Partial<NamedTransfer>;
 }
 
@@ -48,6 +48,7 @@ export class EntryTransfers {
   private zeroEntries = 0;
   private records: Buffer[] = [];
   private lastTransaction: string | undefined;
+  private run = 0;
 
   /** @param path where the transfers are written */
   constructor(
@@ -91,6 +92,7 @@ export class EntryTransfers {
     if (transaction === undefined) throw new RowError('the transaction is missing');
     if (/^\d[.,]\d+E\+\d+$/.test(transaction))
       throw new RowError(`a spreadsheet has shortened the id ${transaction}: format the column as text`);
+    if (transaction !== this.lastTransaction) this.run++;
     return (this.lastTransaction = transaction);
   }
 
@@ -128,8 +130,9 @@ export class EntryTransfers {
       }
       if (this.ledgers.size < MAX_CHECKED_ACCOUNTS) this.ledgers.set(account, ledger);
     }
-    const carried = [...texts].filter(([field]) => !AMOUNT_COLUMNS.has(field));
-    return { account, ledger, amount, line, details: readValues(ENTRY_COLUMNS, carried, line, this.table.options) };
+    const carried = [...texts].filter(([field]) => !AMOUNT_COLUMNS.has(field) && field !== 'entry_id');
+    const details = readValues(ENTRY_COLUMNS, carried, line, this.table.options);
+    return { account, ledger, amount, line, id: texts.get('entry_id'), run: this.run, details };
   }
 
   private writeTransaction(name: string, entries: readonly Entry[]): void {
@@ -138,7 +141,8 @@ export class EntryTransfers {
     const fullName = namespace === undefined ? name : `${namespace}:${name}`;
     const transaction = normaliseId(fullName) ? fullName : hashedId(fullName);
     const time = this.timeOf(entries);
-    for (const [i, pair] of pairEntries(entries.filter(({ amount }) => !amount.isZero())).entries()) {
+    const pairs = pairEntries(withoutCopies(entries).filter(({ amount }) => !amount.isZero()));
+    for (const [i, pair] of pairs.entries()) {
       const json = transferJson(hashedId(`entries\n${fullName}\n${i}`), transaction, time, pair);
       this.records.push(encodeNumberedRecord(entries[0]!.line, Buffer.from(json)));
     }

@@ -253,3 +253,34 @@ testUnless(missingProgram('hledger'), "hledger's postings import to hledger's ba
   }
   expect(node.posted('income:salary')).toBe('3000.00');
 });
+
+describe('a journal that has a transaction twice', () => {
+  const journal = (name: string, header: string, rows: string[]) =>
+    [`${header},txn,account,amount,date`, ...rows.map((row) => `${row.replaceAll('@', name)},2024-01-05`)].join('\n');
+  const first = ['1,@-1,x,-5', '2,@-1,@,5'];
+  const second = ['3,@-2,x,-1', '4,@-2,@,1'];
+
+  test.each([
+    ['joined', [...first, ...second, ...first], '6.00'],
+    ['adjacent', [...first, ...first, ...second], '6.00'],
+    ['cut', [first[0]!, ...second, ...first], '6.00'],
+    ['distinct', [...first, ...second, '5,@-1,x,-5', '6,@-1,@,5'], '11.00'],
+    ['shared', ['7,@-1,x,-5', '7,@-1,@,5', '7,@-1,x,-5', '7,@-1,@,5'], '10.00'],
+  ])('counts each entry once (%s)', async (name, rows, posted) => {
+    expect(await importText(journal(name, 'id', rows))).toMatchObject({ exitCode: 0 });
+    expect(node.posted(name)).toBe(posted);
+  });
+
+  test.each([
+    ['note', '--ignore-columns'],
+    ['id', '--unused=id'],
+  ])('sends nothing if the entries have no ids (%s)', async (title, option) => {
+    const { offset } = node;
+    const result = await importText(journal('twice', title, [...first, ...second, ...first]), option);
+    expect(result).toMatchObject({
+      exitCode: 1,
+      stderr: matching('line 2: transaction twice-1 appears again in line 6'),
+    });
+    expect(node.offset).toBe(offset);
+  });
+});
