@@ -6,8 +6,8 @@ import { type ImportProfile, mappingOf, namedColumns, withFlags } from '../profi
 import { JSON_COLUMNS } from '../row-columns';
 import { type Columns, readText } from '../row-values';
 
-/** Returns the usual titles of an optional column, best first. */
-const titles = (list: string): string[] => [...list.split(/\s+/), ''];
+/** Returns the usual titles of an optional column, best first. Object mappers write `created_at` as `createdAt`. */
+const titles = (list: string): string[] => [...new Set(`${list} ${list.replaceAll('_', '')}`.split(/\s+/)), ''];
 
 const AMOUNT_TITLES = {
   account: titles('account account_name account_code account_number account_id'),
@@ -24,12 +24,12 @@ const ENTRY_TITLES = {
     'transaction transaction_id txn txn_id tx_id txnidx journal_entry journal_entry_id journal_number journal_no trans_#',
   ),
   effective_time: titles(
-    'effective_time effective_date date posting_date transaction_date journal_date posted_at created_at',
+    'effective_time effective_date date posting_date transaction_date journal_date posted_at created_at inserted_at',
   ),
   metadata_text: titles('metadata_text description memo narration'),
 };
 
-const ENTRY_ID_TITLES = ['id', 'entry_id'];
+const ENTRY_ID_TITLES = ['id', 'entry_id', 'entryid'];
 /** The columns of `hledger print` and `hledger register` that do not affect a balance. */
 const HLEDGER_EXTRAS = ['date2', 'status', 'code', 'comment', 'posting_status', 'posting_comment', 'total'];
 /** A table with one of these fields has transfers or accounts, or is a statement. */

@@ -5,7 +5,12 @@ import { type Calendar } from '../../../text/calendar';
 import { type RowUnit } from './input-chunks';
 import { type RowResult, type RowSink } from './row-sender';
 
-const DATE_TITLE = /^(?:(?:created|posted|paid)_at|(?:(?:effective|posting|transaction)_)?date)$/;
+const PAST_EVENTS = 'created|inserted|posted|paid|booked|settled|occurred';
+const DATED_THINGS = `${PAST_EVENTS}|creation|effective|posting|booking|value|transaction|txn|payment|order|entry`;
+/** The titles of columns that say when a payment happened, unlike `due_date` or `updated_at`. */
+const DATE_TITLE = new RegExp(
+  `^(?:(?:${PAST_EVENTS})(?:_?(?:at|on))?|(?:(?:${DATED_THINGS})_?)?(?:date|time|date_?time|timestamp))(?:_?\\(?utc\\)?)?$`,
+);
 
 /** Returns a warning if rows that are evidently history would count on the day of the import. */
 export function undatedWarning(

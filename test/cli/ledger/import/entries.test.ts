@@ -62,6 +62,11 @@ describe('a journal', () => {
     ],
     ['in cents', inCents, '--minor-units 2'],
     [
+      'with titles in camel case',
+      inCents.replace(/.*/, 'id,transactionId,accountName,amountCents,createdAt'),
+      '--minor-units 2',
+    ],
+    [
       'as psql prints it',
       `${inCents.replaceAll(',', ' | ').replace('\n', '\n--+--+--\n')}\n(8 rows)\n`,
       '--minor-units ledger',
@@ -174,9 +179,18 @@ test.each([[[]], [['--force']]])(
   },
 );
 
-test('an ignored column of dates causes a warning', async () => {
-  const result = await importText('id,from,to,amount,Created At\nignored,x,y,1,2020-03-10', '--ignore-columns');
-  expect(result).toMatchObject({ exitCode: 0, stderr: matching('1 transfer has no effective_time') });
+test.each([
+  ['Created At', true],
+  ['createdAt', true],
+  ['inserted_at', true],
+  ['paid_on', true],
+  ['timestamp', true],
+  ['Payment Date', true],
+  ['Created (UTC)', true],
+  ['due_date', false],
+])('an ignored column %s causes a warning: %s', async (title, warns) => {
+  const result = await importText(`id,from,to,amount,${title}\nignored,x,y,1,2020-03-10`, '--ignore-columns');
+  expect([result.exitCode, result.stderr.includes('1 transfer has no effective_time')]).toEqual([0, warns]);
 });
 
 test('a table of transfers can give labels and force, unless its other columns are ignored', async () => {
