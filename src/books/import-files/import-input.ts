@@ -20,7 +20,7 @@ import { type TableOptions } from './formats/table-options';
 import { detectEncoding, headOf, openAsUtf8 } from './formats/text-encoding';
 import { messageOf } from '../../platform/error-text';
 import { Calendar } from '../../text/calendar';
-import { entryProfileOf } from './entries/entry-columns';
+import { entryProfileOf, isJournalWithNames } from './entries/entry-columns';
 
 export interface ImportInput {
   readonly stream: Readable;
@@ -40,6 +40,8 @@ export interface ImportFile {
   readonly isRefusedJson?: boolean;
   /** Set only for journal entries. It includes the options that their header implies. */
   readonly entryProfile?: ImportProfile | undefined;
+  /** Whether the table is read as accounts, although it also has the columns of journal entries. */
+  readonly resemblesJournal?: boolean;
   /** Set only for the ledger's own exports. */
   readonly omissions?: ExportOmissions;
   /** Set only for CAMT.053, MT940 and OFX. */
@@ -95,7 +97,8 @@ export async function detectFileFormat(
   const table = isRefusedBankRows
     ? tableOptions(text, profileForBankFile(BANK_TABLE_PROFILE, overrides.baseProfile, overrides.flags), true)
     : tableOptions(text, entryProfile ?? profile, false);
-  return { format, records: isSheet ? 'sheet' : 'lines', table, entryProfile, open };
+  const resemblesJournal = !entryProfile && isJournalWithNames(text, profile);
+  return { format, records: isSheet ? 'sheet' : 'lines', table, entryProfile, resemblesJournal, open };
 }
 
 /** Detects the encoding. `head` is the start of the file, and `text` is the same with the line endings of `open`. */

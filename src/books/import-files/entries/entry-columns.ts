@@ -1,7 +1,7 @@
 /** The columns of tables with one account in each row: journal entries, and expected balances. */
 import { csvFields } from '../formats/csv-fields';
 import { MAX_TITLE_ROWS, SEPARATORS } from '../formats/table-layout';
-import { columnName, splitCurrency } from '../profiles/column-mapping';
+import { columnName, type MappingRules, splitCurrency } from '../profiles/column-mapping';
 import { type ImportProfile, mappingOf, namedColumns, withFlags } from '../profiles/import-profile';
 import { JSON_COLUMNS } from '../row-columns';
 import { type Columns, readText } from '../row-values';
@@ -57,15 +57,13 @@ export const BALANCES_PROFILE: ImportProfile = {
  */
 export function entryProfileOf(head: string, given: ImportProfile): ImportProfile | undefined {
   const mapping = mappingOf(given);
-  const isMapped = (field: string): boolean => mapping.map.has(field) || mapping.set.has(field);
+  const isMapped = (field: string): boolean => hasRuleFor(field, mapping);
   if (given.kind === undefined ? OTHER_KINDS_FIELDS.some(isMapped) : given.kind !== 'entries') return undefined;
-  const header = possibleHeaders(given.columns ?? head).find((names) => {
-    const has = (field: keyof typeof ENTRY_TITLES): boolean =>
-      isMapped(field) || names.some((name) => ENTRY_TITLES[field].includes(name));
-    const isOtherKind = OTHER_KINDS_FIELDS.some((field) => names.includes(field));
-    return has('account') && has('transaction') && (has('amount') || has('debit')) && !isOtherKind;
-  });
-  if (!header && given.kind === undefined && !isMapped('account')) return undefined;
+  const isChosen = given.kind === 'entries' || isMapped('account');
+  const header = journalHeaders(given.columns ?? head, mapping).find(
+    (names) => isChosen || !OTHER_KINDS_FIELDS.some((field) => names.includes(field)),
+  );
+  if (!header && !isChosen) return undefined;
   const isHledger = header?.includes('txnidx') === true;
   const named = namedColumns(mapping);
   const idTitle = ENTRY_ID_TITLES.find((name) => header?.includes(name) && !mapping.unused.includes(name));
@@ -79,6 +77,28 @@ export function entryProfileOf(head: string, given: ImportProfile): ImportProfil
       ? { map: signedAmounts, credits: 'minus', unused: [...unused, 'debit', 'credit'] }
       : { map, unused };
   return withFlags(base, given);
+}
+
+/**
+ * Whether a table would be a journal without its column `name`, in which accounting programs list the customer or
+ * supplier. That column has always meant a table of accounts.
+ */
+export function isJournalWithNames(head: string, given: ImportProfile): boolean {
+  const mapping = mappingOf(given);
+  if (given.kind !== undefined || OTHER_KINDS_FIELDS.some((field) => hasRuleFor(field, mapping))) return false;
+  return journalHeaders(given.columns ?? head, mapping).some((names) => names.includes('name'));
+}
+
+function hasRuleFor(field: string, { map, set }: MappingRules): boolean {
+  return map.has(field) || set.has(field);
+}
+
+function journalHeaders(head: string, mapping: MappingRules): string[][] {
+  return possibleHeaders(head).filter((names) => {
+    const has = (field: keyof typeof ENTRY_TITLES): boolean =>
+      hasRuleFor(field, mapping) || names.some((name) => ENTRY_TITLES[field].includes(name));
+    return has('account') && has('transaction') && (has('amount') || has('debit'));
+  });
 }
 
 function possibleHeaders(head: string): string[][] {

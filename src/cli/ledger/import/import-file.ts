@@ -1,6 +1,6 @@
 /** Runs `ledger import` on one file: validates the file, then sends its rows. */
 import { type Session } from '../session';
-import { CommandRefusedError, confirmOnTerminal, UsageError } from '../terminal';
+import { CommandRefusedError, UsageError } from '../terminal';
 import { warnOfZones } from '../zone-warnings';
 import { BUILT_IN_PROFILES } from '../../../books/import-files/profiles/built-in-profiles';
 import { type CheckedFile } from './checked-file';
@@ -15,6 +15,7 @@ import { type ImportProfile, withFlags } from '../../../books/import-files/profi
 import { ImportProgressLine } from './import-progress';
 import { ImportRun, type ImportTally } from './import-run';
 import { type ImportProgress, ImportState } from './import-state';
+import { warnBeforeSending } from './import-warning';
 import { saveProfile } from './profile-files';
 import { RefusedRows } from './refused-rows';
 import { type ReaderOptions } from '../../../books/import-files/row-reader';
@@ -24,6 +25,9 @@ import { type WrittenSheet } from '../../../books/import-files/sources/workbook/
 import { type ImportReport, printReport } from './statement/statement-report';
 
 const BULK_OPTIONS = { isBulk: true };
+const JOURNAL_WARNING =
+  'the rows look like journal entries, but are read as accounts because of the column name. ' +
+  'Add --kind entries or --kind accounts';
 
 export async function runImport(session: Session, file: string | undefined, options: ImportOptions): Promise<void> {
   if (options.listProfiles) return listProfiles(session);
@@ -63,11 +67,11 @@ async function importFile(
     const passes = new FilePasses({ signal: terminal.signal, progress: session.progress }, input, defaults);
     const context = { session, options, profile, folder };
     const { entryProfile } = input;
+    if (input.resemblesJournal)
+      await warnBeforeSending(session, options, JOURNAL_WARNING, 'Open accounts from these rows?');
     const checked = await (entryProfile ? checkEntries(passes, entryProfile, context) : checkFile(passes, context));
-    if (checked.warning !== undefined && !options.resume) {
-      session.output.printError(`warning: ${checked.warning}`);
-      if (!options.dryRun) await confirmOnTerminal(terminal, 'Import these rows with the date of today?');
-    }
+    if (checked.warning !== undefined)
+      await warnBeforeSending(session, options, checked.warning, 'Import these rows with the date of today?');
     const { format, table } = entryProfile ? checked.passes.file : input;
     const refused =
       refusedPath === undefined

@@ -73,7 +73,7 @@ export function addImportOptions(command: Command): Command {
       'give each row a label, such as order={order_id}; repeatable',
       collectLastPairs('--label', 'order={order_id}'),
     )
-    .option('--yes', 'do not warn or ask if history would count on the day of the import', false)
+    .option('--yes', 'do not warn or ask, as when history would count on the day of the import', false)
     .option('--ledger <code>', 'ledger for rows that do not specify one (default for accounts: USD)')
     .option(
       '--own-account <name>',

@@ -298,3 +298,19 @@ describe('a journal that has a transaction twice', () => {
     expect(node.offset).toBe(offset);
   });
 });
+
+test('a journal with a column of names does not silently open accounts', async () => {
+  const file = node.file('Trans #,Date,Name,Account,Debit,Credit\nnamed,2024-01-05,Bob,x,5,\n,,Bob,sales,,5');
+  const args = ['import', file, '--ledger', 'USD', '--ignore-columns'];
+  const { offset } = node;
+  const warning = matching('look like journal entries.*--kind entries');
+  expect(await node.run('import', file)).toMatchObject({ exitCode: 2, stderr: warning });
+  expect(await node.runWith({ isTerminal: true, stdin: 'no\n' }, ...args)).toMatchObject({
+    exitCode: 1,
+    stderr: warning,
+  });
+  expect(node.offset).toBe(offset);
+  expect(await node.run(...args, '--kind', 'entries')).toMatchObject({ exitCode: 0 });
+  expect(node.posted('sales')).toBe('5.00');
+  expect(await node.run(...args)).toMatchObject({ exitCode: 0, stderr: warning });
+});
