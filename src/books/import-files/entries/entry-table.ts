@@ -9,7 +9,7 @@ import { requireKnownFields } from '../formats/file-header';
 import { type TableOptions } from '../formats/table-options';
 import { hasTotalLabel } from '../formats/table-totals';
 import { type InputRecord } from '../input-records';
-import { HeaderMapping, isBlank } from '../profiles/column-mapping';
+import { columnName, HeaderMapping, isBlank } from '../profiles/column-mapping';
 import { type ImportProfile } from '../profiles/import-profile';
 import { CELL_ERROR_PATTERN } from '../row-columns';
 import { ledgerOf } from '../row-ledger';
@@ -22,6 +22,9 @@ import { type ValidationErrors } from '../validation-errors';
 /** The line below the header and the last line of what `psql` prints. */
 const PSQL_DECORATION_PATTERN = /^(?:-+(?:\+-+)+|\(\d+ \p{L}+\))$/u;
 
+/** In hledger, a tag `date:` or a date in brackets gives a posting its own date. */
+const POSTING_DATE_PATTERN = /(?:^|[\s,])date: *\d|\[\d+[-/.]\d[\d/.=-]*\]/;
+
 export interface AccountAmount {
   readonly account: string;
   readonly ledger: string | undefined;
@@ -32,6 +35,9 @@ export interface AccountAmount {
 export class EntryTable {
   header: HeaderMapping | undefined;
   readonly options: TableOptions;
+  /** The first line on which `hledger print` has left a posting's own date in its comment. */
+  postingDateLine: number | undefined;
+  private commentColumn = -1;
   private moneyFields: readonly string[] = [];
   private readonly directions: Vocabulary<Direction>;
 
@@ -120,7 +126,7 @@ export class EntryTable {
     throw new RowError(`${amount.toFixed()} has more decimal places than the ledger ${ledger}, which has ${scale}`);
   }
 
-  private textsOf({ bytes }: InputRecord): FieldTexts | undefined {
+  private textsOf({ bytes, line }: InputRecord): FieldTexts | undefined {
     const { header } = this;
     const { hasQuotes, layout } = this.options;
     if (!isUtf8(bytes)) throw new RowError('the row is not UTF-8');
@@ -137,6 +143,7 @@ export class EntryTable {
     }
     if (!(texts.has('account') && texts.has('transaction')) && hasTotalLabel(cells)) return undefined;
     header.checkShape(cells);
+    if (POSTING_DATE_PATTERN.test(cells[this.commentColumn] ?? '')) this.postingDateLine ??= line;
     return texts;
   }
 
@@ -146,6 +153,7 @@ export class EntryTable {
     // In other systems, `code` is an account's or a document's number. Debits and credits give way to a mapped amount.
     const isImplicit = (name: string): boolean => !/^(?:code|debit|credit)$/.test(name) || mapping.map.has(name);
     const header = new HeaderMapping(titles, new Map([...this.columns].filter(([name]) => isImplicit(name))), mapping);
+    this.commentColumn = titles.map(columnName).indexOf('posting_comment');
     this.moneyFields = header.has('debit') || header.has('credit') ? ['debit', 'credit'] : ['amount'];
     for (const field of ['transaction', 'account', ...this.moneyFields]) {
       if (this.columns.has(field) && !header.has(field))

@@ -35,6 +35,7 @@ export interface PairedEntries {
   readonly zeroEntries: number;
   readonly columns: readonly ColumnUse[];
   readonly hasSignedAmounts: boolean;
+  readonly postingDateLine: number | undefined;
 }
 
 export class EntryTransfers {
@@ -82,6 +83,7 @@ export class EntryTransfers {
       zeroEntries: this.zeroEntries,
       columns: table.header?.columnUses() ?? [],
       hasSignedAmounts: table.hasSignedAmounts,
+      postingDateLine: table.postingDateLine,
     };
   }
 

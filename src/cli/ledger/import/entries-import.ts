@@ -8,6 +8,7 @@ import { ValidationErrors } from '../../../books/import-files/validation-errors'
 import { type CheckContext, checkFile } from './check-file';
 import { type CheckedFile } from './checked-file';
 import { checkWithDryRun, LIMIT_RESULT } from './dry-run-check';
+import { warnBeforeSending } from './import-warning';
 import { scalesOfLedgers } from './ledger-scales';
 import { type RowResult } from './row-sender';
 
@@ -26,6 +27,13 @@ export async function checkEntries(
   const paired = await new EntryTransfers(entries, profile, scales, join(folder, 'transfers')).write();
   if (paired.hasSignedAmounts && profile.credits === undefined)
     session.output.printError('positive amounts are read as credits; if they are debits, add --credits minus');
+  if (paired.postingDateLine !== undefined) {
+    const warning =
+      `line ${paired.postingDateLine} is the first posting with a date of its own. It will count on the date of its ` +
+      "transaction, so past balances can differ from hledger's. This cannot be corrected later. Split such " +
+      "transactions with a clearing account, or add --yes if the transaction's date is right";
+    await warnBeforeSending(session, options, warning, 'Import these postings with the dates of their transactions?');
+  }
   const checked = await checkFile(entries.with(paired.file), { ...context, isJournal: true });
   const notes: string[] = [];
   return {

@@ -314,3 +314,13 @@ test('a journal with a column of names does not silently open accounts', async (
   expect(node.posted('sales')).toBe('5.00');
   expect(await node.run(...args)).toMatchObject({ exitCode: 0, stderr: warning });
 });
+
+test.each([
+  ['cleared, date:2024-02-03', true],
+  ['[2024/2/3]', true],
+  ['due-date:2024-02-03 date2:2024-02-03 [17]', false],
+])("hledger's posting comment %s causes a warning: %s", async (comment, warns) => {
+  const text = `txnidx,date,account,amount,posting-comment\n1,2024-01-31,x,5,\n1,2024-01-31,y,-5,"${comment}"`;
+  const { exitCode, stderr } = await importText(text, '--derive-ids', 'dated', '--dry-run');
+  expect([exitCode, stderr.includes('line 3 is the first posting with a date of its own')]).toEqual([0, warns]);
+});
