@@ -142,6 +142,8 @@ export class EntryTable {
       if (cell.trim() !== '') texts.set(field, cell.trim());
     }
     if (!(texts.has('account') && texts.has('transaction')) && hasTotalLabel(cells)) return undefined;
+    // hledger's total of balances can have several currencies, or a sign after the currency.
+    if (!this.columns.has('transaction') && texts.get('account') === 'total') return undefined;
     header.checkShape(cells);
     if (POSTING_DATE_PATTERN.test(cells[this.commentColumn] ?? '')) this.postingDateLine ??= line;
     return texts;

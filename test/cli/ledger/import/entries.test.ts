@@ -132,6 +132,8 @@ describe('a journal', () => {
       exitCode: 0,
     });
     expect(await compare('account,balance,currency\nfees,1,EUR', '--only-listed')).toMatchObject({ exitCode: 1 });
+    for (const total of ['USD -1.00', '"$1.00, £10.00"'])
+      expect(await compare(`account,balance\nfees,1\ntotal,${total}`, '--only-listed')).toMatchObject({ exitCode: 0 });
     for (const text of ['account,balance', `${right}\nann,1`, 'account,balance\nann,'])
       expect(await compare(text)).toMatchObject({ exitCode: 2 });
   });
