@@ -1,7 +1,7 @@
 /** Converts a table of journal entries to a temporary file of transfers, which is then imported like any other. */
 import { appendFileSync, createReadStream, statSync } from 'node:fs';
 import { UsageError } from '../../../errors/command-errors';
-import { normaliseId } from '../../../ledger/commands/identifiers';
+import { formatId, normaliseId } from '../../../ledger/commands/identifiers';
 import { MAX_BATCH_ITEMS } from '../../../platform/batch-limit';
 import { type FilePasses } from '../file-passes';
 import { hashedId } from '../ids/derived-ids';
@@ -140,7 +140,10 @@ export class EntryTransfers {
   private writeTransaction(name: string, entries: readonly Entry[]): void {
     if (entries.length > MAX_BATCH_ITEMS) throw new RowError(`has more than ${MAX_BATCH_ITEMS} entries`);
     const { namespace } = this.passes.reader;
-    const fullName = namespace === undefined ? name : `${namespace}:${name}`;
+    // The spellings of a UUID are one transaction for the ledger, so they must give the same transfers.
+    const id = normaliseId(name);
+    const canonicalName = id ? formatId(id) : name;
+    const fullName = namespace === undefined ? canonicalName : `${namespace}:${canonicalName}`;
     const transaction = normaliseId(fullName) ? fullName : hashedId(fullName);
     const time = this.timeOf(entries);
     const pairs = pairEntries(withoutCopies(entries).filter(({ amount }) => !amount.isZero()));

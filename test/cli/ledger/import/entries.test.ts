@@ -326,3 +326,15 @@ test.each([
   const { exitCode, stderr } = await importText(text, '--derive-ids', 'dated', '--dry-run');
   expect([exitCode, stderr.includes('line 3 is the first posting with a date of its own')]).toEqual([0, warns]);
 });
+
+test.each([
+  ['plain', []],
+  ['prefixed', ['--derive-ids', 'old']],
+])("the case of a transaction's UUID does not matter (%s)", async (name, options: string[]) => {
+  const uuid = 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11';
+  for (const id of [uuid, uuid.toUpperCase()]) {
+    const text = `txn,account,amount,date\n${id},x,-1,2024-01-05\n${id},${name},1,2024-01-05`;
+    expect(await importText(text, ...options)).toMatchObject({ exitCode: 0 });
+  }
+  expect(node.posted(name)).toBe('1.00');
+});
