@@ -66,7 +66,9 @@ export function entryProfileOf(head: string, given: ImportProfile): ImportProfil
   if (!header && !isChosen) return undefined;
   const isHledger = header?.includes('txnidx') === true;
   const named = namedColumns(mapping);
-  const idTitle = ENTRY_ID_TITLES.find((name) => header?.includes(name) && !mapping.unused.includes(name));
+  // A query that joins two tables can have two columns `id`, and either may be the entry's.
+  const isUnique = (name: string): boolean => header?.filter((title) => title === name).length === 1;
+  const idTitle = ENTRY_ID_TITLES.find((name) => isUnique(name) && !mapping.unused.includes(name));
   const map = { ...ENTRY_TITLES, entry_id: [idTitle ?? '', ''] };
   const unused = [...ENTRY_ID_TITLES, ...(isHledger ? HLEDGER_EXTRAS : [])].filter(
     (name) => !named.has(name) && (name !== idTitle || isMapped('entry_id')),

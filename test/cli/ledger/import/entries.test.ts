@@ -79,6 +79,12 @@ describe('a journal', () => {
       table(`${header},side`, (t, a, c) => `${t},${a},${sides(c).join('')},2024-03-15,${c < 0 ? 'D' : 'credit'}`),
       '',
     ],
+    [
+      'with two columns id',
+      table(`id,id,${header}`, (t, a, c, i) => `${i},7,${t},${a},${decimal(c)},2024-03-15`),
+      '--ignore-columns',
+    ],
+    ['with its number in id', CLEAN.replace('transaction', 'id'), '--map transaction=id'],
     ['without a header', rows.join('\n'), `--columns ${header}`],
     [
       'with other titles',
