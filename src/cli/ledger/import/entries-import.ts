@@ -5,6 +5,7 @@ import { EntryTransfers } from '../../../books/import-files/entries/entry-transf
 import { type FilePasses } from '../../../books/import-files/file-passes';
 import { type ImportProfile } from '../../../books/import-files/profiles/import-profile';
 import { ValidationErrors } from '../../../books/import-files/validation-errors';
+import { CommandRefusedError } from '../terminal';
 import { type CheckContext, checkFile } from './check-file';
 import { type CheckedFile } from './checked-file';
 import { checkWithDryRun, LIMIT_RESULT } from './dry-run-check';
@@ -16,6 +17,10 @@ const CONFLICT_ADVICE =
   'Use the same --force, --label and --time-zone as in the earlier import. If the transactions have been renumbered, ' +
   'export only the new ones and give them a new prefix with --derive-ids. --row-by-row imports the other rows anyway, ' +
   'but books a renumbered transaction twice';
+
+const UNCHECKED_ADVICE =
+  'Nothing was sent. Remove that cause, or add --yes to import without the check. A renumbered transaction is then ' +
+  'booked twice, and one that exceeds a limit uses up its id';
 
 export async function checkEntries(
   entries: FilePasses,
@@ -43,6 +48,8 @@ export async function checkEntries(
       await checked.prepare(client, isResumed);
       if (isResumed || options.rowByRow || options.dryRun) return;
       notes.push(...(await checkTransactions(client, checked.passes, session.terminal.signal, options.force)));
+      if (notes[0] !== undefined && !options.yes)
+        throw new CommandRefusedError('not_checked', `${notes[0]} ${UNCHECKED_ADVICE}`);
     },
     report: () => Promise.resolve({ notes, columns: paired.columns }),
   };

@@ -1,5 +1,7 @@
 /** Moving in from another system: journal entries, history as it was, and the comparison of balances. */
 import { execFileSync } from 'node:child_process';
+import { RowDryRunner } from '../../../../src/cli/ledger/import/row-dry-runner';
+import { LedgerError } from '../../../../src/client';
 import { missingProgram, testUnless } from '../../../support/optional-tests';
 import { matching } from '../run-command';
 import { StatementNode } from './statement-node';
@@ -186,6 +188,23 @@ test.each([[[]], [['--force']]])(
     expect(node.posted(name)).toBe('21.00');
   },
 );
+
+test('a journal whose dry run is not available sends nothing without --yes', async () => {
+  const refusal = new LedgerError('PERMISSION_DENIED', 'PERMISSION_DENIED', 'A long dry run needs more permissions.');
+  const submit = jest.spyOn(RowDryRunner.prototype, 'submit').mockRejectedValue(refusal);
+  try {
+    const text = 'txn,account,amount,date\nunchecked,x,-1,2024-01-05\nunchecked,unchecked,1,2024-01-05';
+    expect(await importText(text)).toMatchObject({
+      exitCode: 1,
+      stderr: matching('more permissions. Nothing was sent'),
+    });
+    expect(node.posted('unchecked')).toBe('0.00');
+    expect(await importText(text, '--yes')).toMatchObject({ exitCode: 0 });
+    expect(node.posted('unchecked')).toBe('1.00');
+  } finally {
+    submit.mockRestore();
+  }
+});
 
 test.each([
   ['Created At', true],
