@@ -30,10 +30,7 @@ export interface RpcStatus {
   readonly retryAfterMs?: number | undefined;
 }
 
-/**
- * The detail types. A map is declared in its wire form, as a repeated message of key and value, because reflection can
- * read that form.
- */
+/** The detail types. A map is declared in its wire form, as a repeated message of key and value. */
 export const ERROR_DETAILS_PROTO = {
   ErrorInfo: {
     fields: {

@@ -32,29 +32,47 @@ const HEALTH_PROTO = {
   },
 };
 
-const SCHEMA = {
-  nested: {
-    grpc: { nested: { health: { nested: { v1: { nested: HEALTH_PROTO } } } } },
-    google: { nested: { rpc: { nested: ERROR_DETAILS_PROTO } } },
+const HEALTH_SCHEMA = { nested: { grpc: { nested: { health: { nested: { v1: { nested: HEALTH_PROTO } } } } } } };
+
+const { ErrorInfo, RetryInfo } = ERROR_DETAILS_PROTO;
+/** Tools print a map and a duration in their usual JSON forms only if the descriptors declare them as such. */
+const GOOGLE_PROTO = {
+  protobuf: { nested: { Duration: RetryInfo.nested.Delay } },
+  rpc: {
+    nested: {
+      ...ERROR_DETAILS_PROTO,
+      ErrorInfo: {
+        fields: ErrorInfo.fields,
+        nested: { MetadataEntry: { ...ErrorInfo.nested.MetadataEntry, options: { map_entry: true } } },
+      },
+      RetryInfo: { fields: { retry_delay: { ...RetryInfo.fields.retry_delay, type: 'google.protobuf.Duration' } } },
+    },
   },
 };
+const DURATION_FILE = 'google/protobuf/duration.proto';
 
 /** Returns the encoded file descriptors of both protocols, for reflection. */
 export function standardDescriptors(): Buffer[] {
-  return fileDescriptors(SCHEMA, [
+  return fileDescriptors({ nested: { ...HEALTH_SCHEMA.nested, google: { nested: GOOGLE_PROTO } } }, [
     {
       name: 'grpc/health/v1/health.proto',
       package: 'grpc.health.v1',
       imports: [],
       declares: Object.keys(HEALTH_PROTO),
     },
+    { name: DURATION_FILE, package: 'google.protobuf', imports: [], declares: ['Duration'] },
     // This file has only some of the standard details, so it must not take the name of the standard file.
-    { name: 'google_rpc.proto', package: 'google.rpc', imports: [], declares: Object.keys(ERROR_DETAILS_PROTO) },
+    {
+      name: 'google_rpc.proto',
+      package: 'google.rpc',
+      imports: [DURATION_FILE],
+      declares: Object.keys(ERROR_DETAILS_PROTO),
+    },
   ]);
 }
 
 export function healthDefinition(): ServiceDefinition {
-  return fromJSON(SCHEMA, { keepCase: true, longs: String, defaults: true })[
+  return fromJSON(HEALTH_SCHEMA, { keepCase: true, longs: String, defaults: true })[
     'grpc.health.v1.Health'
   ] as ServiceDefinition;
 }

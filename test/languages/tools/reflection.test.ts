@@ -62,6 +62,11 @@ function describeTools(isSecure: boolean): void {
       expect(await grpcurl('-d', JSON.stringify(request), address, method)).toContain(part);
     const refused = grpcurl('-d', '{"account": "nobody"}', address, 'ledger.v1.Ledger/GetBalance');
     await expect(refused).rejects.toThrow(/"reason": +"ACCOUNT_NOT_FOUND"/);
+    const beyondEnd = grpcurl('-d', '{"offset": 999}', address, 'log.v1.Log/Consume');
+    await expect(beyondEnd).rejects.toThrow(/"first_offset": +"0"/);
+    expect(await grpcurl(address, 'describe', 'google.rpc.RetryInfo')).toContain(
+      'google.protobuf.Duration retry_delay',
+    );
   });
 
   test("Python gets protoc's descriptors, and calls every service", async () => {
