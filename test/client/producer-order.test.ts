@@ -84,6 +84,12 @@ test.each([
   expect(await errorOf(write(5, { id: 8n }))).toMatchObject({ reason: 'PRODUCER_UNKNOWN' });
 });
 
+test('a sequence number may be a bigint', async () => {
+  await client.createStream('bigint', 1);
+  const calls = [2n, 1n, 0n].map((sequence) => produce('bigint', sequence as unknown as number));
+  expect(await offsetsOf(calls)).toEqual([2, 1, 0]);
+});
+
 test('a producer that exceeds a quota does not resend its whole backlog in every round', async () => {
   const order = new ProducerOrder({
     now: () => 0,

@@ -50,7 +50,9 @@ export function produce(
     writes.resume(() => send(remainingMs, onThrottled));
   const name = `${producer.id}/${producer.epoch ?? 0}/${options.partition ?? 0}/${stream}`;
   const isUnary = request.length > MAX_REQUEST_BYTES;
-  return writes.track(producers.produce(name, producer.sequence, { timeoutMs, signal, isUnary }, resume));
+  // The argument check also accepts a bigint.
+  const sequence = Number(producer.sequence);
+  return writes.track(producers.produce(name, sequence, { timeoutMs, signal, isUnary }, resume));
 }
 
 /**
