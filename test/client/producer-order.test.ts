@@ -67,11 +67,13 @@ test('two producers that take turns learn all their offsets after the responses 
 test.each([
   ['RECORD_KEY_TOO_LONG', { key: 'k'.repeat(2_000) }],
   ['ABORTED', { signal: AbortSignal.abort() }],
+  ['INVALID_ARGUMENT', { value: null }],
+  ['INVALID_ARGUMENT', { key: 5 }],
 ])('after %s, the successors fail with that reason until the gap is filled', async (reason, fault) => {
   // An attempt that timed out on a busy machine would make the outcomes unknown.
   await client.close();
   client = await LedgerClient.connect({ addresses: [proxy.address], timeoutMs: 240_000, attemptTimeoutMs: 240_000 });
-  const stream = reason.toLowerCase();
+  const stream = `${reason.toLowerCase()}-${Object.keys(fault).join()}`;
   await client.createStream(stream, 2);
   const write = (sequence: number, options = {}) => produce(stream, sequence, { partition: 1, ...options });
   const successor = { reason, details: { failed_sequence: '1' } };

@@ -3,14 +3,17 @@ import { type ClientDuplexStream } from '@grpc/grpc-js';
 import { asError } from '../../platform/error-text';
 import { clientDefinition } from '../../proto/load';
 import { type ProduceRequestOut, type ProduceResponse } from '../../proto/generated/log-v1';
+import * as args from '../arguments';
 import { MAX_REQUEST_BYTES, type Method } from '../batching/call-batcher';
 import { type Caller, type CallLimits } from '../transport/caller';
 import { ClientReason, closedError, LedgerError, mayHaveBeenApplied } from '../errors';
 import { type ProducerOrder } from './producer-order';
 import { streamError } from './resumable-stream';
 import { type PartitionName, recordView } from './record-stream';
+import { checked } from '../shape';
 import {
   type LogRange,
+  type ProducerSequence,
   type RecordPlace,
   type RecordView,
   type StreamProduceOptions,
@@ -30,6 +33,33 @@ const MAX_IN_FLIGHT = 8190;
 
 export type Values<V> = Iterable<Value | V> | AsyncIterable<Value | V>;
 
+/**
+ * Checks the arguments of one record, and adds the default timeout. An invalid record is never sent, so it leaves a gap
+ * in its producer's numbers. Its error is therefore also noted for its successors.
+ */
+export function checkRecord<T>(
+  producers: ProducerOrder,
+  stream: string,
+  value: Value,
+  options: StreamProduceOptions | undefined,
+  checkOptions: () => T,
+): T {
+  try {
+    const timed = checkOptions();
+    checked(args.value, value, 'value');
+    return timed;
+  } catch (error) {
+    const { producer, partition } = options ?? {};
+    if (error instanceof LedgerError && producer && args.streamProduceOptions({ producer, partition }) === undefined)
+      producers.noteUnsent(producerName(stream, producer, partition), Number(producer.sequence), error);
+    throw error;
+  }
+}
+
+function producerName(stream: string, { id, epoch }: ProducerSequence, partition: number | undefined): string {
+  return `${id}/${epoch ?? 0}/${partition ?? 0}/${stream}`;
+}
+
 /** Resolves once the record is committed. */
 export function produce(
   caller: Caller,
@@ -48,7 +78,7 @@ export function produce(
   if (writes.refusesCalls) return Promise.reject(closedError());
   const resume = (remainingMs: number, onThrottled?: () => void): Promise<RecordPlace> =>
     writes.resume(() => send(remainingMs, onThrottled));
-  const name = `${producer.id}/${producer.epoch ?? 0}/${options.partition ?? 0}/${stream}`;
+  const name = producerName(stream, producer, options.partition);
   const isUnary = request.length > MAX_REQUEST_BYTES;
   // The argument check also accepts a bigint.
   const sequence = Number(producer.sequence);

@@ -9,7 +9,7 @@ import { type Caller } from '../transport/caller';
 import { microsOf } from '../times';
 import { consumerBatches, consumerStream } from './consumer-stream';
 import { type ResumeOptions } from './resumable-stream';
-import { logRange, produce, produceStream, type Values } from './log-calls';
+import { checkRecord, logRange, produce, produceStream, type Values } from './log-calls';
 import { type ProducerOrder } from './producer-order';
 import { recordStream } from './record-stream';
 import { checked, type ObjectShape } from '../shape';
@@ -69,15 +69,11 @@ export class LogStream {
    * const { partition, offset } = await client.stream('orders').produce('paid', { key: 'order-7' });
    */
   async produce(value: Value, options: StreamProduceOptions = {}): Promise<RecordPlace> {
-    const timed = this.client.timed(args.streamProduceOptions, options);
-    const call = produce(
-      this.client.caller,
-      this.client.producers,
-      this.name,
-      checked(args.value, value, 'value'),
-      timed,
+    const { client, name } = this;
+    const timed = checkRecord(client.producers, name, value, options, () =>
+      client.timed(args.streamProduceOptions, options),
     );
-    return this.client.adviseOnFailure(call);
+    return client.adviseOnFailure(produce(client.caller, client.producers, name, value, timed));
   }
 
   /**

@@ -45,11 +45,11 @@ export class ProducerOrder {
   async produce<T>(name: string, sequence: number, limits: RecordLimits, send: Send<T>): Promise<T> {
     if (this.calls >= MAX_WAITING_CALLS) {
       const message = `${MAX_WAITING_CALLS} records are already queued; await some of them before producing more.`;
-      throw new LedgerError('RESOURCE_EXHAUSTED', ClientReason.BACKLOG_FULL, message);
+      const error = new LedgerError('RESOURCE_EXHAUSTED', ClientReason.BACKLOG_FULL, message);
+      this.noteUnsent(name, sequence, error);
+      throw error;
     }
-    const producer = this.active.get(name) ?? this.failed.get(name) ?? new Producer(this.clock);
-    this.failed.delete(name);
-    this.active.set(name, producer);
+    const producer = this.activate(name);
     this.calls += 1;
     producer.calls += 1;
     try {
@@ -58,6 +58,20 @@ export class ProducerOrder {
       this.calls -= 1;
       if (--producer.calls === 0) this.retire(name, producer);
     }
+  }
+
+  /** Notes a record that the client itself has refused, so that its successors fail with the same reason. */
+  noteUnsent(name: string, sequence: number, error: LedgerError): void {
+    const producer = this.activate(name);
+    producer.noteFailure(sequence, error);
+    if (producer.calls === 0) this.retire(name, producer);
+  }
+
+  private activate(name: string): Producer {
+    const producer = this.active.get(name) ?? this.failed.get(name) ?? new Producer(this.clock);
+    this.failed.delete(name);
+    this.active.set(name, producer);
+    return producer;
   }
 
   private retire(name: string, producer: Producer): void {
@@ -117,6 +131,10 @@ class Producer {
     }
   }
 
+  noteFailure(sequence: number, error: LedgerError): void {
+    if (sequence <= (this.failure?.sequence ?? Infinity)) this.failure = { sequence, error };
+  }
+
   private hasRoomFor({ limits }: PendingRecord): boolean {
     return this.inFlight < (limits.isUnary || this.wasLatestUnary ? 1 : this.window);
   }
@@ -139,7 +157,7 @@ class Producer {
       this.noteAppended(sequence);
       return lastAttemptOf(error);
     }
-    if (error !== refusal && sequence <= (this.failure?.sequence ?? Infinity)) this.failure = { sequence, error };
+    if (error !== refusal) this.noteFailure(sequence, error);
     // An attempt that is delayed in the network can still succeed once the missing records have arrived.
     return isOutcomeUnknown ? unknownOutcome(error) : error;
   }
