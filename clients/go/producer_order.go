@@ -54,15 +54,14 @@ type producer struct {
 	wasThrottled bool
 	// These sequence numbers apply to the current round.
 	highestStarted, lowestAppended uint64
-	// failure belongs to the first record that has finally failed, until that is known to be in the log.
-	failure        *Error
-	failedSequence uint64
+	failures                       producerFailures
 }
 
 // turn is one wait of a record.
 type turn struct {
-	sequence   uint64
-	wasRefused bool
+	recordName
+	wasRefused         bool
+	mayHaveBeenApplied bool
 	// maySend receives false if the refusal is final.
 	maySend chan bool
 }
@@ -89,9 +88,13 @@ func (c *Client) produceInOrder(ctx context.Context, p plan, request *logv1.Prod
 	graceEnd := time.Now().Add(min(predecessorGrace, time.Until(c.deadline(ctx))/2))
 	var state attempts
 	var last *Error
-	for t := order.join(request.Sequence); ; {
+	record := recordName{sequence: request.Sequence}
+	if request.Stream != "" && request.Partition == nil {
+		record.routingKey = string(request.GetRecord().GetKey())
+	}
+	for t := order.join(record); ; {
 		if !order.wait(ctx, t) {
-			if cause := order.predecessorError(t.sequence); cause != nil {
+			if cause := order.predecessorError(record, last); cause != nil {
 				return nil, state.finalError(cause, "")
 			}
 			if ctx.Err() != nil {
@@ -100,12 +103,13 @@ func (c *Client) produceInOrder(ctx context.Context, p plan, request *logv1.Prod
 			if time.Now().After(graceEnd) || !sleep(ctx, predecessorGrace/20) {
 				return nil, state.finalError(last, "")
 			}
-			t = order.join(t.sequence)
+			t = order.join(record)
 			continue
 		}
 		response := new(logv1.ProduceResponse)
 		state = attempts{mayHaveBeenApplied: state.mayHaveBeenApplied}
 		last = c.retry(context.WithValue(ctx, queuedKey{}, func() { order.queued(t) }), p, &state, request, response)
+		t.mayHaveBeenApplied = state.mayHaveBeenApplied
 		order.end(t, last, state.wasThrottled)
 		switch {
 		case last == nil:
@@ -130,7 +134,7 @@ func (o *producerOrder) acquire(name producerName) *producer {
 	}
 	p := o.byName[name]
 	if p == nil {
-		p = &producer{window: maxInFlight, lowestAppended: math.MaxUint64}
+		p = &producer{window: maxInFlight, lowestAppended: math.MaxUint64, failures: producerFailures{}}
 		o.byName[name] = p
 	} else if p.calls == 0 {
 		o.idle--
@@ -145,17 +149,17 @@ func (o *producerOrder) release(name producerName, p *producer) {
 	if p.calls--; p.calls > 0 {
 		return
 	}
-	if p.failure != nil && o.idle < maxFailedProducers {
+	if len(p.failures) > 0 && o.idle < maxFailedProducers {
 		o.idle++
 	} else {
 		delete(o.byName, name)
 	}
 }
 
-func (p *producer) join(sequence uint64) *turn {
+func (p *producer) join(record recordName) *turn {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	t := &turn{sequence: sequence, maySend: make(chan bool, 1)}
+	t := &turn{recordName: record, maySend: make(chan bool, 1)}
 	p.insert(t)
 	p.advance()
 	return t
@@ -180,7 +184,7 @@ func (p *producer) wait(ctx context.Context, t *turn) bool {
 		return <-t.maySend
 	}
 	p.waiting = slices.Delete(p.waiting, at, at+1)
-	p.noteFailed(t.sequence, contextError(ctx.Err()))
+	p.failures.noteFailed(t.recordName, contextError(ctx.Err()), t.mayHaveBeenApplied)
 	return false
 }
 
@@ -207,22 +211,14 @@ func (p *producer) end(t *turn, err *Error, wasThrottled bool) {
 		p.appendedInRound++
 		p.window = min(p.window+1.0/4, maxInFlight)
 		p.lowestAppended = min(p.lowestAppended, t.sequence)
-		if t.sequence >= p.failedSequence {
-			p.failure = nil
-		}
+		p.failures.noteAppended(t.recordName)
 	case hasOvertaken(err):
 		t.wasRefused, p.hasRefusals = true, true
 		p.insert(t)
 	default:
-		p.noteFailed(t.sequence, err)
+		p.failures.noteFailed(t.recordName, err, t.mayHaveBeenApplied)
 	}
 	p.advance()
-}
-
-func (p *producer) noteFailed(sequence uint64, err *Error) {
-	if p.failure == nil || sequence <= p.failedSequence {
-		p.failure, p.failedSequence = err, sequence
-	}
 }
 
 // advance starts the next record if that is due.
@@ -266,14 +262,15 @@ func (p *producer) startRound() {
 	p.appendedInRound, p.wasThrottled = 0, false
 }
 
-func (p *producer) predecessorError(sequence uint64) *Error {
+func (p *producer) predecessorError(record recordName, refusal *Error) *Error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.failure == nil || p.failedSequence >= sequence {
+	failure := p.failures.before(record, refusal)
+	if failure == nil {
 		return nil
 	}
-	err := newError(p.failure.Code, p.failure.Reason,
-		"The producer's earlier record %d has failed, so continue from that sequence number. Its error was %w", p.failedSequence, p.failure)
-	err.Details = map[string]string{"failed_sequence": strconv.FormatUint(p.failedSequence, 10)}
+	err := newError(failure.err.Code, failure.err.Reason,
+		"The producer's earlier record %d has failed, so continue from that sequence number. Its error was %w", failure.sequence, failure.err)
+	err.Details = map[string]string{"failed_sequence": strconv.FormatUint(failure.sequence, 10)}
 	return err
 }

@@ -72,3 +72,27 @@ func TestProducerKeepsItsOrder(t *testing.T) {
 	produce(count+1, 1, nil)
 	produce(count+3, 1, ledger.ReasonSequenceGap)
 }
+
+func TestAFailureReachesTheSuccessorsInItsOwnPartition(t *testing.T) {
+	client, _ := connectThroughCuts(t)
+	if _, err := client.CreateStream(t.Context(), &logv1.CreateStreamRequest{Name: "orders", Partitions: 2}); err != nil {
+		t.Fatal(err)
+	}
+	produce := func(key string, sequence uint64, recordType uint32, wanted error) {
+		record := &logv1.Record{Value: []byte("paid"), Key: []byte(key), Type: recordType}
+		_, err := client.Produce(t.Context(), &logv1.ProduceRequest{Stream: "orders", Record: record, ProducerId: 7, Sequence: sequence})
+		if !errors.Is(err, wanted) {
+			t.Errorf("The record %d with the key %s got %v.", sequence, key, err)
+		}
+	}
+	// The keys a and c belong to one partition, and b to the other.
+	produce("a", 0, 0, nil)
+	produce("a", 1, 1, ledger.ReasonRecordTypeReserved)
+	produce("b", 0, 0, nil)
+	produce("b", 1, 0, nil)
+	produce("b", 3, 0, ledger.ReasonSequenceGap)
+	produce("a", 2, 0, ledger.ReasonRecordTypeReserved)
+	produce("c", 3, 0, ledger.ReasonRecordTypeReserved)
+	produce("a", 1, 0, nil)
+	produce("c", 3, 0, ledger.ReasonSequenceGap)
+}

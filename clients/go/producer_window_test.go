@@ -16,7 +16,7 @@ func TestOnlyAThrottledProducerSlowsDown(t *testing.T) {
 	for wasThrottled, wanted := range map[bool]int{false: 900, true: 50} {
 		p := new(producerOrder).acquire(producerName{})
 		for sequence := range uint64(1000) {
-			p.join(sequence)
+			p.join(recordName{sequence: sequence})
 		}
 		for _, record := range startAll(p) {
 			if record.sequence < 100 {
@@ -34,7 +34,7 @@ func TestOnlyAThrottledProducerSlowsDown(t *testing.T) {
 func TestAnEarlyHighNumberLetsNoOtherRecordOvertake(t *testing.T) {
 	p := new(producerOrder).acquire(producerName{})
 	for _, sequence := range []uint64{999, 0, 2} {
-		p.join(sequence)
+		p.join(recordName{sequence: sequence})
 	}
 	if startAll(p); len(p.waiting) != 1 {
 		t.Error("The record 2 was sent before the record 1.")

@@ -1,4 +1,5 @@
-import { LedgerClient, LedgerError } from '../../src/client';
+import { LedgerClient, LedgerError, partitionOfKey } from '../../src/client';
+import { ProducerFailures } from '../../src/client/streams/producer-failures';
 import { ProducerOrder } from '../../src/client/streams/producer-order';
 import { Caller } from '../../src/client/transport/caller';
 import { DevNode } from '../docs/dev-node';
@@ -84,6 +85,36 @@ test.each([
   expect(await offsetsOf([write(1), write(2), write(3)])).toEqual([1, 2, 3]);
   expect(await errorOf(write(5))).toMatchObject({ reason: 'SEQUENCE_GAP' });
   expect(await errorOf(write(5, { id: 8n }))).toMatchObject({ reason: 'PRODUCER_UNKNOWN' });
+});
+
+test('a failure reaches the successors in its own partition if keys choose the partitions', async () => {
+  await client.createStream('by-key', 2);
+  const keys = numbers(100).map(String);
+  const [first, second] = numbers(2).map((partition) => keys.filter((key) => partitionOfKey(key, 2) === partition));
+  const write = (own: string[], sequence: number, options = {}) =>
+    errorOf(produce('by-key', sequence, { key: own[sequence], ...options }));
+  await write(first!, 0);
+  expect(await write(first!, 1, { signal: AbortSignal.abort() })).toMatchObject({ reason: 'ABORTED' });
+  expect(await offsetsOf(numbers(3).map((sequence) => write(second!, sequence)))).toEqual(numbers(3));
+  expect(await write(second!, 4)).toMatchObject({ reason: 'SEQUENCE_GAP' });
+  await write(second!, 3, { value: null });
+  expect(await Promise.all([write(first!, 2), write(first!, 5), write(second!, 4)])).toMatchObject([
+    { reason: 'ABORTED', details: { failed_sequence: '1' } },
+    { reason: 'ABORTED', details: { failed_sequence: '1' } },
+    { reason: 'INVALID_ARGUMENT', details: { failed_sequence: '3' } },
+  ]);
+  expect(await offsetsOf([write(first!, 1), write(first!, 2), write(second!, 3)])).toEqual([1, 2, 3]);
+  expect(await write(first!, 5)).toMatchObject({ reason: 'SEQUENCE_GAP' });
+});
+
+test('a gap after a record with an unknown outcome is reported to the successors of every key', () => {
+  const failures = new ProducerFailures();
+  const unknown = new LedgerError('UNAVAILABLE', 'OUTCOME_UNKNOWN', 'The response was lost.');
+  for (const sequence of [5, 6]) failures.noteFailed({ sequence, routingKey: 'a' }, unknown);
+  const gap = (next: number) =>
+    new LedgerError('FAILED_PRECONDITION', 'SEQUENCE_GAP', `It has sequence ${next}, not 7.`);
+  expect(failures.before({ sequence: 7, routingKey: 'b' }, gap(6))).toEqual({ sequence: 5, error: unknown });
+  expect(failures.before({ sequence: 7, routingKey: 'b' }, gap(4))).toBeUndefined();
 });
 
 test('a sequence number may be a bigint', async () => {

@@ -50,14 +50,22 @@ export function checkRecord<T>(
     return timed;
   } catch (error) {
     const { producer, partition } = options ?? {};
-    if (error instanceof LedgerError && producer && args.streamProduceOptions({ producer, partition }) === undefined)
-      producers.noteUnsent(producerName(stream, producer, partition), Number(producer.sequence), error);
+    if (error instanceof LedgerError && producer && args.streamProduceOptions({ producer, partition }) === undefined) {
+      const record = { sequence: Number(producer.sequence), routingKey: routingKeyOf(stream, options!) };
+      producers.noteUnsent(producerName(stream, producer, partition), record, error);
+    }
     throw error;
   }
 }
 
 function producerName(stream: string, { id, epoch }: ProducerSequence, partition: number | undefined): string {
   return `${id}/${epoch ?? 0}/${partition ?? 0}/${stream}`;
+}
+
+function routingKeyOf(stream: string, { key, partition }: StreamProduceOptions): string | undefined {
+  if (stream === '' || partition !== undefined) return undefined;
+  if (typeof key === 'string') return key;
+  return key instanceof Uint8Array ? bytesOf(key).toString('latin1') : undefined;
 }
 
 /** Resolves once the record is committed. */
@@ -82,7 +90,8 @@ export function produce(
   const isUnary = request.length > MAX_REQUEST_BYTES;
   // The argument check also accepts a bigint.
   const sequence = Number(producer.sequence);
-  return writes.track(producers.produce(name, sequence, { timeoutMs, signal, isUnary }, resume));
+  const limits = { timeoutMs, signal, isUnary, routingKey: routingKeyOf(stream, options) };
+  return writes.track(producers.produce(name, sequence, limits, resume));
 }
 
 /**

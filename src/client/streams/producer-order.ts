@@ -6,6 +6,7 @@
 import { type ClientEnvironment } from '../environment';
 import { abortedError, ClientReason, LedgerError, timeoutError, unknownOutcome } from '../errors';
 import { type CallLimits, MAX_WAITING_CALLS } from '../transport/caller';
+import { ProducerFailures, type RecordName } from './producer-failures';
 
 /** Maximum number of one producer's records in flight, and thus of those that one failure can cause to be resent. */
 const MAX_IN_FLIGHT = 2048;
@@ -22,10 +23,10 @@ type Send<T> = (timeoutMs: number, onThrottled: () => void) => Promise<T>;
 interface RecordLimits extends CallLimits {
   /** Set for a record that is too large for a batch. Unary calls overtake each other, so it is sent alone. */
   readonly isUnary?: boolean;
+  readonly routingKey?: RecordName['routingKey'];
 }
 
-interface PendingRecord {
-  readonly sequence: number;
+interface PendingRecord extends RecordName {
   readonly deadline: number;
   readonly limits: RecordLimits;
   /** The server's latest answer that earlier records are missing. */
@@ -43,17 +44,18 @@ export class ProducerOrder {
 
   /** @param name identifies the stream, partition, producer id and epoch within which `sequence` counts */
   async produce<T>(name: string, sequence: number, limits: RecordLimits, send: Send<T>): Promise<T> {
+    const { routingKey, timeoutMs } = limits;
     if (this.calls >= MAX_WAITING_CALLS) {
       const message = `${MAX_WAITING_CALLS} records are already queued; await some of them before producing more.`;
       const error = new LedgerError('RESOURCE_EXHAUSTED', ClientReason.BACKLOG_FULL, message);
-      this.noteUnsent(name, sequence, error);
+      this.noteUnsent(name, { sequence, routingKey }, error);
       throw error;
     }
     const producer = this.activate(name);
     this.calls += 1;
     producer.calls += 1;
     try {
-      return await producer.produce({ sequence, limits, deadline: this.clock.now() + limits.timeoutMs }, send);
+      return await producer.produce({ sequence, routingKey, limits, deadline: this.clock.now() + timeoutMs }, send);
     } finally {
       this.calls -= 1;
       if (--producer.calls === 0) this.retire(name, producer);
@@ -61,9 +63,9 @@ export class ProducerOrder {
   }
 
   /** Notes a record that the client itself has refused, so that its successors fail with the same reason. */
-  noteUnsent(name: string, sequence: number, error: LedgerError): void {
+  noteUnsent(name: string, record: RecordName, error: LedgerError): void {
     const producer = this.activate(name);
-    producer.noteFailure(sequence, error);
+    producer.failures.noteFailed(record, error);
     if (producer.calls === 0) this.retire(name, producer);
   }
 
@@ -76,15 +78,14 @@ export class ProducerOrder {
 
   private retire(name: string, producer: Producer): void {
     this.active.delete(name);
-    if (producer.failure) this.failed.set(name, producer);
+    if (!producer.failures.isEmpty) this.failed.set(name, producer);
     if (this.failed.size > MAX_FAILED_PRODUCERS) this.failed.delete(this.failed.keys().next().value!);
   }
 }
 
 class Producer {
   calls = 0;
-  /** The first record that has finally failed, until it is known to be in the log. */
-  failure: { readonly sequence: number; readonly error: LedgerError } | undefined;
+  readonly failures = new ProducerFailures();
   private inFlight = 0;
   private wasLatestUnary = false;
   /** The current limit of `inFlight`. */
@@ -102,7 +103,6 @@ class Producer {
   constructor(private readonly clock: Clock) {}
 
   async produce<T>(record: PendingRecord, send: Send<T>): Promise<T> {
-    const { sequence } = record;
     let { timeoutMs } = record.limits;
     let isOutcomeUnknown = false;
     try {
@@ -113,7 +113,7 @@ class Producer {
         } else this.noteStarted(record);
         try {
           const place = await send(timeoutMs, () => (this.wasThrottled = true));
-          this.noteAppended(sequence);
+          this.noteAppended(record);
           return place;
         } catch (error) {
           if (!(error instanceof LedgerError)) throw error;
@@ -131,10 +131,6 @@ class Producer {
     }
   }
 
-  noteFailure(sequence: number, error: LedgerError): void {
-    if (sequence <= (this.failure?.sequence ?? Infinity)) this.failure = { sequence, error };
-  }
-
   private hasRoomFor({ limits }: PendingRecord): boolean {
     return this.inFlight < (limits.isUnary || this.wasLatestUnary ? 1 : this.window);
   }
@@ -144,20 +140,21 @@ class Producer {
     this.wasLatestUnary = limits.isUnary ?? false;
   }
 
-  private noteAppended(sequence: number): void {
+  private noteAppended(record: PendingRecord): void {
     this.appendedInRound += 1;
     this.window = Math.min(this.window + 1 / 4, MAX_IN_FLIGHT);
-    this.lowestAppended = Math.min(this.lowestAppended, sequence);
-    if (this.failure && sequence >= this.failure.sequence) this.failure = undefined;
+    this.lowestAppended = Math.min(this.lowestAppended, record.sequence);
+    this.failures.noteAppended(record);
   }
 
   /** Returns the error for the record's caller. */
-  private noteFailed({ sequence, refusal }: PendingRecord, error: LedgerError, isOutcomeUnknown: boolean): LedgerError {
+  private noteFailed(record: PendingRecord, error: LedgerError, isOutcomeUnknown: boolean): LedgerError {
     if (lastAttemptOf(error).reason === 'SEQUENCE_FORGOTTEN') {
-      this.noteAppended(sequence);
+      this.noteAppended(record);
       return lastAttemptOf(error);
     }
-    if (error !== refusal) this.noteFailure(sequence, error);
+    const isSuccessor = error === record.refusal || error.details['failed_sequence'] !== undefined;
+    if (!isSuccessor) this.failures.noteFailed(record, error);
     // An attempt that is delayed in the network can still succeed once the missing records have arrived.
     return isOutcomeUnknown ? unknownOutcome(error) : error;
   }
@@ -217,8 +214,9 @@ class Producer {
   }
 
   private predecessorError(record: PendingRecord): LedgerError | undefined {
-    if (!this.failure || this.failure.sequence >= record.sequence) return undefined;
-    const { sequence, error } = this.failure;
+    const failure = this.failures.before(record, record.refusal);
+    if (!failure) return undefined;
+    const { sequence, error } = failure;
     const message = `The producer's earlier record ${sequence} has failed, so continue from that sequence number. Its error was: ${error.message}`;
     const details = { ...error.details, failed_sequence: String(sequence) };
     return new LedgerError(error.code, error.reason, message, { details, cause: error, address: error.address });
