@@ -55,6 +55,17 @@ func TestSharedTableOfEndings(t *testing.T) {
 	}
 }
 
+func TestResetStreamIsNoRefusal(t *testing.T) {
+	for message, isUnknown := range map[string]bool{
+		"stream terminated by RST_STREAM with error code: ENHANCE_YOUR_CALM": true,
+		"Received message larger than max (9 vs 8)":                          false,
+	} {
+		if err := fromGRPC(status.Error(codes.ResourceExhausted, message)); err.mayHaveBeenApplied() != isUnknown {
+			t.Errorf("%q gives %v", message, err)
+		}
+	}
+}
+
 func TestDoubtSurvivesJSONAndGRPC(t *testing.T) {
 	original := (&attempts{mayHaveBeenApplied: true}).finalError(overloadedError(), "rent")
 	var stored *Error

@@ -176,7 +176,8 @@ func fromGRPC(err error) *Error {
 		e.status = s
 	case e.Code == codes.DeadlineExceeded:
 		return contextError(context.DeadlineExceeded)
-	case e.Code == codes.Unavailable || e.mayHaveBeenApplied():
+	// gRPC gives some resets the code of a refusal, such as ResourceExhausted, but the call may have run.
+	case e.Code == codes.Unavailable || e.mayHaveBeenApplied() || strings.Contains(e.Message, "RST_STREAM"):
 		e.Code, e.Reason = codes.Unavailable, ReasonConnectionLost
 	}
 	return e

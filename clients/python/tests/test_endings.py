@@ -5,10 +5,11 @@ from typing import cast
 
 import pytest
 from grpc import StatusCode
+from grpc.aio import AioRpcError, Metadata
 
 from ledger_node import CallFailed, LedgerError, OutcomeUnknown, Refused
 from ledger_node._attempts import Attempts
-from ledger_node._errors import outcome_unknown, overloaded, with_id
+from ledger_node._errors import from_grpc, may_have_been_applied, outcome_unknown, overloaded, with_id
 from ledger_node._names import Reason
 from ledger_node.proto.ledger_pb2 import ItemResult
 
@@ -38,6 +39,15 @@ def ending_of(answers: list[str]) -> str:
 @pytest.mark.parametrize(("ending", "answers"), [(ending, row) for ending, rows in TABLE.items() for row in rows])
 def test_shared_table(ending: str, answers: list[str]) -> None:
     assert ending_of(answers) == ending
+
+
+@pytest.mark.parametrize(
+    ("message", "is_unknown"),
+    [("Received RST_STREAM with error code 11", True), ("Received message larger than max (9 vs 8)", False)],
+)
+def test_a_reset_stream_is_no_refusal(message: str, is_unknown: bool) -> None:
+    error = from_grpc(AioRpcError(StatusCode.RESOURCE_EXHAUSTED, Metadata(), Metadata(), message))
+    assert may_have_been_applied(error) == is_unknown
 
 
 @pytest.mark.parametrize(

@@ -170,7 +170,8 @@ def from_grpc(error: AioRpcError) -> CallFailed:
 def _from_transport(code: StatusCode, message: str) -> CallFailed:
     if code == StatusCode.DEADLINE_EXCEEDED:
         return timed_out()
-    if code == StatusCode.UNAVAILABLE or code.name in _AMBIGUOUS_CODES:
+    # gRPC gives some resets the code of a refusal, such as RESOURCE_EXHAUSTED, but the call may have run.
+    if code == StatusCode.UNAVAILABLE or code.name in _AMBIGUOUS_CODES or "RST_STREAM" in message:
         return unavailable("CONNECTION_LOST", message)
     return CallFailed(code, cast(Reason, code.name), message)
 
