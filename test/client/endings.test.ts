@@ -144,6 +144,18 @@ test('closing finishes the writes of every kind, also those that wait, and refus
   await calls;
 });
 
+test('closing waits for a reconciliation whose file is still being prepared', async () => {
+  const opened = jest.spyOn(Connection.prototype, 'openServerStream');
+  const reconcile = () => client.accounting.reconcile('b', 'Date,Amount', { apply: true });
+  const call = reconcile().catch((error: unknown) => error);
+  const closing = client.close();
+  await expect(reconcile()).rejects.toMatchObject({ reason: 'CLIENT_CLOSED' });
+  await eventually('the request', () => opened.mock.calls.length > 0);
+  skippedMs += TIMEOUT_MS;
+  await closing;
+  expect(await call).not.toMatchObject({ reason: 'CLIENT_CLOSED' });
+});
+
 test('an error keeps its kind, id and doubt in another copy of the package, in JSON and in a clone', async () => {
   const fields = { code: 'UNAVAILABLE', reason: 'OUTCOME_UNKNOWN', message: 'No answer.', id: 'a&b\n€' } as const;
   const error = new LedgerError(fields.code, fields.reason, fields.message, fields);

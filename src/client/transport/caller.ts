@@ -156,6 +156,18 @@ export class Caller {
     return this.tracked(plan, this.callUntil(this.options.now() + plan.timeoutMs, plan, attempt));
   }
 
+  /** Like `call`, for a request that takes time to build. A write counts as accepted in the meantime. */
+  callPrepared<Request, T>(
+    plan: CallPlan,
+    prepare: () => Promise<Request>,
+    attempt: (request: Request, connection: ServerConnection, timeoutMs: number) => Promise<T>,
+  ): Promise<T> {
+    if (this.writes.refusesCalls) return Promise.reject(closedError());
+    const send = (request: Request): Promise<T> =>
+      this.callUntil(this.options.now() + plan.timeoutMs, plan, (server, ms) => attempt(request, server, ms));
+    return this.tracked(plan, prepare().then(send));
+  }
+
   /** A write that is repeated is tracked as a whole instead. */
   private tracked<T>({ kind, attempts }: CallPlan, call: Promise<T>): Promise<T> {
     return kind === 'read' || attempts ? call : this.writes.track(call);
