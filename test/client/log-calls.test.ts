@@ -120,6 +120,49 @@ describe('produceStream', () => {
     };
     await expect(run()).rejects.toThrow('the file ended early');
   });
+
+  test('is finished by a close, although nothing reads its offsets meanwhile', async () => {
+    const values = Array.from({ length: 100 }, (_, i) => `v${i}`);
+    const places = client.produceStream(values);
+    const first = places.next();
+    await client.close();
+    const other = await cluster.connect();
+    const { nextOffset } = await other.logRange();
+    await other.close();
+    expect(nextOffset).toBe(values.length);
+    const offsets = [(await first).value];
+    for await (const offset of places) offsets.push(offset);
+    expect(offsets).toEqual(values.map((_, i) => i));
+    await expect(client.produceStream(values).next()).rejects.toMatchObject({ reason: 'CLIENT_CLOSED' });
+  });
+
+  test('does not hold up a close while its source has no value', async () => {
+    async function* values(): AsyncGenerator<string> {
+      yield* ['a', 'b'];
+      await new Promise(() => undefined);
+    }
+    const places = client.produceStream(values());
+    await places.next();
+    await client.close();
+    expect(await places.next()).toEqual({ done: false, value: 1 });
+    const ending = { reason: 'CLIENT_CLOSED', outcomeUnknown: false, details: { acknowledged: '2' } };
+    await expect(places.next()).rejects.toMatchObject(ending);
+  });
+
+  test('has an unknown outcome if its node is silent until a close times out', async () => {
+    const other = await cluster.connect({ timeoutMs: 2_000 });
+    let ending: Promise<unknown> | undefined;
+    const release = await new Promise<() => void>((onWrite) => {
+      cluster.api(0).beforeAnswer = () => new Promise<void>((resolve) => onWrite(resolve));
+      ending = other
+        .produceStream(['a'])
+        .next()
+        .catch((error: unknown) => error);
+    });
+    await other.close();
+    release();
+    expect(await ending).toMatchObject({ reason: 'OUTCOME_UNKNOWN', details: { acknowledged: '0' } });
+  });
 });
 
 describe('consume', () => {

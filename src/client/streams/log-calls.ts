@@ -1,14 +1,11 @@
 /** The calls of log.v1.Log that produce and consume opaque values. */
-import { type ClientDuplexStream } from '@grpc/grpc-js';
-import { asError } from '../../platform/error-text';
 import { clientDefinition } from '../../proto/load';
 import { type ProduceRequestOut, type ProduceResponse } from '../../proto/generated/log-v1';
 import * as args from '../arguments';
 import { MAX_REQUEST_BYTES, type Method } from '../batching/call-batcher';
 import { type Caller, type CallLimits } from '../transport/caller';
-import { ClientReason, closedError, LedgerError, mayHaveBeenApplied } from '../errors';
+import { closedError, LedgerError } from '../errors';
 import { type ProducerOrder } from './producer-order';
-import { streamError } from './resumable-stream';
 import { type PartitionName, recordView } from './record-stream';
 import { checked } from '../shape';
 import {
@@ -27,9 +24,6 @@ const PRODUCE_METHOD: Method<RecordPlace> = {
   path: LOG_SERVICE.Produce.path,
   responseDeserialize: (bytes) => toRecordPlace(LOG_SERVICE.Produce.responseDeserialize(bytes)),
 };
-
-/** Maximum number of values in flight on one ProduceStream. */
-const MAX_IN_FLIGHT = 8190;
 
 export type Values<V> = Iterable<Value | V> | AsyncIterable<Value | V>;
 
@@ -94,84 +88,6 @@ export function produce(
   return writes.track(producers.produce(name, sequence, limits, resume));
 }
 
-/**
- * Yields the partition and offset of each value, in order, once it is committed. At the first failure it throws a
- * LedgerError, without retrying. The error's `details.acknowledged` is the number of values that were committed before
- * the failure.
- */
-export async function* produceStream(
-  caller: Caller,
-  values: Values<StreamValue>,
-  connectTimeoutMs: number,
-  name: string,
-): AsyncGenerator<RecordPlace, void, undefined> {
-  // Connecting sends no value, so it can be retried like a read.
-  const plan = { target: 'leader', kind: 'read', timeoutMs: connectTimeoutMs } as const;
-  const connection = await caller.call(plan, (server, timeoutMs) => server.untilReady(timeoutMs).then(() => server));
-  const stream = connection.openTypedDuplex(LOG_SERVICE.ProduceStream);
-  const window = { sent: 0, acknowledged: 0, failure: undefined as Error | undefined, wake: (): void => undefined };
-  const sendLoop = sendValues(stream, values, window, name).catch((error: unknown) => {
-    window.failure = asError(error);
-    stream.cancel();
-  });
-  try {
-    for await (const response of stream as AsyncIterable<ProduceResponse>) {
-      window.acknowledged += 1;
-      window.wake();
-      yield toRecordPlace(response);
-    }
-    await sendLoop;
-  } catch (error) {
-    if (window.failure === undefined) throw withAcknowledgedCount(streamError(error, connection), window);
-  } finally {
-    stream.cancel();
-    window.wake();
-  }
-  // An error thrown by the caller's iterable is passed on unchanged.
-  if (window.failure !== undefined) throw window.failure;
-  if (window.acknowledged < window.sent) throw withAcknowledgedCount(streamError(undefined, connection), window);
-}
-
-interface SendWindow {
-  sent: number;
-  acknowledged: number;
-  failure: Error | undefined;
-  wake: () => void;
-}
-
-async function sendValues(
-  stream: ClientDuplexStream<ProduceRequestOut, ProduceResponse>,
-  values: Values<StreamValue>,
-  window: SendWindow,
-  name: string,
-): Promise<void> {
-  const waitForWake = (): Promise<void> => new Promise((resolve) => (window.wake = resolve));
-  stream.on('drain', () => window.wake());
-  for await (const value of values) {
-    if (stream.destroyed) return;
-    window.sent += 1;
-    const record: StreamValue = typeof value === 'string' || !('value' in value) ? { value } : value;
-    // Copy the bytes, because the stream encodes the request later and the caller may reuse its buffers in the
-    // meantime.
-    const canWrite = stream.write(produceRequest(Buffer.from(record.value), withCopiedKey(record), name));
-    if (!canWrite || window.sent - window.acknowledged >= MAX_IN_FLIGHT) await waitForWake();
-  }
-  stream.end();
-}
-
-function withCopiedKey(record: StreamValue): StreamValue {
-  return record.key === undefined ? record : { ...record, key: Buffer.from(record.key) };
-}
-
-function withAcknowledgedCount(error: LedgerError, window: SendWindow): LedgerError {
-  const details = { ...error.details, acknowledged: String(window.acknowledged) };
-  // The server appends values one at a time and stops at the first failure.
-  const isOutcomeUnknown = window.sent > window.acknowledged && mayHaveBeenApplied(error);
-  const reason = isOutcomeUnknown ? ClientReason.OUTCOME_UNKNOWN : error.reason;
-  const message = `${error.message} ${window.acknowledged} values were acknowledged before.`;
-  return new LedgerError(error.code, reason, message, { details, cause: error, address: error.address });
-}
-
 /** Reads the record at an offset. Rejects with OUT_OF_RANGE if there is no record at the offset. */
 export async function consume(caller: Caller, offset: number, limits: CallLimits): Promise<RecordView> {
   const request = LOG_SERVICE.Consume.requestSerialize({ offset });
@@ -202,7 +118,7 @@ export async function logRange(caller: Caller, limits: CallLimits, log: Partitio
  * Builds the request that appends one value.
  * @param stream empty for the default stream
  */
-function produceRequest(
+export function produceRequest(
   value: Value,
   { key, partition, idempotencyKey = '', producer }: Omit<StreamValue, 'value'>,
   stream: string,
@@ -215,7 +131,7 @@ function produceRequest(
   return { producer_id: String(id), producer_epoch: epoch, sequence, ...request };
 }
 
-function toRecordPlace({ partition, offset, replayed }: ProduceResponse): RecordPlace {
+export function toRecordPlace({ partition, offset, replayed }: ProduceResponse): RecordPlace {
   return { partition, offset: Number(offset), replayed };
 }
 

@@ -1,8 +1,17 @@
+import { setMaxListeners } from 'node:events';
+
 /** Counts the writes that a client has accepted, so that closing it can refuse new calls and finish these. */
 export class AcceptedWrites {
   private count = 0;
   private isResuming = false;
   private onFinished: (() => void) | undefined;
+  private readonly closeController = new AbortController();
+  /** Aborted by `finish`, for writes that have no end of their own. */
+  readonly closing = this.closeController.signal;
+
+  constructor() {
+    setMaxListeners(0, this.closing);
+  }
 
   get refusesCalls(): boolean {
     return this.onFinished !== undefined && !this.isResuming;
@@ -29,6 +38,7 @@ export class AcceptedWrites {
   finish(): Promise<void> {
     return new Promise((resolve) => {
       this.onFinished = resolve;
+      this.closeController.abort();
       if (this.count === 0) resolve();
     });
   }
