@@ -10,7 +10,8 @@ function spellingsOf(titles: string): string[] {
 test('the titles that banks use for a direction are recognized in every spelling', () => {
   const titles = `Dr Cr Ind, D C Flag, Cr Db Code, Dr or Cr, Cdt Dbt, Transaction Code, Type of Transaction, Txn Type Code,
     Entry, Mark, Dir, Flow, In Out, S H Kennzeichen, Umsatz Art, Type d'opération, Sens de l'opération, Naturaleza,
-    Tipo de lançamento, Mutatie soort, Amount Sign, Deposit Withdrawal`;
+    Tipo de lançamento, Mutatie soort, Amount Sign, Deposit Withdrawal, Art der Buchung, Art des Umsatzes,
+    Type of the Transaction, Tipo dell'operazione, Transaction Types, Entrada Salida, Part Tran Type, SHKZG`;
   expect(spellingsOf(titles).filter((title) => !isDirectionTitle(title))).toEqual([]);
 });
 
