@@ -16,7 +16,7 @@ import {
 import { dirname, join, resolve } from 'node:path';
 import { errorCode } from '../platform/error-text';
 
-type Owner = Pick<Stats, 'uid' | 'gid'>;
+export type Owner = Pick<Stats, 'uid' | 'gid'>;
 
 /** The clock of a file system may be coarser than that of the process. */
 const CLOCK_SLACK_MS = 1_000;

@@ -3,6 +3,7 @@ import { chownSync, linkSync, mkdirSync, mkdtempSync, rmSync, statSync, symlinkS
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { FolderStore } from '../../src/archive/store/folder-store';
+import { nodeUserOf } from '../../src/cli/offline/root-handover';
 import { prepareHandover } from '../../src/offline/file-ownership';
 import { TIMEOUT_MS, withNode } from '../archive/restored-node';
 import { runCommand } from '../cli/node-command';
@@ -38,6 +39,20 @@ describeUnless(process.geteuid?.() === 0 ? undefined : 'only root can give files
     },
     2 * TIMEOUT_MS,
   );
+
+  test('a restore under a parent of root goes to the only user who wrote the archive', () => {
+    const addCluster = (digit: string, uid: number): void => {
+      mkdirSync(at(`archive/${digit.repeat(32)}`), { recursive: true });
+      chownSync(at(`archive/${digit.repeat(32)}`), uid, uid);
+    };
+    addCluster('a', USER);
+    expect(nodeUserOf(at('new'), at('archive')).uid).toBe(USER);
+    expect(nodeUserOf(at('new'), `file://${at('archive')}`).uid).toBe(USER);
+    expect(nodeUserOf(folder, at('archive')).uid).toBe(0);
+    for (const from of [undefined, at('missing'), 's3://books/ledger']) expect(nodeUserOf(at('new'), from).uid).toBe(0);
+    addCluster('b', USER + 1);
+    expect(nodeUserOf(at('new'), at('archive')).uid).toBe(0);
+  });
 
   test("new objects belong to the owner of their cluster's archive", async () => {
     mkdirSync(at('cluster'));
