@@ -21,7 +21,7 @@ import type { Adoption } from '../membership/join-service';
 import { loadVote, saveVote } from './bootstrap-vote-file';
 import { LOST_AND_FOUND, refuseInterruptedReplacement } from './replacement-marks';
 import { newNodeId, openStableStore } from './stable-directory';
-import { reasonOf } from '../../platform/error-text';
+import { errorCode, reasonOf } from '../../platform/error-text';
 import { StartupError } from '../../platform/startup-error';
 
 export const FIRST_GROUP = 0;
@@ -251,8 +251,13 @@ async function isEmpty(dataDir: string, files: FileSystem): Promise<boolean> {
     return (await files.list(dataDir)).every((name) => name === LOST_AND_FOUND);
   } catch (error) {
     if (isMissing(error)) return true;
-    throw new StartupError(`--data-dir ${dataDir} cannot be used: ${reasonOf(error)}`, 1);
+    throw unusableDirectoryError(dataDir, error);
   }
+}
+
+function unusableDirectoryError(dataDir: string, error: unknown): StartupError {
+  const advice = errorCode(error) === 'EACCES' ? `. If root has created it, give it to the node's user with "chown -R".` : '';
+  return new StartupError(`--data-dir ${dataDir} cannot be used: ${reasonOf(error)}${advice}`, 1);
 }
 
 function noClusterFlagsError(dataDir: string): StartupError {
@@ -274,7 +279,7 @@ function acquireLock(dataDir: string): DataDirLock {
       if ('code' in error && error.code === 'EEXIST') {
         throw new StartupError(`--data-dir ${dataDir} is a file; it has to be a folder`, 2);
       }
-      throw new StartupError(`--data-dir ${dataDir} cannot be used: ${reasonOf(error)}`, 1);
+      throw unusableDirectoryError(dataDir, error);
     }
     throw error;
   }
