@@ -43,7 +43,7 @@ export interface ClientOptions extends CredentialOptions {
    * default is 1. With 1, the client sends large batches to all partitions at the same time, which saves commits.
    */
   readonly transferBatchesInFlight?: number;
-  /** Maximum number of batches of packed rows in flight. Default 8. */
+  /** Maximum number of batches of packed rows in flight, to all partitions together. Default 8. */
   readonly rowBatchesInFlight?: number;
   /** Maximum number of single transfers queued for sending. Beyond it, callers wait. Default 65,536. */
   readonly maxQueuedTransfers?: number;
