@@ -7,7 +7,7 @@ export class AcceptedWrites {
   private onFinished: (() => void) | undefined;
   private readonly closeController = new AbortController();
   /** Aborted by `finish`, for writes that have no end of their own. */
-  readonly closing = this.closeController.signal;
+  readonly closing: AbortSignal = this.closeController.signal;
 
   constructor() {
     setMaxListeners(0, this.closing);
