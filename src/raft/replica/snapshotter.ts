@@ -357,14 +357,13 @@ export class Snapshotter {
       attachments: machine.attachments?.(),
     };
     const chunks = machine.snapshot();
-    const hash = machine.openSnapshotHash?.();
     try {
       // Data that the state machine derived from the log must be durable before that log can be trimmed.
       await machine.flush();
-      const { bytes } = await store.write(meta, chunks, hash);
+      const hash = machine.openSnapshotHash?.();
+      const { bytes } = await store.write(meta, chunks, hash).finally(() => hash?.close());
       events.info({ index: meta.index, bytes }, 'took a snapshot');
     } finally {
-      hash?.close();
       // If the write failed before it read the chunks, closing the iterator releases the rows that the state machine
       // has kept for this snapshot.
       chunks[Symbol.iterator]().return?.();
