@@ -1,3 +1,4 @@
+import { RequestReader } from '../../src/api/grpc/calls/request-reader';
 import { decodeLedgerRecord, type LedgerClient, type RecordView } from '../../src/client';
 import { NodeError } from '../../src/errors/node-error';
 import { testSize } from '../support/test-size';
@@ -233,4 +234,20 @@ describe('consumeStream', () => {
       outcome: { result: 'ok', amount_moved: '0.50', ledger: 'USD', opened_debit: true, credit_handle: '2' },
     });
   });
+});
+
+test('a value that is too large ends a stream only after the earlier values are answered', async () => {
+  const failure = jest.spyOn(RequestReader.prototype as any, 'fail');
+  let answer = (): void => undefined;
+  const mayAnswer = new Promise<void>((resolve) => (answer = resolve));
+  cluster.api(0).beforeAnswer = () => mayAnswer;
+  const offsets: number[] = [];
+  const ended = (async () => {
+    for await (const offset of client.produceStream(['small', Buffer.alloc(5 << 20)])) offsets.push(offset);
+  })().catch((error: unknown) => error);
+  await eventually('the refusal of the large value', () => failure.mock.calls.length > 0);
+  failure.mockRestore();
+  answer();
+  expect(await ended).toMatchObject({ code: 'RESOURCE_EXHAUSTED', details: { acknowledged: '1' } });
+  expect(offsets).toEqual([0]);
 });

@@ -61,6 +61,8 @@ export class RequestReader {
   private isWaiting = false;
   private isReading = false;
   private isStopped = false;
+  /** The status of an unreadable message, while earlier requests are unanswered. */
+  private postponedFailure: [code: status, details: string] | undefined;
 
   /**
    * Creates the reader of one call.
@@ -104,7 +106,8 @@ export class RequestReader {
     }
     this.unansweredBytes -= bytes;
     this.lease.release(bytes);
-    this.read();
+    if (this.postponedFailure) this.fail(...this.postponedFailure);
+    else this.read();
   }
 
   /** Stops reading and discards any further data. */
@@ -118,12 +121,19 @@ export class RequestReader {
     this.stream.resume();
   }
 
+  /** Ends the call once its earlier requests are answered, because the status would say that they were not done. */
+  private fail(code: status, details: string): void {
+    const isPostponed = this.answeredCount < this.claimedBytesPerRequest.length;
+    this.postponedFailure = isPostponed ? [code, details] : undefined;
+    if (!isPostponed && !this.isStopped) this.sink.fail(code, details);
+  }
+
   private read(): void {
     // Guard against reentry: the sink may ask for the next request while it is handling one.
     if (this.isReading) return;
     this.isReading = true;
     try {
-      while (this.isRequestWanted && !this.isWaiting && !this.isStopped && this.advance());
+      while (this.isRequestWanted && !this.isWaiting && !this.isStopped && !this.postponedFailure && this.advance());
     } finally {
       this.isReading = false;
     }
@@ -157,7 +167,7 @@ export class RequestReader {
     if (length === undefined) return this.needData();
     const { maxRequestBytes } = this.method;
     if (length > maxRequestBytes) {
-      this.sink.fail(status.RESOURCE_EXHAUSTED, `Received message larger than max (${length} vs ${maxRequestBytes})`);
+      this.fail(status.RESOURCE_EXHAUSTED, `Received message larger than max (${length} vs ${maxRequestBytes})`);
       return false;
     }
     if (
@@ -235,7 +245,7 @@ export class RequestReader {
     try {
       request = this.method.decode(bytes);
     } catch (error) {
-      this.sink.fail(status.INTERNAL, `Error deserializing request: ${(error as Error).message}`);
+      this.fail(status.INTERNAL, `Error deserializing request: ${(error as Error).message}`);
       return;
     }
     const retainedBytes = bytes.length + heapBytesOf(request);
@@ -256,19 +266,19 @@ export class RequestReader {
    * synchronously: there is then at most one such message at a time. Returns undefined if the call has failed.
    */
   private decompress(body: Buffer): Buffer | undefined {
-    const { encoding, sink } = this;
+    const { encoding } = this;
     if (encoding === 'identity') return body;
     const inflate = DECOMPRESSORS.get(encoding);
     const maxOutputLength = this.method.maxRequestBytes;
     try {
       if (inflate) return inflate(body, { maxOutputLength });
       const name = JSON.stringify(encoding.slice(0, 64));
-      sink.fail(status.UNIMPLEMENTED, `Received message compressed with unsupported encoding ${name}`);
+      this.fail(status.UNIMPLEMENTED, `Received message compressed with unsupported encoding ${name}`);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE') {
         const details = `Received message that decompresses to a size larger than ${maxOutputLength}`;
-        sink.fail(status.RESOURCE_EXHAUSTED, details);
-      } else sink.fail(status.INTERNAL, 'Failed to decompress message');
+        this.fail(status.RESOURCE_EXHAUSTED, details);
+      } else this.fail(status.INTERNAL, 'Failed to decompress message');
     }
     return undefined;
   }
