@@ -145,7 +145,11 @@ export class ConsumerCoordinator {
       if (leaderId === replica.id) await this.sessions.change(change);
       else await call(leaderId, PEER_CALLS.consumerChange, encodeJson(change), timeoutMs);
     } catch (error) {
-      throw nodeErrorOf(error);
+      // Creating a consumer only prepares a read, and has no effect if it is repeated.
+      const isCreation = change.to !== 'delete' && 'start' in change.to;
+      if (isCreation || !mayHaveBeenCommitted(error)) throw nodeErrorOf(error);
+      const message = `The consumer may have been changed, but the leader did not confirm it (${error.message}). Repeat the call.`;
+      throw new NodeError('OUTCOME_UNKNOWN', message, { retryAfterMs: 200 });
     }
   }
 
@@ -171,6 +175,11 @@ const REFUSAL_REASONS: readonly Reason[] = [
   'TOO_MANY_CONSUMERS',
   'RULES_TOO_OLD',
 ];
+
+function mayHaveBeenCommitted(error: unknown): error is ReplicaError | CallError {
+  if (error instanceof CallError && !error.remote) return error.sent;
+  return (error instanceof ReplicaError || error instanceof CallError) && error.reason === 'OUTCOME_UNKNOWN';
+}
 
 function nodeErrorOf(error: unknown): unknown {
   if (error instanceof ReplicaError) return noLeaderError(error.message);

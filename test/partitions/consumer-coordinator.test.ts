@@ -300,6 +300,13 @@ test('a member ends when its stream is deleted, even if there is another one of 
   expect(await world.shares(await world.join(0))).toEqual([[0, 1]]);
 });
 
+test('a deletion that the leader does not answer has an unknown outcome', async () => {
+  const world = new World();
+  world.cut.add('a');
+  const deletion = world.desks[1]!.change({ consumer: 'billing', stream: 'orders', to: 'delete' }, 1_000);
+  await expect(world.finish(deletion)).rejects.toMatchObject({ reason: 'OUTCOME_UNKNOWN' });
+});
+
 test('the default stream has consumers too; unknown streams and odd names are refused', async () => {
   const world = new World();
   const member = await world.join(1, '');
