@@ -18,6 +18,18 @@ export function failureOfCall(error: unknown, { progress }: Budget): unknown {
   return isTemporary || hidesWrite ? partialWriteError(error) : error;
 }
 
+/**
+ * Like `failureOfCall`, for a job that makes many writes. One write's refusal says nothing about the others.
+ * @param abortCause why the job was stopped from outside, if it was. It replaces any error but an unknown outcome
+ */
+export function failureOfJob(error: unknown, abortCause: unknown, budget: Budget): unknown {
+  if (error instanceof NodeError && error.reason === 'OUTCOME_UNKNOWN') return error;
+  const failure = abortCause ?? error;
+  return budget.progress?.hasApplied && saysNotDone(failure)
+    ? partialWriteError(failure)
+    : failureOfCall(failure, budget);
+}
+
 /** Converts the error of a step that follows the commit of its own call. */
 export function failAfterCommit(error: unknown): never {
   throw saysNotDone(error) ? partialWriteError(error) : error;

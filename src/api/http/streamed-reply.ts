@@ -2,6 +2,8 @@
 import { once } from 'node:events';
 import { type ServerResponse } from 'node:http';
 import { type Access } from '../../security/access';
+import { failureOfJob } from '../../service/call-failure';
+import { type Budget } from '../../service/deadline';
 import { shuttingDownError } from '../../service/errors';
 import { type Lease } from '../../service/limits/lease';
 
@@ -17,13 +19,20 @@ export interface StreamedReply {
   readonly parts: (signal: AbortSignal) => AsyncIterable<string>;
 }
 
+/** The call to which a long reply belongs. */
+export interface ReplyOwner {
+  readonly lease: Lease;
+  readonly access: Access;
+  readonly budget: Budget;
+}
+
 /**
  * Sends a streamed reply, with the headers before the first part. If the body cannot be completed, the promise rejects
  * and the response is left open.
  * @param stop aborted when the server closes
  */
 export async function sendParts(
-  { contentType, parts, lease, access }: StreamedReply & { readonly lease: Lease; readonly access: Access },
+  { contentType, parts, lease, access, budget }: StreamedReply & ReplyOwner,
   response: ServerResponse,
   stop: AbortSignal,
 ): Promise<void> {
@@ -49,7 +58,9 @@ export async function sendParts(
     }
     response.end();
   } catch (error) {
-    throw accessWatch.lost.reason ?? (endController.signal.aborted ? shuttingDownError() : error);
+    const abortCause: unknown =
+      accessWatch.lost.reason ?? (endController.signal.aborted ? shuttingDownError() : undefined);
+    throw failureOfJob(error, abortCause, budget);
   } finally {
     accessWatch.release();
     stop.removeEventListener('abort', end);

@@ -8,6 +8,8 @@ import { type LedgerReader } from '../../ledger/reader';
 import { type Transfer, TransferKind } from '../../proto/generated/ledger-v1';
 import { scopedId } from '../import-files/statement/statement-ids';
 import { RefusedError } from '../../security/refused';
+import { endingOfResult } from '../../errors/endings';
+import { partialWriteError } from '../../errors/node-error';
 import { settleWrites } from '../../errors/settle-writes';
 import { remainingWorkMs } from '../../service/deadline';
 import { ApiError } from '../../service/errors';
@@ -128,6 +130,8 @@ async function bookLines(
       if (isUsedUp[i] && attempt < MAX_ATTEMPTS) return true;
       const outcome = outcomes[i]!;
       const { name, message } = infoOf(outcome);
+      // The list of refused lines would say that this one was not booked.
+      if (endingOfResult(name) === 'unknown') throw partialWriteError(new Error(`Line ${line}: ${message}`));
       if (isOk(outcome)) applied.booked++;
       else applied.refused.push({ line, result: name, message });
       return false;

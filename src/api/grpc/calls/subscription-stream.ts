@@ -1,6 +1,8 @@
 /** Shutdown and backpressure handling shared by all open-ended server streams. */
 import { type ServerWritableStream } from '@grpc/grpc-js';
 import { raceAbort } from '../../../platform/waiting';
+import { failureOfJob } from '../../../service/call-failure';
+import { type Budget } from '../../../service/deadline';
 import { shuttingDownError } from '../../../service/errors';
 import { requireDecoded, type GrpcApi, failStream } from '../grpc-api';
 import { waitForDrain, lifetimeOf, StreamEnded, type StreamingCall } from './stream-writer';
@@ -22,12 +24,14 @@ export function subscriptionStream<Request, Response>(
 /**
  * Runs `work` for a streaming call, and sends its error as the status. The signal passed to `work` is aborted when the
  * caller disconnects or loses its permission, or when the server stops.
+ * @param jobBudget the budget of work that may write
  */
 export async function serveStream(
   api: GrpcApi,
   name: string,
   call: StreamingCall,
   work: (signal: AbortSignal) => Promise<void>,
+  jobBudget?: Budget,
 ): Promise<void> {
   const endCall = api.calls.enter();
   const accessWatch = api.accessOf(call).watch();
@@ -36,7 +40,8 @@ export async function serveStream(
     await work(lifetime.signal);
   } catch (error) {
     if (call.cancelled) return;
-    failStream(call, api.failure(api.calls.stopping ? shuttingDownError() : (accessWatch.lost.reason ?? error), name));
+    const abortCause: unknown = api.calls.stopping ? shuttingDownError() : accessWatch.lost.reason;
+    failStream(call, api.failure(jobBudget ? failureOfJob(error, abortCause, jobBudget) : (abortCause ?? error), name));
     // Read and discard any further requests. Otherwise the caller would never receive the status.
     if ('resume' in call) call.resume();
   } finally {

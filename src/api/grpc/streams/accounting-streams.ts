@@ -5,8 +5,8 @@ import { invalid } from '../../../service/errors';
 import { type JobContext } from '../../../books/jobs/job';
 import { exportJournal } from '../../../books/journal/export-journal';
 import { DEFAULT_DAYS, reconcile, type ReconciliationPart } from '../../../books/reconciliation/reconcile';
-import { type SubscriptionCall, subscriptionStream, writeAndFlush } from '../calls/subscription-stream';
-import { type GrpcApi } from '../grpc-api';
+import { serveStream, type SubscriptionCall, writeAndFlush } from '../calls/subscription-stream';
+import { type GrpcApi, requireDecoded } from '../grpc-api';
 import { parseTimestamp } from '../history-calls';
 import { decodeConsistency } from '../ledger-codec';
 
@@ -61,15 +61,20 @@ function finiteStreamHandler<Request, Response>(
   name: string,
   responses: (request: Request, context: JobContext) => AsyncIterable<Response>,
 ): (call: SubscriptionCall<Request, Response>) => void {
-  return subscriptionStream<Request, Response>(api, name, async (request, call, signal) => {
-    const idempotencyKey = call.metadata.get('idempotency-key')[0]?.toString();
-    const context = { ...api.contextOf(call, api.stepBudget(call)), signal, idempotencyKey };
-    for await (const response of responses(request, context)) {
-      context.access.revalidate();
-      await writeAndFlush(call, response, signal);
-    }
-    call.end();
-  });
+  return (call) => {
+    const budget = { ...api.stepBudget(call), progress: { hasWritten: false } };
+    const work = async (signal: AbortSignal): Promise<void> => {
+      const request = requireDecoded(call.request);
+      const idempotencyKey = call.metadata.get('idempotency-key')[0]?.toString();
+      const context = { ...api.contextOf(call, budget), signal, idempotencyKey };
+      for await (const response of responses(request, context)) {
+        context.access.revalidate();
+        await writeAndFlush(call, response, signal);
+      }
+      call.end();
+    };
+    void serveStream(api, name, call, work, budget);
+  };
 }
 
 function partToWire(part: ReconciliationPart): wire.ReconcileResponseOut {
