@@ -161,10 +161,15 @@ describeUnless(missingProgram(NGINX), 'through nginx', () => {
 
   testUnless(missingBrowser, 'the console makes a payment', () => payInConsole(nginx.httpPort));
 
-  testUnless(missingBrowser, 'the console makes a payment if nginx replaces Host, as it does by default', async () => {
-    const plain = await startNginx([follower], cluster.folder, (text) => text.replace('$http_host', '$proxy_host'));
-    await payInConsole(plain.httpPort).finally(() => plain.stop());
-  });
+  testUnless(
+    missingBrowser,
+    'the console makes a payment if nginx replaces Host with the address of the node',
+    async () => {
+      const replaceHost = (text: string): string => text.replace('$http_host', follower.addresses.http);
+      const plain = await startNginx([follower], cluster.folder, replaceHost);
+      await payInConsole(plain.httpPort).finally(() => plain.stop());
+    },
+  );
 });
 
 describe('with the other nodes out of reach', () => {
