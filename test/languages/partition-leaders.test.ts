@@ -110,7 +110,7 @@ test.each(SHOPS)('packed rows of %s go to the leader of its partition', async (s
       const rows = await rowOf(shop);
       opened.mockClear();
       expect((await sender.submitRows(rows).finally(() => sender.close())).refused).toEqual([]);
-      const addresses = opened.mock.contexts.map((connection) => (connection as Connection).address);
+      const addresses = opened.mock.contexts.map((connection) => connection.address);
       return addresses.join() === cluster.nodes.find(({ name }) => name === leader)?.addresses.rpc;
     });
   } finally {
@@ -121,7 +121,7 @@ test.each(SHOPS)('packed rows of %s go to the leader of its partition', async (s
 test('batches of packed rows for all partitions share one limit, and closing the client finishes them', async () => {
   const sender = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000, rowBatchesInFlight: 1 });
   const local = await Promise.all([...SHOPS, ...SHOPS].map((shop) => rowOf(shop)));
-  const mixed = Buffer.concat([await rowOf(SHOPS[0]!, SHOPS[1]!), await rowOf(SHOPS[2]!)]);
+  const mixed = Buffer.concat([await rowOf(SHOPS[0]!, SHOPS[1]), await rowOf(SHOPS[2]!)]);
   const ofNoPartition = packTransfers([{ debitHandle: (40n << 32n) + 1n, creditHandle: 1n, amountMinor: 1n }]);
   const answered: number[] = [];
   const calls = [mixed, ...local, ofNoPartition].map(async (rows, i) => {
