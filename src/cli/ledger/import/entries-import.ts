@@ -5,7 +5,7 @@ import { EntryTransfers } from '../../../books/import-files/entries/entry-transf
 import { type FilePasses } from '../../../books/import-files/file-passes';
 import { type ImportProfile } from '../../../books/import-files/profiles/import-profile';
 import { ValidationErrors } from '../../../books/import-files/validation-errors';
-import { CommandRefusedError } from '../terminal';
+import { UsageError } from '../terminal';
 import { type CheckContext, checkFile } from './check-file';
 import { type CheckedFile } from './checked-file';
 import { checkWithDryRun, LIMIT_RESULT } from './dry-run-check';
@@ -48,8 +48,7 @@ export async function checkEntries(
       await checked.prepare(client, isResumed);
       if (isResumed || options.rowByRow || options.dryRun) return;
       notes.push(...(await checkTransactions(client, checked.passes, session.terminal.signal, options.force)));
-      if (notes[0] !== undefined && !options.yes)
-        throw new CommandRefusedError('not_checked', `${notes[0]} ${UNCHECKED_ADVICE}`);
+      if (notes[0] !== undefined && !options.yes) throw new UsageError(`${notes[0]} ${UNCHECKED_ADVICE}`);
     },
     report: () => Promise.resolve({ notes, columns: paired.columns }),
   };

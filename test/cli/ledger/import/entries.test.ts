@@ -195,7 +195,7 @@ test('a journal whose dry run is not available sends nothing without --yes', asy
   try {
     const text = 'txn,account,amount,date\nunchecked,x,-1,2024-01-05\nunchecked,unchecked,1,2024-01-05';
     expect(await importText(text)).toMatchObject({
-      exitCode: 1,
+      exitCode: 2,
       stderr: matching('more permissions. Nothing was sent'),
     });
     expect(node.posted('unchecked')).toBe('0.00');
