@@ -25,7 +25,7 @@ export class RowMaker {
   /** @param prefix 8 random bytes, which make the ids differ from those of other runs */
   constructor(
     prefix: Uint8Array,
-    private readonly accounts: readonly bigint[],
+    accounts: readonly bigint[],
     private readonly nowMs: () => number = Date.now,
   ) {
     const [first, second] = new Uint32Array(Uint8Array.from(prefix).buffer);
@@ -41,7 +41,7 @@ export class RowMaker {
     const rows = reusableBuffer ?? Buffer.alloc(count * PACKED_ROW_BYTES);
     const words = new Uint32Array(rows.buffer, rows.byteOffset, count * PACKED_ROW_WORDS);
     const { handles } = this;
-    const accounts = this.accounts.length;
+    const accounts = handles.length / 2;
     if (ids === 'timed') this.writeTimedIds(words, first);
     else this.writeRandomIds(words, first);
     for (let i = 0, at = 0; i < count; i++, at += PACKED_ROW_WORDS) {

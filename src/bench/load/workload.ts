@@ -42,9 +42,12 @@ interface PackedLoad {
  */
 export class Workload {
   private readonly prefix = randomBytes(8);
-  /** The names of the accounts. */
-  readonly names: readonly string[];
-  private handles: bigint[] = [];
+  /**
+   * Packed rows need only these. With an object for each of a million accounts, the load generator would spend a third of
+   * a run collecting garbage.
+   */
+  private readonly handles: BigUint64Array;
+  private allNames: readonly string[] | undefined;
   private counter = 0;
   private rowMaker: RowMaker | LocalRowMaker | undefined;
 
@@ -52,8 +55,17 @@ export class Workload {
     private readonly options: WorkloadOptions,
     readonly client: LedgerClient,
   ) {
+    this.handles = new BigUint64Array(options.accounts);
+  }
+
+  /** The names of the accounts. */
+  get names(): readonly string[] {
+    return (this.allNames ??= this.namesBetween(0, this.options.accounts));
+  }
+
+  private namesBetween(from: number, to: number): string[] {
     const run = this.prefix.toString('hex');
-    this.names = Array.from({ length: options.accounts }, (_, i) => `bench:${run}:${i}`);
+    return Array.from({ length: to - from }, (_, i) => `bench:${run}:${from + i}`);
   }
 
   /** Connects and creates the ledger and the accounts. */
@@ -72,12 +84,13 @@ export class Workload {
   private async openAccounts(): Promise<void> {
     const [ledger] = await this.client.createLedgers([{ code: LEDGER, scale: 2, defaultMinBalance: null }]);
     if (ledger?.result !== 'ok') throw new Error(`The ledger ${LEDGER} cannot be used: ${ledger?.message}`);
-    for (let at = 0; at < this.names.length; at += ACCOUNTS_PER_BATCH) {
-      const names = this.names.slice(at, at + ACCOUNTS_PER_BATCH);
+    const { accounts } = this.options;
+    for (let at = 0; at < accounts; at += ACCOUNTS_PER_BATCH) {
+      const names = this.namesBetween(at, Math.min(at + ACCOUNTS_PER_BATCH, accounts));
       const openOutcomes = await this.client.openAccounts(names.map((name) => ({ name, ledger: LEDGER })));
       const refused = openOutcomes.find((account) => account.result !== 'ok');
       if (refused) throw new Error(`An account could not be opened: ${refused.result}: ${refused.message}`);
-      this.handles.push(...openOutcomes.map((account) => account.handle));
+      for (const [i, { handle }] of openOutcomes.entries()) this.handles[at + i] = handle;
     }
   }
 
@@ -147,7 +160,7 @@ export class Workload {
     const first = this.counter;
     this.counter += count;
     const Maker = this.options.hasLocalRows ? LocalRowMaker : RowMaker;
-    this.rowMaker ??= new Maker(this.prefix, this.handles);
+    this.rowMaker ??= new Maker(this.prefix, [...this.handles]);
     return this.rowMaker.rows(first, count, kind, reusable);
   }
 
