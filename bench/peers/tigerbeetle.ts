@@ -19,6 +19,8 @@ const STORAGE_LIMIT = '8GiB';
 /** The load generator waits forever for replicas that have exited. */
 const RUN_TIMEOUT_MS = 300_000;
 const BLOCK_BYTES = 512;
+/** A million accounts would only just fit into the default cache, whose sets overflow before it is full. */
+const CACHES = ['--cache-grid=1GiB', '--cache-accounts=512MiB'];
 
 export const tigerbeetle: Peer = {
   title: 'TigerBeetle',
@@ -69,7 +71,7 @@ async function startReplicas({ nodes, folder, command, signal }: PeerOptions): P
   for (const [i, file] of files.entries()) {
     await run(command, ['format', '--cluster=0', `--replica=${i}`, `--replica-count=${nodes}`, file], { signal });
   }
-  const flags = [`--addresses=${addresses}`, '--cache-grid=1GiB', '--experimental', `--limit-storage=${STORAGE_LIMIT}`];
+  const flags = [`--addresses=${addresses}`, ...CACHES, '--experimental', `--limit-storage=${STORAGE_LIMIT}`];
   const processes = files.map((file) => PeerProcess.start(command, ['start', ...flags, file], `${file}.log`));
   return {
     addresses,

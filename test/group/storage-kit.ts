@@ -5,6 +5,7 @@ import { GroupStorage } from '../../src/group/storage/group-storage';
 import type { RepairPeers } from '../../src/group/storage/log-repair';
 import type { Configuration, SnapshotMeta } from '../../src/raft/core';
 import { LevelStableStore } from '../../src/raft/stable';
+import type { IdStoreOptions } from '../../src/row-store/id-store';
 import { FileKeyValues } from '../raft/stable/file-key-values';
 import { BatchChain, boundaryAfter, type NextBatch } from '../support/batch-chain';
 import { FaultyFiles } from '../support/faulty-files';
@@ -24,7 +25,7 @@ export interface StorageFlags {
   /** Milliseconds. */
   readonly retentionAge?: number;
   /** Run sizes of the id store. Defaults to the production values. */
-  readonly ids?: { readonly runRows: number; readonly keptRows: number };
+  readonly ids?: Pick<IdStoreOptions, 'runRows' | 'keptRows' | 'maker'>;
   /** Enables the disk space monitor with this reserve. It checks only when the test tells it to. */
   readonly reserveBytes?: number;
 }

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
 import { CHECK_INTERVAL_ENTRIES, LogTree } from '../../src/group/integrity/log-tree';
 import { BatchKind, type BatchHeader } from '../../src/log/batch';
+import { encodeValues } from '../../src/log/chunk';
 import {
   DIGEST_SLOTS,
   MIN_DIGEST_BYTES,
@@ -11,6 +12,8 @@ import {
   ThreadHasher,
 } from '../../src/platform/thread-hasher';
 import { sha256 } from '../../src/proof/merkle-tree';
+import { InThreadRunMaker } from '../../src/row-store/run-maker';
+import { formatted, type StorageFlags, StorageKit } from '../group/storage-kit';
 import { until } from '../support/until';
 
 let hasher: ThreadHasher;
@@ -117,4 +120,24 @@ test('the log tree has the same roots, checks and snapshots with and without the
   }
   expect(viewOf(helped)).toEqual(viewOf(direct));
   expect(started.mock.results.filter(({ value }) => value).length).toBeGreaterThan(DIGEST_SLOTS);
+});
+
+test("a group leaves its large outcomes and its snapshots to its run maker's thread, and stores the same bytes", async () => {
+  const values = Array.from({ length: 2_000 }, (_, i) => Buffer.from(`value ${i}`));
+  const snapshotWith = async (flags: StorageFlags): Promise<Buffer> => {
+    const kit = await StorageKit.open(await formatted(), { ...flags, segmentBytes: 1 << 20 });
+    kit.append({ count: values.length, payload: encodeValues(0, values) });
+    await kit.commit();
+    await kit.storage.snapshotter.take();
+    const { bytes } = await kit.newestSnapshot();
+    await kit.close();
+    return bytes;
+  };
+  const roles: string[] = [];
+  threadPort.on('message', ({ role }) => roles.push(role));
+  const helped = await snapshotWith({
+    ids: { maker: (folder) => Object.assign(new InThreadRunMaker(folder), { hasher }) },
+  });
+  expect(roles).toEqual(['whole', 'last part']);
+  expect(helped).toEqual(await snapshotWith({}));
 });
