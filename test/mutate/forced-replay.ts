@@ -41,6 +41,16 @@ function replaysUnchanged(state: LedgerState, { entries, results }: RecordedLog)
   return hasSameOutcomes && state.hash().startsWith(results.at(-1)?.hash ?? '');
 }
 
+/** A pause of the machine can also cause a timeout, so an error counts only if it recurs. */
+function runWithin(timeout: number, replay: () => boolean): boolean {
+  const run = (): boolean => runInNewContext('replay()', { replay }, { timeout }) as boolean;
+  try {
+    return run();
+  } catch {
+    return run();
+  }
+}
+
 /** Returns the mutants that change a recorded result, each with the title of the first such log. */
 export async function killedByReplay(
   mutants: readonly Mutant[],
@@ -66,7 +76,7 @@ export async function killedByReplay(
       // A log can notice the mutant only if the check gives the opposite answer somewhere in it.
       if (killers.has(mutant) || !(forced.answer ? seen.false : seen.true).has(forced.place)) continue;
       try {
-        if (!runInNewContext('replay()', { replay }, { timeout })) killers.set(mutant, log.title);
+        if (!runWithin(timeout, replay)) killers.set(mutant, log.title);
       } catch (error) {
         killers.set(mutant, `${log.title} (${String(error)})`);
       }

@@ -59,12 +59,17 @@ module.exports = class Sweep {
     this.cases.sort((a, b) => a.test.duration - b.test.duration);
     for (const number of this.numbers) {
       for (const one of this.cases.filter(({ reached }) => reached[number])) {
-        // A failure counts only if the case then passes without the mutant.
-        if ((yield* this.passes(one, number)) || !(yield* this.passes(one, undefined))) continue;
+        if (!(yield* this.kills(one, number))) continue;
         appendFileSync(this.killsFile, `${number}\n`);
         break;
       }
     }
+  }
+
+  /** A pause of the machine, or what an earlier mutant has left running, can fail any one run. So a failure must recur. */
+  *kills(one, number) {
+    if (yield* this.passes(one, number)) return false;
+    return (yield* this.passes(one, undefined)) && !(yield* this.passes(one, number));
   }
 
   *passes({ test, steps }, number) {
