@@ -89,6 +89,35 @@ test('a refusal is repeated although its accounts have been opened since', async
   expect(fresh).toContain('"amount":"1.000"');
 });
 
+test.each([
+  ['to', 'credit_account_not_found'],
+  ['from', 'debit_account_not_found'],
+])('a payment whose "%s" is missing is refused in the ledger of its other account', async (side, code) => {
+  const fields = { request_id: randomUUID(), amount: '0.001', [side]: `missing:${side}` };
+  const first = await pay(fields);
+  expect(first).toMatchObject({ status: 422, text: expect.stringContaining(code) });
+  const headers = { authorization: `Bearer ${guarded.keys.root}` };
+  const stored = await fetch(`${server.url}/api/v1/transfers/${fields.request_id}`, { headers });
+  expect(await stored.json()).toMatchObject({ result: code, ledger: 'BTC', amount: '0.00100000' });
+  await client.openAccounts([{ name: `missing:${side}`, ledger: 'BTC' }]);
+  expect(await pay(fields)).toEqual({ ...first, replayed: true });
+});
+
+test('a refusal is repeated although the missing account is now in the default ledger', async () => {
+  const unnamed = { request_id: randomUUID(), amount: '1', to: 'later' };
+  const first = await pay(unnamed);
+  await client.openAccounts([{ name: 'later', ledger: 'USD' }]);
+  expect(await pay(unnamed)).toEqual({ ...first, replayed: true });
+});
+
+test('outside the default ledger, only a payment that names the ledger opens an account', async () => {
+  await client.createLedgers([{ code: 'EUR', scale: 2, autoOpen: true, defaultMinBalance: null }]);
+  await client.openAccounts([{ name: 'euros', ledger: 'EUR' }]);
+  const fields = { amount: '1', from: 'euros', to: 'unopened' };
+  expect((await pay(fields)).text).toContain('credit_account_not_found');
+  expect((await pay({ ...fields, ledger: 'EUR' })).status).toBe(201);
+});
+
 test.each(['1', '0.001', '0.000000001'])(
   'a payment of %s does not reveal an account that the caller may not use',
   async (amount) => {

@@ -41,7 +41,9 @@ const BASIC_FIELDS = {
   ledger: field
     .unboundedText()
     .optional()
-    .describe('Defaults to the ledger of the accounts. A payment that opens an account defaults to USD.'),
+    .describe(
+      'Defaults to the ledger of the accounts, or to USD if neither exists. Needed to open an account outside USD.',
+    ),
 };
 
 /** Fields that the ledger stores without interpreting them. */

@@ -174,9 +174,11 @@ async function createTransfer(request: HttpRequest<TransferBody>, services: Serv
   const refersToEarlierTransfer =
     (item.kind !== TransferKind.PLAIN && item.kind !== TransferKind.PENDING) || item.reverses !== '';
   if (refersToEarlierTransfer) return submitFollowUp(services, request, item);
-  const ledger = request.body.ledger ?? (await ledgerOfAccounts(node, item, request));
-  const command = await readPayment(node, id, { ...item, ledger }, request.budget);
-  return submitPayment(services, request, command, request.json);
+  const { ledger } = request.body;
+  const { code, isNamed } =
+    ledger === undefined ? await ledgerOfAccounts(node, item, request) : { code: ledger, isNamed: true };
+  const command = await readPayment(node, id, { ...item, ledger: code }, request.budget);
+  return submitPayment(services, request, isNamed ? command : { ...command, ledger: '' }, request.json);
 }
 
 /** Whether the header alone gave the id. A key is any text, whereas a `request_id` in the body is a UUID. */
@@ -192,11 +194,12 @@ async function submitPayment(
   json: JsonObject,
 ): Promise<PaymentReply> {
   let submission = await transfers.submit([command], 'transfer', context);
-  const isLedgerInferred = typeof json['ledger'] !== 'string' && command.ledger !== DEFAULT_LEDGER;
+  const isLedgerInferred = typeof json['ledger'] !== 'string';
   if (isLedgerInferred && singleOutcome(submission.outcomes).result === ResultCode.EXISTS_WITH_DIFFERENT_LEDGER) {
-    // An earlier attempt may have used the default ledger because the payment's accounts did not exist yet. Resubmit
-    // with the default ledger to get the result of that attempt. The id is already taken, so no money can move.
-    submission = await transfers.submit([{ ...command, ledger: DEFAULT_LEDGER }], 'transfer', context);
+    // An earlier attempt may have chosen differently because an account did not exist yet. Resubmit with that choice to
+    // get the result of that attempt. The id is already taken, so no money can move.
+    const ledger = command.ledger === DEFAULT_LEDGER ? '' : DEFAULT_LEDGER;
+    submission = await transfers.submit([{ ...command, ledger }], 'transfer', context);
   }
   if (hasExtendedFields(json)) return detailedReply(node, context, command, submission);
   const outcome = singleOutcome(submission.outcomes);
