@@ -219,7 +219,17 @@ describe('GET /api/v1/records/events', () => {
     const reader = await EventReader.open('/api/v1/records/events');
     await eventually('it to wait', () => port.waiters === 1);
     await produce(Buffer.from('new'));
-    expect(await reader.first(1)).toMatchObject([{ id: idAt(1), data: { value: 'new' } }]);
+    expect(await reader.first(2)).toMatchObject([{ id: idAt(0) }, { id: idAt(1), data: { value: 'new' } }]);
+  });
+
+  test.each([0, 2])('loses nothing if it reconnects before its first record, after %i older ones', async (older) => {
+    for (let i = 0; i < older; i++) await produce(Buffer.from('old'));
+    const reader = await EventReader.open('/api/v1/records/events');
+    const [start] = await reader.first(1);
+    reader.leave();
+    await produce(Buffer.from('meanwhile'));
+    const again = await EventReader.open('/api/v1/records/events', { 'Last-Event-ID': start!.id! });
+    expect(await again.first(1)).toMatchObject([{ id: idAt(older), data: { value: 'meanwhile' } }]);
   });
 
   test('resumes after the last event, even if that event had only an id', async () => {

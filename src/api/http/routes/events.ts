@@ -126,7 +126,10 @@ async function recordEvents(
   const from = lastEventId === undefined ? await startOffset(port, request) : offsetAfterEvent(lastEventId, tags);
   const page = await port.readRecords(from, 1, remainingWorkMs(budget));
   if (from < page.firstOffset) throw offsetOutOfRange(from, page);
+  const startsAtEnd = lastEventId === undefined && !query.has('from') && !query.get('from_time');
   const follow = async (stream: EventStream): Promise<void> => {
+    // Without an id, a reader that reconnects before its first record would start at the new end, and miss records.
+    if (startsAtEnd) await stream.send({ id: tags.add(String(from - 1)) });
     const steps = withoutDeadline(budget);
     const options = { port, filter, budget: () => steps, signal: stream.signal, lease: request.lease };
     for await (const { record, nextOffset } of recordFeed(from, options)) {
@@ -153,7 +156,8 @@ async function startOffset(port: GroupPort, { query, budget }: HttpRequest): Pro
 
 function offsetAfterEvent(lastEventId: string, tags: CursorTags): number {
   const offset = tags.remove(lastEventId);
-  if (offset !== undefined && /^\d{1,15}$/.test(offset)) return Number(offset) + 1;
+  // -1 is the position before the first record.
+  if (offset !== undefined && /^(?:\d{1,15}|-1)$/.test(offset)) return Number(offset) + 1;
   const message =
     offset === undefined
       ? 'Last-Event-ID is from another stream or cluster, or from before a restore. Omit it, and start with "from_time".'
