@@ -49,6 +49,25 @@ export const LABEL_FILTER = {
  */
 export const ANY_PARAMETERS = 'any';
 
+/** The parameters whose value can be a time. */
+const TIME_PARAMETERS = ['at', 'before', 'close', 'from', 'from_time', 'to'];
+/** A date and a time, and then a space where the sign of its UTC offset belongs. */
+const LOST_PLUS_SIGN = /^([\d-]{10}T\d\d:\d\d(?::\d\d(?:[.,]\d+)?)?) (\d\d(?::?\d\d)?)$/i;
+
+/**
+ * Parses the text after the `?` of a URL. There, `+` stands for a space, but people paste times such as
+ * `2024-05-31T12:00:00+02:00` without encoding them. Such a time has no other meaning, so it gets its sign back.
+ */
+export function parseQuery(text: string): URLSearchParams {
+  const query = new URLSearchParams(text);
+  if (!text.includes('+')) return query;
+  for (const name of TIME_PARAMETERS) {
+    const [value, ...repeats] = query.getAll(name);
+    if (value !== undefined && repeats.length === 0) query.set(name, value.replace(LOST_PLUS_SIGN, '$1+$2'));
+  }
+  return query;
+}
+
 /** The parameters that a route accepts. */
 export interface QueryNames {
   readonly once: readonly string[];

@@ -1,5 +1,6 @@
 /** Finds the route of a request. */
 import { ApiError } from '../../service/errors';
+import { parseQuery } from './query';
 import { type Route } from './route';
 
 /** The routes that share a path pattern, by method. */
@@ -30,7 +31,7 @@ export class Router {
   match(method: string, url: string): Match {
     const queryStart = url.indexOf('?');
     const path = queryStart < 0 ? url : url.slice(0, queryStart);
-    const query = new URLSearchParams(queryStart < 0 ? undefined : url.slice(queryStart + 1));
+    const query = parseQuery(queryStart < 0 ? '' : url.slice(queryStart + 1));
     const exact = this.exact.get(path);
     if (exact) return { route: routeOf(exact, method), params: {}, query };
     const segments = path.split('/');
