@@ -51,9 +51,9 @@ const malformed = (message: string): ResultDetails => ({ message, grpc: 'INVALID
 const VALIDATION_MESSAGES = {
   id_invalid: 'An id is a UUID (not all zeros or all ones) or any other text of 1 to 64 bytes.',
   account_name_invalid: 'An account name is 1 to 128 bytes of UTF-8 without U+0000.',
-  debit_account_required: 'Give the debit account by name or by handle, not both.',
+  debit_account_required: 'The debit account (the payer) is missing, or is given both by name and by handle.',
   debit_account_invalid: 'The debit account is not a valid account name.',
-  credit_account_required: 'Give the credit account by name or by handle, not both.',
+  credit_account_required: 'The credit account (the payee) is missing, or is given both by name and by handle.',
   credit_account_invalid: 'The credit account is not a valid account name.',
   amount_invalid: 'The amount must be a plain decimal, such as 12 or 12.50.',
   amount_must_not_be_zero: "The amount must be above zero at the ledger's scale.",

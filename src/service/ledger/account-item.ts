@@ -102,8 +102,10 @@ function limitChange(
   scale: number | undefined,
 ): LimitSpec | undefined | ItemError {
   const isSet = change === LimitChange.SET;
-  if (isSet !== (text !== '') || change > LimitChange.LEDGER_DEFAULT)
-    return itemError('limits_invalid', `${side}_change`);
+  if (isSet !== (text !== '') || change > LimitChange.LEDGER_DEFAULT) {
+    const message = `Use LIMIT_SET with a ${side}_balance, or LIMIT_KEEP, LIMIT_NONE or LIMIT_LEDGER_DEFAULT without one.`;
+    return namedItemError('limits_invalid', `${side}_change`, message);
+  }
   if (isSet) return limitSpec(text, side, scale);
   if (change === LimitChange.KEEP) return undefined;
   return { kind: change === LimitChange.NONE ? 'none' : 'default' };

@@ -85,6 +85,11 @@ test.each<[string, AccountUpdateOut, string]>([
   expect(await update(problem)).toEqual([[result, offset]]);
 });
 
+test('says that a new limit needs LIMIT_SET', async () => {
+  const { response } = await call(ledger, UpdateAccounts, { accounts: [{ account: 'Alice', min_balance: '-1' }] });
+  expect(response.results[0]!.message).toMatch(/^min_change: Use LIMIT_SET with a min_balance/);
+});
+
 test('refuses an empty batch', async () => {
   expect(await failureOf(call(ledger, UpdateAccounts, { accounts: [] }))).toMatchObject({ reason: 'BATCH_EMPTY' });
 });
