@@ -103,6 +103,19 @@ describeUnless(missingProgram(NGINX), 'through nginx', () => {
     }
   });
 
+  test.each(['transfers', 'ledgers'])('a read of %s that no node answers gets an error in JSON', async (path) => {
+    const upstream = createServer((request) => request.socket.destroy());
+    await once(upstream.listen(0, '127.0.0.1'), 'listening');
+    const { port } = upstream.address() as AddressInfo;
+    const proxy = await startNginx(cluster.nodes, cluster.folder, (text) => text.replace(/:80\d0\b/g, `:${port}`));
+    try {
+      expect(await call(proxy, path)).toMatchObject({ status: 503, code: 'no_answer' });
+    } finally {
+      await proxy.stop();
+      upstream.close();
+    }
+  });
+
   test.each([
     ['a payment is resent if its first two attempts get no answer', 'transfers', 2, 0],
     ['a reconciliation can outlast the other timeouts', 'accounts/bank/reconcile', 0, 1_500],
