@@ -148,7 +148,10 @@ export class EntryTransfers {
     const time = this.timeOf(entries);
     const pairs = pairEntries(withoutCopies(entries).filter(({ amount }) => !amount.isZero()));
     for (const [i, pair] of pairs.entries()) {
-      const json = transferJson(hashedId(`entries\n${fullName}\n${i}`), transaction, time, pair);
+      // Transfers and transactions have separate ids, and an application sends a simple payment as a transfer. Its
+      // retry after the move would pay again unless the import uses the id as both.
+      const transferId = pairs.length === 1 ? transaction : hashedId(`entries\n${fullName}\n${i}`);
+      const json = transferJson(transferId, transaction, time, pair);
       this.records.push(encodeNumberedRecord(entries[0]!.line, Buffer.from(json)));
     }
     if (this.records.length >= RECORDS_PER_WRITE) this.flush();

@@ -147,6 +147,26 @@ describe('a journal', () => {
   });
 });
 
+describe('a payment of two entries', () => {
+  const journal = (id: string) => `txn,account,amount,date\n${id},x,-5,2024-01-05\n${id},${id},5,2024-01-05`;
+  const pay = (id: string) =>
+    node.client.transfer({ id, debitAccount: 'x', creditAccount: id, amount: '5', ledger: 'USD' });
+
+  test('is not paid again by a transfer with its id, and is refunded by that id', async () => {
+    expect(await importText(journal('retried'))).toMatchObject({ exitCode: 0 });
+    expect(await pay('retried')).toMatchObject({ result: matching('^exists_with_different') });
+    expect(await node.run('reverse', 'retried', '1')).toMatchObject({ exitCode: 0 });
+    expect(await node.run('reverse-transaction', 'retried', '1')).toMatchObject({ exitCode: 0 });
+    expect(node.posted('retried')).toBe('3.00');
+  });
+
+  test('is not imported if the application has made it as a transfer', async () => {
+    await pay('in-both');
+    expect(await importText(journal('in-both'))).toMatchObject({ exitCode: 1, stderr: matching('Nothing was done') });
+    expect(node.posted('in-both')).toBe('5.00');
+  });
+});
+
 test('a historic overdraft stops a journal before it uses an id, and --force imports it', async () => {
   await node.client.openAccounts([{ name: 'tight', ledger: 'USD', minBalance: '0' }]);
   const text = 'txn,account,amount,date,order\nover,tight,-5,2024-01-05,7\nover,other,5,2024-01-05,7';
