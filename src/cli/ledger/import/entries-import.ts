@@ -14,6 +14,7 @@ import { scalesOfLedgers } from './ledger-scales';
 import { type RowResult } from './row-sender';
 
 const CONFLICT_ADVICE =
+  'Leave out payments that the ledger has made itself. ' +
   'Use the same --force, --label and --time-zone as in the earlier import. If the transactions have been renumbered, ' +
   'export only the new ones and give them a new prefix with --derive-ids. --row-by-row imports the other rows anyway, ' +
   'but books a renumbered transaction twice';
@@ -69,12 +70,18 @@ async function checkTransactions(
   const refusals = new ValidationErrors();
   refusals.hint = 'if the old system allowed these transactions, --force imports them as they were';
   const check = (one: RowResult): void => {
-    const { row, result, message, replayed } = one;
-    if (isConflict(one)) conflicts.add(row.line, `${result}: ${message}`);
-    else if (!force && !replayed && LIMIT_RESULT.test(result)) refusals.add(row.line, `${result}: ${message}`);
+    const { row, result, replayed } = one;
+    if (isConflict(one)) conflicts.add(row.line, refusalText(one));
+    else if (!force && !replayed && LIMIT_RESULT.test(result)) refusals.add(row.line, refusalText(one));
   };
   const notes = await checkWithDryRun(client, passes, signal, check, { force });
   conflicts.throwIfAny();
   refusals.throwIfAny();
   return notes;
+}
+
+/** A line number alone is of no use if the rows came through a pipe. */
+function refusalText({ row: { transaction, transfer }, result, message }: RowResult): string {
+  const payment = transfer ? `: ${transfer.amount} from ${transfer.debitAccount} to ${transfer.creditAccount}` : '';
+  return `${result}: ${message} (transaction ${transaction}${payment})`;
 }

@@ -173,7 +173,7 @@ test('a historic overdraft stops a journal before it uses an id, and --force imp
   const label = ['--label', 'orderId={order}'];
   expect(await importText(text, ...label)).toMatchObject({
     exitCode: 1,
-    stderr: matching(/line 2: insufficient_funds[^]*--force/),
+    stderr: matching(/line 2: insufficient_funds.*\(transaction over: 5 from tight to other\)[^]*--force/),
   });
   expect(await importText(text, ...label, '--force')).toMatchObject({ exitCode: 0 });
   expect(node.posted('tight')).toBe('-5.00');
