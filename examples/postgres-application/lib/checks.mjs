@@ -13,7 +13,7 @@ SELECT o.status, count(*) AS orders,
 /** Only the imported transfers are forced. If the changes of every month agree, so do the balances. */
 const MONTHS_SQL = `
 SELECT account, date_trunc('month', created_at, $1)
-  FROM (SELECT account, cents, created_at FROM entries
+  FROM (SELECT account, cents, min(created_at) OVER (PARTITION BY txn) AS created_at FROM entries
         UNION ALL
         SELECT unnest(ARRAY[debit_account, credit_account]), unnest(ARRAY[100, -100]) * amount_moved, effective_time
           FROM ledger.transfer_history WHERE force AND result = 'ok') AS both_systems

@@ -48,7 +48,9 @@ async function compareMonths(database) {
   );
   for (const { day } of rows) {
     console.log(`comparing the balances before ${day}`);
-    const sql = 'SELECT account, sum(cents) FROM entries WHERE moved AND created_at < $1 GROUP BY account';
+    // A transaction counts at the time of its earliest entry.
+    const sql = `SELECT account, sum(cents) FROM entries
+                  WHERE moved AND txn IN (SELECT txn FROM entries WHERE created_at < $1) GROUP BY account`;
     await ledger('compare-balances', await database.query(sql, [day]), '--before', day);
   }
 }

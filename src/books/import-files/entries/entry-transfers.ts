@@ -25,6 +25,8 @@ const MAX_WAITING_ENTRIES = 200_000;
 /** The ledger itself refuses a second currency in any further account. */
 const MAX_CHECKED_ACCOUNTS = 200_000;
 const RECORDS_PER_WRITE = 1000;
+/** A system that reads the clock for each entry can pass midnight meanwhile. A longer gap means another booking day. */
+const MAX_MINUTES_ACROSS_MIDNIGHT = 5;
 
 interface Entry extends PlacedEntry {
   readonly details: Partial<NamedTransfer>;
@@ -36,6 +38,13 @@ export interface PairedEntries {
   readonly columns: readonly ColumnUse[];
   readonly hasSignedAmounts: boolean;
   readonly postingDateLine: number | undefined;
+  readonly acrossMidnight: AcrossMidnight | undefined;
+}
+
+/** The transactions whose later entries count on the day before their own. */
+export interface AcrossMidnight {
+  readonly first: string;
+  readonly count: number;
 }
 
 export class EntryTransfers {
@@ -50,6 +59,7 @@ export class EntryTransfers {
   private records: Buffer[] = [];
   private lastTransaction: string | undefined;
   private run = 0;
+  private acrossMidnight: AcrossMidnight | undefined;
 
   /** @param path where the transfers are written */
   constructor(
@@ -84,6 +94,7 @@ export class EntryTransfers {
       columns: table.header?.columnUses() ?? [],
       hasSignedAmounts: table.hasSignedAmounts,
       postingDateLine: table.postingDateLine,
+      acrossMidnight: this.acrossMidnight,
     };
   }
 
@@ -145,7 +156,7 @@ export class EntryTransfers {
     const canonicalName = id ? formatId(id) : name;
     const fullName = namespace === undefined ? canonicalName : `${namespace}:${canonicalName}`;
     const transaction = normaliseId(fullName) ? fullName : hashedId(fullName);
-    const time = this.timeOf(entries);
+    const time = this.timeOf(name, entries);
     const pairs = pairEntries(withoutCopies(entries).filter(({ amount }) => !amount.isZero()));
     for (const [i, pair] of pairs.entries()) {
       // Transfers and transactions have separate ids, and an application sends a simple payment as a transfer. Its
@@ -157,12 +168,21 @@ export class EntryTransfers {
     if (this.records.length >= RECORDS_PER_WRITE) this.flush();
   }
 
-  private timeOf(entries: readonly Entry[]): number | undefined {
+  private timeOf(name: string, entries: readonly Entry[]): number | undefined {
     const times = entries.flatMap(({ details }) => details.effectiveTime ?? []);
     if (times.every((time) => time === times[0])) return times[0];
     const days = new Set(times.map((time) => this.passes.calendar.dateAt(time)));
-    if (days.size === 1) return Math.min(...times);
-    throw new RowError(`has entries on ${[...days].slice(0, 2).join(' and ')}, but can count on only one day`);
+    const earliest = Math.min(...times);
+    if (days.size === 1) return earliest;
+    if (Math.max(...times) - earliest > MAX_MINUTES_ACROSS_MIDNIGHT * 60_000_000) {
+      const advice = 'give its entries one time, or split it with a clearing account';
+      throw new RowError(
+        `has entries on ${[...days].slice(0, 2).join(' and ')}, but can count on only one day; ${advice}`,
+      );
+    }
+    const { first = name, count = 0 } = this.acrossMidnight ?? {};
+    this.acrossMidnight = { first, count: count + 1 };
+    return earliest;
   }
 
   private flush(): void {

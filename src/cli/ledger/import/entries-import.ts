@@ -1,7 +1,7 @@
 /** The steps that an import of journal entries adds to that of transfers. */
 import { join } from 'node:path';
 import { type LedgerClient } from '../../../client';
-import { EntryTransfers } from '../../../books/import-files/entries/entry-transfers';
+import { type AcrossMidnight, EntryTransfers } from '../../../books/import-files/entries/entry-transfers';
 import { type FilePasses } from '../../../books/import-files/file-passes';
 import { type ImportProfile } from '../../../books/import-files/profiles/import-profile';
 import { ValidationErrors } from '../../../books/import-files/validation-errors';
@@ -33,6 +33,7 @@ export async function checkEntries(
   const paired = await new EntryTransfers(entries, profile, scales, join(folder, 'transfers')).write();
   if (paired.hasSignedAmounts && profile.credits === undefined)
     session.output.printError('positive amounts are read as credits; if they are debits, add --credits minus');
+  if (paired.acrossMidnight) session.output.printError(midnightNote(paired.acrossMidnight));
   if (paired.postingDateLine !== undefined) {
     const warning =
       `line ${paired.postingDateLine} is the first posting with a date of its own. It will count on the date of its ` +
@@ -53,6 +54,11 @@ export async function checkEntries(
     },
     report: () => Promise.resolve({ notes, columns: paired.columns }),
   };
+}
+
+function midnightNote({ first, count }: AcrossMidnight): string {
+  const subject = count === 1 ? `transaction ${first} passes` : `transaction ${first} and ${count - 1} more pass`;
+  return `${subject} midnight; all entries count on the earlier day, so date them that way when you compare balances`;
 }
 
 /**

@@ -167,6 +167,21 @@ describe('a payment of two entries', () => {
   });
 });
 
+test('a transaction that passes midnight counts at its earliest time, unless the gap is long', async () => {
+  const importUntil = (time: string) =>
+    importText(
+      `txn,account,amount,date\nnight,night,1,2024-06-01 ${time}-07\nnight,x,-1,2024-05-31 23:59:59.998-07`,
+      ...['--time-zone', 'America/Los_Angeles'],
+    );
+  expect(await importUntil('00:05:00')).toMatchObject({ exitCode: 1, stderr: matching('give its entries one time') });
+  expect(await importUntil('00:00:00.003')).toMatchObject({
+    exitCode: 0,
+    stderr: matching('transaction night passes midnight'),
+  });
+  const { transfers } = await node.client.getTransaction('night');
+  expect(transfers).toMatchObject([{ effectiveTime: Date.parse('2024-06-01T06:59:59.998Z') * 1000 }]);
+});
+
 test('a historic overdraft stops a journal before it uses an id, and --force imports it', async () => {
   await node.client.openAccounts([{ name: 'tight', ledger: 'USD', minBalance: '0' }]);
   const text = 'txn,account,amount,date,order\nover,tight,-5,2024-01-05,7\nover,other,5,2024-01-05,7';
