@@ -22,6 +22,9 @@ import { type ValidationErrors } from '../validation-errors';
 /** The line below the header and the last line of what `psql` prints. */
 const PSQL_DECORATION_PATTERN = /^(?:-+(?:\+-+)+|\(\d+ \p{L}+\))$/u;
 
+/** NULL in the text format of Postgres' COPY and in MySQL's exports. It must not become an account, an id or a label. */
+const COPY_NULL = '\\N';
+
 /** In hledger, a tag `date:` or a date in brackets gives a posting its own date. */
 const POSTING_DATE_PATTERN = /(?:^|[\s,])date: *\d|\[\d+[-/.]\d[\d/.=-]*\]/;
 
@@ -131,8 +134,9 @@ export class EntryTable {
     const { hasQuotes, layout } = this.options;
     if (!isUtf8(bytes)) throw new RowError('the row is not UTF-8');
     const text = bytes.toString('utf8').replace(/^\ufeff/, '');
-    const cells = hasQuotes ? csvFields(text, layout.separator) : text.split(layout.separator);
-    if (typeof cells === 'string') throw new RowError(`the row has ${cells}`);
+    const fields = hasQuotes ? csvFields(text, layout.separator) : text.split(layout.separator);
+    if (typeof fields === 'string') throw new RowError(`the row has ${fields}`);
+    const cells = fields.map((cell) => (cell === COPY_NULL ? '' : cell));
     if (isBlank(cells) || PSQL_DECORATION_PATTERN.test(text)) return undefined;
     this.header ??= this.headerOf(cells);
     if (!header?.accepts(cells)) return undefined;

@@ -182,6 +182,18 @@ test('a transaction that passes midnight counts at its earliest time, unless the
   expect(transfers).toMatchObject([{ effectiveTime: Date.parse('2024-06-01T06:59:59.998Z') * 1000 }]);
 });
 
+test("NULL in the output of Postgres' COPY is no account, description or label", async () => {
+  const importWith = (account: string) => {
+    const rows = [`copied,x,-1`, `copied,${account},1`].map((row) => `${row},2024-01-05,\\N,\\N`);
+    const text = ['txn,account,amount,date,memo,order', ...rows].join('\n').replaceAll(',', '\t');
+    return importText(text, '--label', 'order={order}');
+  };
+  expect(await importWith('\\N')).toMatchObject({ exitCode: 1, stderr: matching('the account is missing') });
+  expect(await importWith('copied')).toMatchObject({ exitCode: 0 });
+  const { labels = {}, transfers } = await node.client.getTransaction('copied');
+  expect([labels, transfers[0]?.metadata.length]).toEqual([{}, 0]);
+});
+
 test('a historic overdraft stops a journal before it uses an id, and --force imports it', async () => {
   await node.client.openAccounts([{ name: 'tight', ledger: 'USD', minBalance: '0' }]);
   const text = 'txn,account,amount,date,order\nover,tight,-5,2024-01-05,7\nover,other,5,2024-01-05,7';
