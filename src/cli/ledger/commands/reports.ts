@@ -4,6 +4,7 @@ import { type Accounting, type BalanceSheetOptions, type Report } from '../../..
 import { definedFields } from '../../../platform/values';
 import { wholeNumberParser } from '../arguments';
 import { addConsistencyOptions, consistencyOf, type ConsistencyOptions } from '../consistency';
+import { noteEffectiveBalance } from '../effective-balance-note';
 import { DETAILS_OPTION } from '../export-rows';
 import { chosenLedger, LEDGER_OPTION } from '../ledger-choice';
 import { type Cell, type Output } from '../output';
@@ -90,10 +91,13 @@ async function printTotals(session: Session, pattern: string, flags: TotalsFlags
   const { point, options: past } = pastPointOf(flags);
   if (flags.by !== undefined && !(point && 'time' in point))
     throw new UsageError('totals: --by needs a time in --at or --before');
-  const options = { consistency: consistencyOf(flags), ...past };
+  const consistency = consistencyOf(flags);
   const [ledger, sums] = await session.withClient(async (client) => {
     const code = flags.ledger ?? (await chosenLedger(client, undefined)).code;
-    return [code, await client.accounting.totals(code, pattern, options)] as const;
+    const read = (when: typeof past) => client.accounting.totals(code, pattern, { consistency, ...when });
+    const totals = await read(past);
+    await noteEffectiveBalance(session, flags, totals.posted, read);
+    return [code, totals] as const;
   });
   session.output.record({ ledger, pattern, ...sums }, [
     ['ledger', ledger],

@@ -5,6 +5,7 @@ import {
   type Controls,
   type FollowingInput,
   type ItemOutcome,
+  LedgerError,
   type TransferInput,
   type TransferOutcome,
 } from '../../../client';
@@ -14,6 +15,7 @@ import { type Point } from '../../../text/time-text';
 import { addUserDataOptions, userDataInput, type UserDataOptions, wholeNumberParser } from '../arguments';
 import { addConsistencyOptions, type ConsistencyOptions, consistencyOf } from '../consistency';
 import { runDryRun } from '../dry-run';
+import { noteEffectiveBalance } from '../effective-balance-note';
 import { type Cell, timeText } from '../output';
 import { oneOf, type Session, type WriteRequest } from '../session';
 import { CommandRefusedError, UsageError } from '../terminal';
@@ -183,9 +185,16 @@ async function printBalance(session: Session, name: string, options: BalanceOpti
   const { point: at, options: pointInTime } = pastPointOf(options);
   requireTimeForEffectiveBasis(at, options.by);
   const consistency = consistencyOf(options);
-  const { position, ...view } = await session.withClient((client) =>
-    client.balance(name, { consistency, ...pointInTime }),
-  );
+  const { position, ...view } = await session.withClient(async (client) => {
+    const read = (point: typeof pointInTime) => client.balance(name, { consistency, ...point });
+    const balance = await read(pointInTime).catch(async (error: unknown) => {
+      if (error instanceof LedgerError && error.reason === 'ACCOUNT_NOT_FOUND')
+        await noteEffectiveBalance(session, options, undefined, read);
+      throw error;
+    });
+    await noteEffectiveBalance(session, options, balance.posted, read);
+    return balance;
+  });
   session.output.record({ ...balanceJson(view), ...position }, [
     ['account', view.account],
     ['ledger', view.ledger],
