@@ -35,4 +35,8 @@ describe.each([1, 2])('with %i partitions', (partitions) => {
     for (const flags of ['--before 2024-05-01', '--before 2024-06-01 --by effective', '--at 2200-01-01'])
       expect(await notesOf(flags)).not.toContain('--by');
   });
+
+  test.each(['lookup old', 'transfers --account fees'])('%s shows the effective time', async (command) => {
+    expect((await runLine(command)).stdout).toMatch(/effective at[^]*2024-06-01T06:00:00/);
+  });
 });

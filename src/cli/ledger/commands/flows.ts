@@ -232,6 +232,7 @@ export function printTransaction({ output }: Session, { position, ...transaction
       ...netRows(transactionView),
       ...labelRows(transactionView.labels),
       ['time', timeText(transactionView.timestamp)],
+      ...effectiveTimeRows(transactionView),
     ]);
     output.line('');
     if (transfers.length === 0) return output.line('This transaction made no transfers.');
@@ -246,6 +247,14 @@ export function printTransaction({ output }: Session, { position, ...transaction
       ...[leg.amount, leg.held, leg.posted, leg.reversed].map(amountCell),
     ]),
   );
+}
+
+/** Each transfer can have its own effective time. */
+function effectiveTimeRows({ transfers, timestamp }: Omit<TransactionView, 'position'>): [string, Cell][] {
+  if (transfers.every(({ effectiveTime }) => !effectiveTime)) return [];
+  const times = transfers.map(({ effectiveTime }) => effectiveTime || timestamp);
+  const range = new Set([Math.min(...times), Math.max(...times)]);
+  return [['effective at', [...range].map((time) => timeText(time)).join(' to ')]];
 }
 
 /** The net totals differ from the others only if money passes through an account. */

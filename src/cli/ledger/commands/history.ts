@@ -277,11 +277,17 @@ async function transfers(session: Session, options: ListOptions): Promise<void> 
   });
   const { nextPageToken, position } = page;
   rejectTimesParsedAsOffsets(options, position.offset);
+  // The column comes last, so that the others keep their places.
+  const isDated = page.transfers.some(({ effectiveTime }) => effectiveTime !== 0);
+  const listRow = (transfer: ListedTransfer): Cell[] => [
+    ...transferListRow(transfer),
+    ...(isDated ? [timeText(transfer.effectiveTime || transfer.timestamp)] : []),
+  ];
   output.list(
     { transfers: page.transfers.map(entryJson), nextPageToken, ...position },
-    isCsv ? columns : TRANSFER_LIST_COLUMNS,
+    isCsv ? columns : [...TRANSFER_LIST_COLUMNS, ...(isDated ? ['effective at'] : [])],
     page.transfers.map((transfer) =>
-      isCsv ? transferExportRow(transfer, options.details, usages.get(transfer)) : transferListRow(transfer),
+      isCsv ? transferExportRow(transfer, options.details, usages.get(transfer)) : listRow(transfer),
     ),
   );
   if (output.json) return;
