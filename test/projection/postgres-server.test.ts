@@ -157,16 +157,16 @@ describe('a projection into a Postgres server', () => {
       await Promise.all([client.connect(), observer.connect()]);
       await client.query(start);
       const sleepers = `SELECT FROM pg_stat_activity WHERE wait_event = 'PgSleep'`;
-      for (const type of ['text', 'bigint']) {
-        const call = `CALL ledger.wait_for_offset($1::${type}, '2 minutes')`;
+      for (const type of ['::text', '::bigint', '']) {
+        const call = `CALL ledger.wait_for_offset($1${type}, '2 minutes')`;
         const token = encodeToken(CLUSTER, { group: 0, index: history.lastIndex + 1 });
-        const values = [type === 'text' ? token : history.state.nextOffset];
+        const values = [type === '::text' ? token : history.state.nextOffset];
         await observer.query('BEGIN ISOLATION LEVEL REPEATABLE READ');
         await expect(observer.query(call, values)).rejects.toThrow('snapshot of this REPEATABLE READ transaction');
         await observer.query('ROLLBACK');
         const waiting = client.query(call, values);
         await until('the reader waits', async () => (await observer.query(sleepers)).rowCount === 1);
-        const name = `${type} ${start.length}`;
+        const name = `cast ${type.length} ${start.length}`;
         history.appendCommands(account(name, 'USD', 'none'));
         await waiting;
         expect((await client.query('SELECT FROM ledger.accounts WHERE name = $1', [name])).rowCount).toBe(1);

@@ -1048,6 +1048,10 @@ DECLARE
   wanted numeric;
   behind record;
 BEGIN
+  IF token ~ '^-?[0-9]{1,18}$' THEN
+    CALL ledger.wait_for_offset(token::bigint, timeout);
+    RETURN;
+  END IF;
   IF token !~ '^[A-Za-z0-9_-]+$' OR length(token) NOT BETWEEN 27 AND 700 OR length(token) % 4 = 1 THEN
     RAISE EXCEPTION 'the token is not one that a node of this software gave' USING ERRCODE = 'invalid_parameter_value';
   END IF;

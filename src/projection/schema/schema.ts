@@ -23,6 +23,7 @@ import { VIEWS_SQL } from './migrations/views';
 import { LABEL_SEARCH_PLAN_MIGRATION } from './migrations/label-search-plan';
 import { LABELS_MIGRATION } from './migrations/labels';
 import { NAME_GROUPS_MIGRATION } from './migrations/name-groups';
+import { OFFSETS_AS_TEXT_MIGRATION } from './migrations/offsets-as-text';
 import { REFUSED_PARTIES_MIGRATION } from './migrations/refused-parties';
 import { SHIFTED_RECORDS_MIGRATION } from './migrations/shifted-records';
 import { STATEMENTS_MIGRATION } from './migrations/statements';
@@ -208,6 +209,7 @@ export function schemaSteps(persistence: Database['persistence']): readonly Sche
     { name: 'amounts of refused requests, and daily balances', sql: STATEMENTS_MIGRATION },
     { name: 'waiting for a write inside a transaction', sql: WAITS_IN_TRANSACTIONS_MIGRATION },
     { name: 'a lock that shows waiting readers', sql: WAITING_READERS_MIGRATION },
+    { name: 'waiting for an offset that is given as text', sql: OFFSETS_AS_TEXT_MIGRATION },
   ];
   if (persistence === 'LOGGED') return steps;
   return steps.map(({ name, sql }) => ({ name, sql: withUnloggedTables(sql) }));
