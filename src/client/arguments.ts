@@ -456,6 +456,7 @@ export const sqlOptions = optionsOf<ReadOptions & SqlOptions>({
   ...COMMON_OPTION_FIELDS,
   server: text,
   maxRows: uint32,
+  timeZone,
   parameters: listOf(
     plain(
       'text (also for amounts), a whole number, a bigint, a boolean, a Date, bytes, null or a list of these',

@@ -915,6 +915,8 @@ export interface SqlOptions extends CallOptions {
   readonly maxRows?: number;
   /** The values of `$1`, `$2`, …, at most 1,000. */
   readonly parameters?: readonly SqlParameter[];
+  /** The zone in which the statement reads and prints dates and times. Default: the database's setting. */
+  readonly timeZone?: string;
   /**
    * Waits until the projection has reached this consistency token. Default: everything that this client has written or
    * read. With an empty token, the query does not wait.

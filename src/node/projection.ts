@@ -390,7 +390,7 @@ const READ_ERRORS: Readonly<Record<ReadFailure, Reason>> = {
  */
 export async function readProjection(
   projection: NodeProjection | undefined,
-  { sql, parameters = [], maxRows, isUserStatement, signal }: RowsRequest,
+  { sql, parameters = [], maxRows, timeZone, isUserStatement, signal }: RowsRequest,
   positions: readonly GroupPosition[],
   totalMs: number,
 ): Promise<RowsResult> {
@@ -401,7 +401,8 @@ export async function readProjection(
   try {
     await projection.waitForPositions(positions, totalMs);
     const timeoutMs = Math.max(1, deadline - performance.now());
-    return await projection.read({ sql, parameters, maxRows, isUserStatement, timeoutMs, positions }, signal);
+    const request = { sql, parameters, maxRows, timeZone, isUserStatement, timeoutMs, positions };
+    return await projection.read(request, signal);
   } catch (error) {
     if (!(error instanceof ReadRefusedError)) throw error;
     const lag = error.reason === 'unavailable' ? projection.describeLag(positions) : '';

@@ -7,6 +7,8 @@ export interface RowsRequest {
   /** The values of `$1`, `$2`, … as text. */
   readonly parameters?: readonly (string | null)[];
   readonly maxRows: number;
+  /** The statement's time zone, as Postgres names it. */
+  readonly timeZone?: string | undefined;
   /** Lets row security filter the result, as a user expects. The node's own statements fail instead. */
   readonly isUserStatement?: boolean | undefined;
   /** Cancels the statement. */

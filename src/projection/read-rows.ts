@@ -8,6 +8,8 @@ export interface ReadRequest {
   readonly parameters: readonly (string | null)[];
   /** Maximum number of rows to return. */
   readonly maxRows: number;
+  /** The statement's time zone, as Postgres names it. */
+  readonly timeZone?: string | undefined;
   /** Lets row security filter the result, as a user expects. The node's own statements fail instead. */
   readonly isUserStatement?: boolean | undefined;
   /** The statement is cancelled after this time. */
@@ -119,7 +121,7 @@ const OWN_SETTINGS_SQL = 'SET LOCAL enable_seqscan = off; SET LOCAL enable_bitma
 
 async function executeRead(
   transaction: Transaction,
-  { sql, parameters, maxRows, timeoutMs, positions, isUserStatement }: ReadRequest,
+  { sql, parameters, maxRows, timeoutMs, positions, timeZone, isUserStatement }: ReadRequest,
   { deadline, signal, isOnServer }: ReadLimits,
 ): Promise<ReadResult> {
   // Use a single snapshot, so that the reported checkpoint matches the rows.
@@ -129,6 +131,7 @@ async function executeRead(
   await transaction.query('SET LOCAL search_path = ledger, pg_catalog');
   const checkpoint = await readCheckpoints(transaction, positions);
   if (isUserStatement && isOnServer) await transaction.script(USER_SETTINGS_SQL);
+  if (timeZone) await transaction.query(`SELECT set_config('TimeZone', $1, true)`, [timeZone]);
   if (!isUserStatement) await transaction.script(OWN_SETTINGS_SQL);
   if (signal.aborted) throw readCancelledError();
   if (performance.now() >= deadline) throw readTimeoutError(timeoutMs);

@@ -52,6 +52,16 @@ export function parseZone(name: string): OffsetLookup | undefined {
   }
 }
 
+/** Returns Postgres' name for a zone that `parseZone` accepts. */
+export function postgresZoneName(name: string): string {
+  const timeZone = ACCEPTED_ABBREVIATIONS.get(keyOf(name))?.[0] ?? name.trim();
+  const [, sign, hours, minutes = '00'] = FIXED_OFFSET_PATTERN.exec(timeZone) ?? [];
+  // Postgres counts an offset towards the west.
+  if (sign !== undefined) return `UTC${sign === '+' ? '-' : '+'}${hours}:${minutes}`;
+  // Intl resolves some names to old spellings that a server may lack, so it is asked only about abbreviations.
+  return timeZone.includes('/') ? timeZone : new Intl.DateTimeFormat('en-US', { timeZone }).resolvedOptions().timeZone;
+}
+
 /** Completes a sentence whose subject is a zone that `parseZone` refuses. */
 export function zoneProblem(name: string): string {
   const suggestions = REFUSED_ABBREVIATIONS.get(keyOf(name));

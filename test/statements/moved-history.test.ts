@@ -39,4 +39,15 @@ describe.each([1, 2])('with %i partitions', (partitions) => {
   test.each(['lookup old', 'transfers --account fees'])('%s shows the effective time', async (command) => {
     expect((await runLine(command)).stdout).toMatch(/effective at[^]*2024-06-01T06:00:00/);
   });
+
+  test('SQL ends a month where the other commands do', async () => {
+    const sql = `SELECT effective_balance_before('fees', '2024-06-01'), '2024-06-01'::timestamptz`;
+    const rowIn = async (...zone: string[]) =>
+      JSON.parse((await run('sql', sql, '--output', 'json', ...zone)).stdout).rows[0];
+    const { rows } = await node.client.sql('SHOW TimeZone');
+    expect(await rowIn()).toEqual(['9.00', '2024-06-01 00:00:00-07']);
+    expect(await rowIn('--time-zone', 'UTC-8')).toEqual(['9.00', '2024-06-01 00:00:00-08']);
+    expect(await rowIn('--time-zone', 'IST')).toEqual(['0', '2024-06-01 00:00:00+05:30']);
+    expect((await node.client.sql('SHOW TimeZone')).rows).toEqual(rows);
+  });
 });

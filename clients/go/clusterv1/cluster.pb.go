@@ -1563,7 +1563,10 @@ type SqlRequest struct {
 	// Values for the placeholders $1, $2 and so on. At most 1,000 are allowed.
 	Parameters []*SqlValue `protobuf:"bytes,4,rep,name=parameters,proto3" json:"parameters,omitempty"`
 	// The member that must answer. If empty, the node that receives the call answers.
-	NodeName      string `protobuf:"bytes,5,opt,name=node_name,json=nodeName,proto3" json:"node_name,omitempty"`
+	NodeName string `protobuf:"bytes,5,opt,name=node_name,json=nodeName,proto3" json:"node_name,omitempty"`
+	// The zone in which the statement reads and prints dates and times, such as "America/New_York" or "UTC+2". If empty,
+	// the database's setting applies.
+	TimeZone      string `protobuf:"bytes,6,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1629,6 +1632,13 @@ func (x *SqlRequest) GetParameters() []*SqlValue {
 func (x *SqlRequest) GetNodeName() string {
 	if x != nil {
 		return x.NodeName
+	}
+	return ""
+}
+
+func (x *SqlRequest) GetTimeZone() string {
+	if x != nil {
+		return x.TimeZone
 	}
 	return ""
 }
@@ -1741,7 +1751,9 @@ type SqlResponse struct {
 	// is the offset in partition 0.
 	Offset int64 `protobuf:"varint,4,opt,name=offset,proto3" json:"offset,omitempty"`
 	// Offset of the last record reflected in the rows, for each partition.
-	Offsets       []int64 `protobuf:"varint,5,rep,packed,name=offsets,proto3" json:"offsets,omitempty"`
+	Offsets []int64 `protobuf:"varint,5,rep,packed,name=offsets,proto3" json:"offsets,omitempty"`
+	// The request's time_zone. A node that ignores that field leaves this one empty.
+	TimeZone      string `protobuf:"bytes,6,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1809,6 +1821,13 @@ func (x *SqlResponse) GetOffsets() []int64 {
 		return x.Offsets
 	}
 	return nil
+}
+
+func (x *SqlResponse) GetTimeZone() string {
+	if x != nil {
+		return x.TimeZone
+	}
+	return ""
 }
 
 type BackupRequest struct {
@@ -2496,7 +2515,7 @@ const file_cluster_v1_cluster_proto_rawDesc = "" +
 	"\x13TakeSnapshotRequest\x12\x1b\n" +
 	"\tnode_name\x18\x01 \x01(\tR\bnodeName\",\n" +
 	"\x14TakeSnapshotResponse\x12\x14\n" +
-	"\x05index\x18\x01 \x01(\x04R\x05index\"\xae\x01\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index\"\xcb\x01\n" +
 	"\n" +
 	"SqlRequest\x12\x1c\n" +
 	"\tstatement\x18\x01 \x01(\tR\tstatement\x12\x19\n" +
@@ -2505,18 +2524,20 @@ const file_cluster_v1_cluster_proto_rawDesc = "" +
 	"\n" +
 	"parameters\x18\x04 \x03(\v2\x14.cluster.v1.SqlValueR\n" +
 	"parameters\x12\x1b\n" +
-	"\tnode_name\x18\x05 \x01(\tR\bnodeName\"7\n" +
+	"\tnode_name\x18\x05 \x01(\tR\bnodeName\x12\x1b\n" +
+	"\ttime_zone\x18\x06 \x01(\tR\btimeZone\"7\n" +
 	"\bSqlValue\x12\x17\n" +
 	"\ais_null\x18\x01 \x01(\bR\x06isNull\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\"6\n" +
 	"\x06SqlRow\x12,\n" +
-	"\x06values\x18\x01 \x03(\v2\x14.cluster.v1.SqlValueR\x06values\"\x9f\x01\n" +
+	"\x06values\x18\x01 \x03(\v2\x14.cluster.v1.SqlValueR\x06values\"\xbc\x01\n" +
 	"\vSqlResponse\x12\x18\n" +
 	"\acolumns\x18\x01 \x03(\tR\acolumns\x12&\n" +
 	"\x04rows\x18\x02 \x03(\v2\x12.cluster.v1.SqlRowR\x04rows\x12\x1c\n" +
 	"\ttruncated\x18\x03 \x01(\bR\ttruncated\x12\x16\n" +
 	"\x06offset\x18\x04 \x01(\x03R\x06offset\x12\x18\n" +
-	"\aoffsets\x18\x05 \x03(\x03R\aoffsets\"\x0f\n" +
+	"\aoffsets\x18\x05 \x03(\x03R\aoffsets\x12\x1b\n" +
+	"\ttime_zone\x18\x06 \x01(\tR\btimeZone\"\x0f\n" +
 	"\rBackupRequest\"H\n" +
 	"\vBackupChunk\x12\x12\n" +
 	"\x04data\x18\x01 \x01(\fR\x04data\x12%\n" +

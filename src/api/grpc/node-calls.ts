@@ -17,6 +17,7 @@ import { snapshotNow } from '../../service/cluster/cluster-changes';
 import { type Budget, remainingTimeoutMs, remainingWorkMs, withTimeout } from '../../service/deadline';
 import { invalid } from '../../service/errors';
 import { checkpointOf, headOf } from '../../service/ledger/proofs';
+import { parseZone, postgresZoneName, zoneProblem } from '../../text/zone-names';
 
 const DEFAULT_SQL_ROWS = 1_000;
 const MAX_SQL_ROWS = 10_000;
@@ -102,9 +103,10 @@ async function sql(
   // A NUL would end the statement early in Postgres' protocol, which is a protocol violation.
   if (statement.includes('\0'))
     throw invalid('statement', 'SQL_REFUSED', 'A statement cannot contain a NUL character.');
+  const timeZone = sqlZoneOf(request);
   const parameters = request.parameters.map(({ is_null: isNull, text }) => (isNull ? null : text));
   const pendingRows = node.ledger.readRows(
-    { sql: statement, parameters, maxRows, isUserStatement: true, ...(signal && { signal }) },
+    { sql: statement, parameters, maxRows, timeZone, isUserStatement: true, ...(signal && { signal }) },
     token,
     remainingWorkMs(budget),
   );
@@ -119,7 +121,14 @@ async function sql(
     truncated: isTruncated,
     offset,
     offsets: [...offsets],
+    time_zone: request.time_zone,
   };
+}
+
+function sqlZoneOf({ time_zone: name }: SqlRequest): string | undefined {
+  if (!name) return undefined;
+  if (!parseZone(name)) throw invalid('time_zone', 'SQL_REFUSED', `The time zone ${zoneProblem(name)}.`);
+  return postgresZoneName(name);
 }
 
 export function headToWire({ clusterId, nodeId, nextOffset, publicKey, ...rest }: SignedHead): HeadMessage<Int64> {

@@ -313,6 +313,7 @@ export interface SqlRequest {
   token: string;
   parameters: SqlValue[];
   node_name: string;
+  time_zone: string;
 }
 
 export interface SqlRequestOut {
@@ -321,6 +322,7 @@ export interface SqlRequestOut {
   token?: string;
   parameters?: SqlValueOut[];
   node_name?: string;
+  time_zone?: string;
 }
 
 export interface SqlResponse<N = string> {
@@ -329,6 +331,7 @@ export interface SqlResponse<N = string> {
   truncated: boolean;
   offset: N;
   offsets: N[];
+  time_zone: string;
 }
 
 export interface SqlResponseOut {
@@ -337,6 +340,7 @@ export interface SqlResponseOut {
   truncated?: boolean;
   offset?: Int64;
   offsets?: Int64[];
+  time_zone?: string;
 }
 
 export interface SqlRow {

@@ -3018,6 +3018,7 @@ export const SCHEMA: object = {
                 token: {"type":"string","id":3},
                 parameters: {"rule":"repeated","type":"SqlValue","id":4},
                 node_name: {"type":"string","id":5},
+                time_zone: {"type":"string","id":6},
               },
             },
             SqlValue: {
@@ -3038,6 +3039,7 @@ export const SCHEMA: object = {
                 truncated: {"type":"bool","id":3},
                 offset: {"type":"int64","id":4},
                 offsets: {"rule":"repeated","type":"int64","id":5},
+                time_zone: {"type":"string","id":6},
               },
             },
             BackupRequest: {

@@ -14,6 +14,7 @@ interface SqlArguments {
   readonly param?: readonly string[];
   readonly token?: string;
   readonly node?: string;
+  readonly timeZone?: string;
 }
 
 export function addSqlCommand(program: Command, session: () => Session): void {
@@ -28,6 +29,10 @@ export function addSqlCommand(program: Command, session: () => Session): void {
       wholeNumberParser('--max-rows', 1, MAX_ROWS),
     )
     .option('--param <value>', 'the value of $1; repeat it for $2, …', collectRepeated)
+    .option(
+      '--time-zone <name>',
+      "zone in which dates and times are read and printed (default: $LEDGER_TIME_ZONE, or the database's)",
+    )
     .option('--token <token>', 'wait until the projection has caught up with this consistency token')
     .option('--node <node>', 'name or address of the node (default: the first address in --addr)')
     .action((statement: string | undefined, options: SqlArguments) => sql(session(), statement ?? '-', options));
@@ -43,6 +48,7 @@ async function sql(session: Session, argument: string, options: SqlArguments): P
     parameters,
     token,
     server: node ?? '',
+    ...(options.timeZone && { timeZone: options.timeZone }),
     signal: terminal.signal,
   };
   // Users end statements with a semicolon, as database shells require, but the node expects a single statement with no

@@ -253,18 +253,20 @@ class TakeSnapshotResponse(_message.Message):
     def __init__(self, index: _Optional[int] = ...) -> None: ...
 
 class SqlRequest(_message.Message):
-    __slots__ = ("statement", "max_rows", "token", "parameters", "node_name")
+    __slots__ = ("statement", "max_rows", "token", "parameters", "node_name", "time_zone")
     STATEMENT_FIELD_NUMBER: _ClassVar[int]
     MAX_ROWS_FIELD_NUMBER: _ClassVar[int]
     TOKEN_FIELD_NUMBER: _ClassVar[int]
     PARAMETERS_FIELD_NUMBER: _ClassVar[int]
     NODE_NAME_FIELD_NUMBER: _ClassVar[int]
+    TIME_ZONE_FIELD_NUMBER: _ClassVar[int]
     statement: str
     max_rows: int
     token: str
     parameters: _containers.RepeatedCompositeFieldContainer[SqlValue]
     node_name: str
-    def __init__(self, statement: _Optional[str] = ..., max_rows: _Optional[int] = ..., token: _Optional[str] = ..., parameters: _Optional[_Iterable[_Union[SqlValue, _Mapping]]] = ..., node_name: _Optional[str] = ...) -> None: ...
+    time_zone: str
+    def __init__(self, statement: _Optional[str] = ..., max_rows: _Optional[int] = ..., token: _Optional[str] = ..., parameters: _Optional[_Iterable[_Union[SqlValue, _Mapping]]] = ..., node_name: _Optional[str] = ..., time_zone: _Optional[str] = ...) -> None: ...
 
 class SqlValue(_message.Message):
     __slots__ = ("is_null", "text")
@@ -281,18 +283,20 @@ class SqlRow(_message.Message):
     def __init__(self, values: _Optional[_Iterable[_Union[SqlValue, _Mapping]]] = ...) -> None: ...
 
 class SqlResponse(_message.Message):
-    __slots__ = ("columns", "rows", "truncated", "offset", "offsets")
+    __slots__ = ("columns", "rows", "truncated", "offset", "offsets", "time_zone")
     COLUMNS_FIELD_NUMBER: _ClassVar[int]
     ROWS_FIELD_NUMBER: _ClassVar[int]
     TRUNCATED_FIELD_NUMBER: _ClassVar[int]
     OFFSET_FIELD_NUMBER: _ClassVar[int]
     OFFSETS_FIELD_NUMBER: _ClassVar[int]
+    TIME_ZONE_FIELD_NUMBER: _ClassVar[int]
     columns: _containers.RepeatedScalarFieldContainer[str]
     rows: _containers.RepeatedCompositeFieldContainer[SqlRow]
     truncated: bool
     offset: int
     offsets: _containers.RepeatedScalarFieldContainer[int]
-    def __init__(self, columns: _Optional[_Iterable[str]] = ..., rows: _Optional[_Iterable[_Union[SqlRow, _Mapping]]] = ..., truncated: bool = ..., offset: _Optional[int] = ..., offsets: _Optional[_Iterable[int]] = ...) -> None: ...
+    time_zone: str
+    def __init__(self, columns: _Optional[_Iterable[str]] = ..., rows: _Optional[_Iterable[_Union[SqlRow, _Mapping]]] = ..., truncated: bool = ..., offset: _Optional[int] = ..., offsets: _Optional[_Iterable[int]] = ..., time_zone: _Optional[str] = ...) -> None: ...
 
 class BackupRequest(_message.Message):
     __slots__ = ()
