@@ -20,11 +20,15 @@ export interface ConnectOptions {
 }
 
 export function addConnectOptions(program: Command): Command {
+  program.option(
+    '--addr <host:port,...>',
+    `addresses of one or more servers; the rest of the cluster is discovered from them (default: ${ENVIRONMENT_VARIABLES.addr}, the context, or ${DEFAULT_ADDRESS})`,
+  );
+  return addCredentialOptions(program);
+}
+
+export function addCredentialOptions(program: Command): Command {
   return program
-    .option(
-      '--addr <host:port,...>',
-      `addresses of one or more servers; the rest of the cluster is discovered from them (default: ${ENVIRONMENT_VARIABLES.addr}, the context, or ${DEFAULT_ADDRESS})`,
-    )
     .option(
       '--context <name>',
       `use the connection settings saved by "ledger context add" (${ENVIRONMENT_VARIABLES.context})`,

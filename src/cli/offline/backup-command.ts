@@ -5,14 +5,14 @@ import { OptionError, parseAddress } from '../../node/config/units';
 import { DirectorySource } from '../../offline/directory-source';
 import { withDirectoryLocks } from '../../offline/locked-directory';
 import { type BackupHeader, writeBackup } from '../../raft/backup';
+import { addCredentialOptions, type ConnectOptions } from '../ledger/connect';
 import { STDIO_PATH, writeBackupToTarget } from './backup-file';
 import { onlineBackup } from './online-backup';
 import { addOutputOptions, type OutputOptions, Printer } from './printer';
 import { bytesText } from './progress-bar';
 
-interface BackupOptions extends OutputOptions {
+interface BackupOptions extends OutputOptions, ConnectOptions {
   readonly to: string;
-  readonly addr?: string;
   readonly dataDir?: string;
   readonly partitionsFrom?: readonly string[];
 }
@@ -30,7 +30,7 @@ export function addBackupCommand(program: Command): void {
         'directories of other stopped nodes; the newest log of each partition is used',
       ).conflicts('addr'),
     );
-  addOutputOptions(command).action((options: BackupOptions) => backup(options));
+  addOutputOptions(addCredentialOptions(command)).action((options: BackupOptions) => backup(options));
 }
 
 async function backup(options: BackupOptions): Promise<void> {
@@ -62,13 +62,14 @@ async function backup(options: BackupOptions): Promise<void> {
 }
 
 async function save(
-  { addr, dataDir, partitionsFrom = [], to }: BackupOptions,
+  { addr, dataDir, partitionsFrom = [], to, ...credentials }: BackupOptions,
   printer: Printer,
   withProgress: (bytes: AsyncIterable<Buffer>) => AsyncIterable<Buffer>,
   onExpected: (bytes: number) => void,
 ): Promise<BackupHeader> {
   if (addr !== undefined) {
-    return writeBackupToTarget(to, withProgress(onlineBackup(formatAddress(parseAddress(addr)), onExpected)));
+    const bytes = onlineBackup(formatAddress(parseAddress(addr)), onExpected, credentials);
+    return writeBackupToTarget(to, withProgress(bytes));
   }
   if (dataDir === undefined) {
     throw new OptionError('backup: give --addr HOST:PORT of a running node, or --data-dir DIR of a stopped one');

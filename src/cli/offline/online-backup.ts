@@ -1,11 +1,11 @@
 import type { ClientReadableStream } from '@grpc/grpc-js';
 import { Connection } from '../../client/transport/connection';
 import { ClientCredentials } from '../../client/transport/credentials';
-import { settingsWithOverrides } from '../../client/settings';
 import { fromServiceError, LedgerError } from '../../client/errors';
 import { StartupError } from '../../platform/startup-error';
 import { clientDefinition } from '../../proto/load';
 import type { BackupChunk } from '../../proto/generated/cluster-v1';
+import { type ConnectOptions, settingsOf } from '../ledger/connect';
 
 const CONNECT_TIMEOUT_MS = 5_000;
 
@@ -16,13 +16,14 @@ const CONNECT_TIMEOUT_MS = 5_000;
 export async function* onlineBackup(
   address: string,
   onExpected: (bytes: number) => void,
+  options: ConnectOptions = {},
 ): AsyncGenerator<Buffer, void, undefined> {
   const events = {
     leaderNamed: () => undefined,
     // Accept any cluster id, since there is no expected cluster to compare it with.
     admit: () => undefined,
   };
-  const connection = new Connection(address, events, credentialsFor(address));
+  const connection = new Connection(address, events, credentialsFor(address, options));
   let stream: ClientReadableStream<BackupChunk> | undefined;
   try {
     await connection.untilReady(CONNECT_TIMEOUT_MS);
@@ -42,13 +43,10 @@ export async function* onlineBackup(
   }
 }
 
-/**
- * Returns the credentials for calling a node. This command has no credential options, so they come from LEDGER_CA_FILE
- * and related variables, or from LEDGER_CONTEXT.
- */
-function credentialsFor(address: string): ClientCredentials {
+/** Finds the credentials as `ledger` does, because a node that refuses a call advises the options of that command. */
+function credentialsFor(address: string, options: ConnectOptions): ClientCredentials {
   try {
-    return new ClientCredentials(settingsWithOverrides({ addr: address }, {}));
+    return new ClientCredentials(settingsOf({ ...options, addr: address }, process.env));
   } catch (error) {
     throw new StartupError((error as Error).message, 2);
   }

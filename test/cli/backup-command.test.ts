@@ -1,0 +1,64 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { freePorts } from '../../src/bench/free-ports';
+import { NodeCommand, runCommand } from './node-command';
+
+const MINUTES = 180_000;
+const CA = '--ca certs/clients/root/ca.crt';
+const CERTIFICATE = '--cert certs/clients/root/client.crt --key certs/clients/root/client.key';
+
+describe('the backup of a node that requires credentials', () => {
+  let folder: string;
+  let address: string;
+  let node: NodeCommand;
+
+  const run = (line: string, env: Record<string, string> = {}) => runCommand(line.split(' '), { cwd: folder, env });
+
+  beforeAll(async () => {
+    folder = mkdtempSync(join(tmpdir(), 'ledger-backup-'));
+    address = `127.0.0.1:${(await freePorts(1))[0]}`;
+    await run('certs node n1=127.0.0.1');
+    await run('certs client root');
+    const flags = [
+      `--bootstrap --node-name n1 --database-url off --rpc-addr ${address} --bind-addr 127.0.0.1:0 --http-addr off`,
+      '--server-tls-cert-file certs/nodes/n1/server.crt --server-tls-key-file certs/nodes/n1/server.key',
+      '--server-tls-ca-file certs/nodes/n1/ca.crt',
+    ];
+    node = new NodeCommand(flags.join(' ').split(' '), { cwd: folder });
+    await node.waitForLog('leader', MINUTES);
+  }, MINUTES);
+
+  afterAll(async () => {
+    node.signal('SIGKILL');
+    await node.ended;
+    rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
+  });
+
+  test(
+    'succeeds with the options that its refusals advise',
+    async () => {
+      const backup = `backup --addr ${address} --to options.backup`;
+      expect((await run(backup)).stderr).toContain('--ca FILE');
+      expect((await run(`${backup} ${CA}`)).stderr).toContain('--cert FILE --key FILE');
+      expect(await run(`${backup} ${CA} ${CERTIFICATE}`)).toMatchObject({ code: 0, stderr: '' });
+    },
+    MINUTES,
+  );
+
+  test(
+    'takes credentials from variables too, and prefers an access key to the certificate',
+    async () => {
+      const env = {
+        LEDGER_CA_FILE: 'certs/clients/root/ca.crt',
+        LEDGER_CERT_FILE: 'certs/clients/root/client.crt',
+        LEDGER_KEY_FILE: 'certs/clients/root/client.key',
+      };
+      const backup = `backup --addr ${address} --to variables.backup`;
+      writeFileSync(join(folder, 'wrong.key'), 'wrong', { mode: 0o600 });
+      expect((await run(`${backup} --access-token-file wrong.key`, env)).code).toBe(1);
+      expect(await run(backup, env)).toMatchObject({ code: 0, stderr: '' });
+    },
+    MINUTES,
+  );
+});
