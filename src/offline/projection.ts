@@ -23,7 +23,7 @@ import { NamedSchema } from '../projection/schema/named-schema';
 import { schemaOf } from '../projection/schema/union-schema';
 import type { PartitionLogs } from '../projection/source';
 import { rebuild, RebuildRefusedError, type RebuildResult } from '../projection/rebuild';
-import type { NodeConfig } from '../node/config/node-config';
+import { databaseOfNode, type NodeConfig } from '../node/config/node-config';
 import { FIRST_GROUP } from '../node/data/data-directory';
 import { StartupError } from '../platform/startup-error';
 import type { NodeIdentity } from '../raft/stable';
@@ -70,7 +70,7 @@ export async function rebuildProjection(options: ProjectionOptions, archive?: Ar
     return await rebuild({
       identity,
       partitions,
-      target: await releasedTarget(options),
+      target: await releasedTarget(options, nodeName),
       source,
       onCheckpoint: (group, checkpoint) => logs[group]!.extendTo(checkpoint),
       onProgress: () => undefined,
@@ -109,8 +109,8 @@ const LOG_GAP = Symbol('gap');
  * database was not closed cleanly
  */
 export async function checkProjection(options: ProjectionOptions): Promise<ProjectionReport | undefined> {
-  const { clusterId, partitions } = await readIdentity(options.files, options.dataDir);
-  const database = await openProjectionDatabase(await releasedTarget(options));
+  const { clusterId, nodeName, partitions } = await readIdentity(options.files, options.dataDir);
+  const database = await openProjectionDatabase(await releasedTarget(options, nodeName));
   if (!database) return undefined;
   try {
     const reports: ProjectionReport[] = [];
@@ -225,8 +225,8 @@ async function compareWithLog(
 }
 
 /** Returns the node's database once it is free. The embedded Postgres may still be closing after its node exits. */
-async function releasedTarget(options: ProjectionOptions): Promise<ProjectionTarget> {
-  const target = projectionTarget(options);
+async function releasedTarget({ database, dataDir }: ProjectionOptions, nodeName: string): Promise<ProjectionTarget> {
+  const target = projectionTarget({ database: databaseOfNode(database, nodeName), dataDir });
   if (target.kind === 'postgres') return target;
   const owner = await EmbeddedFolder.waitForRelease(target.dir, ORPHAN_GRACE_MS);
   if (owner === undefined) return target;

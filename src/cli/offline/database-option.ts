@@ -1,18 +1,39 @@
+import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
 import { type NodeConfig, parseDatabase } from '../../node/config/node-config';
+import { environmentName } from '../../node/config/option-table';
 import { OptionError } from '../../node/config/units';
 
+const VARIABLE = environmentName('database-url');
+
 export function addDatabaseOption(command: Command): Command {
-  return command.option('--database-url <URL>', 'the --database-url of the node (default: the embedded Postgres)');
+  return command.option(
+    '--database-url <URL>',
+    `the --database-url of the node (default: ${VARIABLE}, or else the embedded Postgres)`,
+  );
 }
 
 /**
- * Parses the `--database-url` option.
- * @throws OptionError if the URL is `off`
+ * Returns the database that `--database-url` or the node's variable names. In a container, only the variable has it.
+ * @throws OptionError if the option is `off`
  */
 export function databaseOf(url: string | undefined): NodeConfig['database'] {
-  if (url === undefined) return { kind: 'embedded' };
-  const database = parseDatabase(url);
-  if (database.kind === 'off') throw new OptionError('--database-url: with "off" there is no projection');
-  return database;
+  if (url === 'off') throw new OptionError('--database-url: with "off" there is no projection');
+  const text = url ?? (process.env[VARIABLE] || 'off');
+  return text === 'off' ? { kind: 'embedded' } : parseDatabase(text);
+}
+
+/**
+ * Returns advice if the command uses an embedded Postgres that does not exist. The node probably uses a server then, but
+ * the operator may also have deleted a damaged folder, so this is no reason to refuse.
+ */
+export async function missingDatabaseAdvice(
+  database: NodeConfig['database'],
+  dataDir: string,
+): Promise<string | undefined> {
+  // Loaded lazily, so that it does not slow down the other uses of `verify`.
+  const { projectionTarget } = await import('../../node/projection.js');
+  const target = projectionTarget({ database, dataDir });
+  if (target.kind === 'postgres' || existsSync(target.dir)) return undefined;
+  return 'If the node uses a Postgres server, repeat the command with its --database-url.';
 }

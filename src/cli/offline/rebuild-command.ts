@@ -4,7 +4,7 @@ import { OptionError } from '../../node/config/units';
 import { NodeFiles } from '../../platform/node-files';
 import { withDirectoryLock } from '../../offline/locked-directory';
 import { addArchiveKeyOption, type ArchiveOptions, withArchive } from './archive-options';
-import { addDatabaseOption, databaseOf } from './database-option';
+import { addDatabaseOption, databaseOf, missingDatabaseAdvice } from './database-option';
 import { addOutputOptions, type OutputOptions, Printer } from './printer';
 
 interface RebuildOptions extends OutputOptions, ArchiveOptions {
@@ -35,6 +35,7 @@ async function run({ dataDir, databaseUrl, ...output }: RebuildOptions, archive?
   const database = databaseOf(databaseUrl);
   // Loaded lazily, so that it does not slow down node startup.
   const { rebuildProjection } = await import('../../offline/projection.js');
+  const advice = await missingDatabaseAdvice(database, dataDir);
   const startedAt = performance.now();
   const rebuildResult = await withDirectoryLock(dataDir, () =>
     rebuildProjection(
@@ -51,6 +52,7 @@ async function run({ dataDir, databaseUrl, ...output }: RebuildOptions, archive?
   const { index, offset, records, warning } = rebuildResult;
   printer.end();
   if (warning !== undefined) process.stderr.write(`Warning: ${warning}\n`);
+  if (advice !== undefined) process.stderr.write(`Warning: The rows are in a new embedded Postgres. ${advice}\n`);
   printer.print(
     { type: 'summary', index, offset, records, seconds: Number(seconds.toFixed(3)) },
     `${records} records in ${seconds.toFixed(1)} s; the rows reflect entry ${index}, offset ${offset}`,

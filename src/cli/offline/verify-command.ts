@@ -5,7 +5,7 @@ import { verifyDirectory, type VerifyReport } from '../../offline/verify';
 import { OptionError } from '../../node/config/units';
 import { addArchiveOptions } from './archive-options';
 import { type ArchiveCheckOptions, printArchiveCheck } from './archive-verify';
-import { addDatabaseOption, databaseOf } from './database-option';
+import { addDatabaseOption, databaseOf, missingDatabaseAdvice } from './database-option';
 import { addOutputOptions, type OutputOptions, Printer } from './printer';
 
 const EXIT_DAMAGED = 1;
@@ -74,8 +74,11 @@ async function verifyRows({ databaseUrl, dataDir, ...output }: VerifyArguments):
     checkProjection({ dataDir, files: new NodeFiles(), database, onProgress: printer.progress }),
   );
   if (!report) {
+    const advice = await missingDatabaseAdvice(database, dataDir);
     const description =
-      'There are no rows to compare yet, or the embedded Postgres was not shut down cleanly. Start and stop the node first.';
+      advice === undefined
+        ? 'There are no rows to compare yet, or the embedded Postgres was not shut down cleanly. Start and stop the node first.'
+        : `There are no rows to compare, because ${dataDir} has no embedded Postgres. ${advice}`;
     printer.print({ type: 'note', what: description }, `note: ${description}`);
     return;
   }
