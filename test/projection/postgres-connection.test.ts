@@ -56,6 +56,15 @@ describe('a connection to Postgres', () => {
       return [rows[0]?.['ssl'], rows[0]?.['client_dn']];
     });
 
+  test.each(['allow', 'prefer'])(
+    'with sslmode=%s fails with the cause alone if the server has no TLS',
+    async (mode) => {
+      await expect(PostgresDatabase.connect(new URL(`/missing?sslmode=${mode}`, server.url).href)).rejects.toThrow(
+        /^Postgres cannot be reached: database "missing" does not exist\.$/,
+      );
+    },
+  );
+
   test(
     'is encrypted and verified according to sslmode',
     async () => {

@@ -38,6 +38,8 @@ const KEEP_ALIVE_DELAY_MS = 15_000;
 /** A type parser that leaves every value as the text that Postgres sends. */
 const getTextParser = () => (value: string) => value;
 const TOO_MANY_CONNECTIONS_CODE = '53300';
+/** The driver's error for a server without TLS, which has no code. */
+const NO_TLS_MESSAGE = 'The server does not support SSL connections';
 /** How long the result of probing a proxy is used. */
 const PROBE_LIFETIME_MS = 600_000;
 
@@ -110,7 +112,15 @@ async function connectToHost(
       if (!failures.includes(failure)) failures.push(failure);
     }
   }
-  throw new Error(failures.join('; '));
+  throw new Error(withoutMissingTls(failures).join('; '));
+}
+
+/**
+ * If a plain connection has failed too, the lack of TLS is not the cause, and would distract from a missing database or
+ * a wrong password.
+ */
+function withoutMissingTls(failures: readonly string[]): readonly string[] {
+  return failures.length > 1 ? failures.filter((failure) => failure !== NO_TLS_MESSAGE) : failures;
 }
 
 /** Probes a proxy, unless that was done recently. If the probe fails, a pooler is assumed, which works everywhere. */
