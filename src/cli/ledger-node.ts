@@ -102,6 +102,12 @@ function usageErrorMessage(error: CommanderError, program: Command): string {
   return error.message.replace(/^error: /, '').replace(/\.$/, '');
 }
 
+/** The program's own help does not list the options of its commands. */
+function helpCommandFor(program: Command): string {
+  const command = program.commands.find((candidate) => candidate.name() === program.args[0]);
+  return command ? `ledger-node ${command.name()} --help` : 'ledger-node --help';
+}
+
 async function main(): Promise<void> {
   const stopReporting = reportUncaughtErrors('ledger-node');
   retryPartialStdoutWrites();
@@ -134,7 +140,7 @@ async function main(): Promise<void> {
     const { line, exitCode } =
       error instanceof CommanderError
         ? {
-            line: `${redactUsage(usageErrorMessage(error, program))}; see ledger-node --help`,
+            line: `${redactUsage(usageErrorMessage(error, program))}; see ${helpCommandFor(program)}`,
             exitCode: ExitCode.USAGE,
           }
         : failureOf(error);
