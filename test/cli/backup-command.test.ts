@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePorts } from '../../src/bench/free-ports';
@@ -58,6 +58,23 @@ describe('the backup of a node that requires credentials', () => {
       writeFileSync(join(folder, 'wrong.key'), 'wrong', { mode: 0o600 });
       expect((await run(`${backup} --access-token-file wrong.key`, env)).code).toBe(1);
       expect(await run(backup, env)).toMatchObject({ code: 0, stderr: '' });
+    },
+    MINUTES,
+  );
+
+  test(
+    'is checked by verify, which finds a changed byte and a missing end',
+    async () => {
+      await run(`backup --addr ${address} --to stored.backup ${CA} ${CERTIFICATE}`);
+      const clean = { code: 0, stdout: expect.stringMatching(/^backup of node n1 .*\nclean\n$/) };
+      expect(await run('verify --from stored.backup')).toMatchObject(clean);
+      const bytes = readFileSync(join(folder, 'stored.backup'));
+      const changed = bytes.map((byte, at) => (at === bytes.length >> 1 ? byte ^ 1 : byte));
+      for (const damaged of [changed, bytes.subarray(0, -1)]) {
+        writeFileSync(join(folder, 'damaged.backup'), damaged);
+        const found = { code: 1, stdout: expect.stringMatching(/^damage: .* at byte \d+/) };
+        expect(await run('verify --from damaged.backup')).toMatchObject(found);
+      }
     },
     MINUTES,
   );

@@ -84,11 +84,24 @@ export function unreadableBackupError(source: string, error: unknown): StartupEr
 }
 
 /** Parses the backup while writing it, to verify that it can be restored. */
-async function writeAndVerify(
-  bytes: AsyncIterable<Buffer>,
-  write: (piece: Buffer) => Promise<void>,
-): Promise<BackupHeader> {
-  const first = await BackupReader.open(tee(bytes, write));
+function writeAndVerify(bytes: AsyncIterable<Buffer>, write: (piece: Buffer) => Promise<void>): Promise<BackupHeader> {
+  return readToEnd(tee(bytes, write));
+}
+
+/**
+ * Checks all checksums of a backup file.
+ * @throws BackupError if it is damaged or incomplete
+ */
+export async function checkBackupFile(path: string, printer: Printer): Promise<BackupHeader> {
+  const totalBytes = await sizeOf(path);
+  let doneBytes = 0;
+  return readToEnd(
+    tee(backupBytes(path), (piece) => printer.progress((doneBytes += piece.length), totalBytes, 'verifying')),
+  );
+}
+
+async function readToEnd(bytes: AsyncIterable<Buffer>): Promise<BackupHeader> {
+  const first = await BackupReader.open(bytes);
   for (let reader: BackupReader | undefined = first; reader; reader = await reader.next()) {
     for await (const piece of reader.snapshot()) void piece;
     for await (const entries of reader.entries()) void entries;
@@ -98,7 +111,7 @@ async function writeAndVerify(
 
 async function* tee(
   bytes: AsyncIterable<Buffer>,
-  write: (piece: Buffer) => Promise<void>,
+  write: (piece: Buffer) => Promise<void> | void,
 ): AsyncGenerator<Buffer, void, undefined> {
   for await (const piece of bytes) {
     await write(piece);

@@ -5,6 +5,7 @@ import { verifyDirectory, type VerifyReport } from '../../offline/verify';
 import { OptionError } from '../../node/config/units';
 import { addArchiveOptions } from './archive-options';
 import { type ArchiveCheckOptions, printArchiveCheck } from './archive-verify';
+import { isBackupFile, printBackupCheck } from './backup-verify';
 import { addDatabaseOption, databaseOf, missingDatabaseAdvice } from './database-option';
 import { addOutputOptions, type OutputOptions, Printer } from './printer';
 
@@ -25,10 +26,10 @@ export function addVerifyCommand(program: Command): void {
   const command = program
     .command('verify')
     .description(
-      'check the data directory of a stopped node, or an archive, without changing it; exits with 0 if it is intact and 1 if it is damaged',
+      'check the data directory of a stopped node, an archive or a backup, without changing it; exits with 0 if it is intact and 1 if it is damaged',
     )
     .option('--data-dir <DIR>', 'the data directory')
-    .option('--from <DIR|URL>', 'the archive')
+    .option('--from <DIR|URL|FILE>', 'the archive or backup')
     .option('--strict', 'also exit with 1 if the archive may mix two histories')
     .option('--projection', 'compare the rows in Postgres with the log instead', false);
   addOutputOptions(addArchiveOptions(addDatabaseOption(command))).action((options: VerifyOptions) => run(options));
@@ -38,10 +39,14 @@ async function run({ dataDir, from, ...options }: VerifyOptions): Promise<void> 
   if (from !== undefined) {
     if (dataDir !== undefined || options.projection || options.databaseUrl !== undefined) {
       throw new OptionError(
-        'verify: --from checks an archive, and takes no --data-dir, --projection or --database-url',
+        'verify: --from checks an archive or a backup, and takes no --data-dir, --projection or --database-url',
       );
     }
-    if (!(await printArchiveCheck(from, options, new Printer(options)))) process.exitCode = EXIT_DAMAGED;
+    const printer = new Printer(options);
+    const isIntact = await (isBackupFile(from)
+      ? printBackupCheck(from, printer)
+      : printArchiveCheck(from, options, printer));
+    if (!isIntact) process.exitCode = EXIT_DAMAGED;
     return;
   }
   if (dataDir === undefined) throw new OptionError('verify: give --data-dir DIR, or --from URL for an archive');
