@@ -34,6 +34,11 @@ export const FAULTS: Record<string, (scene: FaultScene) => Promise<(() => unknow
     await node.kill();
     return () => node.start();
   },
+  async shutdown({ node }) {
+    // The signal comes after the links are repaired, so that callers hear what the node says about writes in flight.
+    const stopped = pause(LOSS_MS / 5).then(() => node.stop());
+    return () => stopped.then(() => node.start());
+  },
 };
 
 export async function inject(fault: string, scene: FaultScene): Promise<void> {
