@@ -4,7 +4,7 @@ export type Ending = 'done' | 'not done' | 'unknown';
 
 /** An attempt that fails with one of these gRPC codes may have been applied, even if its reason is new to the client. */
 const AMBIGUOUS_CODES = new Set(['CANCELLED', 'UNKNOWN', 'DEADLINE_EXCEEDED', 'ABORTED', 'INTERNAL', 'DATA_LOSS']);
-const AMBIGUOUS_REASONS = new Set(['OUTCOME_UNKNOWN', 'CONNECTION_LOST', 'TRANSFER_UNDER_WAY']);
+const AMBIGUOUS_REASONS = new Set(['OUTCOME_UNKNOWN', 'CONNECTION_LOST', 'TRANSFER_UNDER_WAY', 'TRANSFER_NOT_DONE']);
 const INCONCLUSIVE_RESULTS = new Set(['partition_unavailable', 'memory_full', 'id_expired', 'id_ambiguous']);
 /** These refusals leave the id free, and their cause can disappear before a delayed attempt arrives. */
 const PROVISIONAL_RESULTS = new Set([

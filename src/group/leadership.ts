@@ -5,7 +5,7 @@ import type { Replica } from '../raft/replica/replica';
 import { CallError } from '../raft/transport';
 import { rankSuccessors } from './handover/successors';
 import { type CallMember, decodeBody, encodeJson, PEER_CALLS } from './peers/peer-calls';
-import { throwAsCallError, membershipRefusedError } from './peers/peer-errors';
+import { leaderMayHaveActed, throwAsCallError, membershipRefusedError } from './peers/peer-errors';
 
 interface LeadershipOptions {
   readonly replica: Pick<Replica, 'isLeader' | 'status' | 'transferLeadership'>;
@@ -43,6 +43,10 @@ export class Leadership {
       if (!(error instanceof CallError)) throw error;
       if (error.remote && error.code === 'FAILED_PRECONDITION')
         throw membershipRefusedError(error.reason, error.message);
+      if (leaderMayHaveActed(error)) {
+        const message = `The leader may be handing over, but did not confirm it: ${error.message}`;
+        throw new NodeError('OUTCOME_UNKNOWN', message, { retryAfterMs: 500 });
+      }
       throw new NodeError('NO_LEADER', `The leader did not answer: ${error.message}`, {
         retryAfterMs: 500,
       });

@@ -4,7 +4,7 @@ import type { Configuration, ConfigurationChange, ConfigurationRefusal, CoreStat
 import type { Replica } from '../raft/replica/replica';
 import { CallError } from '../raft/transport';
 import { type CallMember, decodeBody, encodeJson, PEER_CALLS } from './peers/peer-calls';
-import { throwAsCallError, membershipRefusedError } from './peers/peer-errors';
+import { leaderMayHaveActed, throwAsCallError, membershipRefusedError } from './peers/peer-errors';
 
 type MemberChange = 'add' | 'remove';
 
@@ -60,17 +60,24 @@ const CHANGE_RESPONSE_SCHEMA = z.object({ why: z.string().optional(), began: BEG
 export class MemberChanges {
   constructor(private readonly options: MemberChangesOptions) {}
 
-  /** Adds or removes a member. Resolves when the change is committed. Rejects with NodeError. */
+  /**
+   * Adds or removes a member. Resolves when the change is committed. Rejects with NodeError, whose reason is
+   * OUTCOME_UNKNOWN once a leader may have begun the change, because any later leader can still commit it.
+   */
   async make(change: MemberChange, name: string, timeoutMs: number): Promise<void> {
     const { now, pause } = this.options;
     const deadline = now() + timeoutMs;
     let lastPendingChange: PendingChange = { why: 'no leader is known', began: false };
     while (now() < deadline) {
-      const outcome = await this.attempt({ change, name, began: lastPendingChange.began }, deadline - now());
+      const { began } = lastPendingChange;
+      const outcome = await this.attempt({ change, name, began }, deadline - now()).catch((error: unknown) => {
+        throw began && error instanceof NodeError ? unconfirmedChangeError(error.message, error) : error;
+      });
       if (outcome === 'done') return;
-      lastPendingChange = { why: outcome.why, began: lastPendingChange.began || outcome.began };
+      lastPendingChange = { why: outcome.why, began: began || outcome.began };
       await pause(POLL_MS);
     }
+    if (lastPendingChange.began) throw unconfirmedChangeError(`${lastPendingChange.why}.`);
     const message = `The membership was not changed in time: ${lastPendingChange.why}. Check "ledger members", and try again.`;
     throw new NodeError('MEMBERSHIP_BUSY', message, { retryAfterMs: 500 });
   }
@@ -106,7 +113,7 @@ export class MemberChanges {
         throw membershipRefusedError(error.reason, error.message);
       }
       // The leader may have made the change, even though its response was lost.
-      return { why: `the leader did not answer (${error.message})`, began: error.sent };
+      return { why: `the leader did not answer (${error.message})`, began: leaderMayHaveActed(error) };
     }
   }
 
@@ -153,6 +160,11 @@ export class MemberChanges {
     if (TEMPORARY_REFUSALS.includes(refusal)) return pendingBecause(refusal.replaceAll('_', ' '));
     throw membershipRefusedError(refusal.toUpperCase(), `"${name}": ${refusal.replaceAll('_', ' ')}.`);
   }
+}
+
+function unconfirmedChangeError(lastObstacle: string, cause?: NodeError): NodeError {
+  const message = `The change of membership may have begun, and may still take effect. Check "ledger members". The last obstacle was: ${lastObstacle}`;
+  return new NodeError('OUTCOME_UNKNOWN', message, { retryAfterMs: 500, cause });
 }
 
 function pendingBecause(why: string): PendingChange {

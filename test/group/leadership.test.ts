@@ -109,11 +109,14 @@ describe('Leadership', () => {
         name: 'NodeError',
         reason: 'NOT_A_VOTER',
       });
-      world.failure = new CallError('UNAVAILABLE', 'CONNECTION_LOST', 'gone', { sent: true });
-      await expect(world.leadership.handOver('x', 1)).rejects.toMatchObject({
-        code: 'UNAVAILABLE',
-        reason: 'NO_LEADER',
-      });
+      for (const [failure, reason] of [
+        [new CallError('UNAVAILABLE', 'CONNECTION_LOST', 'gone', { sent: true }), 'OUTCOME_UNKNOWN'],
+        [new CallError('UNAVAILABLE', 'PEER_UNREACHABLE', 'down', { sent: false }), 'NO_LEADER'],
+        [new CallError('UNAVAILABLE', 'NOT_LEADER', 'deposed', remote), 'NO_LEADER'],
+      ] as const) {
+        world.failure = failure;
+        await expect(world.leadership.handOver('x', 1)).rejects.toMatchObject({ code: 'UNAVAILABLE', reason });
+      }
       world.failure = new TypeError('a bug');
       await expect(world.leadership.handOver('x', 1)).rejects.toBe(world.failure);
     });

@@ -72,6 +72,14 @@ describe('remove', () => {
     await expect(late).rejects.toMatchObject({ code: 'UNAVAILABLE', reason: 'MEMBERSHIP_BUSY' });
   });
 
+  test('a change that is not committed in time has an unknown outcome', async () => {
+    const leader = new Leader();
+    const status = leader.status.bind(leader);
+    leader.status = () => ({ ...status(), configurationIndex: status().commit + leader.changes.length });
+    const asked = leader.changesThrough().make('remove', 'node-3', 200);
+    await expect(asked).rejects.toMatchObject({ reason: 'OUTCOME_UNKNOWN' });
+  });
+
   test('never leaves a configuration without a live majority', async () => {
     const leader = new Leader();
     // The voter has just died, so the leader still considers it recently active.
@@ -137,6 +145,24 @@ describe('a follower', () => {
     });
     const refused = refusing.make('remove', 'node-2', 1_000);
     await expect(refused).rejects.toMatchObject({ code: 'FAILED_PRECONDITION', reason: 'QUORUM_AT_RISK' });
+  });
+
+  const remote = { sent: true, remote: true };
+  const lost = new CallError('UNAVAILABLE', 'CONNECTION_LOST', 'gone', { sent: true });
+  const unsent = new CallError('UNAVAILABLE', 'PEER_UNREACHABLE', 'down', { sent: false });
+  const deposed = new CallError('UNAVAILABLE', 'NOT_LEADER', 'deposed', remote);
+  const risky = new CallError('FAILED_PRECONDITION', 'QUORUM_AT_RISK', 'no', remote);
+
+  test.each([
+    ['OUTCOME_UNKNOWN', 'a lost response and a refusal', lost, risky],
+    ['OUTCOME_UNKNOWN', 'a lost response and the timeout', lost, unsent],
+    ['QUORUM_AT_RISK', 'a former leader and a refusal', deposed, risky],
+    ['MEMBERSHIP_BUSY', 'a former leader and the timeout', deposed, unsent],
+  ])('ends with %s after %s', async (reason, _, first, later) => {
+    const follower = new Leader();
+    follower.isLeader = false;
+    const call = jest.fn().mockRejectedValueOnce(first).mockRejectedValue(later);
+    await expect(follower.changesThrough(call).make('remove', 'node-2', 200)).rejects.toMatchObject({ reason });
   });
 
   test('reports that nothing changed if no leader is elected', async () => {

@@ -42,7 +42,7 @@ export const OPERATOR_REASONS = {
   ],
   TRANSFER_NOT_DONE: [
     'UNAVAILABLE',
-    'No other node took over the leadership in time. The old leader continues.',
+    'No other node took over the leadership in time. The old leader continues, unless the handover finishes late.',
     'Check `ledger status`: the chosen node may be lagging or down.',
   ],
   BACKUP_UNDER_WAY: [

@@ -20,3 +20,8 @@ export function throwAsCallError(error: unknown): never {
 export function membershipRefusedError(reason: string, message: string): NodeError {
   return new NodeError(isReason(reason) ? reason : 'MEMBERSHIP_REFUSED', message);
 }
+
+/** Whether a leader may have acted on a call that failed. A node that no longer leads says so before it acts. */
+export function leaderMayHaveActed({ sent, remote, reason }: CallError): boolean {
+  return sent && !(remote && reason === 'NOT_LEADER');
+}

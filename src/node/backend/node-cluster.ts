@@ -119,7 +119,7 @@ export class NodeCluster implements Cluster {
       const isTargetLeader = leaderId === name || this.leaderName() === name;
       if (leaderId !== '' && (leaderId !== previousLeader || isTargetLeader)) return this.leaderName() ?? leaderId;
       if (performance.now() >= deadline) {
-        const message = 'No other node took leadership over in time; try again.';
+        const message = 'No other node took leadership over in time, but one still may. Check "ledger status".';
         throw new NodeError('TRANSFER_NOT_DONE', message);
       }
       await group.leaderSignal.next(LEADER_POLL_INTERVAL_MS);
