@@ -4,7 +4,7 @@
 import { CURRENCIES, describeUnused, type HeaderMapping } from '../profiles/column-mapping';
 import { ColumnShape } from './column-shape';
 import { type Sign } from './column-sign';
-import { isDirectionTitle } from './direction-titles';
+import { isCardKindTitle, isDirectionTitle } from './direction-titles';
 import { signOf } from './row-amounts';
 import { type FieldTexts } from './statement-fields';
 import { type Direction, foldText, OUTGOING_HINTS, type Status, type Vocabulary } from './words';
@@ -250,13 +250,14 @@ export class ColumnSurvey {
     const entries = [...words].filter(([, { signs }]) => signs.size > 0);
     const texts = entries.map(([text]) => text);
     const lines = entries.flatMap(([text, word]) => (this.isOutgoing(text) ? word.lines : []));
-    const isNamed = DIRECTION_NAME_PATTERN.test(name) || isDirectionTitle(title);
+    const isCardKind = isCardKindTitle(title);
+    const isNamed = !isCardKind && (DIRECTION_NAME_PATTERN.test(name) || isDirectionTitle(title));
     if (isNamed || lines.length === 0 || texts.some((text) => this.directions.isUserDefined(text))) return undefined;
     const values = [...new Set(texts.map((text) => foldText(text).replace('.', '')))].sort();
     const isDoubtful = (value: string): boolean =>
       (/^[a-z]{1,2}$/.test(value) && !USUAL_PAIR_PATTERN.test(values.join(' '))) ||
       (/^[+-]$/.test(value) && DESCRIPTIVE_NAME_PATTERN.test(wordsOfTitle(title))) ||
-      (/^(?:credit|debit)$/.test(value) && INSTRUMENT_NAME_PATTERN.test(name));
+      (/^(?:credit|debit)$/.test(value) && (isCardKind || INSTRUMENT_NAME_PATTERN.test(name)));
     if (!values.some(isDoubtful)) return undefined;
     const advice = `add --map 'direction=${title}' if it does, or --set direction=in if all money came in`;
     const message = `column ${title} has ${texts.join(' and ')}, so it may say whether money came in or went out: ${advice}`;

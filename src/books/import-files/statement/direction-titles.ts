@@ -52,7 +52,20 @@ const STEM_PATTERN = new RegExp(`^trans\\p{L}*${KIND}$|^(?:tipo|type)(?:d[eio]?)
 /** The exports of SAP and Finacle have these fixed titles. */
 const PRODUCT_TITLES = new Set(['shkzg', 'parttrantype']);
 
+/** Debit and credit describe the card here: they precede it in English and German, and follow it in Romance languages. */
+const CARD_KIND_PATTERN = new RegExp(
+  `(?:debit|[ck]redit|d[rb]|cr|^dc|^cd)(?:cards?|karten?)(?:${KIND}|${FILLER}|used)?$|` +
+    `^(?:${KIND}${PREPOSITION}?)?(?:carte|carta|cartao|tarjeta)${PREPOSITION}?(?:deb|cred)`,
+  'u',
+);
+
+/** Whether a title such as `Debit/Credit Card` asks for the kind of card, although it names both directions. */
+export function isCardKindTitle(title: string): boolean {
+  return CARD_KIND_PATTERN.test(lettersOf(title));
+}
+
 export function isDirectionTitle(title: string): boolean {
+  if (isCardKindTitle(title)) return false;
   const letters = lettersOf(title);
   if (letters === '' || DECISIVE_PATTERN.test(foldText(title)) || STEM_PATTERN.test(letters)) return true;
   if (PRODUCT_TITLES.has(letters)) return true;

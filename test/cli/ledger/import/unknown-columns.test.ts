@@ -249,6 +249,8 @@ test.each([
   ['Initials', 'CR', 'AF'],
   ['Label', '+', '-'],
   ['Card Type', 'Credit', 'Debit'],
+  ['Debit/Credit Card', 'Credit', 'Debit'],
+  ['Credit or Debit Card', 'C', 'D'],
 ])('the column %s with %s and %s is a direction only on request', async (title, first, second) => {
   const [file, offset] = [rents(title, first, second), node.offset];
   const stopped = { exitCode: 2, stderr: expect.stringContaining(`--map 'direction=${title}'`) };
