@@ -2,10 +2,13 @@
 import { ResultCode } from '../../src/ledger/commands/result-codes';
 import { OUTCOME_ROW_BYTES, OutcomeFlag } from '../../src/ledger/records/outcome-row';
 import { CallWriter } from '../../src/partitions/call-writer';
+import { uniformAnswer, Verdict } from '../../src/partitions/coordinator/answers';
+import { LedgerWrite } from '../../src/partitions/ledger-write';
+import { LegacyWrite } from '../../src/partitions/legacy/legacy-write';
 import { resultsOf } from '../../src/partitions/legacy/multi-payer-results';
 import { FundedPartitions, pay } from './funded-partitions';
 
-const { INSUFFICIENT_FUNDS, LINKED_TRANSFER_FAILED, PARTITION_UNAVAILABLE } = ResultCode;
+const { INSUFFICIENT_FUNDS, LINKED_TRANSFER_FAILED, PARTITION_UNAVAILABLE, TRANSFER_UNDER_WAY } = ResultCode;
 let four: FundedPartitions;
 
 beforeAll(async () => void (four = await FundedPartitions.start(4)));
@@ -33,3 +36,21 @@ test('the pauses between the attempts of a postponed write double up to a limit'
   await four.submit(pay('postponed', 'a', 'e'));
   expect(pauses.mock.calls.flat()).toEqual([2, 4, 8, 16, 32, 64, 128, 250, 250]);
 });
+
+test.each(['LEGACY_RETRY', 'AMBIGUOUS_ID', 'TOO_LARGE'] as const)(
+  'a transfer in flight does not read as refused after the verdict %s',
+  async (verdict) => {
+    const current = await FundedPartitions.start();
+    const coordinate = jest.spyOn(CallWriter.prototype, 'coordinate');
+    coordinate.mockResolvedValueOnce(uniformAnswer(TRANSFER_UNDER_WAY, 1, 1));
+    coordinate.mockResolvedValueOnce(uniformAnswer(Verdict[verdict], 1));
+    // The direct route and the older rules get no decision, and the time is up after the second answer.
+    jest.spyOn(LedgerWrite.prototype as any, 'writeDirectly').mockResolvedValue(undefined);
+    jest.spyOn(LegacyWrite.prototype, 'write').mockResolvedValue();
+    jest.spyOn(CallWriter.prototype, 'pauseBetweenRounds').mockResolvedValueOnce(true).mockResolvedValue(false);
+    const { outcomes } = await current.ledger.submit([pay('slow', 'a', 'b')], { subject: '', timeoutMs: 60_000 });
+    jest.restoreAllMocks();
+    await current.finish();
+    expect(outcomes).toMatchObject([{ result: TRANSFER_UNDER_WAY }]);
+  },
+);

@@ -2,7 +2,7 @@
 import { OutcomeFlag, decodeOutcomeRow, type OutcomeRow } from '../../ledger/records/outcome-row';
 import { ResultCode, type ResultInfo, VALIDATION_ERRORS } from '../../ledger/commands/result-codes';
 import { OUTCOME_ROW_BYTES } from '../../log/outcome-size';
-import { mustRepeat } from '../call-writer';
+import { mustRepeat, NOT_WRITTEN_OUTCOME } from '../call-writer';
 import { type Outcome } from '../ledger';
 
 /** Answers that no rule gives. They take the place of the result code, and never reach a log. */
@@ -45,6 +45,15 @@ export function answerAfter(earlier: Outcome, answer: OutcomeRow): OutcomeRow {
   if (!('result' in earlier) || earlier.result !== ResultCode.TRANSFER_UNDER_WAY) return answer;
   if (mustRepeat(answer.result)) return answer.timestamp === 0 ? earlier : answer;
   return !earlier.replayed && answer.timestamp === earlier.timestamp ? { ...answer, replayed: false } : answer;
+}
+
+/**
+ * Like `answerAfter`, for a verdict. No verdict decides an earlier attempt, so one that is in flight stays in flight.
+ * @param verdict undefined for LEGACY_RETRY
+ */
+export function verdictAfter(earlier: Outcome, verdict: Outcome | undefined): Outcome {
+  const isInFlight = 'result' in earlier && earlier.result === ResultCode.TRANSFER_UNDER_WAY;
+  return isInFlight ? earlier : (verdict ?? NOT_WRITTEN_OUTCOME);
 }
 
 const TOO_LARGE: ResultInfo = {
