@@ -1,5 +1,6 @@
 /** Each call in a BatchCalls stream counts against the quotas, and fails, like a unary call. */
 import { status } from '@grpc/grpc-js';
+import { RequestReader } from '../../../src/api/grpc/calls/request-reader';
 import { type BatchedCallOut } from '../../../src/proto/generated/ledger-v1';
 import { clientDefinition } from '../../../src/proto/load';
 import { decodeRpcStatus } from '../../../src/proto/rpc-status';
@@ -107,4 +108,20 @@ test('after a key is revoked, the last response says that the remaining calls we
   expect(reasonsOf(stream)).toEqual(['ok']);
   expect(reasonOf(responsesOf(stream).at(-1)!.closing_status)).toBe('CREDENTIALS_INVALID');
   expect(node.port.position().offset).toBe(0);
+});
+
+test('a message that is too large ends the stream only after the earlier calls are answered', async () => {
+  const stream = await open();
+  const failure = jest.spyOn(RequestReader.prototype as any, 'fail');
+  const submit = node.port.submit.bind(node.port);
+  jest.spyOn(node.port, 'submit').mockImplementation(async (...write) => {
+    await eventually('the refusal of the large message', () => failure.mock.calls.length > 0);
+    return submit(...write);
+  });
+  const messages = [batchOf([PRODUCE, PRODUCE]), framed(Buffer.alloc(5 << 20)), batchOf([PRODUCE], 2)];
+  expect(await stream.finish(Buffer.concat(messages))).toMatchObject({ code: status.OK });
+  failure.mockRestore();
+  expect(reasonsOf(stream)).toEqual(['ok', 'ok']);
+  expect(reasonOf(responsesOf(stream).at(-1)!.closing_status)).toBe('MALFORMED_REQUEST');
+  expect(node.port.position().offset).toBe(1);
 });

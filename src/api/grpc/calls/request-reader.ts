@@ -7,6 +7,7 @@ import { type ServerHttp2Stream } from 'node:http2';
 import { gunzipSync, inflateSync } from 'node:zlib';
 import { acceptPriority } from '../../../platform/accept-priority';
 import { status } from '@grpc/grpc-js';
+import { MalformedRequest } from '../../../proto/malformed';
 import { type ApiError } from '../../../service/errors';
 import { CheckedSend } from '../../../service/transactions/send';
 import { TranscodedTransfers } from '../../../service/ledger/transcoded-transfers';
@@ -123,6 +124,11 @@ export class RequestReader {
 
   /** Ends the call once its earlier requests are answered, because the status would say that they were not done. */
   private fail(code: status, details: string): void {
+    if (this.method.carriesCalls && !this.isFirstRequest) {
+      // The handler answers the calls in flight, and then says in `closing_status` that the others were not started.
+      this.stop();
+      return this.sink.onRequest(new MalformedRequest(details));
+    }
     const isPostponed = this.answeredCount < this.claimedBytesPerRequest.length;
     this.postponedFailure = isPostponed ? [code, details] : undefined;
     if (!isPostponed && !this.isStopped) this.sink.fail(code, details);

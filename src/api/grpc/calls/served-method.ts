@@ -20,6 +20,8 @@ export interface ServedMethod {
   /** Whether one request opens a stream of responses. */
   readonly isSubscription: boolean;
   readonly answersEachRequest: boolean;
+  /** Whether requests carry calls that are answered in any order, so that only the handler knows which are in flight. */
+  readonly carriesCalls: boolean;
   /**
    * Whether the method is unary and changes nothing. The server may still refuse such a call after the handler has run.
    */
@@ -46,6 +48,7 @@ export function servedMethod(definition: MethodDefinition<unknown, unknown>, lim
     responseStream,
     isSubscription: responseStream && !requestStream,
     answersEachRequest: RESPONSE_PER_REQUEST_PATTERN.test(path),
+    carriesCalls: name === 'ledger.v1.Ledger/BatchCalls',
     isUnaryRead: !responseStream && isReadMethod(path),
     // Health and reflection requests contain only a name, so a small limit is enough.
     maxRequestBytes: needsNoCredentials
