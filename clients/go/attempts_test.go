@@ -55,10 +55,11 @@ func TestSharedTableOfEndings(t *testing.T) {
 	}
 }
 
-func TestResetStreamIsNoRefusal(t *testing.T) {
+func TestOnlyTheNodeRefusesWithoutAReason(t *testing.T) {
 	for message, isUnknown := range map[string]bool{
-		"stream terminated by RST_STREAM with error code: ENHANCE_YOUR_CALM": true,
-		"Received message larger than max (9 vs 8)":                          false,
+		"stream terminated by RST_STREAM with error code: ENHANCE_YOUR_CALM":               true,
+		"Received message larger than max (9 vs 8)":                                        true,
+		"Received message larger than max (9 vs 8). The ledger did not read this request.": false,
 	} {
 		if err := fromGRPC(status.Error(codes.ResourceExhausted, message)); err.mayHaveBeenApplied() != isUnknown {
 			t.Errorf("%q gives %v", message, err)

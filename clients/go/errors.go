@@ -97,6 +97,9 @@ func (e *Error) mayHaveBeenApplied() bool {
 	case codes.Canceled, codes.Unknown, codes.DeadlineExceeded, codes.Aborted, codes.Internal, codes.DataLoss:
 		return true
 	}
+	if e.Reason == ReasonResourceExhausted {
+		return e.Details["request_unread"] != "true"
+	}
 	return e.Reason == ReasonOutcomeUnknown || e.Reason == ReasonConnectionLost || e.Reason == "TRANSFER_UNDER_WAY"
 }
 
@@ -177,7 +180,14 @@ func fromGRPC(err error) *Error {
 	case e.Code == codes.DeadlineExceeded:
 		return contextError(context.DeadlineExceeded)
 	// gRPC gives some resets the code of a refusal, such as ResourceExhausted, but the call may have run.
-	case e.Code == codes.Unavailable || e.mayHaveBeenApplied() || strings.Contains(e.Message, "RST_STREAM"):
+	case strings.Contains(e.Message, "RST_STREAM"):
+		e.Code, e.Reason = codes.Unavailable, ReasonConnectionLost
+	// A proxy or gRPC itself can also give this code to a response, so only the node's own words rule out a write.
+	case e.Code == codes.ResourceExhausted:
+		if strings.HasSuffix(e.Message, "The ledger did not read this request.") {
+			e.Details = map[string]string{"request_unread": "true"}
+		}
+	case e.Code == codes.Unavailable || e.mayHaveBeenApplied():
 		e.Code, e.Reason = codes.Unavailable, ReasonConnectionLost
 	}
 	return e

@@ -1,6 +1,6 @@
 /** The client's errors, and the rules that decide whether a retry can help. */
 import { status, type ServiceError } from '@grpc/grpc-js';
-import { endingOfReason } from '../errors/endings';
+import { endingOfReason, REQUEST_UNREAD, REQUEST_UNREAD_DETAILS } from '../errors/endings';
 import { type ErrorInfo, type RpcStatus, statusOf } from '../proto/rpc-status';
 import { fieldsInStack, keepInStack } from './stack-fields';
 import { type ErrorReason } from './names';
@@ -128,13 +128,19 @@ const TRANSPORT_CODES = new Set<number>([
 /**
  * Converts a gRPC error to a LedgerError. An error without a reason comes from the transport, not from the server's
  * code.
+ * @param hasOneRequest false for a stream of requests. If grpc-js refuses to send one, it abandons the earlier ones
  */
-export function fromServiceError(error: ServiceError, address: string): LedgerError {
+export function fromServiceError(error: ServiceError, address: string, hasOneRequest = false): LedgerError {
   const details = statusOf(error);
   const code = (status[error.code] ?? 'UNKNOWN') as ErrorCode;
   if (details?.errorInfo) return fromRpcStatus(details, details.errorInfo, address, error);
   const reason = transportReason(error) ?? code;
-  return new LedgerError(code, reason, `${address}: ${transportMessage(error.details)}`, { address, cause: error });
+  const isUnread =
+    reason === 'RESOURCE_EXHAUSTED' &&
+    (error.details.endsWith(REQUEST_UNREAD) ||
+      (hasOneRequest && error.details.startsWith('Attempted to send message')));
+  const options = { address, cause: error, details: isUnread ? REQUEST_UNREAD_DETAILS : undefined };
+  return new LedgerError(code, reason, `${address}: ${transportMessage(error.details)}`, options);
 }
 
 /** Converts an error that the server reported to a LedgerError. */

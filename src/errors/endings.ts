@@ -30,6 +30,15 @@ const PROVISIONAL_RESULTS = new Set([
 /** The details of an error that says why a closed period has no seal. */
 export const PERIOD_CLOSED_DETAILS = { period_closed: 'true' } as const;
 
+/**
+ * Ends the message with which a node refuses an oversized request. A proxy or a gRPC library uses the same status for an
+ * oversized response. A reason would tell them apart too, but released clients would retry until their deadline.
+ */
+export const REQUEST_UNREAD = 'The ledger did not read this request.';
+
+/** The details of a RESOURCE_EXHAUSTED that is known to concern the request. */
+export const REQUEST_UNREAD_DETAILS = { request_unread: 'true' } as const;
+
 /** Ends the message of SEAL_IN_PROGRESS if the node only needs more time. That reason also covers a paused projection. */
 export const STILL_SEALING = 'The node is still adding up the history.';
 
@@ -41,6 +50,7 @@ export function endingOfReason(
 ): Ending {
   if (reason === 'SEAL_IN_PROGRESS' || details?.period_closed === 'true') return 'done';
   if (reason === 'AUDIT_FAILED' && details === undefined) return 'unknown';
+  if (reason === 'RESOURCE_EXHAUSTED') return details?.request_unread === 'true' ? 'not done' : 'unknown';
   return AMBIGUOUS_REASONS.has(reason) || AMBIGUOUS_CODES.has(code ?? '') ? 'unknown' : 'not done';
 }
 

@@ -1,14 +1,14 @@
 /** Runs the table of attempts that all clients share through each kind of write, with scripted responses. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { status } from '@grpc/grpc-js';
+import { Metadata, type ServiceError, status } from '@grpc/grpc-js';
 import { LedgerClient, LedgerError, packTransfers } from '../../src/client';
 import { Attempts } from '../../src/client/attempts';
 import { BatchPipe } from '../../src/client/batching/batch-pipe';
 import { BatchStream } from '../../src/client/batching/batch-stream';
 import { CallBatcher } from '../../src/client/batching/call-batcher';
 import { systemEnvironment } from '../../src/client/environment';
-import { type ErrorCode } from '../../src/client/errors';
+import { type ErrorCode, fromServiceError, mayHaveBeenApplied } from '../../src/client/errors';
 import { Connection } from '../../src/client/transport/connection';
 import { endingOfResult } from '../../src/errors/endings';
 import { resultCodeByName, resultName } from '../../src/ledger/commands/result-codes';
@@ -47,7 +47,7 @@ afterEach(async () => {
   await cluster.close();
 });
 
-/** Each answer is a result, or the code and reason of an error. The time is up with the last one. */
+/** Each answer is a result, or the code, reason and true detail of an error. The time is up with the last one. */
 function answerWith([...answers]: string[]): void {
   jest.restoreAllMocks();
   const next = (): string[] => {
@@ -56,14 +56,16 @@ function answerWith([...answers]: string[]): void {
     return answers[0]!.split(' ');
   };
   jest.spyOn(CallBatcher.prototype, 'call').mockImplementation(async () => {
-    const [result, reason] = next();
-    if (reason) throw new LedgerError(result as ErrorCode, reason, '');
+    const [result, reason, detail] = next();
+    if (reason) throw errorOf(result, reason, detail);
     return { items: [], result: { result }, token: '' };
   });
   const sent = jest.spyOn(BatchPipe.prototype, 'send');
-  jest.spyOn(BatchStream.prototype, 'send').mockImplementation(() =>
+  jest.spyOn(BatchStream.prototype, 'send').mockImplementation(function (this: any) {
     queueMicrotask(() => {
-      const [result = '', reason] = next();
+      const [result = '', reason, detail] = next();
+      // Without a reason of the ledger, an error can only be the status of the whole stream.
+      if (reason === 'RESOURCE_EXHAUSTED') return this.end(errorOf(result, reason, detail));
       sent.mock.contexts.at(-1).handleResponse({
         sequence: sent.mock.lastCall![0].sequence,
         error: reason && { code: status[result], reason },
@@ -73,14 +75,20 @@ function answerWith([...answers]: string[]): void {
         amounts: [],
         token: '',
       });
-    }),
-  );
+    });
+  });
+}
+
+function errorOf(code = '', reason = '', detail = ''): LedgerError {
+  return new LedgerError(code as ErrorCode, reason, '', { details: { [detail]: 'true' } });
 }
 
 test.each(Object.keys(WRITES))('%s ends as the shared table says', async (kind) => {
   for (const [expected, rows] of Object.entries(TABLE).filter(([name]) => !name.startsWith('closed'))) {
     // Packed rows get MEMORY_FULL only as an error, and never name an earlier transfer.
     for (const answers of rows.filter((one) => kind !== 'rows' || !/memory_full|id_ambiguous/.test(one.join()))) {
+      // The status of a stream of batches never counts as the refusal of one batch.
+      if (kind !== 'transaction' && expected === 'not done' && answers[0]!.endsWith('request_unread')) continue;
       answerWith(answers);
       const ending = await WRITES[kind]!().then(
         ({ result }) => endingOfResult(result),
@@ -94,15 +102,25 @@ test.each(Object.keys(WRITES))('%s ends as the shared table says', async (kind) 
 test.each(['SEAL_IN_PROGRESS', 'AUDIT_FAILED'])('%s after a close does not read as a refusal', (expected) => {
   for (const answers of TABLE[`closed with ${expected}`]!) {
     const attempts = new Attempts();
-    const errors = answers.map((answer) => {
-      const [code, reason = '', detail = ''] = answer.split(' ');
-      return new LedgerError(code as ErrorCode, reason, '', { details: { [detail]: 'true' } });
-    });
+    const errors = answers.map((answer) => errorOf(...answer.split(' ')));
     for (const error of errors) attempts.noteFailure(error);
     const ending = attempts.conclude(errors.at(-1)!);
     for (const copy of [ending, LedgerError.from({ stack: ending.stack })])
       expect(copy).toMatchObject({ reason: expected, outcomeUnknown: true, details: { period_closed: 'true' } });
   }
+});
+
+test.each([5, 17])('a request of %i MiB, which the node or the client refuses, is not done', async (mebibytes) => {
+  const refusal = { reason: 'RESOURCE_EXHAUSTED', outcomeUnknown: false, details: { request_unread: 'true' } };
+  await expect(client.produce(Buffer.alloc(mebibytes << 20))).rejects.toMatchObject(refusal);
+});
+
+test.each([
+  ['Received message larger than max (9 vs 8)', true],
+  ['Attempted to send message with a size larger than 8', false],
+])('the bare status "%s" leaves doubt, with one request: %s', (details, hasOneRequest) => {
+  const error = { code: status.RESOURCE_EXHAUSTED, details, metadata: new Metadata() } as ServiceError;
+  expect(mayHaveBeenApplied(fromServiceError(error, 'proxy', hasOneRequest))).toBe(true);
 });
 
 test('a transfer that times out while the client connects is not sent afterwards', async () => {

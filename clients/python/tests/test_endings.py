@@ -43,9 +43,13 @@ def test_shared_table(ending: str, answers: list[str]) -> None:
 
 @pytest.mark.parametrize(
     ("message", "is_unknown"),
-    [("Received RST_STREAM with error code 11", True), ("Received message larger than max (9 vs 8)", False)],
+    [
+        ("Received RST_STREAM with error code 11", True),
+        ("Received message larger than max (9 vs 8)", True),
+        ("Received message larger than max (9 vs 8). The ledger did not read this request.", False),
+    ],
 )
-def test_a_reset_stream_is_no_refusal(message: str, is_unknown: bool) -> None:
+def test_only_the_node_refuses_without_a_reason(message: str, is_unknown: bool) -> None:
     error = from_grpc(AioRpcError(StatusCode.RESOURCE_EXHAUSTED, Metadata(), Metadata(), message))
     assert may_have_been_applied(error) == is_unknown
 

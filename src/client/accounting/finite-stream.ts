@@ -29,7 +29,7 @@ export async function* finiteStream<Request, Response>(
     const error = await failure;
     if (error instanceof Error) throw error;
   } catch (error) {
-    throw signal?.aborted ? abortedError(signal) : streamError(error, server);
+    throw signal?.aborted ? abortedError(signal) : streamError(error, server, true);
   } finally {
     signal?.removeEventListener('abort', cancel);
     stream.cancel();

@@ -98,11 +98,16 @@ async function* readResponses<Request, Response>(
 /**
  * Converts the error that ended a stream to a LedgerError.
  * @param error undefined if the server ended the stream without an error
+ * @param hasOneRequest see `fromServiceError`
  */
-export function streamError(error: unknown, connection: Pick<ServerConnection, 'address'>): LedgerError {
+export function streamError(
+  error: unknown,
+  connection: Pick<ServerConnection, 'address'>,
+  hasOneRequest = false,
+): LedgerError {
   if (error instanceof LedgerError) return error;
   if (error instanceof Error && 'code' in error && 'metadata' in error) {
-    return fromServiceError(error as ServiceError, connection.address);
+    return fromServiceError(error as ServiceError, connection.address, hasOneRequest);
   }
   const message = `${connection.address}: ${error instanceof Error ? error.message : 'the server ended the stream.'}`;
   return new LedgerError('UNAVAILABLE', ClientReason.CONNECTION_LOST, message, {

@@ -393,7 +393,7 @@ function unary<Request, Response>(
       { deadline },
       (error, response) => {
         signal?.removeEventListener('abort', cancel);
-        if (error) reject(fromServiceError(error, address));
+        if (error) reject(fromServiceError(error, address, true));
         else resolve(response!);
       },
     );

@@ -31,7 +31,11 @@ export const CLIENT_REASONS = {
     'Wait for responses before making more calls.',
   ],
   MALFORMED_ANSWER: ['INTERNAL', "The server's response violates the protocol.", 'Report this as a bug.'],
-  RESOURCE_EXHAUSTED: ['RESOURCE_EXHAUSTED', 'A message exceeds 4 MiB.', 'Send or request less data per call.'],
+  RESOURCE_EXHAUSTED: [
+    'RESOURCE_EXHAUSTED',
+    'A message is too large, or a proxy has reached a limit. With the detail `request_unread`, the request was too large and nothing was done.',
+    'Send or request less data per call.',
+  ],
   UNAUTHENTICATED: [
     'UNAUTHENTICATED',
     'A proxy, or a server that is not a ledger node, requires credentials.',

@@ -94,6 +94,8 @@ def unsealed(error: CallFailed) -> OutcomeUnknown:
 
 
 def may_have_been_applied(error: CallFailed) -> bool:
+    if error.reason == "RESOURCE_EXHAUSTED":
+        return error.details.get("request_unread") != "true"
     reasons = "OUTCOME_UNKNOWN", "CONNECTION_LOST", "TRANSFER_UNDER_WAY"
     return error.reason in reasons or error.code.name in _AMBIGUOUS_CODES
 
@@ -173,6 +175,9 @@ def _from_transport(code: StatusCode, message: str) -> CallFailed:
     # gRPC gives some resets the code of a refusal, such as RESOURCE_EXHAUSTED, but the call may have run.
     if code == StatusCode.UNAVAILABLE or code.name in _AMBIGUOUS_CODES or "RST_STREAM" in message:
         return unavailable("CONNECTION_LOST", message)
+    # A proxy or gRPC itself can also give this code to a response, so only the node's own words rule out a write.
+    if code == StatusCode.RESOURCE_EXHAUSTED and message.endswith("The ledger did not read this request."):
+        return CallFailed(code, "RESOURCE_EXHAUSTED", message, {"request_unread": "true"})
     return CallFailed(code, cast(Reason, code.name), message)
 
 

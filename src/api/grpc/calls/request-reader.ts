@@ -7,6 +7,7 @@ import { type ServerHttp2Stream } from 'node:http2';
 import { gunzipSync, inflateSync } from 'node:zlib';
 import { acceptPriority } from '../../../platform/accept-priority';
 import { status } from '@grpc/grpc-js';
+import { REQUEST_UNREAD } from '../../../errors/endings';
 import { MalformedRequest } from '../../../proto/malformed';
 import { type ApiError } from '../../../service/errors';
 import { CheckedSend } from '../../../service/transactions/send';
@@ -173,7 +174,8 @@ export class RequestReader {
     if (length === undefined) return this.needData();
     const { maxRequestBytes } = this.method;
     if (length > maxRequestBytes) {
-      this.fail(status.RESOURCE_EXHAUSTED, `Received message larger than max (${length} vs ${maxRequestBytes})`);
+      const details = `Received message larger than max (${length} vs ${maxRequestBytes})`;
+      this.fail(status.RESOURCE_EXHAUSTED, `${details}. ${REQUEST_UNREAD}`);
       return false;
     }
     if (
@@ -283,7 +285,7 @@ export class RequestReader {
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE') {
         const details = `Received message that decompresses to a size larger than ${maxOutputLength}`;
-        this.fail(status.RESOURCE_EXHAUSTED, details);
+        this.fail(status.RESOURCE_EXHAUSTED, `${details}. ${REQUEST_UNREAD}`);
       } else this.fail(status.INTERNAL, 'Failed to decompress message');
     }
     return undefined;
