@@ -171,7 +171,8 @@ test('a transaction that passes midnight counts at its earliest time, unless the
   const importUntil = (time: string) =>
     importText(
       `txn,account,amount,date\nnight,night,1,2024-06-01 ${time}-07\nnight,x,-1,2024-05-31 23:59:59.998-07`,
-      ...['--time-zone', 'America/Los_Angeles'],
+      '--time-zone',
+      'America/Los_Angeles',
     );
   expect(await importUntil('00:05:00')).toMatchObject({ exitCode: 1, stderr: matching('give its entries one time') });
   expect(await importUntil('00:00:00.003')).toMatchObject({
