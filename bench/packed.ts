@@ -1,6 +1,7 @@
 /** `./scripts/bench packed`: the sustained rate of packed rows, and the processor time that they take. */
 import { type Command } from 'commander';
 import { ClusterProcess } from '../src/bench/cluster-process';
+import { type LoadResult } from '../src/bench/load/closed-loop';
 import { runStep } from '../src/bench/load/suite';
 import { Workload } from '../src/bench/load/workload';
 import { valueOf } from '../src/bench/metrics-text';
@@ -15,6 +16,8 @@ import { sayDuration, sayResult } from './progress';
 import { machine, machineText } from './report';
 
 const STEP = 'packed-8';
+/** Rows that cross partitions are applied one by one, so eight full batches could exceed the timeout. */
+const CROSSING_LOAD = { rowsPerBatch: 256, streams: 2, inFlight: 8 };
 const TIMEOUT_MS = 120_000;
 const MAX_WARM_UP_SECONDS = 5;
 /** Typical time to start a node, for the estimate. */
@@ -24,6 +27,8 @@ interface PackedFlags extends Record<'nodes' | 'partitions' | 'accounts' | 'afte
   readonly baseline?: string;
   readonly crossing?: true;
 }
+
+type RowLoad = (seconds: number) => Promise<LoadResult>;
 
 interface Shape {
   readonly nodes: number;
@@ -46,7 +51,10 @@ export function addPackedOptions(command: Command): Command {
     .option('--nodes <n>', 'nodes of the cluster', '1')
     .option('--partitions <n>', 'partitions with accounts; with more than three nodes, each has three replicas', '1')
     .option('--accounts <n>', 'number of accounts', '1000')
-    .option('--crossing', 'choose the accounts from all partitions; by default, a batch stays within one')
+    .option(
+      '--crossing',
+      'choose the accounts from all partitions, in batches of 256 rows; by default, a batch stays in one',
+    )
     .option('--after <n>', 'transfers to make before the first round', '0')
     .option('--baseline <folder>', 'a built checkout of another version, which runs in alternating rounds')
     .option('--rounds <n>', 'rounds, which all add to the same history', '3')
@@ -74,10 +82,14 @@ export async function measurePacked(flags: PackedFlags, signal: AbortSignal): Pr
       const workload = await Workload.prepare({ ...options, hasLocalRows: !flags.crossing });
       cleanUps.push(() => workload.close());
       if (isSpread({ nodes, partitions })) await waitForPlacement(workload.client, nodes, TIMEOUT_MS);
+      const load: RowLoad = (duration) =>
+        flags.crossing
+          ? workload.packedRows({ ...CROSSING_LOAD, seconds: duration })
+          : runStep(workload, STEP, duration);
       let transfers = 0;
-      do transfers += (await runStep(workload, STEP, warmUpSeconds)).items;
+      do transfers += (await load(warmUpSeconds)).items;
       while (transfers < earlierTransfers && !signal.aborted);
-      loads.push((duration) => runRound(title, cluster, workload, duration));
+      loads.push((duration) => runRound(title, cluster, load, duration));
     }
     const results = await runAlternating(loads, { rounds, seconds, signal });
     const rows = results.map((rates, i) => [
@@ -109,14 +121,14 @@ function flagsOf(shape: Shape): string[] {
   return [...flags, '--partitions', String(shape.partitions + 1), '--partition-replicas', String(REPLICAS)];
 }
 
-async function runRound(title: string, cluster: ClusterProcess, load: Workload, seconds: number): Promise<PackedRate> {
+async function runRound(title: string, cluster: ClusterProcess, load: RowLoad, seconds: number): Promise<PackedRate> {
   const cpuSeconds = (): Promise<number[]> =>
     Promise.all(cluster.nodes.map(async (node) => valueOf(await node.metrics(), 'process_cpu_seconds_total')));
   const mainThreadSeconds = (): number[] =>
     cluster.nodes.map((node) => (process.platform === 'linux' ? mainThreadSecondsOf(node.pid) : NaN));
   const cpuBefore = await cpuSeconds();
   const mainThreadBefore = mainThreadSeconds();
-  const { items, perSecond } = await runStep(load, STEP, seconds);
+  const { items, perSecond } = await load(seconds);
   const perTransfer = (before: number[], after: number[]): number[] =>
     after.map((used, i) => (1e6 * (used - before[i]!)) / items);
   const mainThreadMicros = Math.max(...perTransfer(mainThreadBefore, mainThreadSeconds()));
