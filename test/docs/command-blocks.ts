@@ -91,7 +91,7 @@ export const NOT_RUN: Record<string, string[]> = {
   ],
   'A benchmark needs idle machines for minutes.': [
     'docs/benchmarks.md',
-    'examples/digital-wallet/README.md#Transfers between wallets',
+    'examples/digital-wallet/README.md#Measure your own machines',
   ],
   'It needs a running systemd, and changes the machine.': ['docs/deployment.md#systemd'],
   'They need Kubernetes.': of('docs/deployment.md', 'Certificates in one Secret', 'Certificates from cert-manager'),
