@@ -24,7 +24,7 @@ const DURATIONS = require('./durations.json');
 const NEW_UNIT_TEST_SECONDS = 1;
 const NEW_OTHER_TEST_SECONDS = 30;
 /** Maximum total duration of the unit tests in the quick tier. With four workers, they take two minutes. */
-const QUICK_BUDGET_SECONDS = 480;
+const QUICK_BUDGET_SECONDS = 450;
 
 /** A unit test starts no process and no database, and is never skipped. So it imports none of these. */
 const NOT_IN_UNIT_TESTS =
