@@ -42,7 +42,10 @@ function acquireLock(dataDir: string): DataDirLock | undefined {
   try {
     return DataDirLock.acquire(dataDir);
   } catch (error) {
-    if (error instanceof DataDirInUseError) throw new StartupError(error.message, EXIT_USAGE);
+    if (error instanceof DataDirInUseError) {
+      const advice = 'This command needs the directory to itself, so stop that process first.';
+      throw new StartupError(`The data directory ${dataDir} is in use by process ${error.pid}. ${advice}`, EXIT_USAGE);
+    }
     if ((error as NodeJS.ErrnoException).code === 'EROFS') return undefined;
     throw error;
   }

@@ -106,6 +106,7 @@ function testRestores(version: number, names: readonly string[]): void {
       await withRestored(timestamp + 1, async (client, summary) => {
         expect(await balances(client)).toEqual(after);
         expect(summary).not.toContain('moved back');
+        expect(summary).toContain(`--until was read as ${new Date((timestamp + 1) / 1000).toISOString().slice(0, -1)}`);
       });
     },
     TIMEOUT_MS,

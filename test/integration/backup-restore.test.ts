@@ -116,6 +116,8 @@ describe('a backup of a running cluster', () => {
       expect([args.join(' '), code, stdout]).toEqual([args.join(' '), 2, '']);
       expect(stderr).toMatch(/^ledger-node: [^\n]{10,}\n$/);
     }
+    const { stderr } = await runCommand(['verify', '--data-dir', dataDir]);
+    expect(stderr).toMatch(/is in use by process \d+\. This command needs the directory to itself/);
     const nobody = await runCommand(['backup', '--addr', '127.0.0.1:1', '--to', target]);
     expect(nobody).toMatchObject({ code: 1, stdout: '' });
     expect(existsSync(target)).toBe(false);

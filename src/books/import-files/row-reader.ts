@@ -193,6 +193,7 @@ export class RowReader {
     const rawValue = entries.find(([name]) => name === 'transaction')?.[1] ?? '';
     const transaction = typeof rawValue === 'string' ? rawValue.trim() : undefined;
     try {
+      if (!table && this.kind === 'transfers') rejectJournalEntry(entries);
       const columns = !table
         ? JSON_COLUMNS[this.kind]
         : this.kind === 'transfers'
@@ -261,4 +262,11 @@ function parseJson(text: string): unknown {
   } catch {
     throw new RowError('the row is not JSON');
   }
+}
+
+/** Without this check, the error would name whichever field of the entry comes first, and not the cause. */
+function rejectJournalEntry(entries: readonly (readonly [string, unknown])[]): void {
+  const [name] = entries.find(([field, value]) => /^account(?:_|$)/.test(field) && (value ?? '') !== '') ?? [];
+  if (name === undefined) return;
+  throw new RowError(`"${name}" is not a known column. Journal entries must be a table such as CSV, not JSON`);
 }

@@ -76,6 +76,7 @@ export function restoreFromArchive(options: ArchiveRestoreOptions, printer: Prin
     });
     const groups = plan.map(restoredGroup);
     const lines = [`restored cluster ${oldClusterId} from ${archive.url}`, ...groups.map(groupLine)];
+    if (until !== undefined && 'time' in until) lines.push(`--until was read as ${timeText(until.time)}.`);
     const movedBackTo = plan.earlierLimit === undefined ? undefined : timeText(plan.earlierLimit);
     if (movedBackTo !== undefined)
       lines.push(`The restore point was moved back to ${movedBackTo} to leave out the transfers that were in flight.`);

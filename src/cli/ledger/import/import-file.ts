@@ -1,4 +1,5 @@
 /** Runs `ledger import` on one file: validates the file, then sends its rows. */
+import { LedgerError } from '../../../client';
 import { type Session } from '../session';
 import { CommandRefusedError, UsageError } from '../terminal';
 import { warnOfZones } from '../zone-warnings';
@@ -152,11 +153,20 @@ async function send(session: Session, file: string, options: ImportOptions, prep
       progressLine.end();
       const importEnd = { isDone, isJson, refusedFile: refused.path, canResume: state?.exists === true };
       reportResult(session, run.tally, await checked.report(client, isDone), importEnd);
+    } catch (error) {
+      throw error instanceof LedgerError && state?.exists === true ? withResumeAdvice(error, run.tally) : error;
     } finally {
       progressLine.end();
       refused.close();
     }
   }, BULK_OPTIONS);
+}
+
+/** The result has no id, because the command would then advise `--id`, which an import does not take. */
+function withResumeAdvice(error: LedgerError, { rows }: ImportTally): LedgerError {
+  const { code, reason, message, details } = error;
+  const advice = `The import stopped after ${rows} rows. To continue it, run the same command with --resume.`;
+  return new LedgerError(code, reason, `${message} ${advice}`, { details, cause: error });
 }
 
 /**

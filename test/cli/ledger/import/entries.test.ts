@@ -1,5 +1,6 @@
 /** Moving in from another system: journal entries, history as it was, and the comparison of balances. */
 import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { RowDryRunner } from '../../../../src/cli/ledger/import/row-dry-runner';
 import { LedgerError } from '../../../../src/client';
 import { missingProgram, testUnless } from '../../../support/optional-tests';
@@ -41,6 +42,13 @@ describe('a journal', () => {
       id: '2d4dabeb-1733-8321-ad0d-8c1dd2f92294',
       effectiveTime: Date.UTC(2024, 2, 15) * 1000,
     });
+  });
+
+  test('is refused as JSON, with the advice to use a table', async () => {
+    const json = ENTRIES.map(([txn, account, cents]) => JSON.stringify({ txn, account, cents })).join('\n');
+    const path = node.file(json);
+    expect(await node.run('import', path, '--ledger', 'USD')).toMatchObject({ exitCode: 1 });
+    expect(readFileSync(`${path}.refused`, 'utf8').match(/entries must be a table/g)).toHaveLength(ENTRIES.length);
   });
 
   const [header, ...rows] = CLEAN.split('\n');

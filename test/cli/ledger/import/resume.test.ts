@@ -51,6 +51,7 @@ describe('an import that stops', () => {
     };
     const stopped = await run(`import ${path} --row-by-row`);
     expect(stopped.exitCode).not.toBe(0);
+    expect(stopped.stderr).toMatch(/stopped after 8190 rows\. To continue it, run the same command with --resume\.$/m);
     cluster.unexpectedErrors.splice(0);
     cluster.api(0).beforeAnswer = () => undefined;
     const state = JSON.parse(readFileSync(`${path}.import-state`, 'utf8')) as { results: Record<string, number> };
