@@ -25,7 +25,10 @@ export type Scans = ReadonlyMap<number, ScannedBooks>;
 
 const MAX_DIFFERENCES_PER_STEP = 20;
 const MAX_DIFFERENCES = 100;
-/** After a restart, a projection is paused until its partitions are open and it has tried again. */
+/**
+ * After a restart, a projection is paused until its partitions are open and it has tried again. While it is starting, one
+ * partition can reach its position before the last one has created the views that every read needs.
+ */
 const MAX_PAUSE_WAIT_MS = 30_000;
 const PAUSE_POLL_MS = 200;
 
@@ -83,7 +86,8 @@ export class Audit {
   checkProjection(run: AuditRun): Promise<void> {
     return attempt(run, 'the balances in Postgres', async () => {
       const deadline = run.time.now() + (run.isFull ? MAX_PAUSE_WAIT_MS : 0);
-      while (run.projection()?.state === 'paused' && run.time.now() < deadline) await run.pause(PAUSE_POLL_MS);
+      const isReady = (): boolean => (run.projection()?.state ?? 'available') === 'available';
+      while (!isReady() && run.time.now() < deadline) await run.pause(PAUSE_POLL_MS);
       await this.projection.run(run);
     });
   }

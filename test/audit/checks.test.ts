@@ -189,14 +189,15 @@ test('the background audit keeps an alarm through an outage, and ends it when th
 });
 
 test.each([
-  [10_000, []],
-  [Infinity, ['the balances in Postgres: PROJECTION_UNAVAILABLE']],
-])('a full audit waits only for a short pause of the projection: %d ms', async (pauseMs, unchecked) => {
+  ['paused', 10_000, []],
+  ['starting', 10_000, []],
+  ['paused', Infinity, ['the balances in Postgres: PROJECTION_UNAVAILABLE']],
+] as const)('a full audit waits only briefly for a projection that is %s: %d ms', async (state, pauseMs, unchecked) => {
   let now = 0;
   const result = await auditLedger(world.ledger, {
     time: { ...systemTimeouts, now: () => now },
     pause: (ms = 0) => Promise.resolve(void (now += ms)),
-    projection: () => (now < pauseMs ? { clusterId: '', state: 'paused' } : undefined),
+    projection: () => (now < pauseMs ? { clusterId: '', state } : undefined),
   });
   expect(result).toEqual({ differences: [], unchecked });
 });
