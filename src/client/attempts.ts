@@ -1,6 +1,17 @@
 import { endingOfReason, leavesDoubt, PERIOD_CLOSED_DETAILS } from '../errors/endings';
 import { LedgerError, mayHaveBeenApplied, unknownOutcome } from './errors';
 
+/** A server waits for a leader for four fifths of an attempt, and its refusal has to arrive in the rest. */
+const MAX_RETRY_MARGIN_MS = 1_000;
+
+/**
+ * Returns the time that must be left to retry a write whose attempts have all been refused. A retry that ran out of time
+ * would turn that refusal into an unknown outcome.
+ */
+export function retryMarginMs(timeoutMs: number): number {
+  return Math.min(timeoutMs / 10, MAX_RETRY_MARGIN_MS);
+}
+
 /** Turns the attempts at one write into its ending. All clients follow the table in test/languages/endings.json. */
 export class Attempts {
   /** The error of an attempt that has closed a period without sealing it. */

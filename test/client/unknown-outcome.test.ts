@@ -211,6 +211,55 @@ test('a full disk is DISK_FULL for a list and a transaction, because nothing was
   expect(await errorOf(client.transaction({ transfers: [pay] }, options))).toMatchObject(refused);
 });
 
+describe.each([
+  ['a transfer', (options) => client.transfer(pay, options)],
+  [
+    'packed rows',
+    (options) => client.submitRows(packTransfers([{ debitHandle: 1, creditHandle: 2, amountMinor: 1n }]), options),
+  ],
+  ['a transaction', (options) => client.transaction({ transfers: [pay] }, options)],
+])('while the client still knows a leader, the retry of %s', (_, write) => {
+  let now = 0;
+
+  beforeEach(async () => {
+    await client.close();
+    jest.spyOn(systemEnvironment, 'now').mockImplementation(() => now);
+    client = await cluster.connect({ attemptTimeoutMs: 60_000 });
+  });
+
+  afterEach(() => jest.restoreAllMocks());
+
+  /** Fails the first attempt when `remainingMs` of the timeout are left. A second attempt would succeed. */
+  async function endingAfter(error: NodeError, timeoutMs: number, remainingMs: number): Promise<string> {
+    let attempts = 0;
+    for (const api of cluster.apis) {
+      api.beforeWrite = () => {
+        if (++attempts > 1) return;
+        now += timeoutMs - remainingMs;
+        throw error;
+      };
+    }
+    return write({ timeoutMs }).then(
+      () => 'answered',
+      (failure) => (failure.outcomeUnknown ? 'unknown' : failure.reason),
+    );
+  }
+
+  test.each([
+    [5_000, 499, 'NO_LEADER'],
+    [5_000, 500, 'answered'],
+    [60_000, 999, 'NO_LEADER'],
+    [60_000, 1_000, 'answered'],
+  ])('after a refusal needs a margin: of %i ms, %i are left, and it ends %s', async (timeoutMs, left, expected) => {
+    expect(await endingAfter(noLeader(), timeoutMs, left)).toBe(expected);
+  });
+
+  test('after an unknown outcome uses all the remaining time', async () => {
+    const lost = new NodeError('OUTCOME_UNKNOWN', 'The leader has changed.');
+    expect(await endingAfter(lost, 60_000, 999)).toBe('answered');
+  });
+});
+
 describe('without a leader, a transfer whose refusal would come too late', () => {
   let now = 0;
   const writes = (): number => cluster.api(0).writes + cluster.api(1).writes;

@@ -8,7 +8,7 @@ import { status } from '@grpc/grpc-js';
 import { type BatchResponse, type BatchFailure } from './batch-codec';
 import { BatchStream } from './batch-stream';
 import { WritePace } from './write-pace';
-import { Attempts } from '../attempts';
+import { Attempts, retryMarginMs } from '../attempts';
 import { type Directory } from '../transport/directory';
 import { type Timers } from '../environment';
 import {
@@ -261,12 +261,19 @@ export class BatchPipe {
     this.isRecovering = this.isBackingOff = false;
     this.followLeader();
     for (const entry of [...this.inFlight.values()]) {
-      const { batch, lastError, stream, attempts } = entry;
-      if (stream !== undefined || !this.inFlight.has(batch.sequence)) continue;
-      if (lastError?.reason === 'OVERLOADED' && !attempts.isInDoubt && this.isTooLate(batch))
-        this.giveUp(entry, lastError);
+      if (entry.stream !== undefined || !this.inFlight.has(entry.batch.sequence)) continue;
+      const refusal = this.finalRefusal(entry);
+      if (refusal) this.giveUp(entry, refusal);
       else this.transmit(entry);
     }
+  }
+
+  /** Returns the error for a batch that has done nothing, and has too little time left for the response to a retry. */
+  private finalRefusal({ batch, lastError, attempts }: InFlightBatch): LedgerError | undefined {
+    if (lastError === undefined || attempts.isInDoubt) return undefined;
+    if (lastError.reason === 'OVERLOADED' && this.isTooLate(batch)) return lastError;
+    if (batch.deadline - this.options.now() >= retryMarginMs(batch.timeoutMs)) return undefined;
+    return timeoutError(batch.timeoutMs, false, lastError);
   }
 
   private sweep(): void {

@@ -1,6 +1,6 @@
 /** Makes unary calls: chooses a server and retries until the call times out. */
 import { randomUUID } from 'node:crypto';
-import { Attempts } from '../attempts';
+import { Attempts, retryMarginMs } from '../attempts';
 import { CallBatcher, MAX_BATCH_CALLS, type Method } from '../batching/call-batcher';
 import { CallWindow } from '../batching/call-window';
 import { COMMON_LANE, type Lane, laneOf } from '../batching/write-lane';
@@ -107,8 +107,6 @@ interface FailedAttempt {
 
 /** Minimum remaining time for starting an attempt. With less, the attempt could not succeed. */
 const MIN_ATTEMPT_MS = 2;
-/** A server waits for a leader for four fifths of an attempt, and its refusal has to arrive in the rest. */
-const MIN_WRITE_RETRY_MS = 1_000;
 /** The errors of an attempt that may only have needed more time. */
 const TIMEOUT_REASONS: ReadonlySet<string> = new Set([
   ClientReason.DEADLINE,
@@ -125,12 +123,11 @@ interface WriteOutcome {
 
 /**
  * Returns the least time for which an attempt is worth making.
- * @param wasRefused whether all attempts so far have certainly done nothing. A last one that ran out of time would turn
- * that into an unknown outcome
+ * @param wasRefused whether all attempts so far have certainly done nothing
  */
 function minAttemptMs({ kind, timeoutMs }: CallPlan, wasRefused: boolean): number {
   if (kind === 'read' || !wasRefused) return MIN_ATTEMPT_MS;
-  return Math.max(MIN_ATTEMPT_MS, Math.min(timeoutMs / 10, MIN_WRITE_RETRY_MS));
+  return Math.max(MIN_ATTEMPT_MS, retryMarginMs(timeoutMs));
 }
 
 export class Caller {

@@ -250,6 +250,7 @@ describe('the cluster', () => {
   });
 
   test('gives exit status 3 if it has no leader', async () => {
+    cluster.leader = undefined;
     for (const api of cluster.apis) {
       api.beforeWrite = () => {
         throw noLeader();
