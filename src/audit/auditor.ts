@@ -18,6 +18,8 @@ export interface AuditorOptions extends AuditedNode {
   /** Microseconds since the Unix epoch. */
   readonly wallMicros: () => number;
   readonly events: EventLog;
+  /** Whether the node has opened its partitions and has caught up with them. */
+  readonly isReady: () => boolean;
 }
 
 /** The state of one run on one node. */
@@ -46,6 +48,9 @@ const FIRST_RUN_MS = 5_000;
 const FIRST_COMPARISON_RETRY_MS = 2_000;
 /** For this long after a start, an audit passes only if the node has compared its balances with Postgres. */
 const FIRST_COMPARISON_WAIT_MS = 30_000;
+/** For this long after a start, a full audit waits for the node to become ready, instead of leaving out its partitions. */
+const READY_WAIT_MS = 30_000;
+const READY_POLL_MS = 100;
 const IDLE_WAIT_MS = 60_000;
 const KEPT_RUNS = 8;
 
@@ -63,6 +68,7 @@ export class Auditor {
   private lastRun: number;
   private dueAt = Infinity;
   private awaitsRowsUntil = 0;
+  private awaitsReadinessUntil = 0;
   private hasCheckedBooks = false;
   private hasComparedRows = false;
   private isAwaited = false;
@@ -85,6 +91,7 @@ export class Auditor {
     const { time, intervalMs } = this.options;
     if (intervalMs < Infinity) this.dueAt = time.now() + Math.min(intervalMs, FIRST_RUN_MS);
     this.awaitsRowsUntil = time.now() + FIRST_COMPARISON_WAIT_MS;
+    this.awaitsReadinessUntil = time.now() + READY_WAIT_MS;
     void this.loop();
   }
 
@@ -183,8 +190,10 @@ export class Auditor {
 
   private async run(status: AuditStatus, isFull: boolean): Promise<void> {
     const { time, intervalMs, wallMicros } = this.options;
-    const [startedAt, startedAtMicros] = [time.now(), wallMicros()];
     const run = this.newRun(status, isFull);
+    if (isFull) await this.untilReady(run);
+    const startedAt = time.now();
+    const startedAtMicros = wallMicros();
     const scans = await this.audit.checkBooks(run);
     const checkedAt = time.now();
     const restMs = Math.min(MAX_REST_MS, REST_FACTOR * (checkedAt - startedAt));
@@ -206,6 +215,13 @@ export class Auditor {
     const pauseMs = isRetried ? Math.min(intervalMs, FIRST_COMPARISON_RETRY_MS) : intervalMs;
     // Watching a suspect counts as rest, so that one stuck request does not delay the other checks.
     this.dueAt = Math.max(checkedAt + Math.max(pauseMs, isMeasured ? restMs : 0), time.now() + MIN_REST_MS);
+  }
+
+  private async untilReady(run: AuditRun): Promise<void> {
+    while (!this.options.isReady() && run.time.now() < this.awaitsReadinessUntil) {
+      run.onStep('the start of the node');
+      await run.pause(READY_POLL_MS);
+    }
   }
 
   private newRun(status: AuditStatus, isFull: boolean): AuditRun {

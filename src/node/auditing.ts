@@ -34,6 +34,7 @@ export class NodeAudit {
       guard: this.guard,
       intervalMs: config.auditInterval,
       wallMicros: () => systemClock.wallMicros(),
+      isReady: () => state.readiness().ready,
       leaderTime: (partition) => {
         const replica = state.holds(partition) ? state.runtime(partition)?.replica : undefined;
         return replica?.isLeader === true ? replica.logMicros() : undefined;

@@ -162,6 +162,7 @@ describe('the guard against lost entries', () => {
 
 test('the background audit keeps an alarm through an outage, and ends it when the difference is gone', async () => {
   const auditor = new Auditor({
+    isReady: () => true,
     ledger: world.ledger,
     time: systemTimeouts,
     intervalMs: 5,
@@ -202,6 +203,36 @@ test.each([
   expect(result).toEqual({ differences: [], unchecked });
 });
 
+test.each([
+  [10_000, 0],
+  [Infinity, 3],
+])('a full audit waits only briefly for a node that is ready after %d ms', async (readyAt, incompletePartitions) => {
+  let now = 0;
+  const isReady = (): boolean => now >= readyAt;
+  for (const group of world.groups.slice(1))
+    group.beforeRead = () => (isReady() ? undefined : Promise.reject(new NodeError('NOT_READY', 'It is not open.')));
+  const auditor = new Auditor({
+    isReady,
+    ledger: world.ledger,
+    time: { now: () => now, after: (ms, task) => systemTimeouts.after(1, () => ((now += Math.min(ms, 100)), task())) },
+    intervalMs: Infinity,
+    guard: undefined,
+    leaderTime: () => undefined,
+    projection: () => undefined,
+    wallMicros: () => now * 1_000,
+    events: QUIET,
+  });
+  auditor.start();
+  try {
+    const { done, unchecked } = await auditor.follow(0, Infinity);
+    const books = unchecked.filter((step) => step.startsWith('the books'));
+    expect([done, books.length, unchecked.length > 0]).toEqual([true, incompletePartitions, incompletePartitions > 0]);
+  } finally {
+    auditor.stop();
+    for (const group of world.groups) group.beforeRead = () => undefined;
+  }
+});
+
 test('a difference beyond 128 bits does not wrap around to zero', async () => {
   const { accounts } = tablesOf(2);
   await world.submit(pay('across', 'c', 'a'));
@@ -217,6 +248,7 @@ test('a difference beyond 128 bits does not wrap around to zero', async () => {
 test('after a start, the background audit passes without the rows in Postgres only once it has waited for them', async () => {
   let [now, runs] = [0, 0];
   const auditor = new Auditor({
+    isReady: () => true,
     ledger: world.ledger,
     time: { now: () => now, after: (_ms, task) => systemTimeouts.after(1, task) },
     intervalMs: 5,

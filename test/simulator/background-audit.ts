@@ -16,6 +16,7 @@ export function auditInBackground({ ledger, state }: NodeBackend, life: ProcessL
   const guard = new LossGuard({ ...common, hasLeader: (one) => state.leaderOf(one) !== '', electionMs: 1_000 });
   guard.start();
   new Auditor({
+    isReady: () => true,
     ...common,
     guard,
     intervalMs: INTERVAL_MS,
