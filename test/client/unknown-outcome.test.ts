@@ -260,6 +260,51 @@ describe.each([
   });
 });
 
+/** Delays the next write until the test accepts or refuses it. */
+function holdWrites(): { resolve(): void; reject(error: Error): void } {
+  let decision;
+  const decided = new Promise<void>((resolve, reject) => (decision = { resolve, reject }));
+  let writes = 0;
+  for (const api of cluster.apis) api.beforeWrite = () => (++writes === 1 ? decided : undefined);
+  return decision;
+}
+
+describe('a transfer that times out before the others of its batch', () => {
+  let now = 0;
+
+  beforeEach(async () => {
+    await client.close();
+    jest.spyOn(systemEnvironment, 'now').mockImplementation(() => now);
+    client = await cluster.connect({ transferBatchesInFlight: 1 });
+  });
+
+  afterEach(() => jest.restoreAllMocks());
+
+  test('is not done if the batch has not been sent', async () => {
+    const write = holdWrites();
+    const first = client.transfer({ ...pay, amount: '100' });
+    await eventually('the first batch', () => cluster.api(0).writes === 1);
+    const short = errorOf(client.transfer(pay, { timeoutMs: 2_000 }));
+    const long = client.transfer({ ...pay, amount: '10' });
+    now += 2_000;
+    expect(await short).toMatchObject({ reason: 'DEADLINE', outcomeUnknown: false });
+    write.resolve();
+    expect([(await first).amountMoved, (await long).amountMoved]).toEqual(['100.00', '10.00']);
+    expect(cluster.shared.posted('B')).toBe('110.00');
+  });
+
+  test('is unknown if the batch has been sent, and the others get their own results', async () => {
+    const write = holdWrites();
+    const short = errorOf(client.transfer(pay, { timeoutMs: 2_000 }));
+    const long = client.transfer({ ...pay, amount: '10' });
+    await eventually('the batch', () => cluster.api(0).writes === 1);
+    now += 2_000;
+    expect(await short).toMatchObject({ outcomeUnknown: true });
+    write.resolve();
+    expect([(await long).amountMoved, cluster.shared.posted('B')]).toEqual(['10.00', '11.00']);
+  });
+});
+
 describe('without a leader, a transfer whose refusal would come too late', () => {
   let now = 0;
   const writes = (): number => cluster.api(0).writes + cluster.api(1).writes;
@@ -293,6 +338,34 @@ describe('without a leader, a transfer whose refusal would come too late', () =>
     now += timeoutMs;
     expect(await error).toMatchObject({ reason: 'NO_LEADER', outcomeUnknown: false });
     expect(writes()).toBe(attempts);
+  });
+
+  test('leaves its batch, which is sent without it after the election', async () => {
+    const short = errorOf(client.transfer({ ...pay, amount: '1' }, { timeoutMs: 2_000 }));
+    const long = client.transfer({ ...pay, amount: '10' }, { timeoutMs: 60_000 });
+    await untilRefreshed();
+    expect(writes()).toBe(0);
+    now += 2_000;
+    expect(await short).toMatchObject({ reason: 'NO_LEADER', outcomeUnknown: false });
+    cluster.leader = 'node-2';
+    expect([(await long).amountMoved, cluster.shared.posted('B')]).toEqual(['10.00', '10.00']);
+  });
+
+  test('is not sent to several partitions after it has waited behind a refused batch', async () => {
+    await client.close();
+    client = await cluster.connect({ transferBatchesInFlight: 1 });
+    const placement = { partitions: 4, hasKeys: false };
+    Object.defineProperty(client.directory, 'placement', { get: () => placement, set: () => undefined });
+    const refusal = holdWrites();
+    const first = errorOf(client.transfer({ ...pay, id: 'first' }, { timeoutMs: 5_000 }));
+    await eventually('the first attempt', () => writes() === 1);
+    const waiting = errorOf(client.transfer({ ...pay, id: 'waiting' }, { timeoutMs: 10_000 }));
+    now += 4_600;
+    const fresh = client.transfer({ ...pay, id: 'fresh', amount: '10' }, { timeoutMs: 10_000 });
+    refusal.reject(noLeader());
+    for (const error of [first, waiting])
+      expect(await error).toMatchObject({ reason: 'NO_LEADER', outcomeUnknown: false });
+    expect([(await fresh).amountMoved, cluster.shared.posted('B')]).toEqual(['10.00', '10.00']);
   });
 
   test('is sent after the election', async () => {

@@ -34,6 +34,8 @@ const MAX_BACKOFF_MS = 500;
 const MAX_RETRY_AFTER_MS = 2_000;
 /** A batch carries no deadline, so a server waits 5 seconds for a leader. Its refusal arrives within this time. */
 const NO_LEADER_REFUSAL_MS = 6_000;
+/** A call that is older than this at its first attempt has waited behind other batches. */
+const LONG_WAIT_MS = 1_000;
 
 /** The errors with which a server refuses a batch because of its content, before it writes any of it. */
 const CONTENT_ERROR_CODES: ReadonlySet<ErrorCode> = new Set([
@@ -42,18 +44,29 @@ const CONTENT_ERROR_CODES: ReadonlySet<ErrorCode> = new Set([
   'FAILED_PRECONDITION',
 ] as const);
 
-export interface Batch {
+export interface CallTiming {
+  /** Deadline on the clock of `BatchPipeOptions.now`. */
+  readonly deadline: number;
+  readonly timeoutMs: number;
+}
+
+/** A batch of several calls has the timing of the call with the latest deadline. */
+export interface Batch extends CallTiming {
   /** Identifies the batch within this client. The server echoes it in the response. */
   readonly sequence: number;
   /** The encoded SubmitBatchRequest. */
   readonly bytes: Buffer;
-  /** Deadline on the clock of `BatchPipeOptions.now`. */
-  readonly deadline: number;
-  readonly timeoutMs: number;
+  /** The earliest deadline of its calls, if it has several. */
+  readonly earliestDeadline?: number;
   settle(response: BatchResponse, attempts: Attempts): void;
   fail(error: LedgerError): void;
   /** If present, it is called instead of `fail` when a single item may have caused the refusal of the whole batch. */
   divide?(attempts: Attempts): void;
+  /**
+   * Fails those calls with an earlier deadline than the batch for which `errorOf` returns an error. A call that is told
+   * that nothing was done is taken out of `bytes`.
+   */
+  failEarlierCalls?(errorOf: (call: CallTiming) => LedgerError | undefined): void;
 }
 
 export interface BatchPipeOptions {
@@ -92,6 +105,7 @@ export class BatchPipe {
   private isBackingOff = false;
   private readonly pace = new WritePace();
   private failures = 0;
+  private wasLatestResponseNoLeader = false;
   private leaderCheckedAt = 0;
   private drainWaiters: (() => void)[] = [];
 
@@ -103,7 +117,7 @@ export class BatchPipe {
   }
 
   /** Whether a batch that has waited for capacity has too little time left to be sent. */
-  isTooLate({ deadline, timeoutMs }: Pick<Batch, 'deadline' | 'timeoutMs'>): boolean {
+  isTooLate({ deadline, timeoutMs }: CallTiming): boolean {
     const now = this.options.now();
     return this.pace.isTooLate(deadline - now, timeoutMs, now);
   }
@@ -153,18 +167,39 @@ export class BatchPipe {
   /** Whether sending a batch would probably make its outcome unknown, because NO_LEADER would arrive too late. */
   private shouldAwaitLeader({ batch, lastError, attempts }: InFlightBatch): boolean {
     const { directory, now } = this.options;
-    if (attempts.isInDoubt || batch.deadline - now() >= NO_LEADER_REFUSAL_MS || !directory.isLeaderless) return false;
+    const remainingMs = (batch.earliestDeadline ?? batch.deadline) - now();
+    if (attempts.isInDoubt || remainingMs >= NO_LEADER_REFUSAL_MS || !directory.isLeaderless) return false;
     // With several partitions, the batch may need only those that have leaders.
     return directory.placement.partitions === 1 || lastError?.reason === 'NO_LEADER';
+  }
+
+  /**
+   * Returns the error for a call that has waited so long behind batches without a leader that its own refusal would come
+   * too late. Holding it back instead would keep later calls from the partitions that have leaders.
+   */
+  private refusalAfterWait({ deadline, timeoutMs }: CallTiming): LedgerError | undefined {
+    const remainingMs = deadline - this.options.now();
+    return remainingMs < NO_LEADER_REFUSAL_MS && timeoutMs - remainingMs > LONG_WAIT_MS ? noLeaderError() : undefined;
+  }
+
+  /** Fails the calls for which `errorOf` returns an error, and returns whether the batch is left to be sent. */
+  private failCalls(entry: InFlightBatch, errorOf: (call: CallTiming) => LedgerError | undefined): boolean {
+    const error = errorOf(entry.batch);
+    if (error) this.giveUp(entry, error);
+    else entry.batch.failEarlierCalls?.(errorOf);
+    return error === undefined;
   }
 
   private transmit(entry: InFlightBatch): void {
     if (this.shouldAwaitLeader(entry)) {
       this.isBackingOff ||= entry.sentAt === 0;
-      entry.lastError ??= new LedgerError('UNAVAILABLE', 'NO_LEADER', 'No server knows a leader.');
+      entry.lastError ??= noLeaderError();
       this.scheduleRecovery(entry.lastError);
       return;
     }
+    const lacksLeader = this.wasLatestResponseNoLeader && this.options.directory.isLeaderless;
+    if (lacksLeader && entry.lastError === undefined && !this.failCalls(entry, (call) => this.refusalAfterWait(call)))
+      return;
     try {
       this.stream ??= new BatchStream(this.options.directory.forWrite(this.options.partition), {
         answered: (response) => this.handleResponse(response),
@@ -178,13 +213,14 @@ export class BatchPipe {
     entry.stream = this.stream;
     entry.sentAt = this.options.now();
     this.stream.connection.expectAnswer?.(entry.batch.timeoutMs);
-    this.stream.send(entry.batch.bytes);
+    this.stream.send(entry.batch);
   }
 
   private handleResponse(response: BatchResponse): void {
     const entry = this.inFlight.get(response.sequence);
     // The batch is already settled. This happens when it was sent twice and both attempts get a response.
     if (!entry) return;
+    this.wasLatestResponseNoLeader = response.error?.reason === 'NO_LEADER';
     if (response.error) {
       const error = toLedgerError(response.error, entry.stream?.connection.address);
       if (entry.batch.divide && CONTENT_ERROR_CODES.has(error.code)) {
@@ -262,28 +298,34 @@ export class BatchPipe {
     this.followLeader();
     for (const entry of [...this.inFlight.values()]) {
       if (entry.stream !== undefined || !this.inFlight.has(entry.batch.sequence)) continue;
-      const refusal = this.finalRefusal(entry);
-      if (refusal) this.giveUp(entry, refusal);
-      else this.transmit(entry);
+      if (this.failCalls(entry, (call) => this.finalRefusal(entry, call))) this.transmit(entry);
     }
   }
 
-  /** Returns the error for a batch that has done nothing, and has too little time left for the response to a retry. */
-  private finalRefusal({ batch, lastError, attempts }: InFlightBatch): LedgerError | undefined {
+  /** Returns the error for a call that has done nothing, and has too little time left for the response to a retry. */
+  private finalRefusal({ lastError, attempts }: InFlightBatch, call: CallTiming): LedgerError | undefined {
     if (lastError === undefined || attempts.isInDoubt) return undefined;
-    if (lastError.reason === 'OVERLOADED' && this.isTooLate(batch)) return lastError;
-    if (batch.deadline - this.options.now() >= retryMarginMs(batch.timeoutMs)) return undefined;
-    return timeoutError(batch.timeoutMs, false, lastError);
+    if (lastError.reason === 'OVERLOADED' && this.isTooLate(call)) return lastError;
+    if (call.deadline - this.options.now() >= retryMarginMs(call.timeoutMs)) return undefined;
+    return timeoutError(call.timeoutMs, false, lastError);
+  }
+
+  private expireCalls(entry: InFlightBatch, now: number): void {
+    const { attempts, batch, lastError, stream } = entry;
+    if ((batch.earliestDeadline ?? batch.deadline) > now) return;
+    const isInDoubt = attempts.isInDoubt || stream?.hasSent === true;
+    this.failCalls(entry, ({ deadline, timeoutMs }) =>
+      deadline <= now ? timeoutError(timeoutMs, isInDoubt, lastError) : undefined,
+    );
   }
 
   private sweep(): void {
     const now = this.options.now();
     let oldest: InFlightBatch | undefined;
     for (const entry of [...this.inFlight.values()]) {
-      if (entry.batch.deadline <= now) {
-        entry.attempts.isInDoubt ||= entry.stream?.hasSent === true;
-        this.giveUp(entry, timeoutError(entry.batch.timeoutMs, entry.attempts.isInDoubt, entry.lastError));
-      } else if (entry.stream && (oldest === undefined || entry.sentAt < oldest.sentAt)) oldest = entry;
+      this.expireCalls(entry, now);
+      const isSent = entry.stream !== undefined && entry.batch.deadline > now;
+      if (isSent && (oldest === undefined || entry.sentAt < oldest.sentAt)) oldest = entry;
     }
     if (oldest && now - Math.max(oldest.sentAt, this.leaderCheckedAt) > STALL_TIMEOUT_MS) {
       this.leaderCheckedAt = now;
@@ -311,7 +353,7 @@ export class BatchPipe {
 
   private giveUp(entry: InFlightBatch, error: LedgerError): void {
     // The caller may be told that nothing was done, so the batch must not leave when the connection is ready.
-    entry.stream?.withdraw(entry.batch.bytes);
+    entry.stream?.withdraw(entry.batch);
     this.remove(entry);
     entry.batch.fail(entry.attempts.conclude(error));
   }
@@ -325,6 +367,10 @@ export class BatchPipe {
     }
     this.options.onCapacity();
   }
+}
+
+function noLeaderError(): LedgerError {
+  return new LedgerError('UNAVAILABLE', 'NO_LEADER', 'No server knows a leader.');
 }
 
 function toLedgerError(failure: BatchFailure, address: string | undefined): LedgerError {

@@ -7,6 +7,11 @@ import { ClientReason, fromServiceError, LedgerError } from '../errors';
 const PATH = clientDefinition('ledger.v1.Ledger').SubmitBatches.path;
 const CONNECT_TIMEOUT_MS = 5_000;
 
+/** The bytes are read when they are written to the stream, because calls can leave a batch that waits for the connection. */
+interface EncodedBatch {
+  readonly bytes: Buffer;
+}
+
 interface BatchStreamEvents {
   answered(response: BatchResponse): void;
   /** Called once, when no more responses will arrive. Never called after `cancel` or during construction. */
@@ -16,7 +21,7 @@ interface BatchStreamEvents {
 /** One SubmitBatches call. Buffers encoded batches until the connection is ready, and decodes the responses. */
 export class BatchStream {
   private stream: BytesDuplex | undefined;
-  private unsentBatches: Buffer[] = [];
+  private unsentBatches: EncodedBatch[] = [];
   private isFinished = false;
   private hasEnded = false;
 
@@ -39,14 +44,14 @@ export class BatchStream {
   }
 
   /** Sends a batch. No backpressure is needed here, because the caller limits the number of batches in flight. */
-  send(batch: Buffer): void {
+  send(batch: EncodedBatch): void {
     if (this.hasEnded) return;
-    if (this.stream) this.stream.write(batch);
+    if (this.stream) this.stream.write(batch.bytes);
     else this.unsentBatches.push(batch);
   }
 
   /** Drops a batch if it still waits for the connection. */
-  withdraw(batch: Buffer): void {
+  withdraw(batch: EncodedBatch): void {
     this.unsentBatches = this.unsentBatches.filter((other) => other !== batch);
   }
 
@@ -68,7 +73,7 @@ export class BatchStream {
     stream.on('error', (error: ServiceError) => this.end(fromServiceError(error, this.connection.address)));
     stream.on('end', () => this.end(this.connectionLostError('The server ended the stream.')));
     this.stream = stream;
-    for (const batch of this.unsentBatches.splice(0)) stream.write(batch);
+    for (const batch of this.unsentBatches.splice(0)) stream.write(batch.bytes);
     if (this.isFinished) stream.end();
   }
 
