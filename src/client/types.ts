@@ -442,8 +442,8 @@ export interface CallOptions {
   /** Milliseconds until the call gives up. Default: the client's `timeoutMs`. */
   readonly timeoutMs?: number;
   /**
-   * Cancels the call or stream. A write that was already sent may still be applied, in which case the error has
-   * `outcomeUnknown`.
+   * Cancels the call or stream. A write that is already in a batch or was sent may still be applied, in which case the
+   * error has `outcomeUnknown`.
    */
   readonly signal?: AbortSignal;
 }
