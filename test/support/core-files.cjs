@@ -44,6 +44,7 @@ module.exports = [
   'partitions/rounds',
   'partitions/races/command',
   'partitions/races/serial-order',
+  'partitions/races/setup-in-flight',
   'partitions/races/whole-transactions',
 
   // Tenants

@@ -1,8 +1,16 @@
-import { encodeCommand } from '../../ledger/codecs/command-codec';
+import { decodeCommands, encodeCommand } from '../../ledger/codecs/command-codec';
 import { type Command, type EncodedStep } from '../../ledger/commands/commands';
+import { accessOf } from '../../ledger/commands/definitions';
 import { ResultCode } from '../../ledger/commands/result-codes';
-import { type DecidedEffect, type MovedId } from '../../ledger/commands/round-commands';
-import { CHUNK_HEADER_BYTES, RecordType, SUBJECT_MAX_BYTES, encodeValues, withSubject } from '../../log/chunk';
+import { type DecidedEffect, type Delivery, type MovedId } from '../../ledger/commands/round-commands';
+import {
+  CHUNK_HEADER_BYTES,
+  RecordType,
+  SUBJECT_MAX_BYTES,
+  encodeValues,
+  iterateChunks,
+  withSubject,
+} from '../../log/chunk';
 
 /** The position of a record in the delivery to a partition. The `apply_round` record has the index 0. */
 export interface Place {
@@ -37,6 +45,12 @@ export const NO_EFFECT: DecidedEffect = {
 /** Upper bounds for an encoded effect without its amounts and notes, with the record's length, and for a moved id. */
 const EFFECT_BYTES = 52;
 const MOVED_ID_BYTES = 76;
+
+/** Whether the delivery has a chart or a close. */
+export function changesSetup({ chunks }: Delivery): boolean {
+  const [, ...records] = iterateChunks(chunks).flatMap(({ body }) => decodeCommands(body));
+  return accessOf(records).isGlobal;
+}
 
 /** Collects the records of a round by partition. */
 export class Deliveries {

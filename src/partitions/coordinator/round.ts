@@ -24,6 +24,8 @@ export interface Round {
   /** The names of the in-transit accounts that the round credits. */
   readonly transitAccounts: readonly string[];
   readonly opensAccounts: boolean;
+  /** Whether the round's only delivery hands a chart or a close to partition 0. */
+  readonly isGlobal?: boolean;
   isRetry?(request: number): boolean;
   /** Returns the answer to a request, or undefined if it depends on outcomes that were lost. */
   answer(request: number, delivered: DeliveredOutcomes): Buffer | undefined;
@@ -69,6 +71,7 @@ function globalRound({ commands, subject }: Resolution): Round {
     size: 1,
     transitAccounts: [],
     opensAccounts: false,
+    isGlobal: true,
     answer: (_, delivered) => delivered(0)?.subarray(OUTCOME_ROW_BYTES, 2 * OUTCOME_ROW_BYTES),
   };
 }

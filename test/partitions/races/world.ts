@@ -226,7 +226,8 @@ export class World {
     return { now: () => this.time.now / MILLISECOND, after, every };
   }
 
-  private startDriver(led: readonly number[]): void {
+  /** Makes a new node the leader of these partitions. */
+  startDriver(led: readonly number[]): void {
     const isAlive = (): boolean => !node.hasCrashed;
     const leads = (number: number): boolean => this.leaders[number] === node;
     const driver = newDriver(this.ports(isAlive, true), leads, this.timers(isAlive), (error) =>
