@@ -3944,9 +3944,9 @@ type ListTransfersRequest struct {
 	// Maximum number of transfers per page, at most 1,000. 0 selects the default of 100.
 	PageSize uint32 `protobuf:"varint,15,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
 	// The next_page_token of the previous response, or empty for the first page. All pages reflect the same state as the
-	// first page, regardless of later writes.
+	// first page, regardless of later writes, unless the list merges several partitions.
 	PageToken string `protobuf:"bytes,16,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
-	// Consistency of the first page.
+	// Consistency of the first page, and of every page of a list that merges several partitions.
 	Consistency *Consistency `protobuf:"bytes,17,opt,name=consistency,proto3" json:"consistency,omitempty"`
 	// If true, the order is reversed. Each transfer still shows the balance after it, and `opening` is still the balance
 	// before the range.

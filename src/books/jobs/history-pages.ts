@@ -53,7 +53,7 @@ export async function withRetries<T>({ signal, access }: JobContext, query: () =
   }
 }
 
-/** Yields the successful transfers page by page, ordered by effective time. All pages reflect the same ledger state. */
+/** Yields the successful transfers page by page, ordered by effective time. */
 export async function* transferPages(
   ledger: Ledger,
   filter: PageFilter & ({ account: string } | { ledger: string }),
@@ -63,7 +63,9 @@ export async function* transferPages(
   let pageToken = '';
   do {
     const query = checkTransferQuery(ledger, { ...NO_FILTER, ...filter, by: 'effective', pageToken }, DEFAULT_LIMITS);
-    const page = await withRetries(context, () => readTransferPage(ledger, query, () => consistency, context));
+    // This node answers every page, so its projection already has what the first page has waited for.
+    const level: Consistency = pageToken === '' ? consistency : { level: 'STALE', maxStalenessMs: 0 };
+    const page = await withRetries(context, () => readTransferPage(ledger, query, () => level, context));
     yield page.answer.transfers;
     pageToken = page.nextPageToken;
   } while (pageToken !== '');

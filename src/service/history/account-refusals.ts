@@ -28,7 +28,7 @@ export interface AccountSources {
 }
 
 /** Whether the list can contain refused payments to its account. Those of other partitions have no offset in it. */
-export function mayListRefusedPayments({ side, results, fromOffset, toOffset }: PastTransfersQuery): boolean {
+export function mayListRefusedPayments({ side, results, fromOffset, toOffset }: Partial<PastTransfersQuery>): boolean {
   const hasOffsets = fromOffset !== undefined || toOffset !== undefined;
   return side !== 'debit' && !hasOffsets && (results?.some((result) => result !== 'ok') ?? true);
 }

@@ -16,6 +16,7 @@ import { type ApiError, errorForResult, invalid, refusalInfo } from '../errors';
 import { type Limits } from '../../group/limits';
 import { type Ledger } from '../../partitions/ledger';
 import { checkedPageSize } from '../page-token';
+import { mayListRefusedPayments } from './account-refusals';
 import { encodeHistoryPageToken, decodeHistoryPageToken } from './history-page-token';
 import { checkedId, readableAccount } from '../ledger/readable';
 import { type AccountState } from '../ledger/reads';
@@ -57,7 +58,8 @@ export interface TransferListRequest extends Pick<PastTransfersQuery, 'reconcile
 
 /** A validated query. Its account has not been looked up in the state yet. */
 export interface CheckedTransferQuery {
-  readonly isFirstPage: boolean;
+  /** Whether the page token says which state to read. The token of a list that merges partitions has no room for that. */
+  readonly hasFixedPosition: boolean;
   resolve(
     reader: LedgerReader,
     access: Access,
@@ -79,8 +81,9 @@ export function checkTransferQuery(ledger: Ledger, request: TransferListRequest,
   const queryKey = JSON.stringify(Object.assign({}, filters, { account: request.account }));
   const previousPageToken =
     request.pageToken === '' ? undefined : decodeHistoryPageToken(ledger, request.pageToken, queryKey);
+  const isMerged = ledger.partitionCount > 1 && (request.account === '' || mayListRefusedPayments(filters));
   return {
-    isFirstPage: previousPageToken === undefined,
+    hasFixedPosition: previousPageToken !== undefined && !isMerged,
     resolve: (reader, access) => {
       const account = request.account === '' ? undefined : readableAccount(reader, access, request.account, 'account');
       const accountFilter = account && { account: account.account.handle };
