@@ -81,3 +81,13 @@ test('the learner takes the vote and the replicas of a failed node, which can re
   await operator.start(voter, ...zoneFlag(voter));
   await untilSpread();
 });
+
+test('the learner also replaces a failed voter whose zone no running node knows', async () => {
+  const voter = await untilSpread();
+  await Promise.all(Object.keys(ZONES).map((name) => operator.stop(name, 'SIGKILL')));
+  const others = Object.keys(ZONES).filter((name) => name !== voter);
+  await Promise.all(others.map((name) => operator.start(name, ...zoneFlag(name))));
+  await untilSpread(voter);
+  await operator.start(voter, ...zoneFlag(voter));
+  await untilSpread();
+});

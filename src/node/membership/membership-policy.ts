@@ -99,8 +99,11 @@ function nextVoterChange(view: MembershipView): MembershipAction | undefined {
     .sort((a, b) => othersInZone(topology, a, voters) - othersInZone(topology, b, voters));
   const [best] = learners;
   const wanted = wantedVoterCount(topology, [...voters, ...learners]);
-  if (best !== undefined && voters.length < wanted) return { kind: 'promote', id: best };
   const otherVoters = voters.filter((id) => id !== view.self);
+  // A leader that started after a voter went down lacks its zone, and could give that zone a second vote.
+  const lacksZone =
+    topology.zones.size > 0 && otherVoters.some((id) => !topology.zones.has(id) && !view.respondedRecently(id));
+  if (best !== undefined && voters.length < wanted && !lacksZone) return { kind: 'promote', id: best };
   const failedVoter = otherVoters.find((id) => topology.failed.has(id));
   if (best !== undefined && failedVoter !== undefined) return { kind: 'promote', id: best, replaces: failedVoter };
   // Group 0 is on all nodes, so it survives the loss of a zone only if its votes are spread over the zones.

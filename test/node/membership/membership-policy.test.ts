@@ -185,6 +185,23 @@ describe('a learner in a cluster with five voters', () => {
   });
 });
 
+test('a learner does not become a fourth voter beside a silent voter of an unknown zone, but replaces it', () => {
+  const actionFor = (failed: number[]) =>
+    nextMembershipAction(
+      view({
+        configuration: configurationOf([1, 2, 3], [4]),
+        candidates: [candidate(4)],
+        respondedRecently: (id) => id !== idOf(3),
+        topology: {
+          zones: new Map([1, 2, 4].map((number, i) => [idOf(number), 'abc'[i]!])),
+          failed: new Set(failed.map(idOf)),
+        },
+      }),
+    );
+  expect(actionFor([])).toBeUndefined();
+  expect(actionFor([3])).toEqual({ kind: 'promote', id: idOf(4), replaces: idOf(3) });
+});
+
 describe.each([
   ['abca', 'abc'],
   ['aaabc', 'abc'],
