@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/connectivity"
 
 	"ledger-node/clients/go/clusterv1"
 	"ledger-node/clients/go/logv1"
@@ -68,6 +69,8 @@ func TestASilentLinkIsClosedOnlyIfItsNodeAnswersOnAnother(t *testing.T) {
 			l := client.nodes.usableLink("a")
 			client.nodes.probeAll()
 			_, err = logv1.NewLogClient(l).GetServers(ctx, &logv1.GetServersRequest{})
+			// The call can fail before gRPC reports the lost connection.
+			l.conn.WaitForStateChange(ctx, connectivity.Ready)
 			if isLost := !l.isConnected(); isLost != (situation == "silent") {
 				t.Errorf("lost: %v, after %v", isLost, err)
 			}
