@@ -17,6 +17,9 @@ clusterDomain: cluster.local
 extraHosts: []
 # How long a stopping pod keeps serving, so that Services and load balancers can take it out of rotation first.
 drainSeconds: 5
+# How long a new pod must be ready before a rollout stops the next one. Nodes of release 0.6 or earlier reach the new pod only
+# after their name server has forgotten its old address, so this must exceed the time for which names are cached.
+minReadySeconds: 45
 
 # Set `secret` or `certManager`; see docs/deployment.md.
 tls:

@@ -13,6 +13,7 @@ spec:
   serviceName: {{ $name }}-peers
   # The bootstrap members wait for each other, so they have to start together.
   podManagementPolicy: Parallel
+  minReadySeconds: {{ include "ledger.minReadySeconds" . }}
   selector:
     matchLabels: {{- include "ledger.selector" . | nindent 6 }}
   template:
