@@ -36,6 +36,7 @@ module.exports = [
   // Serial order
   'api/grpc/write-order',
   'partitions/against-model',
+  'partitions/cross-transfer-simulation',
   'partitions/direct-routes',
   'partitions/every-kind',
   'partitions/expired-credits',

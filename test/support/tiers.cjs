@@ -25,6 +25,8 @@ const NEW_UNIT_TEST_SECONDS = 1;
 const NEW_OTHER_TEST_SECONDS = 30;
 /** Maximum total duration of the unit tests in the quick tier. With four workers, they take two minutes. */
 const QUICK_BUDGET_SECONDS = 450;
+/** The core's unit tests below this duration get their share of the budget first, because they protect money. */
+const SHORT_CORE_TEST_SECONDS = 10;
 
 /** A unit test starts no process and no database, and is never skipped. So it imports none of these. */
 const NOT_IN_UNIT_TESTS =
@@ -65,12 +67,20 @@ function slowestFirst(paths) {
   return paths.toSorted((a, b) => seconds.get(b) - seconds.get(a) || (a < b ? -1 : 1));
 }
 
-/** Selects the end-to-end tests, and as many of the fastest unit tests as the budget allows. */
+function isShortCoreTest(path) {
+  return CORE.includes(nameOf(path)) && isUnitTest(path) && secondsOf(path) < SHORT_CORE_TEST_SECONDS;
+}
+
+/**
+ * Selects the end-to-end tests and the short unit tests of the core. The fastest of the other unit tests fill the rest
+ * of the budget.
+ */
 function quickFiles(paths) {
   let left = QUICK_BUDGET_SECONDS;
-  return slowestFirst(paths)
-    .reverse()
-    .filter((path) => END_TO_END.includes(nameOf(path)) || (isUnitTest(path) && (left -= secondsOf(path)) >= 0));
+  const fastestFirst = slowestFirst(paths).reverse();
+  return [...fastestFirst.filter(isShortCoreTest), ...fastestFirst.filter((path) => !isShortCoreTest(path))].filter(
+    (path) => END_TO_END.includes(nameOf(path)) || (isUnitTest(path) && (left -= secondsOf(path)) >= 0),
+  );
 }
 
 /** Selects the quick tier, the core, and one of `count` equally long parts of the rest. Parts are numbered from 1. */

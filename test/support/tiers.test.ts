@@ -1,6 +1,6 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { CORE, END_TO_END, quickFiles, secondsOf, shardFiles } from './tiers.cjs';
+import { CORE, END_TO_END, isUnitTest, quickFiles, secondsOf, shardFiles } from './tiers.cjs';
 
 const TESTS = join(__dirname, '..');
 const pathOf = (name: string): string => join(TESTS, `${name}.test.ts`);
@@ -25,6 +25,12 @@ test.each([
   ['deploy/services', false],
 ])('whether %s is in the quick tier: %s', (name, isQuick) => {
   expect([existsSync(pathOf(name)), quick.includes(pathOf(name))]).toEqual([true, isQuick]);
+});
+
+test('the quick tier has every unit test of the core that takes less than 10 seconds', () => {
+  const short = CORE.map(pathOf).filter((path) => isUnitTest(path) && secondsOf(path) < 10);
+  expect(short).toContain(pathOf('ledger/hold-rules'));
+  expect(short.filter((path) => !quick.includes(path))).toEqual([]);
 });
 
 test('the quick tier and the core are in every shard, and each other file is in exactly one', () => {
