@@ -1,4 +1,4 @@
-import { createInterface, type Interface } from 'node:readline';
+import { type Interface } from 'node:readline';
 import { type Readable, type Writable } from 'node:stream';
 import { CommandRefusedError } from '../../errors/command-errors';
 
@@ -32,26 +32,4 @@ export interface Terminal {
 /** Stops a long listing after Ctrl-C, with an exit status that shows that the output is incomplete. */
 export function throwIfInterrupted({ signal }: Terminal): void {
   if (signal.aborted) throw new CommandRefusedError('interrupted', 'the list is incomplete');
-}
-
-/**
- * Asks the person at the terminal to type "yes", and throws on any other answer, Ctrl-C or the end of the input.
- * Without a terminal it asks nothing, so that scripts do not wait.
- */
-export async function confirmOnTerminal(terminal: Terminal, question: string): Promise<void> {
-  const { stdin, stderr, signal } = terminal;
-  if (!terminal.lines && ![stdin, stderr].every((stream) => 'isTTY' in stream && stream.isTTY === true)) return;
-  const lines = terminal.lines ?? createInterface({ input: stdin, output: stderr, terminal: false });
-  const answer = await new Promise<string>((resolve) => {
-    const finish = (text = ''): void => {
-      lines.off('close', finish);
-      resolve(text);
-    };
-    if (signal.aborted) return finish();
-    lines.once('close', finish);
-    signal.addEventListener('abort', () => finish(), { once: true });
-    lines.question(`${question} Type "yes": `, { signal }, finish);
-  });
-  if (!terminal.lines) lines.close();
-  if (answer.trim() !== 'yes') throw new CommandRefusedError('interrupted', 'not confirmed, so nothing was changed');
 }

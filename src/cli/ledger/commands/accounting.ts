@@ -10,7 +10,8 @@ import { timeText } from '../output';
 import { readDocument } from '../read-document';
 import { type ReconcileFlags } from '../run-reconcile';
 import { oneOf, type Session } from '../session';
-import { confirmOnTerminal, UsageError } from '../terminal';
+import { confirmOnTerminal } from '../questions';
+import { UsageError } from '../terminal';
 import { warnOfZones } from '../zone-warnings';
 import { TIME_ZONE_OPTION, zonedRange, type ZonedRangeFlags, zonedTime } from '../zoned-times';
 

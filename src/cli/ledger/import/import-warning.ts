@@ -1,8 +1,10 @@
+import { offerToStop } from '../questions';
 import { type Session } from '../session';
-import { confirmOnTerminal } from '../terminal';
 import { type ImportOptions } from './import-options';
 
-/** Warns of something that cannot be undone once the rows are sent. Throws if a user at a terminal does not agree. */
+const ANSWER_SECONDS = 20;
+
+/** Warns of something that cannot be undone once the rows are sent. Throws if a user at a terminal objects. */
 export async function warnBeforeSending(
   session: Session,
   options: ImportOptions,
@@ -11,5 +13,5 @@ export async function warnBeforeSending(
 ): Promise<void> {
   if (options.yes || options.resume) return;
   session.output.printError(`warning: ${warning}`);
-  if (!options.dryRun) await confirmOnTerminal(session.terminal, question);
+  if (!options.dryRun) await offerToStop(session.terminal, question, ANSWER_SECONDS);
 }
