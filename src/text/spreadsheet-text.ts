@@ -8,25 +8,36 @@ const FORMULA_PATTERN = /^'*[=+\-@\t\r]/;
 
 /**
  * A spreadsheet that splits at semicolons or tabs does not recognize the quotes of a comma-separated cell, so it starts a
- * new cell after each of these characters and after a line break. It may also drop spaces and quotes there.
+ * new cell after each of these characters and after a line break. It may also drop spaces and quotes there. The single
+ * quote goes after the spaces, so that a list can still be split at "; ".
  */
-const INNER_FORMULA_PATTERN = /[;\t\r\n](?=['" ]*[=+\-@])/g;
-const ESCAPED_INNER_PATTERN = /([;\t\r\n])'(?=['" ]*[=+\-@])/g;
+const INNER_FORMULA_PATTERN = /[;\t\r\n] *(?=(?:['"]['" ]*)?[=+\-@])/g;
+const ESCAPED_INNER_PATTERN = /([;\t\r\n] *)'(?=['" ]*[=+\-@])/g;
 
 /** Matches numbers such as `-12.50` and `+1.234,56`, which are harmless and need no escaping. */
 const NUMBER_PATTERN = /^[+-]?\d[\d.,]*$/;
 
+/** Puts a single quote before a cell that a spreadsheet would treat as a formula. */
+export function escapeCellStart(text: string): string {
+  return FORMULA_PATTERN.test(text) ? `'${text}` : text;
+}
+
 /**
- * Puts a single quote before text that a spreadsheet would treat as a formula. `ledger import` reads the result
- * back as the original text.
+ * Reverses `escapeCellStart`. Spreadsheets and other programs write this quote too, so it is removed from every file.
+ * A quote further inside a cell is the user's own text, unless `escapeFormula` wrote the file.
  */
+export function unescapeCellStart(text: string): string {
+  return text.startsWith("'") && FORMULA_PATTERN.test(text) ? text.slice(1) : text;
+}
+
+/** Puts a single quote before each part of a cell that a spreadsheet could treat as a formula. */
 export function escapeFormula(text: string): string {
-  return (FORMULA_PATTERN.test(text) ? `'${text}` : text).replace(INNER_FORMULA_PATTERN, "$&'");
+  return escapeCellStart(text).replace(INNER_FORMULA_PATTERN, "$&'");
 }
 
 /** Returns JSON that needs no further escaping, so that every parser reads the original values. */
 export function jsonCell(value: object): string {
-  return JSON.stringify(value).replace(INNER_FORMULA_PATTERN, '\\u003b');
+  return JSON.stringify(value).replace(INNER_FORMULA_PATTERN, (start) => `\\u003b${start.slice(1)}`);
 }
 
 /** Like `escapeFormula`, but leaves numbers unchanged. */
@@ -36,7 +47,5 @@ export function escapeUnlessNumber(cell: string): string {
 
 /** Reverses `escapeFormula` and `escapeUnlessNumber`. */
 export function unescapeFormula(text: string): string {
-  if (!text.includes("'")) return text;
-  const rest = text.startsWith("'") && FORMULA_PATTERN.test(text) ? text.slice(1) : text;
-  return rest.replace(ESCAPED_INNER_PATTERN, '$1');
+  return text.includes("'") ? unescapeCellStart(text).replace(ESCAPED_INNER_PATTERN, '$1') : text;
 }

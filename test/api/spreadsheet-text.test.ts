@@ -26,6 +26,19 @@ test('a statement escapes formulas in user text, and its amounts stay numbers', 
   expect(line.split(',').slice(3, 10)).toEqual(["'=1+1", 'plain', 'debit', "'@SUM(A1)", '-5.00', '0.00', '-5.00']);
 });
 
+test('a list of accounts can still be split at its separator', () => {
+  expect(escapeFormula(['fees', '@ann', '+4930', 'tax'].join('; ')).split('; ')).toEqual([
+    'fees',
+    "'@ann",
+    "'+4930",
+    'tax',
+  ]);
+});
+
+test('the quotes that version 0.6 put before the spaces are removed too', () => {
+  expect(["a;' @b", "a;' '@b"].map(unescapeFormula)).toEqual(['a; @b', "a; '@b"]);
+});
+
 test('no part of any short text becomes a formula where cells are split at semicolons, tabs or line breaks', () => {
   let texts = [''];
   for (let length = 1; length <= 4; length++) {

@@ -178,7 +178,7 @@ export class RowReader {
     }
     this.hasRows = true;
     header.checkShape(cells);
-    const verbatim = extractVerbatimIds(header.rawEntriesOf(cells, ID_COLUMNS));
+    const verbatim = extractVerbatimIds(header.rawEntriesOf(cells, ID_COLUMNS), true);
     return this.rowOf(record, header.lineIn(cells) ?? record.line, header.entriesOf(cells), verbatim);
   }
 

@@ -4,7 +4,7 @@ const NUMBER_PATTERN = /^-?\d+(\.\d+)?$/;
 function csvField(text: string): string {
   const start = /^\s*[=+\-@]|^[\t\r]/.test(text) && !NUMBER_PATTERN.test(text) ? `'${text}` : text;
   // A spreadsheet that splits at semicolons or tabs does not recognize the quotes; see src/text/spreadsheet-text.ts.
-  const escaped = start.replace(/[;\t\r\n](?=['" ]*[=+\-@])/g, "$&'");
+  const escaped = start.replace(/[;\t\r\n] *(?=(?:['"]['" ]*)?[=+\-@])/g, "$&'");
   return /[",;\t\r\n]/.test(escaped) ? `"${escaped.replaceAll('"', '""')}"` : escaped;
 }
 

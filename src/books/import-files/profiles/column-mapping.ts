@@ -1,5 +1,5 @@
 /** Maps the columns of a file to fields, and decides which rows are imported. */
-import { unescapeFormula } from '../../../text/spreadsheet-text';
+import { unescapeCellStart, unescapeFormula } from '../../../text/spreadsheet-text';
 import { UsageError } from '../../../errors/command-errors';
 import { type Columns, RowError } from '../row-values';
 
@@ -89,6 +89,9 @@ interface Condition {
 /** A template is a list of literal strings and column indexes. Each index is replaced by the value of that column. */
 type Template = readonly (string | number)[];
 
+/** Returns the text of a cell without the quotes that protect it in a spreadsheet. */
+type CellReader = (cells: readonly string[], column: number) => string;
+
 /**
  * The mapping rules applied to the header of one file. The constructor throws a UsageError if the rules don't match the
  * header.
@@ -97,6 +100,7 @@ export class HeaderMapping {
   private readonly names: readonly string[];
   /** Index of the file's first original column, after any columns prepended to refused rows. */
   private readonly firstColumn: number;
+  private readonly textOf: CellReader;
   private readonly sources: { readonly field: string; readonly column: number }[] = [];
   private readonly templates: { readonly field: string; readonly column: number; readonly parts: Template }[] = [];
   private readonly conditions: readonly Condition[];
@@ -116,6 +120,8 @@ export class HeaderMapping {
     while (REFUSED_ROW_COLUMNS.every((name, i) => this.names[firstColumn + i] === name))
       firstColumn += REFUSED_ROW_COLUMNS.length;
     this.firstColumn = firstColumn;
+    const unescape = this.isRefusedRowsFile ? unescapeFormula : unescapeCellStart;
+    this.textOf = (cells, column) => unescape(cells[column] ?? '');
     for (const [field, columns] of rules.map) this.addSource(field, columns);
     for (const [field, text] of rules.set) this.addTemplate(field, text);
     this.conditions = [
@@ -185,7 +191,7 @@ export class HeaderMapping {
   /** Returns whether a filter on the column of this field excludes the row. */
   isExcludedBy(field: string, cells: readonly string[]): boolean {
     return this.conditions.some(
-      (condition) => condition.column === this.columnOf(field) && !meetsCondition(condition, cells),
+      (condition) => condition.column === this.columnOf(field) && !meetsCondition(condition, cells, this.textOf),
     );
   }
 
@@ -231,7 +237,7 @@ export class HeaderMapping {
    * so that the row is reported as an error.
    */
   accepts(cells: readonly string[]): boolean {
-    return this.conditions.every((condition) => meetsCondition(condition, cells));
+    return this.conditions.every((condition) => meetsCondition(condition, cells, this.textOf));
   }
 
   /** Returns the cells of the given fields exactly as they appear in the file. */
@@ -244,9 +250,9 @@ export class HeaderMapping {
   /** Returns the fields of a row as pairs of name and value. */
   entriesOf(cells: readonly string[]): [string, string][] {
     const entries: [string, string][] = [];
-    for (const { field, column } of this.sources) entries.push([field, textOf(cells, column)]);
+    for (const { field, column } of this.sources) entries.push([field, this.textOf(cells, column)]);
     for (const { field, column, parts } of this.templates) {
-      if ((cells[column] ?? '').trim() === '') entries.push([field, fillTemplate(parts, cells)]);
+      if ((cells[column] ?? '').trim() === '') entries.push([field, fillTemplate(parts, cells, this.textOf)]);
     }
     return entries;
   }
@@ -395,18 +401,18 @@ export function splitCurrency(name: string): { readonly name: string; readonly c
     : undefined;
 }
 
-function meetsCondition({ column, texts, isIncluded }: Condition, cells: readonly string[]): boolean {
+function meetsCondition(
+  { column, texts, isIncluded }: Condition,
+  cells: readonly string[],
+  textOf: CellReader,
+): boolean {
   if (column >= cells.length) return true;
   const text = textOf(cells, column).trim();
   return texts.some((pattern) => pattern.test(text)) === isIncluded;
 }
 
-function textOf(cells: readonly string[], column: number): string {
-  return unescapeFormula(cells[column] ?? '');
-}
-
 /** Fills in a template. Returns an empty string if every column in the template is empty. */
-function fillTemplate(parts: Template, cells: readonly string[]): string {
+function fillTemplate(parts: Template, cells: readonly string[], textOf: CellReader): string {
   const isEmpty =
     parts.length > 1 && parts.every((part) => typeof part === 'string' || textOf(cells, part).trim() === '');
   if (isEmpty) return '';

@@ -7,7 +7,7 @@ import { createHash } from 'node:crypto';
 import { createWriteStream } from 'node:fs';
 import { type Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { unescapeFormula } from '../../../text/spreadsheet-text';
+import { unescapeCellStart, unescapeFormula } from '../../../text/spreadsheet-text';
 import { calendarMicros } from '../../../text/time-text';
 import { csvFields } from '../formats/csv-fields';
 import { type NamedTransfer } from '../import-row';
@@ -90,12 +90,15 @@ class ExportConverter {
   readonly spending = new ExportSpending();
   private line = 1;
   private time = '';
+  private readonly hasInnerQuotes: boolean;
 
   constructor(
     private readonly columns: readonly string[],
     private readonly withControls: boolean,
     private readonly transactions: ExportTransactions,
-  ) {}
+  ) {
+    this.hasInnerQuotes = columns.includes('whole_transaction') || columns.includes('locked');
+  }
 
   convert(records: readonly InputRecord[]): string {
     let text = '';
@@ -136,7 +139,12 @@ class ExportConverter {
       const problem = typeof cells === 'string' ? cells : `${cells.length} fields, the header ${this.columns.length}`;
       throw new UsageError(`import: line ${line} of the export has ${problem}; nothing was done`);
     }
-    return Object.fromEntries(this.columns.map((name, i) => [name, unescapeFormula(cells[i] ?? '')]));
+    return Object.fromEntries(this.columns.map((name, i) => [name, this.textOf(name, cells[i] ?? '')]));
+  }
+
+  /** Labels are JSON, which needs no quotes within a cell, and older exports have no such quotes at all. */
+  private textOf(column: string, cell: string): string {
+    return this.hasInnerQuotes && column !== 'labels' ? unescapeFormula(cell) : unescapeCellStart(cell);
   }
 
   /** Converts a row to an account. Returns undefined for in-transit accounts, because each cluster opens its own. */

@@ -1,8 +1,8 @@
 import { closeSync, existsSync, ftruncateSync, fstatSync, openSync, writeSync } from 'node:fs';
 import { csvCell } from '../../../text/csv-cell';
-import { escapeUnlessNumber, unescapeFormula } from '../../../text/spreadsheet-text';
+import { escapeUnlessNumber, unescapeCellStart, unescapeFormula } from '../../../text/spreadsheet-text';
 import { UsageError } from '../terminal';
-import { REFUSED_ROW_COLUMNS, withOccurrence } from '../../../books/import-files/profiles/column-mapping';
+import { columnName, REFUSED_ROW_COLUMNS, withOccurrence } from '../../../books/import-files/profiles/column-mapping';
 import { csvFields } from '../../../books/import-files/formats/csv-fields';
 import { type RowResult } from './row-sender';
 import { type ImportFormat } from '../../../books/import-files/row-reader';
@@ -16,6 +16,8 @@ import { type TableOptions } from '../../../books/import-files/formats/table-opt
 export class RefusedRows {
   private fd: number | undefined;
   private length = 0;
+  /** Whether the input is itself a file of refused rows, whose cells are fully escaped already. */
+  private isInputEscaped = false;
 
   private readonly separator: string;
   private readonly hasQuotes: boolean;
@@ -65,6 +67,8 @@ export class RefusedRows {
   add(refused: readonly RowResult[], header: Buffer | undefined): void {
     if (refused.length === 0) return;
     this.fd ??= openSync(this.path, 'w');
+    const titles = header?.toString('utf8').replaceAll('"', '').split(this.separator) ?? [];
+    this.isInputEscaped = REFUSED_ROW_COLUMNS.every((name, i) => columnName(titles[i]?.trim() ?? '') === name);
     const leadingText = this.length === 0 ? this.preamble(header) : '';
     this.append(Buffer.from(leadingText + refused.map((refusedRow) => this.lineOf(refusedRow)).join(''), 'utf8'));
   }
@@ -92,7 +96,8 @@ export class RefusedRows {
     const parsed = hasQuotes ? csvFields(row, separator) : row.split(separator);
     const isParsed = typeof parsed !== 'string';
     const cells = isParsed ? parsed : row.split(separator);
-    const escapedCells = cells.map((cell) => escapeUnlessNumber(unescapeFormula(cell)));
+    const unescape = this.isInputEscaped ? unescapeFormula : unescapeCellStart;
+    const escapedCells = cells.map((cell) => escapeUnlessNumber(unescape(cell)));
     if (escapedCells.every((cell, i) => cell === cells[i])) return row;
     return escapedCells.map((cell) => (isParsed ? this.cell(cell) : cell)).join(separator);
   }

@@ -3,7 +3,7 @@ import { createWriteStream } from 'node:fs';
 import { type Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { csvCell } from '../../../../text/csv-cell';
-import { escapeFormula } from '../../../../text/spreadsheet-text';
+import { escapeCellStart } from '../../../../text/spreadsheet-text';
 import { UsageError } from '../../../../errors/command-errors';
 import { type ImportProfile } from '../../profiles/import-profile';
 import { encodeNumberedRecord } from '../numbered-records';
@@ -99,5 +99,5 @@ function recordOf(row: BankRow): Buffer {
 
 function cellOf(text = ''): string {
   const line = text.slice(0, MAX_TEXT_LENGTH).replace(/[\s\p{Cc}]+/gu, ' ');
-  return csvCell(escapeFormula(line.trim()));
+  return csvCell(escapeCellStart(line.trim()));
 }
