@@ -8,6 +8,7 @@ import { mergeSources } from '../node/config/sources';
 import type * as Run from '../node/run';
 import { programVersion } from '../node/version';
 import { optimiseEarly } from '../platform/tuning/early-optimisation';
+import { enlargeThreadPool } from '../platform/tuning/thread-pool';
 import { ExitCode, failureOf, redactUsage } from './failure';
 import { useGroupedHelp } from './grouped-help';
 import { NODE_HELP } from './node-help';
@@ -109,6 +110,7 @@ function helpCommandFor(program: Command): string {
 }
 
 async function main(): Promise<void> {
+  enlargeThreadPool();
   const stopReporting = reportUncaughtErrors('ledger-node');
   retryPartialStdoutWrites();
   onStdoutClosed(() => process.exit());

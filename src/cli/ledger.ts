@@ -1,4 +1,5 @@
 #!/usr/bin/env node
+import { enlargeThreadPool } from '../platform/tuning/thread-pool';
 import { runLedger } from './ledger/program';
 import { onStdoutClosed, reportUncaughtErrors, retryPartialStdoutWrites } from './process-end';
 
@@ -9,6 +10,7 @@ let exitOnClosedStdout = true;
 // process.
 process.once('SIGINT', () => interruptController.abort());
 
+enlargeThreadPool();
 reportUncaughtErrors('ledger');
 retryPartialStdoutWrites();
 onStdoutClosed(() => {

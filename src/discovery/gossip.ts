@@ -1,7 +1,7 @@
 import { EventEmitter } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
 import { compareText } from '../platform/values';
-import { formatAddress } from './address';
+import { formatAddress, parseAddress } from './address';
 import { ClusterContact, pickAtRandom } from './contact';
 import { wallMs } from '../platform/environment';
 import { maintenanceTimers } from '../platform/maintenance-timers';
@@ -123,7 +123,10 @@ export class Gossip extends EventEmitter<GossipEvents> {
       onOwnRecordChange: () => (this.ownRecordChanged = true),
       goneForMs: (host) => this.table.goneForMs(host),
     });
-    this.addresses = new JoinAddresses(options.joinAddrs, (number, to) => this.send(encodeProbe('ping', number), to));
+    // These pings ask who has a join address, so they must not go to a node that only claims to have it.
+    this.addresses = new JoinAddresses(options.joinAddrs, (number, to) =>
+      this.socket.send(this.seal(encodeProbe('ping', number), to), to),
+    );
     this.contact = new ClusterContact({
       ...this.intervals,
       self: gossipAddr,
@@ -257,9 +260,32 @@ export class Gossip extends EventEmitter<GossipEvents> {
     this.suspicions.forget(host);
   }
 
+  /**
+   * Sends to the advertised address, and also to the address from which the member was last heard if that is another.
+   * The first may be stale, and the second may be that of a NAT gateway or of a copy of the member.
+   */
   private send(message: Buffer, to: string): void {
+    this.socket.send(this.seal(message, to), to);
+    const observed = this.options.observed?.get(to);
+    // Each copy is sealed on its own, so that a member which gets both does not take one for a replay.
+    if (observed !== undefined && observed !== this.socket.resolve(to))
+      this.socket.send(this.seal(message, to), observed);
+  }
+
+  private seal(message: Buffer, to: string): Buffer {
     const format = this.peersWithoutClusterName.has(to) ? 'nameless' : 'current';
-    this.socket.send(this.sealer.seal(this.swim.tags.clusterId, message, format), to);
+    return this.sealer.seal(this.swim.tags.clusterId, message, format);
+  }
+
+  private observeSender({ sender, clusterId }: AcceptedDatagram, from: string): void {
+    const { observed } = this.options;
+    const ip = parseAddress(from)?.host;
+    // Any cluster may contact a joining node, and another cluster may use the same host names.
+    if (!observed || ip === undefined || (clusterId !== '' && clusterId !== this.swim.tags.clusterId)) return;
+    observed.observe(sender, ip);
+    const rpcAddr = this.table.tagsOf(sender)?.rpcAddr;
+    if (rpcAddr !== undefined && parseAddress(rpcAddr)?.host === parseAddress(sender)?.host)
+      observed.observe(rpcAddr, ip);
   }
 
   private trackClusterNameSupport(sender: string, from: string, clusterName: string): void {
@@ -295,6 +321,7 @@ export class Gossip extends EventEmitter<GossipEvents> {
     if (!acceptedDatagram) return;
     const { sender, clusterId, clusterName, messages } = acceptedDatagram;
     this.trackClusterNameSupport(sender, from, clusterName);
+    this.observeSender(acceptedDatagram, from);
     // Any cluster may contact a joining node, so only a datagram from this node's own cluster counts as contact here.
     if (clusterId !== '' && clusterId === this.swim.tags.clusterId) this.contact.heardFromCluster(sender, clusterId);
     for (const message of messages) {

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { wallMs, type Clock } from '../platform/environment';
-import { isLive, type GossipMember, type MemberState } from './member';
+import { isLive, type GossipMember, type MemberState, type Tags } from './member';
 import { type MemberRecord } from './messages';
 
 interface Entry {
@@ -48,6 +48,10 @@ export class MemberTable {
   /** Returns the members, omitting the old addresses of nodes that have moved. */
   members(): GossipMember[] {
     return [...this.entries.values()].map((entry) => entry.member).filter((member) => !this.isSuperseded(member));
+  }
+
+  tagsOf(host: string): Tags | undefined {
+    return this.entries.get(host)?.member.tags;
   }
 
   hosts(...states: MemberState[]): string[] {

@@ -1,4 +1,4 @@
-import { lookup } from 'node:dns/promises';
+import type { NameLookup } from '../platform/name-lookup';
 
 const CACHE_TTL_MS = 30_000;
 const RETRY_MS = 2_000;
@@ -10,18 +10,9 @@ interface CacheEntry {
   refreshAt: number;
 }
 
-type Lookup = (name: string, family: 4 | 6) => Promise<string>;
-
-const systemLookup: Lookup = async (name, family) => (await lookup(name, { family })).address;
-
-/**
- * Resolves and caches host names. A lookup blocks a thread of the small pool that file writes also use. If a name
- * server is down, the thread is blocked for several seconds. Therefore only one lookup runs at a time, and the cached
- * address is used until the lookup completes.
- */
+/** Gives datagrams the address of a host name without making them wait for a lookup. */
 export class NameResolver {
   private readonly names = new Map<string, CacheEntry>();
-  private busy = false;
 
   /**
    * Creates a resolver with an empty cache.
@@ -31,7 +22,7 @@ export class NameResolver {
     private readonly family: 4 | 6,
     private readonly now: () => number,
     private readonly onFailure: (name: string, error: unknown) => void,
-    private readonly lookupAddress: Lookup = systemLookup,
+    private readonly lookup: Pick<NameLookup, 'addressesOf'>,
   ) {}
 
   /**
@@ -40,22 +31,20 @@ export class NameResolver {
    */
   resolve(name: string): string | undefined {
     const entry = this.names.get(name) ?? this.add(name);
-    if (!this.busy && this.now() >= entry.refreshAt) {
-      this.busy = true;
-      void this.refresh(name, entry);
-    }
+    if (this.now() >= entry.refreshAt) void this.refresh(name, entry);
     return entry.address;
   }
 
   private async refresh(name: string, entry: CacheEntry): Promise<void> {
+    entry.refreshAt = Infinity;
     try {
-      entry.address = await this.lookupAddress(name, this.family);
+      const found = (await this.lookup.addressesOf(name)).find(({ family }) => family === this.family);
+      if (!found) throw new Error(`${name} has no IPv${this.family} address, which --bind-addr requires`);
+      entry.address = found.address;
       entry.refreshAt = this.now() + CACHE_TTL_MS;
     } catch (error) {
       entry.refreshAt = this.now() + RETRY_MS;
       this.onFailure(name, error);
-    } finally {
-      this.busy = false;
     }
   }
 

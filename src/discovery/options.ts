@@ -3,6 +3,7 @@ import { formatAddress, isReachable, isWildcard, parseAddress, type Address } fr
 import { type Clock, type EventLog, type Random } from '../platform/environment';
 import { type Keyring } from './keyring';
 import { tagsValidationError, type Tags } from './member';
+import { type ObservedAddresses } from './observed-addresses';
 import { type OpenSocket } from './udp-socket';
 
 /** Gossip intervals and timeouts, all in milliseconds. */
@@ -56,6 +57,8 @@ export interface GossipOptions {
   readonly joinAddrs: readonly string[];
   /** Gossip addresses from an earlier run. */
   readonly knownPeers?: readonly string[] | undefined;
+  /** Where peers were last heard from. Gossip adds to it, and sends to these addresses as well as to the names. */
+  readonly observed?: Pick<ObservedAddresses, 'get' | 'observe'> | undefined;
   /**
    * The encryption keys. Without them, gossip is neither encrypted nor authenticated, which is safe only on loopback or
    * a trusted network.

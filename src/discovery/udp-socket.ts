@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { isIP, isIPv6 } from 'node:net';
 import { formatAddress, parseAddress, type Address } from './address';
 import { messageOf } from '../platform/error-text';
+import { systemNames, systemNamesOfAllFamilies } from '../platform/name-lookup';
 import { NameResolver } from './name-resolver';
 
 /** A socket for gossip datagrams. Sending never throws; a datagram that cannot be sent is simply lost. */
@@ -10,6 +11,8 @@ export interface DatagramSocket {
   /** The bound address with its actual port. */
   readonly bound: Address;
   send(datagram: Buffer, to: string): void;
+  /** Returns the `ip:port` to which `send` would send now, or undefined if the host name has no address yet. */
+  resolve(to: string): string | undefined;
   /** Sets the handler for incoming datagrams, replacing the previous one. */
   onDatagram(handler: (datagram: Buffer, from: string) => void): void;
   close(): Promise<void>;
@@ -38,7 +41,9 @@ export const openUdpSocket: OpenSocket = async (bind, monotonicMs, onError) => {
     );
   }
   socket.on('error', (error) => onError(formatAddress(bind), error));
-  return new UdpSocket(socket, new NameResolver(family, monotonicMs, onError), onError);
+  // A machine without IPv6 networking still has `::1`.
+  const lookup = bind.host === '::1' ? systemNamesOfAllFamilies : systemNames;
+  return new UdpSocket(socket, new NameResolver(family, monotonicMs, onError, lookup), onError);
 };
 
 class UdpSocket implements DatagramSocket {
@@ -65,11 +70,23 @@ class UdpSocket implements DatagramSocket {
       this.onError(to, new Error(`"${to}" is not an address that a datagram can be sent to`));
       return;
     }
-    const host = isIP(address.host) === 0 ? this.names.resolve(address.host) : address.host;
+    const host = this.ipOf(address);
     if (host === undefined) return;
     this.socket.send(datagram, address.port, host, (error) => {
       if (error && !this.closed) this.onError(to, error);
     });
+  }
+
+  resolve(to: string): string | undefined {
+    const address = parseAddress(to);
+    const host = address && this.ipOf(address);
+    return address && host !== undefined ? formatAddress({ host, port: address.port }) : undefined;
+  }
+
+  /** An IPv6 socket reaches an IPv4 address only in IPv6 notation. */
+  private ipOf({ host }: Address): string | undefined {
+    if (isIP(host) === 4 && isIPv6(this.bound.host)) return `::ffff:${host}`;
+    return isIP(host) === 0 ? this.names.resolve(host) : host;
   }
 
   onDatagram(handler: (datagram: Buffer, from: string) => void): void {

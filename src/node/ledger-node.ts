@@ -4,6 +4,7 @@ import { Archive } from '../archive/archive';
 import { type NodeArchiver } from '../archive/node-archiver';
 import { formatAddress, type Address } from '../discovery/address';
 import { Gossip } from '../discovery/gossip';
+import { ObservedAddresses } from '../discovery/observed-addresses';
 import { Rules } from '../ledger/rules-versions';
 import { LedgerState } from '../ledger/state';
 import { systemClock, systemRandom, systemScheduler, type EventLog } from '../platform/environment';
@@ -41,6 +42,7 @@ import type { DamagedFile } from '../log/repair/file-repairs';
 import { Lifecycle } from './lifecycle';
 import { MembershipLoop } from './membership/membership-loop';
 import { loadNodeKey, type NodeKey, temporaryNodeKey } from './data/node-key';
+import { ObservedAddressFile } from './data/observed-address-file';
 import { OutlineFiles } from './data/outline-files';
 import { MemoryMonitor } from './memory/memory-monitor';
 import { exchangeMemoryNotices } from './memory/memory-notices';
@@ -92,6 +94,7 @@ export interface ProgramParts extends Pick<GroupOptions, 'rules' | 'ids' | 'scru
 const MAX_CALLERS = 64;
 const ADDRESS_REFRESH_INTERVAL_MS = 200;
 const PEER_DETAILS_INTERVAL_MS = 500;
+const ADDRESS_SAVE_INTERVAL_MS = 1_000;
 /** Each attempt costs the peer a TLS handshake, so giving up early would keep a slow peer busy with abandoned ones. */
 const PEER_DETAILS_TIMEOUT_MS = 5_000;
 const SERVER_CLOSE_GRACE_MS = 3_000;
@@ -137,6 +140,7 @@ export class LedgerNode {
   private readonly replayBudget = new ReplayBudget();
   private readonly version = programVersion();
   private readonly emptyReader = new LedgerState().reader;
+  private readonly observed = new ObservedAddresses(() => systemClock.monotonicMs());
   private rpcAddr = '';
   private httpAddr: string | undefined;
   private pageUrl: string | undefined;
@@ -256,12 +260,15 @@ export class LedgerNode {
     this.lifecycle.started('admission', stopAdmission);
     const archive = config.archive && (await Archive.open(config.archive, this.parts.environment ?? {}));
     const data = await this.unlessStopping(this.openData());
+    await this.unlessStopping(this.keepObservedAddresses(data));
     const grpc = this.openGrpc();
     const rpc = await this.unlessStopping(this.openRpc(data, grpc, certificates));
     const http = await this.unlessStopping(this.openHttp(certificates));
     const joinService = this.openJoinService(data, rpc);
+    const guard = new DuplicateGuard({ data, rpc, rpcAddr: this.rpcAddr });
+    await this.unlessStopping(guard.checkOwnName());
     const gossip = await this.unlessStopping(this.startGossip(data));
-    await this.unlessStopping(this.guardAgainstDuplicates(data, rpc, gossip));
+    await this.unlessStopping(this.guardAgainstDuplicates(guard, gossip));
     await this.unlessStopping(this.enterCluster(data, joinService, rpc, gossip));
     checkPartitions(config, data.partitions, events);
     gossip.setTags(gossipTags(config, data, this.rpcAddr, this.rules.newest));
@@ -364,6 +371,16 @@ export class LedgerNode {
     return data;
   }
 
+  private async keepObservedAddresses(data: DataDirectory): Promise<void> {
+    const file = new ObservedAddressFile(data, this.observed, this.events);
+    await file.load();
+    const stopSaving = maintenanceTimers.every(ADDRESS_SAVE_INTERVAL_MS, () => void file.save().catch(this.fatal));
+    this.lifecycle.started('addresses of peers', () => {
+      stopSaving();
+      return file.save();
+    });
+  }
+
   private openGrpc(): GrpcServer {
     const grpc = this.apiServers.grpc();
     this.lifecycle.started('gRPC', () => grpc.close(SERVER_CLOSE_GRACE_MS));
@@ -401,6 +418,7 @@ export class LedgerNode {
       },
       onClient: (socket) => grpc.injectConnection(socket),
       certificates,
+      observed: this.observed,
     });
     const boundAddress = await listenOrFail('--rpc-addr', this.config.rpcAddr, () =>
       rpc.listen(formatAddress(this.config.rpcAddr)),
@@ -458,6 +476,7 @@ export class LedgerNode {
         clusterName: config.clusterName,
         joinAddrs: config.startJoinAddrs,
         knownPeers: data.knownPeers,
+        observed: this.observed,
         keyring,
         clock: systemClock,
         random: systemRandom,
@@ -469,10 +488,9 @@ export class LedgerNode {
     return gossip;
   }
 
-  private async guardAgainstDuplicates(data: DataDirectory, rpc: RpcPort, gossip: Gossip): Promise<void> {
-    const guard = new DuplicateGuard({ data, rpc, gossip, rpcAddr: this.rpcAddr });
-    await guard.checkAtStart(this.stopRequest.signal);
-    const stop = guard.watch(() => this.group?.replica.status().configuration.servers ?? [], this.fatal);
+  private async guardAgainstDuplicates(guard: DuplicateGuard, gossip: Gossip): Promise<void> {
+    await guard.checkAtStart(gossip, this.stopRequest.signal);
+    const stop = guard.watch(gossip, () => this.group?.replica.status().configuration.servers ?? [], this.fatal);
     this.lifecycle.started('check for duplicates', stop);
   }
 

@@ -12,6 +12,7 @@ import {
   type Hello,
   type Identity,
   type PeerTransportOptions,
+  type TransportEnvironment,
 } from '../raft/transport';
 import { DEFAULT_LIMITS } from '../raft/transport/environment';
 import type { LiveCertificates } from '../security/live-certificates';
@@ -31,14 +32,15 @@ export interface RpcPortOptions {
   /** Called with each client connection, before anything has been read from it. */
   readonly onClient: (socket: Socket) => void;
   readonly certificates?: NodeCertificates;
+  readonly observed?: TransportEnvironment['observed'];
 }
 
 export interface RpcPort {
   readonly transport: PeerTransport;
   /** Resolves to the address that was actually bound. */
   listen(address: string): Promise<string>;
-  /** Resolves to true if another process answers at the address with this node's id. */
-  isDuplicateAt(address: string): Promise<boolean>;
+  /** Finds out which process answers at the address with this node's id. */
+  processAt(address: string): Promise<'this' | 'duplicate' | 'none'>;
   close(): Promise<void>;
 }
 
@@ -48,6 +50,7 @@ const PROBE_TIMEOUT_MS = 1_000;
 export function openRpcPort(options: RpcPortOptions): RpcPort {
   const { peer, server } = options.certificates ?? {};
   let callsWithOwnId = 0;
+  let probesInFlight = 0;
   const transport = new PeerTransport({
     environment: {
       clock: systemClock,
@@ -55,6 +58,7 @@ export function openRpcPort(options: RpcPortOptions): RpcPort {
       random: systemRandom,
       log: options.events,
       dial: dialTcp,
+      observed: options.observed,
       // TLS is started here only for outgoing connections. An incoming connection has its TLS set up before the
       // transport gets the connection.
       secure: (socket, role) =>
@@ -63,7 +67,11 @@ export function openRpcPort(options: RpcPortOptions): RpcPort {
         const admission = peer ? admitPeer(hello.nodeName, connection) : ADMITTED;
         if (!admission.ok) return admission;
         if (role === 'acceptor') options.onPeer(hello);
-        if (hello.nodeId === options.identity().nodeId) callsWithOwnId += 1;
+        if (role === 'acceptor' && hello.nodeId === options.identity().nodeId) {
+          callsWithOwnId += 1;
+          // This is probably the node's own probe, which deserves no warning. The dialer refuses the connection anyway.
+          if (probesInFlight > 0 && hello.channel === 'bulk') return ADMITTED;
+        }
         return admit(hello, options.identity());
       },
       identity: options.identity,
@@ -84,11 +92,13 @@ export function openRpcPort(options: RpcPortOptions): RpcPort {
   return {
     transport,
     listen: (address) => multiplexer.listen(address),
-    isDuplicateAt: async (address) => {
+    processAt: async (address) => {
       const callsBefore = callsWithOwnId;
-      const hasOwnId = await refusesAsSameNode(transport, address, options.identity());
+      probesInFlight += 1;
+      const hasOwnId = await refusesAsSameNode(transport, address, options.identity()).finally(() => probesInFlight--);
+      if (!hasOwnId) return 'none';
       // If the call has arrived here, the address is just another name for this process.
-      return hasOwnId && callsWithOwnId === callsBefore;
+      return callsWithOwnId === callsBefore ? 'duplicate' : 'this';
     },
     close: async () => {
       transport.close();

@@ -15,7 +15,17 @@ function resolver(): { names: NameResolver; asked: Question[]; failures: string[
     4,
     () => time.now,
     (name) => failures.push(name),
-    (name) => new Promise((answer, fail) => asked.push({ name, answer, fail })),
+    {
+      addressesOf: (name) =>
+        new Promise((resolve, fail) => {
+          const answer = (address: string): void =>
+            resolve([
+              { address: '::1', family: 6 },
+              { address, family: 4 },
+            ]);
+          asked.push({ name, answer, fail });
+        }),
+    },
   );
   return { names, asked, failures, time };
 }
@@ -34,13 +44,12 @@ test('a cached answer is used while it is being refreshed', async () => {
   await eventually(() => names.resolve('a') === '10.0.0.2', 'the new address is used');
 });
 
-test('only one name is resolved at a time', async () => {
+test('a name that gets no answer delays no other', async () => {
   const { names, asked } = resolver();
-  for (const name of ['a', 'b', 'c']) names.resolve(name);
-  expect(asked.map(({ name }) => name)).toEqual(['a']);
-  asked[0]!.answer('10.0.0.1');
-  await eventually(() => names.resolve('b') === undefined && asked.length === 2, 'the next is asked for');
-  expect(asked[1]!.name).toBe('b');
+  for (const name of ['a', 'b', 'a', 'b']) names.resolve(name);
+  expect(asked.map(({ name }) => name)).toEqual(['a', 'b']);
+  asked[1]!.answer('10.0.0.2');
+  await eventually(() => names.resolve('b') === '10.0.0.2', 'the second name is resolved');
 });
 
 test('a failure is reported, keeps the last answer, and is retried later', async () => {

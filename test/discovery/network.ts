@@ -20,6 +20,7 @@ export class Network {
     const wrapped: DatagramSocket = {
       bound: socket.bound,
       send: (datagram, host) => socket.send(datagram, host),
+      resolve: (host) => socket.resolve(host),
       close: () => socket.close(),
       onDatagram: (handler) => {
         socket.onDatagram((datagram, from) => {

@@ -1,3 +1,5 @@
+import { isIP } from 'node:net';
+import { parseAddress } from '../../discovery/address';
 import type { Gossip } from '../../discovery/gossip';
 import { isLive } from '../../discovery/member';
 import { maintenanceTimers } from '../../platform/maintenance-timers';
@@ -8,56 +10,86 @@ import type { DataDirectory } from '../data/data-directory';
 import type { RpcPort } from '../rpc-port';
 
 interface DuplicateGuardOptions {
-  readonly data: Pick<DataDirectory, 'nodeId' | 'nodeName' | 'knownPeers' | 'path'>;
+  readonly data: Pick<DataDirectory, 'clusterId' | 'nodeId' | 'nodeName' | 'knownPeers' | 'path'>;
   /** The address that this process advertises. */
   readonly rpcAddr: string;
-  readonly gossip: Pick<Gossip, 'members'>;
-  readonly rpc: Pick<RpcPort, 'isDuplicateAt'>;
+  readonly rpc: Pick<RpcPort, 'processAt'>;
 }
 
 /** The first node of a stopped cluster hears from no peer, so it cannot wait long. */
 const GOSSIP_POLLS = 25;
 const GOSSIP_POLL_MS = 10;
 const CHECK_INTERVAL_MS = 1_000;
+const NAME_CHECK_INTERVAL_MS = 5_000;
 
 /**
  * Ends a process that was started on a copy of a running node's data directory. Two processes with one id could vote
  * twice in a term, and each would lack the entries that the other has acknowledged.
  */
 export class DuplicateGuard {
-  constructor(private readonly options: DuplicateGuardOptions) {}
+  /** Whether this node's own host name is yet to lead to this process. */
+  private isNameInDoubt: boolean;
+
+  constructor(private readonly options: DuplicateGuardOptions) {
+    const host = parseAddress(options.rpcAddr)?.host;
+    this.isNameInDoubt = options.data.clusterId !== '' && host !== undefined && isIP(host) === 0;
+  }
+
+  /**
+   * Rejects with a StartupError if the node's own host name leads to another process with its id. Gossip cannot reveal
+   * such a copy, which advertises the same addresses as the original. Call this before gossip starts.
+   */
+  async checkOwnName(): Promise<void> {
+    if (!this.isNameInDoubt) return;
+    const { rpc, rpcAddr } = this.options;
+    const found = await rpc.processAt(rpcAddr);
+    if (found === 'duplicate') throw this.duplicateError(rpcAddr);
+    if (found === 'this') this.isNameInDoubt = false;
+  }
 
   /** Rejects with a StartupError if the node is running elsewhere. Call this before any Raft group is opened. */
-  async checkAtStart(stopSignal: AbortSignal): Promise<void> {
-    const { data, gossip } = this.options;
-    const awaitsPeers = (): boolean => data.knownPeers.length > 0 && gossip.members().length === 1;
+  async checkAtStart(gossip: Pick<Gossip, 'members'>, stopSignal: AbortSignal): Promise<void> {
+    const awaitsPeers = (): boolean => this.options.data.knownPeers.length > 0 && gossip.members().length === 1;
     for (let poll = 0; poll < GOSSIP_POLLS && awaitsPeers(); poll++) await sleep(GOSSIP_POLL_MS, stopSignal);
-    await this.check();
+    await this.check(gossip);
   }
 
   /**
    * Keeps checking, because the original may have been unreachable at the start. The process that the cluster lists at
    * its own address stays. Returns a function that ends the checks.
    */
-  watch(servers: () => readonly Server[], fatal: (error: unknown) => void): () => void {
+  watch(
+    gossip: Pick<Gossip, 'members'>,
+    servers: () => readonly Server[],
+    fatal: (error: unknown) => void,
+  ): () => void {
     const { data, rpcAddr } = this.options;
-    return maintenanceTimers.every(CHECK_INTERVAL_MS, () => {
+    const stopNameChecks = maintenanceTimers.every(NAME_CHECK_INTERVAL_MS, () => void this.checkOwnName().catch(fatal));
+    const stopChecks = maintenanceTimers.every(CHECK_INTERVAL_MS, () => {
       if (servers().some((server) => server.id === data.nodeId && server.rpcAddr !== rpcAddr))
-        this.check().catch(fatal);
+        this.check(gossip).catch(fatal);
     });
+    return () => {
+      stopNameChecks();
+      stopChecks();
+    };
   }
 
-  private async check(): Promise<void> {
-    const { data, rpcAddr, gossip, rpc } = this.options;
+  private async check(gossip: Pick<Gossip, 'members'>): Promise<void> {
+    const { data, rpcAddr, rpc } = this.options;
     for (const { state, tags } of gossip.members()) {
       if (tags.nodeId !== data.nodeId || tags.rpcAddr === rpcAddr || !isLive(state)) continue;
       // Gossip is not enough evidence, because it briefly lists the old address of a node that has moved.
-      if (!(await rpc.isDuplicateAt(tags.rpcAddr))) continue;
-      throw new StartupError(
-        `node "${data.nodeName}" is already running at ${tags.rpcAddr}, and ${data.path} is a copy of its data directory: ` +
-          'to add a node, use another --node-name and an empty directory',
-        2,
-      );
+      if ((await rpc.processAt(tags.rpcAddr)) === 'duplicate') throw this.duplicateError(tags.rpcAddr);
     }
+  }
+
+  private duplicateError(address: string): StartupError {
+    const { data } = this.options;
+    return new StartupError(
+      `node "${data.nodeName}" is already running at ${address}, and ${data.path} is a copy of its data directory: ` +
+        'to add a node, use another --node-name and an empty directory',
+      2,
+    );
   }
 }

@@ -3,8 +3,9 @@ import { decodeFailure, decodeResponse, encodeRequestPrefix } from './call-codec
 import type { TransportEnvironment, TransportLimits } from './environment';
 import { FrameType, type Frame } from './frame';
 import type { FrameConnection } from './frame-connection';
-import { dialPeer, RefusedError, type EstablishedConnection } from './handshake';
+import { RefusedError, type EstablishedConnection } from './handshake';
 import type { Identity } from './hello';
+import { NodeDialer } from './node-dialer';
 import { WireFormatError } from './wire-format-error';
 
 export interface AddressCallOptions {
@@ -57,7 +58,7 @@ async function connect(
 ): Promise<EstablishedConnection> {
   try {
     const handshakeMs = Math.min(limits.handshakeMs, timeoutMs);
-    return await dialPeer(address, 'bulk', environment, { ...limits, handshakeMs });
+    return await new NodeDialer(undefined, environment, { ...limits, handshakeMs }).dial(address, 'bulk');
   } catch (error) {
     const cause = error as Error;
     const reason = cause instanceof RefusedError ? 'PEER_REFUSED' : 'PEER_UNREACHABLE';

@@ -1,4 +1,5 @@
 import type { Duplex } from 'node:stream';
+import type { ObservedAddresses } from '../../discovery/observed-addresses';
 import { systemScheduleOnce } from '../../platform/change-signal';
 import type { Clock, EventLog, Random } from '../../platform/environment';
 import { maintenanceTimers } from '../../platform/maintenance-timers';
@@ -26,6 +27,8 @@ export interface TransportEnvironment {
   readonly log: EventLog;
   /** Opens a connection to `host:port`. Rejects if that fails or `signal` is aborted. */
   readonly dial: (address: string, signal: AbortSignal) => Promise<Duplex>;
+  /** Where peers were last heard from. Without it, only advertised addresses are dialled. */
+  readonly observed?: Pick<ObservedAddresses, 'get' | 'observe' | 'onChange'> | undefined;
   /**
    * Secures a connection, for example with TLS, after the preface byte. A rejection closes the connection. Destroying
    * the returned stream must also destroy `socket`.

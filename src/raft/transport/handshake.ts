@@ -20,6 +20,9 @@ export class RefusedError extends Error {
   override readonly name = 'RefusedError';
 }
 
+/** The other side did not connect or identify itself in time. */
+export class HandshakeTimeoutError extends Error {}
+
 /** Returns the reason why this node must not communicate with the peer, or undefined if communication is allowed. */
 function refusalReason(environment: TransportEnvironment, peer: Hello, role: Role, stream: Duplex): string | undefined {
   const self = environment.identity();
@@ -48,7 +51,9 @@ async function withTimeout<T>(
   const timeoutPromise = new Promise<never>((_resolve, reject) => {
     const onAbort = () => reject(new Error('the connection is no longer needed'));
     signal?.addEventListener('abort', onAbort);
-    const cancel = environment.timers.after(timeoutMs, () => reject(new Error(`no connection within ${timeoutMs} ms`)));
+    const cancel = environment.timers.after(timeoutMs, () =>
+      reject(new HandshakeTimeoutError(`no connection within ${timeoutMs} ms`)),
+    );
     stop = () => {
       signal?.removeEventListener('abort', onAbort);
       cancel();

@@ -1,3 +1,4 @@
+import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { Message } from '../core/messages';
 import type { NodeId } from '../core/types';
@@ -68,6 +69,11 @@ export class InboundPeers {
   /** Whether the given node has an open inbound connection for Raft messages. */
   hasRaftConnection(nodeId: NodeId): boolean {
     return this.findRaftConnection(nodeId) !== undefined;
+  }
+
+  /** Returns the IP address from which the given node has opened its connection for Raft messages. */
+  ipOf(nodeId: NodeId): string | undefined {
+    return (this.findRaftConnection(nodeId)?.connection.stream as Partial<Socket> | undefined)?.remoteAddress;
   }
 
   /** Closes all connections from the given node. That node may reconnect if it is still admitted. */

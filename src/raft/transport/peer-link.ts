@@ -2,9 +2,12 @@ import { Backoff } from '../../platform/backoff';
 import type { TransportEnvironment, TransportLimits } from './environment';
 import type { Frame } from './frame';
 import type { FrameConnection } from './frame-connection';
-import { dialPeer, RefusedError, type EstablishedConnection } from './handshake';
-import type { Identity, Channel } from './hello';
+import type { Channel } from './hello';
+import { NodeDialer, type DialledConnection } from './node-dialer';
 import { isConnectionRefused } from './tcp-dial';
+
+/** How often a link that uses an observed address checks whether the advertised address leads to the peer again. */
+const RECHECK_INTERVAL_MS = 1_000;
 
 export interface LinkOwner {
   onConnected(connection: FrameConnection): void;
@@ -30,8 +33,18 @@ export interface LinkOptions {
 
 type State =
   | { readonly kind: 'idle' }
-  | { readonly kind: 'connecting'; readonly abort: AbortController; readonly isSlow: boolean }
-  | { readonly kind: 'connected'; readonly connection: FrameConnection; readonly since: number }
+  | {
+      readonly kind: 'connecting';
+      readonly abort: AbortController;
+      readonly isSlow: boolean;
+      readonly isRestarted: boolean;
+    }
+  | {
+      readonly kind: 'connected';
+      readonly connection: FrameConnection;
+      readonly since: number;
+      readonly abort: AbortController;
+    }
   | { readonly kind: 'waiting'; readonly cancel: () => void }
   | { readonly kind: 'closed' };
 
@@ -46,6 +59,9 @@ export class PeerLink {
   private attempt = 0;
   private lastFailure = '';
   private readonly backoff: Backoff;
+  private readonly dialer: NodeDialer;
+  /** Whether the peer has just answered at its advertised address, so that the next attempt goes only there. */
+  private isAddressConfirmed = false;
 
   constructor(
     private readonly options: LinkOptions,
@@ -55,6 +71,7 @@ export class PeerLink {
   ) {
     this.address = options.address;
     this.backoff = new Backoff(environment.random, limits.backoffMinMs, limits.backoffMaxMs);
+    this.dialer = new NodeDialer(options.peerId, environment, limits);
   }
 
   get connection(): FrameConnection | undefined {
@@ -88,6 +105,19 @@ export class PeerLink {
     if (this.options.keepConnected) this.wake();
   }
 
+  /**
+   * Connects without further delay, because the peer was heard from a new IP address. A working connection is kept.
+   */
+  retryNow(): void {
+    const { state } = this;
+    // An attempt is restarted only once, or two senders that take turns could keep it from ever finishing.
+    if (state.kind !== 'waiting' && (state.kind !== 'connecting' || state.isRestarted)) return;
+    this.backoff.reset();
+    this.state = { kind: 'idle' };
+    releaseState(state);
+    if (state.kind === 'connecting' || this.options.keepConnected) this.connect(state.kind === 'connecting');
+  }
+
   close(): void {
     const { state } = this;
     this.state = { kind: 'closed' };
@@ -95,12 +125,15 @@ export class PeerLink {
     releaseState(state);
   }
 
-  private connect(): void {
+  private connect(isRestarted = false): void {
     this.attempt += 1;
     const { attempt } = this;
     const abort = new AbortController();
-    this.state = { kind: 'connecting', abort, isSlow: false };
-    const pendingConnection = dialPeer(this.address, this.options.channel, this.environment, this.limits, abort.signal);
+    this.state = { kind: 'connecting', abort, isSlow: false, isRestarted };
+    const pendingConnection = this.isAddressConfirmed
+      ? this.dialer.dialOnly(this.address, this.options.channel, abort.signal)
+      : this.dialer.dial(this.address, this.options.channel, abort.signal);
+    this.isAddressConfirmed = false;
     const cancel = this.environment.timers.after(this.limits.connectMs, () => this.markSlow());
     pendingConnection.then(
       (established) => {
@@ -125,14 +158,13 @@ export class PeerLink {
     this.owner.onLost(new Error(`the peer did not finish the handshake within ${this.limits.connectMs} ms`));
   }
 
-  private connected({ connection, peer }: EstablishedConnection): void {
-    if (peer.nodeId !== this.options.peerId) {
-      connection.close();
-      this.onFailed(new RefusedError(wrongNodeMessage(this.options.peerId, this.address, peer)));
-      return;
-    }
-    this.state = { kind: 'connected', connection, since: this.environment.clock.monotonicMs() };
-    this.logOnce('connected', `connected to peer ${peer.nodeName}`);
+  private connected(dialled: DialledConnection): void {
+    const { connection, peer, isObserved, remoteIp } = dialled;
+    const abort = new AbortController();
+    this.state = { kind: 'connected', connection, since: this.environment.clock.monotonicMs(), abort };
+    const where = isObserved ? ` at ${remoteIp}, where it was last heard from; its name does not lead there yet` : '';
+    this.logOnce('connected', `connected to peer ${peer.nodeName}${where}`);
+    if (isObserved) this.recheckAddress(dialled, abort.signal);
     this.owner.onConnected(connection);
     const { attempt } = this;
     connection.start({
@@ -144,8 +176,34 @@ export class PeerLink {
     });
   }
 
+  /**
+   * Tries the advertised address until the peer answers there. If that is not the machine to which this link is
+   * connected, the link may have reached a copy of the peer while the original was down, and returns to the original.
+   */
+  private recheckAddress(current: DialledConnection, signal: AbortSignal): void {
+    this.environment.timers.after(RECHECK_INTERVAL_MS, () => {
+      if (signal.aborted) return;
+      this.dialer.dialOnly(this.address, 'bulk', signal).then(
+        ({ connection, remoteIp }) => {
+          connection.close();
+          if (signal.aborted || remoteIp === current.remoteIp) return;
+          this.isAddressConfirmed = true;
+          current.connection.close(
+            new Error(`its name leads to ${remoteIp}, so ${current.remoteIp} is no longer used`),
+          );
+        },
+        (error: Error) => {
+          const fields = { peer: this.options.peerId, address: this.address };
+          this.environment.log.debug(fields, `the peer is not at its advertised address yet: ${error.message}`);
+          this.recheckAddress(current, signal);
+        },
+      );
+    });
+  }
+
   private onFailed(cause: Error): void {
     const { state } = this;
+    if (state.kind === 'connected') state.abort.abort();
     // Reset the backoff only if the connection lasted for a while. A connection that breaks at once must not be retried
     // without a pause.
     const connectedMs = state.kind === 'connected' ? this.environment.clock.monotonicMs() - state.since : 0;
@@ -178,13 +236,6 @@ export class PeerLink {
 /** Releases the resources of a state. */
 function releaseState(state: State): void {
   if (state.kind === 'waiting') state.cancel();
-  if (state.kind === 'connecting') state.abort.abort();
+  if (state.kind === 'connecting' || state.kind === 'connected') state.abort.abort();
   if (state.kind === 'connected') state.connection.close();
-}
-
-function wrongNodeMessage(expected: string, address: string, found: Identity): string {
-  return (
-    `node ${found.nodeId} ("${found.nodeName}") answers at ${address}, where node ${expected} was expected:` +
-    ' it has a different data directory, or the address was given to another node'
-  );
 }

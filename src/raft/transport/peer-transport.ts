@@ -43,6 +43,8 @@ interface PeerStatistics {
 }
 
 interface Peer {
+  /** The address that the peer advertises. */
+  address: string;
   readonly messages: RaftChannel;
   readonly calls: CallChannel;
 }
@@ -67,9 +69,11 @@ export class PeerTransport {
     this.limits = { ...DEFAULT_LIMITS, ...options.limits };
     assertIdentity(this.environment.identity());
     this.server = new CallServer(this.environment, this.limits);
-    this.inbound = new InboundPeers(this.environment, this.limits, this.server, options.onMessage, (id) =>
-      this.updateLinkState(id),
-    );
+    this.inbound = new InboundPeers(this.environment, this.limits, this.server, options.onMessage, (id) => {
+      this.observeAddress(id);
+      this.updateLinkState(id);
+    });
+    this.environment.observed?.onChange((address) => this.retryPeersAt(address));
   }
 
   /** Sets the address of a peer and connects to it. Throws RangeError if the address is invalid. */
@@ -87,11 +91,14 @@ export class PeerTransport {
         onConnection: () => this.updateLinkState(id),
       };
       this.peers.set(id, {
+        address,
         messages: new RaftChannel(id, address, this.environment, this.limits, owner),
         calls: new CallChannel(id, address, this.environment, this.limits),
       });
+      this.observeAddress(id);
       return;
     }
+    peer.address = address;
     peer.messages.setAddress(address);
     peer.calls.setAddress(address);
   }
@@ -187,6 +194,20 @@ export class PeerTransport {
   /** Whether the peer's process has exited and there has been no connection to or from the peer since. */
   hasExited(id: NodeId): boolean {
     return this.exitedPeers.has(id);
+  }
+
+  /** Records where a peer's own connection comes from. That connection has passed the checks of identity. */
+  private observeAddress(id: NodeId): void {
+    const [peer, ip] = [this.peers.get(id), this.inbound.ipOf(id)];
+    if (peer !== undefined && ip !== undefined) this.environment.observed?.observe(peer.address, ip);
+  }
+
+  private retryPeersAt(address: string): void {
+    for (const peer of this.peers.values()) {
+      if (peer.address !== address) continue;
+      peer.messages.retryNow();
+      peer.calls.retryNow();
+    }
   }
 
   private gone(id: NodeId): void {

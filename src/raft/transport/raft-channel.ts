@@ -70,6 +70,10 @@ export class RaftChannel {
     this.link.setAddress(address);
   }
 
+  retryNow(): void {
+    this.link.retryNow();
+  }
+
   send(group: number, message: Message): void {
     const encoded = encodeMessage(message);
     const bytes = FRAME_HEADER_BYTES + encoded.bytes;

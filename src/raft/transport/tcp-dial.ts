@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
+import { systemNames } from '../../platform/name-lookup';
 
 const KEEP_ALIVE_MS = 10_000;
 
@@ -36,7 +37,7 @@ export function isConnectionRefused(failure: Error): boolean {
 /** Opens a TCP connection. Rejects with the operating system's error, or when `signal` is aborted. */
 export async function dialTcp(address: string, signal: AbortSignal): Promise<Socket> {
   const { host, port } = splitAddress(address);
-  const socket = connect({ host, port, signal });
+  const socket = connect({ host, port, signal, lookup: systemNames.forSockets });
   await once(socket, 'connect');
   tuneSocket(socket);
   return socket;
