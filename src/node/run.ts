@@ -44,8 +44,25 @@ export async function runNode(initialConfig: NodeConfig, fillDemo?: FillDemo): P
   }
 }
 
+/** A node drains once, so a SIGTERM that follows its removal neither shortens nor repeats the period. */
+class Drain {
+  private readonly skipRequest = new AbortController();
+  private draining: Promise<void> | undefined;
+
+  constructor(private readonly node: LedgerNode) {}
+
+  run(): Promise<void> {
+    return (this.draining ??= this.node.drain(this.skipRequest.signal));
+  }
+
+  skip(): void {
+    this.skipRequest.abort();
+  }
+}
+
 async function runUntilStopped(node: LedgerNode, log: Logger, fillDemo?: () => ReturnType<FillDemo>): Promise<number> {
-  const stopped = Promise.race([stopOnSignals(node, log), stopWhenRemoved(node, log)]);
+  const drain = new Drain(node);
+  const stopped = Promise.race([stopOnSignals(node, drain, log), stopWhenRemoved(node, drain, log)]);
   try {
     await node.start();
     if (fillDemo) {
@@ -65,21 +82,21 @@ async function runUntilStopped(node: LedgerNode, log: Logger, fillDemo?: () => R
 }
 
 /**
- * Waits until the node is removed from the cluster, and then stops the node. If the node is restarted, the leader
+ * Waits until the node is removed from the cluster, and then drains and stops the node. If the node is restarted, the leader
  * notifies it of the removal again.
  */
-async function stopWhenRemoved(node: LedgerNode, log: Logger): Promise<number> {
+async function stopWhenRemoved(node: LedgerNode, drain: Drain, log: Logger): Promise<number> {
   await node.untilRemoved;
   log.fatal(
     'this node was removed from the cluster and stops. To bring it back, run "ledger member add" with its name and start it ' +
       'again, or remove its data directory and let it join as a new node',
   );
-  await node.leaveGroups();
+  await Promise.all([drain.run(), node.leaveGroups()]);
   await node.stop();
   return 1;
 }
 
-function stopOnSignals(node: LedgerNode, log: Logger): Promise<number> {
+function stopOnSignals(node: LedgerNode, drain: Drain, log: Logger): Promise<number> {
   return new Promise((resolve) => {
     const stop = (): void => {
       if (node.isStopping) return;
@@ -93,14 +110,13 @@ function stopOnSignals(node: LedgerNode, log: Logger): Promise<number> {
         resolve(0);
       });
     };
-    const skipDrain = new AbortController();
     let draining: Promise<void> | undefined;
     const onSignal = (signal: NodeJS.Signals): void => {
       // Service managers send SIGTERM. The other signals come from a person, who should not have to wait.
-      if (signal !== 'SIGTERM') skipDrain.abort();
+      if (signal !== 'SIGTERM') drain.skip();
       if (draining || node.isStopping) return;
       log.info({ signal }, 'stopping');
-      draining = node.drain(skipDrain.signal).then(stop);
+      draining = drain.run().then(stop);
     };
     process.on('SIGTERM', onSignal);
     process.on('SIGINT', onSignal);
