@@ -21,6 +21,7 @@ import { addComparisonOptions, compare, type ComparisonFlags, wantsComparison } 
 import { catchUpText, measureCatchUp } from './faults/catch-up';
 import { failoverText, measureFailover } from './faults/failover';
 import { measureRestart, restartText } from './faults/restart';
+import { addRolloutOptions, measureRollouts } from './faults/rollout';
 import { MAX_TOKEN_POSITIONS } from '../src/placement/consistency-token';
 import { MEASURED_HEADER, measuredRow, measureOrderCosts, measurePartitionCosts } from './partitions/partition-costs';
 import { type MixResult, PartitionedCluster } from './partitions/partitioned-cluster';
@@ -87,6 +88,7 @@ function parse(argv: readonly string[]): (signal: AbortSignal) => Promise<string
   addAuditOptions(program.command('audit')).action(actionFor(measureAudit));
   addPackedOptions(program.command('packed')).action(actionFor(measurePacked));
   addImportOptions(program.command('import')).action(actionFor(measureImport));
+  addRolloutOptions(program.command('rollout')).action(actionFor(measureRollouts));
   addCommands(program, actionFor);
   addArchiveCommand(program, actionFor);
   addAccountingCommand(program, actionFor);

@@ -54,3 +54,21 @@ jobs:
           node-version: 24
           cache: npm
       - run: ./scripts/nightly ${{ matrix.jobs }}
+
+  platforms:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { job: systemd, packages: debootstrap iproute2 systemd-container }
+          - { job: arm, packages: qemu-user }
+    container:
+      image: node:24-bookworm
+      # systemd-nspawn creates namespaces and cgroups.
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v5
+      - run: apt-get update && apt-get install --yes --no-install-recommends ${{ matrix.packages }}
+      - run: ./scripts/nightly ${{ matrix.job }}
