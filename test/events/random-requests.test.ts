@@ -5,6 +5,7 @@ import { eventJson } from '../../src/proto/event-json';
 import { budgetOf } from '../../src/service/deadline';
 import { PageEvents } from '../../src/service/events/page-events';
 import { hasId } from '../partitions/races/kinds';
+import { clusterOfSeed, type ClusterShape } from '../support/new-cluster';
 import { type Call } from '../support/service-calls';
 import { EventLedger, byId, rebuiltBalances, transfersOf } from './event-ledger';
 import { SEED, accounts, calls, scenes } from './random-calls';
@@ -12,8 +13,8 @@ import { SEED, accounts, calls, scenes } from './random-calls';
 const started: EventLedger[] = [];
 afterEach(() => Promise.all(started.splice(0).map((ledger) => ledger.finish())));
 
-function start(partitions: number, rules?: number): EventLedger {
-  return started[started.push(new EventLedger(partitions, rules)) - 1]!;
+function start(cluster: number | ClusterShape, rules?: number): EventLedger {
+  return started[started.push(new EventLedger(cluster, rules)) - 1]!;
 }
 
 function withoutPlaces(events: readonly LedgerEvent[]): unknown[] {
@@ -45,7 +46,7 @@ async function expectCompleteEvents(ledger: EventLedger): Promise<LedgerEvent[]>
 
 describe(`LEDGER_SEED=${SEED} npm test -- test/events/random-requests`, () => {
   test('each call gives the same events with one and four partitions, its retry gives none, and they never change', async () => {
-    const [one, four] = [start(1), start(4)];
+    const [one, four] = [start(1), start(clusterOfSeed(4, SEED))];
     const firstSeen = new Map<EventLedger, LedgerEvent[]>([
       [one, []],
       [four, []],
@@ -69,7 +70,7 @@ describe(`LEDGER_SEED=${SEED} npm test -- test/events/random-requests`, () => {
   });
 
   test('overlapping calls give complete events, wherever the pages end', async () => {
-    const four = start(4);
+    const four = start(clusterOfSeed(4, SEED + 1));
     await four.run(...scenes.flatMap((scene) => scene.setup));
     await Promise.all(scenes.flatMap((scene) => scene.calls).map((call) => four.run(call)));
     const events = await expectCompleteEvents(four);

@@ -22,7 +22,7 @@ export class NodesInProcess {
   readonly folder = mkdtempSync(join(tmpdir(), 'ledger-nodes-'));
 
   /** @param flags the flags for all nodes, without the leading dashes */
-  constructor(private readonly flags: Readonly<Record<string, string>> = {}) {}
+  constructor(private readonly flags: Readonly<Record<string, string | boolean>> = {}) {}
   private readonly running = new Map<string, LedgerNode>();
   private readonly addresses = new Map<string, readonly [string, string]>();
   readonly failures: unknown[] = [];

@@ -39,7 +39,7 @@ async function record(block: number, faults: readonly Fault[], rulesVersion = NE
   for (let race = 0; race < races; race++) {
     if (race === RACES_UNDER_OLD_RULES && rulesVersion < NEWEST) {
       upgrades = partitions.map(({ log }) => log.length);
-      for (const { leader } of partitions) leader.state.switchRules(NEWEST);
+      for (const { leader } of partitions) leader.state.switchRules(NEWEST, { isPartitioned: true });
     }
     const seed = block * RACES_PER_BLOCK + race;
     const plan = planRace(seed);
@@ -56,7 +56,11 @@ function logsOf(partitions: readonly Partition[], rulesVersion = NEWEST, upgrade
   return partitions.map(({ log }, number) => {
     const chain = new BatchChain(undefined, number);
     const version = (rules: number): Buffer =>
-      chain.next({ kind: BatchKind.Version, payload: encodeRulesVersion(rules), time: chain.end.time + 1 });
+      chain.next({
+        kind: BatchKind.Version,
+        payload: encodeRulesVersion(rules, { isPartitioned: partitions.length > 1 }),
+        time: chain.end.time + 1,
+      });
     return log.flatMap(({ batch: { kind, time }, payload, outcomes }, i) => [
       ...(i === 0 ? [version(rulesVersion)] : i === upgrades[number] ? [version(NEWEST)] : []),
       chain.next({

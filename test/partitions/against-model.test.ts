@@ -10,6 +10,7 @@ import { Draw } from '../integration/apis-against-model/random-transfers';
 import { commandsOf, type Unit } from '../integration/apis-against-model/transfer-request';
 import { createLedger, LedgerUnderTest, openAccount, update } from '../ledger/ledger-under-test';
 import { Model } from '../ledger/model/model';
+import { clusterOfSeed } from '../support/new-cluster';
 import { testSeed } from '../support/test-seed';
 import { InMemoryPartitions } from './in-memory-partitions';
 import { testSize } from '../support/test-size';
@@ -98,7 +99,7 @@ async function runHistory(seed: number, partitions: InMemoryPartitions): Promise
 }
 
 test.each(Array.from({ length: HISTORIES }, (_, i) => SEED + i))('the history of seed %i', async (seed) => {
-  const partitions = new InMemoryPartitions(PARTITIONS);
+  const partitions = new InMemoryPartitions(clusterOfSeed(PARTITIONS, seed));
   try {
     await runHistory(seed, partitions);
   } finally {

@@ -1,6 +1,7 @@
 /** Properties of captures and refunds that a customer can check from the balances alone. */
 import { RULES_VERSIONS } from '../../src/ledger/rules-versions';
 import { TransferKind } from '../../src/proto/generated/ledger-v1';
+import { clusterOfSeed } from '../support/new-cluster';
 import { SeededRandom } from '../support/seeded-random';
 import { testSeed } from '../support/test-seed';
 import { testSize } from '../support/test-size';
@@ -88,7 +89,7 @@ test.each([1, 4])(
   `with %i partitions, all parts of a flow without slack succeed and end at zero: ${REPEAT}`,
   async (count) => {
     const random = new SeededRandom(SEED + count);
-    shop = await Shop.open(count);
+    shop = await Shop.open(clusterOfSeed(count, SEED));
     for (let number = 0; number < testSize(count === 1 ? 80 : 15, 2_000); number++) {
       const names = Array.from({ length: 3 + random.below(2) }, (_, i) => `${number}-${i}`);
       const legs = drawLegs(random, names);
@@ -162,7 +163,7 @@ describe.each([1, 4])('with %i partitions', (count) => {
 
   test(`a hold and a transaction of one hold give the same balances: ${REPEAT}`, async () => {
     const random = new SeededRandom(SEED + count);
-    shop = await Shop.open(count);
+    shop = await Shop.open(clusterOfSeed(count, SEED + 1));
     for (let number = 0; number < testSize(count === 1 ? 60 : 12, 2_000); number++) {
       const twins = await Twins.open(String(number));
       for (let steps = 0; steps < 5; steps++) {

@@ -3,6 +3,7 @@ import { uuidForPartition } from '../../src/client';
 import { RULES_VERSIONS } from '../../src/ledger/rules-versions';
 import { MachineWithRuns, MIN_RUN_OPTIONS } from '../row-store/machine-with-runs';
 import { createLedger } from '../ledger/ledger-under-test';
+import { clusterOfSeed } from '../support/new-cluster';
 import { SeededRandom } from '../support/seeded-random';
 import { type Call, serviceOf } from '../support/service-calls';
 import { testSeed } from '../support/test-seed';
@@ -71,7 +72,7 @@ function dryRunOf({ method, request }: Call): Call {
 
 describe(`LEDGER_SEED=${SEED} npm test -- test/partitions/every-kind`, () => {
   test('a dry run has the result that it has with one partition, and changes nothing', async () => {
-    const [one, four] = [new Served(1), new Served(4)];
+    const [one, four] = [new Served(1), new Served(clusterOfSeed(4, SEED))];
     const all = [...setup, ...calls.flatMap((call) => (hasId(call) ? [dryRunOf(call), call, dryRunOf(call)] : call))];
     expect(await four.answers(all)).toEqual(await one.answers(all));
     await four.untilIdle();
@@ -85,7 +86,7 @@ describe(`LEDGER_SEED=${SEED} npm test -- test/partitions/every-kind`, () => {
   });
 
   test('calls have the same results if their records share log entries with those of other calls', async () => {
-    const [one, four] = [new Served(1), new Served(4, undefined, () => new BatchingPort())];
+    const [one, four] = [new Served(1), new Served(clusterOfSeed(4, SEED + 1), undefined, () => new BatchingPort())];
     for (const served of [one, four]) await served.answers(setup);
     const answers = await Promise.all(scenes.map((scene) => four.answers(scene.calls)));
     expect(answers.flat()).toEqual(await one.answers(calls));
@@ -95,7 +96,7 @@ describe(`LEDGER_SEED=${SEED} npm test -- test/partitions/every-kind`, () => {
     const machines = await Promise.all([0, 1, 2, 3].map(() => MachineWithRuns.open()));
     const [one, four] = [
       new Served(1),
-      new Served(4, undefined, (partition) => new EvictingPort(machines[partition]!)),
+      new Served(clusterOfSeed(4, SEED), undefined, (partition) => new EvictingPort(machines[partition]!)),
     ];
     await four.submit(createLedger('FILL', { autoOpen: true, min: undefined }));
     const evict = async (): Promise<void> => {
@@ -135,7 +136,7 @@ describe(`LEDGER_SEED=${SEED} npm test -- test/partitions/every-kind`, () => {
   );
 
   test('payments, holds and orders of rules version 4 can be changed after the upgrade', async () => {
-    const [one, four] = [new Served(1, 4), new Served(4, 4)];
+    const [one, four] = [new Served(1, 4), new Served(clusterOfSeed(4, SEED + 1), 4)];
     for (const served of [one, four]) {
       await served.answers(setup);
       served.upgrade();

@@ -18,6 +18,7 @@ import { RefusalQuota } from '../../src/service/ledger/refusal-quota';
 import { TransferWrites } from '../../src/service/ledger/transfer-writes';
 import { adjust, createLedger, linked, openAccount, pending, post, transfer } from '../ledger/ledger-under-test';
 import { FlowDrawer } from '../ledger/money-flows/flow-drawer';
+import { clusterOfSeed } from '../support/new-cluster';
 import { SeededRandom } from '../support/seeded-random';
 import { testSeed } from '../support/test-seed';
 import { InMemoryPartitions, PROTOCOL_VERSIONS } from './in-memory-partitions';
@@ -49,7 +50,7 @@ class Flows extends InMemoryPartitions {
   };
 
   static async with(partitions: number, rules?: number): Promise<Flows> {
-    const flows = new Flows(partitions, rules);
+    const flows = new Flows(clusterOfSeed(partitions, SEED + (rules ?? 0)), rules);
     opened.push(flows);
     // Posts are refunded in the order of their timestamps, so the partitions need a common clock.
     let time = flows.groups[0]!['time'];

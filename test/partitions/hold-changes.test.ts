@@ -20,6 +20,7 @@ import {
   update,
   voids,
 } from '../ledger/ledger-under-test';
+import { clusterOfSeed } from '../support/new-cluster';
 import { SeededRandom } from '../support/seeded-random';
 import { testSeed } from '../support/test-seed';
 import { InMemoryPartitions } from './in-memory-partitions';
@@ -45,7 +46,7 @@ function balancesOf(reader: LedgerReader, withVersions = false): string {
 }
 
 class History {
-  readonly partitions = new InMemoryPartitions(4);
+  readonly partitions: InMemoryPartitions;
   readonly single = new LedgerUnderTest();
   readonly results = new Set<string>();
   private readonly ids: string[] = [];
@@ -53,7 +54,12 @@ class History {
   private holds: string[] = [];
   private readonly sent: Command[][] = [];
 
-  constructor(private readonly random: SeededRandom) {}
+  private readonly random: SeededRandom;
+
+  constructor(seed: number) {
+    this.random = new SeededRandom(seed);
+    this.partitions = new InMemoryPartitions(clusterOfSeed(4, seed));
+  }
 
   async setUp(): Promise<void> {
     const accounts = NAMES.map((name) => openAccount(name, 'eh'.includes(name) ? { max: '0.4' } : {}));
@@ -149,7 +155,7 @@ class History {
 test(`random changes of holds (LEDGER_SEED=${SEED} npm test -- test/partitions/hold-changes)`, async () => {
   const results = new Set<string>();
   for (let seed = SEED; seed < SEED + HISTORIES; seed++) {
-    const history = new History(new SeededRandom(seed));
+    const history = new History(seed);
     const { partitions, single } = history;
     try {
       await history.setUp();

@@ -14,6 +14,7 @@ import { type Outcome } from '../../src/partitions/ledger';
 import { PartitionedLedger } from '../../src/partitions/ledger-partitions';
 import { PartitionSet, type PartitionSource } from '../../src/partitions/partition-set';
 import { expectAuditPasses } from '../support/audit-ledger';
+import { type ClusterShape, settingsOf } from '../support/new-cluster';
 import { SingleNodePort } from '../support/single-node-port';
 
 const DEADLINE_MS = 20_000;
@@ -26,7 +27,10 @@ export interface HeldRecord {
   release(): void;
 }
 
-/** The real ledger of several partitions and their drivers, on in-memory groups that a test can delay. */
+/**
+ * The real ledger of several partitions and their drivers, on in-memory groups that a test can delay. It begins like a
+ * new cluster, except that it has no ledger.
+ */
 export class InMemoryPartitions {
   readonly groups: readonly SingleNodePort[];
   readonly ledger: PartitionedLedger;
@@ -40,16 +44,20 @@ export class InMemoryPartitions {
   private readonly drivers: CrossTransferDriver[];
 
   constructor(
-    partitionCount: number,
+    cluster: number | ClusterShape,
     rulesVersion?: number,
     newGroup = (_partition: number) => new SingleNodePort(rulesVersion),
   ) {
+    const shape = typeof cluster === 'number' ? { partitions: cluster } : cluster;
+    const partitionCount = shape.partitions;
     const groups = Array.from({ length: partitionCount }, (_, partition) => newGroup(partition));
     this.groups = groups;
     for (const group of groups) {
       group.isPartitioned = partitionCount > 1;
       group.switchRules(group.reader.rulesVersion());
     }
+    const settings = settingsOf(shape, groups[0]!.info.clusterId, groups[0]!.reader.rulesVersion());
+    if (settings) groups[0]!['commit'](settings);
     this.drivers = groups.map((_, partition) => this.newDriver(partition));
     const ports = groups.map((group, partition): GroupPort => {
       const write = completingWrite((...write) => group.submit(...write), this.drivers[partition]!);

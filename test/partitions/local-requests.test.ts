@@ -5,16 +5,13 @@ import { NodeError } from '../../src/errors/node-error';
 import { partitionOfKey } from '../../src/placement/key-partition';
 import { TransferKind } from '../../src/proto/generated/ledger-v1';
 import { createLedger, openAccount } from '../ledger/ledger-under-test';
-import { keyedPlacement } from '../support/keyed-placement';
 import { type Answer, hasSucceeded, resultsOf, sendTogether, serviceOf } from '../support/service-calls';
 import { type Access } from '../../src/security/access';
 import { Policy } from '../../src/security/permissions/policy';
 import { accessUnder } from '../support/policy-access';
+import { NumberedPort } from './numbered-port';
 import { InMemoryPartitions } from './in-memory-partitions';
-import { SingleNodePort } from '../support/single-node-port';
-import { encodeToken } from '../../src/placement/consistency-token';
-import { type Consistency } from '../../src/group/node-port';
-import { Deadline } from '../../src/platform/deadline';
+import { chunkOf } from '../../src/partitions/requests';
 
 /** Returns a text that belongs to the partition, both among 4 and among 16. */
 function textIn(partition: number, stem: string): string {
@@ -23,31 +20,20 @@ function textIn(partition: number, stem: string): string {
 
 const [SHOP, OTHER] = [1, 2].map((partition) => `{${textIn(partition, 'shop-')}}`) as [string, string];
 
-/** Has real tokens, which a read after a write needs. It never lags. */
-class NumberedPort extends SingleNodePort {
-  constructor(private readonly number: number) {
-    super();
-  }
-
-  override tokenFor(index: number): string {
-    return encodeToken(this.info.clusterId, { group: this.number, index });
-  }
-
-  override async barrier(consistency: Consistency): Promise<void> {
-    await this.beforeRead(consistency);
-  }
-}
-
 let partitions: InMemoryPartitions;
 let call: (method: string, request: object, access?: Access) => Promise<Answer>;
 
 async function start({ count = 4, placesIds = true, isRestored = false } = {}): Promise<void> {
-  partitions = new InMemoryPartitions(count, undefined, (number) => new NumberedPort(number));
-  const first = partitions.groups[0]!;
-  await first.submit(
-    keyedPlacement(isRestored ? 'f'.repeat(32) : first.info.clusterId, placesIds),
-    new Deadline(performance, 1_000),
+  partitions = new InMemoryPartitions(
+    { partitions: count, hasKeys: placesIds, isRestored },
+    undefined,
+    (number) => new NumberedPort(number),
   );
+  if (!placesIds) {
+    // Clusters that were created under older rules place only their accounts.
+    const chunk = chunkOf([{ kind: 'use_placement_keys', placesIds }]);
+    partitions.groups[0]!['commit']({ type: 1, kind: 'system', chunk, count: 1, subject: '' });
+  }
   await partitions.submit(createLedger('USD'));
   for (const shop of [SHOP, OTHER])
     await partitions.submit(

@@ -74,15 +74,9 @@ describe.each(PROTOCOL_VERSIONS)('under rules version %i', (rules) => {
       'that was claimed cannot be used in its home, if ids were always claimed: %s',
       async (isNew) => {
         await partitions.finish();
-        partitions = new FundedPartitions(4, rules);
+        partitions = new FundedPartitions({ partitions: 4, isRestored: !isNew }, rules);
+        partitions.groups[0]!.createUsd({ autoOpen: true, noMinimum: true });
         const { clusterId } = partitions.groups[0]!.info;
-        const setting = encodeCommand({ kind: 'set_replication', replicas: 0, clusterId });
-        const commands = [setting, encodeCommand(createLedger('USD', { autoOpen: true, min: undefined }))];
-        const chunk = encodeValues(1, isNew ? commands : commands.toReversed());
-        await partitions.groups[0]!.submit(
-          { type: 1, kind: 'system', chunk, count: 2, subject: '' },
-          new Deadline(performance, 60_000),
-        );
         expect(partitions.groups[0]!.reader.inFlight.hasOnlyClaimedIds(clusterId)).toBe(isNew);
         const id = uuidForPartition(0);
         expect(await partitions.results(pay(id, 'd', 'h', '1', 'USD'))).toEqual(['ok']);

@@ -8,6 +8,7 @@ import { type LedgerReader } from '../../src/ledger/reader';
 import { type Outcome } from '../../src/partitions/ledger';
 import { createLedger, LedgerUnderTest, linked, transfer, update } from '../ledger/ledger-under-test';
 import { FlowDrawer, recordsOf } from '../ledger/money-flows/flow-drawer';
+import { clusterOfSeed } from '../support/new-cluster';
 import { SeededRandom } from '../support/seeded-random';
 import { testSeed } from '../support/test-seed';
 import { InMemoryPartitions } from './in-memory-partitions';
@@ -52,7 +53,7 @@ function draw(random: SeededRandom, drawer: FlowDrawer, payers: string[], payees
 test(`random writes (LEDGER_SEED=${SEED} npm test -- test/partitions/refused-openings)`, async () => {
   const random = new SeededRandom(SEED);
   const drawer = new FlowDrawer(random, [...'abcd']);
-  const [partitions, single] = [new InMemoryPartitions(4), new LedgerUnderTest()];
+  const [partitions, single] = [new InMemoryPartitions(clusterOfSeed(4, SEED)), new LedgerUnderTest()];
   const results = new Set<string>();
   const call = async (commands: Command[], names: readonly string[] = []): Promise<void> => {
     const opened = (reader: LedgerReader): string[] => names.filter((name) => reader.account(name));

@@ -1,3 +1,4 @@
+import { type ClusterShape } from '../support/new-cluster';
 import { type Answer, resultsOf, serviceOf } from '../support/service-calls';
 import { FundedPartitions } from './funded-partitions';
 
@@ -6,8 +7,8 @@ export class Shop extends FundedPartitions {
   private readonly service = serviceOf(this.ledger, queueMicrotask);
   private ids = 0;
 
-  static async open(partitions: number, rules?: number): Promise<Shop> {
-    const shop = new Shop(partitions, rules);
+  static async open(cluster: number | ClusterShape, rules?: number): Promise<Shop> {
+    const shop = new Shop(cluster, rules);
     // The tokens of these groups name no partition, and the groups never lag.
     shop.ledger['partitions']['positionsIn'] = () => [];
     await shop.call('CreateLedgers', { ledgers: [{ code: 'L', scale: 0 }] });

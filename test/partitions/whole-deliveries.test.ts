@@ -8,6 +8,7 @@ import { RecordType, countRecords, encodeValues, iterateChunks } from '../../src
 import { NO_EFFECT } from '../../src/partitions/coordinator/deliveries';
 import { chunkOf } from '../../src/partitions/requests';
 import { createLedger, decodeRows, linked, openAccount, update } from '../ledger/ledger-under-test';
+import { clusterOfSeed } from '../support/new-cluster';
 import { SeededRandom } from '../support/seeded-random';
 import { type Call, serviceOf } from '../support/service-calls';
 import { testSeed } from '../support/test-seed';
@@ -48,7 +49,7 @@ function spoiled(payload: Buffer, hasRecord: boolean): Buffer | undefined {
 }
 
 test(`an undone delivery leaves no trace: LEDGER_SEED=${SEED} npm test -- whole-deliveries`, async () => {
-  partitions = new FundedPartitions(4);
+  partitions = new FundedPartitions(clusterOfSeed(4, SEED));
   partitions.ledger['partitions']['positionsIn'] = () => [];
   let undone = 0;
   for (const group of partitions.groups)

@@ -11,7 +11,7 @@ import { MAX_ROUND_TRIP_MS } from './network';
 import type { SimNode } from './sim-node';
 import type { NodeSettings } from './sim-world';
 import type { Simulation, SimulationOptions } from './simulation';
-import { isSpreadEvenly, setReplication } from './spread-partitions';
+import { isSpreadEvenly, setReplication, writeFirstSettings } from './spread-partitions';
 import { violated } from './violation';
 import { MILLISECOND, SECOND } from './virtual-time';
 
@@ -80,6 +80,7 @@ export class LastingFaults {
     const hasNewestRules = ({ members, rules }: SimNode): boolean =>
       members.every(({ running }) => running?.storage.machine.rulesVersion === rules.newest);
     await sim.until('start of all partitions', WORK_SECONDS, () => nodes.every(hasNewestRules));
+    await this.finish(writeFirstSettings(sim, {}));
     await this.finish(this.useOnly(this.pick(nodes), 'FIRST'));
     if (!sim.options.spread) return;
     await this.finish(setReplication(sim, REPLICAS));

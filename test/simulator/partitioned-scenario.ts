@@ -17,7 +17,7 @@ import { expectRestorable } from './restore-checks';
 import { expectProjectedBalances } from './row-checks';
 import { RECOVERY_SECONDS, Scenario, SETUP_SECONDS } from './scenario';
 import type { Simulation } from './simulation';
-import { isSpreadEvenly, setReplication, usePlacementKeys } from './spread-partitions';
+import { isSpreadEvenly, setReplication, writeFirstSettings } from './spread-partitions';
 import { ON_ALL_NODES, REPLICAS } from '../../src/ledger/metadata/replication';
 import { readBalances } from './cross-transfer-reader';
 
@@ -59,7 +59,11 @@ export class PartitionedScenario extends Scenario {
     const { sim } = this;
     const { accounts, history } = this.crossing;
     await sim.until('leader in every partition', SETUP_SECONDS, () => this.agree());
-    if (this.hasKeys) await this.finish('placement keys', SETUP_SECONDS, usePlacementKeys(sim));
+    // A cluster that starts with older rules has no settings.
+    if (sim.options.rules === undefined) {
+      const shape = { hasKeys: this.hasKeys, isRestored: sim.random('restored').chance(0.3) };
+      await this.finish('settings', SETUP_SECONDS, writeFirstSettings(sim, shape));
+    }
     await this.finish('first ledger', SETUP_SECONDS, this.setUp(CREATE_LEDGERS));
     const shared = [...LIBRARY_ACCOUNTS, ...RICH_ACCOUNTS];
     const openings = shared.map((name, at) => openAccount(name, at === 0 ? { max: '90' } : {}));

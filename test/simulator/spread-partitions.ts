@@ -5,7 +5,8 @@ import { REPLICAS } from '../../src/ledger/metadata/replication';
 import { encodeValues, RecordType } from '../../src/log/chunk';
 import type { Simulation } from './simulation';
 import { MILLISECOND } from './virtual-time';
-import { keyedPlacement } from '../support/keyed-placement';
+import { type ClusterShape, settingsOf } from '../support/new-cluster';
+import { NEWEST_RULES_VERSION } from '../../src/ledger/rules-versions';
 import { type SubmitRequest } from '../../src/group/node-port';
 import { Deadline } from '../../src/platform/deadline';
 
@@ -13,9 +14,15 @@ const ATTEMPTS = 200;
 const DEADLINE_MS = 1_000;
 const PAUSE_MS = 100;
 
-export function usePlacementKeys(sim: Simulation): Promise<boolean> {
-  sim.trace.add('setup', 'placement keys');
-  return submitSetting(sim, keyedPlacement(sim.clusterId));
+/** Writes the settings of a new cluster. Call this before the first ledger is created. */
+export async function writeFirstSettings(sim: Simulation, shape: Omit<ClusterShape, 'partitions'>): Promise<boolean> {
+  const settings = settingsOf({ ...shape, partitions: sim.partitions }, sim.clusterId, NEWEST_RULES_VERSION);
+  if (!settings) return true;
+  sim.trace.add(
+    'setup',
+    `a ${shape.isRestored ? 'restored' : 'new'} cluster${shape.hasKeys ? ' with placement keys' : ''}`,
+  );
+  return submitSetting(sim, settings);
 }
 
 export function setReplication(sim: Simulation, replicas: number): Promise<boolean> {

@@ -203,14 +203,9 @@ export class SingleNodePort implements GroupPort, Streams, Cluster {
   private commit(request: SubmitRequest): Committed {
     const baseOffset = this.state.nextOffset;
     const time = (this.time += 1000);
-    const outcomes = this.state.apply({ time, baseOffset, kind: request.kind }, request.chunk);
-    this.batches.push({
-      time,
-      baseOffset,
-      kind: request.kind,
-      payload: request.chunk,
-      outcomes: Buffer.from(outcomes),
-    });
+    const batch = { time, baseOffset, kind: request.kind, isOnlyPartition: !this.isPartitioned };
+    const outcomes = this.state.apply(batch, request.chunk);
+    this.batches.push({ ...batch, payload: request.chunk, outcomes: Buffer.from(outcomes) });
     this.index++;
     if (request.kind === 'records') this.keep(request.chunk, outcomes, baseOffset, time);
     for (const wake of [...this.waiting]) wake();

@@ -78,7 +78,7 @@ async function expectUsedIdIsRefused(stage: Stage, kind: string, fixture: Fixtur
 
 describe.each([false, true])('on four partitions (placement keys: %s)', (hasKeys) => {
   test.each(KINDS)('no other request shares an id of the kind "%s" or of its legs', async (kind) => {
-    const stage = await Stage.start({ partitions: 4, hasKeys });
+    const stage = await Stage.start({ partitions: 4, hasKeys, isRestored: KINDS.indexOf(kind) % 3 === 2 });
     const hasLegs = REQUEST_KINDS[kind]!.method === 'CreateTransfers';
     // With a multiple of 3 as its number, a fixture has its payee in the partition after the payer's.
     let number = 3 * KINDS.indexOf(kind);

@@ -8,13 +8,11 @@ import { checkBooks, newPartitions } from '../partitions/races/race';
 import { finalReads, FIRST_TIME } from '../partitions/races/race-plan';
 import { newLedger } from '../partitions/races/wiring';
 import { World } from '../partitions/races/world';
-import { keyedPlacement } from '../support/keyed-placement';
+import { type ClusterShape } from '../support/new-cluster';
 import { type Answer, apiOf, type Call, type Service, serviceOf } from '../support/service-calls';
 import { type Fixture, nameIn } from './fixture';
 
-export interface Layout {
-  readonly partitions: number;
-  readonly hasKeys?: boolean;
+export interface Layout extends ClusterShape {
   readonly isFollower?: boolean;
 }
 
@@ -22,7 +20,7 @@ export const LAYOUTS: readonly Layout[] = [
   { partitions: 1 },
   { partitions: 1, isFollower: true },
   { partitions: 4 },
-  { partitions: 4, isFollower: true },
+  { partitions: 4, isFollower: true, isRestored: true },
   { partitions: 4, hasKeys: true },
 ];
 
@@ -38,9 +36,8 @@ export class Stage {
   readonly api: GrpcApi;
   readonly service: Service;
 
-  private constructor({ partitions: count, hasKeys, isFollower }: Layout) {
-    const partitions = newPartitions({ partitions: count });
-    if (hasKeys) partitions[0]!.commit(keyedPlacement(CLUSTER_ID), 0);
+  private constructor({ isFollower, ...shape }: Layout) {
+    const partitions = newPartitions(shape);
     const world = (this.world = new World(partitions, FIRST_TIME));
     const ports = world
       .ports()

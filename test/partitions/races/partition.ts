@@ -18,9 +18,9 @@ export class Replica {
   index = 0;
   private waiting: { isReady: () => boolean; resolve: () => void }[] = [];
 
-  constructor(rulesVersion: number, evicts: boolean, keptRows: number) {
+  constructor(rulesVersion: number, isPartitioned: boolean, evicts: boolean, keptRows: number) {
     this.state = evicts ? Object.assign(new EvictingState(true), { keptRows }) : new LedgerState();
-    this.state.switchRules(rulesVersion);
+    this.state.switchRules(rulesVersion, { isPartitioned });
   }
 
   apply(batch: LedgerBatch, payload: Buffer): Buffer {
@@ -54,15 +54,20 @@ export class Partition {
    * @param evicts whether every row is spilled after its batch
    * @param keptRows how many spilled rows stay in memory
    */
-  constructor(rulesVersion: number, evicts = false, keptRows = 0) {
-    this.leader = new Replica(rulesVersion, evicts, keptRows);
-    this.follower = new Replica(rulesVersion, evicts, keptRows);
+  constructor(
+    rulesVersion: number,
+    private readonly isPartitioned: boolean,
+    evicts = false,
+    keptRows = 0,
+  ) {
+    this.leader = new Replica(rulesVersion, isPartitioned, evicts, keptRows);
+    this.follower = new Replica(rulesVersion, isPartitioned, evicts, keptRows);
   }
 
   /** @param now the leader's clock in microseconds since the Unix epoch */
   commit({ kind, chunk }: SubmitRequest, now: number): Entry {
     const time = Math.max(now, (this.log.at(-1)?.batch.time ?? 0) + 1);
-    const batch = { time, baseOffset: this.leader.state.nextOffset, kind };
+    const batch = { time, baseOffset: this.leader.state.nextOffset, kind, isOnlyPartition: !this.isPartitioned };
     const payload = Buffer.from(chunk);
     const entry = { batch, payload, outcomes: this.leader.apply(batch, payload) };
     this.log.push(entry);

@@ -13,7 +13,7 @@ import { findMismatch, type History } from './serial-orders';
 import { type Problem, storedProblems } from './stored-state';
 import { show } from './trace';
 import { type Fault, World } from './world';
-import { keyedPlacement } from '../../support/keyed-placement';
+import { type ClusterShape, settingsOf } from '../../support/new-cluster';
 import { CONTROLS_VERSION, PLACED_IDS_VERSION } from '../../../src/ledger/commands/versions';
 
 export interface RaceOptions {
@@ -44,22 +44,31 @@ const KEPT_REFERENCES = 40;
 /** The nodes are replaced after this many races, so that races meet both new and running coordinators. */
 const RACES_PER_START = 10;
 
+/** Returns the partitions of a new cluster that has no ledger yet. */
 export function newPartitions(
-  { partitions = 4, rulesVersion = RULES_VERSIONS.length }: RaceOptions,
+  {
+    partitions: count = 4,
+    rulesVersion = RULES_VERSIONS.length,
+    hasKeys,
+    isRestored,
+  }: RaceOptions & Partial<ClusterShape>,
   evicts = false,
   keptRows = 0,
 ): Partition[] {
-  return Array.from({ length: partitions }, () => new Partition(rulesVersion, evicts, keptRows));
+  const partitions = Array.from({ length: count }, () => new Partition(rulesVersion, count > 1, evicts, keptRows));
+  const settings = settingsOf({ partitions: count, hasKeys, isRestored }, CLUSTER_ID, rulesVersion);
+  if (settings) partitions[0]!.commit(settings, 0);
+  return partitions;
 }
 
-/** Draws the sizes and the number of rows in memory, which the races of a block share. */
+/** Draws the sizes, the kind of cluster and the number of rows in memory, which the races of a block share. */
 function drawPartitions(seed: number, options: RaceOptions): Partition[] {
   const block = Math.floor(seed / RACES_PER_BLOCK);
   const random = new SeededRandom(block);
   drawSizes(random);
-  const partitions = newPartitions(options, block % 3 !== 0, random.pick([0, 0, 128, 1_024, Infinity]));
-  if (hasKeys(seed, options)) partitions[0]!.commit(keyedPlacement(CLUSTER_ID), 0);
-  return partitions;
+  // The periods of the three choices have no common factor, so that all combinations occur.
+  const cluster = { ...options, hasKeys: hasKeys(seed, options), isRestored: block % 5 >= 3 };
+  return newPartitions(cluster, block % 3 !== 0, random.pick([0, 0, 128, 1_024, Infinity]));
 }
 
 function hasKeys(seed: number, { keys, pairs, rulesVersion }: RaceOptions): boolean {
