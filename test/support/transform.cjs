@@ -4,6 +4,7 @@ const { readFileSync } = require('node:fs');
 const { hash } = require('node:crypto');
 const { createTransformer } = require('@swc/jest');
 const { mutatedSource } = require('../mutate/mutated-source.cjs');
+const { withPieceSizes } = require('./piece-sizes.cjs');
 
 const swc = createTransformer({
   jsc: { target: 'es2022', parser: { syntax: 'typescript' }, keepClassNames: true },
@@ -20,11 +21,13 @@ const PLAIN_EXPORTS = `\n;if (exports.__esModule) module.exports = Object.define
 /** A variable can change later, and in an import cycle another module's export may not exist yet. */
 const NEEDS_GETTERS = /^export (let |\*|\{)/m;
 
+const changedSource = (source, path) => withPieceSizes(mutatedSource(source, path), path);
+
 /** Jest's transformer for TypeScript. */
 module.exports = {
-  getCacheKey: (source, path, ...args) => swc.getCacheKey(mutatedSource(source, path), path, ...args) + VERSION,
+  getCacheKey: (source, path, ...args) => swc.getCacheKey(changedSource(source, path), path, ...args) + VERSION,
   process(source, path, ...args) {
-    const { code, map } = swc.process(mutatedSource(source, path), path, ...args);
+    const { code, map } = swc.process(changedSource(source, path), path, ...args);
     return { code: NEEDS_GETTERS.test(source) ? code : code + PLAIN_EXPORTS, map };
   },
 };

@@ -1,0 +1,165 @@
+/**
+ * A node whose serving code all runs in the test's process, where the small sizes apply: in-memory partitions, their
+ * projection in a real Postgres, the auditor and both APIs.
+ */
+import { Client } from 'pg';
+import { Auditor } from '../../src/audit/auditor';
+import { type AuditContext } from '../../src/audit/audit-context';
+import { LedgerClient, partitionOfKey } from '../../src/client';
+import { OUTCOME_ROW_BYTES } from '../../src/ledger/records/outcome-row';
+import { BatchKind } from '../../src/log/batch';
+import { type Ledger } from '../../src/partitions/ledger';
+import { systemTimeouts } from '../../src/platform/timers';
+import { type Database } from '../../src/projection/database';
+import { HistoryService } from '../../src/projection/history/history-service';
+import { ServerHistory } from '../../src/projection/history/server-history';
+import { readRows } from '../../src/projection/read-rows';
+import { NamedSchema } from '../../src/projection/schema/named-schema';
+import { createUnionViews, schemaOf } from '../../src/projection/schema/union-schema';
+import { recordedEvents } from '../node/recorded-events';
+import { InMemoryPartitions } from '../partitions/in-memory-partitions';
+import { NumberedPort } from '../partitions/numbered-port';
+import { makeTestDatabase, type TestDatabase } from '../projection/databases';
+import { History } from '../projection/history';
+import { RunningProjector } from '../projection/running-projector';
+import { GrpcTestServer, HttpTestServer } from '../support/api-servers';
+import { type SingleNodePort } from '../support/single-node-port';
+
+export const PARTITIONS = 2;
+const TIMEOUT_MS = 240_000;
+
+/** Returns a name with this prefix that lies in the given partition. */
+export function nameIn(partition: number, prefix: string): string {
+  const names = Array.from({ length: 64 }, (_, i) => `${prefix}.${i}`);
+  return names.find((name) => partitionOfKey(name, PARTITIONS) === partition)!;
+}
+
+class ProjectedPartition {
+  readonly history: HistoryService;
+  private readonly log: History;
+  private readonly projector: RunningProjector;
+  private readonly queries: ServerHistory;
+
+  constructor(
+    private readonly port: SingleNodePort,
+    group: number,
+    place: TestDatabase,
+  ) {
+    const [{ clusterId }, schema] = [port.info, schemaOf(group, PARTITIONS)];
+    this.log = new History(group);
+    this.log['time'] = 0;
+    this.log.switchRules();
+    const open = async () => new NamedSchema(await place.open(), schema);
+    this.projector = new RunningProjector({ open }, this.log, clusterId, 'one', group);
+    this.queries = new ServerHistory(place.server!.url, schema);
+    this.history = new HistoryService(this.queries, { clusterId, group }, () => performance.now());
+  }
+
+  catchUp(): Promise<void> {
+    const { log } = this;
+    for (const { kind, time, payload, outcomes } of this.port.batches.slice(log.lastIndex - 1)) {
+      if (kind === 'system') log.append(BatchKind.System, [payload], 0, time);
+      else log.append(BatchKind.Records, [payload], outcomes.length / OUTCOME_ROW_BYTES, time);
+    }
+    return this.projector.reaches(log.lastIndex);
+  }
+
+  async stop(): Promise<void> {
+    await this.projector.stop();
+    await this.queries.close();
+  }
+}
+
+export class ProjectedNode {
+  readonly partitions = new InMemoryPartitions(PARTITIONS, undefined, (number) => new NumberedPort(number));
+  readonly context: AuditContext;
+  readonly grpc: GrpcTestServer;
+  readonly http: HttpTestServer;
+  client!: LedgerClient;
+  private readonly projected: readonly ProjectedPartition[];
+
+  private constructor(
+    private readonly place: TestDatabase,
+    private readonly reads: Database,
+    /** A connection that ignores foreign keys, for tests that spoil rows. */
+    readonly sql: Client,
+  ) {
+    const { groups, ledger } = this.partitions;
+    const first = groups[0]!;
+    this.useOneClock();
+    this.projected = groups.map((port, group) => new ProjectedPartition(port, group, place));
+    Object.assign(ledger, this.projectionReads());
+    const audited = {
+      ledger,
+      time: systemTimeouts,
+      leaderTime: () => undefined,
+      projection: () => ({ clusterId: first.info.clusterId, state: 'available' }) as const,
+    };
+    this.context = { ...audited, isFull: true, pause: async () => undefined, onProgress: () => undefined };
+    const auditor = new Auditor({
+      ...audited,
+      guard: undefined,
+      intervalMs: Infinity,
+      wallMicros: () => 0,
+      events: recordedEvents(),
+      isReady: () => true,
+    });
+    const status = first.status.bind(first);
+    Object.assign(first, {
+      backend: { ledger, streams: first, cluster: first },
+      auditor,
+      status: () => ({ ...status(), projection: 'running' }),
+      servers: () => [{ id: 'node-1', rpcAddr: this.grpc.address, isLeader: true }],
+    });
+    [this.grpc, this.http] = [new GrpcTestServer(first), new HttpTestServer(first)];
+  }
+
+  static async start(): Promise<ProjectedNode> {
+    const place = await makeTestDatabase('postgres');
+    const node = new ProjectedNode(place, await place.open(), new Client(place.server!.url));
+    await Promise.all([node.sql.connect(), node.grpc.listen(), node.http.listen(), node.catchUp()]);
+    await node.sql.query('SET session_replication_role = replica');
+    await createUnionViews(node.reads, PARTITIONS);
+    const timeouts = { timeoutMs: TIMEOUT_MS, attemptTimeoutMs: TIMEOUT_MS };
+    node.client = await LedgerClient.connect({ addresses: [node.grpc.address], ...timeouts });
+    return node;
+  }
+
+  async catchUp(): Promise<void> {
+    await Promise.all(this.projected.map((partition) => partition.catchUp()));
+  }
+
+  async close(): Promise<void> {
+    await this.client.close();
+    await Promise.all([this.grpc.close(), this.http.close(), this.partitions.finish()]);
+    await Promise.all([...this.projected.map((partition) => partition.stop()), this.reads.close(), this.sql.end()]);
+    await this.place.remove();
+    const { partitions, grpc, http } = this;
+    expect([...partitions.errors, ...grpc.unexpectedErrors.errors, ...http.unexpectedErrors.errors]).toEqual([]);
+  }
+
+  /** Lists of several partitions are in the order of time, and periods are closed by it. */
+  private useOneClock(): void {
+    let time = Date.now() * 1_000;
+    for (const group of this.partitions.groups)
+      Object.defineProperty(group, 'time', { get: () => time, set: (next: number) => (time = next) });
+  }
+
+  private projectionReads(): Pick<Ledger, 'history' | 'readRows'> {
+    return {
+      history: async (partition, query, needs, timeoutMs) => {
+        await this.catchUp();
+        return this.projected[partition]!.history.execute(query, needs, timeoutMs);
+      },
+      readRows: async ({ parameters = [], ...request }, _token, timeoutMs) => {
+        await this.catchUp();
+        const limits = {
+          deadline: performance.now() + timeoutMs,
+          signal: new AbortController().signal,
+          isOnServer: true,
+        };
+        return readRows(this.reads, { ...request, parameters, timeoutMs }, limits);
+      },
+    };
+  }
+}
