@@ -23,6 +23,7 @@ export const NODE_HELP: HelpLayout = {
       '--advertise-http-addr',
       '--advertise-addr',
       '--http-allowed-hosts',
+      '--http-keep-alive',
     ],
     'Secure the connections': [
       'certs',
