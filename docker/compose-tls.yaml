@@ -36,37 +36,53 @@ x-node: &node
   restart: unless-stopped
 
 services:
+  # Only this service mounts the private keys of the CAs. It copies each node's files to a volume of that node, and gives
+  # node1 the certificate of the client `root` too.
   certificates:
     <<: *image
+    # New volumes belong to root.
+    user: root
+    network_mode: none
     entrypoint: ['sh', '-ec']
     command:
-      - >-
-        ledger-node certs node node1=node1,localhost node2=node2,localhost node3=node3,localhost
-        --dir /var/lib/ledger-node/certs
-        && ledger-node certs client root --dir /var/lib/ledger-node/certs
-    volumes: ['certificates:/var/lib/ledger-node']
+      - |
+        cd /var/lib/ledger-node
+        ledger-node certs node node1=node1,localhost node2=node2,localhost node3=node3,localhost --dir certs
+        ledger-node certs client root --dir certs
+        chown -R --reference=. certs
+        cp -a --parents certs/nodes/node1 certs/clients/root /mnt/node1
+        cp -a --parents certs/nodes/node2 /mnt/node2
+        cp -a --parents certs/nodes/node3 /mnt/node3
+    volumes:
+      - certificates:/var/lib/ledger-node
+      - node1-keys:/mnt/node1
+      - node2-keys:/mnt/node2
+      - node3-keys:/mnt/node3
 
   node1:
     <<: *node
     hostname: node1
     ports: ['127.0.0.1:8300:8300', '127.0.0.1:8000:8000']
-    volumes: ['node1:/var/lib/ledger-node', 'archive:/var/lib/ledger-archive', 'certificates:/mnt/certificates:ro']
+    volumes: ['node1:/var/lib/ledger-node', 'archive:/var/lib/ledger-archive', 'node1-keys:/mnt/certificates:ro']
 
   node2:
     <<: *node
     hostname: node2
     ports: ['127.0.0.1:8310:8300', '127.0.0.1:8010:8000']
-    volumes: ['node2:/var/lib/ledger-node', 'archive:/var/lib/ledger-archive', 'certificates:/mnt/certificates:ro']
+    volumes: ['node2:/var/lib/ledger-node', 'archive:/var/lib/ledger-archive', 'node2-keys:/mnt/certificates:ro']
 
   node3:
     <<: *node
     hostname: node3
     ports: ['127.0.0.1:8320:8300', '127.0.0.1:8020:8000']
-    volumes: ['node3:/var/lib/ledger-node', 'archive:/var/lib/ledger-archive', 'certificates:/mnt/certificates:ro']
+    volumes: ['node3:/var/lib/ledger-node', 'archive:/var/lib/ledger-archive', 'node3-keys:/mnt/certificates:ro']
 
 volumes:
   archive:
   certificates:
   node1:
+  node1-keys:
   node2:
+  node2-keys:
   node3:
+  node3-keys:

@@ -1,7 +1,7 @@
 # Three nodes that project into one Postgres server, a database each. From the root of the checkout:
 #   docker compose -f docker/compose.yaml up --build
 # The containers talk to each other without TLS on a network of their own, hence --insecure; the ports are published on
-# loopback only.
+# loopback only. No node has --bootstrap, with which it would begin a second ledger after losing its volume.
 name: ledger
 
 x-node: &node
@@ -30,7 +30,8 @@ services:
     volumes:
       - postgres:/var/lib/postgresql/data
     healthcheck:
-      test: ['CMD-SHELL', 'pg_isready --username ledger --dbname node3']
+      # The check uses TCP, because a temporary server answers on the Unix socket while the databases are created.
+      test: ['CMD-SHELL', 'pg_isready --host 127.0.0.1 --username ledger --dbname node3']
       interval: 2s
       timeout: 2s
       retries: 30
@@ -39,7 +40,8 @@ services:
     <<: *node
     hostname: node1
     command: >-
-      --node-name node1 --bootstrap --insecure
+      --node-name node1 --insecure
+      --bootstrap-expect 3 --start-join-addrs node1:8301,node2:8301,node3:8301
       --bind-addr 0.0.0.0:8301 --advertise-addr node1:8301
       --rpc-addr 0.0.0.0:8300 --advertise-rpc-addr node1:8300
       --http-addr 0.0.0.0:8000
@@ -51,7 +53,8 @@ services:
     <<: *node
     hostname: node2
     command: >-
-      --node-name node2 --start-join-addrs node1:8301,node3:8301 --insecure
+      --node-name node2 --insecure
+      --bootstrap-expect 3 --start-join-addrs node1:8301,node2:8301,node3:8301
       --bind-addr 0.0.0.0:8301 --advertise-addr node2:8301
       --rpc-addr 0.0.0.0:8300 --advertise-rpc-addr node2:8300
       --http-addr 0.0.0.0:8000
@@ -63,7 +66,8 @@ services:
     <<: *node
     hostname: node3
     command: >-
-      --node-name node3 --start-join-addrs node1:8301,node2:8301 --insecure
+      --node-name node3 --insecure
+      --bootstrap-expect 3 --start-join-addrs node1:8301,node2:8301,node3:8301
       --bind-addr 0.0.0.0:8301 --advertise-addr node3:8301
       --rpc-addr 0.0.0.0:8300 --advertise-rpc-addr node3:8300
       --http-addr 0.0.0.0:8000
