@@ -1,23 +1,25 @@
-# Prometheus alert rules for ledger-node. They expect the nodes of one cluster under one `job`.
+# Prometheus alert rules for ledger-node. The nodes of one ledger share the target labels `cluster`, `namespace` and `job`, of
+# which the first two may be absent. A job whose name contains `ledger-node`, as that of the Helm chart does, is watched even
+# if none of its nodes has ever answered.
 # Each alert names the section of docs/operations.md that says what to do.
 groups:
   - name: ledger-node
     rules:
       - alert: LedgerHasNoLeader
-        expr: sum by (job, group) (ledger_raft_is_leader) < 1
+        expr: sum by (cluster, namespace, job, group) (ledger_raft_is_leader) < 1
         for: 15s
         labels: { severity: critical }
         annotations:
-          summary: No node of {{ $labels.job }} leads group {{ $labels.group }}, so writes stop.
+          summary: No node of {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.job }} leads group {{ $labels.group }}, so writes stop.
           runbook: 'docs/operations.md#when-something-fails'
 
       # Without metrics, no other critical alert can fire. This also covers targets that have disappeared, as pods do.
       - alert: LedgerIsUnreachable
-        expr: count by (job) (last_over_time(ledger_raft_term{group="0"}[7d])) unless on (job) up == 1
+        expr: count by (cluster, namespace, job) (last_over_time(ledger_raft_term{group="0"}[7d])) unless on (cluster, namespace, job) up == 1
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: No node of {{ $labels.job }} can be reached, so the ledger is probably down.
+          summary: No node of {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.job }} can be reached, so the ledger is probably down.
           runbook: 'docs/operations.md#when-something-fails'
 
       - alert: LedgerLeaderIsUnfit
@@ -28,13 +30,34 @@ groups:
           summary: '{{ $labels.instance }} leads although it is unfit, and no voter can take over. "ledger health" says why.'
           runbook: 'docs/operations.md#which-node-leads'
 
+      # A new pod has a new address, so the rule must not need earlier metrics of the same instance.
       - alert: LedgerNodeIsDown
-        expr: up == 0 and on (instance, job) last_over_time(ledger_raft_term{group="0"}[7d])
+        expr: up == 0 and on (cluster, namespace, job) last_over_time(ledger_raft_term{group="0"}[7d])
         for: 1m
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} is not responding. Writes may stop if another node fails.'
           runbook: 'docs/operations.md#when-something-fails'
+
+      # A node refuses to be scraped until it belongs to a cluster.
+      - alert: LedgerHasNotStarted
+        expr: >-
+          count by (cluster, namespace, job) (up{job=~".*ledger-node.*"} == 0)
+          unless on (cluster, namespace, job) last_over_time(ledger_raft_term{group="0"}[7d])
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: The nodes of {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.job }} have not formed a cluster. Check that all of them run.
+          runbook: 'docs/deployment.md#a-pod-does-not-start'
+
+      # A pod that is not scheduled has no address and is no target, so this rule uses kube-state-metrics.
+      - alert: LedgerPodIsMissing
+        expr: kube_statefulset_replicas{statefulset=~".*ledger-node.*"} - kube_statefulset_status_replicas_ready > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.namespace }}/{{ $labels.statefulset }} has {{ $value }} fewer ready pods than it should.'
+          runbook: 'docs/deployment.md#a-pod-does-not-start'
 
       - alert: LedgerStateDiverged
         expr: ledger_state_diverged == 1
@@ -113,11 +136,11 @@ groups:
           runbook: 'docs/operations.md#monitoring'
 
       - alert: LedgerWritesAreSlow
-        expr: histogram_quantile(0.99, sum by (job, le) (rate(ledger_write_duration_seconds_bucket[5m]))) > 1
+        expr: histogram_quantile(0.99, sum by (cluster, namespace, job, le) (rate(ledger_write_duration_seconds_bucket[5m]))) > 1
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: One in a hundred writes to {{ $labels.job }} takes {{ $value | humanizeDuration }} or longer.
+          summary: One in a hundred writes to {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.job }} takes {{ $value | humanizeDuration }} or longer.
           runbook: 'docs/operations.md#monitoring'
 
       - alert: LedgerRowsAreLate
@@ -129,11 +152,11 @@ groups:
           runbook: 'docs/projection.md'
 
       - alert: LedgerArchiveIsBehind
-        expr: max by (job) (ledger_archive_lag_seconds) > 120 or sum by (job) (increase(ledger_archive_failures_total[2m])) > 1 or max by (job) (ledger_archive_failing) > 0
+        expr: max by (cluster, namespace, job) (ledger_archive_lag_seconds) > 120 or sum by (cluster, namespace, job) (increase(ledger_archive_failures_total[2m])) > 1 or max by (cluster, namespace, job) (ledger_archive_failing) > 0
         for: 3m
         labels: { severity: critical }
         annotations:
-          summary: The archive of {{ $labels.job }} is failing or behind, so recent writes may be only on the nodes. "ledger status" says why.
+          summary: The archive of {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.job }} is failing or behind, so recent writes may be only on the nodes. "ledger status" says why.
           runbook: 'docs/archive.md#what-to-expect'
 
       - alert: LedgerProjectionIsPaused

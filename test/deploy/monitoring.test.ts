@@ -90,7 +90,10 @@ describeWith('prometheus', 'a Prometheus with the alerts and the dashboard', () 
     const targets = panels.flatMap((panel) => panel.targets ?? []);
     expect(targets.length).toBeGreaterThan(10);
     for (const { expr } of targets) {
-      const query = expr.replaceAll('$job', 'ledger').replaceAll('$__rate_interval', '1m');
+      const query = expr
+        .replaceAll('$namespace', '.*')
+        .replaceAll('$job', 'ledger')
+        .replaceAll('$__rate_interval', '1m');
       const answer = await fetch(`http://${address}/api/v1/query?query=${encodeURIComponent(query)}`);
       expect([query, answer.status]).toEqual([query, 200]);
     }
