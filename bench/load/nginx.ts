@@ -1,4 +1,4 @@
-/** A real nginx with the configuration from the manual. */
+/** A real nginx with the configuration in deploy/nginx. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
@@ -15,7 +15,7 @@ export interface Nginx {
   stop(): Promise<void>;
 }
 
-/** Starts nginx in front of up to three nodes, with its files under `parent`. `edit` can change the manual's configuration. */
+/** Starts nginx in front of up to three nodes, with its files under `parent`. `edit` can change the configuration. */
 export async function startNginx(
   nodes: readonly NodeProcess[],
   parent: string,
@@ -32,8 +32,8 @@ export async function startNginx(
     addresses[8300 + 10 * i] = node.addresses.rpc;
     addresses[8000 + 10 * i] = node.addresses.http;
   }
-  const manual = /^```nginx\n([^`]+)/m.exec(readFileSync(join(__dirname, '../../docs/deployment.md'), 'utf8'))![1]!;
-  const servers = edit(manual).replace(/127\.0\.0\.1:(\d+)/g, (address, port: string) => addresses[port] ?? address);
+  const shipped = readFileSync(join(__dirname, '../../deploy/nginx/ledger-node.conf'), 'utf8');
+  const servers = edit(shipped).replace(/127\.0\.0\.1:(\d+)/g, (address, port: string) => addresses[port] ?? address);
   const paths = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((name) => `${name}_temp_path ${name};`);
   const folder = mkdtempSync(join(parent, 'nginx-'));
   writeFileSync(
