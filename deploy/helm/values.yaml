@@ -6,7 +6,7 @@ image:
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# Three or five. Any additional nodes are learners.
+# Three or five. Any additional nodes are learners. Before you lower it, see "Add and remove nodes" in docs/deployment.md.
 replicas: 3
 # The number of nodes that bootstrap the cluster. Never change it afterwards.
 bootstrapExpect: 3
@@ -15,11 +15,18 @@ clusterName: ''
 clusterDomain: cluster.local
 # Additional host names that clients use to reach the nodes, such as that of a load balancer.
 extraHosts: []
+# Set this in a dual-stack cluster whose primary family is IPv6. Nodes detect a cluster that has only IPv6.
+ipv6: false
+# How long an idle HTTP connection stays open, such as 620s. It must exceed the load balancer's timeout. Default: 75s.
+httpKeepAlive: ''
 # How long a stopping pod keeps serving, so that Services and load balancers can take it out of rotation first.
 drainSeconds: 5
 # How long a new pod must be ready before a rollout stops the next one. Nodes of release 0.6 or earlier reach the new pod only
 # after their name server has forgotten its old address, so this must exceed the time for which names are cached.
 minReadySeconds: 45
+# How long a new container waits for its first readiness probe. Kubernetes 1.33 and earlier ignore minReadySeconds in this
+# chart's rollouts. There, the default is minReadySeconds for an upgrade from a chart that lacks that value. Otherwise it is 0.
+readinessDelaySeconds: null
 
 # Set `secret` or `certManager`; see docs/deployment.md.
 tls:
@@ -59,6 +66,7 @@ archive:
 settings: {}
 
 storage:
+  # To change this later, see "Grow the volumes" in docs/deployment.md.
   size: 20Gi
   # Local disks are faster than network disks. Default: the cluster's default class.
   className: ''

@@ -63,6 +63,22 @@ describeWith('helm', 'the Helm chart', () => {
     expect(template.spec.containers[0].readinessProbe.httpGet).toMatchObject({ path: '/readyz', scheme: 'HTTPS' });
   });
 
+  test('passes on the settings for rollouts, load balancers and IPv6', () => {
+    const values = ['minReadySeconds=0', 'readinessDelaySeconds=7', 'httpKeepAlive=620s', 'ipv6=true'];
+    const { spec } = render('insecure=true', ...values).find(({ kind }) => kind === 'StatefulSet');
+    const [{ args, readinessProbe }] = spec.template.spec.containers;
+    expect([spec.minReadySeconds, readinessProbe.initialDelaySeconds]).toEqual([0, 7]);
+    const flags = args.map((arg) => arg.replace('$(NODE_NAME)', 'pay-0').slice(2).split('='));
+    const given = Object.fromEntries(flags.map(([name, value = true]) => [name, value]));
+    const everyAddress = { host: '::' };
+    expect(nodeConfig(mergeSources(given, {}, undefined), false)).toMatchObject({
+      httpKeepAlive: 620_000,
+      bindAddr: everyAddress,
+      rpcAddr: everyAddress,
+      httpAddr: everyAddress,
+    });
+  });
+
   test.each([
     [[], /Set tls.secret .* or insecure=true/],
     [['tls.secret=x', 'insecure=true'], /exclude each other/],

@@ -55,6 +55,13 @@ export const READ_BY_TESTS: Record<string, string[]> = {
     'docs/recovery.md#A partition has lost entries',
   ],
   'docs/recovery-procedures': numbered('docs/recovery.md#Every node ends at the same entry', 2),
+  'deploy/chart-upgrades': of(
+    'docs/deployment.md',
+    'Upgrade the chart',
+    'Add and remove nodes',
+    'Add and remove nodes 3',
+    'Grow the volumes',
+  ),
   'security/tenants/lock-out': numbered('docs/security.md#If you are locked out', 2),
   'languages/tools/main-job': [
     ...numbered('README.md#A log and a ledger on three nodes', 3),
@@ -94,7 +101,12 @@ export const NOT_RUN: Record<string, string[]> = {
     'examples/digital-wallet/README.md#Measure your own machines',
   ],
   'It needs a running systemd, and changes the machine.': ['docs/deployment.md#systemd'],
-  'They need Kubernetes.': of('docs/deployment.md', 'Certificates in one Secret', 'Certificates from cert-manager'),
+  'They need Kubernetes.': of(
+    'docs/deployment.md',
+    'Certificates in one Secret',
+    'Certificates from cert-manager',
+    'Add and remove nodes 2',
+  ),
   'They need a container engine.': numbered('docs/deployment.md#Containers', 2),
   'They need a public witness, a git host or AWS.': [
     'docs/proofs.md#Public witnesses 2',

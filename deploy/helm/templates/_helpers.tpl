@@ -37,11 +37,6 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{- list $name $host (printf "%s.svc" $host) (printf "%s.svc.%s" $host .Values.clusterDomain) | join "," }}
 {{- end }}
 
-{{/* The default is repeated here, because `helm upgrade --reuse-values` takes the defaults of the installed chart. */}}
-{{- define "ledger.minReadySeconds" -}}
-{{ hasKey .Values "minReadySeconds" | ternary .Values.minReadySeconds 45 | int }}
-{{- end }}
-
 {{- define "ledger.image" -}}
 image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
 imagePullPolicy: {{ .Values.image.pullPolicy }}

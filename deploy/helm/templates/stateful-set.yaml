@@ -1,8 +1,10 @@
 {{- include "ledger.check" . }}
+{{- include "ledger.checkStorage" . }}
 {{- $name := include "ledger.name" . }}
 {{- $tls := include "ledger.tlsMode" . }}
 {{- $copiesKeys := has $tls (list "secret" "certificates") }}
 {{- $scheme := ternary "HTTPS" "HTTP" (ne $tls "") }}
+{{- $everyAddress := .Values.ipv6 | default false | ternary "[::]" "0.0.0.0" }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -80,11 +82,14 @@ spec:
             - --data-dir=/var/lib/ledger-node/data
             - --bootstrap-expect={{ .Values.bootstrapExpect }}
             - --start-join-addrs={{ include "ledger.bootstrapAddresses" . }}
-            - --bind-addr=0.0.0.0:8301
+            - --bind-addr={{ $everyAddress }}:8301
             - --advertise-addr=$(NODE_NAME).{{ include "ledger.peerDomain" . }}:8301
-            - --rpc-addr=0.0.0.0:8300
+            - --rpc-addr={{ $everyAddress }}:8300
             - --advertise-rpc-addr=$(NODE_NAME).{{ include "ledger.peerDomain" . }}:8300
-            - --http-addr=0.0.0.0:8000
+            - --http-addr={{ $everyAddress }}:8000
+            {{- with .Values.httpKeepAlive }}
+            - --http-keep-alive={{ . }}
+            {{- end }}
             {{- with .Values.drainSeconds }}
             - --drain-period={{ . }}s
             {{- end }}
@@ -136,6 +141,9 @@ spec:
             httpGet: { path: /readyz, port: http, scheme: {{ $scheme }} }
             periodSeconds: 2
             timeoutSeconds: 2
+            {{- with include "ledger.readinessDelaySeconds" . | int }}
+            initialDelaySeconds: {{ . }}
+            {{- end }}
           resources: {{- toYaml .Values.resources | nindent 12 }}
           volumeMounts:
             - { name: data, mountPath: /var/lib/ledger-node }
