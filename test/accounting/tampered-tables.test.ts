@@ -51,7 +51,7 @@ const TAMPERINGS: Record<string, Tampering> = {
     changes: ['labels_before = NULL'],
     copy: `log_offset = ${FREE_OFFSET}, key = key + 1`,
   },
-  ledgers: { changes: plus('scale'), copy: `code = 'X', number = 9` },
+  ledgers: { changes: plus('scale', 'default_min_balance', 'default_max_balance'), copy: `code = 'X', number = 9` },
   name_groups: { changes: [`pattern = 'other:*'`], copy: 'number = 900' },
   shifted_records: {
     where: 'last_offset IN (SELECT log_offset FROM transfers)',
@@ -73,10 +73,10 @@ const TAMPERINGS: Record<string, Tampering> = {
 };
 
 const OTHER_TABLES = {
+  'Its amounts are changed in tampered-amounts.test.ts.': ['crossings'],
   'No report, statement or seal reads it.': [
     'account_controls',
     'charts',
-    'crossings',
     'malformed_records',
     'refused_parties',
     'refused_parties_range',

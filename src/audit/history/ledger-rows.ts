@@ -1,5 +1,6 @@
 /** Compares the rows of ledgers, accounts and transfers with what the ledger itself stores. */
 import { isDeepStrictEqual } from 'node:util';
+import { formatMinor } from '../../ledger/commands/amounts';
 import { normaliseId } from '../../ledger/commands/identifiers';
 import { type AccountView, type LedgerReader, type TransferView } from '../../ledger/reader';
 import { MAX_SUBJECTS } from '../../ledger/tables/subject-table';
@@ -22,14 +23,20 @@ export async function findWrongLedger(rows: PartitionRows): Promise<string | und
       ledger
         .readerOf(rows.partition)
         .ledgers()
-        .map(({ code, scale }) => `${code} with the scale ${scale}`),
+        .map(({ code, scale, rounding, defaultMinBalance, defaultMaxBalance }) =>
+          describeLedger(code, scale, rounding, [defaultMinBalance, defaultMaxBalance]),
+        ),
     );
   const earlier = await list();
   const stored = new Set<string>();
-  const sql = `SELECT code, scale FROM ledger.ledgers WHERE code > $1::text ORDER BY code LIMIT ${LEDGERS_PER_PAGE}`;
+  const sql = `SELECT code, scale, rounding, default_min_balance, default_max_balance
+                 FROM ledger.ledgers WHERE code > $1::text ORDER BY code LIMIT ${LEDGERS_PER_PAGE}`;
   for (let after: string | null | undefined = ''; typeof after === 'string';) {
     const page = await rows.read(sql, [after], true);
-    for (const [code, scale] of page) stored.add(`${code} with the scale ${scale}`);
+    for (const [code, scale, rounding, ...texts] of page) {
+      const limits = texts.map((text) => minorUnitsOf(text ?? '', Number(scale)));
+      stored.add(describeLedger(code ?? '', Number(scale), rounding ?? '', limits));
+    }
     after = page[LEDGERS_PER_PAGE - 1]?.[0];
   }
   const missing = earlier.find((one) => !stored.has(one));
@@ -40,6 +47,16 @@ export async function findWrongLedger(rows: PartitionRows): Promise<string | und
   for (const one of await list()) stored.delete(one);
   const [unknown] = stored;
   return unknown && `ledgers has the unknown ledger ${unknown}`;
+}
+
+function describeLedger(
+  code: string,
+  scale: number,
+  rounding: string,
+  limits: readonly (bigint | undefined)[],
+): string {
+  const range = limits.map((limit) => (limit === undefined ? 'none' : formatMinor(limit, scale))).join(' and ');
+  return `${code} with the scale ${scale}, the rounding ${rounding} and the default limits ${range}`;
 }
 
 /** Copies the accounts from the ledger, and reads the rows as of that position. A slice may be open at its end. */

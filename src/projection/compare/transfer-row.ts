@@ -166,10 +166,10 @@ function detailColumns(transfer: AnyTransfer | 'expiry', { creditHandle, debitHa
  * Returns the requested amount as decimal text. If the ledger is unknown, the scale is unknown too, so the amount is
  * returned in minor units. Returns undefined if the column should be NULL.
  */
-function requestedAmount(
+export function requestedAmount(
   requested: AmountSpec | undefined,
-  ledger: LedgerView | undefined,
-  { amount, result }: OutcomeRow,
+  ledger: Pick<LedgerView, 'scale' | 'rounding'> | undefined,
+  { amount, result }: Pick<OutcomeRow, 'amount' | 'result'>,
 ): string | bigint | undefined {
   if (requested === undefined)
     return ledger && result === ResultCode.OK ? formatMinor(amount, ledger.scale) : undefined;
