@@ -4,6 +4,7 @@ import { definedFields } from '../../platform/values';
 import {
   createWebhook,
   deleteWebhook,
+  filterWarning,
   listWebhooks,
   pauseWebhook,
   resumeWebhook,
@@ -18,7 +19,8 @@ export function webhookCalls(api: GrpcApi): UntypedServiceImplementation {
   return api.unaryMethods({
     async CreateWebhook({ name, url, filter, from, batch_size: batchSize, concurrency }, context) {
       const spec = { name, url, filter: filter ?? undefined, from: from === undefined ? undefined : offsetOf(from) };
-      return { secret: await createWebhook(node, { ...spec, batchSize, concurrency }, context) };
+      const secret = await createWebhook(node, { ...spec, batchSize, concurrency }, context);
+      return { secret, ...filterWarning(node, spec.filter) };
     },
     ListWebhooks: async (request, context) => ({
       webhooks: (await listWebhooks(node, context, request.full_urls)).map(
@@ -35,7 +37,7 @@ export function webhookCalls(api: GrpcApi): UntypedServiceImplementation {
     }),
     async UpdateWebhook({ name, url, filter, batch_size: batchSize, concurrency }, context) {
       await updateWebhook(node, { name, url, filter: filter ?? undefined, batchSize, concurrency }, context);
-      return {};
+      return filterWarning(node, filter ?? undefined);
     },
     async DeleteWebhook({ name }, context) {
       const { count, isComplete } = await deleteWebhook(node, name, context);

@@ -93,10 +93,12 @@ export interface CreateWebhookRequestOut {
 
 export interface CreateWebhookResponse {
   secret: string;
+  warning?: string;
 }
 
 export interface CreateWebhookResponseOut {
   secret?: string;
+  warning?: string;
 }
 
 export interface DeleteConsumerRequest {
@@ -491,9 +493,13 @@ export interface UpdateWebhookRequestOut {
   concurrency?: number;
 }
 
-export type UpdateWebhookResponse = object;
+export interface UpdateWebhookResponse {
+  warning?: string;
+}
 
-export type UpdateWebhookResponseOut = object;
+export interface UpdateWebhookResponseOut {
+  warning?: string;
+}
 
 export interface Webhook<N = string> {
   name: string;
@@ -509,6 +515,7 @@ export interface Webhook<N = string> {
   next_offsets: N[];
   batch_size?: number;
   concurrency?: number;
+  warning?: string;
 }
 
 export interface WebhookOut {
@@ -525,6 +532,7 @@ export interface WebhookOut {
   next_offsets?: Int64[];
   batch_size?: number;
   concurrency?: number;
+  warning?: string;
 }
 
 export interface LogDefinition extends ServiceDefinition {

@@ -290,8 +290,14 @@ export const SCHEMA: object = {
               },
             },
             CreateWebhookResponse: {
+              oneofs: {
+                _warning: {
+                  oneof: ["warning"],
+                },
+              },
               fields: {
                 secret: {"type":"string","id":1},
+                warning: {"type":"string","id":2,"options":{"proto3_optional":true}},
               },
             },
             ListWebhooksRequest: {
@@ -312,6 +318,9 @@ export const SCHEMA: object = {
                 _concurrency: {
                   oneof: ["concurrency"],
                 },
+                _warning: {
+                  oneof: ["warning"],
+                },
               },
               fields: {
                 name: {"type":"string","id":1},
@@ -327,6 +336,7 @@ export const SCHEMA: object = {
                 next_offsets: {"rule":"repeated","type":"uint64","id":11},
                 batch_size: {"type":"uint32","id":20,"options":{"proto3_optional":true}},
                 concurrency: {"type":"uint32","id":21,"options":{"proto3_optional":true}},
+                warning: {"type":"string","id":22,"options":{"proto3_optional":true}},
               },
             },
             UpdateWebhookRequest: {
@@ -350,7 +360,13 @@ export const SCHEMA: object = {
               },
             },
             UpdateWebhookResponse: {
+              oneofs: {
+                _warning: {
+                  oneof: ["warning"],
+                },
+              },
               fields: {
+                warning: {"type":"string","id":1,"options":{"proto3_optional":true}},
               },
             },
             DeleteWebhookRequest: {

@@ -7,6 +7,7 @@ import { type FilterRequest } from '../../../service/follow/record-filter';
 import {
   createWebhook,
   deleteWebhook,
+  filterWarning,
   listWebhooks,
   pauseWebhook,
   resumeWebhook,
@@ -113,6 +114,8 @@ const RotationRequest = requestBody(
   { mayBeEmpty: true, example: { overlap_ms: 3_600_000 } },
 );
 
+const Warning = Text.optional().describe('Present if the webhook works, but probably not as intended.');
+
 const WEBHOOK_VIEW = view<WebhookView>()({
   name: [Text, ({ name }) => name],
   url: [Text, ({ url }) => url],
@@ -134,12 +137,17 @@ const WEBHOOK_VIEW = view<WebhookView>()({
     z.array(Integer).describe('For each partition of the ledger: all earlier records have been processed.'),
     ({ nextOffsets }) => nextOffsets,
   ],
+  warning: [Warning, ({ warning }) => warning],
 });
 
 export const WebhooksSchema = namedSchema('Webhooks', z.object({ webhooks: z.array(z.object(WEBHOOK_VIEW.shape)) }));
 const NewWebhookSchema = namedSchema(
   'NewWebhook',
-  z.object({ name: Text, secret: Text.describe('The secret that signs deliveries. It is shown only once.') }),
+  z.object({
+    name: Text,
+    secret: Text.describe('The secret that signs deliveries. It is shown only once.'),
+    warning: Warning,
+  }),
 );
 
 const DeletedWebhookSchema = namedSchema(
@@ -182,13 +190,10 @@ export const WEBHOOK_ROUTES = [
       409: 'The name is taken.',
     },
     async handle(request, { node }) {
-      const { name, url, filter, format, from, batch_size: batchSize, concurrency } = request.body;
-      const secret = await createWebhook(
-        node,
-        { name, url, filter: filterOf(filter, format), from, batchSize, concurrency },
-        request,
-      );
-      return ok({ name, secret }, 201);
+      const { name, url, format, from, batch_size: batchSize, concurrency } = request.body;
+      const filter = filterOf(request.body.filter, format);
+      const secret = await createWebhook(node, { name, url, filter, from, batchSize, concurrency }, request);
+      return ok({ name, secret, ...filterWarning(node, filter) }, 201);
     },
   }),
   route('PATCH /api/v1/webhooks/{name}', {
@@ -198,15 +203,16 @@ export const WEBHOOK_ROUTES = [
     permission,
     body: UpdateRequest,
     responses: {
-      200: ['The webhook was updated.', namedSchema('UpdatedWebhook', z.object({ updated: Text }))],
+      200: ['The webhook was updated.', namedSchema('UpdatedWebhook', z.object({ updated: Text, warning: Warning }))],
       400: 'The request is invalid, or the URL is not allowed.',
       404: 'There is no such webhook.',
     },
     async handle(request, { node }) {
       const { name } = request.params;
-      const { url, filter, batch_size: batchSize, concurrency } = request.body;
-      await updateWebhook(node, { name, url, filter: filterOf(filter, undefined), batchSize, concurrency }, request);
-      return ok({ updated: name });
+      const { url, batch_size: batchSize, concurrency } = request.body;
+      const filter = filterOf(request.body.filter, undefined);
+      await updateWebhook(node, { name, url, filter, batchSize, concurrency }, request);
+      return ok({ updated: name, ...filterWarning(node, filter) });
     },
   }),
   route('DELETE /api/v1/webhooks/{name}', {
