@@ -110,8 +110,11 @@ async function runCluster(plan: Plan, count: number, onRollout: (rollout: Rollou
     const payments = await release.startPayments(client);
     for (let n = 1; n <= count; n++) {
       const [startedAt, before] = [performance.now(), payments.acknowledged.length];
+      const replaced = [...release.pods];
       await release.upgrade({ values: [...values, `podAnnotations.rollout=number-${n}`] });
       await payments.untilMore();
+      const failed = [...replaced, ...release.pods].find(({ exits }) => exits.some((status) => status !== 0));
+      if (failed) throw new Error(`${failed.name} has crashed or was killed.\n${release.platform.logs()}`);
       const seconds = (performance.now() - startedAt) / 1_000;
       onRollout({ seconds, ...delaysIn(payments.acknowledged, before) });
     }
