@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { createRequire } from 'node:module';
 import { Command, CommanderError } from 'commander';
+import { withReachableWildcards } from '../node/config/address-family';
 import { nodeConfig, type NodeConfig, type RawOptions } from '../node/config/node-config';
 import { OPTIONS, environmentName } from '../node/config/option-table';
 import { mergeSources } from '../node/config/sources';
@@ -122,7 +123,7 @@ async function main(): Promise<void> {
     (await import('./offline/root-handover.js')).handOverAtExit(command.opts());
   });
   program.action(async () => {
-    const config = configOf(program);
+    const config = await withReachableWildcards(configOf(program));
     // Load the node's code lazily, so that it does not slow down usage errors and other commands. This uses require()
     // because import() would first scan the whole bundle for its exports, which takes longer than running it.
     const { runNode } = createRequire(__filename)('../node/run.js') as typeof Run;

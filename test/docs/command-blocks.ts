@@ -62,6 +62,7 @@ export const READ_BY_TESTS: Record<string, string[]> = {
     'Add and remove nodes 3',
     'Grow the volumes',
   ),
+  'deploy/scaling': ['docs/deployment.md#Add and remove nodes 2'],
   'security/tenants/lock-out': numbered('docs/security.md#If you are locked out', 2),
   'languages/tools/main-job': [
     ...numbered('README.md#A log and a ledger on three nodes', 3),
@@ -101,12 +102,7 @@ export const NOT_RUN: Record<string, string[]> = {
     'examples/digital-wallet/README.md#Measure your own machines',
   ],
   'It needs a running systemd, and changes the machine.': ['docs/deployment.md#systemd'],
-  'They need Kubernetes.': of(
-    'docs/deployment.md',
-    'Certificates in one Secret',
-    'Certificates from cert-manager',
-    'Add and remove nodes 2',
-  ),
+  'They need Kubernetes.': of('docs/deployment.md', 'Certificates in one Secret', 'Certificates from cert-manager'),
   'They need a container engine.': numbered('docs/deployment.md#Containers', 2),
   'They need a public witness, a git host or AWS.': [
     'docs/proofs.md#Public witnesses 2',
