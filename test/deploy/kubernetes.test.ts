@@ -4,13 +4,17 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { get } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { connect } from 'node:tls';
 import { parse, parseAllDocuments } from 'yaml';
-import { LedgerClient } from '../../src/client';
 import { nodeConfig } from '../../src/node/config/node-config';
 import { OPTIONS } from '../../src/node/config/option-table';
 import { mergeSources } from '../../src/node/config/sources';
 import { read, ROOT } from '../docs/documents';
-import { copierCommand, Pods } from './pods';
+import { describeUnless } from '../support/optional-tests';
+import { chartCertificates, type ClientFiles } from './harness/chart-certificates';
+import { HelmRelease } from './harness/helm-release';
+import { missingForHarness } from './harness/platform';
 import { describeWith, succeed } from './program';
 import { until } from '../support/until';
 
@@ -93,37 +97,48 @@ describeWith('helm', 'the Helm chart', () => {
   ])('refuses %j', (values, message) => {
     expect(() => render(...values)).toThrow(message);
   });
+});
 
-  test('starts nodes that find each other and serve with their certificates', async () => {
-    const resources = render('tls.secret=certificates', 'settings.log-format=json', 'serviceMonitor.enabled=true');
-    const pods = await Pods.start(resources.find(({ kind }) => kind === 'StatefulSet').spec, 'pay-ledger-node');
+describeUnless(missingForHarness('helm'), 'the pods of the Helm chart', () => {
+  test('find each other, see only their own keys, and can be scraped', async () => {
+    const { value, secrets, client } = await chartCertificates();
+    const values = [value, 'database.url=off', 'settings.log-format=json', 'serviceMonitor.enabled=true'];
+    const release = await HelmRelease.install({ values, secrets });
     try {
-      const client = await LedgerClient.connect(pods.access);
-      await client.produce('a value', { idempotencyKey: 'first' });
-      const members = await client.members();
+      const pod = release.pods[1]!;
+      const endpoint = scrapeOf(render(...values));
+      expect(await scrape(endpoint, release, client)).toContain('ledger_raft_is_leader');
+      const { members } = JSON.parse(await scrape({ ...endpoint, path: '/api/v1/cluster' }, release, client));
       expect(members.map(({ name, suffrage }) => [name, suffrage]).sort()).toEqual(
-        pods.names.map((name) => [name, 'voter']),
+        release.pods.map(({ name }) => [name, 'voter']),
       );
-      await client.close();
-      expect(readdirSync(pods.keysOf(1)).filter((file) => !file.startsWith(`${pods.names[1]}.`))).toEqual([]);
-      expect(await scrape(scrapeOf(resources), pods)).toBe(200);
+      const keys = (await pod.exec('find', '/etc/ledger-node', '-type', 'f')).trim().split('\n');
+      expect(keys.filter((file) => !file.startsWith(`/etc/ledger-node/tls/${pod.name}.`))).toEqual([]);
     } finally {
-      await pods.stop();
+      await release.close();
     }
   });
 });
 
 /** Scrapes a pod by its IP address, as Prometheus does, using the client's files instead of the keys of the Secret. */
-async function scrape({ scheme, path, tlsConfig }, pods: Pods): Promise<number> {
-  const { caFile, certFile, keyFile } = pods.access;
-  const content = ({ key }) => readFileSync({ 'ca.crt': caFile, 'tls.crt': certFile, 'tls.key': keyFile }[key]);
+async function scrape({ scheme, path, tlsConfig }, release: HelmRelease, client: ClientFiles): Promise<string> {
+  const content = ({ key }) => client[key.replace('tls.', 'client.')];
   const { ca, cert, keySecret, serverName: servername } = tlsConfig;
   const tls = { ca: content(ca.secret), cert: content(cert.secret), key: content(keySecret), servername };
-  const [response] = await once(
-    get(`${scheme}://${pods.address(0, '8000')}${path}`, { ...tls, agent: false }),
-    'response',
-  );
-  return response.resume().statusCode;
+  const { address } = release.pods[0]!;
+  const socket = await release.platform.network.connect(address, 8000);
+  const createConnection = () => connect({ ...tls, socket });
+  const [response] = await once(get(`${scheme}://${address}:8000${path}`, { createConnection }), 'response');
+  expect(response.statusCode).toBe(200);
+  return text(response);
+}
+
+/** Returns the command of the container that copies keys, with local folders substituted for its two volumes. */
+function copierCommand({ command: [program, ...args] }, allKeys: string, ownKeys: string): [string, string[]] {
+  mkdirSync(ownKeys, { recursive: true });
+  const local = (arg: string): string =>
+    arg.replaceAll('/etc/ledger-node/all-keys', allKeys).replaceAll('/etc/ledger-node/tls', ownKeys);
+  return [program, args.map(local)];
 }
 
 let folder: string;
