@@ -36,10 +36,8 @@ export interface MissingSetup {
 }
 
 export function missingSetup(partitionZero: LedgerReader, partition: LedgerReader): MissingSetup {
-  const all = partitionZero.ledgers();
-  const ledgers = all.slice(partition.ledgers().length).slice(0, MAX_LEDGERS_PER_WRITE);
   return {
-    ledgers,
+    ledgers: partitionZero.ledgers().slice(partition.ledgers().length),
     dedupAgeMs: partitionZero.dedupAgeMs(),
     books: missingAccountingCommands(partitionZero, partition),
   };
@@ -54,7 +52,11 @@ export async function copyLedgers(
   to: Pick<GroupPort, 'submit'>,
   deadline: Deadline,
 ): Promise<Pick<GroupPosition, 'index'> | undefined> {
-  let position = await createLedgers(missing, to, deadline);
+  let position: Pick<GroupPosition, 'index'> | undefined;
+  for (let at = 0; at < missing.ledgers.length; at += MAX_LEDGERS_PER_WRITE) {
+    const ledgers = missing.ledgers.slice(at, at + MAX_LEDGERS_PER_WRITE);
+    position = await createLedgers({ ...missing, ledgers }, to, deadline);
+  }
   // The commands are submitted one at a time, because a chart is large.
   for (const command of missing.books) {
     const chunk = encodeValues(RecordType.Ledger, [encodeCommand(command)]);
@@ -92,14 +94,13 @@ function missingAccountingCommands(partitionZero: LedgerReader, partition: Ledge
  * Copies missing ledgers from partition 0 to another partition. Ledgers are never deleted and are always copied in the
  * order in which partition 0 created them. So each ledger gets the same number in all partitions, no matter which node
  * copies the ledger or how often.
- * @returns the position to wait for, or undefined if there was nothing to copy
+ * @returns the position to wait for
  */
 async function createLedgers(
   { ledgers: missing, dedupAgeMs: ageMs }: MissingSetup,
   to: Pick<GroupPort, 'submit'>,
   deadline: Deadline,
-): Promise<Pick<GroupPosition, 'index'> | undefined> {
-  if (missing.length === 0) return undefined;
+): Promise<Pick<GroupPosition, 'index'>> {
   const commands: Command[] = missing.map(creationOf);
   // Set the dedup age before the first ledger is created, so that it applies to every id.
   if (missing[0]?.number === 1 && ageMs > 0) commands.unshift({ kind: 'set_dedup_age', ageMs });

@@ -22,6 +22,8 @@ const PIECE_SIZES = {
 
   // The projection. A span must consist of whole blocks.
   'projection/schema/migrations/': { OFFSETS_PER_SPAN: 16, OFFSETS_PER_BLOCK: 4 },
+  'projection/rows/group-catch-up.ts': { ACCOUNTS_PER_STEP: 7, OFFSETS_PER_STEP: 50 },
+  'projection/compare/': { PAGE_SIZE: 4, ACCOUNTS_PER_QUERY: 4, SPANS_PER_QUERY: 2, OFFSETS_PER_STATEMENT: 16 },
 
   // Seals, statements and lists
   'service/accounting/period-sealer.ts': { ACCOUNTS_PER_QUERY: 3, ACCOUNTS_PER_TURN: 2 },
@@ -35,10 +37,16 @@ const PIECE_SIZES = {
     BALANCES_PER_READ: 2,
   },
   'service/ledger/account-pages.ts': { SCAN_STEP: 2 },
+  'cli/ledger/commands/': { MAX_PAGE_SIZE: 16, PAGE_SIZE: 16 },
 
   // Imports
+  'cli/ledger/import/input-chunks.ts': { MAX_ROWS: 3 },
   'cli/ledger/': { NAMES_PER_CALL: 2 },
   'books/import-files/': { RECORDS_PER_WRITE: 2 },
+
+  // Copies of the ledger
+  'partitions/ledger-setup.ts': { MAX_LEDGERS_PER_WRITE: 2 },
+  'offline/': { PAGE_SIZE: 2, MAX_CLAIMS_PER_ENTRY: 2, MAX_COMMANDS_PER_ENTRY: 2 },
 
   // The archive
   'archive/': { LIST_PAGE_SIZE: 3, FIRST_PAGE_SIZE: 2 },
