@@ -1,3 +1,4 @@
+import '../support/small-pieces';
 import fc from 'fast-check';
 import { type Command, encodeCommand, type TransferCommand } from '../../src/ledger/codecs/command-codec';
 import { type AccountRef } from '../../src/ledger/commands/commands';

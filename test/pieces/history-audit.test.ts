@@ -1,4 +1,4 @@
-/** The audit and the close find a wrong row in Postgres in the last of their pages, slices and spans. */
+/** The audit, the close and `verify --projection` find a wrong row in Postgres in the last of their pages, slices and spans. */
 import '../support/small-pieces';
 import { checkHistory } from '../../src/audit/history/history-check';
 import { ProjectionCheck } from '../../src/audit/projection-check';
@@ -188,6 +188,22 @@ describe.each([0, 1])('a wrong balance of the last account of partition %i', (pa
       return found;
     });
     expect([counts[0], counts.at(-1)]).toEqual([0, 1]);
+  });
+});
+
+describe('the comparison with the log', () => {
+  test('passes the right rows', async () => expect(await node.verify()).toEqual([]));
+
+  test.each<[string, Fault]>([
+    ['account', { table: 'accounts', last: 'handle', set: 'min_balance = -7' }],
+    ['transfer', { ...TRANSFER, set: 'code = 7' }],
+    ['running total', { ...TRANSFER, set: 'payee_credits = 777' }],
+    ['hold', { ...HOLD, partition: 0, set: 'amount = 77' }],
+    ['dated total', { ...DATED, set: 'credits = credits + 1' }],
+    ['first posting', { ...ACCOUNT, set: `first_effective = '2020-01-01'` }],
+    ['span', { table: 'group_totals', last: 'span', set: 'credits = credits + 1' }],
+  ])('finds a fault in the last %s', async (_, fault) => {
+    expect(await whileWrong(fault, () => node.verify())).not.toEqual([]);
   });
 });
 

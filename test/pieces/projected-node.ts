@@ -10,6 +10,7 @@ import { OUTCOME_ROW_BYTES } from '../../src/ledger/records/outcome-row';
 import { BatchKind } from '../../src/log/batch';
 import { type Ledger } from '../../src/partitions/ledger';
 import { systemTimeouts } from '../../src/platform/timers';
+import { COMPARISON_SETUP_SQL } from '../../src/projection/compare/text';
 import { type Database } from '../../src/projection/database';
 import { HistoryService } from '../../src/projection/history/history-service';
 import { ServerHistory } from '../../src/projection/history/server-history';
@@ -19,6 +20,7 @@ import { createUnionViews, schemaOf } from '../../src/projection/schema/union-sc
 import { recordedEvents } from '../node/recorded-events';
 import { InMemoryPartitions } from '../partitions/in-memory-partitions';
 import { NumberedPort } from '../partitions/numbered-port';
+import { compared } from '../projection/compared';
 import { makeTestDatabase, type TestDatabase } from '../projection/databases';
 import { History } from '../projection/history';
 import { RunningProjector } from '../projection/running-projector';
@@ -36,7 +38,7 @@ export function nameIn(partition: number, prefix: string): string {
 
 class ProjectedPartition {
   readonly history: HistoryService;
-  private readonly log: History;
+  readonly log: History;
   private readonly projector: RunningProjector;
   private readonly queries: ServerHistory;
 
@@ -127,6 +129,14 @@ export class ProjectedNode {
 
   async catchUp(): Promise<void> {
     await Promise.all(this.projected.map((partition) => partition.catchUp()));
+  }
+
+  /** Compares the rows of partition 0 with its log, as `verify --projection` does. */
+  verify(): Promise<readonly string[]> {
+    return new NamedSchema(this.reads, schemaOf(0, PARTITIONS)).transaction(async (queries) => {
+      await queries.script(COMPARISON_SETUP_SQL);
+      return compared(queries, this.projected[0]!.log, 0, PARTITIONS);
+    });
   }
 
   async close(): Promise<void> {

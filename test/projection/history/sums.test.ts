@@ -1,3 +1,4 @@
+import '../../support/small-pieces';
 import { BatchKind, readHeader } from '../../../src/log/batch';
 import { PatternList } from '../../../src/ledger/accounting/name-pattern';
 import { type SumsQuery } from '../../../src/partitions/history';
