@@ -24,6 +24,7 @@ export const NODE_HELP: HelpLayout = {
       '--advertise-addr',
       '--http-allowed-hosts',
       '--http-keep-alive',
+      '--strict-amounts',
     ],
     'Secure the connections': [
       'certs',
