@@ -1,3 +1,5 @@
+import { CONDITION_TESTS } from '../../../src/ledger/commands/conditions';
+import { type Destination } from '../../../src/ledger/commands/split-command';
 import { FREEZES } from '../../../src/ledger/commands/freezes';
 import { type TransferId, normaliseId } from '../../../src/ledger/commands/identifiers';
 import { TransferFlag } from '../../../src/ledger/codecs/transfer-fields';
@@ -107,6 +109,21 @@ export class ControlDrawer {
     return this.withControls({ ...change, amount, timeoutMs: change.timeoutMs && this.stepMs / 2 }, 0.5);
   }
 
+  /** A forced post, which may follow the end of its hold. */
+  clearing(to: TransferId): Command {
+    const change = this.flows.change(to);
+    return this.withControls({ ...change, action: 'post', timeoutMs: undefined } as const, 1);
+  }
+
+  refund(to: TransferId): Command {
+    return this.withControls({
+      ...this.flows.change(to),
+      action: 'reverse',
+      keepRest: false,
+      timeoutMs: undefined,
+    } as const);
+  }
+
   transaction(to: TransferId): Command[] {
     const returnBalances = this.random.chance(0.3);
     const members = [this.transfer(), this.random.chance(0.3) ? this.change(to) : this.transfer(), this.transfer()];
@@ -128,14 +145,9 @@ export class ControlDrawer {
 
   send(): Command[] {
     const { order, ...request } = this.flows.send();
-    const sources = order.sources.map((source) => ({ ...source, keep: this.maybe(['0', '2.5', '-30']) }));
-    const destinations = [...order.destinations];
-    if (destinations.some(({ share }) => share === 'remaining')) {
-      for (const [i, one] of destinations.entries())
-        if (one.share !== 'remaining') destinations[i] = { ...one, max: this.maybe(['0', '0.25']) };
-      if (this.random.chance(0.3))
-        destinations.push({ account: destinations[0]!.account, amount: undefined, share: undefined, max: '3' });
-    }
+    const keeps = this.random.pick([0, 0.3, 0.9]);
+    const sources = order.sources.map((source) => ({ ...source, keep: this.maybe(['0', '2.5', '-30'], keeps) }));
+    const destinations = this.destinations(order.destinations);
     return recordsOf(
       this.withControls({
         ...request,
@@ -156,7 +168,26 @@ export class ControlDrawer {
     return recordsOf({ ...request, order, amount: share ? undefined : request.amount });
   }
 
-  private limits(): SpendingLimit[] {
+  /** Adds fixed amounts and, if a destination takes the excess, maximums. Each new destination may have any position. */
+  private destinations(drawn: readonly Destination[]): Destination[] {
+    const { random } = this;
+    const destinations = [...drawn];
+    const add = (parts: () => Partial<Destination>): void => {
+      for (let left = random.pick([0, 0, 1, 2]); left > 0; left--) {
+        const destination = { account: random.pick(drawn).account, amount: undefined, share: undefined, ...parts() };
+        destinations.splice(random.below(destinations.length + 1), 0, destination);
+      }
+    };
+    add(() => ({ amount: random.pick(['0.01', '0.3']) }));
+    if (!drawn.some(({ share }) => share === 'remaining')) return destinations;
+    add(() => ({ max: random.pick(['0.5', '3', '6']) }));
+    const caps = random.pick([0, 0.3, 0.9]);
+    return destinations.map((one) =>
+      one.share === 'remaining' ? one : { ...one, max: one.max ?? this.maybe(['0', '0.25'], caps) },
+    );
+  }
+
+  limits(): SpendingLimit[] {
     const { flows, random } = this;
     const zone = flows.pick(this.zones);
     const limits: SpendingLimit[] = [
@@ -169,10 +200,9 @@ export class ControlDrawer {
   }
 
   private withControls<T extends object>(request: T, forced = 0.15): T {
-    const value = this.random.chance(0.1) && this.flows.pick(['0', '-10']);
-    const conditions = value
-      ? [{ account: this.flows.pick(ACCOUNTS), test: 'posted_less_holds_gte', number: 1, value }]
-      : [];
+    const test = this.random.chance(0.1) && this.flows.pick(CONDITION_TESTS);
+    const value = this.flows.pick(['0', test === 'version' ? '3' : '-10']);
+    const conditions = test ? [{ account: this.flows.pick(ACCOUNTS), test, number: 1, value }] : [];
     return { ...request, conditions, force: this.random.chance(forced), returnBalances: this.random.chance(0.3) };
   }
 
@@ -180,7 +210,7 @@ export class ControlDrawer {
     return this.flows.pick([0, 0.5, 0.5, 20.5]) * this.stepMs;
   }
 
-  private maybe(choices: readonly string[]): string | undefined {
-    return this.random.chance(0.3) ? this.flows.pick(choices) : undefined;
+  private maybe(choices: readonly string[], probability: number): string | undefined {
+    return this.random.chance(probability) ? this.flows.pick(choices) : undefined;
   }
 }

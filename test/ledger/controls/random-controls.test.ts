@@ -1,17 +1,17 @@
 import { testSeed } from '../../support/test-seed';
-import { ControlHistory } from './control-history';
+import { ControlHistory, HISTORIES_IN_CI, STEPS_PER_HISTORY } from './control-history';
 import { testSize } from '../../support/test-size';
 
 const SEED = testSeed('LEDGER_SEED');
 const seen = new Set<string>();
 
 describe('random requests with controls', () => {
-  test.each(Array.from({ length: testSize(9, 60) }, (_, i) => SEED + i))(
+  test.each(Array.from({ length: testSize(HISTORIES_IN_CI, 60) }, (_, i) => SEED + i))(
     'match the model with one and four partitions (LEDGER_SEED=%i npm test -- test/ledger/controls/random)',
     async (seed) => {
       const history = new ControlHistory(seed);
       const { one, four } = history;
-      await history.run(200);
+      await history.run(STEPS_PER_HISTORY);
       for (const { leader } of four.partitions) {
         leader.restart();
         leader.state.assertInvariants();

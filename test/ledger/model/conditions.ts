@@ -13,16 +13,24 @@ export function availableOf({
   return min === undefined ? undefined : credits - debits - debitsHeld - min;
 }
 
-/** Whether the current state meets the versions, or the other conditions. */
-export function areMet(facts: Facts, conditions: readonly Condition[], part: 'versions' | 'balances'): boolean {
+/**
+ * Whether the current state meets the versions, or the other conditions.
+ * @param parties accounts that the transfer opens if they are missing. Their version is 0.
+ */
+export function areMet(
+  facts: Facts,
+  conditions: readonly Condition[],
+  part: 'versions' | 'balances',
+  parties: readonly string[] = [],
+): boolean {
   return conditions
     .filter(({ test }) => (test === 'version') === (part === 'versions'))
-    .every((one) => isMet(facts, one));
+    .every((one) => isMet(facts, one, parties));
 }
 
-function isMet(facts: Facts, { account: name, test, value }: Condition): boolean {
+function isMet(facts: Facts, { account: name, test, value }: Condition, parties: readonly string[]): boolean {
   const account = find(facts, { name });
-  if (account === undefined) return false;
+  if (account === undefined) return parties.includes(name) && value === '0';
   if (test === 'version') return account.version === Number(value);
   const held = test === 'posted_less_holds_gte' ? account.debitsHeld : 0n;
   const balance = test === 'available_gte' ? availableOf(account) : account.credits - account.debits - held;

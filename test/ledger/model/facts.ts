@@ -7,7 +7,7 @@ import {
 } from '../../../src/ledger/codecs/command-codec';
 import { type ChartDefinition } from '../../../src/ledger/accounting/chart';
 import { formatId, type TransferId } from '../../../src/ledger/commands/identifiers';
-import { TransferFlag } from '../../../src/ledger/codecs/transfer-fields';
+import { SideBit, TransferFlag } from '../../../src/ledger/codecs/transfer-fields';
 import { type Condition } from '../../../src/ledger/commands/conditions';
 import { type Labels } from '../../../src/ledger/labels/labels';
 import { type SpendingLimit } from '../../../src/ledger/spending/spending-limits';
@@ -91,6 +91,8 @@ export interface Content {
   balancing: boolean;
   keepRest: boolean;
   force: boolean;
+  /** Whether the limits and freezes of each side are ignored. */
+  forces: { debit: boolean; credit: boolean };
   transaction: string | undefined;
   /** As first sent, in the order of their keys. */
   labels: [string, string][];
@@ -204,6 +206,7 @@ export function contentOf(command: TransferCommand | ReferringCommand): Content 
   const flags = isTransfer ? command.flags : 0;
   const plain = (flags & TransferFlag.PENDING) === 0 ? 'plain' : 'pending';
   const { debit, credit, amount, ledger, code, userData } = command;
+  const forces = (side: number): boolean => command.force === true && ((command.unforcedSides ?? 0) & side) === 0;
   return {
     id: keyOf(command.id),
     kind: isTransfer ? plain : command.action,
@@ -219,6 +222,7 @@ export function contentOf(command: TransferCommand | ReferringCommand): Content 
     timeoutMs: command.timeoutMs ?? 0,
     keepRest: !isTransfer && command.keepRest === true,
     force: command.force === true,
+    forces: { debit: forces(SideBit.debit), credit: forces(SideBit.credit) },
     transaction: command.group && keyOf(command.group.id),
     labels: sortedLabels(command.labels),
     conditions: command.conditions ?? [],

@@ -270,7 +270,9 @@ export class Model {
     const decision = decide(this.facts, content, this.time);
     this.last = decision;
     const dependsOnBalances = ['ok', 'insufficient_funds', 'exceeds_max_balance'].includes(decision.result);
-    if (dependsOnBalances && !areMet(this.facts, content.conditions, 'versions')) decision.result = 'condition_failed';
+    const parties = [content.debit, content.credit].flatMap((ref) => (ref && 'name' in ref ? ref.name : []));
+    if (dependsOnBalances && !areMet(this.facts, content.conditions, 'versions', parties))
+      decision.result = 'condition_failed';
     if (decision.result === 'ok' && content.conditions.length > 0) {
       const undo = checkpointFacts(this.facts, [content]);
       this.perform(content, { ...decision });

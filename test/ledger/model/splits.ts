@@ -7,7 +7,7 @@ import {
   type SplitRequest,
   type Target,
 } from '../../../src/ledger/commands/split-command';
-import { TransferFlag } from '../../../src/ledger/codecs/transfer-fields';
+import { SideBit, TransferFlag } from '../../../src/ledger/codecs/transfer-fields';
 import { availableOf } from './conditions';
 import { readDecimal, toMinor } from './decimals';
 import { divided, least, netDivision, sum } from './division';
@@ -35,8 +35,11 @@ export function transfersOf(
       test === 'version' ? index === 0 : index === legs.length - 1,
     );
     const group = { id: request.id, index, size: legs.length };
+    const isUnforced = (side: 'debit' | 'credit') =>
+      request.unforcedAccounts?.has((leg[side] as { name: string }).name);
     return {
       ...leg,
+      unforcedSides: (isUnforced('debit') ? SideBit.debit : 0) + (isUnforced('credit') ? SideBit.credit : 0),
       id: records[index]!.id,
       force: request.force,
       group,

@@ -118,8 +118,9 @@ export function emptyAccount(ledger: ModelLedger, ref: AccountRef | undefined) {
 function newAmountError(content: Content, decision: Decision, time: number): string {
   if (decision.debit?.closed === true) return 'debit_account_closed';
   if (decision.credit?.closed === true) return 'credit_account_closed';
-  if (!content.force && ['debits', 'all'].includes(decision.debit?.frozen ?? '')) return 'debit_account_frozen';
-  if (!content.force && ['credits', 'all'].includes(decision.credit?.frozen ?? '')) return 'credit_account_frozen';
+  if (!content.forces.debit && ['debits', 'all'].includes(decision.debit?.frozen ?? '')) return 'debit_account_frozen';
+  if (!content.forces.credit && ['credits', 'all'].includes(decision.credit?.frozen ?? ''))
+    return 'credit_account_frozen';
   return limitError(content, decision, time);
 }
 
@@ -201,13 +202,13 @@ function limitError(content: Content, decision: Decision, time: number): string 
   if (payer.min !== undefined) {
     const available = payer.credits - payer.debits - payer.debitsHeld - payer.min;
     if (content.balancing && available < decision.amount) decision.amount = available;
-    if (decision.amount <= 0n || (decision.amount > available && !content.force)) return 'insufficient_funds';
+    if (decision.amount <= 0n || (decision.amount > available && !content.forces.debit)) return 'insufficient_funds';
   }
   const payment = decision.hold?.payment ?? paymentOf(payer, content.id, content.transaction);
-  if (!content.force && !maySpend(payer, payment, decision.hold?.amount ?? 0n, decision.amount, time))
+  if (!content.forces.debit && !maySpend(payer, payment, decision.hold?.amount ?? 0n, decision.amount, time))
     return 'spending_limit_exceeded';
   const received = payee.credits + payee.creditsHeld - payee.debits + decision.amount;
-  if (payee.max !== undefined && received > payee.max && !content.force) return 'exceeds_max_balance';
+  if (payee.max !== undefined && received > payee.max && !content.forces.credit) return 'exceeds_max_balance';
   const debits = payer.debits + payer.debitsHeld + decision.amount;
   const credits = payee.credits + payee.creditsHeld + decision.amount;
   return debits > MAX_AMOUNT || credits > MAX_AMOUNT ? 'overflow' : 'ok';

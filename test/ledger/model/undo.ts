@@ -12,7 +12,10 @@ export function checkpointFacts(facts: Facts, contents: readonly Content[]): () 
   const isNew = contents.filter(({ id }) => !transfers.has(id));
   const [accountCount, holdCount] = [accounts.length, holds.length];
   return () => {
-    objects.forEach((object, i) => Object.assign(object, copies[i]));
+    objects.forEach((object, i) => {
+      for (const key of Object.keys(object)) if (!(key in copies[i]!)) Reflect.deleteProperty(object, key);
+      Object.assign(object, copies[i]);
+    });
     accounts.length = accountCount;
     holds.length = holdCount;
     for (const { id } of isNew) {

@@ -18,6 +18,8 @@ export interface MadeLeg {
   readonly id: TransferId;
   readonly debit: string;
   readonly credit: string;
+  /** The index in the transaction, if that is not the position in the list. The posts of a hold share its index. */
+  readonly leg?: number;
 }
 
 const SHARES = [
@@ -82,9 +84,10 @@ export class FlowDrawer {
   }
 
   followUp(action: FollowUp['action'], transaction: TransferId, legs: readonly MadeLeg[]): SplitRequest {
-    const targets = legs.map(({ id, debit, credit }, leg) =>
-      action === 'reverse' ? { id, leg, debit: credit, credit: debit } : { id, leg, debit, credit },
-    );
+    const targets = legs.map(({ id, debit, credit, leg: index }, i) => {
+      const leg = index ?? i;
+      return action === 'reverse' ? { id, leg, debit: credit, credit: debit } : { id, leg, debit, credit };
+    });
     const amount = this.random.chance(0.7) ? this.amount(300) : undefined;
     const keepRest = action === 'post' && amount !== undefined && this.random.chance(0.7);
     return { ...this.shared(), order: { action, transaction, targets, keepRest }, amount };
