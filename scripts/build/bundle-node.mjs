@@ -7,9 +7,10 @@ import { rolldown } from 'rolldown';
 
 /**
  * Modules that stay outside the bundle, because other code checks their error classes with `instanceof` and must see
- * the same classes.
+ * the same classes, or because the process must have their state only once.
  */
 const SHARED = [
+  'platform/name-lookup',
   'platform/startup-error',
   'node/config/units',
   'ledger/invariant',

@@ -372,8 +372,15 @@ export class LedgerNode {
   }
 
   private async keepObservedAddresses(data: DataDirectory): Promise<void> {
-    const file = new ObservedAddressFile(data, this.observed, this.events);
-    await file.load();
+    if (this.parts.memoryBytes !== undefined) return;
+    const { observed: addresses, events, config } = this;
+    const file = await ObservedAddressFile.open({
+      data,
+      clusterName: config.clusterName,
+      addresses,
+      clock: systemClock,
+      events,
+    });
     const stopSaving = maintenanceTimers.every(ADDRESS_SAVE_INTERVAL_MS, () => void file.save().catch(this.fatal));
     this.lifecycle.started('addresses of peers', () => {
       stopSaving();

@@ -58,17 +58,24 @@ export class NameLookup {
   }
 
   /** The `lookup` option of `net.connect` and of HTTP agents. */
-  readonly forSockets: LookupFunction = (name, { all }, callback) => {
-    this.addressesOf(name).then(
-      (addresses) => {
-        const { address, family } = addresses[0]!;
-        if (all === true) callback(null, [...addresses]);
-        else callback(null, address, family);
-      },
-      // Sockets add their own details to the error, which other callers share.
-      (error: Error) => callback(Object.assign(new Error(error.message), error), '', 0),
-    );
-  };
+  readonly forSockets = this.forSocketsTo((_, addresses) => addresses);
+
+  /** Like `forSockets`, but sockets get only the addresses that `select` returns. It throws rather than return none. */
+  forSocketsTo(select: (name: string, addresses: Addresses) => Addresses): LookupFunction {
+    return (name, { all }, callback) => {
+      this.addressesOf(name)
+        .then((addresses) => select(name, addresses))
+        .then(
+          (addresses) => {
+            const { address, family } = addresses[0]!;
+            if (all === true) callback(null, [...addresses]);
+            else callback(null, address, family);
+          },
+          // Sockets add their own details to the error, which other callers share.
+          (error: Error) => callback(Object.assign(new Error(error.message), error), '', 0),
+        );
+    };
+  }
 
   private lastGood({ lastGood }: NameState): Result | undefined {
     return lastGood && this.options.now() - lastGood.at < MAX_STALE_MS ? lastGood : undefined;

@@ -1,7 +1,7 @@
-import { lookup } from 'node:dns';
 import { Agent as HttpAgent, type ClientRequestArgs, request as httpRequest } from 'node:http';
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
 import { isIP, type LookupFunction } from 'node:net';
+import { systemNames } from '../platform/name-lookup';
 import { type AllowedTargets } from '../security/allowed-targets';
 
 /** A response body is read up to this size, so that its connection can be reused. */
@@ -36,16 +36,11 @@ export class WebhookPoster {
   constructor(private readonly targets: AllowedTargets) {
     // Check the address inside the DNS lookup, so that the connection goes to exactly the checked address even if the
     // DNS record changes.
-    this.lookUpAllowedAddresses = (host, options, callback) =>
-      lookup(host, { ...options, all: true }, (error, addresses) => {
-        const allowedAddresses = error
-          ? []
-          : addresses.filter(({ address }) => targets.allows(host.toLowerCase(), address));
-        const [first] = allowedAddresses;
-        if (first === undefined) return callback(error ?? notAllowedError(host), '', 0);
-        if (options.all === true) callback(null, allowedAddresses);
-        else callback(null, first.address, first.family);
-      });
+    this.lookUpAllowedAddresses = systemNames.forSocketsTo((host, addresses) => {
+      const allowedAddresses = addresses.filter(({ address }) => targets.allows(host.toLowerCase(), address));
+      if (allowedAddresses.length === 0) throw notAllowedError(host);
+      return allowedAddresses;
+    });
   }
 
   /** Sends a POST request. Rejects if there is no response within the timeout. */

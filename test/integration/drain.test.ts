@@ -1,5 +1,6 @@
 import { LedgerClient } from '../../src/client';
 import { ClusterProcess } from '../support/cluster-process';
+import { until } from '../support/until';
 
 test('after SIGTERM a node fails /readyz but serves during --drain-period, which SIGINT ends', async () => {
   const cluster = await ClusterProcess.start({ nodes: 1, flags: ['--drain-period', '10m'] });
@@ -20,6 +21,24 @@ test('after SIGTERM a node fails /readyz but serves during --drain-period, which
     process.kill(node.pid!, 'SIGINT');
     expect(await stopped).toEqual({ code: 0, signal: null });
   } finally {
+    await cluster.close();
+  }
+});
+
+test('a removed node drains too, and answers the requests that still reach it', async () => {
+  const cluster = await ClusterProcess.start({ nodes: 3, flagsOf: (i) => (i === 2 ? ['--drain-period', '10m'] : []) });
+  const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
+  try {
+    const node = cluster.node(2);
+    const url = `http://${node.addresses.http}`;
+    await client.removeMember(node.name);
+    await node.until('the notice', 60_000, async () => node.log().includes('this node was removed'));
+    expect((await fetch(`${url}/readyz`)).status).toBe(503);
+    expect((await fetch(`${url}/api/v1/accounts?consistency=stale`)).headers.get('connection')).toBe('close');
+    process.kill(node.pid!, 'SIGINT');
+    await until('the node to exit', () => !node.isRunning);
+  } finally {
+    await client.close();
     await cluster.close();
   }
 });

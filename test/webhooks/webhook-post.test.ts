@@ -39,6 +39,8 @@ async function post(host: string, rules = NO_TARGETS): Promise<unknown> {
     ({ message }: Error) => message,
   );
   poster.close();
+  // A lookup cannot be cancelled, so let it end.
+  await jest.advanceTimersByTimeAsync(0);
   expect([jest.getTimerCount(), getEventListeners(stop.signal, 'abort')]).toEqual([0, []]);
   return result;
 }

@@ -10,6 +10,7 @@ import { waitAtMost } from '../../platform/waiting';
 import { clientDefinition } from '../../proto/load';
 import { inSpan, startSpan } from '../call-spans';
 import { ClientCredentials } from './credentials';
+import { grpcTarget } from './name-resolver';
 import { OpenCalls } from './open-calls';
 import { checkPort } from './port-check';
 import { ClientReason, fromServiceError, LedgerError, mayHaveBeenApplied } from '../errors';
@@ -233,7 +234,11 @@ class Link {
   ) {
     const security = credentials.channel(address);
     const interceptors = [...(security.options.interceptors ?? []), this.calls.interceptor];
-    this.client = new Client(address, security.credentials, { ...CHANNEL_OPTIONS, ...security.options, interceptors });
+    this.client = new Client(grpcTarget(address), security.credentials, {
+      ...CHANNEL_OPTIONS,
+      ...security.options,
+      interceptors,
+    });
     this.stopWatchingToken = credentials.watchToken(() => this.presentToken(address));
     this.watch(connectivityState.IDLE);
     this.handshake = this.performHandshake(address);

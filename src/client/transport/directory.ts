@@ -55,6 +55,7 @@ interface Entry {
   reach: 'answered' | 'assumed' | 'doubted';
   failures: number;
   avoidUntil: number;
+  isReconnecting?: boolean;
 }
 
 /** One server's view of the cluster. */
@@ -224,7 +225,7 @@ export class Directory {
     const address = partition === 0 ? this.leaderAddress : this.partitionLeaders[partition];
     const leader = address === undefined ? undefined : this.entries.get(address);
     if (leader?.reach === 'doubted') return this.forwarder();
-    return leader && this.isHealthy(leader) ? leader.connection : undefined;
+    return leader && this.takesCalls(leader) ? leader.connection : undefined;
   }
 
   /** Reports a failure, so that other servers are preferred for a while. */
@@ -312,13 +313,34 @@ export class Directory {
   }
 
   /**
+   * Whether calls may go to a server now. A lost connection is restored in the background while another server is
+   * connected. The server may have moved, and a call would wait in vain for an address from a stale cache of names.
+   */
+  private takesCalls(entry: Entry): boolean {
+    if (!this.isHealthy(entry)) return false;
+    if (entry.connection.isReady || (entry.reach === 'assumed' && entry.failures === 0)) return true;
+    const isUsable = (other: Entry): boolean =>
+      other.connection.isReady && other.reach === 'answered' && this.isHealthy(other);
+    if (![...this.entries.values()].some(isUsable)) return true;
+    if (entry.isReconnecting !== true) void this.reconnect(entry);
+    return false;
+  }
+
+  private async reconnect(entry: Entry): Promise<void> {
+    entry.isReconnecting = true;
+    await this.probe([entry]);
+    entry.isReconnecting = false;
+    if (entry.connection.isReady && !this.closed) this.options.onRefresh();
+  }
+
+  /**
    * Picks a healthy server in round-robin order. The first choice is a server that satisfies `preferred`, then a listed
    * member, then a seed address that has answered, then any other. If no server is healthy,
    * picks the server whose avoidance period ends first.
    */
   private pick(isPreferred: (entry: Entry) => boolean): ServerConnection {
     const healthyEntries: Entry[] = [];
-    for (const entry of this.entries.values()) if (this.isHealthy(entry)) healthyEntries.push(entry);
+    for (const entry of this.entries.values()) if (this.takesCalls(entry)) healthyEntries.push(entry);
     const tiers = [
       isPreferred,
       (entry: Entry) => entry.listed !== undefined,

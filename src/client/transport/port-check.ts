@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { messageOf } from '../../platform/error-text';
+import { systemNamesOfAllFamilies } from '../../platform/name-lookup';
 import { ClientReason, LedgerError } from '../errors';
 
 /**
@@ -10,7 +11,8 @@ import { ClientReason, LedgerError } from '../errors';
 export async function checkPort(address: string, timeoutMs: number, signal: AbortSignal): Promise<void> {
   const colon = address.lastIndexOf(':');
   const host = address.slice(0, colon).replace(/^\[|\]$/g, '');
-  const socket = connect({ host, port: Number(address.slice(colon + 1)), timeout: timeoutMs });
+  const lookup = systemNamesOfAllFamilies.forSockets;
+  const socket = connect({ host, port: Number(address.slice(colon + 1)), timeout: timeoutMs, lookup });
   socket.once('timeout', () => socket.destroy(new Error(`no connection within ${timeoutMs} ms`)));
   try {
     await once(socket, 'connect', { signal });

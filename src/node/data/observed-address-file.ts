@@ -1,18 +1,33 @@
+import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
 import type { ObservedAddresses } from '../../discovery/observed-addresses';
-import type { EventLog } from '../../platform/environment';
+import { type Clock, type EventLog, wallMs } from '../../platform/environment';
 import { type FileSystem, FileSystemError, isMissing, readFileStart, replaceFile } from '../../platform/files';
 import { tryParseJson } from '../../platform/values';
 
 const FILE_NAME = 'peer-addresses.json';
 const MAX_FILE_BYTES = 1 << 20;
-const FILE_SCHEMA = z.record(z.string(), z.string());
+/** If no peer has moved for this long, the caches of names have caught up. */
+const MAX_AGE_MS = 300_000;
+const FILE_SCHEMA = z.object({ owner: z.string(), changedAt: z.number(), addresses: z.record(z.string(), z.string()) });
+
+export interface ObservedAddressFileOptions {
+  /** The data directory, which must be on a disk. */
+  readonly data: { readonly files: FileSystem; readonly path: string };
+  readonly clusterName: string | undefined;
+  readonly addresses: ObservedAddresses;
+  readonly clock: Pick<Clock, 'wallMicros'>;
+  readonly events: EventLog;
+}
 
 /**
  * Keeps the observed addresses of the peers across a restart. In a rollout, two nodes move within seconds of each
  * other. If each has a stale cache of the other's name, only this file lets one of them make contact. The names work
  * again once the caches expire, so a failure of the disk is only logged.
+ *
+ * A cluster that runs on copies of the disks must not find the original cluster through this file. The file is
+ * therefore used only for a few minutes, in the directory in which it was written, and under the same cluster name.
  */
 export class ObservedAddressFile {
   private readonly path: string;
@@ -21,37 +36,45 @@ export class ObservedAddressFile {
   private isSaving = false;
   private hasFailed = false;
 
-  constructor(
-    private readonly data: { readonly files: FileSystem; readonly path: string },
-    private readonly addresses: ObservedAddresses,
-    private readonly events: EventLog,
+  private constructor(
+    private readonly options: ObservedAddressFileOptions,
+    private readonly owner: string,
   ) {
-    this.path = join(data.path, FILE_NAME);
+    this.path = join(options.data.path, FILE_NAME);
   }
 
-  async load(): Promise<void> {
-    try {
-      this.savedText = (await readFileStart(this.data.files, this.path, MAX_FILE_BYTES)).toString();
-    } catch (error) {
-      if (isMissing(error)) return;
-      this.report(error, 'read');
-    }
-    const saved = FILE_SCHEMA.safeParse(tryParseJson(this.savedText)).data;
-    if (!saved) this.events.warn({ file: this.path }, 'the saved addresses of the peers are damaged, and are replaced');
-    for (const [advertised, ip] of Object.entries(saved ?? {})) this.addresses.observe(advertised, ip);
+  /** Adds the saved addresses to `options.addresses`. */
+  static async open(options: ObservedAddressFileOptions): Promise<ObservedAddressFile> {
+    // A copied directory has another inode.
+    const { ino } = await stat(options.data.path);
+    const file = new ObservedAddressFile(options, `${ino}@${options.clusterName ?? ''}`);
+    await file.load().catch((error: unknown) => isMissing(error) || file.report(error, 'read'));
+    return file;
   }
 
   /** Writes the file if the addresses have changed, unless a write is in progress. Resolves when no write is. */
   save(): Promise<void> {
-    if (!this.isSaving) this.saving = this.write(JSON.stringify(this.addresses.toRecord()));
+    if (!this.isSaving) this.saving = this.write(this.options.addresses.toRecord());
     return this.saving;
   }
 
-  private async write(text: string): Promise<void> {
+  private async load(): Promise<void> {
+    const { data, addresses, clock, events } = this.options;
+    const text = (await readFileStart(data.files, this.path, MAX_FILE_BYTES)).toString();
+    const saved = FILE_SCHEMA.safeParse(tryParseJson(text)).data;
+    if (!saved) events.warn({ file: this.path }, 'the saved addresses of the peers are damaged, and are not used');
+    if (saved?.owner !== this.owner || Math.abs(wallMs(clock) - saved.changedAt) > MAX_AGE_MS) return;
+    for (const [advertised, ip] of Object.entries(saved.addresses)) addresses.observe(advertised, ip);
+    this.savedText = JSON.stringify(saved.addresses);
+  }
+
+  private async write(addresses: Record<string, string>): Promise<void> {
+    const text = JSON.stringify(addresses);
     if (text === this.savedText) return;
     this.isSaving = true;
     try {
-      await replaceFile(this.data.files, this.path, Buffer.from(text));
+      const content = JSON.stringify({ owner: this.owner, changedAt: wallMs(this.options.clock), addresses });
+      await replaceFile(this.options.data.files, this.path, Buffer.from(content));
       this.savedText = text;
       this.hasFailed = false;
     } catch (error) {
@@ -65,6 +88,6 @@ export class ObservedAddressFile {
   private report(error: unknown, verb: string): void {
     if (!(error instanceof FileSystemError)) throw error;
     const message = `the addresses of the peers could not be ${verb}, so a peer that has moved may be found later`;
-    this.events.warn({ err: error }, message);
+    this.options.events.warn({ err: error }, message);
   }
 }

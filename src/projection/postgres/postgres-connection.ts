@@ -2,12 +2,14 @@
  * Connects to the Postgres server that a URL specifies. Handles multiple hosts, TLS and authentication, and detects
  * connection poolers and standbys.
  */
+import { Socket } from 'node:net';
 import { Client, DatabaseError } from 'pg';
 import { DatabaseFullError, DatabaseLostError } from '../database';
 import { parsePostgresUrl, type PostgresHost, type PostgresSettings, type SslMode } from './postgres-url';
 import { haveOwnSessions } from './session-probe';
 import { messageOf } from '../../platform/error-text';
 import { isLoopback } from '../../platform/loopback';
+import { systemNames } from '../../platform/name-lookup';
 
 interface ConnectOptions {
   /** The `application_name` that the server shows for the connection. */
@@ -192,6 +194,7 @@ function clientFor(
     enableChannelBinding: encrypted && requiresChannelBinding,
     application_name: name,
     pipeline: isPipelined,
+    stream: socketWithSharedLookup,
     keepAlive: true,
     keepAliveInitialDelayMillis: KEEP_ALIVE_DELAY_MS,
     types: { getTypeParser: getTextParser as never },
@@ -199,6 +202,16 @@ function clientFor(
   // Ignore errors on an idle connection: the next query on the connection reports the failure.
   client.on('error', () => undefined);
   return client;
+}
+
+/** The driver has no `lookup` option. It calls `connect` with a port and a host, or with the path of a Unix socket. */
+function socketWithSharedLookup(): Socket {
+  const socket = new Socket();
+  const connect = socket.connect.bind(socket);
+  return Object.assign(socket, {
+    connect: (port: number | string, host?: string) =>
+      typeof port === 'string' ? connect(port) : connect({ port, host, lookup: systemNames.forSockets }),
+  });
 }
 
 /**

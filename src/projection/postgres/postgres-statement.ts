@@ -4,6 +4,7 @@
  */
 import { connect, type NetConnectOpts } from 'node:net';
 import { type Client, type Connection, DatabaseError, type Submittable } from 'pg';
+import { systemNames } from '../../platform/name-lookup';
 import { BoundedRows, QUERY_CANCELED_CODE, StatementError } from '../bounded-rows';
 import { type BoundedStatement, type BoundedTable } from '../database';
 import { sleep } from '../../platform/waiting';
@@ -122,7 +123,9 @@ class StreamedQuery implements Submittable {
 function sendCancelRequest({ host, port, processID, secretKey }: KeyedClient): Promise<void> {
   const request = Buffer.alloc(16);
   [request.length, CANCEL_REQUEST_CODE, processID, secretKey].forEach((field, i) => request.writeInt32BE(field, 4 * i));
-  const address: NetConnectOpts = host.startsWith('/') ? { path: `${host}/.s.PGSQL.${port}` } : { host, port };
+  const address: NetConnectOpts = host.startsWith('/')
+    ? { path: `${host}/.s.PGSQL.${port}` }
+    : { host, port, lookup: systemNames.forSockets };
   return new Promise((resolve) => {
     const socket = connect(address, () => socket.write(request));
     socket.setTimeout(CANCEL_TIMEOUT_MS, () => socket.destroy());
