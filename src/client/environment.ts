@@ -4,7 +4,7 @@
 import { type ServiceError } from '@grpc/grpc-js';
 import { raceAbort } from '../platform/waiting';
 import { Connection, type ConnectionEvents } from './transport/connection';
-import { abortedError, ClientReason, LedgerError, unknownOutcome } from './errors';
+import { abortedError } from './errors';
 import { checkPort } from './transport/port-check';
 
 /** Timers, with times in milliseconds. Each returned function cancels its timer. */
@@ -85,12 +85,8 @@ export function unlessAborted<T>(work: Promise<T>, signal: AbortSignal | undefin
   return signal ? raceAbort(work, signal, () => abortedError(signal)) : work;
 }
 
-/** Like `unlessAborted`, for a write that has already been sent: aborting rejects with OUTCOME_UNKNOWN. */
-export async function awaitSentWrite<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
-  if (!signal) return work;
-  try {
-    return await unlessAborted(work, signal);
-  } catch (error) {
-    throw error instanceof LedgerError && error.reason === ClientReason.ABORTED ? unknownOutcome(error) : error;
-  }
+/** Settles like `work`, and calls `abort` if the signal is aborted before that. */
+export function withAbortHandler<T>(work: Promise<T>, signal: AbortSignal, abort: () => void): Promise<T> {
+  signal.addEventListener('abort', abort);
+  return work.finally(() => signal.removeEventListener('abort', abort));
 }

@@ -204,15 +204,6 @@ export function retryStrategyOf(error: LedgerError): RetryStrategy {
   return error.code === 'DEADLINE_EXCEEDED' ? 'elsewhere' : 'none';
 }
 
-/**
- * Returns true if a DISK_FULL error should be reported now instead of retried. No attempt starts in the last quarter of
- * the timeout. If an attempt were still in flight at the deadline, the caller would get an unknown outcome instead of a
- * definite refusal.
- */
-export function shouldReportDiskFull(error: LedgerError, remainingMs: number, timeoutMs: number): boolean {
-  return error.reason === 'DISK_FULL' && remainingMs - (error.retryAfterMs ?? 0) < timeoutMs / 4;
-}
-
 /** Returns true if a write may have been applied despite this error. */
 export function mayHaveBeenApplied({ reason, code, details }: LedgerError): boolean {
   return endingOfReason(reason, code, details) === 'unknown';

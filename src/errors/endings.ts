@@ -2,10 +2,14 @@
 
 export type Ending = 'done' | 'not done' | 'unknown';
 
+/** The temporary results of a write that waits for another partition. Only the first says that it has started. */
+export const IN_PROGRESS_RESULT = 'transfer_under_way';
+export const UNAVAILABLE_RESULT = 'partition_unavailable';
+
 /** An attempt that fails with one of these gRPC codes may have been applied, even if its reason is new to the client. */
 const AMBIGUOUS_CODES = new Set(['CANCELLED', 'UNKNOWN', 'DEADLINE_EXCEEDED', 'ABORTED', 'INTERNAL', 'DATA_LOSS']);
 const AMBIGUOUS_REASONS = new Set(['OUTCOME_UNKNOWN', 'CONNECTION_LOST', 'TRANSFER_UNDER_WAY', 'TRANSFER_NOT_DONE']);
-const INCONCLUSIVE_RESULTS = new Set(['partition_unavailable', 'memory_full', 'id_expired', 'id_ambiguous']);
+const INCONCLUSIVE_RESULTS = new Set([UNAVAILABLE_RESULT, 'memory_full', 'id_expired', 'id_ambiguous']);
 /** These refusals leave the id free, and their cause can disappear before a delayed attempt arrives. */
 const PROVISIONAL_RESULTS = new Set([
   'pending_transfer_not_found',
@@ -57,7 +61,7 @@ export function endingOfReason(
 /** Returns what a result says about the attempt that got it. */
 export function endingOfResult(result: string): Ending {
   if (result === 'ok') return 'done';
-  return result === 'transfer_under_way' ? 'unknown' : 'not done';
+  return result === IN_PROGRESS_RESULT ? 'unknown' : 'not done';
 }
 
 /** Whether a refusal is given without finding out if the id was used, so that it says nothing about earlier attempts. */

@@ -2,7 +2,9 @@
  * Tests how the client reports writes that get no response: whether they may have been applied, and how to retry them.
  */
 import { packTransfers } from '../../src/client';
+import { Attempts } from '../../src/client/attempts';
 import { systemEnvironment } from '../../src/client/environment';
+import { Connection } from '../../src/client/transport/connection';
 import { NodeError } from '../../src/errors/node-error';
 import { InMemoryCluster, noLeader } from './in-memory-cluster';
 import { eventually } from '../support/until';
@@ -173,6 +175,92 @@ describe('a signal', () => {
     release();
   });
 
+  const notDone = { reason: 'ABORTED', outcomeUnknown: false };
+  const row = () => packTransfers([{ debitHandle: 1, creditHandle: 2, amountMinor: 1n }]);
+
+  test('that is aborted right after the call takes the write out of its batch', async () => {
+    await client.transfer(pay);
+    const abort = new AbortController();
+    const { signal } = abort;
+    const kept = [client.transfer({ ...pay, amount: '10' }), client.transaction({ transfers: [pay] })];
+    const aborted = [
+      client.transfer({ ...pay, amount: '500' }, { signal }),
+      client.transfers([pay, pay], { signal }),
+      client.transaction({ transfers: [pay] }, { signal }),
+      client.send({ amount: '1', from: [{ account: 'A' }], to: [{ account: 'B' }] }, { signal }),
+    ].map(errorOf);
+    kept.push(client.transfer({ ...pay, amount: '100' }));
+    abort.abort();
+    await client.close();
+    expect(await Promise.all(aborted)).toMatchObject(aborted.map(() => notDone));
+    expect(await Promise.all(kept)).toMatchObject([
+      { amountMoved: '10.00' },
+      { result: 'ok' },
+      { amountMoved: '100.00' },
+    ]);
+    expect(cluster.shared.posted('B')).toBe('112.00');
+  });
+
+  test('that is aborted while a full batch waits behind another sends only the other transfers', async () => {
+    const small = await cluster.connect({ transferBatchesInFlight: 1 });
+    const release = holdUp();
+    const first = small.transfer(pay);
+    await eventually('the first to arrive', () => cluster.api(0).writes === 1);
+    const aborts = Array.from({ length: 9_000 }, () => new AbortController());
+    const calls = aborts.map(({ signal }, i) => small.transfer({ ...pay, amount: i % 3 ? '7' : '1' }, { signal }));
+    const endings = Promise.all(calls.map((call) => call.catch((error) => error)));
+    aborts.forEach((abort, i) => i % 3 && abort.abort());
+    release();
+    expect(await endings).toMatchObject(aborts.map((_, i) => (i % 3 ? notDone : { amountMoved: '1.00' })));
+    await Promise.all([first, small.close()]);
+    expect(cluster.shared.posted('B')).toBe('3001.00');
+  });
+
+  describe.each([
+    ['a transfer', (options) => client.transfer(pay, options)],
+    ['packed rows', (options) => client.submitRows(row(), options)],
+    ['a transaction', (options) => client.transaction({ transfers: [pay] }, options)],
+    ['an account', (options) => client.openAccounts([{ name: 'C', ledger: 'USD' }], options)],
+  ])('of %s', (_, write) => {
+    afterEach(() => jest.restoreAllMocks());
+
+    test('that is aborted while the client connects: nothing is sent', async () => {
+      let open = (): void => undefined;
+      jest.spyOn(Connection.prototype, 'isReady', 'get').mockReturnValue(false);
+      const connecting = jest.spyOn(Connection.prototype, 'untilReady');
+      connecting.mockReturnValue(new Promise((resolve) => (open = resolve)));
+      const abort = new AbortController();
+      const error = errorOf(write({ signal: abort.signal }));
+      await eventually('the connection to be awaited', () => connecting.mock.calls.length > 0);
+      abort.abort();
+      expect(await error).toMatchObject(notDone);
+      jest.restoreAllMocks();
+      open();
+      await Promise.all([client.transfer(pay), client.submitRows(row())]);
+      await client.close();
+      expect(cluster.api(0).writes).toBe(2);
+    });
+
+    test.each([
+      ['OVERLOADED', false],
+      ['OUTCOME_UNKNOWN', true],
+    ] as const)('that is aborted in the pause after %s has outcomeUnknown %s', async (reason, outcomeUnknown) => {
+      cluster.api(0).beforeWrite = () => {
+        throw new NodeError(reason, 'Try again.');
+      };
+      const abort = new AbortController();
+      const { noteFailure } = Attempts.prototype;
+      jest.spyOn(Attempts.prototype, 'noteFailure').mockImplementation(function (this: Attempts, ...failure) {
+        noteFailure.apply(this, failure);
+        queueMicrotask(() => abort.abort());
+      });
+      expect(await errorOf(write({ signal: abort.signal }))).toMatchObject({ outcomeUnknown });
+      cluster.api(0).beforeWrite = () => undefined;
+      await client.close();
+      if (!outcomeUnknown) expect(cluster.api(0).writes).toBe(1);
+    });
+  });
+
   test('that is aborted while a transfer is queued prevents it from being sent', async () => {
     const small = await cluster.connect({ transferBatchesInFlight: 1, maxQueuedTransfers: 1 });
     const release = holdUp();
@@ -188,6 +276,20 @@ describe('a signal', () => {
     await small.close();
     expect(cluster.shared.posted('B')).toBe('2.00');
   });
+});
+
+test('a numbered record whose offset is forgotten is unknown if this call may have appended it', async () => {
+  const produce = (sequence: number) => client.produce('x', { producer: { id: 7n, sequence } });
+  const answers = [new NodeError('OUTCOME_UNKNOWN', 'The leader has changed.')];
+  for (const api of cluster.apis) {
+    api.beforeWrite = () => {
+      throw answers.shift() ?? new NodeError('SEQUENCE_FORGOTTEN', 'The record is in the log.');
+    };
+  }
+  expect(await errorOf(produce(0))).toMatchObject({ outcomeUnknown: true, cause: { reason: 'SEQUENCE_FORGOTTEN' } });
+  // The record leaves no gap, and a program that resends after an unknown outcome comes to an end.
+  for (const sequence of [1, 0])
+    expect(await errorOf(produce(sequence))).toMatchObject({ reason: 'SEQUENCE_FORGOTTEN', outcomeUnknown: false });
 });
 
 test('a queued transfer is not affected by later changes to its argument', async () => {

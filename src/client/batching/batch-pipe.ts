@@ -8,28 +8,15 @@ import { status } from '@grpc/grpc-js';
 import { type BatchResponse, type BatchFailure } from './batch-codec';
 import { BatchStream } from './batch-stream';
 import { WritePace } from './write-pace';
-import { Attempts, retryMarginMs } from '../attempts';
+import { type Attempts, type CallTiming } from '../attempts';
 import { type Directory } from '../transport/directory';
 import { type Timers } from '../environment';
-import {
-  ClientReason,
-  closedError,
-  type ErrorCode,
-  isAuthError,
-  shouldReportDiskFull,
-  LedgerError,
-  timeoutError,
-  retryStrategyOf,
-} from '../errors';
-import { exponentialDelay } from '../../platform/exponential-delay';
+import { ClientReason, closedError, type ErrorCode, isAuthError, LedgerError, timeoutError } from '../errors';
 
 /** Interval between checks for expired deadlines and unresponsive streams. */
 const SWEEP_INTERVAL_MS = 50;
 /** If a batch has had no response for this long, the client checks whether the leader has changed. */
 const STALL_TIMEOUT_MS = 1_500;
-/** Backoff before a batch is retried. It doubles with each failure, and random jitter shortens it by up to half. */
-const MIN_BACKOFF_MS = 20;
-const MAX_BACKOFF_MS = 500;
 /** Upper limit on a retry delay that a server requests, because the delay also holds up other batches. */
 const MAX_RETRY_AFTER_MS = 2_000;
 /** A batch carries no deadline, so a server waits 5 seconds for a leader. Its refusal arrives within this time. */
@@ -44,29 +31,25 @@ const CONTENT_ERROR_CODES: ReadonlySet<ErrorCode> = new Set([
   'FAILED_PRECONDITION',
 ] as const);
 
-export interface CallTiming {
-  /** Deadline on the clock of `BatchPipeOptions.now`. */
-  readonly deadline: number;
-  readonly timeoutMs: number;
-}
+export type ErrorOfCall = (call: CallTiming) => LedgerError | undefined;
 
 /** A batch of several calls has the timing of the call with the latest deadline. */
 export interface Batch extends CallTiming {
   /** Identifies the batch within this client. The server echoes it in the response. */
   readonly sequence: number;
-  /** The encoded SubmitBatchRequest. */
+  /** The encoded SubmitBatchRequest, without the calls that were told that nothing was done. */
   readonly bytes: Buffer;
-  /** The earliest deadline of its calls, if it has several. */
-  readonly earliestDeadline?: number;
-  settle(response: BatchResponse, attempts: Attempts): void;
-  fail(error: LedgerError): void;
-  /** If present, it is called instead of `fail` when a single item may have caused the refusal of the whole batch. */
-  divide?(attempts: Attempts): void;
-  /**
-   * Fails those calls with an earlier deadline than the batch for which `errorOf` returns an error. A call that is told
-   * that nothing was done is taken out of `bytes`.
-   */
-  failEarlierCalls?(errorOf: (call: CallTiming) => LedgerError | undefined): void;
+  readonly attempts: Attempts;
+  /** The earliest deadline of the calls that have not failed. */
+  readonly earliestDeadline: number;
+  /** Fails the calls for which `errorOf` returns an error, as `attempts` concludes. Returns whether any are left. */
+  failCalls(errorOf: ErrorOfCall): boolean;
+}
+
+export interface BatchReceiver {
+  settle(response: BatchResponse): void;
+  /** If present, it is called instead of failing a batch whose refusal a single item may have caused. */
+  readonly divide?: (() => void) | undefined;
 }
 
 export interface BatchPipeOptions {
@@ -87,12 +70,10 @@ export interface BatchPipeOptions {
 
 interface InFlightBatch {
   readonly batch: Batch;
+  readonly receiver: BatchReceiver;
   /** The stream that the batch was last sent on, or undefined while the batch is waiting to be sent. */
   stream: BatchStream | undefined;
   sentAt: number;
-  readonly attempts: Attempts;
-  lastError: LedgerError | undefined;
-  hasTriedNewToken?: boolean;
 }
 
 export class BatchPipe {
@@ -104,7 +85,6 @@ export class BatchPipe {
   /** Whether a batch waits after OVERLOADED, or was held back before its first attempt. New batches wait behind it. */
   private isBackingOff = false;
   private readonly pace = new WritePace();
-  private failures = 0;
   private wasLatestResponseNoLeader = false;
   private leaderCheckedAt = 0;
   private drainWaiters: (() => void)[] = [];
@@ -116,25 +96,34 @@ export class BatchPipe {
     return this.options.maxInFlight - this.inFlight.size;
   }
 
+  get isIdle(): boolean {
+    return this.inFlight.size === 0;
+  }
+
+  has({ sequence }: Batch): boolean {
+    return this.inFlight.has(sequence);
+  }
+
   /** Whether a batch that has waited for capacity has too little time left to be sent. */
   isTooLate({ deadline, timeoutMs }: CallTiming): boolean {
     const now = this.options.now();
     return this.pace.isTooLate(deadline - now, timeoutMs, now);
   }
 
-  send(batch: Batch): void {
+  send(batch: Batch, receiver: BatchReceiver): void {
     if (this.capacity <= 0) throw new Error('Too many batches are in flight. Check for free capacity before sending.');
-    const entry: InFlightBatch = {
-      batch,
-      stream: undefined,
-      sentAt: 0,
-      attempts: new Attempts(),
-      lastError: undefined,
-    };
+    const entry: InFlightBatch = { batch, receiver, stream: undefined, sentAt: 0 };
     this.inFlight.set(batch.sequence, entry);
     this.stopSweeping ??= this.options.timers.every(SWEEP_INTERVAL_MS, () => this.sweep());
     if (this.isRecovering && (this.stream === undefined || this.isBackingOff)) return;
     this.transmit(entry);
+  }
+
+  /** Drops a batch whose calls have all failed, so that it does not leave when the connection is ready. */
+  withdraw(batch: Batch): void {
+    const entry = this.inFlight.get(batch.sequence);
+    entry?.stream?.withdraw(batch);
+    if (entry) this.remove(entry);
   }
 
   /**
@@ -159,18 +148,16 @@ export class BatchPipe {
     this.stream = undefined;
     for (const entry of [...this.inFlight.values()]) {
       entry.stream?.cancel();
-      entry.attempts.isInDoubt ||= entry.stream?.hasSent === true;
-      this.giveUp(entry, closedError());
+      this.failCalls(entry, closedError);
     }
   }
 
   /** Whether sending a batch would probably make its outcome unknown, because NO_LEADER would arrive too late. */
-  private shouldAwaitLeader({ batch, lastError, attempts }: InFlightBatch): boolean {
+  private shouldAwaitLeader({ attempts, earliestDeadline }: Batch): boolean {
     const { directory, now } = this.options;
-    const remainingMs = (batch.earliestDeadline ?? batch.deadline) - now();
-    if (attempts.isInDoubt || remainingMs >= NO_LEADER_REFUSAL_MS || !directory.isLeaderless) return false;
+    if (attempts.isInDoubt || earliestDeadline - now() >= NO_LEADER_REFUSAL_MS || !directory.isLeaderless) return false;
     // With several partitions, the batch may need only those that have leaders.
-    return directory.placement.partitions === 1 || lastError?.reason === 'NO_LEADER';
+    return directory.placement.partitions === 1 || attempts.lastError?.reason === 'NO_LEADER';
   }
 
   /**
@@ -183,22 +170,20 @@ export class BatchPipe {
   }
 
   /** Fails the calls for which `errorOf` returns an error, and returns whether the batch is left to be sent. */
-  private failCalls(entry: InFlightBatch, errorOf: (call: CallTiming) => LedgerError | undefined): boolean {
-    const error = errorOf(entry.batch);
-    if (error) this.giveUp(entry, error);
-    else entry.batch.failEarlierCalls?.(errorOf);
-    return error === undefined;
+  private failCalls({ batch }: InFlightBatch, errorOf: ErrorOfCall): boolean {
+    const hasCalls = batch.failCalls(errorOf);
+    if (!hasCalls) this.withdraw(batch);
+    return hasCalls;
   }
 
   private transmit(entry: InFlightBatch): void {
-    if (this.shouldAwaitLeader(entry)) {
+    const { batch } = entry;
+    if (this.shouldAwaitLeader(batch)) {
       this.isBackingOff ||= entry.sentAt === 0;
-      entry.lastError ??= noLeaderError();
-      this.scheduleRecovery(entry.lastError);
-      return;
+      return this.handleFailure(entry, noLeaderError());
     }
     const lacksLeader = this.wasLatestResponseNoLeader && this.options.directory.isLeaderless;
-    if (lacksLeader && entry.lastError === undefined && !this.failCalls(entry, (call) => this.refusalAfterWait(call)))
+    if (lacksLeader && !batch.attempts.lastError && !this.failCalls(entry, (call) => this.refusalAfterWait(call)))
       return;
     try {
       this.stream ??= new BatchStream(this.options.directory.forWrite(this.options.partition), {
@@ -207,124 +192,80 @@ export class BatchPipe {
       });
     } catch (error) {
       if (!(error instanceof LedgerError)) throw error;
-      this.handleBatchError(entry, error);
-      return;
+      return this.handleFailure(entry, error, false);
     }
     entry.stream = this.stream;
     entry.sentAt = this.options.now();
-    this.stream.connection.expectAnswer?.(entry.batch.timeoutMs);
-    this.stream.send(entry.batch);
+    batch.attempts.noteStarted(this.stream);
+    this.stream.connection.expectAnswer?.(batch.timeoutMs);
+    this.stream.send(batch);
   }
 
   private handleResponse(response: BatchResponse): void {
     const entry = this.inFlight.get(response.sequence);
     // The batch is already settled. This happens when it was sent twice and both attempts get a response.
     if (!entry) return;
+    const { batch, receiver, stream } = entry;
     this.wasLatestResponseNoLeader = response.error?.reason === 'NO_LEADER';
-    if (response.error) {
-      const error = toLedgerError(response.error, entry.stream?.connection.address);
-      if (entry.batch.divide && CONTENT_ERROR_CODES.has(error.code)) {
-        this.remove(entry);
-        entry.batch.divide(entry.attempts);
-      } else this.handleBatchError(entry, error);
-      return;
-    }
-    this.failures = 0;
+    const error = response.error && toLedgerError(response.error, stream?.connection.address);
+    if (error && !(receiver.divide && CONTENT_ERROR_CODES.has(error.code))) return this.handleFailure(entry, error);
+    batch.attempts.noteResponse();
+    this.remove(entry);
+    if (error) return receiver.divide!();
     const now = this.options.now();
     this.pace.record(now - entry.sentAt, now);
-    if (entry.stream) this.options.directory.answered(entry.stream.connection);
-    this.remove(entry);
-    entry.batch.settle(response, entry.attempts);
-  }
-
-  /** Handles an error that applies to the whole batch: schedules a retry, or fails the batch if a retry cannot help. */
-  private handleBatchError(entry: InFlightBatch, error: LedgerError): void {
-    entry.lastError = error;
-    entry.attempts.noteFailure(error);
-    const canRetry = this.prepareRetry(entry, error);
-    const { deadline, timeoutMs } = entry.batch;
-    if (!canRetry || shouldReportDiskFull(error, deadline - this.options.now(), timeoutMs)) this.giveUp(entry, error);
-    else this.scheduleRecovery(error);
+    if (stream) this.options.directory.answered(stream.connection);
+    receiver.settle(response);
   }
 
   private handleStreamEnd(stream: BatchStream, error: LedgerError): void {
     if (this.stream === stream) this.stream = undefined;
     const affectedBatches = [...this.inFlight.values()].filter((entry) => entry.stream === stream);
-    if (affectedBatches.length === 0) return;
     const isRefused = isAuthError(error);
-    if (!isRefused) this.options.directory.failed(stream.connection);
-    for (const entry of affectedBatches) {
-      entry.attempts.isInDoubt ||= stream.hasSent && !isRefused && error.reason !== ClientReason.NOT_CONNECTED;
-      entry.lastError = error;
-      if (!this.prepareRetry(entry, error)) this.giveUp(entry, error);
-    }
-    this.scheduleRecovery(error);
+    if (affectedBatches.length > 0 && !isRefused) this.options.directory.failed(stream.connection);
+    const mayBeApplied = stream.hasSent && !isRefused && error.reason !== ClientReason.NOT_CONNECTED;
+    for (const entry of affectedBatches) this.handleFailure(entry, error, mayBeApplied);
   }
 
-  /** Detaches a failed batch from its stream, and returns whether another attempt can help. */
-  private prepareRetry(entry: InFlightBatch, error: LedgerError): boolean {
-    const { stream } = entry;
+  /** Detaches a failed batch from its stream. Schedules a retry, or fails the batch if a retry cannot help. */
+  private handleFailure(entry: InFlightBatch, error: LedgerError, mayBeApplied?: boolean): void {
+    const { batch, stream } = entry;
     entry.stream = undefined;
-    if (entry.hasTriedNewToken || !stream?.connection.hasNewTokenAfter?.(error))
-      return retryStrategyOf(error) !== 'none';
-    entry.hasTriedNewToken = true;
+    batch.attempts.noteFailure(error, mayBeApplied);
+    const retry = batch.attempts.retryAfter(error, stream?.connection, batch, this.options);
+    if (!retry) return void this.failCalls(entry, () => error);
     // Only a new stream carries the new access token.
-    if (this.stream === stream) {
-      stream.finish();
+    if (retry.needs === 'token' && this.stream === stream) {
+      this.stream?.finish();
       this.stream = undefined;
     }
-    return true;
-  }
-
-  private scheduleRecovery(error: LedgerError): void {
-    if (this.inFlight.size === 0) return;
     this.isBackingOff ||= error.reason === 'OVERLOADED';
     if (this.isRecovering) return;
     this.isRecovering = true;
-    const exponentialMs = exponentialDelay(MIN_BACKOFF_MS, MAX_BACKOFF_MS, this.failures++);
-    const backoff = exponentialMs * (0.5 + this.options.random() / 2);
-    const pauseMs =
-      retryStrategyOf(error) === 'later'
-        ? Math.min(MAX_RETRY_AFTER_MS, Math.max(backoff, error.retryAfterMs ?? 0))
-        : backoff;
-    this.options.timers.after(pauseMs, () => void this.recover());
+    this.options.timers.after(Math.min(MAX_RETRY_AFTER_MS, retry.afterMs), () => void this.recover());
   }
 
   /** Finds the current leader and resends the waiting batches in order. */
   private async recover(): Promise<void> {
+    const { directory, now } = this.options;
     // A failed refresh can be ignored: if no server is reachable, sending the batches fails and reports that.
-    await this.options.directory.refresh().catch(() => undefined);
+    await directory.refresh().catch(() => undefined);
     this.isRecovering = this.isBackingOff = false;
     this.followLeader();
     for (const entry of [...this.inFlight.values()]) {
-      if (entry.stream !== undefined || !this.inFlight.has(entry.batch.sequence)) continue;
-      if (this.failCalls(entry, (call) => this.finalRefusal(entry, call))) this.transmit(entry);
+      const { attempts } = entry.batch;
+      if (entry.stream !== undefined || !this.has(entry.batch)) continue;
+      if (this.failCalls(entry, (call) => attempts.errorIfLate(call, now(), this.isTooLate(call))))
+        this.transmit(entry);
     }
-  }
-
-  /** Returns the error for a call that has done nothing, and has too little time left for the response to a retry. */
-  private finalRefusal({ lastError, attempts }: InFlightBatch, call: CallTiming): LedgerError | undefined {
-    if (lastError === undefined || attempts.isInDoubt) return undefined;
-    if (lastError.reason === 'OVERLOADED' && this.isTooLate(call)) return lastError;
-    if (call.deadline - this.options.now() >= retryMarginMs(call.timeoutMs)) return undefined;
-    return timeoutError(call.timeoutMs, false, lastError);
-  }
-
-  private expireCalls(entry: InFlightBatch, now: number): void {
-    const { attempts, batch, lastError, stream } = entry;
-    if ((batch.earliestDeadline ?? batch.deadline) > now) return;
-    const isInDoubt = attempts.isInDoubt || stream?.hasSent === true;
-    this.failCalls(entry, ({ deadline, timeoutMs }) =>
-      deadline <= now ? timeoutError(timeoutMs, isInDoubt, lastError) : undefined,
-    );
   }
 
   private sweep(): void {
     const now = this.options.now();
     let oldest: InFlightBatch | undefined;
     for (const entry of [...this.inFlight.values()]) {
-      this.expireCalls(entry, now);
-      const isSent = entry.stream !== undefined && entry.batch.deadline > now;
+      if (entry.batch.earliestDeadline <= now) this.failCalls(entry, timeoutsOf(entry.batch, now));
+      const isSent = entry.stream !== undefined && this.has(entry.batch);
       if (isSent && (oldest === undefined || entry.sentAt < oldest.sentAt)) oldest = entry;
     }
     if (oldest && now - Math.max(oldest.sentAt, this.leaderCheckedAt) > STALL_TIMEOUT_MS) {
@@ -342,20 +283,13 @@ export class BatchPipe {
     await directory.refresh().catch(() => undefined);
     const { stream } = oldest;
     const leader = directory.leader(this.options.partition);
-    if (!stream || !this.inFlight.has(oldest.batch.sequence) || !leader || leader === stream.connection) return;
+    if (!stream || !this.has(oldest.batch) || !leader || leader === stream.connection) return;
     stream.cancel();
     const { address } = stream.connection;
     this.handleStreamEnd(
       stream,
       new LedgerError('UNAVAILABLE', 'CONNECTION_LOST', `${address} is not responding and is no longer the leader.`),
     );
-  }
-
-  private giveUp(entry: InFlightBatch, error: LedgerError): void {
-    // The caller may be told that nothing was done, so the batch must not leave when the connection is ready.
-    entry.stream?.withdraw(entry.batch);
-    this.remove(entry);
-    entry.batch.fail(entry.attempts.conclude(error));
   }
 
   private remove(entry: InFlightBatch): void {
@@ -367,6 +301,12 @@ export class BatchPipe {
     }
     this.options.onCapacity();
   }
+}
+
+/** Returns the argument of `failCalls` that fails the calls whose deadline has passed. */
+export function timeoutsOf({ attempts }: Batch, now: number): ErrorOfCall {
+  return ({ deadline, timeoutMs }) =>
+    deadline <= now ? timeoutError(timeoutMs, attempts.isInDoubt, attempts.lastError) : undefined;
 }
 
 function noLeaderError(): LedgerError {

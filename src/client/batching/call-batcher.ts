@@ -11,6 +11,7 @@ import { decodeRpcStatus, statusOf } from '../../proto/rpc-status';
 import { type CallSpan, inSpan, startSpan } from '../call-spans';
 import { type BytesDuplex, type ServerConnection, type Timers } from '../environment';
 import {
+  abortedError,
   ClientReason,
   fromRpcStatus,
   fromServiceError,
@@ -70,6 +71,10 @@ export interface AttemptTiming {
   /** The start of the attempt. The batcher moves it, and the attempt's deadline, when it sends the call. */
   sentAt: number;
   readonly callDeadline: number;
+  /** A call that is aborted while it waits in the batcher is not sent. */
+  readonly signal?: AbortSignal | undefined;
+  /** Set by the batcher when the request leaves. */
+  hasSent: boolean;
 }
 
 interface PendingCall<Response = unknown> {
@@ -112,6 +117,7 @@ export class CallBatcher {
   call<Response>(method: Method<Response>, bytes: Buffer, deadline: number, timing: AttemptTiming): Promise<Response> {
     const { connection, unaryUntil } = this;
     const isUnary = bytes.length > MAX_REQUEST_BYTES || (unaryUntil !== undefined && this.options.now() < unaryUntil);
+    timing.hasSent = isUnary;
     if (isUnary) return this.unary(method, bytes, deadline);
     const span = startSpan(method.path.slice(1));
     const result = connection.isReady
@@ -153,9 +159,11 @@ export class CallBatcher {
   private flush(): void {
     const now = this.options.now();
     const calls = this.queue.filter((call) => {
-      const isLate = now - call.timing.sentAt > STALL_MS && call.timing.callDeadline - now < STALL_MS;
-      if (isLate) call.reject(overloadedError());
-      return !isLate;
+      const { sentAt, callDeadline, signal } = call.timing;
+      if (signal?.aborted) call.reject(abortedError(signal));
+      else if (now - sentAt > STALL_MS && callDeadline - now < STALL_MS) call.reject(overloadedError());
+      else call.timing.hasSent = true;
+      return call.timing.hasSent;
     });
     this.queue = [];
     if (calls.length === 0) return;

@@ -2,6 +2,7 @@
 import { clientDefinition } from '../../proto/load';
 import { type ProduceRequestOut, type ProduceResponse } from '../../proto/generated/log-v1';
 import * as args from '../arguments';
+import { type Attempts } from '../attempts';
 import { MAX_REQUEST_BYTES, type Method } from '../batching/call-batcher';
 import { type Caller, type CallLimits } from '../transport/caller';
 import { closedError, LedgerError } from '../errors';
@@ -73,13 +74,14 @@ export function produce(
   const { atLeastOnce = false, idempotencyKey, producer, signal, timeoutMs } = options;
   const request = LOG_SERVICE.Produce.requestSerialize(produceRequest(value, options, stream));
   const kind = atLeastOnce || idempotencyKey !== undefined || producer !== undefined ? 'idempotent' : 'once';
-  const send = (remainingMs: number, onThrottled?: () => void): Promise<RecordPlace> =>
-    caller.batched({ target: 'leader', kind, timeoutMs: remainingMs, signal, onThrottled }, PRODUCE_METHOD, request);
+  const send = (remainingMs: number, onThrottled?: () => void, attempts?: Attempts): Promise<RecordPlace> => {
+    const plan = { target: 'leader', kind, timeoutMs: remainingMs, signal, onThrottled, attempts } as const;
+    return caller.batched(plan, PRODUCE_METHOD, request);
+  };
   if (producer === undefined) return send(timeoutMs);
   const { writes } = caller;
   if (writes.refusesCalls) return Promise.reject(closedError());
-  const resume = (remainingMs: number, onThrottled?: () => void): Promise<RecordPlace> =>
-    writes.resume(() => send(remainingMs, onThrottled));
+  const resume: typeof send = (...attempt) => writes.resume(() => send(...attempt));
   const name = producerName(stream, producer, options.partition);
   const isUnary = request.length > MAX_REQUEST_BYTES;
   // The argument check also accepts a bigint.

@@ -3,8 +3,9 @@
  * records are sent without waiting for each other. After such a refusal, the producer sends nothing until its records in
  * flight have ended. It then starts a new round, which sends the remaining records in the order of their numbers.
  */
+import { Attempts } from '../attempts';
 import { type ClientEnvironment } from '../environment';
-import { abortedError, ClientReason, LedgerError, timeoutError, unknownOutcome } from '../errors';
+import { abortedError, ClientReason, LedgerError, timeoutError } from '../errors';
 import { type CallLimits, MAX_WAITING_CALLS } from '../transport/caller';
 import { ProducerFailures, type RecordName } from './producer-failures';
 
@@ -18,7 +19,7 @@ const MAX_FAILED_PRODUCERS = 1_000;
 type Clock = Pick<ClientEnvironment, 'now' | 'timers'>;
 
 /** Sends a record, with retries. */
-type Send<T> = (timeoutMs: number, onThrottled: () => void) => Promise<T>;
+type Send<T> = (timeoutMs: number, onThrottled: () => void, attempts: Attempts) => Promise<T>;
 
 interface RecordLimits extends CallLimits {
   /** Set for a record that is too large for a batch. Unary calls overtake each other, so it is sent alone. */
@@ -104,21 +105,21 @@ class Producer {
 
   async produce<T>(record: PendingRecord, send: Send<T>): Promise<T> {
     let { timeoutMs } = record.limits;
-    let isOutcomeUnknown = false;
+    let attempts = new Attempts();
     try {
       for (;;) {
         if (record.refusal || this.refused.size + this.waiting.size > 0 || !this.hasRoomFor(record)) {
           await this.waitForTurn(record);
           timeoutMs = Math.max(0, Math.round(record.deadline - this.clock.now()));
         } else this.noteStarted(record);
+        attempts = new Attempts().inherit(attempts);
         try {
-          const place = await send(timeoutMs, () => (this.wasThrottled = true));
+          const place = await send(timeoutMs, () => (this.wasThrottled = true), attempts);
           this.noteAppended(record);
           return place;
         } catch (error) {
           if (!(error instanceof LedgerError)) throw error;
-          isOutcomeUnknown ||= error.outcomeUnknown;
-          const last = lastAttemptOf(error);
+          const last = attempts.lastError ?? error;
           if (last.reason !== 'SEQUENCE_GAP' && last.reason !== 'PRODUCER_UNKNOWN') throw error;
           record.refusal = last;
         } finally {
@@ -127,7 +128,12 @@ class Producer {
         }
       }
     } catch (error) {
-      throw error instanceof LedgerError ? this.noteFailed(record, error, isOutcomeUnknown) : error;
+      if (!(error instanceof LedgerError)) throw error;
+      const isSuccessor = error === record.refusal || error.details['failed_sequence'] !== undefined;
+      if (attempts.lastError?.reason === 'SEQUENCE_FORGOTTEN') this.noteAppended(record);
+      else if (!isSuccessor) this.failures.noteFailed(record, error);
+      // An attempt that is delayed in the network can still succeed once the missing records have arrived.
+      throw attempts.conclude(error);
     }
   }
 
@@ -145,18 +151,6 @@ class Producer {
     this.window = Math.min(this.window + 1 / 4, MAX_IN_FLIGHT);
     this.lowestAppended = Math.min(this.lowestAppended, record.sequence);
     this.failures.noteAppended(record);
-  }
-
-  /** Returns the error for the record's caller. */
-  private noteFailed(record: PendingRecord, error: LedgerError, isOutcomeUnknown: boolean): LedgerError {
-    if (lastAttemptOf(error).reason === 'SEQUENCE_FORGOTTEN') {
-      this.noteAppended(record);
-      return lastAttemptOf(error);
-    }
-    const isSuccessor = error === record.refusal || error.details['failed_sequence'] !== undefined;
-    if (!isSuccessor) this.failures.noteFailed(record, error);
-    // An attempt that is delayed in the network can still succeed once the missing records have arrived.
-    return isOutcomeUnknown ? unknownOutcome(error) : error;
   }
 
   /** Resolves when the record counts as in flight. */
@@ -221,8 +215,4 @@ class Producer {
     const details = { ...error.details, failed_sequence: String(sequence) };
     return new LedgerError(error.code, error.reason, message, { details, cause: error, address: error.address });
   }
-}
-
-function lastAttemptOf(error: LedgerError): LedgerError {
-  return error.outcomeUnknown && error.cause instanceof LedgerError ? error.cause : error;
 }

@@ -1,6 +1,6 @@
 /** Makes unary calls: chooses a server and retries until the call times out. */
 import { randomUUID } from 'node:crypto';
-import { Attempts, retryMarginMs } from '../attempts';
+import { Attempts, type CallKind, MIN_ATTEMPT_MS, type Retry, SERVER_SPECIFIC_REASONS } from '../attempts';
 import { CallBatcher, MAX_BATCH_CALLS, type Method } from '../batching/call-batcher';
 import { CallWindow } from '../batching/call-window';
 import { COMMON_LANE, type Lane, laneOf } from '../batching/write-lane';
@@ -10,36 +10,13 @@ import { type UnaryMethod } from './connection';
 import { NEWEST_REQUIRED_RULES, requiredRulesOf } from '../control-fields';
 import { type Directory, GET_SERVERS_METHOD } from './directory';
 import { sleep, type ServerConnection, type Timers, unlessAborted } from '../environment';
-import {
-  abortedError,
-  ClientReason,
-  closedError,
-  shouldReportDiskFull,
-  LedgerError,
-  overloadedError,
-  timeoutError,
-  retryStrategyOf,
-} from '../errors';
-import { isUndecided, isUndecidedResponse, outcomeAfterRetry, UNAVAILABLE_RESULT } from '../undecided';
-import { endingOfResult } from '../../errors/endings';
-import { exponentialDelay } from '../../platform/exponential-delay';
+import { abortedError, ClientReason, closedError, LedgerError, overloadedError } from '../errors';
+import { isUndecided, repeatUndecided, type WriteOutcome } from '../undecided';
+import { UNAVAILABLE_RESULT } from '../../errors/endings';
 import { likelyPartition, type PartitionHints } from '../../ledger/commands/id-placement';
 
-/** Backoff between attempts. It doubles with each attempt, and random jitter shortens it by up to half. */
-const MIN_BACKOFF_MS = 25;
-const MAX_BACKOFF_MS = 500;
 /** Time allowed for connecting before another server is tried. */
 const CONNECT_TIMEOUT_MS = 500;
-/**
- * Errors that are specific to one server, so another server may be able to answer. If every server returns such an
- * error, retrying does not help.
- */
-const SERVER_SPECIFIC_REASONS: ReadonlySet<string> = new Set([
-  'STALE_READ',
-  'NO_PROJECTION',
-  'PROJECTION_PAUSED',
-  'PROJECTION_FAILED',
-]);
 /** The error of a server that is still catching up and will soon be able to answer. */
 const CATCHING_UP_REASON = 'PROJECTION_BEHIND';
 /** A server's forecast is rough, so the client gives up only if it is this many times the remaining time. */
@@ -76,11 +53,7 @@ export interface CallPlan extends CallLimits {
   /** The partition whose leader gets a write, or the first attempt at a read. */
   readonly partition?: number | undefined;
   readonly lane?: Lane | undefined;
-  /**
-   * Decides whether the call is retried. An `idempotent` write is safe to retry. A `once` write is not retried if it
-   * may have been applied.
-   */
-  readonly kind: 'read' | 'idempotent' | 'once';
+  readonly kind: CallKind;
   /** The idempotency key of a unary call, if it continues an earlier call. */
   readonly key?: string | undefined;
   /** Called when a quota or overload has refused an attempt. */
@@ -105,8 +78,8 @@ interface FailedAttempt {
   readonly error: unknown;
 }
 
-/** Minimum remaining time for starting an attempt. With less, the attempt could not succeed. */
-const MIN_ATTEMPT_MS = 2;
+/** An attempt that does not wait in a batch leaves as soon as it starts. */
+const SENT = { hasSent: true };
 /** The errors of an attempt that may only have needed more time. */
 const TIMEOUT_REASONS: ReadonlySet<string> = new Set([
   ClientReason.DEADLINE,
@@ -116,19 +89,6 @@ const TIMEOUT_REASONS: ReadonlySet<string> = new Set([
 ]);
 /** The errors after which fewer writes should be in flight. */
 const OVERLOAD_REASONS: ReadonlySet<string> = new Set([ClientReason.DEADLINE, 'OVERLOADED']);
-
-interface WriteOutcome {
-  readonly result: string;
-}
-
-/**
- * Returns the least time for which an attempt is worth making.
- * @param wasRefused whether all attempts so far have certainly done nothing
- */
-function minAttemptMs({ kind, timeoutMs }: CallPlan, wasRefused: boolean): number {
-  if (kind === 'read' || !wasRefused) return MIN_ATTEMPT_MS;
-  return Math.max(MIN_ATTEMPT_MS, retryMarginMs(timeoutMs));
-}
 
 export class Caller {
   readonly writes = new AcceptedWrites();
@@ -237,7 +197,7 @@ export class Caller {
     // Nearly all calls succeed at once, so the first attempt is made without the state of the retry loop.
     const connection = this.preferredServer(plan);
     if (!connection.isReady) return this.callBatchedInWindow(window, deadline, plan, method, request);
-    const timing = { sentAt: deadline - plan.timeoutMs, callDeadline: deadline };
+    const timing = { sentAt: deadline - plan.timeoutMs, callDeadline: deadline, hasSent: false };
     const attemptDeadline = timing.sentAt + this.attemptMs(plan, plan.timeoutMs);
     connection.expectAnswer?.(plan.timeoutMs);
     return this.batcherOf(connection)
@@ -253,21 +213,15 @@ export class Caller {
       );
   }
 
-  /**
-   * Repeats an idempotent write while the result says that the write is still waiting for a partition. The server knows
-   * only the timeout of one attempt, so the server returns this "in progress" result long before the whole call times
-   * out. The caller gets that result only when there is no time for another full attempt.
-   */
+  /** Makes an idempotent write, and repeats it while its result is temporary; see `repeatUndecided`. */
   untilDecided<Outcome extends WriteOutcome>(
     { timeoutMs, signal }: CallLimits,
     write: (limits: CallLimits) => Promise<Outcome>,
   ): Promise<Outcome> {
-    const deadline = this.options.now() + timeoutMs;
-    const limits = { timeoutMs, signal, attempts: new Attempts() };
+    const limits = { timeoutMs, signal, attempts: new Attempts(), sentAt: this.options.now() };
     const decided = write(limits).then((outcome) => {
       if (outcome.result === 'ok') return outcome;
-      const repeated = this.repeatUndecided(deadline, limits, async (next) => [await write(next)], [outcome]);
-      return repeated.then(([last = outcome]) => last);
+      return this.repeat(limits, async (next) => [await write(next)], [outcome]).then(([last = outcome]) => last);
     });
     return this.writes.track(decided);
   }
@@ -277,54 +231,25 @@ export class Caller {
     { timeoutMs, signal }: CallLimits,
     write: (plan: CallPlan) => Promise<Outcome[]>,
   ): Promise<Outcome[]> {
-    const deadline = this.options.now() + timeoutMs;
-    const key = randomUUID();
-    const limits = { timeoutMs, signal, attempts: new Attempts() };
-    const attempt = (next: CallLimits): Promise<Outcome[]> =>
-      write({ ...next, target: 'leader', kind: 'idempotent', key });
-    return this.writes.track(attempt(limits).then((first) => this.repeatUndecided(deadline, limits, attempt, first)));
+    const limits = { timeoutMs, signal, attempts: new Attempts(), sentAt: this.options.now() };
+    const plan = { target: 'leader', kind: 'idempotent', key: randomUUID() } as const;
+    const attempt = (next: CallLimits): Promise<Outcome[]> => write({ ...next, ...plan });
+    return this.writes.track(attempt(limits).then((first) => this.repeat(limits, attempt, first)));
   }
 
-  private async repeatUndecided<Outcome extends WriteOutcome>(
-    deadline: number,
-    { signal, attempts }: CallLimits & { readonly attempts: Attempts },
+  private repeat<Outcome extends WriteOutcome>(
+    { timeoutMs, signal, attempts, sentAt }: CallLimits & { readonly attempts: Attempts; readonly sentAt: number },
     write: (limits: CallLimits) => Promise<Outcome[]>,
     first: Outcome[],
   ): Promise<Outcome[]> {
-    const { attemptTimeoutMs, now, timers } = this.options;
-    let outcomes = first;
-    let last = first;
-    const itemsInDoubt = new Set<number>();
-    while (
-      outcomes.some(({ result }) => isUndecided(result)) &&
-      deadline - now() >= MIN_BACKOFF_MS + attemptTimeoutMs
-    ) {
-      const hasStarted = outcomes.some(({ result }) => result !== UNAVAILABLE_RESULT);
-      for (const [i, { result }] of outcomes.entries()) if (endingOfResult(result) === 'unknown') itemsInDoubt.add(i);
-      try {
-        await unlessAborted(sleep(timers, MIN_BACKOFF_MS), signal);
-        last = await this.writes.resume(() =>
-          write({
-            timeoutMs: deadline - now(),
-            signal,
-            attemptTimeoutMs: 2 * attemptTimeoutMs,
-            isUnderWay: hasStarted || attempts.isInDoubt,
-            attempts,
-          }),
-        );
-        outcomes = outcomes.map((earlier, i) => outcomeAfterRetry(earlier, last[i] ?? earlier));
-      } catch (error) {
-        // Once the write has started, a later attempt must not report that nothing was done.
-        attempts.isInDoubt ||= hasStarted;
-        throw error instanceof LedgerError ? attempts.conclude(error) : error;
-      }
-    }
-    for (const [i, { result }] of outcomes.entries()) {
-      const ofItem = itemsInDoubt.has(i) ? new Attempts(true) : attempts;
-      const error = endingOfResult(result) === 'not done' && ofItem.conclude(last[i]?.result ?? result);
-      if (error) throw error;
-    }
-    return outcomes;
+    const { attemptTimeoutMs: attemptMs, now } = this.options;
+    const deadline = sentAt + timeoutMs;
+    const repeat = (outcomes: readonly Outcome[]): Promise<Outcome[]> => {
+      const isUnderWay = attempts.isInDoubt || outcomes.some(({ result }) => result !== UNAVAILABLE_RESULT);
+      const limits = { timeoutMs: deadline - now(), signal, attemptTimeoutMs: 2 * attemptMs, isUnderWay, attempts };
+      return this.writes.resume(() => write(limits));
+    };
+    return repeatUndecided(this.options, { deadline, signal, attempts, attemptMs, sentAt, repeat }, first);
   }
 
   private async waitThenCallBatched<Response>(
@@ -354,14 +279,16 @@ export class Caller {
     request: Buffer,
     first?: FailedAttempt,
   ): Promise<Response> {
+    const { signal, attempts = new Attempts(plan.kind) } = plan;
     const attempt: Attempt<Response> = async (server, timeoutMs) => {
-      const timing = { sentAt: this.options.now(), callDeadline: deadline };
+      const timing = { sentAt: this.options.now(), callDeadline: deadline, signal, hasSent: false };
+      attempts.noteStarted(timing);
       const response = await this.batcherOf(server).call(method, request, timing.sentAt + timeoutMs, timing);
       this.recordResponse(plan, response, timing.sentAt);
       return response;
     };
     try {
-      return await this.callUntil(deadline, plan, attempt, first);
+      return await this.callUntil(deadline, { ...plan, attempts }, attempt, first);
     } finally {
       window.leave(plan.lane);
     }
@@ -369,7 +296,7 @@ export class Caller {
 
   /** A temporary result is ignored, because a partition that is down must not slow the writes to the others. */
   private recordResponse({ kind }: CallPlan, response: unknown, sentAt: number): void {
-    if (kind === 'read' || isUndecidedResponse(response)) return;
+    if (kind === 'read' || isUndecided((response as { result?: WriteOutcome | null }).result?.result)) return;
     const now = this.options.now();
     this.pace.record(now - sentAt, now);
     this.writeWindow.adapt(now - sentAt > this.options.attemptTimeoutMs * SLOW_FRACTION);
@@ -400,7 +327,7 @@ export class Caller {
    * @param first the first attempt, if it has been made already
    */
   private async callUntil<T>(deadline: number, plan: CallPlan, attempt: Attempt<T>, first?: FailedAttempt): Promise<T> {
-    const { attempts = new Attempts() } = plan;
+    const { attempts = new Attempts(plan.kind) } = plan;
     try {
       return await this.retryLoop(deadline, plan, attempt, attempts, first);
     } catch (error) {
@@ -416,47 +343,41 @@ export class Caller {
     first: FailedAttempt | undefined,
   ): Promise<T> {
     const { directory, now } = this.options;
-    const { signal, timeoutMs } = plan;
-    // The error to report if the call times out.
-    let errorToReport: LedgerError | undefined;
+    const { signal } = plan;
+    const call = { deadline, timeoutMs: plan.timeoutMs };
     // The addresses of the servers that cannot answer this call.
     const excludedAddresses = new Set<string>();
     // How often each server has run out of time.
     const timeouts = new Map<string, number>();
     // A server whose projection is catching up will soon be able to answer.
     const catchingUp = new Set<string>();
-    let hasTriedNewToken = false;
-    let overload: LedgerError | undefined;
     let refusedBy: ServerConnection | undefined;
     for (let tries = 0; ; tries++) {
       let failedAttempt = tries === 0 ? first : undefined;
       if (failedAttempt === undefined) {
-        const remainingMs = deadline - now();
         this.throwIfEnded(plan);
-        if (remainingMs < minAttemptMs(plan, tries > 0 && !attempts.isInDoubt))
-          throw timeoutError(timeoutMs, attempts.isInDoubt, errorToReport);
+        const late = attempts.errorIfLate(call, now(), this.isTooLate(plan, deadline));
+        if (late) throw late;
         const server = this.serverFor(plan, tries, excludedAddresses, refusedBy);
-        const attemptMs = this.attemptMs(plan, remainingMs, timeouts.get(server.address));
+        const attemptMs = this.attemptMs(plan, deadline - now(), timeouts.get(server.address));
         try {
-          const answer = await unlessAborted(this.tryOnce(plan, server, attemptMs, attempt), signal);
+          const answer = await unlessAborted(this.tryOnce(plan, server, attemptMs, attempt, attempts), signal);
+          attempts.noteResponse();
           directory.answered(server);
           return answer;
         } catch (error) {
+          // An abort is no response, so the attempt counts as far as it has got.
+          if (signal?.aborted) throw abortedError(signal);
           failedAttempt = { connection: server, error };
         }
       }
       const { connection, error: lastError } = failedAttempt;
       if (!(lastError instanceof LedgerError)) throw lastError;
-      // Keep an earlier server error if this attempt merely timed out, because that error is more informative.
-      if (errorToReport === undefined || lastError.reason !== ClientReason.DEADLINE) errorToReport = lastError;
-      if (plan.kind !== 'read') attempts.noteFailure(lastError);
+      attempts.noteFailure(lastError);
       if (lastError.code === 'RESOURCE_EXHAUSTED') plan.onThrottled?.();
-      if (!hasTriedNewToken && connection.hasNewTokenAfter?.(lastError)) {
-        hasTriedNewToken = true;
-        continue;
-      }
-      if (retryStrategyOf(lastError) === 'none' || (plan.kind === 'once' && attempts.isInDoubt)) throw lastError;
-      if (shouldReportDiskFull(lastError, deadline - now(), timeoutMs)) throw lastError;
+      const retry = attempts.retryAfter(lastError, connection, call, this.options);
+      if (!retry) throw lastError;
+      if (retry.needs === 'token') continue;
       const isTooFarBehind = Number(lastError.details.catch_up_ms) > FORECAST_MARGIN * (deadline - now());
       if (isTooFarBehind) catchingUp.delete(connection.address);
       else if (lastError.reason === CATCHING_UP_REASON) catchingUp.add(connection.address);
@@ -471,10 +392,8 @@ export class Caller {
         if (isNewlyExcluded) continue;
       }
       refusedBy = lastError.reason === 'OVERLOADED' ? connection : undefined;
-      if (refusedBy) overload = lastError;
       if (plan.kind !== 'read' && OVERLOAD_REASONS.has(lastError.reason)) this.writeWindow.adapt(true);
-      await unlessAborted(this.prepareRetry(connection, lastError, tries, deadline), signal);
-      if (overload && !attempts.isInDoubt && this.isTooLate(plan, deadline)) throw overload;
+      await unlessAborted(this.prepareRetry(connection, retry, deadline), signal);
     }
   }
 
@@ -485,15 +404,21 @@ export class Caller {
     for (const server of this.options.directory.connections()) this.batchers.get(server)?.finish();
   }
 
-  private tryOnce<T>(plan: CallPlan, server: ServerConnection, attemptMs: number, attempt: Attempt<T>): Promise<T> {
-    const { now } = this.options;
-    server.expectAnswer?.(plan.timeoutMs);
-    // A call that cannot be retried is sent only once the server is connected.
-    if (plan.kind !== 'once' || server.isReady) return attempt(server, attemptMs);
-    const startedAt = now();
-    return server
-      .untilReady(Math.min(attemptMs, CONNECT_TIMEOUT_MS))
-      .then(() => attempt(server, Math.max(1, attemptMs - (now() - startedAt))));
+  private async tryOnce<T>(
+    { kind, signal, timeoutMs }: CallPlan,
+    server: ServerConnection,
+    attemptMs: number,
+    attempt: Attempt<T>,
+    attempts: Attempts,
+  ): Promise<T> {
+    const startedAt = this.options.now();
+    server.expectAnswer?.(timeoutMs);
+    // A write that cannot be retried, or may be aborted, is sent only once the server is connected.
+    const connects = !server.isReady && (kind === 'once' || (kind !== 'read' && signal !== undefined));
+    if (connects) await server.untilReady(kind === 'once' ? Math.min(attemptMs, CONNECT_TIMEOUT_MS) : attemptMs);
+    if (signal?.aborted) throw abortedError(signal);
+    attempts.noteStarted(SENT);
+    return attempt(server, connects ? Math.max(1, attemptMs - (this.options.now() - startedAt)) : attemptMs);
   }
 
   /**
@@ -558,23 +483,13 @@ export class Caller {
     return leader && !excludedAddresses.has(leader.address) ? leader : first;
   }
 
-  private async prepareRetry(
-    connection: ServerConnection,
-    error: LedgerError,
-    tries: number,
-    deadline: number,
-  ): Promise<void> {
-    const { directory, now, random, timers } = this.options;
-    let backoffMs = exponentialDelay(MIN_BACKOFF_MS, MAX_BACKOFF_MS, tries) * (0.5 + random() / 2);
-    if (retryStrategyOf(error) === 'later' || SERVER_SPECIFIC_REASONS.has(error.reason))
-      backoffMs = Math.max(backoffMs, error.retryAfterMs ?? 0);
-    else {
+  private async prepareRetry(connection: ServerConnection, { afterMs, needs }: Retry, deadline: number): Promise<void> {
+    const { directory, now, timers } = this.options;
+    if (needs === 'servers') {
       directory.failed(connection);
       // A failed refresh can be ignored: the next attempt will fail too, and its error is reported.
       await directory.refreshWithin(deadline - now());
-      // The first retry is immediate.
-      if (tries === 0) return;
     }
-    await sleep(timers, Math.max(0, Math.min(backoffMs, deadline - now())));
+    if (afterMs > 0) await sleep(timers, Math.max(0, Math.min(afterMs, deadline - now())));
   }
 }

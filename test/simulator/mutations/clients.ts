@@ -223,8 +223,8 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'src/client/attempts.ts',
-        original: `this.isInDoubt ||= mayHaveBeenApplied(error);`,
-        replacement: `this.isInDoubt = mayHaveBeenApplied(error);`,
+        original: `this.mayBeApplied ||= mayBeApplied;`,
+        replacement: `this.mayBeApplied = mayBeApplied;`,
       },
     ],
   },
