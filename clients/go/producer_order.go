@@ -114,8 +114,6 @@ func (c *Client) produceInOrder(ctx context.Context, p plan, request *logv1.Prod
 		switch {
 		case last == nil:
 			return response, nil
-		case last.Reason == ReasonSequenceForgotten:
-			return nil, last
 		case !hasOvertaken(last):
 			return nil, state.finalError(last, "")
 		}

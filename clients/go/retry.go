@@ -204,6 +204,12 @@ func attempt(ctx context.Context, l *link, p plan, end time.Time, encoded []byte
 			return err
 		}
 	}
+	if p.batched {
+		// A batch has no metadata, and a key that the context has inherited must not become the key of a large record.
+		headers, _ := metadata.FromOutgoingContext(ctx)
+		headers.Delete("idempotency-key")
+		ctx = metadata.NewOutgoingContext(ctx, headers)
+	}
 	ctx, cancel := context.WithDeadline(ctx, end)
 	defer cancel()
 	err := l.Invoke(ctx, p.method, request, response)
