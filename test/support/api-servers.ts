@@ -88,7 +88,7 @@ export function call<Request, Response>(
   client: Client,
   method: MethodDefinition<Request, Response>,
   request: Request,
-  options: { timeoutMs?: number } = {},
+  options: { timeoutMs?: number; metadata?: Metadata } = {},
 ): Promise<Answered<Response>> {
   return new Promise((resolve, reject) => {
     let metadata = new Metadata();
@@ -99,7 +99,7 @@ export function call<Request, Response>(
         method.requestSerialize,
         method.responseDeserialize,
         request,
-        new Metadata(),
+        options.metadata ?? new Metadata(),
         { deadline },
         (error, response) => {
           if (error !== null) reject(error);

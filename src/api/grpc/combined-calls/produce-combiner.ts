@@ -3,6 +3,7 @@ import { type ProducedRecord } from '../../../log/produced-record';
 import { type ProduceRequest, type ProduceResponseOut } from '../../../proto/generated/log-v1';
 import { streamObject } from '../../../security/permissions/objects';
 import { type CallContext } from '../../../service/call-context';
+import { checkIdempotencyKey, idOfKey } from '../../../service/ledger/repeated-changes';
 import { AppendCombiner } from '../../../service/streams/append-combiner';
 import { FailedCall, type CallCombiner, mapCalls } from './call-combiner';
 import { type GrpcApi } from '../grpc-api';
@@ -34,7 +35,7 @@ export class ProduceCombiner implements CallCombiner<ProduceRequest, ProduceResp
     const { limits, partitions } = this.api;
     const first = requests[0]!;
     context.access.authorize('produce', streamObject(first.stream));
-    const recordsOrFailures = mapCalls(requests, (request) => producedRecord(request, limits));
+    const recordsOrFailures = mapCalls(requests, (request) => producedRecord(withKeyOf(context, request), limits));
     const records = recordsOrFailures.filter((record): record is ProducedRecord => !(record instanceof FailedCall));
     if (records[0] === undefined) return recordsOrFailures.filter((record) => record instanceof FailedCall);
     const [to] = await partitions.choose([destinationOf(first, records[0])], context.budget);
@@ -44,6 +45,13 @@ export class ProduceCombiner implements CallCombiner<ProduceRequest, ProduceResp
       record instanceof FailedCall ? record : produceResponse(appendedRecords[next++]!, to!.partition),
     );
   }
+}
+
+/** The metadata of a unary call stands in for the field. A record that names itself is already safe to repeat. */
+function withKeyOf({ idempotencyKey }: CallContext, request: ProduceRequest): ProduceRequest {
+  if (!idempotencyKey || !hasNoDeduplication(request)) return request;
+  checkIdempotencyKey(idempotencyKey);
+  return { ...request, idempotency_key: idOfKey(idempotencyKey) };
 }
 
 /**
