@@ -34,11 +34,11 @@ function endingTables(): string[] {
       .map(({ name, burnsId }) => `\`${burnsId === undefined ? name.toUpperCase() : name}\``)
       .join(', ');
   const rows = [
-    ['done', namesOf('done')],
-    ['unknown', `${namesOf('unknown')}, or no answer`],
-    ['not done', 'every other result and reason'],
+    ['done', namesOf('done'), '`ok`, or an error with the detail `period_closed`'],
+    ['unknown', `${namesOf('unknown')}, or no answer`, '`OUTCOME_UNKNOWN` or `transfer_under_way`'],
+    ['not done', 'every other result and reason', 'every other result and reason, including `DEADLINE`'],
   ];
-  return [table('Endings', ['the attempt is', 'after'], rows)];
+  return [table('Endings', ['the write is', 'after one HTTP or gRPC request', 'after a call of a client'], rows)];
 }
 
 function resultTables(): string[] {

@@ -13,7 +13,11 @@ export const CLIENT_REASONS = {
   ],
   NOT_CONNECTED: ['UNAVAILABLE', 'No connection could be made. Nothing was sent.', RETRY_ADVICE],
   CONNECTION_LOST: ['UNAVAILABLE', 'The connection was lost during the call.', RETRY_ADVICE],
-  DEADLINE: ['DEADLINE_EXCEEDED', 'The call took too long.', 'Use a longer timeout, or check `ledger status`.'],
+  DEADLINE: [
+    'DEADLINE_EXCEEDED',
+    'The call took too long. A client reports this for a write only if nothing was done.',
+    'Use a longer timeout, or check `ledger status`.',
+  ],
   ABORTED: [
     'CANCELLED',
     'The caller cancelled the call through its abort signal. Nothing was done.',

@@ -23,7 +23,7 @@ export const PRODUCER_REASONS = {
   ],
   SEQUENCE_FORGOTTEN: [
     'FAILED_PRECONDITION',
-    'The record is already in the log, but it is too old for its offset to be known. It was not appended again.',
+    'The record is in the log from an earlier call, but it is too old for its offset to be known. It was not appended again.',
     'Continue with the next record.',
   ],
   PARTLY_REPEATED: [
