@@ -111,7 +111,9 @@ export class ComposeProject {
     platform.note(`${name} starts at ${sandbox.address}`);
     const command = [...(service.entrypoint ?? image.entrypoint), ...(service.command ?? [])];
     const userId = service.user === 'root' ? 0 : IMAGE_USER_ID;
-    const mounts = this.mountsOf(service, image);
+    // The commands of `exec` share this folder, where Postgres has its Unix socket.
+    const temporary = { source: platform.makeFolder(join('tmp', sandbox.address), 0o1777), target: '/tmp' };
+    const mounts = [temporary, ...this.mountsOf(service, image)];
     const environment = service.environment ?? {};
     this.containers.set(name, platform.start({ sandbox, image, command, environment, mounts, userId }));
   }
@@ -132,6 +134,11 @@ export class ComposeProject {
   /** Like `docker compose exec`. It rejects unless the command succeeds. */
   exec(name: string, ...command: readonly string[]): Promise<string> {
     return this.container(name).exec(command);
+  }
+
+  /** Like `docker compose logs`, for the current container of a service. */
+  logOf(name: string): string {
+    return this.container(name).stderr;
   }
 
   /** Like `docker volume rm`. */
